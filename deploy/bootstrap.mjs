@@ -19,6 +19,7 @@ import { watchLauncher } from './bin/launcher-watch.mjs'
 let stop = () => process.exit(128 + constants.signals.SIGTERM)
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)))
+/** The file that stores the `wantedStamp` hash of the last completed installation. */
 const STAMP = join(root, 'node_modules', '.stratalog-installed')
 const LOWEST_NODE = [22, 18]
 
@@ -43,7 +44,7 @@ const TASKS = {
   mutants: { build: false, args: ['--conditions=typescript-source', simulator('mutants', 'mutants')] },
 }
 
-/** Selects the simulator: whole brokers with --broker, otherwise only the Raft core. */
+/** Returns the path of the simulator's entry point. It simulates whole brokers with --broker, else the Raft core. */
 function simulator(raftDirectory, brokerDirectory) {
   return process.argv.includes('--broker')
     ? join('bench', 'src', 'verify', 'sim', brokerDirectory, 'main.ts')
@@ -66,7 +67,7 @@ function run(command, args, options = {}) {
   })
 }
 
-/** Returns a hash of everything that the installed tree depends on. */
+/** Returns a hash of everything that determines the contents of `node_modules`. */
 function wantedStamp() {
   const hash = createHash('sha256').update(`${process.platform} ${process.arch}\n`)
   for (const file of ['pnpm-lock.yaml', 'pnpm-workspace.yaml', 'package.json'])
@@ -115,9 +116,10 @@ function findNode() {
 }
 
 /**
- * For native programs such as Node, pnpm writes a shell wrapper into `.bin`. `node_modules/.bin/stratalog` would run
- * under that shell, which does not forward signals and, as PID 1 of a container, ignores them. A symlink avoids the
- * shell.
+ * Replaces `node_modules/.bin/node` with a symlink to Node.
+ *
+ * pnpm writes a shell wrapper there, and `node_modules/.bin/stratalog` would run under that shell. The shell does not
+ * forward signals, and ignores them if it is PID 1 of a container.
  */
 function linkNode(node) {
   const wrapperPath = join(root, 'node_modules', '.bin', 'node')

@@ -76,6 +76,7 @@ function quote(text) {
   return text.includes("'") ? JSON.stringify(text) : `'${text.replaceAll('\\"', '"')}'`
 }
 
+/** Quotes the value of `whatToDo`, and moves it to its own line if the line would exceed 120 columns. */
 function wrap(text) {
   const literal = quote(text)
   return literal.length + 16 > 120 ? `\n      ${literal}` : ` ${literal}`

@@ -1,9 +1,9 @@
 /**
  * Merges the files of schema/http into one OpenAPI document, and writes its schemas and operations as TypeScript.
  *
- * In those files a reference is only a name, which is expanded here: to a parameter in parameter lists, to a JSON body
- * in requests and responses, and otherwise to a schema. Each operation gets the error response. Request schemas allow
- * no additional properties.
+ * In those files a `$ref` is a bare name, which is expanded here: to a parameter in parameter lists, to a JSON body in
+ * requests and responses, and otherwise to a schema. Each operation gets the common error response. Request schemas
+ * allow no additional properties.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,26 +11,29 @@ import { compile } from 'json-schema-to-typescript'
 import { parse } from 'yaml'
 
 const METHODS = ['get', 'put', 'post', 'patch', 'delete']
-const SCHEMAS = '#/components/schemas/'
+const SCHEMA_REF_PREFIX = '#/components/schemas/'
 
-/** @param folder the directory with api.yaml, which has everything but the paths, and one file per area. */
-export function joinDescription(folder) {
+/**
+ * Builds the OpenAPI document.
+ * @param folder contains api.yaml, which has everything except the paths, and one file for each area of the API.
+ */
+export function buildOpenApiDocument(folder) {
   const { schemas: common, ...head } = parse(readFileSync(join(folder, 'api.yaml'), 'utf8'))
   const areas = readdirSync(folder)
     .filter((name) => name.endsWith('.yaml') && name !== 'api.yaml')
     .sort()
     .map((name) => ({ tag: name.replace('.yaml', ''), ...parse(readFileSync(join(folder, name), 'utf8')) }))
-  const schemas = withWholeReferences(Object.assign({}, common, ...areas.map((area) => area.schemas)))
+  const schemas = expandReferences(Object.assign({}, common, ...areas.map((area) => area.schemas)))
   const paths = areas.flatMap(({ tag, paths }) =>
     Object.entries(paths).map(([path, item]) => {
       const methods = METHODS.filter((method) => method in item)
-      return [path, Object.fromEntries(methods.map((method) => [method, wholeOperation(tag, item[method])]))]
+      return [path, Object.fromEntries(methods.map((method) => [method, expandOperation(tag, item[method])]))]
     }),
   )
   const requests = areas.flatMap((area) =>
     operationsOf(area.paths).flatMap(({ requestBody }) => requestBody?.$ref ?? []),
   )
-  for (const name of reachable(requests, schemas)) {
+  for (const name of reachableSchemaNames(requests, schemas)) {
     if (schemas[name].type === 'object') schemas[name].additionalProperties ??= false
   }
   return { ...head, paths: Object.fromEntries(paths), components: { ...head.components, schemas } }
@@ -41,42 +44,42 @@ function operationsOf(paths) {
 }
 
 /** Expands an operation's short references, and adds its tag and the error response. */
-function wholeOperation(tag, { parameters = [], requestBody, responses, ...rest }) {
-  const answers = Object.entries(responses).map(([status, answer]) => [
+function expandOperation(tag, { parameters = [], requestBody, responses, ...rest }) {
+  const expandedResponses = Object.entries(responses).map(([status, answer]) => [
     status,
-    answer.$ref === undefined ? answer : { description: 'Done.', content: jsonOf(answer.$ref) },
+    answer.$ref === undefined ? answer : { description: 'Done.', content: jsonContentOf(answer.$ref) },
   ])
-  const named = parameters.map((each) =>
+  const expandedParameters = parameters.map((each) =>
     each.$ref === undefined ? each : { $ref: `#/components/parameters/${each.$ref}` },
   )
   return {
     tags: [tag],
     ...rest,
-    parameters: named,
+    parameters: expandedParameters,
     ...(requestBody === undefined
       ? {}
-      : { requestBody: { required: requestBody.required ?? true, content: jsonOf(requestBody.$ref) } }),
-    responses: { ...Object.fromEntries(answers), default: { $ref: '#/components/responses/Error' } },
+      : { requestBody: { required: requestBody.required ?? true, content: jsonContentOf(requestBody.$ref) } }),
+    responses: { ...Object.fromEntries(expandedResponses), default: { $ref: '#/components/responses/Error' } },
   }
 }
 
-function jsonOf(schema) {
-  return { 'application/json': { schema: { $ref: SCHEMAS + schema } } }
+function jsonContentOf(schema) {
+  return { 'application/json': { schema: { $ref: SCHEMA_REF_PREFIX + schema } } }
 }
 
 /** Expands every `$ref` that is a bare schema name into a full reference. */
-function withWholeReferences(value) {
-  if (Array.isArray(value)) return value.map(withWholeReferences)
+function expandReferences(value) {
+  if (Array.isArray(value)) return value.map(expandReferences)
   if (typeof value !== 'object' || value === null) return value
-  const whole = ([key, each]) => [
+  const expandEntry = ([key, each]) => [
     key,
-    key === '$ref' && !each.startsWith('#') ? SCHEMAS + each : withWholeReferences(each),
+    key === '$ref' && !each.startsWith('#') ? SCHEMA_REF_PREFIX + each : expandReferences(each),
   ]
-  return Object.fromEntries(Object.entries(value).map(whole))
+  return Object.fromEntries(Object.entries(value).map(expandEntry))
 }
 
 /** Returns these schema names and the names of all schemas that they refer to, directly or indirectly. */
-function reachable(names, schemas) {
+function reachableSchemaNames(names, schemas) {
   const found = new Set(names)
   for (const name of found) {
     for (const [, next] of JSON.stringify(schemas[name]).matchAll(/#\/components\/schemas\/(\w+)/g)) found.add(next)
@@ -90,14 +93,18 @@ export async function renderApiTypes({ paths, components }) {
   const definitions = { ...components.schemas }
   for (const { parametersName, parameters } of operations) definitions[parametersName] = parameters
   const names = Object.keys(definitions).sort()
-  const properties = Object.fromEntries(names.map((name) => [name, { $ref: SCHEMAS + name }]))
+  const properties = Object.fromEntries(names.map((name) => [name, { $ref: SCHEMA_REF_PREFIX + name }]))
   const root = { title: 'HttpApi', type: 'object', required: names, properties, definitions }
-  const types = await compile(JSON.parse(JSON.stringify(root).replaceAll(SCHEMAS, '#/definitions/')), 'HttpApi', {
-    additionalProperties: false,
-    bannerComment:
-      '/** The JSON of the HTTP API. Generated by proto/generate.mjs from proto/schema/http; do not edit. */',
-    style: { printWidth: 120, semi: false, singleQuote: true },
-  })
+  const types = await compile(
+    JSON.parse(JSON.stringify(root).replaceAll(SCHEMA_REF_PREFIX, '#/definitions/')),
+    'HttpApi',
+    {
+      additionalProperties: false,
+      bannerComment:
+        '/** The JSON of the HTTP API. Generated by proto/generate.mjs from proto/schema/http; do not edit. */',
+      style: { printWidth: 120, semi: false, singleQuote: true },
+    },
+  )
   const areas = Map.groupBy(operations, ({ area }) => area)
   return (
     types.replace(/export interface HttpApi \{[^}]*\}\n/, '').replace(/\/\*\*\n\s+\* ([^\n]*)\n\s+\*\//g, '/** $1 */') +
@@ -107,7 +114,9 @@ export async function renderApiTypes({ paths, components }) {
 
 /** Collects an operation's types. A parameter with a default is typed as required, because it always has a value. */
 function typesOfOperation({ operationId, tags, parameters, requestBody, responses }, shared) {
-  const whole = parameters.map((each) => (each.$ref === undefined ? each : shared[each.$ref.split('/').at(-1)]))
+  const resolvedParameters = parameters.map((each) =>
+    each.$ref === undefined ? each : shared[each.$ref.split('/').at(-1)],
+  )
   const [answer] = Object.values(responses)
   return {
     operationId,
@@ -115,15 +124,19 @@ function typesOfOperation({ operationId, tags, parameters, requestBody, response
     parametersName: `${capitalized(operationId)}Parameters`,
     parameters: {
       type: 'object',
-      required: whole.filter(({ required, schema }) => required || 'default' in schema).map(({ name }) => name),
-      properties: Object.fromEntries(whole.map(({ name, description, schema }) => [name, { description, ...schema }])),
+      required: resolvedParameters
+        .filter(({ required, schema }) => required || 'default' in schema)
+        .map(({ name }) => name),
+      properties: Object.fromEntries(
+        resolvedParameters.map(({ name, description, schema }) => [name, { description, ...schema }]),
+      ),
     },
-    body: nameOfJson(requestBody) ?? 'null',
-    answer: nameOfJson(answer) ?? 'null',
+    body: jsonSchemaNameOf(requestBody) ?? 'null',
+    answer: jsonSchemaNameOf(answer) ?? 'null',
   }
 }
 
-function nameOfJson(content) {
+function jsonSchemaNameOf(content) {
   return content?.content?.['application/json']?.schema.$ref?.split('/').at(-1)
 }
 

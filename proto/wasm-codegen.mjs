@@ -1,4 +1,4 @@
-/** Assembles WebAssembly from its text into a TypeScript module, so that it goes into bundles like any other code. */
+/** Compiles a WebAssembly text file and embeds the binary in a TypeScript module, so that bundlers include it. */
 import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import loadWabt from 'wabt'

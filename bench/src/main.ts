@@ -1,11 +1,11 @@
 /** `npm run bench`: measures Stratalog and other systems, and reports the results. */
 import { Command } from 'commander'
 import { compareCommand } from './perf/compare/compare-command.ts'
-import { peersCommand } from './perf/competitors/peers-command.ts'
+import { competitorsCommand } from './perf/competitors/peers-command.ts'
 import { listCommand } from './perf/list-command.ts'
 import { reportCommand } from './perf/report/report-command.ts'
 import { runCommand } from './perf/run-command.ts'
-import { linesCommand } from './perf/slow-links/lines-command.ts'
+import { slowLinksCommand } from './perf/slow-links/lines-command.ts'
 
 // Exit on signals, so that the exit handlers remove all processes and data.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => process.exit(1))
@@ -16,8 +16,8 @@ const bench = new Command('bench')
   .addCommand(listCommand())
   .addCommand(compareCommand())
   .addCommand(reportCommand())
-  .addCommand(peersCommand())
-  .addCommand(linesCommand())
+  .addCommand(competitorsCommand())
+  .addCommand(slowLinksCommand())
 
 try {
   await bench.parseAsync()

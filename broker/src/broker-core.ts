@@ -53,7 +53,12 @@ import type { GroupApi } from './service/groups/group-api.ts'
 import type { BrokerCoreOptions } from './startup/broker-core-options.ts'
 import { startLogMaintenance } from './startup/log-maintenance.ts'
 import { createPartitionContext } from './startup/partition-context.ts'
-import { coreStore, isCausedByStore, type RecoveringStore, storeProblems } from './storage/recovering-store.ts'
+import {
+  createRecoveringStore,
+  isCausedByStore,
+  type RecoveringStore,
+  storeProblems,
+} from './storage/recovering-store.ts'
 
 /** Interval at which failed replicas are checked and, if recoverable, reopened. */
 const REPAIR_INTERVAL_MS = 2000
@@ -66,6 +71,7 @@ export class BrokerCore {
   readonly registry: ReplicaRegistry
   /** This broker's view of the cluster: leaders, live brokers and their reports. */
   readonly status: ClusterView
+  /** Tracks when this broker last confirmed that its metadata is current. */
   readonly freshness: MetadataFreshness
   /** The dependencies that all partitions of this broker share. */
   readonly environment: PartitionContext
@@ -75,10 +81,13 @@ export class BrokerCore {
   readonly #leaderships: LocalLeaderships
   readonly #announcements: LeaderAnnouncements
   readonly #brokerDirectory: BrokerDirectory
+  /** Binds the data directory to one bootstrap ("founding") of the cluster. */
   readonly #founding: Founding
+  /** Tracks contacts with brokers of other clusters. */
   readonly #foreignBrokers: ForeignBrokers
   /** Whether brokers of another cluster have replaced the controllers, in which case this broker is stopping. */
   #isQuorumReplaced = false
+  /** Detects that this broker was decommissioned. */
   readonly #removal: OwnRemoval
   readonly #router: PeerRouter
   readonly #reconciler: ReplicaReconciler
@@ -115,13 +124,13 @@ export class BrokerCore {
     this.#announcements = new LeaderAnnouncements({
       table: this.#leaders,
       peers: network,
-      led: () => this.#leaderships.entries(),
-      onChange: () => this.status.leadersChanged(),
+      ledPartitions: () => this.#leaderships.entries(),
+      onChange: () => this.status.scheduleNotification(),
     })
     this.#rebuildNotice = new RebuildNotice({ brokerId, dataDirectory, logger, partitions: () => this.registry.all() })
     this.#lostDirectories = new LostDirectoryDetector(logger)
     this.#replicaProblems = new ReplicaProblems(this.#context, {
-      metadata: () => this.#quorumMember.openPartition,
+      metadataReplica: () => this.#quorumMember.partitionIfOpen,
       isDirectoryLost: () => this.#rebuildNotice.isActive,
     })
     this.#founding = new Founding(options)
@@ -129,7 +138,7 @@ export class BrokerCore {
     this.#removal = new OwnRemoval(options.identity, (error) => options.onRemoved?.(error))
     this.status = this.#newClusterView()
     this.freshness = this.#newFreshness()
-    this.#brokerDirectory = this.#newDirectory()
+    this.#brokerDirectory = this.#newBrokerDirectory()
     const survey = new LeaderSurvey(clock, () => this.status.partitionStatuses({}, SURVEY_TIMEOUT_MS))
     this.#quorumMember = new QuorumMember(this.#context, {
       ...options,
@@ -139,16 +148,16 @@ export class BrokerCore {
       foundingIdOf: (id) => this.#router.foundingIdOf(id),
       extraWrites: (records, before) => this.#assigner.extraWrites(records, before),
       addresses: () => this.#brokerDirectory.addresses(),
-      isUpAs: (id, run) => this.#router.isUpWithRun(id, run),
+      isUpWithRun: (id, run) => this.#router.isUpWithRun(id, run),
       hasLeader: (...partition) => survey.hasLeader(...partition),
-      askLeaders: () => survey.refresh(),
+      refreshLeaderReports: () => survey.refresh(),
       featureLevelMaxOf: (id) => this.#featureLevelMaxOf(id),
-      onChange: () => this.#onMetadata(),
-      onForeign: (peer) => this.#onForeignPeer(peer),
+      onChange: () => this.#onMetadataChange(),
+      onForeignPeer: (peer) => this.#onForeignPeer(peer),
     })
     options.dynamicSettings?.follow(() => this.image.brokerSettings)
     this.#coordinators = this.#newCoordinators()
-    this.clients = this.#newClients()
+    this.clients = this.#newClientServices()
     this.groups = this.clients.groups
     this.#router = this.#newRouter(requests)
     this.#reconciler = new ReplicaReconciler(this.#context, (topicId, partition, target) =>
@@ -180,7 +189,7 @@ export class BrokerCore {
       // Store errors are not fatal once the core is stopping, because failed store operations are no longer retried.
       if (!store.hasStoppedRetrying || !isCausedByStore(error)) options.onFatal(error)
     }
-    const store = coreStore(options.store, options.clock, options.logger, onFatal)
+    const store = createRecoveringStore(options.store, options.clock, options.logger, onFatal)
     try {
       const core = new BrokerCore(
         { ...options, store, onFatal },
@@ -212,7 +221,7 @@ export class BrokerCore {
 
   /** This broker's partitions, including the metadata log. */
   *partitions(): Generator<Partition> {
-    if (this.#quorumMember.openPartition !== null) yield this.#quorumMember.openPartition
+    if (this.#quorumMember.partitionIfOpen !== null) yield this.#quorumMember.partitionIfOpen
     yield* this.registry.all()
   }
 
@@ -236,7 +245,7 @@ export class BrokerCore {
   /** Stops cleanly: acknowledged records are on disk and the logs are closed. */
   async close(): Promise<void> {
     this.#options.store.stopRetrying()
-    this.#resources.endWaiting()
+    this.#resources.stopRetrying()
     await this.#teardown.run()
   }
 
@@ -247,13 +256,13 @@ export class BrokerCore {
     signal?.addEventListener('abort', abort)
     this.#teardown.add('open files', () => this.environment.openFiles.close())
     this.#teardown.add('resources', () => this.#resources.stop())
-    await this.#resources.room.measure()
+    await this.#resources.diskSpace.measure()
     this.#teardown.add('ticks', () => this.environment.ticks.stop())
     this.#teardown.add('marks', () => this.environment.flushedEnds.stop())
     await this.#startCommittedOffsets()
     this.#teardown.add('partitions', () => this.registry.close())
     this.#teardown.add('peers', () => network.close())
-    this.#teardown.add('waiting for file handles', () => this.#resources.endWaiting())
+    this.#teardown.add('waiting for file handles', () => this.#resources.stopRetrying())
     this.#teardown.add('metadata', () => this.#quorumMember.close())
     this.#teardown.add(
       'repairs',
@@ -270,8 +279,8 @@ export class BrokerCore {
     signal?.removeEventListener('abort', abort)
     await catchUpAtStart(this.metadata, registration.metadataOffset, { clock, logger }, signal)
     this.#teardown.add('metadata polling', this.freshness.start())
-    // Replication stops well before the logs close. Other brokers use that time to elect new leaders for the
-    // partitions whose leadership was not transferred.
+    // At shutdown, replication stops well before the logs close. Other brokers use that time to elect new leaders for
+    // the partitions whose leadership was not transferred.
     this.#teardown.add('replication', () => this.registry.stop())
     await this.metadata.subscribe(this.#assigner)
     if (registration.storageLost) this.#rebuildNotice.begin()
@@ -301,12 +310,12 @@ export class BrokerCore {
       leaderLogStart,
       finishedEnd,
     )
-    const acceptsRecords = (id: number): boolean => this.#resources.room.acceptsRecords(id)
+    const acceptsRecords = (id: number): boolean => this.#resources.diskSpace.acceptsRecords(id)
     const balancer = new LeaderBalancer(this.#context, acceptsRecords, () => this.#leaderships.partitions())
     this.#balancer = balancer
     this.#resources.startReclaimingSpace({
-      retain: () => retention.start(),
-      statuses: () => this.status.partitionStatuses(),
+      runRetention: () => retention.start(),
+      fetchStatuses: () => this.status.partitionStatuses(),
       replicaOf: (topic, partition) => {
         const found = this.registry.get(topic, partition)
         return found instanceof StratalogError ? null : found
@@ -316,7 +325,7 @@ export class BrokerCore {
     const logs = {
       replicas: () => this.partitions(),
       partitions: () => this.registry.all(),
-      hasDiskSpace: () => this.#resources.room.acceptsReplicatedRecords(this.environment.brokerId),
+      hasDiskSpace: () => this.#resources.diskSpace.acceptsReplicatedRecords(this.environment.brokerId),
       replicatedEnd: (partition: CompactedPartition) =>
         this.status.leaderRequests.replicatedEnd(toTopicIdPartition(partition)),
       finishedEnd,
@@ -336,7 +345,7 @@ export class BrokerCore {
     })
   }
 
-  #newDirectory(): BrokerDirectory {
+  #newBrokerDirectory(): BrokerDirectory {
     const { identity, controllers } = this.#options
     return new BrokerDirectory({
       brokerId: identity().brokerId,
@@ -385,9 +394,9 @@ export class BrokerCore {
     else this.#options.onFatal(error)
   }
 
-  #onMetadata(): void {
+  #onMetadataChange(): void {
     const { topicsById } = this.image
-    this.clients.login.reauthorizer.metadataChanged()
+    this.clients.login.reauthorizer.onMetadataChanged()
     this.#removal.check(this.image)
     this.#options.dynamicSettings?.refresh()
     this.#lostDirectories.update(this.image, this.metadata.isLeader)
@@ -466,7 +475,7 @@ export class BrokerCore {
     })
   }
 
-  #newClients(): ClientServices {
+  #newClientServices(): ClientServices {
     const { onFatal, clients, groups } = this.#options
     return new ClientServices({
       onInvariantBroken: onFatal,
@@ -512,7 +521,7 @@ export class BrokerCore {
       },
       onLeadership: (partition) => {
         this.#leaderships.report(partition)
-        this.status.leadersChanged()
+        this.status.scheduleNotification()
       },
       transactionalReplicas: this.#replicasWithTransactions,
     })

@@ -5,8 +5,7 @@
  *  data directory -> listening -> core (peers, metadata, registered, partitions recovered) -> serving -> ready
  * ```
  * A broker is ready when it has joined its cluster, each partition is recovered or known to be corrupt, and it serves
- * connections. A decommissioned broker stops itself. Signals, exit codes and the process are the responsibility of the
- * CLI.
+ * connections. A decommissioned broker stops itself. The CLI, not this class, handles signals and exit codes.
  */
 import { randomBytes, randomUUID } from 'node:crypto'
 import { type InvariantError, invariant, type StratalogError, VERSION } from '@stratalog/proto'
@@ -60,10 +59,10 @@ const RELEASE = { version: VERSION, featureLevelMax: FEATURE_LEVEL_MAX }
 /** Placeholder address for a broker that does not listen. */
 const UNREACHABLE_ADDRESS: HostPort = { host: 'in-process', port: 1 }
 
-/** How long a stop waits for other brokers to take over the partitions that this one leads. */
+/** How long a stopping broker waits for other brokers to take over the partitions that it leads. */
 const LEADERSHIP_TRANSFER_TIMEOUT_MS = 3000
 
-/** Grace period after the cluster removes this broker. It is short because requests can no longer reach peers. */
+/** Shutdown grace period once the cluster has removed this broker. It is short, as requests cannot reach peers. */
 const REMOVAL_GRACE_MS = 1000
 
 /** A started broker. */
@@ -229,10 +228,10 @@ function waitForRemoval(signal: AbortSignal): Promise<StratalogError> {
  * injected logger may have its own level.
  */
 function logLevelUpdater(logger: Logger, level: Settings['log.level']): (settings: Settings) => void {
-  let last = level
+  let previousLevel = level
   return ({ 'log.level': next }) => {
-    if (next !== last) logger.level = next
-    last = next
+    if (next !== previousLevel) logger.level = next
+    previousLevel = next
   }
 }
 
@@ -253,8 +252,8 @@ async function startComponents(
 
   const onInvariantBroken = (error: InvariantError) =>
     dependencies.failStop ? dependencies.failStop(error) : failStop(logger, error)
-  const clients = clientSettings(dependencies.dynamicSettings)
-  const port = await openClientPort(config, dependencies, teardown, clients)
+  const clientLimits = clientSettings(dependencies.dynamicSettings)
+  const port = await openClientPort(config, dependencies, teardown, clientLimits)
   const listenerAddresses = new ListenerAddresses()
   const addresses =
     embedding?.isListening === false
@@ -266,7 +265,7 @@ async function startComponents(
   const core = await startCore(config, dependencies, teardown, {
     directory,
     runs,
-    clients,
+    clients: clientLimits,
     onInvariantBroken,
     addresses,
     listenerAddresses,
@@ -289,7 +288,7 @@ async function startComponents(
     port,
     address,
     core,
-    clients,
+    clients: clientLimits,
     clusterId,
     consoleDirectory,
     certificates,
@@ -299,7 +298,7 @@ async function startComponents(
   })
   isStopping = () => !server.isServing
   teardown.add('server', () => server.stop(0))
-  server.admit()
+  server.startServing()
   const { foundingId } = directory.properties
   logger.info({ ...address, clusterId, foundingId, tookMs: Math.round(performance.now() - startedMs) }, 'ready')
   return createBroker(addresses, clusterId, server, core)
@@ -346,7 +345,24 @@ interface CoreParts {
   readonly listenerAddresses: ListenerAddresses
   readonly clients: ClientSettings
   readonly onInvariantBroken: (error: InvariantError) => void
+  /** Describes this process for the broker's status report. */
   readonly process: () => ProcessInfo
+}
+
+/** Returns the identity that this broker presents to its peers. */
+function peerIdentityOf({ settings }: BrokerConfig, parts: CoreParts, registrationOffset: number | null): PeerIdentity {
+  const { clusterId, foundingId, directoryId } = parts.directory.properties
+  return {
+    // After a failed start, the data directory may not have a cluster id yet.
+    clusterId: clusterId ?? (settings['cluster.id'] || null),
+    foundingId,
+    brokerId: settings['broker.id'],
+    directoryId,
+    runs: parts.runs,
+    registeredAt: registrationOffset,
+    listeners: parts.addresses.listeners,
+    ...RELEASE,
+  }
 }
 
 async function startCore(
@@ -355,19 +371,14 @@ async function startCore(
   teardown: Teardown,
   parts: CoreParts,
 ): Promise<BrokerCore> {
-  const { directory, runs, addresses } = parts
+  const { directory } = parts
   const { settings } = config
   const { clock = SYSTEM_CLOCK, random = Math.random, logger, certificates, dynamicSettings, removal } = dependencies
   const signal = AbortSignal.any([removal.signal, ...(dependencies.signal === undefined ? [] : [dependencies.signal])])
   const brokerId = settings['broker.id']
-  let registeredAt: number | null = null
-  const identity = (): PeerIdentity => {
-    const { directoryId, foundingId } = directory.properties
-    // After a failed start, the data directory may not have a cluster id yet.
-    const clusterId = directory.properties.clusterId ?? (settings['cluster.id'] || null)
-    const { listeners } = addresses
-    return { clusterId, foundingId, brokerId, directoryId, runs, registeredAt, listeners, ...RELEASE }
-  }
+  /** The metadata log offset at which this broker's registration was applied. */
+  let registrationOffset: number | null = null
+  const identity = (): PeerIdentity => peerIdentityOf(config, parts, registrationOffset)
   const { network, peerCertificate } = await startNetwork(config, dependencies, { identity, logger, clock, random })
   teardown.add('peers', () => network.close())
   const peerAddress = settings['peer.advertised'] === '' ? network.address : parseHostPort(settings['peer.advertised'])
@@ -390,10 +401,11 @@ async function startCore(
     random,
     randomBytes,
     newClusterId: randomUUID,
-    neededLevel: needsStoredUsers(settings) ? FEATURES.security.level : 1,
+    // The feature level that the settings require, in case this broker creates the cluster.
+    requiredFeatureLevel: needsStoredUsers(settings) ? FEATURES.security.level : 1,
     onRegistered: async (clusterId, metadataOffset) => {
       await directory.storeClusterId(clusterId)
-      registeredAt = metadataOffset
+      registrationOffset = metadataOffset
     },
     storeFoundingId: (foundingId) => directory.storeFoundingId(foundingId),
     onFatal: dependencies.onFatal ?? ((error) => failStop(logger, error)),

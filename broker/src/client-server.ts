@@ -1,4 +1,4 @@
-/** Assembles the client port and the server for each protocol. */
+/** Creates the broker's client-facing side: the port that accepts connections, and the server for each protocol. */
 import type { InvariantError } from '@stratalog/proto'
 import type { BrokerCore } from './broker-core.ts'
 import { type HostPort, parseAdvertised, parseHostPort, parseListeners } from './config/host-port.ts'
@@ -33,7 +33,8 @@ export interface ClientAddresses {
 /**
  * Binds all configured client addresses. Errors: StartupError PORT_IN_USE, LISTEN_FAILED.
  *
- * @param addressOf returns another broker's address for a listener, or null to use its registered address.
+ * @param addressOf returns another broker's address on the named listener, or null to use that broker's registered
+ * address.
  */
 export async function listenForClients(
   port: ClientPort,
@@ -77,6 +78,7 @@ export function createClientPort(
 }
 
 export interface ClientServerOptions {
+  /** The memory budgets for produce and fetch requests. */
   readonly clients: Pick<ClientSettings, 'produceBudget' | 'fetchMemory'>
   /** Certificate files of all TLS endpoints. */
   readonly certificates: readonly CertificateFiles[]
@@ -107,14 +109,15 @@ export function createBrokerServer(options: ClientServerOptions): BrokerServer {
   port.limitRate((address) => services.quotas.connectionWaitMs(address))
   if (requiresAuthentication(config))
     port.requireLogins(new PreAuthConnections(clock, () => Math.ceil(settings['limits.connections.max'] / 4)))
-  const shared = { port, logins: services.login, clock, logger, onInvariantBroken }
-  const server = new GrpcServer({ ...shared, limits, calls })
+  const commonOptions = { port, logins: services.login, clock, logger, onInvariantBroken }
+  const server = new GrpcServer({ ...commonOptions, limits, calls })
   const dataConnections = new DataConnections(port, clock)
   const grpc = new GrpcProtocol({ services, dataConnections, config, server, logger, nowMs: () => clock.monotonicMs() })
   const identity = { clusterId, brokerId: settings['broker.id'] }
   const handlers = meteredHandlers(kafkaHandlers({ services, identity }), calls, clock)
-  const kafka = new KafkaProtocol({ ...shared, handlers, limits: kafkaLimits(config) })
-  const http = new HttpProtocol({ ...shared, ...httpOptions(options), services, metrics })
+  const kafka = new KafkaProtocol({ ...commonOptions, handlers, limits: kafkaLimits(config) })
+  const http = new HttpProtocol({ ...commonOptions, ...httpOptions(options), services, metrics })
+  /** Completes the requests that are waiting, such as long polls, when the broker stops. */
   const endWaits = (): void => {
     services.fetch.endWaits()
     core.groups.endWaits()
@@ -131,7 +134,7 @@ function brokerMetrics({ config, port, core, clients: budgets, certificates, clo
   return new MetricsApi({
     brokerId: settings['broker.id'],
     settings: {
-      get isOpen() {
+      get allowsAnonymousAccess() {
         return settings['metrics.open']
       },
       topicsMax: settings['metrics.topics.max'],
@@ -163,7 +166,7 @@ function requiresAuthentication({ settings }: BrokerConfig): boolean {
   return settings.tls === 'required' && settings['tls.client.certificates'] === 'required'
 }
 
-/** Size limit for Kafka requests other than Produce. These contain mostly names; the limit allows 100,000 names. */
+/** Size limit for Kafka requests other than Produce. Such requests consist mostly of names; 100,000 of them fit. */
 const OTHER_REQUEST_BYTES_MAX = 8 * 1024 * 1024
 
 function kafkaLimits({ settings }: BrokerConfig): KafkaProtocolOptions['limits'] {
@@ -205,11 +208,11 @@ function httpOptions(options: ClientServerOptions): Pick<HttpProtocolOptions, 'b
       get clusterName() {
         return settings['cluster.name']
       },
-      get hasOpenMetrics() {
+      get hasPublicMetrics() {
         return settings['metrics.open']
       },
-      idleMs: settings['connections.max.idle.ms'],
-      stallMs: settings['limits.write.stall.ms'],
+      idleTimeoutMs: settings['connections.max.idle.ms'],
+      stallTimeoutMs: settings['limits.write.stall.ms'],
     },
   }
 }

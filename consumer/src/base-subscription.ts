@@ -20,7 +20,7 @@ import { Fetcher } from './fetcher.ts'
 import { BatchIterator, RecordIterator } from './iterators.ts'
 import type { ResolvedConsumerOptions } from './options.ts'
 import type { PartitionState } from './partition-state.ts'
-import { invalid, type Position, resolvePosition } from './positions.ts'
+import { invalidRequestError, type Position, resolvePosition } from './positions.ts'
 import { type DeliveryObserver, ITERATION_OPTIONS, type IterationOptions, type PullSource } from './pull-iterator.ts'
 import { planStart } from './start-plan.ts'
 import type { EmitEvent, SubscriptionEvents } from './subscription-events.ts'
@@ -52,12 +52,12 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
   protected readonly fetcher: Fetcher
   readonly #closeController = new AbortController()
 
-  /** @param changing whether partitions can be added and removed later. */
-  constructor({ client, options }: SubscriptionSetup<K, V>, changing: boolean) {
+  /** @param isAssignmentDynamic whether partitions can be added and removed later. */
+  constructor({ client, options }: SubscriptionSetup<K, V>, isAssignmentDynamic: boolean) {
     super()
     this.client = client
     this.core = new SubscriptionState(
-      { ...options, changing },
+      { ...options, changing: isAssignmentDynamic },
       {
         onCommands: (sessionId) => this.fetcher.onCommands(sessionId),
         onReady: (partition) => this.delivery.onReady(partition),
@@ -90,7 +90,7 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
     return false
   }
 
-  /** Internal: resolves when the subscription is fully over, that is, when a close in progress has completed. */
+  /** Internal: resolves when any `close` that is in progress has completed. */
   get over(): Promise<void> {
     return Promise.resolve()
   }
@@ -152,7 +152,7 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
     return this.find(topicPartition).nextOffset
   }
 
-  /** Returns the number of records up to the last reported visible end, for one partition or all. Sends no request. */
+  /** Returns the lag in records, for one partition or all. Uses the last reported end offsets and sends no request. */
   lag(topicPartition?: TopicPartition): number {
     if (topicPartition !== undefined) return this.find(topicPartition).lag
     return this.core.partitions.reduce((sum, partition) => sum + partition.lag, 0)
@@ -246,7 +246,7 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
     const { topic, partition } = topicPartition
     // Use the last match, because a re-created topic may briefly appear twice.
     const found = this.core.partitions.findLast((state) => state.topic === topic && state.partition === partition)
-    if (found === undefined) throw invalid(`partition ${partition} of topic ${topic} is not assigned`)
+    if (found === undefined) throw invalidRequestError(`partition ${partition} of topic ${topic} is not assigned`)
     return found
   }
 

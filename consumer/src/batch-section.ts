@@ -28,6 +28,7 @@ export interface BatchReadOptions<K, V>
     ResolvedConsumerOptions<K, V>,
     'keyDeserializer' | 'valueDeserializer' | 'onDeserializationError'
   >
+  /** Called for a record that is skipped because it cannot be deserialized. */
   readonly onSkipped: (error: StratalogError) => void
 }
 

@@ -1,12 +1,13 @@
 /**
- * Detects whether `close` is called from the code that is processing a record. In that case `close` must not wait for
- * the record, or it would deadlock.
+ * Detects whether the application calls `close` from the code that is processing a record. In that case `close` must
+ * not wait for that processing to finish, or it would deadlock.
  *
- * Handlers and hooks are identified by their async context. A loop body has no context of its own. It is identified by
- * finding its enclosing function on the synchronous or asynchronous call stack.
+ * Handlers and hooks are identified by their async context. The body of a `for await` loop has no context of its own,
+ * so it is identified by finding its enclosing function on the synchronous or asynchronous call stack.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
 
+/** One call of a handler or hook. Nested calls form a chain through `outer`. */
 interface Frame {
   readonly scope: object
   readonly isFinished: () => boolean
@@ -22,7 +23,7 @@ interface CallSite {
 }
 
 const frames = new AsyncLocalStorage<Frame>()
-const DEPTH_MAX = 50
+const STACK_DEPTH_MAX = 50
 
 /**
  * Runs a handler or hook in an async context that {@link isCalledWithin} can detect.
@@ -63,8 +64,8 @@ export function callerOf(callee: (...args: never[]) => unknown): string | null {
   return callersOf(callee, 1)[0] ?? null
 }
 
-/** Returns all functions on the call stack of `callee`, including async callers. */
-export function callersOf(callee: (...args: never[]) => unknown, depth: number = DEPTH_MAX): string[] {
+/** Returns the source locations of up to `depth` functions on the call stack of `callee`, including async callers. */
+export function callersOf(callee: (...args: never[]) => unknown, depth: number = STACK_DEPTH_MAX): string[] {
   const { prepareStackTrace, stackTraceLimit } = Error
   const holder: { stack?: unknown } = {}
   try {

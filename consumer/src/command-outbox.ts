@@ -1,5 +1,7 @@
 /**
- * Collects the pending commands of each stream, so that they are sent in one message.
+ * Collects the pending commands of each fetch stream (a *session*), so that they are sent in one message. A command
+ * starts or stops fetching a partition, or grants flow-control credit in bytes. A *handle* is the number that
+ * identifies a partition on its stream.
  *
  * Memory: bounded by the number of partitions. The credits for one partition handle are summed. Stopping a partition
  * whose start is still unsent removes the start instead of adding a stop.
@@ -31,7 +33,7 @@ export class CommandOutbox {
     this.#pendingOf(sessionId).starts.push(start)
   }
 
-  grant(sessionId: number, handle: number, bytes: number): void {
+  grantCredit(sessionId: number, handle: number, bytes: number): void {
     const { credits } = this.#pendingOf(sessionId)
     credits.set(handle, (credits.get(handle) ?? 0) + bytes)
   }
@@ -56,7 +58,7 @@ export class CommandOutbox {
     }
   }
 
-  drop(sessionId: number): void {
+  discardPending(sessionId: number): void {
     this.#pending.delete(sessionId)
   }
 

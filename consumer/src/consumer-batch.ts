@@ -54,7 +54,7 @@ export class ConsumerBatch<K = Buffer, V = Buffer> implements Iterable<ConsumerR
     return count
   }
 
-  /** Errors while reading: CORRUPT_MESSAGE. */
+  /** The records within the requested range. Errors while iterating: CORRUPT_MESSAGE. */
   get records(): Iterable<ConsumerRecord<K, V>> {
     return this
   }

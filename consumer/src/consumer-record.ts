@@ -9,7 +9,7 @@ import {
 } from '@stratalog/proto/records'
 import type { BatchReadOptions } from './batch-section.ts'
 
-const UNREAD = Symbol('unread')
+const NOT_DESERIALIZED = Symbol('unread')
 
 /** Internal: returns the read options of the record's batch. */
 export let readOptionsOf: <K, V>(record: ConsumerRecord<K, V>) => BatchReadOptions<K, V>
@@ -26,8 +26,8 @@ export class ConsumerRecord<K = Buffer, V = Buffer> {
   readonly leaderEpoch: number
   readonly #view: LogRecord
   readonly #options: BatchReadOptions<K, V>
-  #key: K | null | typeof UNREAD = UNREAD
-  #value: V | null | typeof UNREAD = UNREAD
+  #key: K | null | typeof NOT_DESERIALIZED = NOT_DESERIALIZED
+  #value: V | null | typeof NOT_DESERIALIZED = NOT_DESERIALIZED
   #error: StratalogError | null = null
 
   static {
@@ -46,14 +46,15 @@ export class ConsumerRecord<K = Buffer, V = Buffer> {
 
   /** Errors: SERIALIZATION_FAILED unless `onDeserializationError` is `raw`. */
   get key(): K | null {
-    if (this.#key === UNREAD) this.#key = this.#read('key', this.#view.key, this.#options.decoding.keyDeserializer)
+    if (this.#key === NOT_DESERIALIZED)
+      this.#key = this.#deserialize('key', this.#view.key, this.#options.decoding.keyDeserializer)
     return this.#key
   }
 
   /** null = a tombstone in a compacted topic. Errors: as for `key`. */
   get value(): V | null {
-    if (this.#value === UNREAD)
-      this.#value = this.#read('value', this.#view.value, this.#options.decoding.valueDeserializer)
+    if (this.#value === NOT_DESERIALIZED)
+      this.#value = this.#deserialize('value', this.#view.value, this.#options.decoding.valueDeserializer)
     return this.#value
   }
 
@@ -82,7 +83,7 @@ export class ConsumerRecord<K = Buffer, V = Buffer> {
     return this.#error
   }
 
-  #read<T>(field: 'key' | 'value', bytes: Buffer | null, deserializer: Deserialize<T> | null): T | null {
+  #deserialize<T>(field: 'key' | 'value', bytes: Buffer | null, deserializer: Deserialize<T> | null): T | null {
     if (bytes === null) return null
     // Without a deserializer, T is Buffer; see the types in options.ts.
     if (deserializer === null) return bytes as T

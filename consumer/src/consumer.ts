@@ -24,10 +24,10 @@ import {
 import {
   type AssignOptions,
   checkAssignOptions,
-  endOf,
-  invalid,
+  invalidRequestError,
   type PartitionAssignment,
-  startOf,
+  resolveEnd,
+  resolveStart,
 } from './positions.ts'
 import { retrying } from './retrying.ts'
 import { planStart } from './start-plan.ts'
@@ -80,14 +80,14 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
    * Errors: INVALID_REQUEST for invalid arguments, or if a subscription is open; UNKNOWN_TOPIC_OR_PARTITION;
    * OFFSET_OUT_OF_RANGE under `onOutOfRange: 'fail'`; CANCELLED; CLIENT_CLOSED; network errors.
    */
-  async assign(what: AssignOptions, call: AssignCallOptions = {}): Promise<Subscription<K, V>> {
-    checkAssignOptions(what)
+  async assign(selection: AssignOptions, call: AssignCallOptions = {}): Promise<Subscription<K, V>> {
+    checkAssignOptions(selection)
     checkOptions('the call of assign', call, CALL_OPTIONS)
     const { signal } = call
     return await this.#openExclusively(signal, async () => {
       const partitions = await retrying(this.client.options.requestTimeoutMs, signal, () => {
         this.#assertOpen()
-        return this.#plan(what, signal)
+        return this.#plan(selection, signal)
       })
       throwIfAborted(signal)
       this.#assertOpen()
@@ -105,10 +105,10 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
    * INVALID_REGULAR_EXPRESSION, UNSUPPORTED_ASSIGNOR, GROUP_MAX_SIZE_REACHED; UNRELEASED_INSTANCE_ID if another member
    * holds this instance id for the whole time; CANCELLED; CLIENT_CLOSED; network errors.
    */
-  async subscribe(what: SubscribeOptions, call: AssignCallOptions = {}): Promise<GroupSubscription<K, V>> {
+  async subscribe(selection: SubscribeOptions, call: AssignCallOptions = {}): Promise<GroupSubscription<K, V>> {
     checkOptions('the call of subscribe', call, CALL_OPTIONS)
     const { signal } = call
-    const subscribe = resolveSubscribeOptions(what, this.#options.rack)
+    const subscribe = resolveSubscribeOptions(selection, this.#options.rack)
     return await this.#openExclusively(signal, async () => {
       const setup = this.#replaceSubscription(signal)
       const options = { ...setup.options, rack: subscribe.rack }
@@ -123,7 +123,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
    * Joins a group, calls `handler` for each record, and leaves the group at the end. Combines `subscribe` and the
    * subscription's `run`.
    *
-   * Resolves when the consumer is closed and all handlers have returned. Errors: as for both methods.
+   * Resolves when the consumer is closed and all handlers have returned. Errors: as for those two methods.
    */
   run<OutKey, OutValue>(options: SubscribeOptions & TransactionalRunOptions<K, V, OutKey, OutValue>): Promise<void>
   run(options: SubscribeOptions & RunOptions<K, V>): Promise<void>
@@ -155,6 +155,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     const timeoutMs = closeTimeoutOf(options)
     this.#closed = true
     void subscription?.close({ timeoutMs })
+    // `over` resolves when the subscription has finished closing.
     await subscription?.over
     if (this.#ownsClient) await this.client.close()
   }
@@ -181,7 +182,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
       const which =
         subscription instanceof GroupSubscription ? ', to a group' : ' that is being read, or was not read yet'
       const hint = 'close it first, or create another consumer to read both'
-      throw invalid(`this consumer has an open subscription${which}: ${hint}`)
+      throw invalidRequestError(`this consumer has an open subscription${which}: ${hint}`)
     }
     this.#isOpening = true
     try {
@@ -195,30 +196,31 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     }
   }
 
-  async #plan(what: AssignOptions, signal: AbortSignal | undefined): Promise<SubscriptionPartition[]> {
+  async #plan(selection: AssignOptions, signal: AbortSignal | undefined): Promise<SubscriptionPartition[]> {
     const { metadata, admin } = this.client
-    const topics = new Set([...(what.topics ?? []), ...(what.partitions ?? []).map(({ topic }) => topic)])
-    if (topics.size === 0) throw invalid('neither topics nor partitions are given: specify what to read')
-    const given = new Map<string, PartitionAssignment>()
-    for (const assignment of what.partitions ?? []) {
+    const topics = new Set([...(selection.topics ?? []), ...(selection.partitions ?? []).map(({ topic }) => topic)])
+    if (topics.size === 0) throw invalidRequestError('neither topics nor partitions are given: specify what to read')
+    const assignments = new Map<string, PartitionAssignment>()
+    for (const assignment of selection.partitions ?? []) {
       const key = checkedKeyOf(assignment)
-      if (given.has(key)) throw invalid(`partition ${assignment.partition} of ${assignment.topic} is given twice`)
-      given.set(key, assignment)
+      if (assignments.has(key))
+        throw invalidRequestError(`partition ${assignment.partition} of ${assignment.topic} is given twice`)
+      assignments.set(key, assignment)
     }
     // Bypass the cache, because a re-created topic has a new id.
     await metadata.refresh([...topics], { signal })
-    for (const name of what.topics ?? []) {
+    for (const name of selection.topics ?? []) {
       for (const { partition } of (await metadata.topic(name, { signal })).partitions) {
         const assignment = { topic: name, partition }
         const key = checkedKeyOf(assignment)
-        if (!given.has(key)) given.set(key, assignment)
+        if (!assignments.has(key)) assignments.set(key, assignment)
       }
     }
-    const requests = [...given.values()].map((assignment) => ({
+    const requests = [...assignments.values()].map((assignment) => ({
       topic: assignment.topic,
       partition: assignment.partition,
-      start: startOf(assignment, what.from),
-      end: endOf(assignment, what.until),
+      start: resolveStart(assignment, selection.from),
+      end: resolveEnd(assignment, selection.until),
     }))
     const planned = await planStart(admin, requests, this.#options.onOutOfRange, signal)
     return Promise.all(
@@ -229,9 +231,10 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
 
 /** Validates a partition's topic and number, and returns its map key. Errors: INVALID_REQUEST. */
 function checkedKeyOf({ topic, partition }: PartitionAssignment): string {
-  if (typeof topic !== 'string' || topic === '') throw invalid(`topic is ${JSON.stringify(topic)}; it must be a name`)
+  if (typeof topic !== 'string' || topic === '')
+    throw invalidRequestError(`topic is ${JSON.stringify(topic)}; it must be a name`)
   if (!Number.isInteger(partition) || partition < 0) {
-    throw invalid(`partition of ${topic} is ${String(partition)}; it must be an integer of 0 or more`)
+    throw invalidRequestError(`partition of ${topic} is ${String(partition)}; it must be an integer of 0 or more`)
   }
   return `${topic}/${partition}`
 }

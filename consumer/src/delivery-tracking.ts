@@ -1,6 +1,7 @@
 /**
- * Tracks which delivered records are processed. When a loop exits early, its current record is redelivered by default
- * in a group, but not with manual assignment. The iteration option `onLeave` overrides the default.
+ * Tracks which delivered records are processed. If the application's `for await` loop exits early, a group consumer
+ * redelivers the loop's current record by default, whereas a consumer with manual assignment does not. The iteration
+ * option `onLeave` overrides the default.
  */
 import { ConsumerBatch, sliceFrom } from './consumer-batch.ts'
 import { ConsumerRecord } from './consumer-record.ts'
@@ -18,41 +19,41 @@ export function offsetsOf<K, V>(item: Item<K, V>): { offset: number; nextOffset:
 
 /** @param onProcessingEnded called when a record is no longer being processed. */
 export function createTracker(
-  core: SubscriptionState,
-  state: PartitionState,
+  subscription: SubscriptionState,
+  partition: PartitionState,
   start: CommitPosition,
   onProcessingEnded?: () => void,
 ): OffsetTracker {
-  state.tracker = new OffsetTracker(start, {
+  partition.tracker = new OffsetTracker(start, {
     onProcessingEnded,
-    onLateFinish: ({ offset }) => state.returned.remove(offset),
+    onLateFinish: ({ offset }) => partition.returned.remove(offset),
     onAbandoned: (entry) => {
       const { item, offset, generation } = entry
       if (item instanceof ConsumerBatch && offset > item.baseOffset) entry.item = sliceFrom(item, offset)
-      core.returnItem(state, generation, offset, { item: entry.item, dismiss: () => entry.finish() })
+      subscription.returnItem(partition, generation, offset, { item: entry.item, dismiss: () => entry.finish() })
     },
   })
-  return state.tracker
+  return partition.tracker
 }
 
 /**
  * Marks an item as being processed. Must be called when the item is delivered or redelivered.
- * @param sinceMs see {@link DeliveredEntry}.
+ * @param sinceMs when processing started; null if the item is still waiting. See {@link DeliveredEntry}.
  */
 export function trackDelivery<K, V>(
   tracker: OffsetTracker,
-  state: PartitionState,
+  partition: PartitionState,
   item: Item<K, V>,
   sinceMs: number | null,
 ): DeliveredEntry {
-  const entry = trackRedelivery(tracker, item, sinceMs) ?? trackFirstDelivery(tracker, state, item, sinceMs)
+  const entry = trackRedelivery(tracker, item, sinceMs) ?? trackFirstDelivery(tracker, partition, item, sinceMs)
   entry.item = item
-  entry.generation = state.generation
+  entry.generation = partition.generation
   entry.lastOffset = item instanceof ConsumerBatch ? item.lastOffset : item.offset
   return entry
 }
 
-/** Marks a record, a batch, or a batch up to one of its records (inclusive) as processed. */
+/** Marks a record or a batch as processed. For a record within a delivered batch, this includes the earlier records. */
 export function markProcessed<K, V>(tracker: OffsetTracker, item: Item<K, V>): void {
   const { offset, nextOffset } = offsetsOf(item)
   tracker.finishRange(offset, nextOffset)
@@ -81,7 +82,7 @@ function trackRedelivery<K, V>(
 
 function trackFirstDelivery<K, V>(
   tracker: OffsetTracker,
-  state: PartitionState,
+  partition: PartitionState,
   item: Item<K, V>,
   sinceMs: number | null,
 ): DeliveredEntry {
@@ -91,6 +92,6 @@ function trackFirstDelivery<K, V>(
   // If the item spans several offsets, its `nextOffset` may lie past control batches that a later leader wrote. Use the
   // later epoch then, so that the committed position is not mistaken for log truncation.
   const spansOneOffset = nextOffset === offset + 1
-  const leaderEpoch = spansOneOffset ? item.leaderEpoch : Math.max(item.leaderEpoch, state.lastEpoch)
+  const leaderEpoch = spansOneOffset ? item.leaderEpoch : Math.max(item.leaderEpoch, partition.lastEpoch)
   return tracker.deliver(offset, nextOffset, leaderEpoch, sinceMs)
 }

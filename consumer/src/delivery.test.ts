@@ -214,7 +214,7 @@ describe('corruption', () => {
     const harness = new DeliveryHarness({}, { verifyCrc: true })
     const state = harness.add(0)
     const starts = (): (boolean | null | undefined)[] =>
-      harness.core.drain(1)?.starts.map(({ checksCrc }) => checksCrc) ?? []
+      harness.core.drainCommands(1)?.starts.map(({ checksCrc }) => checksCrc) ?? []
     assert.deepEqual(starts(), [true])
     harness.feed(state, Buffer.concat([batchOf(0, 3), damaged(3), batchOf(6, 3)]), 9)
     const iterator = new RecordIterator(harness.source, {})
@@ -269,7 +269,7 @@ describe('corruption', () => {
   })
 })
 
-describe('deserialisers', () => {
+describe('deserializers', () => {
   const valueDeserializer = jsonDeserializer<number>()
   // Record 1 is no JSON.
   const bytes = Buffer.concat([batchOf(0, 1), batchOf(1, 1, 'none', '{'), batchOf(2, 1)])

@@ -2,10 +2,11 @@
  * Delivers buffered batches: chooses the next partition and opens its next batch.
  *
  * Partitions are served round-robin, one batch at a time. A partly read batch stays open when a loop exits or its
- * partition is paused, and the next iteration continues after the last delivered record. Returned items (records or
- * batches at which an earlier loop exited) are delivered first.
+ * partition is paused, and the next iteration continues after the last delivered record. *Returned* items are delivered
+ * first. These are records or batches that an earlier loop of the application exited without processing.
  *
- * Invariant: a cursor is held by at most one iterator. It is in the ready queue at most once, and never while held.
+ * Invariant: a partition's cursor is held by at most one iterator. It is in the ready queue at most once, and never
+ * while held.
  * Invariant: in the whole subscription, at most one batch is decompressed ahead of its turn.
  */
 import type { StratalogError } from '@stratalog/proto'
@@ -28,30 +29,40 @@ export class PartitionCursor<K, V> {
   /** Notified when a record may be available, and when the partition or subscription ends. */
   readonly signal: ChangeSignal = new ChangeSignal()
   open: OpenBatch<K, V> | null = null
-  held = false
-  queued = false
+  isHeld = false
+  isInReadyQueue = false
 
   constructor(state: PartitionState) {
     this.state = state
   }
 
   /** Whether an iterator may acquire this cursor: it is not held, and its partition has something to deliver. */
-  get available(): boolean {
+  get isAvailable(): boolean {
     const { state } = this
-    return !this.held && !state.withheld && (state.deliverable || (this.#isOpenBatchCurrent && !state.onlyReturned))
+    return (
+      !this.isHeld &&
+      !state.isPausedOrHalted &&
+      (state.deliverable || (this.#isOpenBatchCurrent && !state.redeliversOnly))
+    )
   }
 
   /** Whether this cursor may have another record without a new `acquire`. */
   get hasMore(): boolean {
-    return this.state.returned.size > 0 || (this.open !== null && !this.open.exhausted)
+    return this.state.returned.size > 0 || (this.open !== null && !this.open.isExhausted)
   }
 
-  /** Returns the next record of the open batch; null if it has no more, or after a pause, halt or seek. */
+  /** Returns the next record of the open batch; null if it has no more, if delivery is suspended, or after a seek. */
   nextRecord(): ConsumerRecord<K, V> | null {
-    const { open, state } = this
-    if (open === null || state.withheld || state.onlyReturned || open.taken.generation !== state.generation) return null
-    const record = open.walk.next()
-    if (record === null) open.exhausted = true
+    const { open: openBatch, state } = this
+    if (
+      openBatch === null ||
+      state.isPausedOrHalted ||
+      state.redeliversOnly ||
+      openBatch.taken.generation !== state.generation
+    )
+      return null
+    const record = openBatch.walk.next()
+    if (record === null) openBatch.isExhausted = true
     else state.position = record.offset + 1
     return record
   }
@@ -65,12 +76,13 @@ export interface OpenBatch<K, V> {
   readonly taken: TakenBatch
   readonly options: BatchReadOptions<K, V>
   readonly walk: RecordWalk<K, V>
-  exhausted: boolean
+  isExhausted: boolean
 }
 
 /** `wait` = no batch is ready now; `end` = no more batches will arrive. */
 export type Acquired<K, V> = PartitionCursor<K, V> | Promise<PartitionCursor<K, V> | null> | 'wait' | 'end'
 
+/** A batch that is being decompressed before its turn. `section` resolves with its uncompressed records. */
 interface OpenedAhead<K, V> {
   readonly cursor: PartitionCursor<K, V>
   readonly generation: number
@@ -88,12 +100,17 @@ export class Delivery<K, V> {
   readonly signal: ChangeSignal = new ChangeSignal()
   /** Number of active iterations. */
   readerCount = 0
+  /** Whether any iteration has started. */
   wasRead = false
   #closed: { readonly error: StratalogError | null } | null = null
   #openedAhead: OpenedAhead<K, V> | null = null
 
-  constructor(core: SubscriptionState, options: DeliveryOptions<K, V>, onSkipped: (error: StratalogError) => void) {
-    this.#subscriptionState = core
+  constructor(
+    subscriptionState: SubscriptionState,
+    options: DeliveryOptions<K, V>,
+    onSkipped: (error: StratalogError) => void,
+  ) {
+    this.#subscriptionState = subscriptionState
     this.#options = options
     this.#onSkipped = onSkipped
   }
@@ -137,8 +154,8 @@ export class Delivery<K, V> {
   acquire(): Acquired<K, V> {
     if (this.#isClosedOrThrow()) return 'end'
     for (let cursor = this.#ready.shift(); cursor !== undefined; cursor = this.#ready.shift()) {
-      cursor.queued = false
-      if (!cursor.available) continue
+      cursor.isInReadyQueue = false
+      if (!cursor.isAvailable) continue
       const opened = this.#open(cursor)
       if (opened !== null) return opened
     }
@@ -147,7 +164,7 @@ export class Delivery<K, V> {
 
   acquireFrom(cursor: PartitionCursor<K, V>): Acquired<K, V> {
     if (this.#isClosedOrThrow()) return 'end'
-    if (cursor.available) {
+    if (cursor.isAvailable) {
       const opened = this.#open(cursor)
       if (opened !== null) return opened
     }
@@ -157,24 +174,25 @@ export class Delivery<K, V> {
   /** Releases a held cursor. Its batch stays open unless it was fully delivered. */
   release(cursor: PartitionCursor<K, V>): void {
     const { open, state } = cursor
-    cursor.held = false
+    cursor.isHeld = false
     if (open !== null && open.taken.generation !== state.generation) {
       cursor.open = null
-    } else if (open?.exhausted === true) {
+    } else if (open?.isExhausted === true) {
       cursor.open = null
       this.#subscriptionState.finish(state, open.taken)
     }
-    if (cursor.available) this.onReady(state)
+    if (cursor.isAvailable) this.onReady(state)
   }
 
   /** Returns the rest of a held cursor's batch, which then counts as delivered. */
   takeRemainingBatch(cursor: PartitionCursor<K, V>): ConsumerBatch<K, V> | null {
     const { open, state } = cursor
-    if (open === null || state.withheld || state.onlyReturned || open.taken.generation !== state.generation) return null
-    open.exhausted = true
+    if (open === null || state.isPausedOrHalted || state.redeliversOnly || open.taken.generation !== state.generation)
+      return null
+    open.isExhausted = true
     const fromOffset = Math.max(state.position, open.options.fromOffset)
-    const isRead = fromOffset > open.taken.header.lastOffset || fromOffset >= (open.taken.endOffset ?? Infinity)
-    return isRead ? null : new ConsumerBatch({ ...open.options, fromOffset })
+    const isFullyRead = fromOffset > open.taken.header.lastOffset || fromOffset >= (open.taken.endOffset ?? Infinity)
+    return isFullyRead ? null : new ConsumerBatch({ ...open.options, fromOffset })
   }
 
   /**
@@ -183,7 +201,7 @@ export class Delivery<K, V> {
    */
   failCorruptBatch(cursor: PartitionCursor<K, V>, error: StratalogError): StratalogError {
     cursor.open = null
-    cursor.held = false
+    cursor.isHeld = false
     this.#subscriptionState.failNow(cursor.state, error)
     return error
   }
@@ -191,7 +209,7 @@ export class Delivery<K, V> {
   #open(cursor: PartitionCursor<K, V>): PartitionCursor<K, V> | Promise<PartitionCursor<K, V> | null> | null {
     const { state } = cursor
     if (state.returned.size > 0 || (cursor.open !== null && cursor.open.taken.generation === state.generation)) {
-      cursor.held = true
+      cursor.isHeld = true
       return cursor
     }
     cursor.open = null
@@ -201,11 +219,11 @@ export class Delivery<K, V> {
       this.#enqueue(cursor)
       throw state.failure
     }
-    cursor.held = true
+    cursor.isHeld = true
     try {
-      const section = this.#section(taken)
-      if (section instanceof Promise) return this.#openLater(cursor, taken, section)
-      this.#begin(cursor, taken, section)
+      const section = this.#openSection(taken)
+      if (section instanceof Promise) return this.#openWhenDecompressed(cursor, taken, section)
+      this.#setOpenBatch(cursor, taken, section)
     } catch (error) {
       if (this.#tryRefetch(cursor, error)) return null
       throw this.failCorruptBatch(cursor, corruptRecord(state, state.position, error, taken.nextOffset))
@@ -213,7 +231,7 @@ export class Delivery<K, V> {
     return cursor
   }
 
-  async #openLater(
+  async #openWhenDecompressed(
     cursor: PartitionCursor<K, V>,
     taken: TakenBatch,
     pending: Promise<BatchSection>,
@@ -222,7 +240,7 @@ export class Delivery<K, V> {
     try {
       const section = await pending
       if (taken.generation === state.generation) {
-        this.#begin(cursor, taken, section)
+        this.#setOpenBatch(cursor, taken, section)
         return cursor
       }
     } catch (error) {
@@ -234,7 +252,7 @@ export class Delivery<K, V> {
     return null
   }
 
-  #begin(cursor: PartitionCursor<K, V>, taken: TakenBatch, section: BatchSection): void {
+  #setOpenBatch(cursor: PartitionCursor<K, V>, taken: TakenBatch, section: BatchSection): void {
     const { topic, partition } = cursor.state
     const { header, fromOffset, endOffset, nextOffset, servingEpoch } = taken
     const options = {
@@ -249,7 +267,7 @@ export class Delivery<K, V> {
       decoding: this.#options,
       onSkipped: this.#onSkipped,
     }
-    cursor.open = { taken, options, walk: new RecordWalk(options), exhausted: false }
+    cursor.open = { taken, options, walk: new RecordWalk(options), isExhausted: false }
     this.#openAhead(cursor)
   }
 
@@ -269,11 +287,11 @@ export class Delivery<K, V> {
   #tryRefetch(cursor: PartitionCursor<K, V>, error: unknown): boolean {
     if (!(error instanceof CorruptMessageError) || !this.#subscriptionState.fetchAgain(cursor.state)) return false
     cursor.open = null
-    cursor.held = false
+    cursor.isHeld = false
     return true
   }
 
-  #section(taken: TakenBatch): BatchSection | Promise<BatchSection> {
+  #openSection(taken: TakenBatch): BatchSection | Promise<BatchSection> {
     const ahead = this.#openedAhead
     if (ahead !== null && ahead.bytes === taken.bytes && ahead.bytePosition === taken.bytePosition) {
       this.#openedAhead = null
@@ -285,10 +303,11 @@ export class Delivery<K, V> {
   /** Decompresses the next batch in the thread pool while the application processes the current one. */
   #openAhead(current: PartitionCursor<K, V>): void {
     const ahead = this.#openedAhead
-    if (ahead !== null && !ahead.cursor.state.withheld && ahead.generation === ahead.cursor.state.generation) return
+    if (ahead !== null && !ahead.cursor.state.isPausedOrHalted && ahead.generation === ahead.cursor.state.generation)
+      return
     this.#openedAhead = null
     const cursor = this.#ready[0] ?? current
-    if (cursor !== current && !cursor.available) return
+    if (cursor !== current && !cursor.isAvailable) return
     const next = cursor === current || cursor.open === null ? this.#subscriptionState.peek(cursor.state) : null
     if (next === null || next.header.control || !decompressesInThreadPool(next.header)) return
     const { bytes, bytePosition, header } = next
@@ -303,8 +322,8 @@ export class Delivery<K, V> {
   }
 
   #enqueue(cursor: PartitionCursor<K, V>): void {
-    if (cursor.queued || !cursor.available) return
-    cursor.queued = true
+    if (cursor.isInReadyQueue || !cursor.isAvailable) return
+    cursor.isInReadyQueue = true
     this.#ready.push(cursor)
   }
 

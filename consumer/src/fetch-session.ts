@@ -8,10 +8,11 @@ import type { StreamCommands } from './command-outbox.ts'
 import { FetchStream } from './fetch-stream.ts'
 
 /** Upper bounds of a command's size on the wire, for the stream's write budget. */
-const START_BYTES = 128
-const COMMAND_BYTES = 24
+const START_COMMAND_BYTES = 128
+const CREDIT_OR_STOP_BYTES = 24
 
 export interface SessionHandlers {
+  /** Removes and returns the commands that are waiting to be sent on this session. */
   readonly drain: (session: FetchSession) => StreamCommands | null
   readonly onData: (session: FetchSession, data: readonly stratalog.v1.FetchData.$Properties[]) => void
   /** `error` is null if the broker ended the stream cleanly. Not called after `close`. */
@@ -24,8 +25,9 @@ export class FetchSession {
   readonly name: string
   readonly #handlers: SessionHandlers
   readonly #stream: FetchStream
-  #isScheduled = false
+  #isSendScheduled = false
   #isWriteBufferFull = false
+  /** Whether the broker has responded on this stream. Set by the fetcher. */
   hasResponded = false
   readonly openedMs: number = performance.now()
 
@@ -51,10 +53,10 @@ export class FetchSession {
 
   /** Sends the pending commands in a microtask, unless the stream's write buffer is full. */
   schedule(): void {
-    if (this.#isScheduled || this.#isWriteBufferFull) return
-    this.#isScheduled = true
+    if (this.#isSendScheduled || this.#isWriteBufferFull) return
+    this.#isSendScheduled = true
     queueMicrotask(() => {
-      this.#isScheduled = false
+      this.#isSendScheduled = false
       this.#send()
     })
   }
@@ -70,7 +72,7 @@ export class FetchSession {
     if (commands === null) return
     const { starts, credits, stops } = commands
     if (starts.length + credits.length + stops.length === 0) return
-    const bytes = starts.length * START_BYTES + (credits.length + stops.length) * COMMAND_BYTES
+    const bytes = starts.length * START_COMMAND_BYTES + (credits.length + stops.length) * CREDIT_OR_STOP_BYTES
     this.#isWriteBufferFull = !this.#stream.write(commands, bytes)
   }
 }

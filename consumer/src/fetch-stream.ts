@@ -1,10 +1,11 @@
 /**
- * A fetch stream to one broker. When the broker has much to send, responses and credit move to a data connection (a
- * plain socket without gRPC), which halves their CPU cost. If the broker offers no data connection, or the connection
- * fails to open, the stream continues unchanged.
+ * A fetch stream to one broker. When the broker has much to send, the stream is upgraded: responses and flow control
+ * credit move to a data connection (a plain socket without gRPC), which halves their CPU cost. If the broker offers no
+ * data connection, or the connection fails to open, the stream continues over gRPC.
  *
- * Invariant: credit for a partition handle never reaches the broker before the handle's start command. Credit may
- * arrive after the stop command, which the broker tolerates.
+ * A handle is the number that identifies a fetched partition within the stream.
+ * Invariant: credit for a handle never reaches the broker before the handle's start command. Credit may arrive after
+ * the stop command, which the broker tolerates.
  */
 import {
   type BrokerAddress,
@@ -40,7 +41,7 @@ export class FetchStream {
   readonly #handlers: FetchStreamHandlers
   readonly #stream: BrokerStream<FetchRequest, stratalog.v1.FetchResponse>
   readonly #suspectBrokers: Set<string>
-  readonly #name: string
+  readonly #brokerAddressText: string
   /** Handles whose start the broker may not have seen yet. The broker responds to every start. */
   readonly #pendingStarts = new Set<number>()
   /** Batch bytes received on the gRPC stream itself. */
@@ -57,7 +58,7 @@ export class FetchStream {
     this.#handlers = handlers
     this.#suspectBrokers = SUSPECT_BROKERS.get(client) ?? new Set()
     SUSPECT_BROKERS.set(client, this.#suspectBrokers)
-    this.#name = formatAddress(broker)
+    this.#brokerAddressText = formatAddress(broker)
     // An in-process broker needs no data connection.
     this.#hasRequestedUpgrade = client.options.transport !== null
     this.#stream = client.openStream(FetchService.fetchStream, broker, 'fetch', {
@@ -104,7 +105,8 @@ export class FetchStream {
 
   get #mayRequestUpgrade(): boolean {
     return (
-      !this.#hasRequestedUpgrade && (!this.#suspectBrokers.has(this.#name) || this.#batchBytes >= SUSPECT_RETRY_BYTES)
+      !this.#hasRequestedUpgrade &&
+      (!this.#suspectBrokers.has(this.#brokerAddressText) || this.#batchBytes >= SUSPECT_RETRY_BYTES)
     )
   }
 
@@ -116,7 +118,7 @@ export class FetchStream {
   #onResponse({ data, dataTicket, dataMoves }: stratalog.v1.FetchResponse): void {
     for (const { recordBatches } of data) this.#batchBytes += recordBatches?.length ?? 0
     if (data.length > 0) this.#onData(data)
-    if (dataTicket.length > 0) this.#open(dataTicket)
+    if (dataTicket.length > 0) this.#openDataConnection(dataTicket)
     if (dataMoves) this.#upgrade()
   }
 
@@ -125,10 +127,10 @@ export class FetchStream {
     this.#handlers.onData(data)
   }
 
-  #open(ticket: Uint8Array): void {
+  #openDataConnection(ticket: Uint8Array): void {
     this.#dataConnection = this.#client.openData(this.#broker, ticket, {
       onResponse: ({ data }) => {
-        this.#suspectBrokers.delete(this.#name)
+        this.#suspectBrokers.delete(this.#brokerAddressText)
         this.#onData(data ?? [])
       },
       onEnd: (error) => {
@@ -143,7 +145,7 @@ export class FetchStream {
   #upgrade(): void {
     this.#isUpgraded = true
     // The broker stays suspect until the data connection delivers its first response.
-    this.#suspectBrokers.add(this.#name)
+    this.#suspectBrokers.add(this.#brokerAddressText)
     if (this.#dataConnection === null) this.#fail(new StratalogError('NETWORK_EXCEPTION'))
     else this.#dataConnection.begin()
   }

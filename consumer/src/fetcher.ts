@@ -42,6 +42,7 @@ export interface FetcherOptions {
 
 interface Failure {
   readonly count: number
+  /** The `performance.now()` time at which the backoff ends. */
   readonly dueMs: number
   readonly error: StratalogError | null
 }
@@ -66,7 +67,7 @@ export class Fetcher {
     this.#options = options
     this.#silentBrokers = new SilentBrokers({
       client,
-      core,
+      subscriptionState: core,
       sessions: this.#sessions,
       stallTimeoutMs,
       signal: this.#closing.signal,
@@ -78,7 +79,7 @@ export class Fetcher {
       this.attachDetached()
     })
     this.#sessionHandlers = {
-      drain: (session) => core.drain(session.id),
+      drain: (session) => core.drainCommands(session.id),
       onData: (session, data) => this.#onData(session, data),
       onEnd: (session, error) => this.#onEnd(session, error),
     }
@@ -89,6 +90,7 @@ export class Fetcher {
     this.attachDetached()
   }
 
+  /** Called when the subscription has queued commands for a session's fetch stream. Makes the session send them. */
   onCommands(sessionId: number): void {
     this.#sessions.get(sessionId)?.schedule()
   }
@@ -117,7 +119,7 @@ export class Fetcher {
     this.attachDetached()
   }
 
-  forget(partition: PartitionState): void {
+  removePartition(partition: PartitionState): void {
     this.#failures.delete(partition)
     this.#silentBrokers.unwatch(partition)
     this.#replicas.removePartition(partition)
@@ -250,10 +252,10 @@ export class Fetcher {
       }
     }
     if (error.retriable) this.#preconnectReplicas([partition])
-    // Only the leader's errors are final.
+    // An error from a follower is always retried; only an error from the leader can fail the partition.
     if (this.#replicas.isOnFollower(partition)) this.#retryLater(partition, error)
     else if (error.code === 'OFFSET_OUT_OF_RANGE') this.#onOutOfRange(partition, error)
-    // A starting broker does not know every partition yet, so let a metadata refresh decide.
+    // A starting broker does not know every partition yet. The retry refreshes the metadata, which shows if it exists.
     else if (error.code === 'UNKNOWN_TOPIC_OR_PARTITION') this.#retryLater(partition, error)
     else this.#retryOrFail(partition, error)
     this.attachDetached()
@@ -265,8 +267,9 @@ export class Fetcher {
     const bounds = boundsOf(cause, partition.bounds)
     const error = outOfRangeError(partition, requestedOffset, bounds, cause)
     partition.bounds = bounds
-    // Retention overtook the first fetch, so `earliest` or a timestamp now means the first remaining record.
-    if (partition.isAtSymbolicStart && requestedOffset < bounds.logStartOffset)
+    // The start offset was resolved from a symbolic position, such as `earliest` or a timestamp, and retention deleted
+    // it before the first fetch. Start at the first remaining record.
+    if (partition.isAtResolvedStart && requestedOffset < bounds.logStartOffset)
       core.reset(partition, bounds.logStartOffset)
     else if (onOutOfRange === 'fail') core.fail(partition, error)
     else this.#reset(partition, onOutOfRange === 'earliest' ? bounds.logStartOffset : bounds.visibleEnd, error)
@@ -303,13 +306,13 @@ export class Fetcher {
   #onEnd(session: FetchSession, error: StratalogError | null): void {
     const { emit, onClientClosed } = this.#options
     if (this.#closing.signal.aborted) return
-    const lost = this.#drop(session)
+    const detachedPartitions = this.#removeSession(session)
     if (error?.code === 'CLIENT_CLOSED') {
       onClientClosed(error)
       return
     }
-    this.#preconnectReplicas(lost)
-    for (const partition of lost) {
+    this.#preconnectReplicas(detachedPartitions)
+    for (const partition of detachedPartitions) {
       if (error === null || this.#replicas.isOnFollower(partition)) this.#retryLater(partition, error)
       else this.#retryOrFail(partition, error)
     }
@@ -331,7 +334,7 @@ export class Fetcher {
     }
   }
 
-  #drop(session: FetchSession): PartitionState[] {
+  #removeSession(session: FetchSession): PartitionState[] {
     this.#sessions.delete(session.id)
     if (this.#sessionsByAddress.get(session.name) === session) this.#sessionsByAddress.delete(session.name)
     this.#silentBrokers.unwatch(session)
@@ -342,10 +345,10 @@ export class Fetcher {
   #onStalled(sessions: readonly FetchSession[], partitions: readonly PartitionState[]): void {
     const replaced = new Set<PartitionState>()
     for (const session of sessions) {
-      const lost = this.#drop(session)
+      const detachedPartitions = this.#removeSession(session)
       session.close({ silent: true })
-      const error = this.#emitStalled(session.name, lost, null)
-      for (const partition of lost) {
+      const error = this.#emitStalled(session.name, detachedPartitions, null)
+      for (const partition of detachedPartitions) {
         this.#retryLater(partition, error)
         replaced.add(partition)
       }
@@ -377,8 +380,8 @@ export class Fetcher {
 }
 
 /**
- * Returns a partition's batches as a Buffer. If they are less than half of their message, they are copied, so that an
- * unread partition retains at most twice its buffered bytes.
+ * Returns a partition's batches as a Buffer. They are copied if they make up less than half of the response, because a
+ * slice would keep the whole response in memory. An unread partition thus retains at most twice its buffered bytes.
  */
 function copyIfSmallPart(batches: Uint8Array | null, messageBytes: number): Buffer | null {
   if (batches === null || batches.length === 0) return null

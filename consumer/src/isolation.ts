@@ -9,7 +9,7 @@ export type Isolation = 'committed' | 'uncommitted'
 
 export const ISOLATIONS: readonly Isolation[] = ['committed', 'uncommitted']
 
-/** Returns the field for a FetchStart. It is unset for `committed`, as in releases without transactions. */
+/** Returns the `isolation` field of a FetchStart message. `committed` leaves it unset, as older releases do. */
 export function isolationField(isolation: Isolation): Pick<stratalog.v1.FetchStart.$Properties, 'isolation'> {
   return isolation === 'committed' ? {} : { isolation: stratalog.v1.Isolation.ISOLATION_UNCOMMITTED }
 }

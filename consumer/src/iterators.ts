@@ -1,4 +1,9 @@
-/** The iterators over a subscription or one of its partitions: record by record, and batch by batch. */
+/**
+ * The iterators over a subscription or one of its partitions: record by record, and batch by batch.
+ *
+ * A record or batch is *returned* if the application's loop exited without processing it. Returned items are
+ * redelivered before the partition's other records.
+ */
 import { tracingChannel } from 'node:diagnostics_channel'
 import { isTraced } from '@stratalog/client'
 import { batchOf, ConsumerBatch } from './consumer-batch.ts'
@@ -45,7 +50,7 @@ class BatchTracer<K, V> {
 
 export class RecordIterator<K, V> extends PullIterator<K, V, ConsumerRecord<K, V>> {
   protected override nextOf(cursor: PartitionCursor<K, V>): ConsumerRecord<K, V> | null {
-    if (cursor.state.returned.size > 0) return returnedRecord(cursor)
+    if (cursor.state.returned.size > 0) return takeReturnedRecord(cursor)
     return cursor.nextRecord()
   }
 }
@@ -65,15 +70,15 @@ export class BatchIterator<K, V> extends PullIterator<K, V, ConsumerBatch<K, V>>
   }
 
   protected override nextOf(cursor: PartitionCursor<K, V>, delivery: Delivery<K, V>): ConsumerBatch<K, V> | null {
-    if (cursor.state.returned.size > 0) return returnedBatch(cursor)
+    if (cursor.state.returned.size > 0) return takeReturnedBatch(cursor)
     return delivery.takeRemainingBatch(cursor)
   }
 }
 
 /** Returns the first record to redeliver; a returned batch is redelivered record by record. Errors: CORRUPT_MESSAGE. */
-function returnedRecord<K, V>(cursor: PartitionCursor<K, V>): ConsumerRecord<K, V> | null {
-  const { returned, withheld } = cursor.state
-  for (let first = returned.first; first !== undefined && !withheld; first = returned.first) {
+function takeReturnedRecord<K, V>(cursor: PartitionCursor<K, V>): ConsumerRecord<K, V> | null {
+  const { returned, isPausedOrHalted } = cursor.state
+  for (let first = returned.first; first !== undefined && !isPausedOrHalted; first = returned.first) {
     // Returned items were delivered by this subscription, so their types are K and V.
     const item = first.item as ConsumerRecord<K, V> | ConsumerBatch<K, V>
     const offset = returned.firstOffset ?? 0
@@ -86,13 +91,13 @@ function returnedRecord<K, V>(cursor: PartitionCursor<K, V>): ConsumerRecord<K, 
     for (const record of records) returned.add(record.offset, { item: record, dismiss: first.dismiss })
     if (records.length === 0) first.dismiss()
   }
-  return cursor.state.withheld ? null : cursor.nextRecord()
+  return cursor.state.isPausedOrHalted ? null : cursor.nextRecord()
 }
 
-function returnedBatch<K, V>(cursor: PartitionCursor<K, V>): ConsumerBatch<K, V> | null {
-  const { returned, withheld } = cursor.state
+function takeReturnedBatch<K, V>(cursor: PartitionCursor<K, V>): ConsumerBatch<K, V> | null {
+  const { returned, isPausedOrHalted } = cursor.state
   const { first, firstOffset } = returned
-  if (first === undefined || firstOffset === null || withheld) return null
+  if (first === undefined || firstOffset === null || isPausedOrHalted) return null
   returned.remove(firstOffset)
   const item = first.item as ConsumerRecord<K, V> | ConsumerBatch<K, V>
   return item instanceof ConsumerBatch ? item : batchOf(item)

@@ -23,8 +23,8 @@ export interface ConsumerOptions<K = Buffer, V = Buffer> {
    */
   readonly prefetchBytesMax?: number | undefined
   /**
-   * Maximum share of one partition; 1 byte..1 GiB, default 8 MiB. The broker rejects values above its
-   * `limits.fetch.credit.bytes.max` (16 MiB by default).
+   * Upper limit on one partition's share of `prefetchBytesMax`; 1 byte..1 GiB, default 8 MiB. The broker rejects values
+   * above its `limits.fetch.credit.bytes.max` (16 MiB by default).
    */
   readonly partitionCreditBytes?: number | undefined
   /**
@@ -34,8 +34,8 @@ export interface ConsumerOptions<K = Buffer, V = Buffer> {
    */
   readonly onOutOfRange?: OutOfRangePolicy | undefined
   /**
-   * `committed` (the default) delivers a transaction's records once it commits. `uncommitted` also delivers those of
-   * open and aborted transactions.
+   * `committed` (the default) delivers a transaction's records once it commits. `uncommitted` also delivers the records
+   * of open and aborted transactions.
    */
   readonly isolation?: Isolation | undefined
   /**
@@ -80,6 +80,7 @@ const OPTIONS: OptionNames<ConsumerOptions> = {
   verifyCrc: true,
 }
 
+/** Error hints for options that belong to `subscribe` or `assign` instead. */
 const ADVICE: Advice = {
   group: 'a group is joined with consumer.subscribe({ group, topics, from })',
   groupId: 'a group is joined with consumer.subscribe({ group, topics, from })',
@@ -95,7 +96,7 @@ export const CONSUMER_OPTIONS_ADVICE: Advice = {
   ),
 }
 
-/** Options with their defaults. */
+/** An options type after defaults are applied, so that every option has a value. */
 export type Resolved<Options> = { readonly [Name in keyof Options]-?: Exclude<Options[Name], undefined> }
 
 export interface ResolvedConsumerOptions<K, V>

@@ -3,8 +3,8 @@ import { StratalogError, type TopicPartition } from '@stratalog/proto'
 import type { PartitionBounds } from './partition-state.ts'
 
 /**
- * Whether the offset is valid. Offsets up to the high watermark are valid, because a reader that has skipped control
- * batches is positioned there.
+ * Whether the offset is valid. Offsets between the last data record and the high watermark are valid, because a reader
+ * is positioned there after it has skipped trailing control batches.
  */
 export function isInRange(offset: number, bounds: PartitionBounds): boolean {
   return offset >= bounds.logStartOffset && offset <= Math.max(bounds.visibleEnd, bounds.highWatermark)
@@ -13,16 +13,16 @@ export function isInRange(offset: number, bounds: PartitionBounds): boolean {
 /** @param cause the broker's own error, if there is one. */
 export function outOfRangeError(
   { topic, partition }: TopicPartition,
-  asked: number,
+  requestedOffset: number,
   { logStartOffset, visibleEnd }: PartitionBounds,
   cause?: StratalogError,
 ): StratalogError {
   let reason = cause?.message ?? 'the log was truncated and written again since it was read'
-  if (asked < logStartOffset) reason = 'those records have been deleted'
-  else if (asked > visibleEnd) reason = 'nothing has been written there yet, or the log was truncated'
-  const text = `offset ${asked} of ${topic}-${partition} is outside the valid range ${logStartOffset}..${visibleEnd}: ${reason}`
+  if (requestedOffset < logStartOffset) reason = 'those records have been deleted'
+  else if (requestedOffset > visibleEnd) reason = 'nothing has been written there yet, or the log was truncated'
+  const text = `offset ${requestedOffset} of ${topic}-${partition} is outside the valid range ${logStartOffset}..${visibleEnd}: ${reason}`
   const bounds = { logStartOffset: String(logStartOffset), visibleEnd: String(visibleEnd) }
-  const metadata = { ...cause?.metadata, asked: String(asked), ...bounds }
+  const metadata = { ...cause?.metadata, asked: String(requestedOffset), ...bounds }
   return new StratalogError('OFFSET_OUT_OF_RANGE', text, { topic, partition, cause, metadata })
 }
 

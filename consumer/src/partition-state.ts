@@ -1,7 +1,7 @@
 /**
  * The state of one partition of a subscription: the delivery and fetch positions, the data buffered between them, and
- * the credit that the leader holds. Only SubscriptionState modifies this state, except that Delivery advances
- * `position` within a batch.
+ * the flow-control credit (bytes that the leader may still send). Only SubscriptionState modifies this state, except
+ * that Delivery advances `position` within a batch.
  *
  * ```
  *     delivered          taken batch        buffered slices             in flight, not yet committed ...
@@ -9,8 +9,8 @@
  *              position          taken.nextOffset        fetchPosition
  * ```
  * Invariant: offsets do not decrease from slice to slice, except where the out-of-range policy has moved the position.
- * Invariant: outstandingBytes + bufferedBytes is at most the partition's prefetch window at the time of the last credit
- * grant. A batch that exceeds the remaining credit makes outstandingBytes negative by at most its size.
+ * Invariant: unusedCreditBytes + bufferedBytes is at most the partition's prefetch window at the time of the last
+ * credit grant. A batch that exceeds the remaining credit makes unusedCreditBytes negative by at most its size.
  * Invariant: handle is set exactly while phase is `attached`.
  */
 import type { StratalogError, TopicPartition } from '@stratalog/proto'
@@ -19,8 +19,8 @@ import type { OffsetTracker } from './group/offset-tracker.ts'
 import { ReturnedItems } from './returned-items.ts'
 
 /**
- * - `detached`: the fetcher looks for its leader.
- * - `attached`: started on the stream `sessionId` under `handle`.
+ * - `detached`: the fetcher is looking for the partition's leader.
+ * - `attached`: being fetched on the stream `sessionId`, within which `handle` identifies the partition.
  * - `resolving`: the offset of a seek is being looked up.
  * - `complete`: everything up to `endOffset` has arrived.
  * - `failed`: `failure` is thrown after the buffered records, until a seek.
@@ -45,6 +45,7 @@ export interface FetchedSlice {
   /** The position in `bytes` of the next batch to take. */
   cursor: number
   readonly nextOffset: number
+  /** Epoch of the leader that sent the slice. */
   readonly servingEpoch: number
 }
 
@@ -59,6 +60,7 @@ export interface TakenBatch {
   readonly nextOffset: number
   /** Epoch of the leader that sent it. */
   readonly servingEpoch: number
+  /** The partition's `generation` when the batch was taken, to detect a seek since then. */
   readonly generation: number
 }
 
@@ -82,21 +84,21 @@ export interface PartitionStart extends TopicPartition {
    * Whether `offset` was resolved from `earliest`, `latest` or a timestamp. If so, and retention deletes that offset
    * before a record is read, reading starts at the new log start instead of failing.
    */
-  readonly isSymbolic?: boolean | undefined
+  readonly isResolvedStart?: boolean | undefined
 }
 
 export class PartitionState {
   readonly topic: string
   readonly partition: number
   topicId: Uint8Array
-  /** The next offset to deliver, ignoring returned items. */
+  /** The next offset to deliver, ignoring items that await redelivery (`returned`). */
   position: number
   fetchPosition: number
   readonly endOffset: number | null
   /** Leader epoch at `fetchPosition - 1`, or a later one; -1 = nothing was fetched since the start or a seek. */
   lastEpoch: number
   /** The start offset, if it was resolved from `earliest`, `latest` or a timestamp. */
-  symbolicOffset: number | null
+  resolvedStartOffset: number | null
   bounds: PartitionBounds
   phase: PartitionPhase = 'detached'
   paused = false
@@ -106,7 +108,8 @@ export class PartitionState {
    */
   halted = false
   /** If true, only returned items are delivered, because too many of the partition's records are unfinished. */
-  onlyReturned = false
+  redeliversOnly = false
+  /** The items that await redelivery. */
   readonly returned: ReturnedItems<ReturnedItem> = new ReturnedItems()
   /** Null if deliveries are not tracked. */
   tracker: OffsetTracker | null = null
@@ -115,7 +118,7 @@ export class PartitionState {
   handle: number | null = null
   sessionId: number | null = null
   /** Credit that the broker has been granted and has not used yet, in bytes. */
-  outstandingBytes = 0
+  unusedCreditBytes = 0
   bufferedBytes = 0
   /** Whether the partition counts among those that share `prefetchBytesMax`. */
   sharesPrefetchBudget = false
@@ -134,10 +137,10 @@ export class PartitionState {
     this.endOffset = start.endOffset
     this.bounds = start.bounds
     this.lastEpoch = start.lastEpoch ?? -1
-    this.symbolicOffset = start.isSymbolic === true ? start.offset : null
+    this.resolvedStartOffset = start.isResolvedStart === true ? start.offset : null
   }
 
-  /** The next offset to deliver, including returned items. */
+  /** The next offset to deliver, including items that await redelivery. */
   get nextOffset(): number {
     return this.returned.firstOffset ?? this.position
   }
@@ -152,15 +155,15 @@ export class PartitionState {
     return this.reachedEnd && this.returned.size === 0
   }
 
-  get isAtSymbolicStart(): boolean {
-    return this.position === this.symbolicOffset && this.taken === null
+  get isAtResolvedStart(): boolean {
+    return this.position === this.resolvedStartOffset && this.taken === null
   }
 
-  get fetchedAll(): boolean {
+  get hasFetchedAll(): boolean {
     return this.endOffset !== null && this.fetchPosition >= this.endOffset
   }
 
-  get withheld(): boolean {
+  get isPausedOrHalted(): boolean {
     return this.paused || this.halted
   }
 
@@ -170,9 +173,9 @@ export class PartitionState {
   }
 
   get deliverable(): boolean {
-    if (this.withheld) return false
+    if (this.isPausedOrHalted) return false
     if (this.returned.size > 0) return true
-    if (this.onlyReturned || this.taken !== null || this.reachedEnd) return false
+    if (this.redeliversOnly || this.taken !== null || this.reachedEnd) return false
     return this.queue.length > 0 || this.failure !== null
   }
 

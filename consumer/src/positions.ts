@@ -9,12 +9,13 @@ export type Instant = number | Date
 export type OffsetsByPartition = Readonly<Record<string, Readonly<Record<number, number>>>>
 
 /**
- * The first readable offset, the visible end, an explicit offset, or the first record at or after a timestamp (the
- * visible end if there is none).
+ * A position in a partition. `earliest` is the first readable offset. `latest` is the visible end, the offset up to
+ * which consumers can currently read. A timestamp selects the first record at or after that time, or else the visible
+ * end.
  */
 export type Position = 'earliest' | 'latest' | { readonly offset: number } | { readonly timestamp: Instant }
 
-/** `offsets` must name every partition that is read. */
+/** Where reading starts. If `offsets` is used, it must name every partition that is read. */
 export type StartPosition = Position | { readonly offsets: OffsetsByPartition }
 
 /**
@@ -45,9 +46,11 @@ const ASSIGN_OPTIONS: OptionNames<AssignOptions> = { topics: 'list', partitions:
 const PARTITION_FIELDS: OptionNames<PartitionAssignment> = { topic: true, partition: true, offset: true }
 
 /** Errors: INVALID_CONFIG for an unknown option. */
-export function checkAssignOptions(what: AssignOptions): void {
-  checkOptions('consumer.assign', what, ASSIGN_OPTIONS, { fromBeginning: `write from: 'earliest' or from: 'latest'` })
-  for (const partition of what.partitions ?? []) {
+export function checkAssignOptions(options: AssignOptions): void {
+  checkOptions('consumer.assign', options, ASSIGN_OPTIONS, {
+    fromBeginning: `write from: 'earliest' or from: 'latest'`,
+  })
+  for (const partition of options.partitions ?? []) {
     // A consumed record is also accepted as a partition and offset.
     if (!(partition instanceof ConsumerRecord)) checkOptions('a partition to assign', partition, PARTITION_FIELDS)
   }
@@ -60,24 +63,26 @@ export type ResolvedPosition =
   | { readonly kind: 'timestamp'; readonly timestampMs: number }
 
 /** Resolves a partition's start position. Errors: INVALID_REQUEST naming what is missing or wrong. */
-export function startOf(assignment: PartitionAssignment, from: StartPosition | undefined): ResolvedPosition {
+export function resolveStart(assignment: PartitionAssignment, from: StartPosition | undefined): ResolvedPosition {
   const name = `${assignment.topic}-${assignment.partition}`
   if (assignment.offset !== undefined) return offsetPosition(assignment.offset, `offset of ${name}`)
   if (from === undefined) {
-    throw invalid(`from is missing: specify where to start ${name} ('earliest', 'latest', an offset or a timestamp)`)
+    throw invalidRequestError(
+      `from is missing: specify where to start ${name} ('earliest', 'latest', an offset or a timestamp)`,
+    )
   }
   if (singleKeyOf(from) === 'offsets') return offsetOf(assignment, (from as ByPartition).offsets, 'from')
   return resolvePosition(from as Position, 'from')
 }
 
 /** Resolves a partition's end position; null if reading never ends. Errors: INVALID_REQUEST. */
-export function endOf(assignment: TopicPartition, until: EndPosition | undefined): ResolvedPosition | null {
+export function resolveEnd(assignment: TopicPartition, until: EndPosition | undefined): ResolvedPosition | null {
   if (until === undefined) return null
   if (until === 'end') return { kind: 'latest' }
   const name = singleKeyOf(until)
   if (name === 'offsets') return offsetOf(assignment, (until as ByPartition).offsets, 'until')
   if (name === 'offset' || name === 'timestamp') return resolvePosition(until as Position, 'until')
-  throw invalid(`until is ${JSON.stringify(until)}; it must be 'end', {offset}, {timestamp} or {offsets}`)
+  throw invalidRequestError(`until is ${JSON.stringify(until)}; it must be 'end', {offset}, {timestamp} or {offsets}`)
 }
 
 /** Errors: INVALID_REQUEST naming the field. */
@@ -87,10 +92,12 @@ export function resolvePosition(position: Position, field: string): ResolvedPosi
   if (name === 'offset') return offsetPosition((position as { offset: number }).offset, `${field}.offset`)
   if (name === 'timestamp')
     return timestampPosition((position as { timestamp: Instant }).timestamp, `${field}.timestamp`)
-  throw invalid(`${field} is ${JSON.stringify(position)}; it must be 'earliest', 'latest', {offset} or {timestamp}`)
+  throw invalidRequestError(
+    `${field} is ${JSON.stringify(position)}; it must be 'earliest', 'latest', {offset} or {timestamp}`,
+  )
 }
 
-export function invalid(message: string): StratalogError {
+export function invalidRequestError(message: string): StratalogError {
   return new StratalogError('INVALID_REQUEST', message)
 }
 
@@ -106,13 +113,14 @@ export function singleKeyOf(position: unknown): string | null {
 function offsetOf(assignment: TopicPartition, offsets: OffsetsByPartition, field: string): ResolvedPosition {
   const { topic, partition } = assignment
   const offset = offsets?.[topic]?.[partition]
-  if (offset === undefined) throw invalid(`${field}.offsets has no offset for partition ${partition} of ${topic}`)
+  if (offset === undefined)
+    throw invalidRequestError(`${field}.offsets has no offset for partition ${partition} of ${topic}`)
   return offsetPosition(offset, `${field}.offsets.${topic}.${partition}`)
 }
 
 function offsetPosition(offset: number, field: string): ResolvedPosition {
   if (!Number.isSafeInteger(offset) || offset < 0) {
-    throw invalid(`${field} is ${String(offset)}; it must be an integer of 0..2^53-1`)
+    throw invalidRequestError(`${field} is ${String(offset)}; it must be an integer of 0..2^53-1`)
   }
   return { kind: 'offset', offset }
 }
@@ -120,7 +128,7 @@ function offsetPosition(offset: number, field: string): ResolvedPosition {
 function timestampPosition(instant: Instant, field: string): ResolvedPosition {
   const timestampMs = instant instanceof Date ? instant.getTime() : instant
   if (!Number.isSafeInteger(timestampMs) || timestampMs < 0) {
-    throw invalid(`${field} is ${String(instant)}; it must be a Date or ms since 1970`)
+    throw invalidRequestError(`${field} is ${String(instant)}; it must be a Date or ms since 1970`)
   }
   return { kind: 'timestamp', timestampMs }
 }

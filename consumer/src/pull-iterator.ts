@@ -1,12 +1,12 @@
 /**
- * Base class of the record and batch iterators: waiting, ending and aborting.
+ * Base class of the record and batch iterators. It waits for data, and ends or aborts the iteration.
  *
  * Reading buffered records uses only microtasks, which would starve sockets and timers until the buffers are empty.
  * After YIELD_INTERVAL_MS without waiting, an iterator therefore yields to the event loop. Overlapping calls of
  * `next()` resolve in order.
  *
- * `next()` marks earlier items as processed. By default in a group, `return()` does not, because JavaScript calls it
- * for `throw` as well as for `break` and `return`.
+ * `next()` marks earlier items as processed. In a consumer group, `return()` by default leaves the current item
+ * unprocessed, because JavaScript also calls it when the loop body throws, not only for `break` and `return`.
  */
 import { abortError, checkedChoice, isStratalogError, onAbort } from '@stratalog/client'
 import { checkOptions, type OptionNames } from '@stratalog/proto'
@@ -31,15 +31,17 @@ export interface PullSource<K, V> {
 }
 
 export interface TrackedItem {
-  /** The function that encloses the loop; see call-scope.ts. */
+  /** The source location of the application's function that contains the `for await` loop; see call-scope.ts. */
   loopFunction?: string | null
+  /** Marks the item as processed. */
   finish(): void
+  /** Reports that the loop exited without processing the item. */
   abandon(): void
 }
 
 export interface DeliveryObserver<K, V> {
   /** Whether the item at which a loop exits counts as processed, unless `onLeave` overrides it. */
-  readonly isDoneWhenLeft?: boolean
+  readonly isProcessedOnExit?: boolean
   /**
    * Called before an item is delivered.
    * @returns null if the iteration need not report its outcome.
@@ -69,29 +71,29 @@ export abstract class PullIterator<K, V, T extends ConsumerRecord<K, V> | Consum
   #cursor: PartitionCursor<K, V> | null = null
   /** Items delivered since the last call of `next()`. */
   readonly #tracked: TrackedItem[] = []
-  readonly #isDoneWhenLeft: boolean
+  readonly #isProcessedOnExit: boolean
   #loopFunction: string | null = null
   #hasBegun = false
-  #pulling: Promise<IteratorResult<T, undefined>> | null = null
+  #lastPull: Promise<IteratorResult<T, undefined>> | null = null
   #done = false
   #aborted = false
   #callCount = 0
-  #turnStartedMs = 0
+  #lastYieldMs = 0
 
   constructor(source: PullSource<K, V>, options: IterationOptions) {
     checkOptions('an iteration', options, ITERATION_OPTIONS)
     this.#source = source
     this.#abortSignal = options.signal
-    const defaultOnLeave = source.observer?.isDoneWhenLeft === true ? 'done' : 'again'
-    this.#isDoneWhenLeft = checkedChoice('onLeave', options.onLeave, ['again', 'done'], defaultOnLeave) === 'done'
+    const defaultOnLeave = source.observer?.isProcessedOnExit === true ? 'done' : 'again'
+    this.#isProcessedOnExit = checkedChoice('onLeave', options.onLeave, ['again', 'done'], defaultOnLeave) === 'done'
     this.#stopListening = onAbort(options.signal, () => {
       this.#aborted = true
       source.signal.notify()
     })
-    this.#turnStartedMs = performance.now()
+    this.#lastYieldMs = performance.now()
   }
 
-  /** Returns the next item of the held cursor's batch; null if none can be delivered. */
+  /** Returns the next item of the batch that `cursor` is reading; null if none can be delivered. */
   protected abstract nextOf(cursor: PartitionCursor<K, V>, delivery: Delivery<K, V>): T | null
 
   /** Errors: CANCELLED, CLIENT_CLOSED, and partition errors such as OFFSET_OUT_OF_RANGE or CORRUPT_MESSAGE. */
@@ -101,7 +103,7 @@ export abstract class PullIterator<K, V, T extends ConsumerRecord<K, V> | Consum
       this.#tracked.length = 0
     }
     if (!this.#hasBegun) this.#begin()
-    if (this.#pulling === null && this.#cursor !== null && !this.#aborted && !this.#isClockCheckDue()) {
+    if (this.#lastPull === null && this.#cursor !== null && !this.#aborted && !this.#isYieldDue()) {
       const item = this.#nextFromHeldCursor(this.#cursor)
       if (item instanceof Error) {
         this.#finish()
@@ -109,12 +111,12 @@ export abstract class PullIterator<K, V, T extends ConsumerRecord<K, V> | Consum
       }
       if (item !== null) return Promise.resolve({ done: false, value: item })
     }
-    return this.#enqueue()
+    return this.#enqueuePull()
   }
 
   return(): Promise<IteratorResult<T, undefined>> {
     for (const item of this.#tracked.splice(0)) {
-      if (this.#isDoneWhenLeft) item.finish()
+      if (this.#isProcessedOnExit) item.finish()
       else item.abandon()
     }
     this.#finish()
@@ -139,20 +141,20 @@ export abstract class PullIterator<K, V, T extends ConsumerRecord<K, V> | Consum
     delivery.readerCount++
   }
 
-  #enqueue(): Promise<IteratorResult<T, undefined>> {
-    const pull = this.#pulling === null ? this.#pull() : this.#pulling.then(() => this.#pull())
-    this.#pulling = pull
+  #enqueuePull(): Promise<IteratorResult<T, undefined>> {
+    const pull = this.#lastPull === null ? this.#pull() : this.#lastPull.then(() => this.#pull())
+    this.#lastPull = pull
     const clear = (): void => {
-      if (this.#pulling === pull) this.#pulling = null
+      if (this.#lastPull === pull) this.#lastPull = null
     }
     pull.then(clear, clear)
     return pull
   }
 
   async #pull(): Promise<IteratorResult<T, undefined>> {
-    if (performance.now() - this.#turnStartedMs >= YIELD_INTERVAL_MS) {
+    if (performance.now() - this.#lastYieldMs >= YIELD_INTERVAL_MS) {
       await new Promise<void>((resolve) => setImmediate(resolve))
-      this.#turnStartedMs = performance.now()
+      this.#lastYieldMs = performance.now()
     }
     try {
       for (;;) {
@@ -174,13 +176,13 @@ export abstract class PullIterator<K, V, T extends ConsumerRecord<K, V> | Consum
     }
   }
 
-  /** Waits for a cursor or for a change; false at the end. */
+  /** Acquires a partition's cursor, or waits for the subscription to change. Returns false if there is no more data. */
   async #acquire(): Promise<boolean> {
     const acquired = this.#source.acquire()
     if (acquired === 'end') return false
     if (acquired === 'wait') {
       await this.#source.signal.wait()
-      this.#turnStartedMs = performance.now()
+      this.#lastYieldMs = performance.now()
       return true
     }
     const cursor = acquired instanceof Promise ? await acquired : acquired
@@ -221,9 +223,7 @@ export abstract class PullIterator<K, V, T extends ConsumerRecord<K, V> | Consum
     this.#cursor = null
   }
 
-  #isClockCheckDue(): boolean {
-    return (
-      ++this.#callCount % CALLS_PER_CLOCK_CHECK === 0 && performance.now() - this.#turnStartedMs >= YIELD_INTERVAL_MS
-    )
+  #isYieldDue(): boolean {
+    return ++this.#callCount % CALLS_PER_CLOCK_CHECK === 0 && performance.now() - this.#lastYieldMs >= YIELD_INTERVAL_MS
   }
 }

@@ -6,12 +6,15 @@
  *     ^────────────(a seek, a new leader)────┘                                                                   │
  *     ^──────────────────────────────────────────────────────────────────────────────────────────────────────────┘
  * ```
+ * "With the rack" means that the consumer sends its rack, which lets the leader redirect it to a follower. To *attach*
+ * a partition to a broker is to start fetching it there.
+ *
  * A follower serves only committed records, and offsets are the same on all replicas. Switching replicas therefore
  * neither skips nor repeats records.
  */
 import type { BrokerAddress } from '@stratalog/client'
 import type { PartitionState } from './partition-state.ts'
-import type { Placement, Redirect } from './subscription-state.ts'
+import type { FollowerFetchFields, Redirect } from './subscription-state.ts'
 
 /** How long the leader serves a partition after its follower has failed. */
 export const LEADER_FALLBACK_MS = 10_000
@@ -47,14 +50,14 @@ export class ReadReplicas {
   }
 
   /**
-   * Returns the broker to attach the partition to. A partition that was last read from a follower falls back to the
-   * leader.
+   * Returns the broker to attach the partition to. If the partition was last attached to a follower, that follower
+   * counts as failed, and the partition falls back to the leader.
    */
   route(
     partition: PartitionState,
     leader: BrokerAddress,
     brokers: readonly BrokerAddress[],
-  ): { readonly address: BrokerAddress; readonly placement: Placement } {
+  ): { readonly address: BrokerAddress; readonly placement: FollowerFetchFields } {
     const route = this.#routes.get(partition)
     if (route === undefined) return { address: leader, placement: this.#rack === '' ? {} : { rack: this.#rack } }
     if (route.kind === 'redirected') {

@@ -11,18 +11,18 @@ export class RecordWalk<K, V> {
   readonly #options: BatchReadOptions<K, V>
   readonly #reader: RecordReader
   readonly #endOffset: number
-  readonly #mayBeSkipped: boolean
+  readonly #skipsUndeserializable: boolean
   #expectedOffset: number
 
   constructor(options: BatchReadOptions<K, V>) {
     this.#options = options
     this.#endOffset = options.endOffset ?? Number.POSITIVE_INFINITY
-    this.#mayBeSkipped = options.decoding.onDeserializationError === 'skip'
+    this.#skipsUndeserializable = options.decoding.onDeserializationError === 'skip'
     this.#expectedOffset = options.fromOffset
     try {
       this.#reader = options.section.reader()
     } catch (error) {
-      throw this.#corrupt(error)
+      throw this.#corruptionError(error)
     }
   }
 
@@ -34,7 +34,7 @@ export class RecordWalk<K, V> {
       if (view.offset < this.#expectedOffset) continue
       this.#expectedOffset = view.offset + 1
       const record = new ConsumerRecord(this.#options, view)
-      if (!this.#mayBeSkipped || this.#tryDeserialize(record)) return record
+      if (!this.#skipsUndeserializable || this.#tryDeserialize(record)) return record
     }
   }
 
@@ -42,7 +42,7 @@ export class RecordWalk<K, V> {
     try {
       return this.#reader.next()
     } catch (error) {
-      throw this.#corrupt(error)
+      throw this.#corruptionError(error)
     }
   }
 
@@ -58,7 +58,7 @@ export class RecordWalk<K, V> {
     }
   }
 
-  #corrupt(error: unknown): StratalogError {
+  #corruptionError(error: unknown): StratalogError {
     return corruptRecord(this.#options, this.#expectedOffset, error, this.#options.nextOffset)
   }
 }

@@ -19,7 +19,7 @@ const LEADER_CHECK_INTERVAL_MS = 250
 
 export interface SilentBrokersOptions {
   readonly client: Client
-  readonly core: SubscriptionState
+  readonly subscriptionState: SubscriptionState
   readonly sessions: ReadonlyMap<number, FetchSession>
   readonly stallTimeoutMs: number
   readonly signal: AbortSignal
@@ -77,23 +77,23 @@ export class SilentBrokers {
    * Watches the partitions that should be fetched, whether attached or not, and the sessions with attached partitions.
    */
   #updateWatched(): void {
-    const { core, sessions } = this.#options
-    const busy = this.#progress.busyStreams(sessions.values())
-    const active = new Set<FetchSession>()
-    for (const partition of core.partitions) {
+    const { subscriptionState, sessions } = this.#options
+    const busySessions = this.#progress.busyStreams(sessions.values())
+    const sessionsWithPartitions = new Set<FetchSession>()
+    for (const partition of subscriptionState.partitions) {
       const { phase, sessionId } = partition
       const session = sessionId === null ? undefined : sessions.get(sessionId)
-      if (session !== undefined) active.add(session)
+      if (session !== undefined) sessionsWithPartitions.add(session)
       if (phase === 'detached' || phase === 'attached') this.#watchdog.watch(partition)
       else this.#watchdog.unwatch(partition)
       // On a slow link, the partition's response may be queued behind other data.
-      if (session !== undefined && busy.has(session) && this.#progress.mayBeQueuedBehind(session, partition)) {
+      if (session !== undefined && busySessions.has(session) && this.#progress.mayBeQueuedBehind(session, partition)) {
         this.#watchdog.restart(partition)
       }
     }
     for (const session of sessions.values()) {
-      if (!active.has(session)) this.#watchdog.unwatch(session)
-      else if (busy.has(session)) this.#watchdog.restart(session)
+      if (!sessionsWithPartitions.has(session)) this.#watchdog.unwatch(session)
+      else if (busySessions.has(session)) this.#watchdog.restart(session)
       else this.#watchdog.watch(session)
     }
   }
@@ -112,17 +112,17 @@ export class SilentBrokers {
   }
 
   async #checkLeaders(session: FetchSession): Promise<void> {
-    const { client, core, signal, onLeaderChange } = this.#options
-    const waiting = core.partitions.filter(({ sessionId }) => sessionId === session.id)
+    const { client, subscriptionState, signal, onLeaderChange } = this.#options
+    const attachedPartitions = subscriptionState.partitions.filter(({ sessionId }) => sessionId === session.id)
     try {
-      await client.metadata.refresh([...new Set(waiting.map(({ topic }) => topic))], { signal })
+      await client.metadata.refresh([...new Set(attachedPartitions.map(({ topic }) => topic))], { signal })
     } catch {
       return
     }
-    for (const partition of waiting) {
+    for (const partition of attachedPartitions) {
       const leader = client.metadata.peekLeader(partition.topic, partition.partition)
       if (partition.sessionId !== session.id || !this.#isSilent(session) || leader === null) continue
-      if (formatAddress(leader) !== session.name) core.detach(partition)
+      if (formatAddress(leader) !== session.name) subscriptionState.detach(partition)
     }
     onLeaderChange()
   }

@@ -2,12 +2,15 @@ import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import type { OffsetAnswer, OffsetQuery } from '@stratalog/client'
 import { StratalogError } from '@stratalog/proto'
-import { endOf, resolvePosition, startOf } from './positions.ts'
+import { resolveEnd, resolvePosition, resolveStart } from './positions.ts'
 import { type OffsetLookup, planStart } from './start-plan.ts'
 
 const PLACE = { topic: 't', partition: 0 }
 
-/** Answers as a partition with records 10..99 would, one a second from 1970 on; the log ends at 101 with a control batch. */
+/**
+ * Answers as a partition with records 10..99 would, one a second from 1970 on; the log ends at 101 with a control
+ * batch.
+ */
 function leaderOf(error: StratalogError | null = null): OffsetLookup {
   const answer = ({ position, ...place }: OffsetQuery): OffsetAnswer => {
     const time = typeof position === 'object' ? Math.max(10, Math.ceil(position.timestamp / 1_000)) : null
@@ -28,11 +31,11 @@ function leaderOf(error: StratalogError | null = null): OffsetLookup {
 }
 
 async function plan(
-  from: Parameters<typeof startOf>[1],
-  until?: Parameters<typeof endOf>[1],
+  from: Parameters<typeof resolveStart>[1],
+  until?: Parameters<typeof resolveEnd>[1],
   policy: 'fail' | 'earliest' | 'latest' = 'fail',
 ) {
-  const request = { ...PLACE, start: startOf(PLACE, from), end: endOf(PLACE, until) }
+  const request = { ...PLACE, start: resolveStart(PLACE, from), end: resolveEnd(PLACE, until) }
   const [planned] = await planStart(leaderOf(), [request], policy, undefined)
   return [planned?.offset, planned?.endOffset, planned?.reset?.from ?? null]
 }
@@ -64,7 +67,7 @@ describe('the start of a partition', () => {
 
   it('is an error when the broker has one for the partition', async () => {
     const error = new StratalogError('UNKNOWN_TOPIC_OR_PARTITION')
-    const request = { ...PLACE, start: startOf(PLACE, 'earliest'), end: null }
+    const request = { ...PLACE, start: resolveStart(PLACE, 'earliest'), end: null }
     await assert.rejects(planStart(leaderOf(error), [request], 'fail', undefined), error)
   })
 })
@@ -72,13 +75,13 @@ describe('the start of a partition', () => {
 describe('positions', () => {
   it('are rejected if invalid, naming the field', () => {
     const cases: [() => unknown, RegExp][] = [
-      [() => startOf(PLACE, undefined), /from is missing/],
-      [() => startOf({ ...PLACE, offset: -1 }, 'earliest'), /offset of t-0 is -1/],
-      [() => startOf(PLACE, { offset: 1.5 }), /from.offset is 1.5/],
-      [() => startOf(PLACE, { offsets: { t: { 1: 5 } } }), /from.offsets has no offset for partition 0 of t/],
-      [() => startOf(PLACE, 'beginning' as never), /from is "beginning"/],
-      [() => endOf(PLACE, 'latest' as never), /until is "latest"/],
-      [() => endOf(PLACE, { timestamp: new Date('never') }), /until.timestamp is Invalid Date/],
+      [() => resolveStart(PLACE, undefined), /from is missing/],
+      [() => resolveStart({ ...PLACE, offset: -1 }, 'earliest'), /offset of t-0 is -1/],
+      [() => resolveStart(PLACE, { offset: 1.5 }), /from.offset is 1.5/],
+      [() => resolveStart(PLACE, { offsets: { t: { 1: 5 } } }), /from.offsets has no offset for partition 0 of t/],
+      [() => resolveStart(PLACE, 'beginning' as never), /from is "beginning"/],
+      [() => resolveEnd(PLACE, 'latest' as never), /until is "latest"/],
+      [() => resolveEnd(PLACE, { timestamp: new Date('never') }), /until.timestamp is Invalid Date/],
       [() => resolvePosition(5 as never, 'position'), /position is 5/],
     ]
     for (const [act, message] of cases) assert.throws(act, { code: 'INVALID_REQUEST', message })

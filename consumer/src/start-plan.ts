@@ -31,9 +31,10 @@ export async function planStart(...args: Parameters<typeof planEach>): Promise<P
 }
 
 /**
- * Resolves all positions in one call, so that `until: 'end'` is the same moment for all partitions. Errors: network
+ * Resolves all positions in one call, so that `until: 'end'` is the same moment for all partitions. Throws only network
  * errors.
- * @returns a plan or an error per partition, in order: OFFSET_OUT_OF_RANGE under policy `fail`, and broker errors.
+ * @returns a plan or an error for each request, in order. The error is either OFFSET_OUT_OF_RANGE, under the policy
+ * `fail`, or a broker error.
  */
 export async function planEach(
   offsetLookup: OffsetLookup,
@@ -57,41 +58,47 @@ export async function planEach(
   return requests.map((request, index) => {
     const { bounds, start, end } = indexes[index]!
     const latest = results[bounds]!
-    const startTime = start === null ? null : results[start]!
-    const endTime = end === null ? null : results[end]!
-    return latest.error ?? startTime?.error ?? endTime?.error ?? planOne(request, latest, startTime, endTime, policy)
+    const startTimeResult = start === null ? null : results[start]!
+    const endTimeResult = end === null ? null : results[end]!
+    return (
+      latest.error ??
+      startTimeResult?.error ??
+      endTimeResult?.error ??
+      planOne(request, latest, startTimeResult, endTimeResult, policy)
+    )
   })
 }
 
 /**
  * Plans one partition from the results of its offset queries.
  * @param latest the result of the `latest` query, which includes the bounds of the log.
- * @param startTime the result of the query for the start timestamp; null if the start is not a timestamp.
+ * @param startTimeResult the result of the query for the start timestamp; null if the start is not a timestamp.
  */
 function planOne(
   { topic, partition, start, end, latestOffset }: PartitionRequest,
   latest: OffsetAnswer,
-  startTime: OffsetAnswer | null,
-  endTime: OffsetAnswer | null,
+  startTimeResult: OffsetAnswer | null,
+  endTimeResult: OffsetAnswer | null,
   policy: OutOfRangePolicy,
 ): PlannedPartition | StratalogError {
   const { logStartOffset, highWatermark, visibleEnd } = latest
   const bounds = { logStartOffset, highWatermark, visibleEnd }
-  const endOffset = end === null ? null : offsetAt(end, bounds, endTime)
-  const requestedOffset = offsetAt(start, bounds, startTime)
+  const endOffset = end === null ? null : offsetAt(end, bounds, endTimeResult)
+  const requestedOffset = offsetAt(start, bounds, startTimeResult)
   const planned = { topic, partition, endOffset, bounds }
   if (start.kind !== 'offset') {
     const offset = Math.max(latestOffset ?? requestedOffset, logStartOffset)
-    return { ...planned, offset, isSymbolic: true, reset: null }
+    return { ...planned, offset, isResolvedStart: true, reset: null }
   }
-  if (isInRange(requestedOffset, bounds)) return { ...planned, offset: requestedOffset, isSymbolic: false, reset: null }
+  if (isInRange(requestedOffset, bounds))
+    return { ...planned, offset: requestedOffset, isResolvedStart: false, reset: null }
   const error = outOfRangeError({ topic, partition }, requestedOffset, bounds)
   if (policy === 'fail') return error
   const offset = policy === 'earliest' ? logStartOffset : visibleEnd
-  return { ...planned, offset, isSymbolic: false, reset: { from: requestedOffset, error } }
+  return { ...planned, offset, isResolvedStart: false, reset: { from: requestedOffset, error } }
 }
 
-function offsetAt(position: ResolvedPosition, bounds: PartitionBounds, time: OffsetAnswer | null): number {
+function offsetAt(position: ResolvedPosition, bounds: PartitionBounds, timeResult: OffsetAnswer | null): number {
   switch (position.kind) {
     case 'earliest':
       return bounds.logStartOffset
@@ -100,6 +107,6 @@ function offsetAt(position: ResolvedPosition, bounds: PartitionBounds, time: Off
     case 'offset':
       return position.offset
     case 'timestamp':
-      return time?.offset ?? bounds.visibleEnd
+      return timeResult?.offset ?? bounds.visibleEnd
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Tracks which streams are receiving data, and whether a partition's response may still be queued behind that data.
+ * Tracks which fetch streams are receiving data, and whether a partition's response may be queued behind it.
  *
  * A broker reports on each partition every few seconds, but the report queues behind earlier data. That can be several
  * MB, which take seconds or minutes on a slow link. A partition therefore counts as silent only after more than
@@ -7,7 +7,7 @@
  */
 
 /** A stream that receives this much within a second carries more than heartbeats. */
-const BUSY_BYTES = 4 * 1024
+const BUSY_BYTES_MIN = 4 * 1024
 /** The most that can be queued for one connection: 4 MiB each in the broker and its kernel, plus one message. */
 const QUEUED_BYTES_MAX = 10 * 1024 * 1024
 
@@ -16,17 +16,18 @@ export class StreamProgress<Stream extends { readonly receivedBytes: number }, P
   /** The bytes that the partition's stream had received when a response was first overdue. */
   readonly #overdueSince = new WeakMap<Partition, { readonly stream: Stream; readonly bytes: number }>()
 
-  /** @returns the streams that have received at least BUSY_BYTES since the last call. */
+  /** @returns the streams that have received at least BUSY_BYTES_MIN since the last call. */
   busyStreams(streams: Iterable<Stream>): ReadonlySet<Stream> {
     const busy = new Set<Stream>()
     for (const stream of streams) {
       const { receivedBytes } = stream
-      if (receivedBytes - (this.#seenBytes.get(stream) ?? receivedBytes) >= BUSY_BYTES) busy.add(stream)
+      if (receivedBytes - (this.#seenBytes.get(stream) ?? receivedBytes) >= BUSY_BYTES_MIN) busy.add(stream)
       this.#seenBytes.set(stream, receivedBytes)
     }
     return busy
   }
 
+  /** Forgets that a response for the partition was overdue. */
   clear(partition: Partition): void {
     this.#overdueSince.delete(partition)
   }

@@ -7,6 +7,7 @@ export interface StalledEvent {
   /** `host:port`; null = there is no leader to connect to. */
   readonly broker: string | null
   readonly partitions: readonly TopicPartition[]
+  /** How long no response has arrived. */
   readonly silentMs: number
   /** Has the code STALLED, and the last failure as its cause. */
   readonly error: StratalogError

@@ -117,8 +117,8 @@ class Schedule {
     const largest = Math.max(0, ...this.#logs.flat().map((batch) => batch.bytes.length))
     let held = 0
     for (const partition of this.#state.partitions) {
-      assert.ok(partition.outstandingBytes >= -largest, 'credit is negative by more than a batch')
-      held += Math.max(0, partition.outstandingBytes) + partition.bufferedBytes
+      assert.ok(partition.unusedCreditBytes >= -largest, 'credit is negative by more than a batch')
+      held += Math.max(0, partition.unusedCreditBytes) + partition.bufferedBytes
     }
     const perPartition = Math.max(1, largest)
     assert.ok(held <= this.#budget + perPartition * this.#logs.length, `${held} bytes held with ${this.#budget}`)
@@ -150,7 +150,7 @@ class Schedule {
   }
 
   #flush(): void {
-    const commands = this.#state.drain(this.#session)
+    const commands = this.#state.drainCommands(this.#session)
     if (commands !== null) this.#leader.applyCommands(commands)
   }
 }

@@ -16,7 +16,7 @@ it('sends the isolation level to leaders unless it is committed', () => {
   const isolationOf = (isolation?: 'committed' | 'uncommitted'): unknown => {
     const harness = new DeliveryHarness({}, { isolation })
     harness.add(0)
-    return harness.core.drain(SESSION)?.starts[0]?.isolation
+    return harness.core.drainCommands(SESSION)?.starts[0]?.isolation
   }
   assert.deepEqual([isolationOf(), isolationOf('committed'), isolationOf('uncommitted')], [undefined, undefined, 2])
 })
@@ -29,22 +29,22 @@ describe('credit', () => {
     const partition = addPartition(state)
     state.attach(partition, SESSION)
     const leader = new ModelLeader([log])
-    const start = state.drain(SESSION)
+    const start = state.drainCommands(SESSION)
     assert.equal(start?.starts[0]?.creditBytes, batchBytes * 4)
     leader.applyCommands(start!)
     deliver(state, leader, leader.handles[0]!)
     assert.equal(partition.bufferedBytes, batchBytes * 4)
-    assert.equal(partition.outstandingBytes, 0)
+    assert.equal(partition.unusedCreditBytes, 0)
     // The leader is quicker than the application: its credit is always used up.
     for (let round = 0; round < 2; round++) {
       takeOffsets(state, partition, log)
-      assert.equal(state.drain(SESSION), null, 'less than half a window is missing')
+      assert.equal(state.drainCommands(SESSION), null, 'less than half a window is missing')
       takeOffsets(state, partition, log)
-      const commands = state.drain(SESSION)
+      const commands = state.drainCommands(SESSION)
       assert.deepEqual(commands?.credits, [{ handle: 1, bytes: batchBytes * 2 }])
       leader.applyCommands(commands!)
       deliver(state, leader, leader.handles[0]!)
-      assert.equal(partition.outstandingBytes, 0)
+      assert.equal(partition.unusedCreditBytes, 0)
     }
   })
 
@@ -56,7 +56,7 @@ describe('credit', () => {
     const leader = new ModelLeader([log])
     const read: number[] = []
     for (let round = 0; round < 10; round++) {
-      const commands = state.drain(SESSION)
+      const commands = state.drainCommands(SESSION)
       if (commands !== null) leader.applyCommands(commands)
       for (const handle of leader.handles) deliver(state, leader, handle)
       assert.ok(partition.queue.length <= 1)
@@ -71,9 +71,9 @@ describe('credit', () => {
     const partition = addPartition(state)
     state.pause(partition)
     state.attach(partition, SESSION)
-    assert.equal(state.drain(SESSION)?.starts[0]?.creditBytes, 0)
+    assert.equal(state.drainCommands(SESSION)?.starts[0]?.creditBytes, 0)
     state.resume(partition)
-    assert.deepEqual(state.drain(SESSION)?.credits, [{ handle: 1, bytes: log[0]!.bytes.length }])
+    assert.deepEqual(state.drainCommands(SESSION)?.credits, [{ handle: 1, bytes: log[0]!.bytes.length }])
   })
 
   it('is shared: windows grow when a partition is done', () => {
@@ -84,7 +84,7 @@ describe('credit', () => {
     assert.equal(state.windowBytes, 500)
     state.attach(bounded, SESSION)
     const leader = new ModelLeader([log])
-    leader.applyCommands(state.drain(SESSION)!)
+    leader.applyCommands(state.drainCommands(SESSION)!)
     deliver(state, leader, 1)
     assert.equal(state.windowBytes, 500, 'its bytes are still buffered')
     takeOffsets(state, bounded, log)
@@ -99,14 +99,14 @@ describe('ends', () => {
     const partition = addPartition(state, { endOffset: 7 })
     state.attach(partition, SESSION)
     const leader = new ModelLeader([log])
-    leader.applyCommands(state.drain(SESSION)!)
+    leader.applyCommands(state.drainCommands(SESSION)!)
     deliver(state, leader, 1)
     deliver(state, leader, 1)
     assert.equal(state.ended, false)
     assert.deepEqual(takeOffsets(state, partition, log), [0, 1])
     assert.equal(state.ended, true)
     assert.equal(partition.position, 7)
-    assert.equal(state.drain(SESSION), null, 'the leader has ended the handle itself')
+    assert.equal(state.drainCommands(SESSION), null, 'the leader has ended the handle itself')
   })
 
   it('are reached immediately for an empty range, without a request', () => {
@@ -122,7 +122,7 @@ describe('ends', () => {
     const partition = addPartition(state, { offset: 2, endOffset: 5 })
     state.attach(partition, SESSION)
     const leader = new ModelLeader([log])
-    leader.applyCommands(state.drain(SESSION)!)
+    leader.applyCommands(state.drainCommands(SESSION)!)
     deliver(state, leader, 1)
     assert.deepEqual(takeOffsets(state, partition, log), [2, 3, 4])
     assert.equal(partition.position, 5)
@@ -136,13 +136,13 @@ describe('seek, failure and reset', () => {
     const partition = addPartition(state)
     state.attach(partition, SESSION)
     const leader = new ModelLeader([log])
-    leader.applyCommands(state.drain(SESSION)!)
+    leader.applyCommands(state.drainCommands(SESSION)!)
     const underWay = leader.serve(1, 1)!
     state.beginSeek(partition)
     state.endSeek(partition, 7)
     state.attach(partition, SESSION)
     assert.equal(state.receive(underWay, underWay.recordBatches as Buffer), null)
-    const commands = state.drain(SESSION)!
+    const commands = state.drainCommands(SESSION)!
     assert.deepEqual(commands.stops, [{ handle: 1 }])
     assert.equal(commands.starts[0]?.offset, 7)
     leader.applyCommands(commands)
@@ -155,7 +155,7 @@ describe('seek, failure and reset', () => {
     const partition = addPartition(state)
     state.attach(partition, SESSION)
     state.beginSeek(partition)
-    const commands = state.drain(SESSION)
+    const commands = state.drainCommands(SESSION)
     assert.equal(sum(commands, 'starts') + sum(commands, 'stops'), 0)
   })
 
@@ -165,7 +165,7 @@ describe('seek, failure and reset', () => {
     const partition = addPartition(state)
     state.attach(partition, SESSION)
     const leader = new ModelLeader([log])
-    leader.applyCommands(state.drain(SESSION)!)
+    leader.applyCommands(state.drainCommands(SESSION)!)
     deliver(state, leader, 1)
     const error = new StratalogError('PARTITION_DAMAGED')
     state.fail(partition, error)
@@ -185,7 +185,7 @@ describe('seek, failure and reset', () => {
     const partition = addPartition(state)
     state.attach(partition, SESSION)
     const leader = new ModelLeader([log])
-    leader.applyCommands(state.drain(SESSION)!)
+    leader.applyCommands(state.drainCommands(SESSION)!)
     deliver(state, leader, 1)
     const received = state.receive({ handle: 1, error: { reason: 'OFFSET_OUT_OF_RANGE' } }, null)
     assert.equal(received?.error?.reason, 'OFFSET_OUT_OF_RANGE')
@@ -194,7 +194,7 @@ describe('seek, failure and reset', () => {
     takeOffsets(state, partition, log)
     assert.equal(partition.position, 100)
     state.attach(partition, SESSION)
-    assert.equal(state.drain(SESSION)?.starts[0]?.offset, 100)
+    assert.equal(state.drainCommands(SESSION)?.starts[0]?.offset, 100)
   })
 })
 

@@ -4,9 +4,9 @@
  * leaders and timers, and sends the commands that `drain` returns. delivery.ts takes the batches.
  *
  * Memory: every partition has a window, which is an equal share of `prefetchBytesMax` and at most
- * `partitionCreditBytes`. The credit at the leader plus the bytes buffered here stay within the window, except for one
- * batch that may exceed the last credit. A partition never borrows from another's window, so an unread partition cannot
- * starve the others.
+ * `partitionCreditBytes`. The unused credit (bytes that the leader may still send) plus the bytes buffered here stay
+ * within the window, except that one batch may exceed the remaining credit. A partition never borrows from another's
+ * window, so an unread partition cannot starve the others.
  */
 import { invariant, isStratalogError, type StratalogError, type stratalog } from '@stratalog/proto'
 import { type BatchHeader, CorruptMessageError, iterateBatches, readBatchHeader } from '@stratalog/proto/records'
@@ -21,9 +21,9 @@ import {
 } from './partition-state.ts'
 
 export interface SubscriptionLimits {
-  /** Bytes granted or buffered by all partitions together. */
+  /** Maximum bytes that all partitions together may have granted as credit or buffered. */
   readonly prefetchBytesMax: number
-  /** Maximum share of one partition. */
+  /** Maximum share of `prefetchBytesMax` for one partition. */
   readonly partitionCreditBytes: number
   /** Whether partitions can be added and removed, in which case an empty subscription does not end. Default: false. */
   readonly changing?: boolean | undefined
@@ -50,7 +50,7 @@ export interface Redirect {
 }
 
 /** The FetchStart fields for fetching from followers. */
-export type Placement = Pick<stratalog.v1.FetchStart.$Properties, 'rack' | 'redirectEpoch'>
+export type FollowerFetchFields = Pick<stratalog.v1.FetchStart.$Properties, 'rack' | 'redirectEpoch'>
 
 /** The result of `receive`. `error` or `redirect` is set if the broker has ended the handle. */
 export interface Received {
@@ -98,7 +98,7 @@ export class SubscriptionState {
   /** Adds a partition. It starts as detached, or as complete if its range is empty. */
   add(start: PartitionStart): PartitionState {
     const partition = new PartitionState(start)
-    if (partition.fetchedAll) partition.phase = 'complete'
+    if (partition.hasFetchedAll) partition.phase = 'complete'
     this.#partitions.push(partition)
     this.#updateSharingCount(partition)
     return partition
@@ -127,7 +127,7 @@ export class SubscriptionState {
 
   /** Sets whether delivery is limited to the items that `returnItem` has put back; fetching continues. */
   setOnlyReturned(partition: PartitionState, onlyReturned: boolean): void {
-    partition.onlyReturned = onlyReturned
+    partition.redeliversOnly = onlyReturned
     if (partition.deliverable || partition.taken !== null) this.#hooks.onReady(partition)
   }
 
@@ -142,14 +142,14 @@ export class SubscriptionState {
     if (partition.deliverable) this.#hooks.onReady(partition)
   }
 
-  attach(partition: PartitionState, sessionId: number, placement: Placement = {}): void {
+  attach(partition: PartitionState, sessionId: number, followerFields: FollowerFetchFields = {}): void {
     invariant(partition.phase === 'detached', () => `attach of a ${partition.phase} partition`)
     const handle = this.#nextHandle++
     const creditBytes = partition.paused ? 0 : Math.max(0, this.windowBytes - partition.bufferedBytes)
     partition.phase = 'attached'
     partition.handle = handle
     partition.sessionId = sessionId
-    partition.outstandingBytes = creditBytes
+    partition.unusedCreditBytes = creditBytes
     this.#byHandle.set(handle, partition)
     this.#outbox.start(sessionId, {
       handle,
@@ -162,7 +162,7 @@ export class SubscriptionState {
       endOffset: partition.endOffset ?? 0,
       checksCrc: this.#limits.verifyCrc === true && !partition.hasReceivedCorruptBatch,
       ...isolationField(this.#limits.isolation ?? 'committed'),
-      ...placement,
+      ...followerFields,
     })
   }
 
@@ -174,13 +174,14 @@ export class SubscriptionState {
 
   /** Detaches the partitions of a lost stream and returns them. Buffered data is kept. */
   detachSession(sessionId: number): PartitionState[] {
-    this.#outbox.drop(sessionId)
+    this.#outbox.discardPending(sessionId)
     const lost = this.#partitions.filter((partition) => partition.sessionId === sessionId)
     for (const partition of lost) this.#releaseHandle(partition, 'detached')
     return lost
   }
 
-  drain(sessionId: number): StreamCommands | null {
+  /** Removes and returns the commands to send on a fetch stream; null if there are none. */
+  drainCommands(sessionId: number): StreamCommands | null {
     return this.#outbox.drain(sessionId)
   }
 
@@ -208,7 +209,7 @@ export class SubscriptionState {
     const nextOffset = Math.max(partition.fetchPosition, data.nextOffset ?? 0)
     const servingEpoch = data.leaderEpoch ?? -1
     if (bytes !== null && bytes.length > 0) {
-      partition.outstandingBytes -= bytes.length
+      partition.unusedCreditBytes -= bytes.length
       partition.bufferedBytes += bytes.length
       partition.queue.push({ bytes, cursor: 0, nextOffset, servingEpoch })
     } else if (nextOffset > partition.fetchPosition) {
@@ -223,7 +224,7 @@ export class SubscriptionState {
       partition.queue.push({ bytes: null, cursor: 0, nextOffset: partition.endOffset, servingEpoch: -1 })
       partition.fetchPosition = partition.endOffset
     }
-    if (partition.fetchedAll) {
+    if (partition.hasFetchedAll) {
       if (data.endReached !== true) this.#sendStop(partition)
       this.#releaseHandle(partition, 'complete')
     }
@@ -243,7 +244,7 @@ export class SubscriptionState {
       if (slice === undefined || partition.reachedEnd) return null
       const bytes = slice.bytes
       invariant(bytes !== null && slice.cursor < bytes.length, 'an empty slice was left at the head')
-      const header = readWholeHeader(bytes, slice.cursor)
+      const header = readCompleteBatchHeader(bytes, slice.cursor)
       const bytePosition = slice.cursor
       slice.cursor += header.sizeBytes
       partition.bufferedBytes -= header.sizeBytes
@@ -252,7 +253,7 @@ export class SubscriptionState {
       if (isLast) partition.queue.shift()
       const { servingEpoch } = slice
       const nextOffset = isLast ? slice.nextOffset : header.lastOffset + 1
-      this.#replenish(partition)
+      this.#replenishCredit(partition)
       if (header.control || header.recordCount === 0 || header.lastOffset < partition.position) {
         this.#moveTo(partition, Math.max(partition.position, nextOffset))
         this.#advanceAndNotify(partition)
@@ -280,7 +281,7 @@ export class SubscriptionState {
   resume(partition: PartitionState): void {
     if (!partition.paused) return
     partition.paused = false
-    this.#replenish(partition)
+    this.#replenishCredit(partition)
     if (partition.deliverable || partition.taken !== null) this.#hooks.onReady(partition)
   }
 
@@ -300,23 +301,23 @@ export class SubscriptionState {
     invariant(partition.phase === 'resolving', () => `end of a seek of a ${partition.phase} partition`)
     partition.position = offset
     partition.fetchPosition = offset
-    partition.symbolicOffset = isSymbolic ? offset : null
-    partition.phase = partition.fetchedAll ? 'complete' : 'detached'
+    partition.resolvedStartOffset = isSymbolic ? offset : null
+    partition.phase = partition.hasFetchedAll ? 'complete' : 'detached'
     this.#updateSharingCount(partition)
     if (partition.phase === 'complete') this.#hooks.onReady(partition)
   }
 
   /**
-   * Moves a detached partition for the out-of-range policy. Buffered records are still delivered, and then the position
-   * jumps.
+   * Moves a detached partition to `offset` after its offset was out of range. Buffered records are still delivered, and
+   * then the position jumps.
    */
   reset(partition: PartitionState, offset: number): void {
     invariant(partition.phase === 'detached', () => `reset of a ${partition.phase} partition`)
-    if (partition.isAtSymbolicStart && partition.queue.length === 0) partition.symbolicOffset = offset
+    if (partition.isAtResolvedStart && partition.queue.length === 0) partition.resolvedStartOffset = offset
     partition.queue.push({ bytes: null, cursor: 0, nextOffset: offset, servingEpoch: -1 })
     partition.fetchPosition = offset
     partition.lastEpoch = -1
-    if (partition.fetchedAll) this.#releaseHandle(partition, 'complete')
+    if (partition.hasFetchedAll) this.#releaseHandle(partition, 'complete')
     this.#advanceAndNotify(partition)
   }
 
@@ -337,8 +338,8 @@ export class SubscriptionState {
   }
 
   /**
-   * Refetches after a corrupt batch, with verification by the leader. If the leader's log is corrupt, another replica
-   * takes over.
+   * Refetches after a corrupt batch, this time asking the leader to verify the CRCs. If the leader finds its own log
+   * corrupt, another replica takes over.
    * @returns false, without changing anything, if that was already tried.
    */
   fetchAgain(partition: PartitionState): boolean {
@@ -361,7 +362,7 @@ export class SubscriptionState {
     const slice = partition.queue[0]
     if (slice === undefined || slice.bytes === null) return null
     try {
-      const header = readWholeHeader(slice.bytes, slice.cursor)
+      const header = readCompleteBatchHeader(slice.bytes, slice.cursor)
       return { bytes: slice.bytes, bytePosition: slice.cursor, header }
     } catch {
       return null
@@ -374,7 +375,7 @@ export class SubscriptionState {
     invariant(sharing.length === this.#sharingCount, 'the count of sharing partitions is wrong')
     for (const partition of this.#partitions) {
       const isIdle = partition.bufferedBytes === 0 && (partition.phase === 'complete' || partition.phase === 'failed')
-      invariant(partition.sharesPrefetchBudget !== isIdle, 'isSharing does not match the partition state')
+      invariant(partition.sharesPrefetchBudget !== isIdle, 'sharesPrefetchBudget does not match the partition state')
       let buffered = 0
       for (const slice of partition.queue) buffered += slice.bytes === null ? 0 : slice.bytes.length - slice.cursor
       invariant(buffered === partition.bufferedBytes, 'bufferedBytes does not match the queue')
@@ -399,7 +400,7 @@ export class SubscriptionState {
     if (partition.handle !== null) this.#byHandle.delete(partition.handle)
     partition.handle = null
     partition.sessionId = null
-    partition.outstandingBytes = 0
+    partition.unusedCreditBytes = 0
     partition.phase = phase
     this.#updateSharingCount(partition)
   }
@@ -426,15 +427,15 @@ export class SubscriptionState {
    * few and reads large. Waiting cannot stall the partition: either the leader still has credit, or taking a buffered
    * batch calls this method again.
    */
-  #replenish(partition: PartitionState): void {
+  #replenishCredit(partition: PartitionState): void {
     if (partition.phase !== 'attached' || partition.paused) return
     const { handle, sessionId } = partition
     invariant(handle !== null && sessionId !== null, 'attached without a handle')
     const windowBytes = this.windowBytes
-    const freeBytes = windowBytes - partition.outstandingBytes - partition.bufferedBytes
+    const freeBytes = windowBytes - partition.unusedCreditBytes - partition.bufferedBytes
     if (freeBytes < windowBytes / 2) return
-    partition.outstandingBytes += freeBytes
-    this.#outbox.grant(sessionId, handle, freeBytes)
+    partition.unusedCreditBytes += freeBytes
+    this.#outbox.grantCredit(sessionId, handle, freeBytes)
   }
 
   /** Skips empty slices at the head of the queue. Calls `onReady` if the partition is deliverable or has ended. */
@@ -456,7 +457,7 @@ export class SubscriptionState {
  * Reads the header of a batch that must be completely within `bytes`. Errors: CORRUPT_MESSAGE,
  * UNSUPPORTED_COMPRESSION_TYPE.
  */
-function readWholeHeader(bytes: Buffer, position: number): BatchHeader {
+function readCompleteBatchHeader(bytes: Buffer, position: number): BatchHeader {
   const header = readBatchHeader(bytes, position)
   const availableBytes = bytes.length - position
   if (header.sizeBytes > availableBytes) {

@@ -16,9 +16,12 @@ import type { DeliveryObserver, IterationOptions, PullSource } from './pull-iter
 import type { PlannedPartition } from './start-plan.ts'
 import type { SubscriptionEvents } from './subscription-events.ts'
 import type { SubscriptionState } from './subscription-state.ts'
-import { UnreadNotice } from './unread-watch.ts'
+import { UnreadReporter } from './unread-watch.ts'
 
-/** How long one record may be processed before unread partitions are reported. Only groups can configure it. */
+/**
+ * How long one record may be processed before a warning reports that partitions are not being read. Only group
+ * subscriptions can configure this time.
+ */
 const MAX_PROCESSING_TIME_MS = 300_000
 const READABLE_RECORDS_MAX = 256
 
@@ -29,14 +32,14 @@ export interface SubscriptionPartition extends PlannedPartition {
 export class Subscription<K = Buffer, V = Buffer> extends BaseSubscription<K, V, SubscriptionEvents> {
   readonly #onClosed: () => void
   readonly #stopListening: () => void
-  readonly #unreadNotice: UnreadNotice
+  readonly #unreadNotice: UnreadReporter
   /**
-   * Whether any loop has used `onLeave: 'again'`. From then on all loops are tracked, because any later loop may
-   * receive the redelivered record.
+   * Whether any loop has used `onLeave: 'again'`. From then on the deliveries of all loops are tracked, because any
+   * later loop may receive the redelivered record.
    */
   #isTracking = false
   readonly #observer: DeliveryObserver<K, V> = {
-    isDoneWhenLeft: true,
+    isProcessedOnExit: true,
     track: (state, item) => {
       const start = { offset: offsetsOf(item).offset, leaderEpoch: -1 }
       return trackDelivery(state.tracker ?? createTracker(this.core, state, start), state, item, null)
@@ -50,7 +53,7 @@ export class Subscription<K = Buffer, V = Buffer> extends BaseSubscription<K, V,
     this.#onClosed = onClosed
     for (const planned of partitions) this.core.add(planned)
     this.fetcher.start()
-    this.#unreadNotice = new UnreadNotice({
+    this.#unreadNotice = new UnreadReporter({
       client,
       group: null,
       partitions: () => this.assignment,
@@ -143,7 +146,7 @@ function recordStream<K, V>(
     {
       ...source,
       observer: {
-        ...(observer?.isDoneWhenLeft === undefined ? {} : { isDoneWhenLeft: observer.isDoneWhenLeft }),
+        ...(observer?.isProcessedOnExit === undefined ? {} : { isProcessedOnExit: observer.isProcessedOnExit }),
         track(state, item) {
           // A record iterator yields only records.
           buffered.push({ state, generation: state.generation, item: item as ConsumerRecord<K, V> })
@@ -154,7 +157,7 @@ function recordStream<K, V>(
     },
     { ...options, onLeave: 'done' },
   )
-  const putBackLast = (count: number): void => {
+  const returnLastRecords = (count: number): void => {
     for (const { state, generation, item } of count === 0 ? [] : buffered.splice(-count)) {
       subscriptionState.returnItem(state, generation, item.offset, { item, dismiss: () => {} })
     }
@@ -163,7 +166,7 @@ function recordStream<K, V>(
     for (;;) {
       const { done, value } = await records.next()
       if (done) stream.push(null)
-      else if (stream.destroyed) putBackLast(1)
+      else if (stream.destroyed) returnLastRecords(1)
       else if (stream.push(value)) continue
       return
     }
@@ -175,7 +178,7 @@ function recordStream<K, V>(
       fill().catch((error: Error) => this.destroy(error))
     },
     destroy(error, callback) {
-      putBackLast(this.readableLength + (options.onLeave === 'again' && !this.readableEnded ? 1 : 0))
+      returnLastRecords(this.readableLength + (options.onLeave === 'again' && !this.readableEnded ? 1 : 0))
       records.return().then(() => callback(error), callback)
     },
   })

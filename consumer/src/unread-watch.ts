@@ -6,9 +6,9 @@
 import type { Client } from '@stratalog/client'
 import type { AssignedPartition } from './base-subscription.ts'
 
-export interface UnreadNoticeOptions {
+export interface UnreadReporterOptions {
   readonly client: Client
-  /** null = manual assignment. */
+  /** The group id; null if the partitions were assigned manually. */
   readonly group: string | null
   readonly partitions: () => readonly AssignedPartition[]
   /** Whether the application is currently processing a record. */
@@ -20,7 +20,7 @@ interface PartitionIdleState {
   position: number
   /** How long records have been waiting without the position advancing. */
   unreadMs: number
-  /** The part of `unreadMs` since the application was last seen processing any record. */
+  /** How long records have been waiting while the application processed no record of any partition. */
   idleMs: number
   isReported: boolean
 }
@@ -30,24 +30,24 @@ interface PartitionIdleState {
  * pause does not count as idle time.
  */
 export const UNREAD_CHECK_MS = 5_000
-const IDLE_MS = 60_000
+const IDLE_TIMEOUT_MS = 60_000
 /** Maximum partitions that a message names; further ones are only counted. */
 const NAMES_MAX = 10
 
 const PAUSED_HINT = 'They are paused: resume() them, or close the subscription.'
 const LOOP_EXITED_HINT =
-  'A loop was left, or a stream of partitions() was not consumed: continue reading, or close the subscription.'
+  'A loop has exited, or a stream of partitions() was not consumed: continue reading, or close the subscription.'
 const GROUP_HINT = ' Other members of the group get them when it is closed.'
 
 /** Checks a subscription at intervals and reports each partition once until it is read again. */
-export class UnreadNotice {
-  readonly #options: UnreadNoticeOptions
+export class UnreadReporter {
+  readonly #options: UnreadReporterOptions
   readonly #watch: UnreadWatch
   readonly #timer: NodeJS.Timeout
 
-  constructor(options: UnreadNoticeOptions) {
+  constructor(options: UnreadReporterOptions) {
     this.#options = options
-    this.#watch = new UnreadWatch(IDLE_MS, Math.max(IDLE_MS, options.maxProcessingTimeMs))
+    this.#watch = new UnreadWatch(IDLE_TIMEOUT_MS, Math.max(IDLE_TIMEOUT_MS, options.maxProcessingTimeMs))
     this.#timer = setInterval(() => this.#check(), UNREAD_CHECK_MS).unref()
   }
 
@@ -64,7 +64,7 @@ export class UnreadNotice {
       const subject = group === null ? 'the subscription' : `the member of group ${group}`
       client.notices.report({
         code: 'RECORDS_NOT_READ',
-        message: `${subject} does not read ${names.slice(0, NAMES_MAX).join(', ')}${more}: ${waiting} records wait`,
+        message: `${subject} does not read ${names.slice(0, NAMES_MAX).join(', ')}${more}: ${waiting} records are waiting`,
         hint: `${unread.paused ? PAUSED_HINT : LOOP_EXITED_HINT}${group === null ? '' : GROUP_HINT}`,
         details: { group, partitions: names, waiting, paused: unread.paused },
       })
@@ -74,17 +74,17 @@ export class UnreadNotice {
 
 /** Finds unread partitions. Time is counted in calls of `check`. */
 export class UnreadWatch {
-  readonly #idleMs: number
-  readonly #busyMs: number
+  readonly #idleTimeoutMs: number
+  readonly #busyTimeoutMs: number
   readonly #states = new Map<string, PartitionIdleState>()
 
   /**
-   * @param idleMs the time after which a partition counts as unread.
+   * @param idleMs the time after which a partition counts as unread while the application processes no records.
    * @param busyMs the time after which a partition counts as unread while other records are being processed.
    */
   constructor(idleMs: number, busyMs: number) {
-    this.#idleMs = idleMs
-    this.#busyMs = busyMs
+    this.#idleTimeoutMs = idleMs
+    this.#busyTimeoutMs = busyMs
   }
 
   /**
@@ -114,7 +114,7 @@ export class UnreadWatch {
     }
     state.unreadMs += UNREAD_CHECK_MS
     state.idleMs = isBusy ? 0 : state.idleMs + UNREAD_CHECK_MS
-    if (state.isReported || (state.idleMs < this.#idleMs && state.unreadMs < this.#busyMs)) return false
+    if (state.isReported || (state.idleMs < this.#idleTimeoutMs && state.unreadMs < this.#busyTimeoutMs)) return false
     state.isReported = true
     return true
   }

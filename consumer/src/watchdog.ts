@@ -1,5 +1,5 @@
 /**
- * Detects items that have been silent for too long.
+ * Detects watched items, such as fetch sessions, that have shown no activity for too long.
  *
  * Time is counted in ticks, each capped at twice the normal interval, so that a pause of this process does not count as
  * a broker's silence.
@@ -32,9 +32,9 @@ export class Watchdog<T> {
 
   /** @returns the items that have timed out. Their timeouts restart. */
   tick(nowMs: number): T[] {
-    const sinceMs = this.#lastTickMs === null ? 0 : Math.max(0, nowMs - this.#lastTickMs)
+    const elapsedMs = this.#lastTickMs === null ? 0 : Math.max(0, nowMs - this.#lastTickMs)
     this.#lastTickMs = nowMs
-    const stepMs = Math.min(sinceMs, this.tickMs * 2)
+    const stepMs = Math.min(elapsedMs, this.tickMs * 2)
     const stalled: T[] = []
     for (const [item, silentMs] of this.#silentMs) {
       const total = silentMs + stepMs

@@ -1,10 +1,10 @@
 /**
- * Stops the CLI when its launcher processes were stopped without forwarding the signal.
+ * Stops the CLI if a process that launched it is terminated and does not forward the signal.
  *
  * `npx stratalog broker` runs npm, then a shell, possibly a package manager's shim script, and then the broker. SIGTERM
- * terminates npm and the shells, but the broker would keep its port and data directory. These launchers only wait for
- * the CLI, so one that exits first must have been stopped. Other parents, such as an interactive shell, `nohup`,
- * `setsid` or a script, are allowed to exit.
+ * terminates npm and the shells, but the broker would keep its port and data directory. These launchers do nothing but
+ * wait for the CLI, so a launcher that exits before the CLI must have been terminated. Other parents, such as an
+ * interactive shell, `nohup`, `setsid` or a script, may exit without stopping the CLI.
  *
  * A launcher also exits when the terminal is closed. This process then receives SIGHUP, and keeps running if it
  * survives that signal.
@@ -52,15 +52,15 @@ function ancestorLaunchers() {
   let shells = []
   try {
     for (let pid = process.ppid, depth = 0; pid > 0 && depth < DEPTH_MAX; pid = parentOf(pid), depth++) {
-      const line = readFileSync(`/proc/${pid}/cmdline`, 'utf8')
-      const [program, first, second] = line.split('\0')
+      const commandLine = readFileSync(`/proc/${pid}/cmdline`, 'utf8')
+      const [program, firstArg, secondArg] = commandLine.split('\0')
       const isShell = SHELL.test(basename(program))
-      if (isShell && first === '-c') {
+      if (isShell && firstArg === '-c') {
         shells.push(pid)
       } else if (
         isShell
-          ? SHIM_SCRIPT.test(first)
-          : PACKAGE_MANAGER.test(line) || STRATALOG_LAUNCHER.test(first) || STRATALOG_LAUNCHER.test(second)
+          ? SHIM_SCRIPT.test(firstArg)
+          : PACKAGE_MANAGER.test(commandLine) || STRATALOG_LAUNCHER.test(firstArg) || STRATALOG_LAUNCHER.test(secondArg)
       ) {
         launchers.push(...shells, pid)
         shells = []

@@ -13,16 +13,16 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { watchLauncher } from './launcher-watch.mjs'
 
-// Flushes of many partitions and the key-value store share libuv's pool; its own default of 4 would queue them.
+// Partition flushes and the key-value store share libuv's thread pool. With the default of 4 threads they would queue.
 process.env.UV_THREADPOOL_SIZE ??= '24'
 
 watchLauncher(() => process.kill(process.pid, 'SIGTERM'))
 
 const packageDir = dirname(dirname(fileURLToPath(import.meta.url)))
 const fromSource = process.env.STRATALOG_FROM_SOURCE === '1'
-const installed = join(dirname(packageDir), 'dist', 'deploy', 'src', 'main.js')
-const built = [join(packageDir, 'dist', 'main.js'), installed].find(existsSync)
-const main = fromSource ? join(packageDir, 'src', 'main.ts') : built
+const installedMain = join(dirname(packageDir), 'dist', 'deploy', 'src', 'main.js')
+const builtMain = [join(packageDir, 'dist', 'main.js'), installedMain].find(existsSync)
+const main = fromSource ? join(packageDir, 'src', 'main.ts') : builtMain
 const [major, minor] = process.versions.node.split('.').map(Number)
 const isNodeNewEnough = major > 22 || (major === 22 && minor >= 18)
 
@@ -35,6 +35,7 @@ if (main === undefined || !existsSync(main)) {
   if (node !== null) runWithNode(node, fromSource ? ['--conditions=typescript-source', main] : [main])
 }
 
+/** Returns the path of the Node binary installed as an npm package. If there is none, reports that and returns null. */
 function packagedNode() {
   const platform = process.platform === 'win32' ? 'win' : process.platform
   try {

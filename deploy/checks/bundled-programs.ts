@@ -12,7 +12,10 @@ const PROGRAMS: Readonly<Record<string, string>> = {
   load: 'bench/src/perf/load/main.ts',
 }
 
-/** @returns the path of the manifest of the bundles, for `TEST_PROGRAMS`. */
+/**
+ * Bundles the programs, and writes a manifest that maps each source URL to its bundle.
+ * @returns the manifest's path, which is the value for the environment variable `TEST_PROGRAMS`.
+ */
 export async function bundlePrograms(): Promise<string> {
   const outdir = join(ROOT, 'node_modules', '.cache', 'bundled-programs')
   rmSync(outdir, { recursive: true, force: true })

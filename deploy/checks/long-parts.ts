@@ -1,7 +1,7 @@
-/** The parts of `npm run test:long`. Jobs start in this order, so the longest parts come first. */
+/** Defines the parts of `npm run test:long`. They start in the listed order, so the longest parts come first. */
 import type { SourceFile } from './tidy/source-tree.ts'
 
-/** Test files that run with `TEST_DEPTH` set to `depth`. */
+/** Test files that run with `TEST_DEPTH`, the multiplier for seed and run counts, set to `depth`. */
 export interface TestPart {
   readonly name: string
   readonly depth: number
@@ -9,7 +9,7 @@ export interface TestPart {
   readonly files: readonly string[]
 }
 
-/** A simulator that runs `seedCount` seeds from `TEST_SEED`, divided among the cores. */
+/** A simulator that runs `seedCount` seeds, starting at `TEST_SEED`. The seeds are divided among the CPU cores. */
 export interface SimulatorPart {
   readonly name: string
   readonly seedCount: number
@@ -55,6 +55,7 @@ export const LONG_ONLY = /\.long\.test\.ts$/
 /** Matches the source of a test file that scales with `TEST_DEPTH`. */
 const USES_DEPTH =
   /test-support\/fast-check|\b(scaled|fixedSeeds|testSeedRange|testSeeds|testPlantedBugs)\(|\b(IS_DEEP|TEST_DEPTH)\b/
+/** The depth for test files that no part lists. */
 const REMAINDER_DEPTH = 4
 
 /**

@@ -1,5 +1,6 @@
 /**
- * Speeds up process startup. `npm test` preloads it into every process; it has no effect on older Node versions.
+ * Speeds up process startup. `npm test` preloads this file into every process. It has no effect on Node versions
+ * without `module.registerHooks`.
  *
  * Programs that tests start often are bundled (see bundled-programs.ts), which halves the CPU time of loading them. Our
  * other sources are resolved from the import specifier alone, without Node's lookups of the file and of package.json

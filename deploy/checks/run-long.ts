@@ -1,9 +1,9 @@
 /**
- * `npm run test:long`: runs the seeded tests at full depth, all mutants, and the compatibility checks that need other
- * releases or tools.
+ * `npm run test:long`: runs the randomized tests with many more seeds, the mutation tests, and the compatibility checks
+ * that need other releases or tools.
  *
  * Arguments are names of parts (default: all); `--list` prints them. The seed is random unless `TEST_SEED` is set.
- * `TEST_DEPTH` multiplies the depth of every part.
+ * `TEST_DEPTH` multiplies the depth (the number of seeds or runs) of every part.
  */
 import { randomInt } from 'node:crypto'
 import { availableParallelism } from 'node:os'
@@ -11,7 +11,7 @@ import { join } from 'node:path'
 import { SEED_MAX, scaled, TEST_DEPTH, TEST_SEED } from '@stratalog/test-support'
 import { type LongPart, resolveParts, seedRanges } from './long-parts.ts'
 import { runTestBatch } from './test-file.ts'
-import { inParallel, type NamedResult, prepareEnvironment, report, reportTotals, runProgram } from './test-run.ts'
+import { type NamedResult, prepareEnvironment, report, reportTotals, runInParallel, runProgram } from './test-run.ts'
 import { ROOT, readTestFiles } from './tidy/source-tree.ts'
 
 const HOUR_MS = 3_600_000
@@ -56,5 +56,5 @@ if (unknown.length > 0) {
   console.log(variables)
   await prepareEnvironment(seed)
   const jobs = chosen.flatMap((part) => jobsOf(part, seed))
-  reportTotals(await inParallel(jobs, availableParallelism()), variables)
+  reportTotals(await runInParallel(jobs, availableParallelism()), variables)
 }

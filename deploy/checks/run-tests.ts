@@ -11,11 +11,11 @@ import { scaled, TEST_DEPTH, TEST_SEED } from '@stratalog/test-support'
 import { LONG_ONLY } from './long-parts.ts'
 import { runTestBatch, runTestFile } from './test-file.ts'
 import {
-  inParallel,
   type NamedResult,
   prepareEnvironment,
   report,
   reportTotals,
+  runInParallel,
   runProgram,
   secondsOf,
 } from './test-run.ts'
@@ -23,11 +23,11 @@ import { TestTimes } from './test-times.ts'
 import { ROOT, readTestFiles, type SourceFile } from './tidy/source-tree.ts'
 
 /**
- * The timeout of one test file: several times what the slowest needs on a busy machine, within the range of Node's
- * timers.
+ * The timeout of one test file. It is several times what the slowest file needs on a busy machine, and is capped at the
+ * longest delay that Node's timers support.
  */
 const FILE_TIMEOUT_MS = Math.min(scaled(900_000), 2 ** 31 - 1)
-const SLOWEST_COUNT = 10
+const REPORTED_SLOWEST_COUNT = 10
 /**
  * The number of unit test files that share a process and its loaded modules. Chosen so that each core gets two batches.
  */
@@ -59,10 +59,10 @@ async function runTests(checks: typeof CHECKS, files: readonly SourceFile[]): Pr
     ...batchesOf(files.filter(({ path }) => !SLOW_TEST_PATH.test(path))).map((batch) => () => runBatch(batch)),
     ...times.sort(files.filter(({ path }) => SLOW_TEST_PATH.test(path))).map((path) => () => runFile(path)),
   ]
-  const results = await inParallel(jobs, 2 * availableParallelism())
+  const results = await runInParallel(jobs, 2 * availableParallelism())
   times.save()
-  if (results.length > SLOWEST_COUNT) {
-    const slowest = results.sort((a, b) => b.result.durationMs - a.result.durationMs).slice(0, SLOWEST_COUNT)
+  if (results.length > REPORTED_SLOWEST_COUNT) {
+    const slowest = results.sort((a, b) => b.result.durationMs - a.result.durationMs).slice(0, REPORTED_SLOWEST_COUNT)
     console.log('\nthe slowest:')
     for (const { name, result } of slowest) console.log(`${secondsOf(result).padStart(8)} s  ${name}`)
   }

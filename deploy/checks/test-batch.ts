@@ -1,6 +1,7 @@
 /**
- * Runs test files and sends the result to the parent. Several files share this process, because loading modules takes
- * most of a unit test's time. A single file gets a process of its own, as with `node --test`.
+ * Runs test files and sends the result to the parent process. If given several files, it runs them all in this process,
+ * because loading modules takes most of a unit test's time. If given one file, it runs it in a separate process, as
+ * `node --test` does.
  */
 import { runAndCollect, runTestFile } from './test-file.ts'
 

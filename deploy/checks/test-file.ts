@@ -11,17 +11,17 @@ import { isMissingTool, readStrict } from '@stratalog/test-support'
 import { ROOT } from './tidy/source-tree.ts'
 
 /** Test counts. Cancelled tests count as failed, and so do skips that are not allowed. */
-export interface Outcome {
+export interface TestCounts {
   readonly passed: number
   readonly failed: number
   readonly skipped: number
 }
 
-export interface TestFileResult extends Outcome {
+export interface TestFileResult extends TestCounts {
   readonly durationMs: number
-  /** One text per failure, then the output; empty if all passed. */
+  /** A description of each failure, followed by the process's output; empty if all tests passed. */
   readonly failures: readonly string[]
-  /** One text per test that was skipped, with the reason. */
+  /** The name and skip reason of each skipped test. */
   readonly skips: readonly string[]
 }
 
@@ -67,13 +67,13 @@ export async function runTestBatch(
   child.once('message', (message) => results.push(message as TestFileResult))
   const exitStatus = await new Promise((resolve) => child.once('close', (status, signal) => resolve(signal ?? status)))
   const durationMs = performance.now() - startedAtMs
-  const written = indent(output.trimEnd())
+  const indentedOutput = indent(output.trimEnd())
   const [result] = results
   if (result === undefined) {
-    const unfinished = `FAILED the batch as a whole: it ended with ${exitStatus}\n${written}`
-    return { passed: 0, failed: 1, skipped: 0, durationMs, failures: [unfinished], skips: [] }
+    const failureText = `FAILED the batch as a whole: it ended with ${exitStatus}\n${indentedOutput}`
+    return { passed: 0, failed: 1, skipped: 0, durationMs, failures: [failureText], skips: [] }
   }
-  return result.failed === 0 ? result : { ...result, failures: [...result.failures, `its output:\n${written}`] }
+  return result.failed === 0 ? result : { ...result, failures: [...result.failures, `its output:\n${indentedOutput}`] }
 }
 
 export async function runAndCollect(options: Parameters<typeof run>[0]): Promise<TestFileResult> {
@@ -104,7 +104,7 @@ export async function runAndCollect(options: Parameters<typeof run>[0]): Promise
   return { passed, failed, skipped: skips.length, durationMs: performance.now() - startedAtMs, failures, skips }
 }
 
-/** Why a skip counts as a failure; null if it is allowed. */
+/** Returns why a skipped test counts as a failure; null if the skip is allowed. */
 function skipViolation(reason: string | boolean | undefined): string | null {
   if (typeof reason !== 'string') return 'skipped without a reason'
   return IS_STRICT && isMissingTool(reason) ? `${reason} (TEST_STRICT=1)` : null

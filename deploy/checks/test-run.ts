@@ -4,7 +4,7 @@
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { bundlePrograms } from './bundled-programs.ts'
-import type { Outcome, TestFileResult } from './test-file.ts'
+import type { TestCounts, TestFileResult } from './test-file.ts'
 import { ROOT } from './tidy/source-tree.ts'
 
 export interface NamedResult {
@@ -15,7 +15,7 @@ export interface NamedResult {
 /** Sets the variables that all test processes inherit. */
 export async function prepareEnvironment(seed: number): Promise<void> {
   process.env['TEST_SEED'] = String(seed)
-  // Tests start many processes from the same sources: the first compiles them, the others load the result.
+  // Tests start many processes from the same sources. With a compile cache, only the first process compiles them.
   process.env['NODE_COMPILE_CACHE'] ??= join(ROOT, 'node_modules', '.cache', 'compiled')
   const quickImports = new URL('./quick-imports.mjs', import.meta.url).href
   process.env['NODE_OPTIONS'] = `${process.env['NODE_OPTIONS'] ?? ''} --import=${quickImports}`.trim()
@@ -47,7 +47,7 @@ export async function runProgram(args: readonly string[], timeoutMs: number): Pr
 }
 
 /** Starts the jobs in their order, at most `concurrency` at a time. */
-export async function inParallel<Result>(
+export async function runInParallel<Result>(
   jobs: readonly (() => Promise<Result>)[],
   concurrency: number,
 ): Promise<Result[]> {
@@ -60,7 +60,7 @@ export async function inParallel<Result>(
   return results
 }
 
-/** Prints the result of one job. */
+/** Prints the result of one test file or program. */
 export function report(name: string, result: TestFileResult): NamedResult {
   const skipped = result.skipped === 0 ? '' : `, ${result.skipped} skipped`
   const failed = result.failed === 0 ? '' : `, ${result.failed} failed`
@@ -79,7 +79,7 @@ export function secondsOf({ durationMs }: TestFileResult): string {
  * last line, because CI parses them.
  */
 export function reportTotals(results: readonly NamedResult[], variables: string): void {
-  const sum = (field: keyof Outcome): number => results.reduce((total, { result }) => total + result[field], 0)
+  const sum = (field: keyof TestCounts): number => results.reduce((total, { result }) => total + result[field], 0)
   const skipped = sum('skipped') === 0 ? '' : `, ${sum('skipped')} skipped`
   console.log(`\n${variables}\n${sum('passed')} passed, ${sum('failed')} failed${skipped}`)
   process.exitCode = sum('failed') === 0 && sum('passed') > 0 ? 0 : 1

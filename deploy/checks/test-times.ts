@@ -8,16 +8,19 @@ import { ROOT, type SourceFile } from './tidy/source-tree.ts'
 
 const PATH = join(ROOT, 'node_modules', '.cache', 'test-times.json')
 /**
- * Estimates for files without a recorded time. Files in `test/` directories start or simulate brokers. Those that match
- * MANY_PROCESSES start many brokers.
+ * The estimated duration of a file in a `test/` directory, which starts or simulates brokers. Estimates apply only to
+ * files without a recorded duration.
  */
-const PROCESSES_MS = 10_000
-const MANY_PROCESSES_MS = 60_000
-const MANY_PROCESSES =
+const BROKER_TEST_MS = 10_000
+/** The estimate for the files that start many brokers. */
+const MULTI_BROKER_TEST_MS = 60_000
+const MULTI_BROKER_TEST_PATHS =
   /^bench\/|\/(cluster|crash)\/|[/-](queue-migration|demo|end-to-end|examples|full-disk|kubernetes|replay|round-trip|simulation)\./
 /** The estimate for the files that take minutes on two busy cores. */
-const LONGEST_MS = 120_000
-const LONGEST = /\/(installation|console|chaos|security-rollout|log-crash)\.test|^bench\/src\/verify\/sim\/sim\./
+const SLOWEST_TEST_MS = 120_000
+const SLOWEST_TEST_PATHS =
+  /\/(installation|console|chaos|security-rollout|log-crash)\.test|^bench\/src\/verify\/sim\/sim\./
+/** Added to the estimate for each character of the test file, because longer files tend to run longer. */
 const MS_PER_CHARACTER = 0.1
 
 export class TestTimes {
@@ -40,12 +43,12 @@ export class TestTimes {
 }
 
 function estimate(path: string, text: string): number {
-  const baseMs = LONGEST.test(path)
-    ? LONGEST_MS
-    : MANY_PROCESSES.test(path)
-      ? MANY_PROCESSES_MS
+  const baseMs = SLOWEST_TEST_PATHS.test(path)
+    ? SLOWEST_TEST_MS
+    : MULTI_BROKER_TEST_PATHS.test(path)
+      ? MULTI_BROKER_TEST_MS
       : path.includes('/test/')
-        ? PROCESSES_MS
+        ? BROKER_TEST_MS
         : 0
   return text.length * MS_PER_CHARACTER + baseMs
 }

@@ -11,7 +11,7 @@ if (isMainThread && /\.test\.m?ts$|test-batch\.ts$/.test(process.argv[1] ?? ''))
   const { createHook } = asyncHooks
   const noopHook = { enable: () => noopHook, disable: () => noopHook }
   asyncHooks.createHook = () => noopHook
-  // `node:test` captures the function while it loads.
+  // `node:test` keeps the `createHook` that it finds while it loads, so the original can be restored afterwards.
   await import('node:test')
   asyncHooks.createHook = createHook
   process.on('uncaughtExceptionMonitor', (error) => process.stderr.write(`uncaught error: ${inspect(error)}\n`))

@@ -1,7 +1,9 @@
 /**
- * Builds the console into a directory that brokers serve: `index.html`, and under `assets/` scripts and styles with
- * hashed names, each also compressed. Without a directory argument it builds `dist/` if the sources have changed. Plain
- * JavaScript, because the installing user's Node runs it.
+ * Builds the web console into a directory that brokers serve. The directory contains `index.html` and `assets/`, which
+ * holds the scripts and styles under hashed names, each with a gzipped copy. Without a directory argument, the script
+ * builds `dist/` if the sources have changed.
+ *
+ * This file is plain JavaScript because it runs during installation, on the user's own version of Node.
  */
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
@@ -10,14 +12,14 @@ import { fileURLToPath } from 'node:url'
 import { gzipSync } from 'node:zlib'
 import { build } from 'esbuild'
 
-const here = dirname(fileURLToPath(import.meta.url))
-const source = join(here, 'src')
-const terminalTextPath = join(here, '..', '..', 'proto', 'src', 'terminal-text.ts')
+const consoleDirectory = dirname(fileURLToPath(import.meta.url))
+const sourceDirectory = join(consoleDirectory, 'src')
+const terminalTextPath = join(consoleDirectory, '..', '..', 'proto', 'src', 'terminal-text.ts')
 
 async function buildConsole(out) {
   const assets = join(out, 'assets')
   const { outputFiles, metafile } = await build({
-    entryPoints: [join(source, 'main.tsx'), join(source, 'styles', 'console.css')],
+    entryPoints: [join(sourceDirectory, 'main.tsx'), join(sourceDirectory, 'styles', 'console.css')],
     entryNames: '[name]-[hash]',
     outdir: assets,
     write: false,
@@ -34,7 +36,7 @@ async function buildConsole(out) {
     jsx: 'transform',
     jsxFactory: 'h',
     jsxFragment: 'Fragment',
-    inject: [join(source, 'jsx.ts')],
+    inject: [join(sourceDirectory, 'jsx.ts')],
     tsconfigRaw: {},
     logLevel: 'warning',
   })
@@ -51,7 +53,7 @@ async function buildConsole(out) {
   const preloads = imports
     .filter(({ kind }) => kind === 'import-statement')
     .map(({ path }) => `<link rel="modulepreload" href="{{root}}assets/${basename(path)}">`)
-  const page = readFileSync(join(source, 'index.html'), 'utf8')
+  const page = readFileSync(join(sourceDirectory, 'index.html'), 'utf8')
   writeFileSync(
     join(out, 'index.html'),
     page
@@ -64,8 +66,13 @@ async function buildConsole(out) {
 
 function hashSources() {
   const hash = createHash('sha256')
-  const files = readdirSync(source, { recursive: true }).map((name) => join(source, name))
-  for (const path of [join(here, 'build.mjs'), join(here, 'package.json'), terminalTextPath, ...files.sort()]) {
+  const files = readdirSync(sourceDirectory, { recursive: true }).map((name) => join(sourceDirectory, name))
+  for (const path of [
+    join(consoleDirectory, 'build.mjs'),
+    join(consoleDirectory, 'package.json'),
+    terminalTextPath,
+    ...files.sort(),
+  ]) {
     if (statSync(path).isFile()) hash.update(`${path}\n`).update(readFileSync(path))
   }
   return hash.digest('hex')
@@ -73,12 +80,12 @@ function hashSources() {
 
 const [outputDirectory] = process.argv.slice(2)
 if (outputDirectory === undefined) {
-  const out = join(here, 'dist')
-  const stamp = join(out, '.built-from')
+  const out = join(consoleDirectory, 'dist')
+  const sourceHashPath = join(out, '.built-from')
   const sourceHash = hashSources()
-  if (!existsSync(stamp) || readFileSync(stamp, 'utf8') !== sourceHash) {
+  if (!existsSync(sourceHashPath) || readFileSync(sourceHashPath, 'utf8') !== sourceHash) {
     await buildConsole(out)
-    writeFileSync(stamp, sourceHash)
+    writeFileSync(sourceHashPath, sourceHash)
   }
 } else {
   await buildConsole(resolve(outputDirectory))

@@ -6,7 +6,7 @@
  * therefore given the path of each package's source, and imports of packages are rewritten as relative imports.
  *
  * `dist/` mirrors the source directories, so that paths to workers and data stay valid. The web console is built there,
- * too. Plain JavaScript, because the user's Node runs it.
+ * too. This script is plain JavaScript, because it runs on whichever Node version the user has.
  */
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -17,11 +17,11 @@ import { fileURLToPath } from 'node:url'
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 const out = join(root, 'dist')
 const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc')
-/** Identifies the sources that `dist/` was built from, because npm runs `prepare` twice for a git URL. */
-const stamp = join(out, '.built-from')
+/** Holds a hash of the sources of `dist/`. It avoids a second build, as npm runs `prepare` twice for a git URL. */
+const stampFile = join(out, '.built-from')
 /** Directories of the included packages. */
 const PACKAGES = ['proto', 'proto/client', 'proto/kafka', 'broker/raft-ts', 'broker', 'producer', 'consumer', 'deploy']
-/** Static files that brokers serve, built by a separate script. */
+/** The directory of the web console, whose static files are built by a separate script. */
 const CONSOLE = 'deploy/console'
 
 const packages = PACKAGES.map((folder) => ({ folder, manifest: readJson(join(root, folder, 'package.json')) }))
@@ -42,17 +42,17 @@ function isNpxInBuiltCheckout() {
 
 async function buildIfOutdated() {
   const sourceHash = hashSources()
-  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === sourceHash) return
+  if (existsSync(stampFile) && readFileSync(stampFile, 'utf8') === sourceHash) return
   if (!existsSync(compiler)) runNode([join('deploy', 'bootstrap.mjs'), 'install'])
   rmSync(out, { recursive: true, force: true })
   compile()
   for (const each of packages) copyAssets(each)
-  for (const path of filesBelow(out)) if (/\.(js|d\.ts)$/.test(path)) linkImports(path)
+  for (const path of filesBelow(out)) if (/\.(js|d\.ts)$/.test(path)) rewriteImports(path)
   runNode([join(CONSOLE, 'build.mjs'), join(out, CONSOLE, 'dist')])
   await bundleCli()
   const { buildCommonJs } = await import('./commonjs.mjs')
   await buildCommonJs(root)
-  writeFileSync(stamp, sourceHash)
+  writeFileSync(stampFile, sourceHash)
 }
 
 /** Bundles the CLI, which halves its startup time. The individual modules stay for library users. */
@@ -107,14 +107,14 @@ function compile() {
 }
 
 /** Copies a package's non-code files, and writes the package.json from which its code reads the version. */
-function copyAssets(each) {
-  for (const path of assetsOf(each)) cpSync(join(root, path), join(out, path), { recursive: true })
-  const { version, type } = each.manifest
-  writeFileSync(join(out, each.folder, 'package.json'), JSON.stringify({ version, type }))
+function copyAssets(workspacePackage) {
+  for (const path of assetsOf(workspacePackage)) cpSync(join(root, path), join(out, path), { recursive: true })
+  const { version, type } = workspacePackage.manifest
+  writeFileSync(join(out, workspacePackage.folder, 'package.json'), JSON.stringify({ version, type }))
 }
 
 /** Turns imports of our packages into relative ones. */
-function linkImports(path) {
+function rewriteImports(path) {
   const text = readFileSync(join(out, path), 'utf8')
   const linked = text.replace(/\b(from |import |import\(|resolve\()(['"])([^'"\n]+)\2/g, (all, before, quote, name) => {
     const target = targetOf(name)

@@ -12,7 +12,7 @@ import { build } from 'esbuild'
 const WORKSPACE_SPECIFIER = /^(\.|\/|@stratalog\/|raft-ts|stratalog(\/|$))/
 
 /**
- * @param entryPoints paths of modules, by the name that each gets in `outdir`.
+ * @param entryPoints maps each output name in `outdir` to the path of its source module.
  * @param conditions the export conditions with which packages are resolved.
  */
 export async function bundle({ entryPoints, outdir, conditions = [] }) {
@@ -26,11 +26,11 @@ export async function bundle({ entryPoints, outdir, conditions = [] }) {
     platform: 'node',
     target: 'node22',
     logLevel: 'error',
-    plugins: [ownModules(outdir)],
+    plugins: [workspaceModulesPlugin(outdir)],
   })
 }
 
-function ownModules(outdir) {
+function workspaceModulesPlugin(outdir) {
   return {
     name: 'own-modules',
     setup(build) {

@@ -2,8 +2,8 @@
  * Builds the CommonJS form of the package, for loaders that cannot `require` an ES module: Jest, and Node before 20.19
  * and 22.12.
  *
- * All entries share one bundle, so that they have the same classes and state. Each entry evaluates only the modules
- * that it imports.
+ * All entry points share one bundle, so that they have the same classes and state. Each entry point evaluates only the
+ * modules that it imports.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, posix, relative, sep } from 'node:path'
@@ -15,7 +15,7 @@ const LICENSES = 'THIRD-PARTY-LICENSES.txt'
 const ESM_ONLY = /^(@badrap\/valita|@uwdata\/flechette|hyparquet|hyparquet-writer|jose|string-width)(\/|$)/
 const INSTALLED_PACKAGE = /^.*node_modules\/(@[^/]+\/)?[^/]+/
 
-/** @param root directory of the package, whose ES modules are built. Its `exports` name the files to write. */
+/** @param root the package directory, with its ES modules already built. Its `exports` name the files to write. */
 export async function buildCommonJs(root) {
   const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
   const entries = Object.entries(exports).filter(([, target]) => target.require !== undefined)
@@ -55,7 +55,10 @@ function externalDependencies() {
   }
 }
 
-/** Replaces `import.meta` with the location of the ES module, next to which its worker threads and data files are. */
+/**
+ * An esbuild plugin that replaces `import.meta` with the location of the original ES module. Modules find their worker
+ * scripts and data files relative to that location.
+ */
 function moduleLocations(outdir) {
   return {
     name: 'module-locations',

@@ -13,7 +13,7 @@ function replaceIn(path, pattern, version) {
 function setVersion(version) {
   const [, list] = /^packages:\n((?: {2}- .*\n)+)/m.exec(read('pnpm-workspace.yaml'))
   const manifests = ['.', ...list.match(/(?<=- ).*/g)].map((directory) => join(directory, 'package.json'))
-  // Matched by name, because a third-party package may have the same version.
+  // Our packages are matched by name, not by their old version, because a third-party package may have that version.
   const names = manifests.map((path) => JSON.parse(read(path)).name).join('|')
   for (const path of manifests)
     replaceIn(path, new RegExp(`(?<prefix>"(?:version|${names})": ")\\d[^"]*`, 'g'), version)

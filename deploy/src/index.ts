@@ -1,4 +1,4 @@
-/** `stratalog`: exports for tools, which start local broker processes and read the demo's records. */
+/** The main entry point of `stratalog`: helpers for tools that start local broker processes or read the demo data. */
 
 export { freePorts } from '@stratalog/broker/free-ports'
 export { tuneHeapForBroker } from './cli/broker/heap-tuning.ts'

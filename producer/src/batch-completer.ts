@@ -1,6 +1,8 @@
 /**
  * Completes batches once their result is known: settles the promises of their records, releases their buffer memory,
- * updates the statistics, and reports failed records that have no promise to `onError`.
+ * and updates the statistics.
+ *
+ * Records sent with `enqueue` have no promise and are called "unawaited". Their failures are reported to `onError`.
  */
 import type { StratalogError } from '@stratalog/proto'
 import type { BufferMemory } from './buffer-memory.ts'
@@ -36,24 +38,24 @@ export class BatchCompleter {
   onAcknowledged(batch: ProducerBatch, ack: BatchAck): void {
     this.counters.countAcknowledged(batch, ack)
     batch.acknowledge(ack)
-    this.#memory.boundBytes = this.#drainRate.bufferedBytesMax
+    this.#memory.limitBytes = this.#drainRate.bufferedBytesMax
     this.#memory.release(batch.reservedBytes)
   }
 
   onFailed(batch: ProducerBatch, error: StratalogError): void {
     this.counters.countFailed(batch)
     const { topic, partition, unawaitedCount } = batch
-    if (unawaitedCount > 0) this.#enqueued.markLost(batch.firstUnawaited)
-    this.#drainRate.failed(batch)
+    if (unawaitedCount > 0) this.#enqueued.markLost(batch.firstEnqueuedNumber)
+    this.#drainRate.recordFailed(batch)
     batch.fail(error)
     this.#memory.release(batch.reservedBytes)
     if (unawaitedCount > 0) this.#onError({ topic, partition, recordCount: unawaitedCount, error })
   }
 
-  /** With `acks: 'none'`: the broker rejected, or never confirmed, records that already count as acknowledged. */
-  onUndelivered({ firstUnawaited, ...failure }: LostRecords): void {
+  /** With `acks: 'none'`: called when the broker rejects or never confirms records that count as acknowledged. */
+  onUndelivered({ firstEnqueuedNumber, ...failure }: LostRecords): void {
     this.counters.recordsUnconfirmed += failure.recordCount
-    this.#enqueued.markLost(firstUnawaited)
+    this.#enqueued.markLost(firstEnqueuedNumber)
     this.#onError(failure)
   }
 }

@@ -27,7 +27,7 @@ export class BatchLimit {
    * @returns the batch's round, to be passed to {@link onCompleted}.
    */
   onSent(nowMs: number): number {
-    if (this.#count >= BATCHES_PER_ROUND_MAX) this.clear()
+    if (this.#count >= BATCHES_PER_ROUND_MAX) this.startRound()
     if (this.#count++ === 0) this.#roundEndMs = nowMs + ROUND_MS
     return this.#round
   }
@@ -38,7 +38,7 @@ export class BatchLimit {
   }
 
   /** Starts a new round with a count of zero. */
-  clear(): void {
+  startRound(): void {
     this.#round++
     this.#count = 0
   }

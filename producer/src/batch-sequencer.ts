@@ -16,7 +16,7 @@ export class BatchSequencer {
   /** First sequence number under the next identity. */
   #firstSequence: number
   #nextSequence = 0
-  /** A sequence number of `#identity` is missing from the log, so the broker would reject all later ones. */
+  /** Whether a sequence number of `#identity` is missing from the log. The broker would then reject all later ones. */
   #hasGap = false
   /** Whether a batch under the current identity was acknowledged recently and nothing has failed since. */
   isEstablished = false
@@ -67,7 +67,7 @@ export class BatchSequencer {
     if (batch.identity === this.#identity) this.isEstablished = true
   }
 
-  /** Records a gap in the sequence: the batch will not be retried, or its topic was deleted and re-created. */
+  /** Records a gap in the sequence. Call it if the batch will not be retried, or if its topic was re-created. */
   breakSequence(batch: ProducerBatch): void {
     if (batch.identity !== null && batch.identity === this.#identity) this.#hasGap = true
   }
@@ -83,13 +83,13 @@ export class BatchSequencer {
     if (hasEarlierBatch && !this.#hasGap) return true
     const isExpected = this.#hasGap || error.code === 'UNKNOWN_PRODUCER_ID'
     this.#hasGap = true
-    return isExpected && !batch.uncertain
+    return isExpected && !batch.mayBeWritten
   }
 
   /** Removes the stamp of the first batch that is certainly unwritten, and of all batches after it. */
   unstampRejected(batches: readonly ProducerBatch[]): void {
     const stamped = batches.filter(({ identity }) => identity !== null).sort((a, b) => a.ordinal - b.ordinal)
-    const firstRejected = stamped.findIndex(({ uncertain }) => !uncertain)
+    const firstRejected = stamped.findIndex(({ mayBeWritten }) => !mayBeWritten)
     if (firstRejected >= 0) for (const batch of stamped.slice(firstRejected)) batch.unstamp()
   }
 }

@@ -64,5 +64,5 @@ test('transactions hold up to half of the buffer, which reduces the space for ot
   assert.deepEqual([memory.usedBytes, memory.heldBytes], [7, 2])
   memory.releaseHeld(2)
   await next
-  assert.deepEqual([memory.usedBytes, memory.heldBytes, memory.boundBytes], [9, 0, 10])
+  assert.deepEqual([memory.usedBytes, memory.heldBytes, memory.limitBytes], [9, 0, 10])
 })

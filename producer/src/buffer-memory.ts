@@ -34,11 +34,11 @@ export class BufferMemory {
   }
 
   /** The current usage limit. A change takes effect at the next release. */
-  get boundBytes(): number {
+  get limitBytes(): number {
     return this.#boundBytes
   }
 
-  set boundBytes(bytes: number) {
+  set limitBytes(bytes: number) {
     this.#drainableBytes = bytes
     this.#boundBytes = Math.min(bytes, this.capacityBytes - this.#heldBytes)
   }
@@ -62,8 +62,8 @@ export class BufferMemory {
   }
 
   /**
-   * Waits for buffer space. A request for zero bytes waits for earlier callers. Errors: CANCELLED; the error given to
-   * `rejectWaiters`.
+   * Waits for buffer space and reserves it. Even a request for zero bytes waits behind earlier callers.
+   * Errors: CANCELLED; the error given to `rejectWaiters`.
    */
   reserve(bytes: number, signal?: AbortSignal): Promise<void> {
     invariant(bytes <= this.capacityBytes, 'more than the whole buffer can never be reserved')
@@ -111,7 +111,7 @@ export class BufferMemory {
     this.#grantWaiters()
   }
 
-  /** Converts held bytes to used bytes when their records are sent. They are then released like any others. */
+  /** Converts held bytes to used bytes when their records are sent. The caller later frees them with `release`. */
   useHeld(bytes: number): void {
     this.#setHeld(this.#heldBytes - bytes)
     this.#usedBytes += bytes
@@ -126,7 +126,7 @@ export class BufferMemory {
   #setHeld(bytes: number): void {
     invariant(bytes >= 0, 'more was released than held')
     this.#heldBytes = bytes
-    this.boundBytes = this.#drainableBytes
+    this.limitBytes = this.#drainableBytes
   }
 
   #hasSpace(bytes: number): boolean {

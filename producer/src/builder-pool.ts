@@ -7,8 +7,8 @@
  *
  * Invariant: the caller ensures that a returned slab has no other references.
  * Memory: there are at most BUILDERS_MAX idle builders, and their slabs total at most IDLE_BYTES_MAX. The slabs that
- * large batches have returned total at most IDLE_BYTES_MAX, or BUSY_BYTES_MAX while batches are outstanding. One of
- * these slabs is discarded for each small batch, and so is any slab that is too small for current batches.
+ * were returned by large batches are limited to IDLE_BYTES_MAX in total, or to BUSY_BYTES_MAX while batches are
+ * outstanding. Each small batch discards one returned slab. Slabs too small for current batches are discarded too.
  */
 import { type CompressionName, RecordBatchBuilder } from '@stratalog/proto/records'
 
@@ -20,8 +20,8 @@ const SMALL_BATCH_BYTES = 16 * 1024
 /** Sizes of new slabs are multiples of this, so that a slab fits other batches of about its size. */
 const SLAB_STEP_BYTES = 32 * 1024
 /**
- * Factor by which the expected size shrinks after each large batch that stays below it. The decay is slow, because
- * sizes vary and outgrowing a slab costs a copy.
+ * Factor by which the expected batch size shrinks after each large batch that is smaller than expected. The decay is
+ * slow, because sizes vary and outgrowing a slab costs a copy.
  */
 const EXPECTED_SIZE_DECAY = 0.99
 /** A slab is reused if it has at least this fraction of the expected size. */
@@ -42,7 +42,7 @@ export class BuilderPool {
     this.#compressionLevel = compressionLevel
   }
 
-  get compresses(): boolean {
+  get usesCompression(): boolean {
     return this.#codec !== 'none'
   }
 
@@ -60,13 +60,13 @@ export class BuilderPool {
 
   /** Takes back a builder whose batch has been encoded, and keeps it for reuse if it still owns its slab. */
   release(builder: RecordBatchBuilder): void {
-    const small = builder.sizeBytes <= SMALL_BATCH_BYTES
-    if (small) {
+    const isSmall = builder.sizeBytes <= SMALL_BATCH_BYTES
+    if (isSmall) {
       this.#expectedBytes = Math.max(SMALL_BATCH_BYTES, this.#expectedBytes >> 1)
       this.#popSlab()
     } else {
       this.#expectedBytes = Math.max(builder.sizeBytes, Math.floor(this.#expectedBytes * EXPECTED_SIZE_DECAY))
-      if (!this.compresses) return
+      if (!this.usesCompression) return
     }
     const count = this.#idleBuilders.length + 1
     if (count > BUILDERS_MAX || count * this.#newSlabBytes > IDLE_BYTES_MAX) return
@@ -78,7 +78,7 @@ export class BuilderPool {
   recycle(batch: Buffer): void {
     const { buffer } = batch
     const bytes = buffer.byteLength
-    if (this.compresses || !this.#isReusableSize(bytes) || this.#slabBytes + bytes > BUSY_BYTES_MAX) return
+    if (this.usesCompression || !this.#isReusableSize(bytes) || this.#slabBytes + bytes > BUSY_BYTES_MAX) return
     this.#slabBytes += bytes
     this.#slabs.push(Buffer.from(buffer))
   }
@@ -101,7 +101,7 @@ export class BuilderPool {
     if (Math.max(bytesMin, this.#expectedBytes) <= SMALL_BATCH_BYTES) return null
     let slab = this.#popSlab()
     while (slab !== null && !this.#isReusableSize(slab.length)) slab = this.#popSlab()
-    // A single unusually large batch must not evict the slabs of all others.
+    // Do not search on for a larger slab, because one unusually large batch would then empty the pool.
     return slab !== null && slab.length >= bytesMin ? slab : null
   }
 

@@ -30,7 +30,7 @@ export interface ProducerOptions<K, V> {
   readonly acks?: AcksName
   /** Prevents duplicates from retries and preserves order. Default true, but false with `acks: 'none'`. */
   readonly idempotent?: boolean
-  /** How long a batch may wait for more records; 0..60,000 ms. With the default of 0, it waits until the tick ends. */
+  /** How long a batch may wait for more records; 0..60,000 ms. The default, 0, waits only for the current tick. */
   readonly lingerMs?: number
   /** Maximum size of a batch; 1 KiB..16 MiB, default 1 MiB. */
   readonly batchBytesMax?: number
@@ -66,7 +66,7 @@ export interface ProducerOptions<K, V> {
   readonly onWarning?: (warning: ClientWarning) => void
 }
 
-const OPTIONS: OptionNames<ProducerOptions<unknown, unknown>> = {
+const OPTION_NAMES: OptionNames<ProducerOptions<unknown, unknown>> = {
   keySerde: true,
   valueSerde: true,
   acks: true,
@@ -88,7 +88,10 @@ const OPTIONS: OptionNames<ProducerOptions<unknown, unknown>> = {
 
 /** Error hints for producer options that were mistakenly passed as client options. */
 export const PRODUCER_OPTIONS_ADVICE: Advice = Object.fromEntries(
-  Object.keys(OPTIONS).map((name) => [name, `it is a producer option: createProducer(clientOrOptions, { ${name} })`]),
+  Object.keys(OPTION_NAMES).map((name) => [
+    name,
+    `it is a producer option: createProducer(clientOrOptions, { ${name} })`,
+  ]),
 )
 
 /** The resolved options, except those that are functions. */
@@ -124,7 +127,7 @@ const RANGES = {
 
 /** Errors: INVALID_CONFIG naming the option, its value and what is allowed. */
 export function resolveProducerConfig<K, V>(options: ProducerOptions<K, V>): ProducerConfig {
-  checkOptions('createProducer', options, OPTIONS)
+  checkOptions('createProducer', options, OPTION_NAMES)
   for (const name of ['partitioner', 'onError', 'onWarning'] as const) {
     const given: unknown = options[name]
     if (given !== undefined && typeof given !== 'function') throw invalidOption(name, given, 'a function')

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
-import { BulkSend } from './delivery.ts'
+import { SendBatchCall } from './delivery.ts'
 import { ProducerBatch } from './producer-batch.ts'
 import type { RecordAck } from './record-ack.ts'
 
@@ -20,7 +20,7 @@ const ack = { baseOffset: 100, leaderEpoch: 3, logAppendTimeMs: -1, durability: 
 test('each record of a mixed batch gets its own offset and timestamp', async () => {
   const sent: RecordAck[] = []
   const push = (one: RecordAck): void => void sent.push(one)
-  const bulk = new BulkSend(2)
+  const bulk = new SendBatchCall(2)
   const batch = batchOf([
     (one) => one.registerCallbacks(10, push, assert.fail),
     (one) => one.registerCallbacks(11, push, assert.fail),
@@ -67,7 +67,7 @@ test('the log append time and an unknown offset are passed to the caller', () =>
 
 test('a failed batch rejects all its callers, and is settled once', async () => {
   const errors: StratalogError[] = []
-  const bulk = new BulkSend(1)
+  const bulk = new SendBatchCall(1)
   const batch = batchOf([
     (one) =>
       one.registerCallbacks(

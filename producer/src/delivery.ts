@@ -1,9 +1,9 @@
 /**
- * Tracks the callers that wait for the records of a batch. Consecutive records that were sent by the same method
+ * Tracks the callers that wait for a batch to be acknowledged. Consecutive records that were sent by the same method
  * (`send`, `sendBatch` or `enqueue`) form a run. They share one run object, so the only allocation per record is its
  * promise.
  *
- * Invariant: each run is settled exactly once, by its batch.
+ * Invariant: the batch calls `acknowledge` or `fail` exactly once on each of its runs.
  */
 import { invariant, StratalogError } from '@stratalog/proto'
 import { type BatchAck, type RecordAck, SendBatchError } from './record-ack.ts'
@@ -12,11 +12,11 @@ export interface DeliveryRun {
   readonly recordCount: number
   /**
    * Returns a new run with the records `[start, end)`.
-   * @param firstDelta the offset delta of the new run's first record in its batch.
+   * @param firstOffsetDelta the offset delta of the new run's first record in its batch.
    */
-  slice(start: number, end: number, firstDelta: number): DeliveryRun
-  acknowledged(topic: string, partition: number, ack: BatchAck): void
-  failed(error: StratalogError): void
+  slice(start: number, end: number, firstOffsetDelta: number): DeliveryRun
+  acknowledge(topic: string, partition: number, ack: BatchAck): void
+  fail(error: StratalogError): void
 }
 
 export type ResolveAck = (ack: RecordAck) => void
@@ -24,13 +24,13 @@ export type RejectAck = (error: StratalogError) => void
 
 /** Records sent with `send`, each with its own promise. */
 export class SendRun implements DeliveryRun {
-  readonly #firstDelta: number
+  readonly #firstOffsetDelta: number
   readonly #resolves: ResolveAck[] = []
   readonly #rejects: RejectAck[] = []
   readonly #timestamps: number[] = []
 
-  constructor(firstDelta: number) {
-    this.#firstDelta = firstDelta
+  constructor(firstOffsetDelta: number) {
+    this.#firstOffsetDelta = firstOffsetDelta
   }
 
   get recordCount(): number {
@@ -43,34 +43,34 @@ export class SendRun implements DeliveryRun {
     this.#rejects.push(reject)
   }
 
-  slice(start: number, end: number, firstDelta: number): SendRun {
-    const run = new SendRun(firstDelta)
+  slice(start: number, end: number, firstOffsetDelta: number): SendRun {
+    const run = new SendRun(firstOffsetDelta)
     for (let index = start; index < end; index++) {
       run.add(this.#timestamps[index]!, this.#resolves[index]!, this.#rejects[index]!)
     }
     return run
   }
 
-  acknowledged(topic: string, partition: number, ack: BatchAck): void {
+  acknowledge(topic: string, partition: number, ack: BatchAck): void {
     for (let index = 0; index < this.#resolves.length; index++) {
-      this.#resolves[index]!(recordAck(topic, partition, ack, this.#firstDelta + index, this.#timestamps[index]!))
+      this.#resolves[index]!(recordAck(topic, partition, ack, this.#firstOffsetDelta + index, this.#timestamps[index]!))
     }
   }
 
-  failed(error: StratalogError): void {
+  fail(error: StratalogError): void {
     for (const reject of this.#rejects) reject(error)
   }
 }
 
 /** Records of one `sendBatch` call. */
-export class BulkRun implements DeliveryRun {
-  readonly bulk: BulkSend
-  readonly #firstDelta: number
+export class SendBatchRun implements DeliveryRun {
+  readonly bulk: SendBatchCall
+  readonly #firstOffsetDelta: number
   readonly #indexes: number[] = []
   readonly #timestamps: number[] = []
 
-  constructor(firstDelta: number, bulk: BulkSend) {
-    this.#firstDelta = firstDelta
+  constructor(firstOffsetDelta: number, bulk: SendBatchCall) {
+    this.#firstOffsetDelta = firstOffsetDelta
     this.bulk = bulk
   }
 
@@ -84,26 +84,26 @@ export class BulkRun implements DeliveryRun {
     this.#indexes.push(index)
   }
 
-  slice(start: number, end: number, firstDelta: number): BulkRun {
-    const run = new BulkRun(firstDelta, this.bulk)
+  slice(start: number, end: number, firstOffsetDelta: number): SendBatchRun {
+    const run = new SendBatchRun(firstOffsetDelta, this.bulk)
     for (let at = start; at < end; at++) run.add(this.#timestamps[at]!, this.#indexes[at]!)
     return run
   }
 
-  acknowledged(topic: string, partition: number, ack: BatchAck): void {
+  acknowledge(topic: string, partition: number, ack: BatchAck): void {
     for (let at = 0; at < this.#indexes.length; at++) {
       const timestamp = this.#timestamps[at]!
-      this.bulk.settle(this.#indexes[at]!, recordAck(topic, partition, ack, this.#firstDelta + at, timestamp))
+      this.bulk.setResult(this.#indexes[at]!, recordAck(topic, partition, ack, this.#firstOffsetDelta + at, timestamp))
     }
   }
 
-  failed(error: StratalogError): void {
-    for (const index of this.#indexes) this.bulk.settle(index, error)
+  fail(error: StratalogError): void {
+    for (const index of this.#indexes) this.bulk.setResult(index, error)
   }
 }
 
-/** Records sent with `enqueue`, which no caller awaits. Only their record numbers are kept (see EnqueuedRecords). */
-export class UnawaitedRun implements DeliveryRun {
+/** Records sent with `enqueue`, which no caller awaits. Only their serial numbers are kept (see EnqueuedRecords). */
+export class EnqueueRun implements DeliveryRun {
   recordCount = 0
   /** The ranges of consecutive record numbers, as a flat array: first number, count, first number, count, ... */
   readonly #ranges: number[] = []
@@ -121,8 +121,8 @@ export class UnawaitedRun implements DeliveryRun {
     this.recordCount += count
   }
 
-  slice(start: number, end: number): UnawaitedRun {
-    const run = new UnawaitedRun()
+  slice(start: number, end: number): EnqueueRun {
+    const run = new EnqueueRun()
     let precedingCount = 0
     for (let at = 0; at < this.#ranges.length; at += 2) {
       const count = this.#ranges[at + 1]!
@@ -134,17 +134,17 @@ export class UnawaitedRun implements DeliveryRun {
     return run
   }
 
-  acknowledged(): void {}
+  acknowledge(): void {}
 
-  failed(): void {}
+  fail(): void {}
 }
 
 /** One `sendBatch` call. Its promise settles when all of its records have a result. */
-export class BulkSend {
+export class SendBatchCall {
   readonly promise: Promise<RecordAck[]>
   readonly #results: (RecordAck | StratalogError)[]
   #unsettledCount: number
-  #failed = false
+  #hasFailure = false
   #resolve: (acks: RecordAck[]) => void = () => {}
   #reject: (error: Error) => void = () => {}
 
@@ -158,13 +158,13 @@ export class BulkSend {
     if (recordCount === 0) this.#resolve([])
   }
 
-  settle(index: number, result: RecordAck | StratalogError): void {
+  setResult(index: number, result: RecordAck | StratalogError): void {
     invariant(this.#results[index] === undefined, 'a record is settled once')
     this.#results[index] = result
-    if (result instanceof StratalogError) this.#failed = true
+    if (result instanceof StratalogError) this.#hasFailure = true
     this.#unsettledCount--
     if (this.#unsettledCount > 0) return
-    if (!this.#failed) {
+    if (!this.#hasFailure) {
       this.#resolve(this.#results as RecordAck[])
       return
     }

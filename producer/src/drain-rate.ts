@@ -31,16 +31,16 @@ export class DrainRate {
     )
   }
 
-  sent(batch: ProducerBatch, nowMs: number): void {
+  recordSent(batch: ProducerBatch, nowMs: number): void {
     batch.transfer = this.#rate.sent(batch.reservedBytes, nowMs)
   }
 
-  acknowledged(batch: ProducerBatch, nowMs: number): void {
+  recordAcknowledged(batch: ProducerBatch, nowMs: number): void {
     if (batch.transfer !== null) this.#rate.delivered(batch.transfer, nowMs)
     batch.transfer = null
   }
 
-  failed(batch: ProducerBatch): void {
+  recordFailed(batch: ProducerBatch): void {
     if (batch.transfer !== null) this.#rate.lost(batch.transfer)
     batch.transfer = null
   }

@@ -1,6 +1,6 @@
 /**
- * Tracks how many leading `enqueue` records are all acknowledged. After a failure, the application resumes its input
- * from that count.
+ * Tracks the records passed to `Producer.enqueue`, to find the largest N such that the first N are all acknowledged.
+ * After a failure, the application can resume its input at record N.
  *
  * Records are numbered from 0 in call order. Batches normally track the numbers of their records. A number is stored
  * here only if its record is not in a batch yet or has a callback.
@@ -8,7 +8,7 @@
 
 export class EnqueuedRecords {
   #assignedCount = 0
-  #firstLost = Infinity
+  #firstLostNumber = Infinity
   /** Numbers of the records that no batch tracks, in ascending order. */
   readonly #unbatched = new Set<number>()
 
@@ -31,15 +31,15 @@ export class EnqueuedRecords {
 
   markLost(number: number): void {
     this.#unbatched.delete(number)
-    this.#firstLost = Math.min(this.#firstLost, number)
+    this.#firstLostNumber = Math.min(this.#firstLostNumber, number)
   }
 
   /**
-   * Returns the number of leading records that are all acknowledged.
+   * Returns the largest N such that the first N records are all acknowledged.
    * @param oldestOutstanding lowest record number in unsettled batches; Infinity if there is none.
    */
   acknowledgedEnd(oldestOutstanding: number): number {
     const [oldestUnbatched = Infinity] = this.#unbatched
-    return Math.min(this.#assignedCount, this.#firstLost, oldestOutstanding, oldestUnbatched)
+    return Math.min(this.#assignedCount, this.#firstLostNumber, oldestOutstanding, oldestUnbatched)
   }
 }

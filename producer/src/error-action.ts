@@ -40,8 +40,8 @@ const LEADER_ERRORS: ReadonlySet<ErrorName> = new Set([
 ] as const)
 
 /**
- * Returns the action for an error. Retriable errors that are not listed in ACTIONS leave the outcome unknown, because a
- * leader that steps down may reject a batch that it has already written.
+ * Returns the action for an error. After a retriable error that is not listed in ACTIONS, the batch may have been
+ * written, because a leader that steps down may reject a batch that it has already appended.
  */
 export function actionFor(error: StratalogError): ErrorAction {
   return ACTIONS.get(error.code) ?? (error.retriable ? 'retry' : 'fail')

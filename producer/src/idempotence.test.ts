@@ -10,7 +10,7 @@ function setUp(answers: (ProducerIdentity | StratalogError)[]) {
   const refused: StratalogError[] = []
   let identityCount = 0
   const idempotence = new Idempotence({
-    init: async (previous) => {
+    initProducerId: async (previous) => {
       asked.push(previous)
       const answer = answers.shift()
       if (answer === undefined || answer instanceof StratalogError) throw answer

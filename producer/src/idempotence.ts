@@ -6,7 +6,7 @@
  * exhausted, the broker assigns a new id. Each partition adopts the new identity once it has no outstanding batch of
  * the old one (batch-sequencer.ts).
  *
- * Invariant: at most one request is in flight. `current` never returns to an identity that was renewed.
+ * Invariant: at most one request is in flight. `current` never reverts to an identity that was replaced.
  */
 import { backoffDelayMs, type Logger, RETRY_BACKOFF } from '@stratalog/client'
 import { asStratalogError, type StratalogError } from '@stratalog/proto'
@@ -33,10 +33,11 @@ export interface IdentitySource {
 
 export interface IdempotenceOptions {
   /** Requests the next epoch of `previous`, or a new id. Rejects with StratalogError. */
-  readonly init: (previous: ProducerIdentity | null) => Promise<ProducerIdentity>
+  readonly initProducerId: (previous: ProducerIdentity | null) => Promise<ProducerIdentity>
   /** Schedules `callback` to run after `ms`. */
   readonly after: (ms: number, callback: () => void) => void
   readonly random: () => number
+  /** Called when a new identity has been assigned. */
   readonly onIdentity: () => void
   /** Called when the request for an identity fails with a non-retriable error. */
   readonly onRejected: (error: StratalogError) => void
@@ -81,7 +82,7 @@ export class Idempotence implements IdentitySource {
 
   async #fetchIdentity(): Promise<void> {
     try {
-      this.#current = await this.#options.init(this.#previous)
+      this.#current = await this.#options.initProducerId(this.#previous)
     } catch (thrown) {
       this.#isRequesting = false
       this.#onRequestFailed(asStratalogError(thrown))

@@ -33,7 +33,7 @@ export { headerList, type ProducerRecord, type RecordHeaders } from './record.ts
 export { type DeliveryFailure, type RecordAck, SendBatchError } from './record-ack.ts'
 export type { SendOptions } from './send-options.ts'
 export { isSendTraced, type SendTrace, TracedRecord } from './send-tracing.ts'
-export type { Outputs } from './transactions/input-outputs.ts'
+export type { Outputs } from './transactions/handler-outputs.ts'
 export type { JobSource, OffsetSource, TransactionOffsets } from './transactions/offset-source.ts'
 export type { Transaction } from './transactions/transaction.ts'
 export { type TransactionOutcome, TransactionOutcomeError } from './transactions/transaction-errors.ts'
@@ -50,9 +50,9 @@ export function createProducer<K = Bytes, V = Bytes>(
   clientOrOptions: Client | ClientOptions = {},
   options: ProducerOptions<K, V> = {},
 ): Producer<K, V> {
-  const shared = clientOrOptions instanceof Client
-  if (!shared) checkClientOptions('createProducer', clientOrOptions, PRODUCER_OPTIONS_ADVICE)
-  const client = shared ? clientOrOptions : createClient(clientOrOptions)
+  const isSharedClient = clientOrOptions instanceof Client
+  if (!isSharedClient) checkClientOptions('createProducer', clientOrOptions, PRODUCER_OPTIONS_ADVICE)
+  const client = isSharedClient ? clientOrOptions : createClient(clientOrOptions)
   const onWarning = options.onWarning ?? warnThrough(client.notices)
-  return new Producer(client, { ...options, onWarning }, !shared)
+  return new Producer(client, { ...options, onWarning }, !isSharedClient)
 }

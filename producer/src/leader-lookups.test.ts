@@ -7,14 +7,14 @@ import type { SenderEnvironment } from './sender-environment.ts'
 
 function lookupsOf(partitionCount: number) {
   const asked: (readonly number[])[] = []
-  const port: Pick<SenderEnvironment, 'random' | 'after' | 'refresh' | 'nextLeader'> = {
+  const port: Pick<SenderEnvironment, 'random' | 'after' | 'refresh' | 'waitForNewLeader'> = {
     random: () => 0,
     after: () => () => {},
     refresh: async (_topic, partitions) => {
       asked.push(partitions)
       return null
     },
-    nextLeader: async (_topic, _partition, _maxMs, partitions) => {
+    waitForNewLeader: async (_topic, _partition, _maxMs, partitions) => {
       asked.push(partitions)
       return true
     },

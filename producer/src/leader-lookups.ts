@@ -20,7 +20,7 @@ interface TopicLookups {
   /** The partitions to include in the next lookup. */
   readonly pendingQueues: Set<PartitionQueue>
   /** Whether a lookup is scheduled or in flight. */
-  running: boolean
+  isLookupPending: boolean
 }
 
 export class LeaderLookups {
@@ -35,23 +35,23 @@ export class LeaderLookups {
   }
 
   /**
-   * Looks up the partition's topic as soon as the backoff allows. Does nothing while a lookup is scheduled or in
-   * flight.
+   * Looks up the partition's topic as soon as the backoff allows. If a lookup is already scheduled or in flight, no
+   * second one is started.
    */
   request(queue: PartitionQueue): void {
     let lookups = this.#topics.get(queue.topic)
     if (lookups === undefined) {
-      lookups = { lookupCounts: new Map(), pendingQueues: new Set(), running: false }
+      lookups = { lookupCounts: new Map(), pendingQueues: new Set(), isLookupPending: false }
       this.#topics.set(queue.topic, lookups)
     }
     const { lookupCounts, pendingQueues } = lookups
     if (!lookupCounts.has(queue)) lookupCounts.set(queue, 0)
     pendingQueues.add(queue)
-    if (lookups.running) return
-    lookups.running = true
-    let countMin = Infinity
-    for (const each of pendingQueues) countMin = Math.min(countMin, lookupCounts.get(each)!)
-    const delayMs = leaderBackoffDelayMs(countMin, this.#environment.random)
+    if (lookups.isLookupPending) return
+    lookups.isLookupPending = true
+    let lookupCountMin = Infinity
+    for (const each of pendingQueues) lookupCountMin = Math.min(lookupCountMin, lookupCounts.get(each)!)
+    const delayMs = leaderBackoffDelayMs(lookupCountMin, this.#environment.random)
     if (delayMs === 0) void this.#lookUp(queue.topic, lookups)
     else this.#awaitLeader(queue, lookups, delayMs)
   }
@@ -66,7 +66,7 @@ export class LeaderLookups {
     if (lookups === undefined) return
     lookups.lookupCounts.delete(queue)
     lookups.pendingQueues.delete(queue)
-    if (lookups.lookupCounts.size === 0 && !lookups.running) this.#topics.delete(queue.topic)
+    if (lookups.lookupCounts.size === 0 && !lookups.isLookupPending) this.#topics.delete(queue.topic)
   }
 
   /** Looks up the topic after the delay, unless the partition gets a new leader first. */
@@ -77,7 +77,7 @@ export class LeaderLookups {
       void this.#lookUp(topic, lookups)
     })
     const requested = [...lookups.pendingQueues]
-    void this.#environment.nextLeader(topic, partition, delayMs, partitionsOf(requested)).then((hasLeader) => {
+    void this.#environment.waitForNewLeader(topic, partition, delayMs, partitionsOf(requested)).then((hasLeader) => {
       if (!hasLeader || hasDelayElapsed) return
       cancel()
       this.#finish(topic, lookups, requested, null)
@@ -96,7 +96,7 @@ export class LeaderLookups {
     error: StratalogError | null,
   ): void {
     const { lookupCounts, pendingQueues } = lookups
-    lookups.running = false
+    lookups.isLookupPending = false
     for (const queue of error === null ? requested : []) {
       if (pendingQueues.delete(queue)) lookupCounts.set(queue, lookupCounts.get(queue)! + 1)
     }

@@ -15,7 +15,9 @@ const RECORDS_PER_BATCH = 3
 
 const ignore = (): void => {}
 
-/** A link on a stream that the test scripts. `log` records the calls that the link makes to its sender and its stream. */
+/**
+ * A link on a stream that the test scripts. `log` records the calls that the link makes to its sender and its stream.
+ */
 class Harness {
   readonly log: string[] = []
   readonly written: (() => void)[] = []
@@ -72,10 +74,10 @@ class Harness {
       random: () => 0,
       leaderOf: () => ({ kind: 'unknown' }),
       refresh: () => Promise.resolve(null),
-      nextLeader: () => Promise.resolve(false),
+      waitForNewLeader: () => Promise.resolve(false),
       markSuspect: ignore,
       applyLeader: () => false,
-      prepare: ignore,
+      preconnect: ignore,
       openStream: (_broker, handlers) => {
         this.handlers = handlers
         return {

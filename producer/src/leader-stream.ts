@@ -23,7 +23,7 @@ import type { AcksName, ProducerConfig } from './config.ts'
 import type { PartitionQueue } from './partition-queue.ts'
 import type { ProducerBatch } from './producer-batch.ts'
 import type { BatchAck } from './record-ack.ts'
-import { type BatchBound, SendWindow } from './send-window.ts'
+import { type BatchSizeLimit, SendWindow } from './send-window.ts'
 import type { ProduceStream, SenderEnvironment } from './sender-environment.ts'
 import { type LostRecords, UnconfirmedBatches } from './unconfirmed-batches.ts'
 
@@ -35,7 +35,7 @@ export interface InFlightBatch {
 interface SentBatch extends InFlightBatch {
   readonly frame: FrameLease
   readonly sizeBytes: number
-  /** The BatchLimit round in which the batch was sent and counted. */
+  /** The period in which BatchLimit counted this batch. BatchLimit restarts its count with each round. */
   readonly round: number
 }
 
@@ -91,7 +91,13 @@ const ACKS: Readonly<Record<AcksName, stratalog.v1.Acks>> = {
 }
 /** Declares that batches are encoded only by RecordBatchBuilder, from records that RecordPreparer has validated. */
 const RECORD_ENCODER = stratalog.v1.RecordEncoder.RECORD_ENCODER_STRATALOG
-const NO_ACK: BatchAck = { baseOffset: -1, leaderEpoch: 0, logAppendTimeMs: -1, durability: 'none', duplicate: false }
+const ACKS_NONE_ACK: BatchAck = {
+  baseOffset: -1,
+  leaderEpoch: 0,
+  logAppendTimeMs: -1,
+  durability: 'none',
+  duplicate: false,
+}
 
 export class LeaderStream {
   readonly broker: BrokerAddress
@@ -108,7 +114,7 @@ export class LeaderStream {
   /** Total size of the batches in `#inFlight`. */
   #inFlightBytes = 0
   readonly #window = new SendWindow()
-  readonly #limit = new BatchLimit()
+  readonly #batchCountLimit = new BatchLimit()
   #stream: ProduceStream | null = null
   #isWritable = true
   #nextCorrelationId = 1
@@ -166,27 +172,31 @@ export class LeaderStream {
     return isBusy || this.#window.isBusy ? FILL_DELAY_MS : 0
   }
 
-  /** The lowest record number (see EnqueuedRecords) of the unconfirmed `enqueue` records; Infinity if there is none. */
+  /**
+   * The number of the oldest unconfirmed record that was sent with `producer.enqueue`; Infinity if there is none.
+   * EnqueuedRecords assigns these numbers.
+   */
   get oldestUnconfirmed(): number {
-    return this.#unconfirmed.oldestUnawaited
+    return this.#unconfirmed.oldestEnqueuedNumber
   }
 
-  get batchBound(): BatchBound {
+  /** The batch size limit for this broker, which follows the rate of the link. */
+  get batchSizeLimit(): BatchSizeLimit {
     return this.#window
   }
 
   /** Returns whether any data has arrived from the broker since the last call, while responses are outstanding. */
   pollActivity(): boolean {
     const { receivedBytes = 0 } = this.#stream ?? {}
-    const isNew = receivedBytes > 0 && receivedBytes !== this.#receivedBytes
+    const hasNewData = receivedBytes > 0 && receivedBytes !== this.#receivedBytes
     this.#receivedBytes = receivedBytes
-    return isNew && this.#inFlight.size > 0
+    return hasNewData && this.#inFlight.size > 0
   }
 
   /** Returns the partitions whose responses are overdue while the broker is silent. */
   silentQueues(nowMs: number): Set<PartitionQueue> {
     const silent = new Set<PartitionQueue>()
-    const limitMs = SILENCE_MS + this.#window.expectedMs
+    const limitMs = SILENCE_MS + this.#window.expectedTransferMs
     if (this.#options.acks === 'none' || nowMs - this.#lastResponseMs < limitMs) return silent
     for (const { queue, batch } of this.#inFlight.values()) if (nowMs - batch.sentAtMs >= limitMs) silent.add(queue)
     return silent
@@ -199,7 +209,7 @@ export class LeaderStream {
   get silentAtMs(): number {
     const [oldest] = this.#inFlight.values()
     if (this.#options.acks === 'none' || oldest === undefined) return Infinity
-    return Math.max(this.#lastResponseMs, oldest.batch.sentAtMs) + SILENCE_MS + this.#window.expectedMs
+    return Math.max(this.#lastResponseMs, oldest.batch.sentAtMs) + SILENCE_MS + this.#window.expectedTransferMs
   }
 
   /** Removes and returns the in-flight batches of a partition that has a new leader. They may have been written. */
@@ -219,15 +229,15 @@ export class LeaderStream {
     return (
       this.#isWritable &&
       this.#window.hasCapacity(this.#messageBytes) &&
-      this.#limit.hasCapacity(nowMs) &&
+      this.#batchCountLimit.hasCapacity(nowMs) &&
       nowMs >= this.retryAtMs
     )
   }
 
-  /** Adds a stamped and encoded batch to the message; writes the message when it is large enough. */
+  /** Adds a batch that is ready to send to the next message, and writes the message once it is large enough. */
   add(queue: PartitionQueue, batch: ProducerBatch, bytes: Buffer, topicId: Uint8Array): void {
     const correlationId = this.#nextCorrelationId++
-    const round = this.#limit.onSent(batch.sentAtMs)
+    const round = this.#batchCountLimit.onSent(batch.sentAtMs)
     this.#inFlight.set(correlationId, { queue, batch, frame: this.#frame, sizeBytes: bytes.length, round })
     this.#inFlightBytes += bytes.length
     const { topic, partition } = batch
@@ -257,7 +267,7 @@ export class LeaderStream {
    * the expected transfer time.
    */
   checkStall(nowMs: number): void {
-    const transferMs = Math.ceil(this.#window.expectedMs * TRANSFER_TIME_FACTOR)
+    const transferMs = Math.ceil(this.#window.expectedTransferMs * TRANSFER_TIME_FACTOR)
     const limitMs = this.#options.requestTimeoutMs + RESPONSE_GRACE_MS + transferMs
     const [oldest] = this.#inFlight.values()
     if (oldest === undefined || nowMs - Math.max(oldest.batch.sentAtMs, this.#throttledUntilMs) < limitMs) return
@@ -330,7 +340,7 @@ export class LeaderStream {
         this.#removeInFlight(correlationId)
         if (inFlight.batch.done) continue
         this.#unconfirmed.add(correlationId, inFlight.batch)
-        this.#events.onAck(inFlight, NO_ACK)
+        this.#events.onAck(inFlight, ACKS_NONE_ACK)
       }
       if (this.#stream !== stream) return
       if (this.#unconfirmed.size >= UNCONFIRMED_BATCHES_MAX) void this.confirm()
@@ -401,7 +411,7 @@ export class LeaderStream {
   #removeInFlight(correlationId: number): void {
     const { sizeBytes, round } = this.#inFlight.get(correlationId)!
     this.#inFlightBytes -= sizeBytes
-    this.#limit.onCompleted(round)
+    this.#batchCountLimit.onCompleted(round)
     this.#inFlight.delete(correlationId)
   }
 
@@ -423,7 +433,7 @@ export class LeaderStream {
     this.#throttledUntilMs = 0
     this.#inFlight.clear()
     this.#inFlightBytes = 0
-    this.#limit.clear()
+    this.#batchCountLimit.startRound()
     this.#window.abandonAll()
     this.#unconfirmed.clear()
     this.#cancelConfirmTimer?.()

@@ -13,7 +13,7 @@ export class LostRecordReporter {
   /** Losses not reported yet, by topic and error code. An entry is removed after an interval without losses. */
   readonly #pendingLosses = new Map<string, { count: number; last: DeliveryFailure }>()
   #timer: NodeJS.Timeout | null = null
-  /** Pending until Node has printed the warnings, which it does in a later event loop turn. */
+  /** Resolves when Node has printed the emitted warnings, which it does in a later event loop turn. */
   #printing: Promise<void> | null = null
 
   constructor(client: Client) {

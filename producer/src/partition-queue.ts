@@ -1,6 +1,6 @@
 /**
- * Orders the sending, retrying and failing of one partition's batches. Pure: time is a parameter, and events go to
- * `QueueEvents`.
+ * The producer's queue of batches for one partition. It decides when each batch is sent, retried or failed. It does no
+ * I/O and reads no clock: the time is passed in, and results are reported through `QueueEvents`.
  *
  * ```
  *   append -> open -> ready -> in flight -> acknowledged | failed
@@ -14,7 +14,7 @@
  * sequence number from an unknown producer, so a second batch could overtake the first and make it look like a
  * duplicate.
  * Invariant: an oversized batch of several records is split in place. The parts inherit its sequence numbers and its
- * `uncertain` flag (it may already have been written), so they fail instead of being written twice. With
+ * `mayBeWritten` flag (it may already have been written), so they fail instead of being written twice. With
  * `keepsBatchesWhole`, an oversized batch fails without being split.
  * Invariant (not idempotent): a batch that may have been written is never retried.
  */
@@ -26,7 +26,7 @@ import { actionFor, needsLeaderLookup } from './error-action.ts'
 import type { IdentitySource, ProducerIdentity } from './idempotence.ts'
 import type { ProducerBatch } from './producer-batch.ts'
 import type { BatchAck } from './record-ack.ts'
-import { type BatchBound, INITIAL_BATCH_BOUND } from './send-window.ts'
+import { type BatchSizeLimit, INITIAL_BATCH_SIZE_LIMIT } from './send-window.ts'
 
 export interface QueueOptions
   extends Pick<ProducerConfig, 'idempotent' | 'maxInFlight' | 'lingerMs' | 'deliveryTimeoutMs'> {
@@ -46,7 +46,7 @@ export interface QueueOptions
 export interface QueueEvents {
   /** Called, only if batches are compressed, when a batch is complete and must be compressed. */
   readonly sealed: (batch: ProducerBatch, queue: PartitionQueue) => void
-  /** Splits a batch (ProducerBatch.split). Returns the parts, which are outstanding in its place. */
+  /** Splits a batch (ProducerBatch.split). Returns the parts, which replace the batch. */
   readonly split: (batch: ProducerBatch, partCount: number) => readonly ProducerBatch[]
   readonly acknowledged: (batch: ProducerBatch, ack: BatchAck) => void
   readonly failed: (batch: ProducerBatch, error: StratalogError) => void
@@ -69,9 +69,9 @@ export class PartitionQueue {
   readonly topic: string
   readonly partition: number
   /** Set when the known leader has failed. Nothing is sent until the leader has been looked up again. */
-  leaderSuspect = false
-  /** Limits the batch size according to the rate of the link to the leader. */
-  batchBound: BatchBound = INITIAL_BATCH_BOUND
+  needsLeaderRefresh = false
+  /** The limit on the batch size, derived from the rate of the link to the leader. */
+  batchSizeLimit: BatchSizeLimit = INITIAL_BATCH_SIZE_LIMIT
   /** The batch being filled. */
   open: ProducerBatch | null = null
   readonly #options: QueueOptions
@@ -79,7 +79,7 @@ export class PartitionQueue {
   readonly #sequencer: BatchSequencer
   #ready: ProducerBatch[] = []
   #inFlight: ProducerBatch[] = []
-  #resend: ProducerBatch[] = []
+  #batchesToResend: ProducerBatch[] = []
   #lastAckMs = 0
   #failureCount = 0
   #retryAtMs = 0
@@ -101,18 +101,19 @@ export class PartitionQueue {
   }
 
   get hasUnsent(): boolean {
-    return this.open !== null || this.#ready.length > 0 || this.#resend.length > 0
+    return this.open !== null || this.#ready.length > 0 || this.#batchesToResend.length > 0
   }
 
   /** The time when the oldest record was passed to the producer, in ms since 1970; Infinity if there is none. */
-  get oldestMs(): number {
-    let oldestMs = this.open?.createdMs ?? Infinity
-    for (const { createdMs } of this.#resend) oldestMs = Math.min(oldestMs, createdMs)
-    for (const { createdMs } of this.#inFlight) oldestMs = Math.min(oldestMs, createdMs)
-    for (const { createdMs } of this.#ready) oldestMs = Math.min(oldestMs, createdMs)
-    return oldestMs
+  get oldestCreatedMs(): number {
+    let oldestCreatedMs = this.open?.createdMs ?? Infinity
+    for (const { createdMs } of this.#batchesToResend) oldestCreatedMs = Math.min(oldestCreatedMs, createdMs)
+    for (const { createdMs } of this.#inFlight) oldestCreatedMs = Math.min(oldestCreatedMs, createdMs)
+    for (const { createdMs } of this.#ready) oldestCreatedMs = Math.min(oldestCreatedMs, createdMs)
+    return oldestCreatedMs
   }
 
+  /** The producer id and epoch that must be replaced before this queue can continue; null if there is none. */
   get identityToRenew(): ProducerIdentity | null {
     return this.#sequencer.identityToRenew
   }
@@ -130,7 +131,7 @@ export class PartitionQueue {
   /** Whether the open batch can take a record of this size without growing beyond `batchBytesMax`. */
   hasSpaceFor(recordBytes: number, batchBytesMax: number): boolean {
     if (this.open === null) return true
-    return this.open.builder!.sizeBytes + recordBytes <= Math.min(batchBytesMax, this.batchBound.batchBytesMax)
+    return this.open.builder!.sizeBytes + recordBytes <= Math.min(batchBytesMax, this.batchSizeLimit.batchBytesMax)
   }
 
   /** Closes the open batch to further records, and queues it for sending. */
@@ -143,13 +144,13 @@ export class PartitionQueue {
   }
 
   /**
-   * Returns whether `take` may return a batch, provided there is an identity. Seals the open batch when it is due. The
-   * open batch keeps filling while `maxInFlight` batches are in flight.
+   * Seals the open batch if it is due, and returns whether a batch is ready for `take`, which may still have to wait
+   * for a producer id. The open batch keeps filling while `maxInFlight` batches are in flight.
    * @param fillDelayMs how long the batch should keep filling because the leader is busy; 0 if it is not busy.
    */
   prepare(nowMs: number, flushing: boolean, fillDelayMs: number): boolean {
     this.#fillDelayMs = fillDelayMs
-    if (this.leaderSuspect || this.#resend.length > 0 || nowMs < this.#retryAtMs) return false
+    if (this.needsLeaderRefresh || this.#batchesToResend.length > 0 || nowMs < this.#retryAtMs) return false
     if (this.#inFlight.length >= this.#inFlightMax()) return false
     if (this.#ready.length === 0 && this.open !== null) {
       const { lingerMs } = this.#options
@@ -159,13 +160,16 @@ export class PartitionQueue {
       } else if (this.#inFlight.length === 0 && ageMs >= Math.max(lingerMs, fillDelayMs)) this.seal()
     }
     const head = this.#ready[0]
-    return head !== undefined && !head.encoding
+    return head !== undefined && !head.isCompressing
   }
 
-  /** Puts the next batch in flight, stamped if idempotent, and returns it; `null` when it must wait. */
+  /**
+   * Marks the next batch as in flight and returns it; `null` if no batch can be sent yet. For an idempotent producer,
+   * the batch is first stamped with the producer id, epoch and sequence number.
+   */
   take(nowMs: number, identity: ProducerIdentity | null): ProducerBatch | null {
     const head = this.#ready[0]
-    if (head === undefined || head.encoding) return null
+    if (head === undefined || head.isCompressing) return null
     const inFlightCount = this.#inFlight.length
     if (this.#options.idempotent && !this.#sequencer.stamp(head, identity, inFlightCount, this.#ready)) return null
     if (inFlightCount === 0 && nowMs - this.#lastAckMs > PRODUCER_IDLE_MS) this.#sequencer.isEstablished = false
@@ -191,7 +195,7 @@ export class PartitionQueue {
     this.#removeInFlight(batch)
     this.#failureCount = 0
     this.#lastAckMs = nowMs
-    if (this.#resend.length === 0) this.#sequencer.onAcknowledged(batch)
+    if (this.#batchesToResend.length === 0) this.#sequencer.onAcknowledged(batch)
     this.#events.acknowledged(batch, ack)
     this.#maybeResume(nowMs)
   }
@@ -199,7 +203,7 @@ export class PartitionQueue {
   onError(batch: ProducerBatch, error: StratalogError, nowMs: number): void {
     const action = actionFor(error)
     batch.lastError = error
-    if (action === 'written' && batch.uncertain) {
+    if (action === 'written' && batch.mayBeWritten) {
       this.onAck(batch, DUPLICATE_ACK, nowMs)
       return
     }
@@ -212,7 +216,7 @@ export class PartitionQueue {
       case 'refused':
         if (error.code === 'UNKNOWN_TOPIC_ID') {
           // The topic was re-created: it contains nothing of this batch, and sequence numbers restart.
-          batch.uncertain = false
+          batch.mayBeWritten = false
           this.#sequencer.breakSequence(batch)
         }
         this.#retry(batch, false, error)
@@ -220,8 +224,10 @@ export class PartitionQueue {
       case 'sequence':
       case 'written': {
         // An earlier batch may still be in flight to the previous leader.
-        const hasEarlierBatch = [...this.#resend, ...this.#inFlight].some(({ ordinal }) => ordinal < batch.ordinal)
-        if (this.#sequencer.onSequenceRejected(batch, error, hasEarlierBatch)) this.#resend.push(batch)
+        const hasEarlierBatch = [...this.#batchesToResend, ...this.#inFlight].some(
+          ({ ordinal }) => ordinal < batch.ordinal,
+        )
+        if (this.#sequencer.onSequenceRejected(batch, error, hasEarlierBatch)) this.#batchesToResend.push(batch)
         else this.#fail(batch, error)
         break
       }
@@ -253,7 +259,7 @@ export class PartitionQueue {
   expire(nowMs: number): boolean {
     const { topic, partition } = this
     const limitMs = this.#options.deliveryTimeoutMs
-    if (nowMs - this.oldestMs < limitMs) return false
+    if (nowMs - this.oldestCreatedMs < limitMs) return false
     const expired = this.#allBatches().filter((batch) => nowMs - batch.createdMs >= limitMs)
     for (const batch of expired) {
       const { attemptCount, lastError } = batch
@@ -262,7 +268,7 @@ export class PartitionQueue {
       const text = `not acknowledged within ${limitMs} ms, after ${attempts}${lastErrorText}`
       const cause = lastError ?? undefined
       // QUEUE_FULL is reported only for batches that were certainly not written.
-      const isRejected = lastError?.code === 'QUEUE_FULL' && !batch.uncertain && !this.#inFlight.includes(batch)
+      const isRejected = lastError?.code === 'QUEUE_FULL' && !batch.mayBeWritten && !this.#inFlight.includes(batch)
       const code = isRejected ? 'QUEUE_FULL' : 'DELIVERY_TIMED_OUT'
       this.failBatch(batch, new StratalogError(code, text, { topic, partition, cause }))
     }
@@ -277,10 +283,10 @@ export class PartitionQueue {
   failBatch(batch: ProducerBatch, error: StratalogError): void {
     const isOther = (other: ProducerBatch): boolean => other !== batch
     // A batch that is still in flight may yet be written.
-    if (this.#inFlight.includes(batch)) batch.uncertain = true
+    if (this.#inFlight.includes(batch)) batch.mayBeWritten = true
     if (this.open === batch) this.open = null
     this.#ready = this.#ready.filter(isOther)
-    this.#resend = this.#resend.filter(isOther)
+    this.#batchesToResend = this.#batchesToResend.filter(isOther)
     this.#inFlight = this.#inFlight.filter(isOther)
     this.#fail(batch, error)
   }
@@ -288,7 +294,7 @@ export class PartitionQueue {
   /** All batches, oldest first. */
   #allBatches(): ProducerBatch[] {
     const open = this.open === null ? [] : [this.open]
-    return [...this.#resend, ...this.#inFlight, ...this.#ready, ...open].sort((a, b) => a.ordinal - b.ordinal)
+    return [...this.#batchesToResend, ...this.#inFlight, ...this.#ready, ...open].sort((a, b) => a.ordinal - b.ordinal)
   }
 
   #inFlightMax(): number {
@@ -304,9 +310,9 @@ export class PartitionQueue {
 
   /** @param isUncertain whether the failed attempt may have written the batch. */
   #retry(batch: ProducerBatch, isUncertain: boolean, error: StratalogError): void {
-    if (isUncertain) batch.uncertain = true
-    if (batch.uncertain && !this.#options.idempotent) this.#fail(batch, error)
-    else this.#resend.push(batch)
+    if (isUncertain) batch.mayBeWritten = true
+    if (batch.mayBeWritten && !this.#options.idempotent) this.#fail(batch, error)
+    else this.#batchesToResend.push(batch)
   }
 
   /** Splits an oversized batch and retries the parts. Fails a batch that cannot be split. */
@@ -319,7 +325,7 @@ export class PartitionQueue {
     const limitBytes = Number(error.metadata['limit'])
     const partCountToFit = limitBytes > 0 ? Math.ceil((bytes?.length ?? 0) / limitBytes) : 0
     const parts = this.#events.split(batch, Math.min(recordCount, Math.max(2, partCountToFit)))
-    this.#resend.push(...parts)
+    this.#batchesToResend.push(...parts)
     if (this.#options.compresses) for (const part of parts) this.#events.sealed(part, this)
   }
 
@@ -331,11 +337,11 @@ export class PartitionQueue {
   /** Moves the batches to retry to the front of the queue once nothing is in flight. */
   #maybeResume(nowMs: number, backoff: BackoffOptions | null = BATCH_BACKOFF): void {
     if (this.#inFlight.length > 0) return
-    if (this.identityToRenew !== null) this.#sequencer.unstampRejected([...this.#resend, ...this.#ready])
-    if (this.#resend.length === 0) return
-    this.#resend.sort((a, b) => a.ordinal - b.ordinal)
-    this.#ready = [...this.#resend, ...this.#ready]
-    this.#resend = []
+    if (this.identityToRenew !== null) this.#sequencer.unstampRejected([...this.#batchesToResend, ...this.#ready])
+    if (this.#batchesToResend.length === 0) return
+    this.#batchesToResend.sort((a, b) => a.ordinal - b.ordinal)
+    this.#ready = [...this.#batchesToResend, ...this.#ready]
+    this.#batchesToResend = []
     this.#failureCount++
     if (backoff !== null) this.#retryAtMs = nowMs + backoffDelayMs(this.#failureCount, backoff, this.#options.random)
   }

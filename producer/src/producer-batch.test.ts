@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { decodeBatchSync } from '@stratalog/proto/records'
 import { BuilderPool } from './builder-pool.ts'
-import { BulkSend } from './delivery.ts'
+import { SendBatchCall } from './delivery.ts'
 import { ProducerBatch } from './producer-batch.ts'
 import type { RecordAck } from './record-ack.ts'
 
@@ -12,7 +12,7 @@ test('a split batch has every record, waiter and reserved byte in one of its par
   const pool = new BuilderPool('none', undefined)
   const batch = new ProducerBatch('t', 0, 8, 0, pool.acquire())
   const sends: (RecordAck | null)[] = []
-  const bulk = new BulkSend(3)
+  const bulk = new SendBatchCall(3)
   batch.reservedBytes = 1_001
   batch.identity = { producerId: 1, producerEpoch: 0 }
   batch.baseSequence = 2 ** 31 - 2
@@ -51,7 +51,7 @@ test('a split batch has every record, waiter and reserved byte in one of its par
     [0, 0, 0, 2],
   )
   assert.deepEqual(
-    parts.map(({ firstUnawaited }) => firstUnawaited),
+    parts.map(({ firstEnqueuedNumber }) => firstEnqueuedNumber),
     [Infinity, Infinity, Infinity, 7],
   )
   let baseOffset = 50

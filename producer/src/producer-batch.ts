@@ -1,5 +1,5 @@
 /**
- * One batch through its life cycle: collecting records, encoded, settled.
+ * One batch of a producer. It collects records, is encoded, and is finally settled (acknowledged or failed).
  *
  * Invariant: `builder` is set until the batch is encoded, `bytes` from then on.
  * Invariant: once a batch is stamped with a producer identity and sequence number, it keeps them for every attempt. It
@@ -15,13 +15,13 @@ import {
 } from '@stratalog/proto/records'
 import type { BuilderPool } from './builder-pool.ts'
 import {
-  BulkRun,
-  type BulkSend,
   type DeliveryRun,
+  EnqueueRun,
   type RejectAck,
   type ResolveAck,
+  type SendBatchCall,
+  SendBatchRun,
   SendRun,
-  UnawaitedRun,
 } from './delivery.ts'
 import type { ProducerIdentity } from './idempotence.ts'
 import type { BatchAck } from './record-ack.ts'
@@ -48,20 +48,21 @@ export class ProducerBatch {
   builder: RecordBatchBuilder | null
   bytes: Buffer | null = null
   /** Whether the batch is being compressed in the thread pool. */
-  encoding = false
+  isCompressing = false
   identity: ProducerIdentity | null = null
   baseSequence = -1
   attemptCount = 0
-  /** Whether an attempt may have written the batch. */
-  uncertain = false
+  /** Whether an earlier send attempt may have written the batch to the log. */
+  mayBeWritten = false
   lastError: StratalogError | null = null
   sentAtMs = 0
-  /** The batch's entry in DrainRate; null while it is not in flight. */
+  /** The batch's entry in DrainRate, which measures the acknowledgement rate; null while it is not in flight. */
   transfer: UnderWay | null = null
   /** Whether the batch is settled; later responses are ignored. */
   done = false
   /** Whether the bytes are still needed elsewhere after the acknowledgement. */
   #isShared = false
+  /** The records' callbacks, in runs of consecutive records that were sent by the same producer method. */
   #runs: DeliveryRun[] = []
   #recordCount = 0
   /** The batch owns the ordinals in [ordinal, ordinal + #ordinalSpan), which a split divides among the parts. */
@@ -106,13 +107,16 @@ export class ProducerBatch {
   /** The number of records that were sent with `enqueue`, and so have no promise. */
   get unawaitedCount(): number {
     let count = 0
-    for (const run of this.#runs) if (run instanceof UnawaitedRun) count += run.recordCount
+    for (const run of this.#runs) if (run instanceof EnqueueRun) count += run.recordCount
     return count
   }
 
-  /** The lowest record number (see EnqueuedRecords) of the batch's `enqueue` records; Infinity if there is none. */
-  get firstUnawaited(): number {
-    for (const run of this.#runs) if (run instanceof UnawaitedRun) return run.firstNumber
+  /**
+   * The number of the batch's first record that was sent with `enqueue`; Infinity if there is none. EnqueuedRecords
+   * assigns these numbers.
+   */
+  get firstEnqueuedNumber(): number {
+    for (const run of this.#runs) if (run instanceof EnqueueRun) return run.firstNumber
     return Number.POSITIVE_INFINITY
   }
 
@@ -124,10 +128,10 @@ export class ProducerBatch {
   }
 
   /** Registers the last appended record as the one at `index` of a `sendBatch` call. */
-  registerInBulk(timestamp: number, bulk: BulkSend, index: number): void {
+  registerInBulk(timestamp: number, bulk: SendBatchCall, index: number): void {
     const last = this.#runs.at(-1)
-    const isSameBulk = last instanceof BulkRun && last.bulk === bulk
-    const run = isSameBulk ? last : this.#addRun(new BulkRun(this.recordCount - 1, bulk))
+    const isSameBulk = last instanceof SendBatchRun && last.bulk === bulk
+    const run = isSameBulk ? last : this.#addRun(new SendBatchRun(this.recordCount - 1, bulk))
     run.add(timestamp, index)
   }
 
@@ -137,7 +141,7 @@ export class ProducerBatch {
    */
   registerUnawaited(number: number): void {
     const last = this.#runs.at(-1)
-    const run = last instanceof UnawaitedRun ? last : this.#addRun(new UnawaitedRun())
+    const run = last instanceof EnqueueRun ? last : this.#addRun(new EnqueueRun())
     run.add(number)
   }
 
@@ -156,11 +160,11 @@ export class ProducerBatch {
   /** Compresses and encodes in the thread pool, without a stamp. */
   async compress(pool: BuilderPool): Promise<void> {
     const builder = this.#takeBuilder()
-    this.encoding = true
+    this.isCompressing = true
     try {
       this.bytes = await builder.build()
     } finally {
-      this.encoding = false
+      this.isCompressing = false
       pool.release(builder)
     }
   }
@@ -197,15 +201,15 @@ export class ProducerBatch {
   unstamp(): void {
     this.identity = null
     this.baseSequence = -1
-    this.uncertain = false
+    this.mayBeWritten = false
   }
 
   acknowledge(ack: BatchAck): void {
-    for (const run of this.#settle()) run.acknowledged(this.topic, this.partition, ack)
+    for (const run of this.#settle()) run.acknowledge(this.topic, this.partition, ack)
   }
 
   fail(error: StratalogError): void {
-    for (const run of this.#settle()) run.failed(error)
+    for (const run of this.#settle()) run.fail(error)
   }
 
   #addRun<Run extends DeliveryRun>(run: Run): Run {
@@ -213,12 +217,12 @@ export class ProducerBatch {
     return run
   }
 
-  #createPart(from: number, width: number, pool: BuilderPool): ProducerBatch {
-    const ordinal = this.ordinal + from * this.#ordinalSpan
+  #createPart(startFraction: number, spanFraction: number, pool: BuilderPool): ProducerBatch {
+    const ordinal = this.ordinal + startFraction * this.#ordinalSpan
     const part = new ProducerBatch(this.topic, this.partition, ordinal, this.createdMs, pool.acquire())
-    part.#ordinalSpan = width * this.#ordinalSpan
+    part.#ordinalSpan = spanFraction * this.#ordinalSpan
     part.identity = this.identity
-    part.uncertain = this.uncertain
+    part.mayBeWritten = this.mayBeWritten
     part.lastError = this.lastError
     return part
   }

@@ -21,8 +21,8 @@ export class ProducerEnvironment implements SenderEnvironment {
   }
 
   /** Converts a value that `now` has just returned to system time. */
-  dateOf(nowMs: number): number {
-    return this.#time.dateOf(nowMs)
+  toSystemTime(nowMs: number): number {
+    return this.#time.toSystemTime(nowMs)
   }
 
   soon(callback: () => void): void {
@@ -42,14 +42,16 @@ export class ProducerEnvironment implements SenderEnvironment {
   }
 
   leaderOf(topic: string, partition: number): KnownLeader {
-    const known = this.#client.metadata.peek(topic)
-    if (known === undefined) return { kind: 'unknown' }
-    const entry = known.partitions[partition]
+    const topicMetadata = this.#client.metadata.peek(topic)
+    if (topicMetadata === undefined) return { kind: 'unknown' }
+    const entry = topicMetadata.partitions[partition]
     if (entry === undefined) {
-      return { kind: 'missing', error: missingPartition(topic, partition, known.partitions.length) }
+      return { kind: 'missing', error: missingPartition(topic, partition, topicMetadata.partitions.length) }
     }
     const { leader: broker, leaderEpoch } = entry
-    return broker === null ? { kind: 'unknown' } : { kind: 'leader', broker, leaderEpoch, topicId: known.topicId }
+    return broker === null
+      ? { kind: 'unknown' }
+      : { kind: 'leader', broker, leaderEpoch, topicId: topicMetadata.topicId }
   }
 
   async refresh(topic: string, partitions: readonly number[]): Promise<StratalogError | null> {
@@ -62,7 +64,8 @@ export class ProducerEnvironment implements SenderEnvironment {
     return metadata.peek(topic) === undefined ? metadata.peekError(topic) : null
   }
 
-  nextLeader(topic: string, partition: number, maxMs: number, partitions: readonly number[]): Promise<boolean> {
+  /** Waits until the partition has a newer leader; see {@link SenderEnvironment.waitForNewLeader}. */
+  waitForNewLeader(topic: string, partition: number, maxMs: number, partitions: readonly number[]): Promise<boolean> {
     return this.#client.metadata.nextLeader(topic, partition, maxMs, partitions)
   }
 
@@ -74,7 +77,8 @@ export class ProducerEnvironment implements SenderEnvironment {
     return topic !== null && partition !== null && this.#client.metadata.applyLeaderHint(topic, partition, leader)
   }
 
-  prepare(topic: string, partition: number): void {
+  /** Connects in advance to the brokers that have a replica of the partition. */
+  preconnect(topic: string, partition: number): void {
     const { metadata } = this.#client
     const replicas = metadata.peek(topic)?.partitions[partition]?.replicas ?? []
     for (const broker of metadata.brokers) {

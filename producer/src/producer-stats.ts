@@ -23,8 +23,8 @@ export interface ProducerStats {
   /** Sends that are waiting for buffer space. */
   readonly waitingSendCount: number
   /**
-   * Number of leading `enqueue` records that are all acknowledged (with `acks: 'none'`: confirmed). Resume an input
-   * here after a failure.
+   * The largest N such that the first N records passed to `enqueue` are all acknowledged (with `acks: 'none'`:
+   * confirmed by the broker). After a failure, resume your input after its first N records.
    */
   readonly enqueuedAcknowledgedEnd: number
 }

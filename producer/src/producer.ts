@@ -21,7 +21,7 @@ import { BatchCompleter } from './batch-completer.ts'
 import { BufferMemory } from './buffer-memory.ts'
 import { BuilderPool } from './builder-pool.ts'
 import { type ProducerConfig, type ProducerOptions, resolveProducerConfig } from './config.ts'
-import { BulkSend, type RejectAck, type ResolveAck } from './delivery.ts'
+import { type RejectAck, type ResolveAck, SendBatchCall } from './delivery.ts'
 import { DrainRate } from './drain-rate.ts'
 import { EnqueuedRecords } from './enqueued-records.ts'
 import { Idempotence } from './idempotence.ts'
@@ -70,12 +70,12 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   }
   /** Size of the largest record that `enqueue` has rejected since `ready` last resolved. */
   #rejectedBytes = 0
-  #flushCount = 0
+  #activeFlushCount = 0
   #closing: Promise<void> | null = null
   #closingTime: ClosingTime | null = null
   readonly #lostRecords: LostRecordReporter
-  readonly #releaseClient: () => void
-  /** The error for all later records, once `close` has stopped waiting. */
+  readonly #unregisterFromClient: () => void
+  /** The error with which all further records fail. It is set once `close` has stopped waiting for acknowledgements. */
   #closedError: StratalogError | null = null
 
   constructor(client: Client, options: ProducerOptions<K, V>, ownsClient: boolean) {
@@ -84,12 +84,12 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     this.#lostRecords = new LostRecordReporter(client)
     this.#onError = isolateListener(options.onError) ?? ((failure) => this.#lostRecords.onFailure(failure))
     this.#ownsClient = ownsClient
-    this.#releaseClient = client.closeFirst((closing) => this.close(closing))
+    this.#unregisterFromClient = client.closeFirst((closing) => this.close(closing))
     this.#logger = client.options.logger
     const { config } = this
     const environment = new ProducerEnvironment(client)
     this.#environment = environment
-    this.#preparer = new RecordPreparer(options, config, (nowMs) => environment.dateOf(nowMs))
+    this.#preparer = new RecordPreparer(options, config, (nowMs) => environment.toSystemTime(nowMs))
     this.#drainRate = new DrainRate(config.deliveryTimeoutMs)
     this.#memory = new BufferMemory(config.bufferMemoryBytes, this.#drainRate.bufferedBytesMax)
     const completer = new BatchCompleter({
@@ -101,7 +101,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     this.#completer = completer
     const pool = new BuilderPool(config.compression, config.compressionLevel)
     this.#pool = pool
-    const queueOptions = { ...config, compresses: pool.compresses, random: this.#environment.random }
+    const queueOptions = { ...config, compresses: pool.usesCompression, random: this.#environment.random }
     this.#accumulator = new RecordAccumulator(pool, queueOptions, {
       sealed: (batch, queue) => this.#sender.compress(batch, queue),
       acknowledged: (batch, ack) => completer.onAcknowledged(batch, ack),
@@ -116,11 +116,11 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
       pool,
       config,
       waiting: () => {
-        if (this.#flushCount > 0) return 'for-all'
+        if (this.#activeFlushCount > 0) return 'for-all'
         return this.#memory.waiterCount > 0 ? 'for-space' : null
       },
       logger: this.#logger,
-      undelivered: (lost) => completer.onUndelivered(lost),
+      onUndelivered: (lost) => completer.onUndelivered(lost),
     })
     this.#topics = new TopicDirectory({
       metadata: client.metadata,
@@ -153,7 +153,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     const signal = signalOf('sendBatch', options)
     this.#checkOpen(signal)
     const traced = isSendTraced() ? new TracedBulkSend<K, V>(records.length) : null
-    const bulk = traced ?? new BulkSend(records.length)
+    const bulk = traced ?? new SendBatchCall(records.length)
     const done = withAbort(bulk.promise, signal)
     done.catch(() => {})
     for (let index = 0; index < records.length; index++) {
@@ -171,7 +171,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
         // Any error other than a StratalogError was thrown by a getter of the application's record.
         const text = `a record could not be read: ${messageOf(error)}`
         const isStratalogError = error instanceof StratalogError
-        bulk.settle(index, isStratalogError ? error : new StratalogError('INVALID_RECORD', text, { cause: error }))
+        bulk.setResult(index, isStratalogError ? error : new StratalogError('INVALID_RECORD', text, { cause: error }))
       }
     }
     return done
@@ -207,7 +207,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
       this.#sender.wake()
       return false
     }
-    const topic = this.#admit(record.topic, prepared)
+    const topic = this.#topicBufferOrThrow(record.topic, prepared)
     if (traced === null && topic.partitionCount > 0)
       this.#append(topic, prepared).registerUnawaited(this.#enqueued.assignNumber())
     else this.#enqueueSlowPath(topic, prepared, traced)
@@ -237,7 +237,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
       targetBatch.registerCallbacks(timestamp, acknowledged, failed)
     }
     if (batch !== null) appended(batch)
-    else this.#topics.bufferUntilMetadata(topic, prepared, { appended, failed })
+    else this.#topics.bufferUntilMetadata(topic, prepared, { onAppended: appended, onFailed: failed })
   }
 
   /**
@@ -247,8 +247,8 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   async ready(options: SendOptions = NO_OPTIONS): Promise<void> {
     const signal = signalOf('ready', options)
     this.#checkOpen(signal)
-    const { capacityBytes, boundBytes } = this.#memory
-    const spaceBytes = Math.max(this.#rejectedBytes, Math.ceil(Math.min(capacityBytes, boundBytes) / 10))
+    const { capacityBytes, limitBytes } = this.#memory
+    const spaceBytes = Math.max(this.#rejectedBytes, Math.ceil(Math.min(capacityBytes, limitBytes) / 10))
     if (!this.#memory.tryReserve(spaceBytes)) {
       this.#sender.wake()
       await this.#memory.reserve(spaceBytes, signal)
@@ -321,7 +321,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   }
 
   stats(): ProducerStats {
-    const oldestOutstanding = Math.min(this.#accumulator.oldestUnawaited, this.#sender.oldestUnconfirmed)
+    const oldestOutstanding = Math.min(this.#accumulator.oldestEnqueuedNumber, this.#sender.oldestUnconfirmed)
     return {
       ...this.#completer.counters,
       retryCount: this.#sender.retryCount,
@@ -352,7 +352,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   }
 
   #sendNow(topicName: string, prepared: PreparedRecord): Promise<RecordAck> {
-    const topic = this.#admit(topicName, prepared)
+    const topic = this.#topicBufferOrThrow(topicName, prepared)
     if (topic.partitionCount > 0) {
       const batch = this.#append(topic, prepared)
       const promise = new Promise<RecordAck>(this.#captureResolvers)
@@ -362,8 +362,8 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     return new Promise((resolve, failed) => {
       const { timestamp } = prepared
       this.#topics.bufferUntilMetadata(topic, prepared, {
-        appended: (batch) => batch.registerCallbacks(timestamp, resolve, failed),
-        failed,
+        onAppended: (batch) => batch.registerCallbacks(timestamp, resolve, failed),
+        onFailed: failed,
       })
     })
   }
@@ -379,20 +379,20 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     return withAbort(this.#sendNow(topic, prepared), signal)
   }
 
-  #addToBulk(topicName: string, prepared: PreparedRecord, bulk: BulkSend, index: number): void {
-    const topic = this.#admit(topicName, prepared)
+  #addToBulk(topicName: string, prepared: PreparedRecord, bulk: SendBatchCall, index: number): void {
+    const topic = this.#topicBufferOrThrow(topicName, prepared)
     const { timestamp } = prepared
     if (topic.partitionCount > 0) this.#append(topic, prepared).registerInBulk(timestamp, bulk, index)
     else {
       this.#topics.bufferUntilMetadata(topic, prepared, {
-        appended: (batch) => batch.registerInBulk(timestamp, bulk, index),
-        failed: (error) => bulk.settle(index, error),
+        onAppended: (batch) => batch.registerInBulk(timestamp, bulk, index),
+        onFailed: (error) => bulk.setResult(index, error),
       })
     }
   }
 
   /** Returns the topic's buffer. Throws if the producer has closed, for example while the record waited for space. */
-  #admit(topicName: string, prepared: PreparedRecord): TopicBuffer {
+  #topicBufferOrThrow(topicName: string, prepared: PreparedRecord): TopicBuffer {
     if (this.#closedError === null) return this.#topics.topic(topicName)
     this.#memory.release(prepared.recordBytes)
     throw this.#closedError
@@ -415,7 +415,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
 
   #makeIdempotence(): Idempotence {
     return new Idempotence({
-      init: async (previous) => {
+      initProducerId: async (previous) => {
         const { producerId = -1, producerEpoch = -1 } = previous ?? {}
         const response = await this.client.call(ProduceService.initProducerId, { producerId, producerEpoch })
         return { producerId: response.producerId, producerEpoch: response.producerEpoch }
@@ -433,16 +433,16 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
    * space, so their records are included.
    */
   async #flushAll(): Promise<void> {
-    this.#flushCount++
+    this.#activeFlushCount++
     try {
       this.#sender.wake()
       await this.#memory.reserve(0)
       await this.#topics.waitForMetadata()
-      await this.#accumulator.settled()
+      await this.#accumulator.whenSettled()
     } finally {
-      this.#flushCount--
+      this.#activeFlushCount--
     }
-    await this.#sender.confirm()
+    await this.#sender.whenConfirmed()
   }
 
   /** Time since any broker with outstanding requests last sent data, in ms. */
@@ -459,7 +459,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
       const timedOut = new Promise<void>((resolve) => {
         this.#closingTime = new ClosingTime(timeoutMs, { silentMs: () => this.#unresponsiveMs(), onOver: resolve })
       })
-      const finished = Promise.all([this.#flushAll(), this.#transactions?.idle()])
+      const finished = Promise.all([this.#flushAll(), this.#transactions?.waitUntilIdle()])
       await Promise.race([finished, timedOut])
       this.#closingTime?.end()
     }
@@ -468,7 +468,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
       unresponsiveMs < 1_000 ? '' : `, and no broker had responded for ${Math.round(unresponsiveMs / 1_000)} s`
     const error = new StratalogError(
       'CLIENT_CLOSED',
-      `the producer was closed before the acknowledgement came${silenceText}`,
+      `the producer was closed before the record was acknowledged${silenceText}`,
       {
         hint: 'The record may or may not have been written. Close with a longer timeoutMs, or await the sends first.',
       },
@@ -483,7 +483,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     this.#environment.close()
     this.#lostRecords.reportPending()
     await this.#lostRecords.waitUntilPrinted()
-    this.#releaseClient()
+    this.#unregisterFromClient()
     if (this.#ownsClient) await this.client.close()
   }
 }

@@ -1,5 +1,6 @@
 /**
- * Collects records into batches per partition. Pure: time is a parameter.
+ * Collects records into batches per partition. Pure: time is a parameter. A batch is *settled* once it is acknowledged
+ * or has failed.
  *
  * Invariant: `active` holds every queue with a batch that is not in flight.
  * Invariant: `#outstanding` holds every unsettled batch, oldest first.
@@ -13,7 +14,7 @@ import { type EncodedBatch, ProducerBatch } from './producer-batch.ts'
 import type { SenderQueues } from './sender-environment.ts'
 
 interface SettleWaiter {
-  /** Waits for all batches with a lower ordinal. */
+  /** Every batch below this ordinal must be settled. Ordinals number the batches in the order of their creation. */
   readonly ordinalEnd: number
   readonly wake: () => void
 }
@@ -58,15 +59,18 @@ export class RecordAccumulator implements SenderQueues {
     return this.#outstanding.size
   }
 
-  /** The lowest record number (see EnqueuedRecords) of the unsettled `enqueue` records; Infinity if there is none. */
-  get oldestUnawaited(): number {
+  /**
+   * The number of the oldest unsettled record that was passed to `enqueue`; Infinity if there is none. For the
+   * numbering, see EnqueuedRecords.
+   */
+  get oldestEnqueuedNumber(): number {
     let oldest = Number.POSITIVE_INFINITY
-    for (const batch of this.#outstanding) oldest = Math.min(oldest, batch.firstUnawaited)
+    for (const batch of this.#outstanding) oldest = Math.min(oldest, batch.firstEnqueuedNumber)
     return oldest
   }
 
   /** Resolves once every batch opened so far is settled. */
-  settled(): Promise<void> {
+  whenSettled(): Promise<void> {
     if (this.#outstanding.size === 0) return Promise.resolve()
     return new Promise((wake) => this.#settleWaiters.push({ ordinalEnd: this.#nextOrdinal, wake }))
   }

@@ -14,13 +14,13 @@ export interface RecordAck {
   readonly timestamp: number
   /** The durability that the record has reached; `none` with `acks: 'none'`. */
   readonly durability: Durability | 'none'
-  /** Epoch of the leader that wrote it. */
+  /** Epoch of the leader that wrote the record. */
   readonly leaderEpoch: number
-  /** A retry found that an earlier attempt had written the record; it is in the log once. */
+  /** Whether a retry found that an earlier attempt had already written the record. The log holds it only once. */
   readonly duplicate: boolean
 }
 
-/** Failed records that no promise reports: those of `enqueue`, and those that are lost with `acks: 'none'`. */
+/** A failure that no promise can report, because the records were sent with `enqueue` or lost with `acks: 'none'`. */
 export interface DeliveryFailure {
   readonly topic: string
   /** `null` when the topic's partitions are not known. */
@@ -33,7 +33,7 @@ export interface BatchAck {
   /** Offset of the first record, or -1. */
   readonly baseOffset: number
   readonly leaderEpoch: number
-  /** The broker's time for all records, or -1. */
+  /** The broker's append time, which is the timestamp of all records in the batch; -1 if they keep their own. */
   readonly logAppendTimeMs: number
   readonly durability: Durability | 'none'
   readonly duplicate: boolean

@@ -48,7 +48,7 @@ test('a non-object record is rejected, naming its type', () => {
   }
 })
 
-test('a record with an object names its field, and the option that takes a serialiser', () => {
+test('a record with an object names its field, and the option that takes a serializer', () => {
   const order = { id: 5 } as unknown as string
   assert.throws(() => preparer.prepare({ topic: 't', key: 'k', value: order }, 5), {
     code: 'SERIALIZATION_FAILED',

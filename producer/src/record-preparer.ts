@@ -6,7 +6,7 @@ import { type ClientWarning, isUsualTimestamp, type Serialize, unitHint, unitWar
 import { messageOf, StratalogError } from '@stratalog/proto'
 import { estimateMeasuredBytes, fieldLength, type RecordBytes } from '@stratalog/proto/records'
 import { type Partitioner, type ProducerConfig, type ProducerOptions, resolveSerializers } from './config.ts'
-import { checkFields, headerList, missingField, type ProducerRecord } from './record.ts'
+import { checkFields, headerList, missingFieldError, type ProducerRecord } from './record.ts'
 import type { PreparedRecord } from './topic-buffer.ts'
 
 const BATCH_HEADER_BYTES = 64
@@ -16,7 +16,7 @@ export class RecordPreparer<K, V> {
   readonly #valueSerializer: Serialize<V>
   readonly #partitioner: Partitioner<K, V> | null
   readonly #config: ProducerConfig
-  readonly #dateOf: (nowMs: number) => number
+  readonly #toWallClockMs: (nowMs: number) => number
   /** Set to null once the timestamp unit warning has been emitted. */
   #onWarning: ((warning: ClientWarning) => void) | null
   readonly #scratch: PreparedRecord = {
@@ -27,23 +27,23 @@ export class RecordPreparer<K, V> {
     headers: undefined,
     timestamp: 0,
     partition: null,
-    choose: null,
+    partitioner: null,
     recordBytes: 0,
     acceptedMs: 0,
   }
 
-  /** @param dateOf converts a time of the producer's steady clock to system time. */
+  /** @param toWallClockMs converts a time of the producer's monotonic clock to ms since 1970. */
   constructor(
     options: ProducerOptions<K, V>,
     config: ProducerConfig,
-    dateOf: (nowMs: number) => number = (nowMs) => nowMs,
+    toWallClockMs: (nowMs: number) => number = (nowMs) => nowMs,
   ) {
     const { key, value } = resolveSerializers(options)
     this.#keySerializer = key
     this.#valueSerializer = value
     this.#partitioner = options.partitioner ?? null
     this.#config = config
-    this.#dateOf = dateOf
+    this.#toWallClockMs = toWallClockMs
     this.#onWarning = options.onWarning ?? null
   }
 
@@ -54,8 +54,8 @@ export class RecordPreparer<K, V> {
   prepare(record: ProducerRecord<K, V>, nowMs: number): PreparedRecord {
     checkFields(record)
     const scratch = this.#scratch
-    const { topic, key, value, timestamp = this.#dateOf(nowMs), partition = null } = record
-    if (value === undefined || typeof topic !== 'string') throw missingField(record)
+    const { topic, key, value, timestamp = this.#toWallClockMs(nowMs), partition = null } = record
+    if (value === undefined || typeof topic !== 'string') throw missingFieldError(record)
     let field: RecordField = 'key'
     try {
       scratch.key =
@@ -79,17 +79,18 @@ export class RecordPreparer<K, V> {
         ...(hint === null ? {} : { hint }),
       })
     }
-    if (this.#onWarning !== null && !isUsualTimestamp(timestamp)) this.#warnOfUnit(topic, timestamp)
+    if (this.#onWarning !== null && !isUsualTimestamp(timestamp)) this.#warnAboutTimestampUnit(topic, timestamp)
     scratch.timestamp = timestamp
     scratch.acceptedMs = nowMs
     scratch.partition = partition
-    scratch.choose =
+    scratch.partitioner =
       partition === null && this.#partitioner !== null ? this.#bindPartitioner(this.#partitioner, record) : null
     this.#checkSize(topic, scratch.recordBytes)
     return scratch
   }
 
-  #warnOfUnit(topic: string, timestamp: number): void {
+  /** Warns once if a timestamp seems to be in a unit other than ms. */
+  #warnAboutTimestampUnit(topic: string, timestamp: number): void {
     const warning = unitWarning(topic, timestamp)
     if (warning === null) return
     const onWarning = this.#onWarning
@@ -139,7 +140,7 @@ function serializationError(topic: string, field: RecordField, cause: unknown): 
 /** Validates a serializer's result, because JavaScript callers have no compile-time type check. */
 function checkedSerializerResult(bytes: RecordBytes): RecordBytes {
   if (bytes === null || typeof bytes === 'string' || bytes instanceof Uint8Array) return bytes
-  throw new TypeError(`the serialiser returned ${typeof bytes}; a string, a Uint8Array or null is needed`)
+  throw new TypeError(`the serializer returned ${typeof bytes}; a string, a Uint8Array or null is needed`)
 }
 
 /**

@@ -21,7 +21,7 @@ export class RecordWritable<K, V> extends Writable {
   readonly #sink: RecordSink<K, V>
   readonly #topic: string | undefined
 
-  /** @param topic the topic, if chunks are values; undefined if chunks are whole records. */
+  /** @param topic the topic, if chunks are record values; undefined if chunks are whole records. */
   constructor(sink: RecordSink<K, V>, topic: string | undefined) {
     super({ objectMode: true, highWaterMark: RECORDS_WAITING_MAX, decodeStrings: false })
     this.#sink = sink

@@ -13,7 +13,7 @@ export interface ProducerRecord<K = Bytes, V = Bytes> {
   /** null is a tombstone in a compacted topic. */
   readonly value: V | null
   readonly headers?: RecordHeaders | undefined
-  /** Default: chosen by the `partitioner`, or else by key, or sticky for a record without a key. */
+  /** Default: chosen by the `partitioner` option, else by key. Records without a key use sticky partitioning. */
   readonly partition?: number | undefined
   /** In ms since 1970; default: now. A topic can be configured to use the broker's append time instead. */
   readonly timestamp?: number | undefined
@@ -23,8 +23,8 @@ export interface ProducerRecord<K = Bytes, V = Bytes> {
  * Rejects unknown fields, so that a misspelled one is not silently ignored. `offset` and `leaderEpoch` are allowed, so
  * that a consumed record can be forwarded unchanged.
  *
- * This runs for every record, so it uses a switch. The check then takes about 30 ns, a quarter of the time that it
- * takes with a table or set lookup.
+ * This runs for every record, so it uses a switch, which takes about 30 ns. A table or set lookup takes four times as
+ * long.
  * Errors: INVALID_RECORD naming the field.
  */
 export function checkFields(record: ProducerRecord<unknown, unknown>): void {
@@ -41,20 +41,20 @@ export function checkFields(record: ProducerRecord<unknown, unknown>): void {
       case 'leaderEpoch':
         continue
     }
-    checkUnknown(record, name)
+    rejectUnknownField(record, name)
   }
 }
 
 /** Returns the error for a record without a topic or value. Only null is a tombstone, not undefined. */
-export function missingField(record: ProducerRecord<unknown, unknown>): StratalogError {
+export function missingFieldError(record: ProducerRecord<unknown, unknown>): StratalogError {
   return typeof record.topic === 'string'
-    ? invalidRecord(record, 'value', 'has no value; a tombstone is written as `value: null`')
-    : invalidRecord(record, 'topic', `has no topic: it is ${String(record.topic)}`)
+    ? invalidRecordError(record, 'value', 'has no value; a tombstone is written as `value: null`')
+    : invalidRecordError(record, 'topic', `has no topic: it is ${String(record.topic)}`)
 }
 
 function notARecordError(given: unknown): StratalogError {
   const actualType = given === null ? 'null' : `a ${typeof given}`
-  return invalidRecord({ topic: undefined }, 'record', `is an object, not ${actualType}`)
+  return invalidRecordError({ topic: undefined }, 'record', `is an object, not ${actualType}`)
 }
 
 /** The field names, for error messages. The compiler checks that they match ProducerRecord. */
@@ -68,15 +68,15 @@ const FIELDS: OptionNames<ProducerRecord> = {
 }
 
 /** Rejects an unknown field, unless it is undefined or inherited. */
-function checkUnknown(record: ProducerRecord<unknown, unknown>, name: string): void {
+function rejectUnknownField(record: ProducerRecord<unknown, unknown>, name: string): void {
   if (!Object.hasOwn(record, name) || (record as unknown as Record<string, unknown>)[name] === undefined) return
   const names = Object.keys(FIELDS)
   const nearest = nearestName(name, names)
   const suggestion = nearest === null ? `its fields are ${names.join(', ')}` : `did you mean ${nearest}?`
-  throw invalidRecord(record, name, `has the unknown field ${name}: ${suggestion}`)
+  throw invalidRecordError(record, name, `has the unknown field ${name}: ${suggestion}`)
 }
 
-function invalidRecord({ topic }: { readonly topic: unknown }, field: string, complaint: string): StratalogError {
+function invalidRecordError({ topic }: { readonly topic: unknown }, field: string, complaint: string): StratalogError {
   const hasTopic = typeof topic === 'string'
   return new StratalogError('INVALID_RECORD', `a record${hasTopic ? ` for topic ${topic}` : ''} ${complaint}`, {
     hint: 'A record is {topic, key, value, headers, partition, timestamp}; topic and value are needed.',

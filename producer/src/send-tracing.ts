@@ -1,6 +1,6 @@
 /**
- * Publishes each record, whichever method sends it, on the `node:diagnostics_channel` tracing channel
- * `stratalog:producer:send`, for OpenTelemetry and similar tools.
+ * Publishes trace events for every record that is sent, for OpenTelemetry and similar tools. All send methods use the
+ * `node:diagnostics_channel` tracing channel `stratalog:producer:send`.
  *
  * `start` fires before the record is encoded, so that a subscriber can add headers such as `traceparent`. `asyncEnd`
  * fires after the acknowledgement, `error` after a failure. Without subscribers, nothing is allocated or called.
@@ -8,14 +8,14 @@
 import { tracingChannel } from 'node:diagnostics_channel'
 import { isTraced } from '@stratalog/client'
 import type { StratalogError } from '@stratalog/proto'
-import { BulkSend } from './delivery.ts'
+import { SendBatchCall } from './delivery.ts'
 import type { ProducerRecord, RecordHeaders } from './record.ts'
 import type { RecordAck } from './record-ack.ts'
 
 /** The context passed to subscribers. All events of a record share the same object. */
 export interface SendTrace {
   readonly topic: string
-  /** A copy of the application's record. Subscribers of `start` may add to its `headers`, or replace it. */
+  /** A copy of the application's record. Subscribers of `start` may add headers to it, or replace it. */
   record: unknown
   /**
    * The record's acknowledgement. It is false if `enqueue` rejected the record because the buffer was full. It is
@@ -39,10 +39,10 @@ export function traceSend<K, V, Result>(
   return CHANNEL.tracePromise(() => send(trace.record as ProducerRecord<K, V>), trace)
 }
 
-/** A record whose result is reported by `settled` or `failed`. */
+/** The trace of one record. The constructor starts it, and a call of `settled` or `failed` ends it. */
 export class TracedRecord<K, V> {
   readonly #trace: SendTrace
-  /** To be sent instead of the application's record. */
+  /** The record to send: a copy of the application's record, with any changes that subscribers made. */
   readonly record: ProducerRecord<K, V>
 
   constructor(record: ProducerRecord<K, V>) {
@@ -53,6 +53,7 @@ export class TracedRecord<K, V> {
     this.record = trace.record as ProducerRecord<K, V>
   }
 
+  /** Ends the trace without an error; see {@link SendTrace.result}. */
   settled(result: RecordAck | false | undefined): void {
     this.#trace.result = result
     this.#end()
@@ -71,7 +72,7 @@ export class TracedRecord<K, V> {
 }
 
 /** A `sendBatch` call whose records are all traced. */
-export class TracedBulkSend<K, V> extends BulkSend {
+export class TracedBulkSend<K, V> extends SendBatchCall {
   readonly #traced: TracedRecord<K, V>[] = []
 
   /**
@@ -84,12 +85,12 @@ export class TracedBulkSend<K, V> extends BulkSend {
     return traced.record
   }
 
-  override settle(index: number, result: RecordAck | StratalogError): void {
+  override setResult(index: number, result: RecordAck | StratalogError): void {
     // Undefined if the call was aborted before it reached this record.
     const traced = this.#traced[index]
     if (result instanceof Error) traced?.failed(result)
     else traced?.settled(result)
-    super.settle(index, result)
+    super.setResult(index, result)
   }
 }
 

@@ -2,8 +2,9 @@
  * Flow control for the messages in flight to one broker. Derives the send window, the batch size and the expected
  * response time from the rate at which earlier messages were acknowledged.
  *
- * A response for any batch of a message shows that the whole message has arrived. The rate is kept when the stream is
- * replaced, because the link is the same.
+ * A *message* is one request on the produce stream, and contains one or more batches. A response for any of its batches
+ * shows that the whole message has arrived. The measured rate is kept when the stream is replaced, because the network
+ * link is the same. `LineRate` measures that link; its `UnderWay` values stand for messages in flight.
  */
 import { LineRate, UNKNOWN_LINE_BYTES, type UnderWay } from '@stratalog/proto'
 
@@ -15,19 +16,19 @@ const MESSAGE_BYTES = 1024 * 1024
  */
 const BUSY_MESSAGE_COUNT = 5
 /**
- * The lowest batch size limit. In smaller batches, headers would take half of the bytes. Each batch also costs a write
- * on every replica.
+ * The batch size limit never drops below this. In smaller batches, headers would take half of the bytes. Each batch
+ * also costs a write on every replica.
  */
 const BATCH_BYTES_MIN = 16 * 1024
 
-/** The batch size limit for one broker. It follows the rate of the link. */
-export interface BatchBound {
+/** The batch size limit for one broker. It adapts to the throughput of the network link. */
+export interface BatchSizeLimit {
   readonly batchBytesMax: number
 }
 
-export const INITIAL_BATCH_BOUND: BatchBound = { batchBytesMax: UNKNOWN_LINE_BYTES }
+export const INITIAL_BATCH_SIZE_LIMIT: BatchSizeLimit = { batchBytesMax: UNKNOWN_LINE_BYTES }
 
-export class SendWindow implements BatchBound {
+export class SendWindow implements BatchSizeLimit {
   batchBytesMax: number = UNKNOWN_LINE_BYTES
   readonly #linkRate = new LineRate()
   readonly #inFlight = new Map<object, UnderWay>()
@@ -43,7 +44,7 @@ export class SendWindow implements BatchBound {
   }
 
   /** Expected transfer time of the data in flight, in ms. */
-  get expectedMs(): number {
+  get expectedTransferMs(): number {
     return this.#linkRate.expectedMs
   }
 

@@ -19,7 +19,10 @@ export type KnownLeader =
 export interface ProduceStream {
   /** Bytes received on the stream's connection, including ping responses. */
   readonly receivedBytes?: number
-  /** Sends the message; false when no more should be written before `onDrain`. Listeners are called later. */
+  /**
+   * Sends the message. Returns false if no more should be written until `onDrain`. The listeners are called
+   * asynchronously.
+   */
   readonly write: (
     message: stratalog.v1.ProduceRequest.$Properties,
     bytes: number,
@@ -42,7 +45,7 @@ export interface SenderEnvironment {
   readonly now: () => number
   /** Calls back in a later turn of the event loop. */
   readonly soon: (callback: () => void) => void
-  /** Calls back once after `ms`, unless the function returned is called first. */
+  /** Calls back once after `ms`. Returns a function that cancels the timer. */
   readonly after: (ms: number, callback: () => void) => () => void
   /** Uniform in [0, 1). */
   readonly random: () => number
@@ -58,7 +61,7 @@ export interface SenderEnvironment {
    * `maxMs`, or if no broker can report the leader. Never rejects.
    * @param partitions further partitions whose leaders are updated.
    */
-  readonly nextLeader: (
+  readonly waitForNewLeader: (
     topic: string,
     partition: number,
     maxMs: number,
@@ -69,15 +72,15 @@ export interface SenderEnvironment {
   /** Adopts the leader named in an error. Returns whether it is newer than the known one. */
   readonly applyLeader: (error: StratalogError) => boolean
   /** Connects in advance to the brokers that may lead the partition next, to shorten a failover. */
-  readonly prepare: (topic: string, partition: number) => void
+  readonly preconnect: (topic: string, partition: number) => void
   readonly openStream: (broker: BrokerAddress, handlers: ProduceHandlers) => ProduceStream
 }
 
 /** The queues that a sender takes batches from. */
 export interface SenderQueues {
-  /** The queues with a batch that is not in flight. The sender removes the others. */
+  /** The queues that have a batch waiting to be sent. The sender removes a queue from this set once it has none. */
   readonly active: Set<PartitionQueue>
-  /** Number of unsettled batches. */
+  /** Number of batches that have neither been acknowledged nor failed yet. */
   readonly outstandingCount: number
   readonly queues: () => PartitionQueue[]
   readonly queuesOf: (topic: string) => PartitionQueue[]

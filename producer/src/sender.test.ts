@@ -14,7 +14,9 @@ const ignore = (): void => {}
 class Bench {
   nowMs = 0
   waiting: WaitingCallers = null
-  /** Has taken over from BROKER, which a lookup shows for the partitions that it asks for; null = lookups get no answer. */
+  /**
+   * Has taken over from BROKER, which a lookup shows for the partitions that it asks for; null = lookups get no answer.
+   */
   successor: BrokerAddress | null = null
   readonly #lookedUp = new Set<number>()
   readonly doubts: number[] = []
@@ -37,7 +39,7 @@ class Bench {
       drainRate: new DrainRate(60_000),
       idempotence: null,
       waiting: () => this.waiting,
-      undelivered: ignore,
+      onUndelivered: ignore,
     }
     this.sender = new Sender({
       accumulator,
@@ -63,10 +65,10 @@ class Bench {
           for (const partition of partitions) this.#lookedUp.add(partition)
           return Promise.resolve(null)
         },
-        nextLeader: () => Promise.resolve(false),
+        waitForNewLeader: () => Promise.resolve(false),
         markSuspect: () => this.doubts.push(this.nowMs),
         applyLeader: () => false,
-        prepare: ignore,
+        preconnect: ignore,
         openStream: (_broker, handlers) => {
           this.#handlers = handlers
           const write: ProduceStream['write'] = ({ batches }) => {

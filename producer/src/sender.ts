@@ -32,24 +32,30 @@ export interface SenderOptions {
   readonly environment: SenderEnvironment
   readonly accumulator: SenderQueues
   readonly drainRate: DrainRate
-  /** Used for queues without their own identity source; `null` if their batches need no identity. */
+  /**
+   * Supplies the identity (producer id and epoch) for queues that have no source of their own; `null` if their batches
+   * need no identity.
+   */
   readonly idempotence: IdentitySource | null
   readonly pool: BuilderPool
   readonly config: Pick<ProducerConfig, 'acks' | 'requestTimeoutMs'>
   readonly waiting: () => WaitingCallers
   readonly logger: Logger
   /** With `acks: 'none'`: called for records that counted as sent, and were then rejected or not confirmed. */
-  readonly undelivered: (lost: LostRecords) => void
+  readonly onUndelivered: (lost: LostRecords) => void
 }
 
 const TICK_MS = 250
-/** Rate limit for scanning blocked queues. At this rate, scanning takes about a tenth of the CPU time. */
-const WAITING_QUEUES_PER_MS = 250
+/**
+ * After a scan, the next one is delayed by 1 ms for every this many queues that could not send. This limits scanning to
+ * about a tenth of the CPU time.
+ */
+const BLOCKED_QUEUES_PER_DELAY_MS = 250
 /**
  * A timer that fires this late indicates a process pause. Timeouts are then suspended for GRACE_MS, at most once per
  * GRACE_INTERVAL_MS.
  */
-const PAUSE_MS = 250
+const PAUSE_THRESHOLD_MS = 250
 const GRACE_MS = 1_000
 const GRACE_INTERVAL_MS = 10_000
 
@@ -60,7 +66,7 @@ export class Sender {
   /** The same streams by address object, to avoid formatting the address. */
   readonly #streamsByAddress = new WeakMap<BrokerAddress, LeaderStream>()
   readonly #lookups: LeaderLookups
-  #scheduled = false
+  #isScanScheduled = false
   /** The queues are not scanned again before this time, in ms since 1970. */
   #nextScanMs = 0
   #cancelScanDelay: () => void = () => {}
@@ -81,17 +87,17 @@ export class Sender {
   /** Time since any broker with outstanding requests last sent data, in ms; 0 if no batch is outstanding. */
   unresponsiveMs(): number {
     let oldestMs = Infinity
-    for (const queue of this.#options.accumulator.queues()) oldestMs = Math.min(oldestMs, queue.oldestMs)
+    for (const queue of this.#options.accumulator.queues()) oldestMs = Math.min(oldestMs, queue.oldestCreatedMs)
     return oldestMs === Infinity ? 0 : this.#options.environment.now() - Math.max(oldestMs, this.#lastResponseMs)
   }
 
   /** Schedules a scan of the queues, which sends the batches that are ready. */
   wake(): void {
-    if (this.#scheduled || this.#closed) return
-    this.#scheduled = true
+    if (this.#isScanScheduled || this.#closed) return
+    this.#isScanScheduled = true
     const { environment } = this.#options
     const drain = (): void => {
-      this.#scheduled = false
+      this.#isScanScheduled = false
       if (!this.#closed) this.#drain()
     }
     const scanDelayMs = this.#nextScanMs - environment.now()
@@ -125,11 +131,14 @@ export class Sender {
   }
 
   /** With `acks: 'none'`: resolves when every batch written so far is confirmed or reported as undelivered. */
-  async confirm(): Promise<void> {
+  async whenConfirmed(): Promise<void> {
     await Promise.all(Array.from(this.#streams.values(), (stream) => stream.confirm()))
   }
 
-  /** The lowest record number of the written but unconfirmed `enqueue` records; Infinity if there is none. */
+  /**
+   * Records sent with `enqueue` are numbered in order. Returns the lowest number among those that are written but not
+   * yet confirmed; Infinity if there is none.
+   */
   get oldestUnconfirmed(): number {
     return Math.min(...Array.from(this.#streams.values(), (stream) => stream.oldestUnconfirmed))
   }
@@ -149,17 +158,17 @@ export class Sender {
     for (const queue of accumulator.active) {
       if (queue.hasUnsent && !this.#sendOne(queue, nowMs, waiting)) continue
       accumulator.active.delete(queue)
-      // Re-add it behind the queues that have waited longer; this loop reaches it again.
+      // Move the queue behind those that have waited longer. This loop will reach it again.
       if (queue.hasUnsent) accumulator.active.add(queue)
     }
     for (const stream of this.#streams.values()) stream.flush()
-    this.#nextScanMs = nowMs + Math.floor(accumulator.active.size / WAITING_QUEUES_PER_MS)
+    this.#nextScanMs = nowMs + Math.floor(accumulator.active.size / BLOCKED_QUEUES_PER_DELAY_MS)
     this.#armTimer(nowMs)
   }
 
   /** Puts the queue's next batch on the stream to its leader. Returns false if no batch can be sent now. */
   #sendOne(queue: PartitionQueue, nowMs: number, waiting: WaitingCallers): boolean {
-    if (queue.leaderSuspect) {
+    if (queue.needsLeaderRefresh) {
       this.#lookups.request(queue)
       return false
     }
@@ -167,7 +176,7 @@ export class Sender {
     const stream = leader.kind === 'leader' ? this.#streamTo(leader.broker) : null
     if (leader.kind === 'leader' && queue.updateLeaderEpoch(leader.leaderEpoch)) stream?.resetBackoff()
     if (stream?.isDeposed) this.#lookups.request(queue)
-    if (stream !== null) queue.batchBound = stream.batchBound
+    if (stream !== null) queue.batchSizeLimit = stream.batchSizeLimit
     // A caller that waits for a flush adds no more records, so the batch would not grow.
     const fillDelayMs = waiting === 'for-all' ? 0 : (stream?.fillDelayMs(nowMs) ?? 0)
     if (!queue.prepare(nowMs, waiting !== null, fillDelayMs)) return false
@@ -190,7 +199,7 @@ export class Sender {
       return false
     }
     if (batch.attemptCount > 1) this.retryCount++
-    this.#options.drainRate.sent(batch, nowMs)
+    this.#options.drainRate.recordSent(batch, nowMs)
     stream.add(queue, batch, batch.finish(this.#options.pool), leader.topicId)
     return true
   }
@@ -205,7 +214,7 @@ export class Sender {
         onAck: (inFlight, ack) => this.#onAck(inFlight, ack),
         onError: (inFlight, error) => this.#onError(broker, inFlight, error),
         onBatchRejected: (error) => this.#onBatchRejected(broker, error),
-        onUndelivered: this.#options.undelivered,
+        onUndelivered: this.#options.onUndelivered,
         onLost: (inFlight, error) => this.#onStreamLost(broker, inFlight, error),
         onWritable: () => this.wake(),
       })
@@ -219,14 +228,14 @@ export class Sender {
     const nowMs = this.#options.environment.now()
     this.#lastResponseMs = nowMs
     this.#lookups.resetBackoff(queue)
-    this.#options.drainRate.acknowledged(batch, nowMs)
+    this.#options.drainRate.recordAcknowledged(batch, nowMs)
     queue.onAck(batch, ack, nowMs)
     this.#onBatchReturned(queue)
   }
 
   #onError(broker: BrokerAddress, { queue, batch }: InFlightBatch, error: StratalogError): void {
     const { environment, logger, drainRate } = this.#options
-    drainRate.failed(batch)
+    drainRate.recordFailed(batch)
     logger.debug(
       { topic: queue.topic, partition: queue.partition, attempt: batch.attemptCount, err: error },
       'batch rejected',
@@ -258,9 +267,9 @@ export class Sender {
   #markLeaderSuspect(queue: PartitionQueue, broker: BrokerAddress): void {
     const leader = this.#options.environment.leaderOf(queue.topic, queue.partition)
     if (leader.kind === 'leader' && formatAddress(leader.broker) !== formatAddress(broker)) return
-    if (!queue.leaderSuspect && !this.#lookups.has(queue))
-      this.#options.environment.prepare(queue.topic, queue.partition)
-    queue.leaderSuspect = true
+    if (!queue.needsLeaderRefresh && !this.#lookups.has(queue))
+      this.#options.environment.preconnect(queue.topic, queue.partition)
+    queue.needsLeaderRefresh = true
   }
 
   #onStreamLost(broker: BrokerAddress, lost: readonly InFlightBatch[], error: StratalogError): void {
@@ -270,7 +279,7 @@ export class Sender {
     }
     if (isAuthenticationError(error)) {
       for (const { queue, batch } of lost) {
-        this.#options.drainRate.failed(batch)
+        this.#options.drainRate.recordFailed(batch)
         queue.failAll(error)
       }
       this.wake()
@@ -286,7 +295,7 @@ export class Sender {
   #retryLostBatches(lost: readonly InFlightBatch[], error: StratalogError): void {
     const byQueue = new Map<PartitionQueue, ProducerBatch[]>()
     for (const { queue, batch } of lost) {
-      this.#options.drainRate.failed(batch)
+      this.#options.drainRate.recordFailed(batch)
       const batches = byQueue.get(queue)
       if (batches === undefined) byQueue.set(queue, [batch])
       else batches.push(batch)
@@ -302,7 +311,7 @@ export class Sender {
     if (this.#closed) return
     for (const queue of this.#options.accumulator.queuesOf(topic)) {
       if (error !== null && !error.retriable) queue.failAll(error)
-      else if (error === null) queue.leaderSuspect = false
+      else if (error === null) queue.needsLeaderRefresh = false
     }
     if (error === null) this.#rerouteFromSilentBrokers(topic)
     this.#lookUpSilentLeaders()
@@ -318,13 +327,13 @@ export class Sender {
       const queues = stream.silentQueues(environment.now())
       if (queues.size > 0) environment.markSuspect(stream.broker)
       for (const queue of queues) {
-        if (!this.#lookups.has(queue)) environment.prepare(queue.topic, queue.partition)
+        if (!this.#lookups.has(queue)) environment.preconnect(queue.topic, queue.partition)
         this.#lookups.request(queue)
       }
     }
   }
 
-  /** Resends batches that wait for a silent broker if their partition has a new leader. */
+  /** Resends the batches that are in flight to a silent broker, if their partition has a new leader. */
   #rerouteFromSilentBrokers(topic: string): void {
     const { environment, logger } = this.#options
     for (const [broker, stream] of this.#streams) {
@@ -376,7 +385,7 @@ export class Sender {
     const lateMs = nowMs - this.#timerAtMs
     this.#timerAtMs = Infinity
     if (this.#closed) return
-    if (lateMs >= PAUSE_MS && nowMs >= this.#graceEndMs + GRACE_INTERVAL_MS) {
+    if (lateMs >= PAUSE_THRESHOLD_MS && nowMs >= this.#graceEndMs + GRACE_INTERVAL_MS) {
       this.#graceEndMs = nowMs + GRACE_MS
     }
     this.#lookUpSilentLeaders()

@@ -15,7 +15,7 @@ test('time advances steadily when the system time is set, and dates follow the s
     for (const ms of [0, 1, 49, 700, 90_000]) {
       passedMs += ms
       assert.equal(time.now(), dateMs + passedMs)
-      assert.equal(time.dateOf(time.now()), Date.now())
+      assert.equal(time.toSystemTime(time.now()), Date.now())
     }
   }
 })

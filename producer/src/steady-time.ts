@@ -20,12 +20,12 @@ export class SteadyTime {
 
   now(): number {
     const nowMs = Date.now() - this.#systemClockOffsetMs
-    const sinceMs = nowMs - this.#comparedMs
-    return sinceMs >= 0 && sinceMs < COMPARE_INTERVAL_MS ? nowMs : this.#correctForClockJump(nowMs)
+    const sinceComparisonMs = nowMs - this.#comparedMs
+    return sinceComparisonMs >= 0 && sinceComparisonMs < COMPARE_INTERVAL_MS ? nowMs : this.#correctForClockJump(nowMs)
   }
 
   /** Converts a value that `now` has just returned to system time. */
-  dateOf(nowMs: number): number {
+  toSystemTime(nowMs: number): number {
     return nowMs + this.#systemClockOffsetMs
   }
 

@@ -1,6 +1,6 @@
 /**
- * A topic's partition queues and batch size limit. Also holds, in order, the records that wait for the topic's
- * metadata.
+ * The producer's state for one topic: a queue of batches for each partition, the batch size limit, and the records that
+ * wait for the topic's metadata.
  */
 import { missingPartition, type TopicMetadata } from '@stratalog/client'
 import { partitionForKey, type StratalogError } from '@stratalog/proto'
@@ -8,6 +8,7 @@ import type { RecordBytes, RecordHeaderInput } from '@stratalog/proto/records'
 import type { PartitionQueue } from './partition-queue.ts'
 import type { ProducerBatch } from './producer-batch.ts'
 
+/** A record that is ready to be appended to a batch. */
 export interface PreparedRecord {
   key: RecordBytes
   value: RecordBytes
@@ -19,7 +20,7 @@ export interface PreparedRecord {
   /** The partition that the application chose, or `null`. */
   partition: number | null
   /** The application's partitioner; `null` if there is none or the record specifies its partition. */
-  choose: ((partitionCount: number) => number | null) | null
+  partitioner: ((partitionCount: number) => number | null) | null
   /** Buffer memory that is reserved for the record. */
   recordBytes: number
   /** When the record was passed to the producer, in ms since 1970. The delivery timeout starts then. */
@@ -29,8 +30,8 @@ export interface PreparedRecord {
 export interface WaitingRecord {
   readonly record: PreparedRecord
   /** Called right after the record was appended to `batch`, as its last one. */
-  readonly appended: (batch: ProducerBatch) => void
-  readonly failed: (error: StratalogError) => void
+  readonly onAppended: (batch: ProducerBatch) => void
+  readonly onFailed: (error: StratalogError) => void
 }
 
 /** Returns the lower of the topic's `max.message.bytes` and `configuredBytes`, the producer's limit. */
@@ -44,7 +45,7 @@ export function batchBytesMaxOf({ configs }: Pick<TopicMetadata, 'configs'>, con
  * exist.
  */
 export function chosenPartition(record: PreparedRecord, topic: string, partitionCount: number): number | null {
-  const partition = record.partition ?? record.choose?.(partitionCount) ?? null
+  const partition = record.partition ?? record.partitioner?.(partitionCount) ?? null
   if (partition === null || (Number.isInteger(partition) && partition >= 0 && partition < partitionCount))
     return partition
   throw missingPartition(topic, partition, partitionCount)
@@ -60,7 +61,7 @@ export class TopicBuffer {
   batchBytesMax: number
   readonly #configuredBatchBytesMax: number
   readonly #queueOf: (partition: number) => PartitionQueue
-  /** The partition for records without a key; -1 before the first. */
+  /** The current partition for records without a key; -1 until the first such record is sent. */
   #stickyPartition = -1
 
   constructor(name: string, batchBytesMax: number, queueOf: (partition: number) => PartitionQueue) {
@@ -85,7 +86,7 @@ export class TopicBuffer {
   }
 
   /**
-   * Chooses the partition by key. Records without a key go to the same partition until its batch is sealed or full,
+   * Chooses the partition by key. Records without a key go to the same partition until its batch is closed or full,
    * which produces larger batches.
    */
   #choosePartition({ key, recordBytes }: PreparedRecord, random: () => number): number {

@@ -2,8 +2,8 @@
  * The topics that a producer writes to. Fetches each topic's metadata on first use and keeps it current. Records that
  * were waiting for the metadata are appended to batches when it arrives.
  *
- * Invariant: at most one metadata request per topic is in flight. A topic that does not exist is removed together with
- * its waiting records, so that it can be created and used later.
+ * Invariant: at most one metadata request per topic is in flight. If a topic does not exist, its waiting records fail
+ * and its entry is removed, so that the topic can be created and used later.
  */
 import { type BackoffOptions, backoffDelayMs, delay, type MetadataCache, startDeadline } from '@stratalog/client'
 import { asStratalogError, StratalogError } from '@stratalog/proto'
@@ -39,9 +39,10 @@ export class TopicDirectory {
   constructor(options: DirectoryOptions) {
     this.#options = options
     this.#stopListening = options.metadata.onChange((name) => {
-      const known = options.metadata.peek(name)
+      const cachedMetadata = options.metadata.peek(name)
       const topic = this.#topics.get(name)
-      if (known !== undefined && topic !== undefined && topic.partitionCount > 0) topic.applyMetadata(known)
+      if (cachedMetadata !== undefined && topic !== undefined && topic.partitionCount > 0)
+        topic.applyMetadata(cachedMetadata)
     })
   }
 
@@ -52,8 +53,8 @@ export class TopicDirectory {
       const { accumulator, config, metadata } = this.#options
       topic = new TopicBuffer(name, config.batchBytesMax, (partition) => accumulator.queue(name, partition))
       this.#topics.set(name, topic)
-      const known = metadata.peek(name)
-      if (known !== undefined) topic.applyMetadata(known)
+      const cachedMetadata = metadata.peek(name)
+      if (cachedMetadata !== undefined) topic.applyMetadata(cachedMetadata)
     }
     this.#lastUsedTopic = topic
     return topic
@@ -63,7 +64,7 @@ export class TopicDirectory {
   bufferUntilMetadata(
     topic: TopicBuffer,
     record: PreparedRecord,
-    callbacks: Pick<WaitingRecord, 'appended' | 'failed'>,
+    callbacks: Pick<WaitingRecord, 'onAppended' | 'onFailed'>,
   ): void {
     topic.waiting.push({ record: { ...record }, ...callbacks })
     if (this.#metadataRequests.has(topic.name)) return
@@ -120,15 +121,15 @@ export class TopicDirectory {
   }
 
   #appendWaiting(topic: TopicBuffer): void {
-    for (const { record, appended, failed } of topic.waiting.splice(0)) {
+    for (const { record, onAppended, onFailed } of topic.waiting.splice(0)) {
       let batch: ProducerBatch
       try {
         batch = this.#options.append(topic, record)
       } catch (error) {
-        failed(asStratalogError(error))
+        onFailed(asStratalogError(error))
         continue
       }
-      appended(batch)
+      onAppended(batch)
     }
   }
 
@@ -136,8 +137,8 @@ export class TopicDirectory {
   #expire({ name, waiting }: TopicBuffer, cause: StratalogError): void {
     const { deliveryTimeoutMs } = this.#options.config
     const nowMs = this.#options.now()
-    const keptFrom = waiting.findIndex(({ record }) => nowMs - record.acceptedMs < deliveryTimeoutMs)
-    const expired = waiting.splice(0, keptFrom < 0 ? waiting.length : keptFrom)
+    const firstUnexpiredIndex = waiting.findIndex(({ record }) => nowMs - record.acceptedMs < deliveryTimeoutMs)
+    const expired = waiting.splice(0, firstUnexpiredIndex < 0 ? waiting.length : firstUnexpiredIndex)
     const problem = `topic ${name} could not be looked up within ${deliveryTimeoutMs} ms`
     const text = `${problem}, the last error: ${cause.code}: ${cause.message}`
     const hint = 'The record was not sent. See the cause, or raise deliveryTimeoutMs to tolerate longer outages.'
@@ -151,8 +152,8 @@ export class TopicDirectory {
   }
 
   #failWaiting(waiting: readonly WaitingRecord[], error: StratalogError): void {
-    for (const { record, failed } of waiting) {
-      failed(error)
+    for (const { record, onFailed } of waiting) {
+      onFailed(error)
       this.#options.release(record.recordBytes)
     }
   }

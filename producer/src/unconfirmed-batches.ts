@@ -9,29 +9,32 @@ import type { DeliveryFailure } from './record-ack.ts'
 /** Records that counted as sent, and were then rejected or not confirmed. */
 export interface LostRecords extends DeliveryFailure {
   readonly partition: number
-  /** The lowest record number (see EnqueuedRecords) of those that were sent with `enqueue`; Infinity if none was. */
-  readonly firstUnawaited: number
+  /**
+   * The lowest number among the lost records that were sent with `Producer.enqueue`; Infinity if none was. Such records
+   * are numbered from 0 in call order (see EnqueuedRecords).
+   */
+  readonly firstEnqueuedNumber: number
 }
 
-type WrittenBatch = Pick<ProducerBatch, 'topic' | 'partition' | 'recordCount' | 'firstUnawaited'>
+type WrittenBatch = Pick<ProducerBatch, 'topic' | 'partition' | 'recordCount' | 'firstEnqueuedNumber'>
 
 export class UnconfirmedBatches {
-  /** The batches by correlation id. Only their counts are kept, so that their memory can be released. */
+  /** The batches by correlation id. Only a summary of each is kept, so that its buffer can be released. */
   readonly #batches = new Map<number, WrittenBatch>()
-  #oldestUnawaited = Infinity
+  #oldestEnqueuedNumber = Infinity
 
   get size(): number {
     return this.#batches.size
   }
 
   /** The lowest record number of the `enqueue` records added since the last `clear`; Infinity if there is none. */
-  get oldestUnawaited(): number {
-    return this.#oldestUnawaited
+  get oldestEnqueuedNumber(): number {
+    return this.#oldestEnqueuedNumber
   }
 
-  add(correlationId: number, { topic, partition, recordCount, firstUnawaited }: WrittenBatch): void {
-    this.#batches.set(correlationId, { topic, partition, recordCount, firstUnawaited })
-    this.#oldestUnawaited = Math.min(this.#oldestUnawaited, firstUnawaited)
+  add(correlationId: number, { topic, partition, recordCount, firstEnqueuedNumber }: WrittenBatch): void {
+    this.#batches.set(correlationId, { topic, partition, recordCount, firstEnqueuedNumber })
+    this.#oldestEnqueuedNumber = Math.min(this.#oldestEnqueuedNumber, firstEnqueuedNumber)
   }
 
   /** Removes and returns one batch; undefined if it is unknown. */
@@ -52,7 +55,7 @@ export class UnconfirmedBatches {
         topic,
         partition,
         recordCount: batch.recordCount + (before?.recordCount ?? 0),
-        firstUnawaited: Math.min(batch.firstUnawaited, before?.firstUnawaited ?? Infinity),
+        firstEnqueuedNumber: Math.min(batch.firstEnqueuedNumber, before?.firstEnqueuedNumber ?? Infinity),
       })
     }
     return Array.from(byPartition.values(), (sum) => ({ ...sum, error: errorOf(sum.topic, sum.partition) }))
@@ -60,6 +63,6 @@ export class UnconfirmedBatches {
 
   clear(): void {
     this.#batches.clear()
-    this.#oldestUnawaited = Infinity
+    this.#oldestEnqueuedNumber = Infinity
   }
 }

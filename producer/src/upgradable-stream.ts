@@ -25,8 +25,9 @@ type ProduceRequest = stratalog.v1.ProduceRequest.$Properties
  */
 const BULK_BYTES = 4 * 1024 * 1024
 const BULK_WINDOW_MS = 1000
+/** The size assumed for the `dataMoves` message, which announces that later requests use the data connection. */
 const SWITCH_MESSAGE_BYTES = 8
-/** The TCP keep-alive delay, because middleboxes may silently drop an idle connection. */
+/** The TCP keep-alive delay. Keep-alive is needed because middleboxes may silently drop an idle connection. */
 const KEEP_ALIVE_MS = 30_000
 
 export class UpgradableStream implements ProduceStream {
@@ -34,12 +35,12 @@ export class UpgradableStream implements ProduceStream {
   readonly #handlers: ProduceHandlers
   readonly #stream: BrokerStream<ProduceRequest, stratalog.v1.ProduceResponse>
   #hasRequestedUpgrade: boolean
-  #recentBytes = 0
-  #recentSinceMs = 0
+  #windowBytes = 0
+  #windowStartMs = 0
   /** The data connection; null until the broker offers one. */
   #socket: Socket | null = null
   #isUpgraded = false
-  #isFull = false
+  #isWriteBufferFull = false
 
   /** Throws CLIENT_CLOSED if the client is closed. */
   constructor(client: Client, broker: BrokerAddress, handlers: ProduceHandlers) {
@@ -64,7 +65,11 @@ export class UpgradableStream implements ProduceStream {
   write(message: ProduceRequest, bytes: number, listeners: WriteListeners): boolean {
     if (this.#isUpgraded) return this.#writeData(this.#socket!, message)
     // With `acks: 'none'`, stay on the stream, because its end confirms that the broker has received everything.
-    if (this.#hasRequestedUpgrade || message.acks === stratalog.v1.Acks.ACKS_NONE || !this.#isBulk(bytes)) {
+    if (
+      this.#hasRequestedUpgrade ||
+      message.acks === stratalog.v1.Acks.ACKS_NONE ||
+      !this.#addToWindowAndCheckRate(bytes)
+    ) {
       return this.#stream.write(message, bytes, listeners)
     }
     this.#hasRequestedUpgrade = true
@@ -81,19 +86,19 @@ export class UpgradableStream implements ProduceStream {
   }
 
   /** Adds `bytes` to the current window, and returns whether the throughput justifies a data connection. */
-  #isBulk(bytes: number): boolean {
+  #addToWindowAndCheckRate(bytes: number): boolean {
     const nowMs = performance.now()
-    if (nowMs - this.#recentSinceMs > BULK_WINDOW_MS) {
-      this.#recentSinceMs = nowMs
-      this.#recentBytes = 0
+    if (nowMs - this.#windowStartMs > BULK_WINDOW_MS) {
+      this.#windowStartMs = nowMs
+      this.#windowBytes = 0
     }
-    this.#recentBytes += bytes
-    return this.#recentBytes >= BULK_BYTES
+    this.#windowBytes += bytes
+    return this.#windowBytes >= BULK_BYTES
   }
 
   #onResponse(response: stratalog.v1.ProduceResponse): void {
     const { dataTicket, dataReady } = response
-    if (dataTicket.length > 0) this.#open(dataTicket)
+    if (dataTicket.length > 0) this.#openDataConnection(dataTicket)
     if (dataReady && this.#socket?.destroyed === false) {
       this.#stream.write({ dataMoves: true }, SWITCH_MESSAGE_BYTES)
       this.#isUpgraded = true
@@ -101,7 +106,7 @@ export class UpgradableStream implements ProduceStream {
     this.#handlers.onMessage(response)
   }
 
-  #open(ticket: Uint8Array): void {
+  #openDataConnection(ticket: Uint8Array): void {
     const socket = this.#client.openDataSocket(this.#stream.address, ticket)
     this.#socket = socket
     // Read only to detect the close. The sender's timers keep the process alive while batches are in flight.
@@ -115,13 +120,13 @@ export class UpgradableStream implements ProduceStream {
   #writeData(socket: Socket, message: ProduceRequest): boolean {
     if (socket.destroyed) return false
     writeFrame(socket, produceFrame(message), () => this.#onWritten(socket))
-    if (socket.writableLength >= WRITE_BUFFER_BYTES_MAX) this.#isFull = true
-    return !this.#isFull
+    if (socket.writableLength >= WRITE_BUFFER_BYTES_MAX) this.#isWriteBufferFull = true
+    return !this.#isWriteBufferFull
   }
 
   #onWritten(socket: Socket): void {
-    if (!this.#isFull || socket.destroyed || socket.writableLength >= WRITE_BUFFER_BYTES_MAX / 2) return
-    this.#isFull = false
+    if (!this.#isWriteBufferFull || socket.destroyed || socket.writableLength >= WRITE_BUFFER_BYTES_MAX / 2) return
+    this.#isWriteBufferFull = false
     this.#handlers.onDrain()
   }
 }

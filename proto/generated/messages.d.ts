@@ -24254,4 +24254,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 622b0c7395d3197eaa6665e76a7762433ed2c4758cbd20c7273bed29b161ea4d
+// Seal: 1b3a407593b58fe987ea065e9d9a3e9ec7d2af2abb41c702daf67bc095041318

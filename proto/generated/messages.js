@@ -32946,4 +32946,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: f9bab293094c00042681fba4416fb8f294dc7a3caa06b010c24485deae11c25b
+// Seal: 7a24a80ea97ec8a0d37d7a50182fac1446d1112fd3fbe3c47ef91ac9edf7ff6e

@@ -11,8 +11,8 @@ import { fileURLToPath } from 'node:url'
 const root = dirname(fileURLToPath(import.meta.url))
 const folder = join(root, 'src', 'generated')
 const INTEGERS = new Set(['int8', 'int16', 'int32', 'int64', 'uint16', 'uint32'])
-const ZEROS = { string: "''", bool: 'false', uuid: 'NO_UUID', bytes: 'NO_BYTES', records: 'NO_BYTES' }
-const HEAD = '// Made by proto/kafka/generate.mjs from schema/messages.txt; do not edit.\n'
+const ZERO_VALUES = { string: "''", bool: 'false', uuid: 'NO_UUID', bytes: 'NO_BYTES', records: 'NO_BYTES' }
+const FILE_HEADER = '// Made by proto/kafka/generate.mjs from schema/messages.txt; do not edit.\n'
 
 const messages = parseSchema(readFileSync(join(root, 'schema', 'messages.txt'), 'utf8'))
 const requests = messages.filter(({ kind }) => kind === 'request')
@@ -22,7 +22,10 @@ const apis = requests.map((request) => ({
   response: messages.find((each) => each.kind === 'response' && each.apiKey === request.apiKey),
 }))
 const records = messages.filter(({ kind }) => kind !== 'request' && kind !== 'response')
-/** The output files. There are few, because a broker loads all the code. Types, which it never loads, are separate. */
+/**
+ * The output files. The code is combined into few files, because a broker loads all of it anyway. The types are in
+ * separate files, which are never loaded at runtime.
+ */
 const files = new Map([
   ['api-types.ts', typesModule(apis.flatMap(({ request, response }) => [request, response]))],
   ['apis.ts', codeModule('api-types.ts', apis.map(apiCode))],
@@ -30,11 +33,11 @@ const files = new Map([
   ['records.ts', codeModule('record-types.ts', records.map(recordCode))],
 ])
 
-const present = readdirSync(folder, { withFileTypes: true }).map(({ name }) => name)
+const existingFiles = readdirSync(folder, { withFileTypes: true }).map(({ name }) => name)
 const stale = [...files].filter(
-  ([name, text]) => !present.includes(name) || readFileSync(join(folder, name), 'utf8') !== text,
+  ([name, text]) => !existingFiles.includes(name) || readFileSync(join(folder, name), 'utf8') !== text,
 )
-const superfluous = present.filter((name) => !files.has(name))
+const superfluous = existingFiles.filter((name) => !files.has(name))
 if (process.argv.includes('--check')) {
   for (const name of [...stale.map(([name]) => name), ...superfluous])
     console.error(`stale: proto/kafka/src/generated/${name}`)
@@ -49,7 +52,7 @@ if (process.argv.includes('--check')) {
 function parseSchema(text) {
   const parsed = []
   /** The message and the structures that enclose the current line, by indentation depth. */
-  let open = []
+  let ancestors = []
   for (const line of text.split('\n')) {
     if (line === '' || line.startsWith('#')) continue
     const words = line.trim().split(' ')
@@ -57,12 +60,12 @@ function parseSchema(text) {
     if (depth === 0) {
       const message = parseMessage(words)
       parsed.push(message)
-      open = [message]
+      ancestors = [message]
     } else {
-      const parent = open[depth - 1]
+      const parent = ancestors[depth - 1]
       const field = parseField(words, parent)
       parent.fields.push(field)
-      open[depth] = field
+      ancestors[depth] = field
     }
   }
   return parsed
@@ -103,7 +106,7 @@ function rangeOf(text) {
 }
 
 function typesModule(all) {
-  return `${HEAD}\n${all.flatMap((message) => interfacesOf(rootOf(message))).join('\n')}`
+  return `${FILE_HEADER}\n${all.flatMap((message) => interfacesOf(rootOf(message))).join('\n')}`
 }
 
 /** @param parts the code of each message. */
@@ -120,7 +123,7 @@ function codeModule(typesFile, parts) {
     [`{ ${writer.join(', ')} }`, '../wire/writer.ts'],
     ['type * as types', `./${typesFile}`],
   ]
-  return `${HEAD}${imports.map(([what, file]) => `import ${what} from '${file}'`).join('\n')}
+  return `${FILE_HEADER}${imports.map(([what, file]) => `import ${what} from '${file}'`).join('\n')}
 
 const NO_BYTES: Buffer = Buffer.alloc(0)
 
@@ -134,8 +137,8 @@ export type { ${request.name}, ${response.name} } from './api-types.ts'
 export const ${name}: Api<types.${request.name}, types.${response.name}> = {
   key: ${request.apiKey},
   name: '${name}',
-  request: ${typeOf(request)},
-  response: ${typeOf(response)},
+  request: ${messageTypeCode(request)},
+  response: ${messageTypeCode(response)},
 }
 `
 }
@@ -144,7 +147,7 @@ function recordCode(message) {
   const { name } = message
   return `${codeOf(message)}
 export type ${name} = types.${name}
-export const ${name}: MessageType<types.${name}> = ${typeOf(message)}
+export const ${name}: MessageType<types.${name}> = ${messageTypeCode(message)}
 `
 }
 
@@ -164,11 +167,11 @@ function structsOf(owner) {
 
 function interfacesOf(owner) {
   const inner = structsOf(owner)
-  const fields = owner.fields.map((field) => `  readonly ${field.name}: ${typeText(field, owner)}\n`)
+  const fields = owner.fields.map((field) => `  readonly ${field.name}: ${typeCode(field, owner)}\n`)
   return [`export interface ${owner.path} {\n${fields.join('')}}\n`, ...inner.flatMap(interfacesOf)]
 }
 
-function typeText(field, owner) {
+function typeCode(field, owner) {
   const { type, isList } = field
   const item =
     type === 'struct'
@@ -185,7 +188,7 @@ function defaultOf(field, owner) {
     const path = owner.path + field.name[0].toUpperCase() + field.name.slice(1)
     return `{ ${field.fields.map((each) => `${each.name}: ${defaultOf(each, { path })}`).join(', ')} }`
   }
-  if (field.default === undefined) return ZEROS[type] ?? '0'
+  if (field.default === undefined) return ZERO_VALUES[type] ?? '0'
   if (field.default === '9223372036854775807') return 'Number.POSITIVE_INFINITY'
   if (type === 'string') return `'${field.default}'`
   return INTEGERS.has(type) ? String(Number(field.default)) : field.default
@@ -193,12 +196,12 @@ function defaultOf(field, owner) {
 
 /** Returns code that tests whether `messageVersion` is in `range`; null if that holds for every version in `all`. */
 function versionTest(range, all) {
-  const isFrom = range[0] <= all[0]
-  const isTo = range[1] >= all[1]
-  if (isFrom && isTo) return null
+  const coversFirst = range[0] <= all[0]
+  const coversLast = range[1] >= all[1]
+  if (coversFirst && coversLast) return null
   if (range[0] === range[1]) return `messageVersion === ${range[0]}`
-  if (isFrom) return `messageVersion <= ${range[1]}`
-  if (isTo) return `messageVersion >= ${range[0]}`
+  if (coversFirst) return `messageVersion <= ${range[1]}`
+  if (coversLast) return `messageVersion >= ${range[0]}`
   return `messageVersion >= ${range[0]} && messageVersion <= ${range[1]}`
 }
 
@@ -216,7 +219,7 @@ function readersOf(owner, message) {
       continue
     }
     const test = versionTest(field.versions, owner.versions)
-    const read = readText(field, owner)
+    const read = readCode(field, owner)
     lines.push(
       `  const ${field.name}${field.isList && test ? `: types.${owner.path}['${field.name}']` : ''} = ${test ? `${test} ? ${read} : ${fallback}` : read}`,
     )
@@ -230,9 +233,9 @@ function readersOf(owner, message) {
   ]
 }
 
-function readText(field, owner) {
+function readCode(field, owner) {
   const { type, isList, nullable } = field
-  const isAlways = nullable !== null && versionTest(nullable, field.versions) === null
+  const isAlwaysNullable = nullable !== null && versionTest(nullable, field.versions) === null
   const read = (mayBeNull) => {
     const prefix = mayBeNull ? 'nullable' : ''
     const name = (base) => (mayBeNull ? `nullable${base[0].toUpperCase()}${base.slice(1)}` : base)
@@ -245,13 +248,13 @@ function readText(field, owner) {
         : `${structReader}(reader, messageVersion)`
     return `reader.${name(type === 'records' ? 'bytes' : type)}()`
   }
-  if (nullable === null || isAlways) return read(nullable !== null)
+  if (nullable === null || isAlwaysNullable) return read(nullable !== null)
   return `(${versionTest(nullable, field.versions)} ? ${read(true)} : ${read(false)})`
 }
 
 function readTags(tagged, owner) {
   const cases = tagged.map((field) => {
-    const inner = readText(
+    const inner = readCode(
       { ...field, nullable: field.type === 'struct' && !field.isList ? null : field.nullable },
       owner,
     )
@@ -273,12 +276,12 @@ function writersOf(owner, message) {
   }
   for (const field of owner.fields.filter(({ tag }) => tag === null)) {
     const test = versionTest(field.versions, owner.versions)
-    const write = writeText(field, owner, givenValue(field, owner))
+    const write = writeCode(field, owner, valueOrDefaultCode(field, owner))
     const nullTest = field.nullable && versionTest(field.nullable, field.versions)
     if (nullTest) {
-      const without = test ? `${test} && !(${nullTest})` : `!(${nullTest})`
+      const nullForbiddenTest = test ? `${test} && !(${nullTest})` : `!(${nullTest})`
       lines.push(
-        `  if (message.${field.name} === null && ${without}) refuseNull('${owner.path}', '${field.name}', messageVersion)`,
+        `  if (message.${field.name} === null && ${nullForbiddenTest}) refuseNull('${owner.path}', '${field.name}', messageVersion)`,
       )
     }
     if (!test) {
@@ -287,7 +290,7 @@ function writersOf(owner, message) {
     }
     lines.push(`  if (${test}) ${write}`)
     if (!field.isIgnorable) {
-      lines.push(`  else if (${isSet(field, owner)}) refuseField('${owner.path}', '${field.name}', messageVersion)`)
+      lines.push(`  else if (${isSetCode(field, owner)}) refuseField('${owner.path}', '${field.name}', messageVersion)`)
     }
   }
   const tagged = owner.fields.filter(({ tag }) => tag !== null).sort((a, b) => a.tag - b.tag)
@@ -301,7 +304,7 @@ function writersOf(owner, message) {
 }
 
 /** Returns code for the value of a field of `message`, or for its default if the field is omitted. */
-function givenValue(field, owner) {
+function valueOrDefaultCode(field, owner) {
   const value = `message.${field.name}`
   const fallback = defaultOf(field, owner).replace(/^{.*/, '{}')
   return field.nullable && fallback !== 'null'
@@ -310,8 +313,8 @@ function givenValue(field, owner) {
 }
 
 /** Returns code that tests whether a field of `message` differs from its default. */
-function isSet(field, owner, of = 'message') {
-  const value = `${of}.${field.name}`
+function isSetCode(field, owner, objectCode = 'message') {
+  const value = `${objectCode}.${field.name}`
   const fallback = defaultOf(field, owner)
   if (fallback === 'null') return `(${value} ?? null) !== null`
   if (field.isList || field.type === 'bytes' || field.type === 'records') {
@@ -319,10 +322,10 @@ function isSet(field, owner, of = 'message') {
   }
   if (field.type !== 'struct') return `(${value} ?? ${fallback}) !== ${fallback}`
   const path = owner.path + field.name[0].toUpperCase() + field.name.slice(1)
-  return `(${field.fields.map((each) => isSet(each, { path }, `${of}.${field.name}?`)).join(' || ')})`
+  return `(${field.fields.map((each) => isSetCode(each, { path }, `${objectCode}.${field.name}?`)).join(' || ')})`
 }
 
-function writeText(field, owner, value, isTagged = false) {
+function writeCode(field, owner, value, isTagged = false) {
   const { type, isList, nullable } = field
   const structWriter = `write${owner.path}${field.name[0].toUpperCase()}${field.name.slice(1)}`
   const itemWriter = type === 'struct' ? structWriter : `(each, _version, item) => each.${type}(item)`
@@ -339,15 +342,15 @@ function writeTags(tagged, owner) {
   const lines = []
   for (const field of tagged) {
     const test = versionTest(field.versions, owner.versions)
-    const set = isSet(field, owner)
-    lines.push(`  const ${flagOf(field)} = ${test ? `${test} && ${set}` : set}`)
+    const set = isSetCode(field, owner)
+    lines.push(`  const ${presenceFlagName(field)} = ${test ? `${test} && ${set}` : set}`)
     if (test && !field.isIgnorable)
       lines.push(`  if (!(${test}) && ${set}) refuseField('${owner.path}', '${field.name}', messageVersion)`)
   }
   lines.push('  if (!writer.isFlexible) return')
-  lines.push(`  writer.uvarint(${tagged.map((field) => `Number(${flagOf(field)})`).join(' + ')})`)
+  lines.push(`  writer.uvarint(${tagged.map((field) => `Number(${presenceFlagName(field)})`).join(' + ')})`)
   for (const field of tagged) {
-    const write = writeText(
+    const write = writeCode(
       field,
       owner,
       field.nullable && field.type === 'struct' && !field.isList ? 'value ?? {}' : 'value',
@@ -355,17 +358,17 @@ function writeTags(tagged, owner) {
     )
     const callback = write.includes('messageVersion') ? '(writer, messageVersion, value)' : '(writer, _version, value)'
     lines.push(
-      `  if (${flagOf(field)}) writer.tagged(${field.tag}, ${givenValue(field, owner)}, messageVersion, ${callback} => ${write})`,
+      `  if (${presenceFlagName(field)}) writer.tagged(${field.tag}, ${valueOrDefaultCode(field, owner)}, messageVersion, ${callback} => ${write})`,
     )
   }
   return lines
 }
 
-function flagOf({ name }) {
+function presenceFlagName({ name }) {
   return `has${name[0].toUpperCase()}${name.slice(1)}`
 }
 
-function typeOf({ name, versions, flexible }) {
+function messageTypeCode({ name, versions, flexible }) {
   const range = (each) => (each === null ? 'null' : `[${each.join(', ')}]`)
   return `{ name: '${name}', versions: ${range(versions)}, flexible: ${range(flexible)}, read: read${name}, write: write${name} }`
 }

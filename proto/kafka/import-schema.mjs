@@ -69,13 +69,14 @@ function describeField(field, valid, structs, indent) {
   return `${indent}${words.join(' ')}\n${inner}`
 }
 
-/** @returns first and last version, or null for none. */
+/** Parses a version range such as `0-3` or `2+` into `[first, last]`; null for `none`. */
 function rangeOf(text) {
   if (text === 'none' || text === '') return null
   const [, first, open, last = first] = /^(\d+)(\+)?(?:-(\d+))?$/.exec(text)
   return [Number(first), open ? Number.POSITIVE_INFINITY : Number(last)]
 }
 
+/** Returns the intersection of two version ranges; null if it is empty. */
 function clip(range, within) {
   if (range === null) return null
   const clipped = [Math.max(range[0], within[0]), Math.min(range[1], within[1])]

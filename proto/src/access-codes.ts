@@ -1,6 +1,6 @@
 /**
- * The enumerations used by ACLs and users, by name. The numbers are the same in the gRPC schema and in Kafka's
- * protocol.
+ * Maps the names used in ACLs and SCRAM credentials to their numeric codes. The codes are the same in the gRPC schema
+ * and in Kafka's protocol.
  */
 
 export const RESOURCE_TYPES = {

@@ -1,10 +1,10 @@
-/** Descriptions of a cluster that brokers produce and clients receive in the same form. */
+/** Types that describe a cluster's state, shared by the broker and the client libraries. */
 
 /** One replica move or leader change of a balancing round. */
 export interface BalanceStep {
   readonly topic: string
   readonly partition: number
-  /** The replicas' brokers before and after the step, the preferred leader first. */
+  /** The ids of the brokers with a replica before (`from`) and after (`to`) the step. The preferred leader is first. */
   readonly from: readonly number[]
   readonly to: readonly number[]
   /** Bytes to copy; 0 if only the preferred leader changes. */
@@ -25,7 +25,7 @@ export interface ClusterProblem {
   /** The type of problem, such as `broker-unreachable`. Later releases may add types. */
   readonly kind: string
   readonly severity: 'urgent' | 'warning'
-  /** A sentence without a full stop. */
+  /** A one-sentence summary of the problem, without a final period. */
   readonly title: string
   /** The impact of the problem, and what still works. */
   readonly text: string

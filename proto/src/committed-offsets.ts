@@ -1,6 +1,6 @@
 /**
  * The file `committed-offset-checkpoint`: the committed offsets of the replicas in a data directory, for programs that
- * read the directory without its broker.
+ * read the directory without its broker. "Committed" means committed by Raft; these are not consumer group offsets.
  *
  * A text file like Kafka's `replication-offset-checkpoint`: a version, the number of entries, and one line per replica:
  * ```
@@ -37,7 +37,10 @@ export function encodeCommittedOffsetsLine(offsets: CommittedOffsets): string {
   return `${topic} ${topicId} ${partition} ${logStartOffset} ${committedEnd}`
 }
 
-/** @param lines the results of {@link encodeCommittedOffsetsLine}. */
+/**
+ * Encodes the whole file.
+ * @param lines the results of {@link encodeCommittedOffsetsLine}.
+ */
 export function encodeCommittedOffsets(lines: Iterable<string>): Buffer {
   const all = [...lines]
   return Buffer.from([VERSION, String(all.length), ...all, ''].join('\n'))

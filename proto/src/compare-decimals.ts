@@ -1,4 +1,4 @@
-/** Compares numbers as they are written in JSON, by all of their digits. Pure. */
+/** Compares JSON number literals exactly, digit by digit, without converting them to floating point. Pure. */
 
 /** A number as sign * 0.digits * 10^exponent. For example, -500 is { sign: -1, digits: '5', exponent: 3 }. */
 interface Decimal {

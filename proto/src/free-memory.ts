@@ -1,4 +1,4 @@
-/** Buffer memory: frees it without waiting for the garbage collector, and retains freed memory for reuse. */
+/** Frees buffers without waiting for the garbage collector, and makes the allocator retain freed memory for reuse. */
 
 /** `transfer` is part of ES2024, but the workspace compiles for ES2023. */
 interface TransferableBuffer extends ArrayBuffer {
@@ -13,7 +13,10 @@ export function freeMemory(buffer: ArrayBufferLike): void {
   if (buffer instanceof ArrayBuffer) (buffer as TransferableBuffer).transfer?.(0)
 }
 
-/** glibc raises its threshold only for blocks of up to 32 MiB. This size leaves room for the malloc header. */
+/**
+ * The size of the block that {@link keepFreedMemory} allocates and frees. It has the desired effect only if it is at
+ * most 32 MiB, including the malloc header.
+ */
 const FREED_BLOCK_BYTES = 32 * 1024 * 1024 - 64 * 1024
 
 /**

@@ -1,6 +1,6 @@
 /** Record headers that carry the options of a job. Producers of any protocol may set them; numbers are decimal text. */
 export const JOB_HEADERS = {
-  /** Milliseconds after its timestamp at which the job expires. */
+  /** The job's time to live, in milliseconds from its record timestamp. */
   ttlMs: 'stratalog.ttl-ms',
   /** The id that the producer gave to the job, or to the schedule that created the job. */
   putId: 'stratalog.job-id',
@@ -10,9 +10,9 @@ export const JOB_HEADERS = {
   backoffMs: 'stratalog.backoff-ms',
   /** Upper limit of that delay. */
   backoffMaxMs: 'stratalog.backoff-max-ms',
-  /** `high` or `low`: the priority of a job that is not in its priority's partition. See {@link jobPlacement}. */
+  /** The job's priority, `high` or `low`. Set only if the partition does not imply it: see {@link jobPlacement}. */
   priority: 'stratalog.priority',
-  /** The only group that receives the job. Set when a dead letter is redriven. */
+  /** The only group that receives the job. Set when a dead letter is redriven (sent back to a queue). */
   onlyGroup: 'stratalog.only-group',
   /**
    * The queue to which the job was redriven. A redriven job does not expire. Its `onlyGroup` header applies only in
@@ -26,7 +26,7 @@ const PRIORITY_NAMES = ['normal', 'high', 'low'] as const
 
 /**
  * Chooses the partition for a job in a queue with priorities. Normally each priority has its own partition. If the
- * queue is also ordered by key, all jobs with a key go to partition 0, because order is exact only within one log.
+ * queue is also ordered by key, all jobs with a key go to partition 0, because order holds only within a partition.
  *
  * @param level 0 = normal, 1 = high, 2 = low.
  * @param isOrderedByKey whether the queue is ordered by key and the job has a key.

@@ -1,15 +1,16 @@
 /**
  * Limits the bytes in flight on a network link to just enough to keep it busy, so that later messages do not queue for
- * long. Pure: time is a parameter.
+ * long. It does no I/O and reads no clock: the time is passed in.
  *
  * The rate is the bytes acknowledged while a message is in flight, divided by the elapsed time. The smallest round trip
  * seen is taken as the link's own delay. Rate times delay (the bandwidth-delay product) is enough to fill the link.
  *
- * The "bound" is the limit on bytes in flight: that product plus QUEUE_MS worth of bytes, to probe for more capacity.
+ * The "bound" is the limit on bytes in flight. It is the bandwidth-delay product plus QUEUE_MS worth of bytes, which
+ * probe for more capacity.
  * On a fast network the bound doubles many times in the first milliseconds, and soon exceeds anything that is sent.
  *
- * Invariant: the link counts as slow only after a message has queued or has reached the bound. A low rate alone may
- * just mean that the sender had little to send.
+ * Invariant: the link counts as slow only after a message was delayed by queueing, or the bytes in flight reached the
+ * bound. A low rate alone may just mean that the sender had little to send.
  * Source: the delivery rate of BBR (draft-cardwell-iccrg-bbr-congestion-control), for messages instead of packets.
  */
 
@@ -17,8 +18,9 @@
 export interface UnderWay {
   readonly bytes: number
   readonly sentMs: number
-  /** The total bytes acknowledged before this message was sent. `deliveredMs` is the time of that measurement. */
+  /** The total bytes acknowledged before this message was sent. */
   readonly deliveredBytes: number
+  /** The time at which `deliveredBytes` was measured. */
   readonly deliveredMs: number
   /** Whether this message brought the bytes in flight up to the bound. */
   readonly isFull: boolean
@@ -40,7 +42,7 @@ const PERIOD_MS = 5_000
 /** The longest delay that is attributed to the link itself; any excess is queueing. */
 const DELAY_MS_MAX = 2_000
 /** The rate assumed before the first response, in bytes per ms: a quarter of a Mbit/s. */
-const UNKNOWN_RATE = 32
+const ASSUMED_BYTES_PER_MS = 32
 
 /** Estimates the rate of one link from its acknowledgements, and derives the limit on bytes in flight. */
 export class LineRate {
@@ -54,13 +56,16 @@ export class LineRate {
   #minDelayMs = DELAY_MS_MAX
   #isMeasured = false
 
-  /** Bytes per ms; `null` before the first response. */
+  /** The estimated rate of the link; `null` before the first response. */
   get bytesPerMs(): number | null {
     const rate = Math.max(this.#rate, this.#previousPeriodRate)
     return rate === 0 ? null : rate
   }
 
-  /** Whether a message has queued or reached the bound. Until then, the rate only shows how much there was to send. */
+  /**
+   * Whether the link has ever limited the rate: a message was delayed by queueing, or the bytes in flight reached the
+   * bound. Until then, the rate only shows how much there was to send.
+   */
   get isMeasured(): boolean {
     return this.#isMeasured
   }
@@ -76,7 +81,7 @@ export class LineRate {
     return Math.max(minBytes, (this.bytesPerMs ?? 0) * (this.#minDelayMs + QUEUE_MS))
   }
 
-  /** Size up to which messages should grow. */
+  /** The recommended maximum size of one message. */
   get messageBytes(): number {
     const bytes = this.boundBytes * MESSAGE_FRACTION
     return this.#isMeasured ? bytes : Math.max(bytes, UNKNOWN_LINE_BYTES)
@@ -89,7 +94,7 @@ export class LineRate {
 
   /** The expected time to deliver the bytes in flight, in ms. */
   get expectedMs(): number {
-    return this.#inFlightBytes / (this.bytesPerMs ?? UNKNOWN_RATE)
+    return this.#inFlightBytes / (this.bytesPerMs ?? ASSUMED_BYTES_PER_MS)
   }
 
   /** Records a sent message. Pass the result to `delivered` or `lost`. */

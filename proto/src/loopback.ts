@@ -1,6 +1,6 @@
 /** Recognizes hosts that are reachable only from the local machine. */
 
-/** A DNS name that merely begins with `127.` is not a loopback address. */
+/** Whether the host is `localhost` or a loopback IP address. A DNS name that begins with `127.` does not count. */
 export function isLoopbackHost(host: string): boolean {
   return host === 'localhost' || host === '::1' || /^127\.[\d.]+$/.test(host)
 }

@@ -1,4 +1,4 @@
-/** The partition of a key, as in Kafka's clients. Source: Kafka Utils.murmur2, BuiltInPartitioner.partitionForKey. */
+/** Maps a key to a partition as Kafka's clients do. Source: Kafka Utils.murmur2, BuiltInPartitioner.partitionForKey. */
 import { invariant } from './invariant.ts'
 
 const SEED = 0x9747b28c

@@ -1,6 +1,6 @@
 /** Suggests the closest known name for a misspelled one. */
 
-/** Returns the candidate with the fewest edits to `name`; null if the edits exceed a third of its length. */
+/** Returns the candidate with the least edit distance to `name`; null if that exceeds 1/3 of the candidate's length. */
 export function nearestName(name: string, candidates: readonly string[]): string | null {
   let best: string | null = null
   let bestDistance = Number.POSITIVE_INFINITY

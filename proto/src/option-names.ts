@@ -9,8 +9,8 @@ import { shortText } from './short-text.ts'
 import { StratalogError } from './stratalog-error.ts'
 
 /**
- * All option names of T, or of all members of a union. Options that take a list are marked `list`. A string is rejected
- * for those, because iterating over it would yield single characters.
+ * All option names of T, or of all members of a union. Options that take a list are marked `list`. Such an option
+ * rejects a string, because iterating over a string would yield single characters.
  */
 export type OptionNames<T> = { readonly [Name in NameIn<T>]: IsList<ValueIn<T, Name>> extends true ? 'list' : true }
 
@@ -70,11 +70,16 @@ export function unknownOption(
   names: readonly string[],
   advice: Advice = {},
 ): StratalogError {
-  const nearest = nearestName(name, names) ?? names.find((known) => isPrefixMatch(known, name)) ?? null
-  const known = `it takes ${names.join(', ')}`
-  const suggestion = Object.hasOwn(advice, name) ? advice[name] : nearest === null ? known : `did you mean ${nearest}?`
+  const nearest =
+    nearestName(name, names) ?? names.find((validNamesText) => isPrefixMatch(validNamesText, name)) ?? null
+  const validNamesText = `it takes ${names.join(', ')}`
+  const suggestion = Object.hasOwn(advice, name)
+    ? advice[name]
+    : nearest === null
+      ? validNamesText
+      : `did you mean ${nearest}?`
   return new StratalogError('INVALID_CONFIG', `${functionName} has no option ${shortText(name, 100)}: ${suggestion}`, {
-    hint: `For ${functionName}: ${known}. Remove options that belong elsewhere.`,
+    hint: `For ${functionName}: ${validNamesText}. Remove options that belong elsewhere.`,
     metadata: { field: name, ...(nearest === null ? {} : { nearest }) },
   })
 }

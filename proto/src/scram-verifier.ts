@@ -5,7 +5,10 @@ import type { SCRAM_MECHANISMS } from './access-codes.ts'
 
 type Mechanism = keyof typeof SCRAM_MECHANISMS
 
-/** A stored password. Keep it secret: with one intercepted exchange, it lets an attacker authenticate as the user. */
+/**
+ * A stored password. Keep it secret: an attacker who has it and one intercepted SCRAM exchange can
+ * authenticate as the user.
+ */
 export interface ScramVerifier {
   readonly salt: Buffer
   readonly storedKey: Buffer
@@ -23,8 +26,8 @@ export async function newScramVerifier(
   password: string,
   iterations: number,
 ): Promise<ScramVerifier> {
-  const salted = { salt: randomBytes(SALT_BYTES), iterations }
-  return scramVerifierOf(mechanism, await saltPassword(mechanism, password, salted), salted)
+  const saltParameters = { salt: randomBytes(SALT_BYTES), iterations }
+  return scramVerifierOf(mechanism, await saltPassword(mechanism, password, saltParameters), saltParameters)
 }
 
 /** Computes SCRAM's SaltedPassword with PBKDF2, which takes some milliseconds on the thread pool. */

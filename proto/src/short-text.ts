@@ -1,16 +1,15 @@
 /**
- * Limits the length of error messages. They quote user input and travel in gRPC trailers, which clients reject beyond 8
- * KiB.
+ * Limits the length of error messages. They quote user input and are sent in gRPC trailers, and clients reject trailers
+ * larger than 8 KiB.
  *
- * The middle is replaced by a note of its length, because the start of a message names what failed and its end the
- * reason.
+ * The middle is replaced by a note of its length, because the start of a message says what failed and the end says why.
  */
 
 /** Lone surrogates cannot be encoded in UTF-8, and decoders in other languages would reject the whole message. */
 const LONE_SURROGATES = /\p{Surrogate}/gu
 
 /** The space reserved for the note that replaces the middle. */
-const MARK_LENGTH_MAX = 45
+const NOTE_LENGTH_MAX = 45
 
 /**
  * Truncates the text and replaces lone surrogates.
@@ -18,7 +17,7 @@ const MARK_LENGTH_MAX = 45
  */
 export function shortText(text: string, lengthMax: number): string {
   if (text.length <= lengthMax) return wellFormedText(text)
-  const keptLength = Math.max(0, lengthMax - MARK_LENGTH_MAX)
+  const keptLength = Math.max(0, lengthMax - NOTE_LENGTH_MAX)
   const tailLength = keptLength >> 2
   const cutLength = text.length - keptLength
   const head = text.slice(0, keptLength - tailLength)

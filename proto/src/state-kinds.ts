@@ -1,9 +1,9 @@
 /**
  * The registry of everything that a cluster stores for its clients.
  *
- * Code that must handle every kind is keyed by {@link StateKind} or {@link BackupPart}. A new kind therefore does not
- * compile until the broker's record types, backup, restore and the random backup test cover it. docs/backup.md shows
- * this table.
+ * Code that must handle every kind of state uses tables keyed by {@link StateKind} or {@link BackupPart}. After a kind
+ * is added, the project therefore does not compile until the broker's record types, backup, restore and the randomized
+ * backup test handle it. docs/backup.md lists the kinds.
  */
 
 export type StateKind =
@@ -27,9 +27,9 @@ export type StateKind =
 export type BackupPart = 'records' | 'groups' | 'delayed-jobs' | 'access' | 'settings'
 
 export interface StateKindInfo {
-  /** Singular, for messages. */
+  /** The name of this kind of state in messages, in the singular. */
   readonly noun: string
-  /** The parts of a backup that hold it. */
+  /** The parts of a backup that contain this kind of state. */
   readonly backup: readonly [BackupPart, ...BackupPart[]]
   /** The CLI command that shows it. */
   readonly listCommand: string

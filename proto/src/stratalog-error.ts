@@ -1,8 +1,8 @@
 /**
  * The error class of the public API, returned by brokers and thrown by clients.
  *
- * `code` is a name from the error table (docs/errors.md); the rest is for people. Broken invariants are InvariantErrors
- * and are never converted to this class.
+ * `code` is a name from the error table (docs/errors.md); the message and the hint are for people. Broken invariants
+ * are InvariantErrors and are never converted to this class.
  */
 import { ERRORS, type ErrorName } from './error-codes.ts'
 
@@ -27,10 +27,10 @@ export interface StratalogErrorOptions {
   readonly metadata?: Readonly<Record<string, string>>
 }
 
-/** Marks errors of every copy of this package in the process, such as those of another release or of a bundle. */
+/** Identifies a StratalogError across copies of this package in one process, such as two releases or a bundled copy. */
 const BRAND: unique symbol = Symbol.for('stratalog.error') as never
 
-/** `instanceof` also holds for errors that another copy of this package made. */
+/** An error of the public API. `instanceof` also recognizes errors that another copy of this package created. */
 export class StratalogError extends Error {
   override readonly name: string = 'StratalogError'
   /** A stable name, such as `UNKNOWN_TOPIC_OR_PARTITION`. */
@@ -54,8 +54,8 @@ export class StratalogError extends Error {
   }
 
   /**
-   * Creates an error without a stack trace, because capturing the trace is the main cost of an error. Use it for errors
-   * that a broker may return by the thousand.
+   * Creates an error for a response to a client. It has no stack trace, because capturing the trace is the main cost of
+   * an error. Use it for errors that a broker may return in large numbers.
    */
   static answer(code: ErrorName, message?: string, options?: StratalogErrorOptions): StratalogError {
     const { stackTraceLimit } = Error
@@ -77,7 +77,7 @@ export class StratalogError extends Error {
     return true
   }
 
-  /** The error's number in the table. */
+  /** The error's numeric code in the error table. */
   get number(): number {
     return ERRORS[this.code].code
   }

@@ -13,7 +13,7 @@ export function escapeControls(text: string): string {
   return text.replace(CONTROLS_EXCEPT_LAYOUT, escapeCharacter)
 }
 
-/** Also escapes tabs and line breaks, so that a value cannot forge a row or a line of output. */
+/** Escapes all control characters, including tabs and line breaks, so that a value cannot forge a row or a line. */
 export function escapeLine(text: string): string {
   return text.replace(CONTROLS, escapeCharacter)
 }

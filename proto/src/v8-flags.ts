@@ -11,10 +11,11 @@ interface VersionRange {
   readonly last: number
 }
 
-/** The newest V8 version whose `node --v8-options` was checked against the table. Later versions get no flags. */
+/** The newest V8 version whose `node --v8-options` was checked against `V8_FLAGS`. Later versions get no flags. */
 const LAST_CHECKED_VERSION = 1406
 const ALL_VERSIONS: VersionRange = { first: 1103, last: LAST_CHECKED_VERSION }
 
+/** The V8 versions that support each flag. */
 export const V8_FLAGS = {
   'allocation-site-pretenuring': ALL_VERSIONS,
   'external-memory-accounted-in-global-limit': { first: 1306, last: LAST_CHECKED_VERSION },
@@ -30,7 +31,7 @@ export const V8_FLAGS = {
 
 export type V8Flags = { readonly [Name in keyof typeof V8_FLAGS]?: number | boolean }
 
-/** Sets those of the flags that this version of V8 has. */
+/** Sets the flags, skipping any that the running version of V8 does not support. */
 export function setV8Flags(flags: V8Flags): void {
   for (const argument of v8Arguments(flags, process.versions.v8)) setFlagsFromString(argument)
 }

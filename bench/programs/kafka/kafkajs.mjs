@@ -1,8 +1,8 @@
-/** Writes or reads with kafkajs: see README.md. */
+/** A command-line program that produces or consumes records with kafkajs; see README.md. */
 import { readFileSync } from 'node:fs'
 import { CompressionTypes, Kafka, logLevel } from 'kafkajs'
 
-const [mode, brokers, topic, ...rest] = process.argv.slice(2)
+const [mode, brokers, topic, ...modeArgs] = process.argv.slice(2)
 const { KAFKA_CA: ca, KAFKA_MECHANISM: mechanism, KAFKA_USER: username, KAFKA_PASSWORD: password } = process.env
 const token = { oauthBearerProvider: async () => ({ value: password }) }
 const login = mechanism && {
@@ -25,18 +25,18 @@ async function read(groupId, count) {
   const consumer = kafka.consumer({ groupId })
   await consumer.connect()
   await consumer.subscribe({ topics: [topic], fromBeginning: true })
-  let seen = 0
-  const last = await new Promise((resolve, reject) => {
+  let receivedCount = 0
+  const offsetToCommit = await new Promise((resolve, reject) => {
     consumer.on(consumer.events.CRASH, ({ payload }) => payload.restart || reject(payload.error))
     const eachMessage = async ({ partition, message }) => {
       console.log(`${message.offset} ${message.value}`)
-      if (++seen === count) resolve({ topic, partition, offset: String(Number(message.offset) + 1) })
+      if (++receivedCount === count) resolve({ topic, partition, offset: String(Number(message.offset) + 1) })
     }
     consumer.run({ autoCommit: false, eachMessage }).catch(reject)
   })
-  await consumer.commitOffsets([last])
+  await consumer.commitOffsets([offsetToCommit])
   await consumer.disconnect()
 }
 
-if (mode === 'write') await write(Number(rest[0]))
-else await read(rest[0], Number(rest[1]))
+if (mode === 'write') await write(Number(modeArgs[0]))
+else await read(modeArgs[0], Number(modeArgs[1]))

@@ -1,4 +1,4 @@
-/** `npm run bench -- list`: the workloads and their sets. */
+/** `npm run bench -- list`: lists the workloads, and the named sets (such as `smoke`) that include each one. */
 import Table from 'cli-table3'
 import { Command } from 'commander'
 import { readWorkloads, setsOf } from './workload/workload.ts'

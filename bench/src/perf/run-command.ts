@@ -39,7 +39,7 @@ export function runCommand(): Command {
       const targets = await readTargets()
       for (const workload of selectWorkloads(await readWorkloads(), names)) {
         try {
-          await runOne(workload, targets, flags)
+          await runAndReport(workload, targets, flags)
         } catch (error) {
           // A failed workload writes no results, and the remaining workloads still run.
           console.error(`${workload.name} failed:`, error)
@@ -49,7 +49,7 @@ export function runCommand(): Command {
     })
 }
 
-async function runOne(workload: Workload, targets: readonly Target[], flags: RunFlags): Promise<void> {
+async function runAndReport(workload: Workload, targets: readonly Target[], flags: RunFlags): Promise<void> {
   const { rounds, scale, only, out: outDirectory, set: brokerSettings } = flags
   const nodeFlags = flags.profile ? profileFlags(join(outDirectory, 'profiles')) : []
   const options = { rounds, scale, only, outDirectory, brokerSettings, nodeFlags }

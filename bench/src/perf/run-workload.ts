@@ -1,4 +1,7 @@
-/** Runs a workload's scenario against each contender (a system under test), and records the contenders' settings. */
+/**
+ * Runs a workload's scenario against each contender (a system under test), and records the contenders' settings. A
+ * turn is one contender's run within one round.
+ */
 import { rm } from 'node:fs/promises'
 import { profileDirectory, withProfileSubdirectory } from './profiles/profile-flags.ts'
 import { summarizeProfiles } from './profiles/profile-summary.ts'
@@ -7,12 +10,12 @@ import type { TurnRecord } from './results/turn-record.ts'
 import type { ContenderInfo, WorkloadRun } from './results/workload-run.ts'
 import { KNOWN_SCENARIOS } from './scenarios/known-scenarios.ts'
 import type { ScenarioContext } from './scenarios/scenario.ts'
-import { planTurns, turnDirectory } from './scenarios/turns.ts'
+import { planTurns, profileDirectoryName } from './scenarios/turns.ts'
 import { type Contender, parseContender } from './systems/contender.ts'
 import type { Workload } from './workload/workload.ts'
 
 export interface RunOptions extends Pick<ScenarioContext, 'scale' | 'outDirectory' | 'brokerSettings' | 'nodeFlags'> {
-  /** Default: the workload's. */
+  /** The number of rounds. Default: the workload's own setting. */
   readonly rounds?: number | undefined
   /** Runs only the systems with these names. If empty, all systems run. */
   readonly only: readonly string[]
@@ -47,7 +50,7 @@ export async function runWorkload(workload: Workload, options: RunOptions): Prom
     },
   })
   const profiled = [...infos.values()].map(async (info) => {
-    const directory = profileDirectory(withProfileSubdirectory(nodeFlags, turnDirectory(info)))
+    const directory = profileDirectory(withProfileSubdirectory(nodeFlags, profileDirectoryName(info)))
     return directory === null ? info : { ...info, profiles: await summarizeProfiles(directory) }
   })
   return { workload, scale: options.scale, contenders: await Promise.all(profiled), turns, samples }

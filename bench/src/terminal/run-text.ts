@@ -1,4 +1,4 @@
-/** Renders a run for the terminal: its tables, its targets, and notes on how noisy the machine was. */
+/** Renders a benchmark run for the terminal: results, whether performance targets were met, and machine noise. */
 import { figureTables } from '../perf/results/figure-tables.ts'
 import { settingsTable } from '../perf/results/run-notes.ts'
 import { noiseNotes } from '../perf/results/turn-record.ts'

@@ -14,7 +14,7 @@ export interface MemoryStorageOptions {
   readonly confState?: ConfState
   /** Start of the log. Default 0. */
   readonly start?: Position
-  /** Term just before the start. Default 0. */
+  /** The term of the entry that ends at `start`. Default 0. */
   readonly startTerm?: Term
 }
 
@@ -103,13 +103,13 @@ export class MemoryStorage<D> implements RaftStorage<D> {
     }
   }
 
-  /** Drops everything at and after a boundary. */
+  /** Drops the entries from `position` on, which must be an entry boundary. */
   truncateTo(position: Position): void {
     invariant(this.boundaryAtOrBelow(position) === position, () => `${position} is not an entry boundary`)
     this.#entries.length = this.#indexFrom(position)
   }
 
-  /** Replaces the whole log: it begins and ends at the snapshot. */
+  /** Replaces the whole log with an empty one that starts at the snapshot's position. */
   restore(snapshot: Snapshot): void {
     this.#snapshot = snapshot
     this.#entries = []
@@ -125,7 +125,7 @@ export class MemoryStorage<D> implements RaftStorage<D> {
     this.#confPosition = end
   }
 
-  /** Stores an application snapshot at an applied boundary; the log is unchanged. */
+  /** Stores an application snapshot at `position`, which must be the end of an applied entry. The log is unchanged. */
   saveSnapshot(position: Position, data: unknown, confState: ConfState = this.#confState): void {
     const term = this.termAt(position)
     invariant(typeof term === 'number', () => `no snapshot at ${position}: ${String(term)}`)

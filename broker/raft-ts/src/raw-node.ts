@@ -29,7 +29,7 @@ import { peerFound, peerLost } from './core/quiescence.ts'
 import type { Raft } from './core/raft.ts'
 import { readIndex } from './core/read-index.ts'
 import type { PersistRequest, Ready } from './core/ready.ts'
-import { applied, ReadyBuilder } from './core/ready-builder.ts'
+import { markApplied, ReadyBuilder } from './core/ready-builder.ts'
 import { storageReady } from './core/replication.ts'
 import type { ProposeResult, ReadIndexResult, ReportResult, StepResult, TransferResult } from './core/results.ts'
 import { startRaft } from './core/start.ts'
@@ -90,7 +90,7 @@ export class RawNode<D> {
     return this.#raft.confState
   }
 
-  /** This node may lack entries that it has acknowledged; see {@link InitialState.isRecovering}. */
+  /** Whether this node may lack entries that it has acknowledged; see {@link InitialState.isRecovering}. */
   get recovering(): boolean {
     return this.#raft.recovery !== null
   }
@@ -100,7 +100,10 @@ export class RawNode<D> {
     return this.#raft.quiescent
   }
 
-  /** Whether the leader is waiting for some followers to acknowledge `quiesce`. Meanwhile it sends no heartbeats. */
+  /**
+   * Whether the leader is about to become quiescent, and is waiting for some followers to acknowledge its `quiesce`
+   * message. Meanwhile it sends no heartbeats.
+   */
   get hushing(): boolean {
     return this.#raft.quiesceWaitTicks > 0
   }
@@ -110,13 +113,13 @@ export class RawNode<D> {
     tick(this.#raft)
   }
 
-  /** Starts an election, with a pre-vote if so configured, whatever this node's priority. */
+  /** Starts an election regardless of this node's priority, with a pre-vote if so configured. */
   campaign(): void {
     this.#raft.wake()
     startElection(this.#raft, this.#raft.options.preVote ? 'pre-vote' : 'vote')
   }
 
-  /** Stands for election as if the election timeout had expired, unless a reachable leader is known. */
+  /** Starts an election as if the election timeout had expired, unless a reachable leader is known. */
   standNow(): void {
     const raft = this.#raft
     if (raft.leaderId !== NO_NODE && !raft.tracker.isLost(raft.leaderId)) return
@@ -126,7 +129,7 @@ export class RawNode<D> {
   }
 
   /**
-   * Starts the election that `mayStand` deferred.
+   * Starts the election that was deferred because the `mayStand` option returned false.
    * @returns false if it is no longer needed.
    */
   standAfterWait(): boolean {
@@ -169,8 +172,8 @@ export class RawNode<D> {
   }
 
   /**
-   * Reports a persist request as written, and synced if it has `mustSync`. Report requests in the order of their
-   * Readys.
+   * Reports that a persist request was written, and also synced if it has `mustSync`. Requests must be reported in the
+   * order in which `ready()` returned them.
    */
   persisted(request: PersistRequest<D>): ReportResult {
     return this.#builder.persisted(request)
@@ -178,7 +181,7 @@ export class RawNode<D> {
 
   /** Reports that the application has applied everything up to `position`. */
   applied(position: Position): ReportResult {
-    return applied(this.#raft, position)
+    return markApplied(this.#raft, position)
   }
 
   /**
@@ -205,7 +208,7 @@ export class RawNode<D> {
     reportUnreachable(this.#raft, id)
   }
 
-  /** Pauses or resumes sending entries to `id`. Entries in flight to it count as lost. */
+  /** Pauses sending entries to `id` if `isHeldOff` is true, and resumes otherwise. Entries in flight count as lost. */
   holdOff(id: NodeId, isHeldOff: boolean): void {
     const peer = this.#raft.tracker.get(id)
     if (peer === undefined || peer.entriesPaused === isHeldOff) return
@@ -214,8 +217,8 @@ export class RawNode<D> {
   }
 
   /**
-   * Sends each new commit position to `id` immediately, even with `commitNews: 'carried'`, until this node stops
-   * leading.
+   * Sends each new commit position to `id` immediately, until this node stops leading. This overrides the option
+   * `commitNews: 'carried'`, with which commit positions wait for the next append or heartbeat.
    */
   announceCommitsTo(id: NodeId): void {
     const peer = this.#raft.role === 'leader' ? this.#raft.tracker.get(id) : undefined

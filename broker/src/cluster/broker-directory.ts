@@ -21,12 +21,12 @@ export interface BrokerDirectoryOptions {
   readonly brokerId: number
   /** Peer addresses from this broker's settings, by broker id. */
   readonly configured: ReadonlyMap<number, PeerAddress>
-  /** Addresses from the response to this broker's registration; empty once the image includes that registration. */
+  /** Addresses from the response to this broker's registration; empty once the metadata image includes it. */
   readonly registrationRoutes: () => ReadonlyMap<number, PeerRoute>
   readonly image: () => MetadataImage
   /** Null while this broker belongs to no cluster. */
   readonly clusterId: () => string | null
-  /** Null while it is unknown. */
+  /** Distinguishes clusters that were bootstrapped separately with the same cluster id. Null while it is unknown. */
   readonly foundingId: () => string | null
 }
 
@@ -87,9 +87,9 @@ export class BrokerDirectory {
    * - A broker whose data directory was wiped or restored from an old backup has lost votes and acknowledged records.
    *   It must register first, which gives its replicas new ids.
    * - A broker that has only restarted is accepted. Its list of recent run ids (one per process start) contains the
-   *   id that this image records for it.
-   * - A broker whose registration is newer than this image is accepted, because its messages may carry the missing
-   *   part of the metadata log.
+   *   id that the local metadata records for it.
+   * - A broker whose registration is newer than the local metadata is accepted, because its messages may carry the
+   *   missing part of the metadata log.
    * - A broker with a different founding id is never accepted, because its offsets are not comparable.
    */
   mayReplicate(peer: PeerIdentity): boolean {

@@ -1,4 +1,4 @@
-/** This broker's report on itself and on the partitions that it leads. */
+/** Builds this broker's status reports: one on the broker itself, and one on the partitions that it leads. */
 import { topicPartitionKey } from '@stratalog/proto'
 import type { MetadataImage, PartitionImage } from '../metadata/metadata-image.ts'
 import type { Partition } from '../partition/partition.ts'
@@ -17,12 +17,15 @@ import type {
 } from './cluster-types.ts'
 import { partitionImageOf } from './replica-reconciler.ts'
 
-/** Problems beyond this number are only counted. */
+/** Maximum number of problems that a report lists; the rest are only counted. */
 const PROBLEMS_MAX = 100
 
 export type ProcessInfo = Pick<BrokerReport, 'isStopping' | 'pid' | 'version' | 'startedAtMs' | 'disk' | 'notices'>
 
-/** A broker's problems that do not concern a partition. */
+/**
+ * A broker's problems that do not concern a partition. `room` is the state of its free disk space, `rebuild` is the
+ * reason why all its replicas are being rebuilt, and `others` describes any other problems.
+ */
 export interface HostProblems extends Pick<BrokerHealth, 'room' | 'rebuild' | 'others'> {
   /** Disk space problems, one sentence each. */
   readonly disk: readonly string[]
@@ -33,7 +36,7 @@ export function reportBroker(
   replicaProblems: readonly PartitionProblem[],
   processInfo: ProcessInfo,
   hostProblems: HostProblems,
-  lost: BrokerHealth['lost'],
+  unreachableBrokers: BrokerHealth['lost'],
 ): BrokerReport {
   const { disk, room, rebuild, others } = hostProblems
   const problems: string[] = []
@@ -60,7 +63,14 @@ export function reportBroker(
     if (description.diskFull) add(`partition ${partition.topic}-${partition.partition} rejects writes: DISK_FULL`)
   }
   if (problemCount > PROBLEMS_MAX) problems.push(`${problemCount - PROBLEMS_MAX} more problems`)
-  const health = { lost, room, damaged: damaged.slice(0, PROBLEMS_MAX), damagedCount: damaged.length, rebuild, others }
+  const health = {
+    lost: unreachableBrokers,
+    room,
+    damaged: damaged.slice(0, PROBLEMS_MAX),
+    damagedCount: damaged.length,
+    rebuild,
+    others,
+  }
   return { ...processInfo, leaderCount, replicaCount, logBytes, problems, health }
 }
 

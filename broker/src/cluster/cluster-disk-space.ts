@@ -1,9 +1,10 @@
 /**
  * Tracks which brokers have free disk space. This broker measures its own disk, and the others report theirs.
  *
- * A broker that is low on space reports its level to all others every two seconds. A report is valid until the next one
- * arrives, for at most seven seconds. A broker without a valid report counts as having space; it may also be down, or
- * run a release that sends no reports. No reports are sent while all disks have space.
+ * Free space is classified into the levels `ample`, `low`, `reserve` and `exhausted`. At the last two, a broker rejects
+ * writes and reports its level to all others every two seconds. A report is valid until the next one arrives, for at
+ * most seven seconds. A broker without a valid report counts as having space, although it may be down or run a release
+ * that sends no reports. No reports are sent while all disks have space.
  * BrokerCore owns the instance.
  */
 import { isStratalogError } from '@stratalog/proto'
@@ -54,7 +55,7 @@ export class ClusterDiskSpace implements ReplicaDiskSpace {
       query: async () => (await fileSystem.space?.(directory)) ?? null,
       clock,
       reserveBytes,
-      onLevel: (level, previousLevel) => this.#onLevel(level, previousLevel),
+      onLevel: (level, previousLevel) => this.#onLevelChange(level, previousLevel),
       onQueryFailed: (err) => logger.warn({ directory, err }, 'the free space of the disk cannot be measured'),
     })
     requests.serve(DISK_SPACE_REPORT, ({ level }, { brokerId }) => {
@@ -82,7 +83,7 @@ export class ClusterDiskSpace implements ReplicaDiskSpace {
     return { level: this.#localMonitor.level, sinceMs: this.#lowSinceMs }
   }
 
-  /** Free space that records cannot use; 0 until the disk was measured. */
+  /** The size of the reserve, which is the disk space that records may not use; 0 until the disk was measured. */
   get reserveBytes(): number {
     return this.#localMonitor.limits?.reserveBytes ?? 0
   }
@@ -97,12 +98,13 @@ export class ClusterDiskSpace implements ReplicaDiskSpace {
     await this.#localMonitor.stop()
   }
 
+  /** Counts bytes that were accepted for writing as used, before they reach the disk. */
   reserve(bytes: number): void {
-    this.#localMonitor.spend(bytes)
+    this.#localMonitor.recordAccepted(bytes)
   }
 
   onWritten(bytes: number): void {
-    this.#localMonitor.written(bytes)
+    this.#localMonitor.recordWritten(bytes)
   }
 
   acceptsRecords(brokerId: number): boolean {
@@ -125,7 +127,7 @@ export class ClusterDiskSpace implements ReplicaDiskSpace {
       : (this.#peerReports.get(brokerId)?.level ?? 'ample')
   }
 
-  #onLevel(level: DiskSpaceLevel, previousLevel: DiskSpaceLevel): void {
+  #onLevelChange(level: DiskSpaceLevel, previousLevel: DiskSpaceLevel): void {
     const { logger, onChange } = this.#options
     const { space, unclaimedBytes, limits } = this.#localMonitor
     const fields = { freeBytes: unclaimedBytes, totalBytes: space?.totalBytes, reserveBytes: limits?.reserveBytes }

@@ -10,7 +10,7 @@ export interface TopicIdPartition {
 }
 
 export interface DeleteRecordsRequest extends TopicIdPartition {
-  /** First offset to keep; null for the visible end. */
+  /** First offset to keep; null to delete all committed records. */
   readonly beforeOffset: number | null
   /** Whether to only validate the request, without deleting anything. */
   readonly validateOnly: boolean
@@ -47,6 +47,7 @@ export interface BrokerLiveness {
   readonly isDecommissioning: boolean
 }
 
+/** The status that a broker reports about itself. */
 export interface BrokerReport {
   readonly isStopping: boolean
   readonly pid: number
@@ -75,8 +76,9 @@ export interface BrokerHealth {
   readonly room: DiskSpaceForecast | null
   /** Replicas that the broker should serve but cannot; truncated if there are many. */
   readonly damaged: readonly UnservedReplica[]
+  /** The number of such replicas before truncation. */
   readonly damagedCount: number
-  /** A sentence on why all of its replicas are being rebuilt; null if they are not. */
+  /** One sentence that explains why all of the broker's replicas are being rebuilt; null if they are not. */
   readonly rebuild: string | null
   /** Other problems, one sentence each. */
   readonly others: readonly string[]
@@ -116,7 +118,7 @@ export interface ReplicaStatus {
   readonly brokerId: number
   /** 0 for the first replica on that broker, incremented each time the replica is lost. */
   readonly generation: number
-  /** `missing`: it should be a member of the Raft group but is not, or there is no leader to query. */
+  /** `missing`: the replica should be a member of the Raft group but is not, or there is no leader to query. */
   readonly role: 'leader' | 'voter' | 'learner' | 'missing'
   /** End offset (exclusive) of the replica's log, as known to the leader; null if unknown. */
   readonly logEndOffset: number | null
@@ -129,8 +131,8 @@ export interface ReplicaStatus {
 
 /**
  * The kinds of partition problems.
- * - `leaderless`: it has no leader; none can be elected without a majority of its replicas.
- * - `under-replicated`: it has fewer live, caught-up voters than replicas in the metadata.
+ * - `leaderless`: the partition has no leader; none can be elected without a majority of its replicas.
+ * - `under-replicated`: the number of live, caught-up voters is below the number of replicas in the metadata.
  * - `damaged`: a replica is corrupt.
  * - `disk-full`: the leader's disk is full.
  */

@@ -1,8 +1,8 @@
 /**
  * This broker's view of the cluster.
  *
- * Leaders and live brokers are known locally. Reports are fetched on demand from all brokers concurrently, with a
- * timeout of about a second; a broker that does not respond in time is reported as such.
+ * Leaders and live brokers are known locally. Status reports are fetched on demand from all brokers concurrently, with
+ * a timeout of about a second. A broker that does not respond in time is listed without a report.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { PartitionImage } from '../metadata/metadata-image.ts'
@@ -63,7 +63,6 @@ export interface ClusterViewOptions {
  */
 const APPLIED_OFFSET_TIMEOUT_MS = 5000
 
-/** Each broker has one instance. */
 export class ClusterView implements PartitionLeaders {
   readonly leaderRequests: LeaderRequests
   readonly #context: BrokerContext
@@ -119,10 +118,10 @@ export class ClusterView implements PartitionLeaders {
   }
 
   /**
-   * Returns the broker that clients should contact: the leader or, for a dormant partition without one, the replica
-   * that will start an election on the first request.
+   * Returns the broker that clients should contact, normally the leader. A *dormant* partition has no leader and elects
+   * one on demand. For such a partition, this returns the replica that will start an election on the first request.
    */
-  contactOf(topicId: string, partitionImage: PartitionImage): PartitionLeader {
+  brokerToContact(topicId: string, partitionImage: PartitionImage): PartitionLeader {
     const { partition } = partitionImage
     const leader = this.leaderOf(topicId, partition)
     if (leader.leaderId !== null) return leader
@@ -139,7 +138,7 @@ export class ClusterView implements PartitionLeaders {
   }
 
   /** Number of leader changes that this broker has observed. */
-  get takeoverCount(): number {
+  get leaderChangeCount(): number {
     return this.#options.leaders.takeoverCount
   }
 
@@ -151,7 +150,7 @@ export class ClusterView implements PartitionLeaders {
    * Schedules {@link notifyChanged} as a microtask. Calls are coalesced, because a broker failure changes the leaders
    * of thousands of partitions.
    */
-  leadersChanged(): void {
+  scheduleNotification(): void {
     if (this.#isNotificationScheduled) return
     this.#isNotificationScheduled = true
     queueMicrotask(() => {
@@ -172,7 +171,7 @@ export class ClusterView implements PartitionLeaders {
     return this.#options.foundingId()
   }
 
-  /** The disk of this broker's data directory; null until it was measured. */
+  /** The total and free space on the disk of this broker's data directory; null until the first measurement. */
   get disk(): DiskSpace | null {
     return this.#options.process().disk ?? null
   }
@@ -200,7 +199,7 @@ export class ClusterView implements PartitionLeaders {
    * Resolves when this broker has applied all metadata that was committed at the time of the call, or after about a
    * second. Never rejects.
    */
-  async catchUp(): Promise<void> {
+  async catchUpMetadata(): Promise<void> {
     const { image, clock, brokerId } = this.#context
     const controllerId = this.controllerId()
     if (controllerId === null || controllerId === brokerId) return
@@ -226,7 +225,7 @@ export class ClusterView implements PartitionLeaders {
   }
 
   /**
-   * Queries the leaders. Sorted by topic name and partition. Never rejects.
+   * Queries the leaders for the status of their partitions. Sorted by topic name and partition. Never rejects.
    * @param timeoutMs timeout for the responses of other brokers.
    */
   async partitionStatuses(filter: PartitionFilter = {}, timeoutMs?: number): Promise<readonly PartitionStatus[]> {

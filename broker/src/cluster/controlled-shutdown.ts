@@ -8,11 +8,15 @@ import type { BrokerContext } from './broker-context.ts'
 import { bestSuccessor } from './eligible-leaders.ts'
 
 const CHECK_INTERVAL_MS = 20
-/** The lowest election priority at which a replica still campaigns if no other replica does. */
+/**
+ * The election priority for the replicas of a stopping broker. It is the lowest priority at which a replica still
+ * campaigns if no other replica does.
+ */
 const LEAVING_PRIORITY = 1
 
 /** A leadership that this broker transferred, with the epoch in which it led. */
 interface Transfer {
+  /** The id of the broker that received the leadership. */
   readonly to: number
   readonly leaderEpoch: number
 }
@@ -33,7 +37,7 @@ export async function transferAllLeaderships(
   /** Brokers that transferred a partition back, which means that they are stopping too. */
   const stopping = new Set<number>()
   const deadlineMs = clock.monotonicMs() + timeoutMs
-  /** @returns whether nothing is left to transfer. */
+  /** Starts all possible transfers. Returns true if there was nothing left to transfer. */
   const startTransfers = (): boolean => {
     let count = 0
     for (const partition of servedPartitions()) {

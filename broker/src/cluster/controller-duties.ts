@@ -8,7 +8,7 @@
  */
 import { isStratalogError } from '@stratalog/proto'
 import type { ControllerClient } from '../controller/controller-client.ts'
-import { FOUNDING_WAIT_MS, foundingLevel } from '../controller/feature-decisions.ts'
+import { BOOTSTRAP_WAIT_MS, initialFeatureLevel } from '../controller/feature-decisions.ts'
 import { metadataMembers } from '../metadata/metadata-image.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { PeerAddress, PeerIdentity } from '../peer/peer-network.ts'
@@ -17,16 +17,20 @@ import type { BrokerContext } from './broker-context.ts'
 export interface ControllerDutiesOptions {
   readonly controller: ControllerClient
   /** This broker's replica of the metadata log. */
-  readonly partition: () => Partition
+  readonly metadataReplica: () => Partition
   /** The cluster's initial controllers, from the settings. */
   readonly controllers: ReadonlyMap<number, PeerAddress>
+  /** Returns this broker's identity, including its cluster id. */
   readonly identity: () => PeerIdentity
   readonly newClusterId: () => string
   /** The feature level that a new cluster needs for this broker's settings. Default: 1. */
-  readonly neededLevel?: number
+  readonly requiredFeatureLevel?: number
   /** Returns the highest feature level that a broker (including this one) supports; null if it is down. */
   readonly featureLevelMaxOf: (brokerId: number) => number | null
-  /** The founding id of another broker; null if it has none or is not up. */
+  /**
+   * Returns another broker's founding id, which identifies the cluster bootstrap that its metadata comes from; null if
+   * it has none or is not up.
+   */
   readonly foundingIdOf: (brokerId: number) => string | null
   /** Transfers the leadership of the metadata log if this broker should not have it. */
   readonly maybeTransferLeadership: () => void
@@ -41,7 +45,7 @@ export class ControllerDuties {
   readonly #options: ControllerDutiesOptions
   readonly #cancelTimer: () => void
   /** When this broker first tried to write the cluster's first records. */
-  #foundingSinceMs: number | null = null
+  #firstBootstrapAttemptMs: number | null = null
   /**
    * The cluster id to propose. It is reused across attempts, because an earlier attempt may have succeeded without a
    * response.
@@ -54,7 +58,7 @@ export class ControllerDuties {
   constructor(context: Pick<BrokerContext, 'clock' | 'logger'>, options: ControllerDutiesOptions) {
     this.#context = context
     this.#options = options
-    this.#cancelTimer = context.clock.every(INTERVAL_MS, () => this.#run())
+    this.#cancelTimer = context.clock.every(INTERVAL_MS, () => this.#runRound())
   }
 
   close(): void {
@@ -62,23 +66,24 @@ export class ControllerDuties {
   }
 
   /**
-   * Writes the cluster's first records: its id, feature level and controllers. Does nothing while it has to wait for
-   * some controllers (see {@link foundingLevel}), or while a controller still has the metadata of an earlier cluster.
+   * Bootstraps ("founds") the cluster by writing its first records: its id, feature level and controllers. Does nothing
+   * while it has to wait for some controllers (see {@link initialFeatureLevel}), or while a controller still has the
+   * metadata of an earlier cluster.
    */
-  async foundCluster(): Promise<void> {
-    const { controller, controllers, identity, newClusterId, featureLevelMaxOf, neededLevel } = this.#options
+  async bootstrapCluster(): Promise<void> {
+    const { controller, controllers, identity, newClusterId, featureLevelMaxOf, requiredFeatureLevel } = this.#options
     const nowMs = this.#context.clock.monotonicMs()
     const ids = [...controllers.keys()].sort((a, b) => a - b)
-    this.#foundingSinceMs ??= nowMs
-    const waitedMs = nowMs - this.#foundingSinceMs
+    this.#firstBootstrapAttemptMs ??= nowMs
+    const waitedMs = nowMs - this.#firstBootstrapAttemptMs
     const idsWithMetadata = ids.filter((id) => this.#options.foundingIdOf(id) !== null)
     if (idsWithMetadata.length > 0) {
       // A newly elected leader of an existing cluster also reaches this point until it has applied its log, so the
       // error is logged only after a delay.
-      if (waitedMs >= FOUNDING_WAIT_MS) this.#reportExistingCluster(idsWithMetadata)
+      if (waitedMs >= BOOTSTRAP_WAIT_MS) this.#reportExistingCluster(idsWithMetadata)
       return
     }
-    const featureLevel = foundingLevel(ids.map(featureLevelMaxOf), waitedMs, neededLevel)
+    const featureLevel = initialFeatureLevel(ids.map(featureLevelMaxOf), waitedMs, requiredFeatureLevel)
     if (featureLevel === null) return
     this.#newClusterId ??= newClusterId()
     const clusterId = identity().clusterId ?? this.#newClusterId
@@ -95,16 +100,16 @@ export class ControllerDuties {
     this.#context.logger.error({ controllerIds, hint }, text)
   }
 
-  #run(): void {
-    const { controller, partition, maybeTransferLeadership } = this.#options
+  #runRound(): void {
+    const { controller, metadataReplica, maybeTransferLeadership } = this.#options
     if (!controller.isLeader) return
     const { image } = controller
     if (image.clusterId === null) {
-      this.#tryStep('the cluster could not be founded', () => this.foundCluster())
+      this.#tryStep('the cluster could not be founded', () => this.bootstrapCluster())
       return
     }
     const { voters, learners } = metadataMembers(image)
-    const isQuorumReconciled = partition().reconcile(voters, learners) === 'done'
+    const isQuorumReconciled = metadataReplica().reconcile(voters, learners) === 'done'
     if (this.#roundCount++ % ROUNDS_PER_REMOVAL !== 0) return
     maybeTransferLeadership()
     const leaving = [...image.brokers.values()].find(({ isDecommissioning }) => isDecommissioning)

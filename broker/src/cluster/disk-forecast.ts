@@ -2,7 +2,7 @@
  * Estimates when a disk will be full, from the trend of its free space.
  *
  * Retention deletes whole segments, so free space fluctuates. Two rates are therefore computed: over the last hour, and
- * since the oldest sample. The disk counts as filling only if both show a loss, and the slower rate is used.
+ * since the oldest sample. The disk counts as filling only if free space falls at both rates. The slower rate is used.
  */
 interface Sample {
   readonly atMs: number
@@ -10,9 +10,9 @@ interface Sample {
 }
 
 export const SAMPLE_INTERVAL_MS: number = 60_000
-const RECENT_MS = 60 * 60_000
-const SAMPLE_RETENTION_MS = 6 * RECENT_MS
-/** Minimum observation time. Over a shorter one, a single import would look like a trend. */
+const RECENT_WINDOW_MS = 60 * 60_000
+const SAMPLE_RETENTION_MS = 6 * RECENT_WINDOW_MS
+/** Minimum observation time. Over a shorter time, a single bulk load would look like a trend. */
 const OBSERVED_MS_MIN = 10 * 60_000
 
 export class DiskForecast {
@@ -34,16 +34,16 @@ export class DiskForecast {
    * Returns the ms until only `reserveBytes` are left; null if the disk is not filling up or was not observed for long
    * enough.
    */
-  fullInMs(reserveBytes: number): number | null {
+  msUntilFull(reserveBytes: number): number | null {
     const last = this.#samples.at(-1)
     const oldest = this.#samples[0]
     if (last === undefined || oldest === undefined || last.atMs - oldest.atMs < OBSERVED_MS_MIN) return null
-    const recent = this.#samples.find(({ atMs }) => last.atMs - atMs <= RECENT_MS) ?? oldest
-    const bytesPerMs = Math.min(lossRate(oldest, last), lossRate(recent, last))
+    const recent = this.#samples.find(({ atMs }) => last.atMs - atMs <= RECENT_WINDOW_MS) ?? oldest
+    const bytesPerMs = Math.min(fillBytesPerMs(oldest, last), fillBytesPerMs(recent, last))
     return bytesPerMs <= 0 ? null : Math.max(0, last.freeBytes - reserveBytes) / bytesPerMs
   }
 }
 
-function lossRate(from: Sample, to: Sample): number {
+function fillBytesPerMs(from: Sample, to: Sample): number {
   return (from.freeBytes - to.freeBytes) / Math.max(1, to.atMs - from.atMs)
 }

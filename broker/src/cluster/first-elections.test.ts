@@ -28,7 +28,7 @@ async function carryOut(
   run: (controller: ControllerClient) => Promise<unknown>,
   isDone: (wanted: PartitionImage) => boolean,
 ): Promise<void> {
-  schedule.command(run)
+  schedule.sendCommand(run)
   await schedule.until(() => {
     const wanted = schedule.partitions()[partition]
     return wanted !== undefined && isDone(wanted)

@@ -1,6 +1,6 @@
 /**
  * Tracks recent contacts with foreign brokers: those that have a different cluster id, or the same cluster id with a
- * different founding id.
+ * different founding id. The founding id distinguishes clusters that were bootstrapped separately with one cluster id.
  */
 import { StratalogError } from '@stratalog/proto'
 import { quorumOf } from '../controller/commands.ts'
@@ -23,8 +23,8 @@ interface Contact {
   readonly reason: string
   readonly atMs: number
   /**
-   * First and last time that a foreign broker answered an outgoing connection to the address known for this broker id;
-   * null if that never happened.
+   * Set if a foreign broker has taken over the address known for this broker id. It holds the first and the last time
+   * at which the foreign broker responded to an outgoing connection.
    */
   readonly replaced: { readonly firstMs: number; readonly lastMs: number; readonly hasOtherFoundingId: boolean } | null
 }
@@ -40,9 +40,9 @@ export class ForeignBrokers {
 
   add({ brokerId, reason, isDialled, hasOtherFoundingId }: ForeignPeer): void {
     const atMs = this.#clock.monotonicMs()
-    const before = this.#contacts.get(brokerId)?.replaced ?? null
-    const firstMs = before?.hasOtherFoundingId === hasOtherFoundingId ? before.firstMs : atMs
-    const replaced = isDialled ? { firstMs, lastMs: atMs, hasOtherFoundingId } : before
+    const previous = this.#contacts.get(brokerId)?.replaced ?? null
+    const firstMs = previous?.hasOtherFoundingId === hasOtherFoundingId ? previous.firstMs : atMs
+    const replaced = isDialled ? { firstMs, lastMs: atMs, hasOtherFoundingId } : previous
     this.#contacts.delete(brokerId)
     this.#contacts.set(brokerId, { reason, atMs, replaced })
     if (this.#contacts.size > BROKER_COUNT_MAX) this.#contacts.delete(this.#contacts.keys().next().value!)

@@ -41,8 +41,8 @@ export class Founding {
   async recover(): Promise<void> {
     const { identity, store, fileSystem, metadataDirectory, logger } = this.#options
     if (identity().foundingId !== null) return
-    // Require an applied `cluster-founded` record. One that is only in the log may be uncommitted, and another leader
-    // may still replace it.
+    // Continue only if the `cluster-founded` record has been applied. A record that is only in the log may be
+    // uncommitted, and another leader may still replace it.
     if ((await new MetadataStore(store).load()).clusterId === null) return
     const directory = partitionDirectory(metadataDirectory, METADATA_TOPIC, METADATA_PARTITION)
     const foundingId = await readFoundingId(fileSystem, directory).catch((err: unknown) => {

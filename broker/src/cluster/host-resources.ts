@@ -21,9 +21,10 @@ const SHORTAGE_MESSAGES: Readonly<Record<Exclude<Shortage, 'disk'>, string>> = {
 }
 
 export class HostResources {
+  /** The file system, wrapped so that it retries operations during a shortage. */
   readonly files: FileSystem
   /** Tracks the free disk space of this broker and of the others. */
-  readonly room: ClusterDiskSpace
+  readonly diskSpace: ClusterDiskSpace
   readonly #options: HostResourcesOptions
   readonly #retryingFiles: RetryingFileSystem
   readonly #forecast = new DiskForecast()
@@ -37,7 +38,7 @@ export class HostResources {
     this.#retryingFiles = new RetryingFileSystem({
       fileSystem,
       clock,
-      release: closeIdleFiles,
+      closeUnusedFiles: closeIdleFiles,
       onShortage: (shortage, err) => {
         this.#shortageMessage = shortage === null ? null : SHORTAGE_MESSAGES[shortage]
         if (this.#shortageMessage === null) logger.info({}, 'files can be opened again')
@@ -45,9 +46,9 @@ export class HostResources {
       },
     })
     this.files = this.#retryingFiles
-    this.room = new ClusterDiskSpace(options)
+    this.diskSpace = new ClusterDiskSpace(options)
     this.#stopSampling = clock.every(SAMPLE_INTERVAL_MS, () => {
-      const { space } = this.room
+      const { space } = this.diskSpace
       if (space !== null) this.#forecast.add(clock.monotonicMs(), space.freeBytes)
     })
   }
@@ -58,22 +59,24 @@ export class HostResources {
       ...options,
       clock,
       logger,
-      hasRoom: () => this.room.acceptsRecords(brokerId),
+      hasRoom: () => this.diskSpace.acceptsRecords(brokerId),
     })
   }
 
+  /** The `disk` field of this broker's report; omitted while the disk space is unknown. */
   get disk(): Pick<BrokerReport, 'disk'> {
-    return this.room.space === null ? {} : { disk: this.room.space }
+    return this.diskSpace.space === null ? {} : { disk: this.diskSpace.space }
   }
 
+  /** The current disk space problems (`disk`), and the forecast of free disk space (`room`). */
   get diskProblems(): Pick<HostProblems, 'disk' | 'room'> {
-    return { disk: this.room.problems(), room: this.#diskForecast() }
+    return { disk: this.diskSpace.problems(), room: this.#diskForecast() }
   }
 
   #diskForecast(): DiskSpaceForecast | null {
-    if (this.room.space === null) return null
-    const fullInMs = this.#forecast.fullInMs(this.room.reserveBytes)
-    return { ...this.room.level, fullAtMs: fullInMs === null ? null : this.#options.clock.nowMs() + fullInMs }
+    if (this.diskSpace.space === null) return null
+    const fullInMs = this.#forecast.msUntilFull(this.diskSpace.reserveBytes)
+    return { ...this.diskSpace.level, fullAtMs: fullInMs === null ? null : this.#options.clock.nowMs() + fullInMs }
   }
 
   /** Returns shortages of file handles or memory, one sentence each. */
@@ -82,13 +85,13 @@ export class HostResources {
   }
 
   /** Makes opening a file fail immediately if no handle is free, so that a shutdown cannot wait indefinitely. */
-  endWaiting(): void {
+  stopRetrying(): void {
     this.#retryingFiles.close()
   }
 
   async stop(): Promise<void> {
     this.#stopSampling()
     await this.#reclaimer?.stop()
-    await this.room.stop()
+    await this.diskSpace.stop()
   }
 }

@@ -11,7 +11,13 @@ import {
 } from '../peer/peer-network.ts'
 import type { BrokerContext } from './broker-context.ts'
 import { type JoinPlan, planJoin } from './join-plan.ts'
-import { type KnownBroker, REGISTER, RENEW_METADATA_REPLICA, type Registration, WHO_AM_I } from './peer-requests.ts'
+import {
+  type KnownBroker,
+  type PeerRegistrationResponse,
+  REGISTER,
+  RENEW_METADATA_REPLICA,
+  WHO_AM_I,
+} from './peer-requests.ts'
 import { RegistrationClient } from './registration.ts'
 
 type Context = Pick<BrokerContext, 'clock' | 'logger' | 'image' | 'requests'>
@@ -30,7 +36,7 @@ export interface JoinClusterOptions {
   /** The known addresses of other brokers, by id. */
   readonly addresses: () => ReadonlyMap<number, PeerRoute>
   /** Called when the registration of a broker of another cluster is refused. */
-  readonly onForeign: (peer: ForeignPeer) => void
+  readonly onForeignPeer: (peer: ForeignPeer) => void
 }
 
 const NO_ROUTES: ReadonlyMap<number, PeerRoute> = new Map()
@@ -54,16 +60,16 @@ export class JoinCluster {
       directoryId: image().brokers.get(brokerId)?.directoryId ?? null,
       controllerIds: image().controllers.map((each) => each.brokerId),
     }))
-    // The feature level comes from the peer handshake, not from the request. A leader that runs release 0.1.0 would
-    // write an extra request field to the metadata log and then fail to read it.
+    // The feature level comes from the peer handshake. It cannot be a field of the request, because a leader that runs
+    // release 0.1.0 would write that field to the metadata log and then fail to read it.
     requests.serve(REGISTER, async (registration, from) => {
-      this.#checkFoundingKnown(from)
+      this.#assertFoundingIdKnown(from)
       const response = await controller()
         .registerBroker(registration, from.featureLevelMax)
         .catch((error: unknown) => {
           // The handshake cannot detect a broker of another cluster until this broker has stored its own cluster id.
           if (isStratalogError(error, 'INCONSISTENT_CLUSTER_ID')) {
-            options.onForeign({
+            options.onForeignPeer({
               brokerId: from.brokerId,
               reason: error.message,
               isDialled: false,
@@ -75,13 +81,13 @@ export class JoinCluster {
       const { foundingId, brokerId } = identity()
       return { ...response, foundingId, peers: [...new Map(addresses()).set(brokerId, peerAddress)] }
     })
-    requests.serve(RENEW_METADATA_REPLICA, async (lost, from) => {
-      this.#checkFoundingKnown(from)
-      return { generation: await controller().renewReplica(METADATA_TOPIC_ID, METADATA_PARTITION, lost) }
+    requests.serve(RENEW_METADATA_REPLICA, async (lostReplica, from) => {
+      this.#assertFoundingIdKnown(from)
+      return { generation: await controller().renewReplica(METADATA_TOPIC_ID, METADATA_PARTITION, lostReplica) }
     })
   }
 
-  /** Addresses from the registration response; empty once the image includes that registration. */
+  /** Peer addresses from the registration response; empty once the local metadata includes that registration. */
   get registrationRoutes(): ReadonlyMap<number, PeerRoute> {
     const { metadataOffset, peers } = this.#lastRegistration
     return this.#context.image().metadataOffset < metadataOffset ? peers : NO_ROUTES
@@ -110,7 +116,7 @@ export class JoinCluster {
    * Registers this broker. Errors: see RegistrationClient.register.
    * @param isLeader whether this broker leads the metadata log itself.
    */
-  async register(isLeader: () => boolean = () => false): Promise<Registration> {
+  async register(isLeader: () => boolean = () => false): Promise<PeerRegistrationResponse> {
     const { identity, rack, clientAddress, peerAddress } = this.#options
     const { brokerId, directoryId, runs, clusterId } = identity()
     const { host, port } = clientAddress
@@ -141,10 +147,11 @@ export class JoinCluster {
   }
 
   /**
-   * Rejects a peer that has a founding id while this broker has not applied `cluster-founded` yet. The request could
-   * otherwise be forwarded to a cluster with a different founding id.
+   * Throws if the peer has a founding id (a random id chosen when its cluster was formed), but this broker has not yet
+   * applied the `cluster-founded` metadata record. The peer's request could otherwise be forwarded to a cluster with a
+   * different founding id.
    */
-  #checkFoundingKnown(from: PeerIdentity): void {
+  #assertFoundingIdKnown(from: PeerIdentity): void {
     const { brokerId, foundingId } = this.#options.identity()
     if (from.foundingId === null || foundingId !== null || this.#context.image().clusterId !== null) return
     throw new StratalogError('LEADER_NOT_AVAILABLE', `broker ${brokerId} has no metadata of the cluster`)

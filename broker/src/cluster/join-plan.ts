@@ -9,8 +9,10 @@
  *        │ yes                                  assigned generation
  *  known to the others with another data directory? ── yes ──> join (its disk was lost); fail if too few controllers
  *        │ no                                                  still have their data to form a majority
- *  bootstrap (`found`): start as a voter of the initial configuration
+ *  found (bootstrap) the cluster: start as a voter of the initial configuration
  * ```
+ * A replica's generation distinguishes it from earlier replicas on the same broker.
+ *
  * A controller that lost its disk and cannot reach any other controller starts as an initial controller. This is safe:
  * the others ignore its Raft messages (BrokerDirectory.mayReplicate), and its subsequent registration gives it a new
  * generation. If a majority of the controllers start this way, they bootstrap a new cluster. The brokers of the
@@ -25,6 +27,7 @@ import type { KnownBroker } from './peer-requests.ts'
 /** How to open the replica of the metadata log. */
 export type JoinPlan =
   | { readonly kind: 'resume'; readonly generation: number }
+  /** Founds (bootstraps) a new cluster. */
   | { readonly kind: 'found'; readonly voters: readonly ReplicaId[] }
   | { readonly kind: 'join' }
 
@@ -62,10 +65,11 @@ export async function planJoin(inputs: JoinPlanInputs): Promise<JoinPlan> {
 }
 
 /**
- * Whether a controller has no metadata. The founding id is checked too, because with `cluster.id` set, even a
- * controller with an empty data directory has a cluster id.
+ * Whether a controller has no metadata. The cluster id alone does not show this, because with `cluster.id` set, even a
+ * controller with an empty data directory has one. So the founding id, which identifies one bootstrap of the cluster,
+ * is checked too.
  */
-function isEmpty(controller: KnownBroker | null | undefined): boolean {
+function hasNoMetadata(controller: KnownBroker | null | undefined): boolean {
   return controller?.clusterId === null || controller?.foundingId === null
 }
 
@@ -79,7 +83,7 @@ function checkMajorityHasData(
   responses: ReadonlyMap<number, KnownBroker | null>,
 ): void {
   const { controllerIds } = previousRecord
-  const idsWithoutData = controllerIds.filter((id) => id === brokerId || isEmpty(responses.get(id)))
+  const idsWithoutData = controllerIds.filter((id) => id === brokerId || hasNoMetadata(responses.get(id)))
   if (
     !idsWithoutData.includes(brokerId) ||
     controllerIds.length - idsWithoutData.length >= quorumOf(controllerIds.length)

@@ -2,7 +2,7 @@
  * Announces to the other brokers which partitions this one leads, and receives their announcements.
  *
  * Changes within one event loop turn form one announcement, and a broker that connects receives the full list. An
- * announcement can be lost only with its connection, so reconnecting repairs the loss.
+ * announcement can be lost only if its connection fails, so the full list after reconnecting repairs the loss.
  */
 import type { Peers } from '../peer/peer-network.ts'
 import type { LeaderEntry, LeaderTable } from './leader-table.ts'
@@ -12,7 +12,7 @@ export interface LeaderAnnouncementsOptions {
   readonly table: LeaderTable
   readonly peers: Pick<Peers, 'broadcast'>
   /** Returns the partitions that this broker currently leads and serves. */
-  readonly led: () => Iterable<LeaderEntry>
+  readonly ledPartitions: () => Iterable<LeaderEntry>
   readonly onChange: () => void
 }
 
@@ -39,7 +39,7 @@ export class LeaderAnnouncements {
 
   /** Sends the full list to a broker that has become reachable. */
   sendAllTo(brokerId: number): void {
-    const rows = Array.from(this.#options.led(), rowOf)
+    const rows = Array.from(this.#options.ledPartitions(), rowOf)
     if (rows.length > 0) this.#options.peers.broadcast(LEADERS.kind, LEADERS.body.encode(rows), brokerId)
   }
 

@@ -14,10 +14,10 @@ import { isEligibleLeader } from './eligible-leaders.ts'
 import { partitionImageOf } from './replica-reconciler.ts'
 
 export interface BalancedPartition {
-  /** 16 bytes. */
+  /** The topic's 16-byte id. */
   readonly topicId: Buffer
   readonly partition: number
-  /** Empty if this broker is not the leader. */
+  /** The replication state of each replica; empty if this broker is not the leader. */
   replicaStates(): readonly ReplicaState[]
   transferLeadership(nodeId: number): TransferResult
 }
@@ -86,13 +86,13 @@ export class LeaderBalancer {
       const preferred = partitionImage?.replicas[0]?.brokerId
       if (partitionImage === null || preferred === undefined) continue
       if (preferred === brokerId && mayLead(brokerId)) continue
-      const order = (partitionImage.target ?? partitionImage.replicas).map((replica) => replica.brokerId)
+      const brokerPreference = (partitionImage.target ?? partitionImage.replicas).map((replica) => replica.brokerId)
       const candidates = partition
         .replicaStates()
         .filter(isEligibleLeader)
         .map(({ nodeId }) => nodeId)
         .filter((node) => brokerOfNode(node) !== brokerId && mayLead(brokerOfNode(node)))
-        .sort((a, b) => order.indexOf(brokerOfNode(a)) - order.indexOf(brokerOfNode(b)))
+        .sort((a, b) => brokerPreference.indexOf(brokerOfNode(a)) - brokerPreference.indexOf(brokerOfNode(b)))
       const target = choose(candidates, preferred)
       if (target === null || partition.transferLeadership(target).kind !== 'started') continue
       if (++startedCount >= TRANSFERS_MAX) return

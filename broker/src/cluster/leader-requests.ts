@@ -52,7 +52,7 @@ export class LeaderRequests {
     return this.sendToLeader(request, DELETE_RECORDS, request)
   }
 
-  /** Returns an offset (exclusive) below which every replica has the log on disk; 0 if no leader responds. */
+  /** Returns an offset below which every replica has all records on disk; 0 if no leader responds. */
   async replicatedEnd(partition: TopicIdPartition): Promise<number> {
     return (await nullOnError(this.sendToLeader(partition, REPLICATED_END, partition))) ?? 0
   }
@@ -93,9 +93,12 @@ export class LeaderRequests {
     const findOnBroker = (id: number | undefined, states: readonly ReplicaState[]): ReplicaState | undefined =>
       states.find(({ nodeId }) => brokerOfNode(nodeId) === id)
     const eligible = others.filter(isEligibleLeader)
-    const preferred = image().topicsById.get(partition.topicId)?.partitions[partition.partition]?.replicas[0]?.brokerId
+    const preferredBrokerId = image().topicsById.get(partition.topicId)?.partitions[partition.partition]?.replicas[0]
+      ?.brokerId
     const chosen =
-      toBrokerId === null ? (findOnBroker(preferred, eligible) ?? eligible[0]) : findOnBroker(toBrokerId, eligible)
+      toBrokerId === null
+        ? (findOnBroker(preferredBrokerId, eligible) ?? eligible[0])
+        : findOnBroker(toBrokerId, eligible)
     if (chosen === undefined) {
       throw toBrokerId === null
         ? this.#error(

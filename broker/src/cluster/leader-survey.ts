@@ -8,7 +8,7 @@ import { raftGroupKey } from '../replication/raft-group-state-store.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { PartitionStatus } from './cluster-types.ts'
 
-/** Maximum age of the results after a {@link LeaderSurvey.refresh}. */
+/** {@link LeaderSurvey.refresh} keeps the previous results while they are younger than this. */
 const RESULT_AGE_MAX_MS = 1000
 
 export class LeaderSurvey {
@@ -16,7 +16,7 @@ export class LeaderSurvey {
   readonly #query: () => Promise<readonly PartitionStatus[]>
   #statuses: ReadonlyMap<string, PartitionStatus> = new Map()
   #updatedAtMs = Number.NEGATIVE_INFINITY
-  /** The survey in flight. Callers share it, because on a slow link it can outlast their individual timeouts. */
+  /** The survey in flight. Callers share it, because on a slow link it can take longer than one caller waits. */
   #inFlight: Promise<void> | null = null
 
   /** @param query queries all brokers for the partitions that they lead, omitting brokers that do not respond. */
@@ -33,12 +33,12 @@ export class LeaderSurvey {
     await this.#inFlight
   }
 
-  /** Whether the partition has a leader and a live majority of voters, not counting `withoutBrokerId`. */
-  hasLeader(topicId: string, partition: number, withoutBrokerId: number): boolean {
+  /** Whether the partition has a leader and a live majority of voters, not counting `excludedBrokerId`. */
+  hasLeader(topicId: string, partition: number, excludedBrokerId: number): boolean {
     const status = this.#statuses.get(raftGroupKey(topicId, partition))
-    if (status === undefined || status.leaderId === null || status.leaderId === withoutBrokerId) return false
+    if (status === undefined || status.leaderId === null || status.leaderId === excludedBrokerId) return false
     const voters = status.replicas.filter(({ role }) => role === 'leader' || role === 'voter')
-    const live = voters.filter((voter) => voter.isLive && voter.brokerId !== withoutBrokerId)
+    const live = voters.filter((voter) => voter.isLive && voter.brokerId !== excludedBrokerId)
     return 2 * live.length > voters.length
   }
 

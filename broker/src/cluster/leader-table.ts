@@ -17,8 +17,8 @@ export interface LeaderEntry {
 interface TopicLeaders {
   readonly partitions: Map<number, PartitionLeader>
   /** Whether the topic has appeared in this broker's metadata. */
-  isKnown: boolean
-  /** When the topic was first found missing from the metadata; null if it was not. */
+  hasBeenInMetadata: boolean
+  /** When the topic was first found to be missing from the metadata; null if it has never been missing. */
   missingSinceMs: number | null
 }
 
@@ -33,13 +33,16 @@ export class LeaderTable {
     return this.#topics.get(topicId)?.partitions.get(partition) ?? UNKNOWN
   }
 
-  /** Records an announced leader, unless the table has one with the same or a later epoch. Returns whether it did. */
+  /**
+   * Records an announced leader, unless the table has a leader with the same or a later epoch.
+   * @returns whether the table has changed.
+   */
   update({ topicId, partition, leaderId, leaderEpoch }: LeaderEntry): boolean {
     const known = this.get(topicId, partition)
     if (leaderEpoch < known.leaderEpoch) return false
     if (leaderEpoch === known.leaderEpoch && known.leaderId !== null) return false
     if (known.leaderId !== null && known.leaderId !== leaderId) this.takeoverCount++
-    const topic = this.#topics.get(topicId) ?? { partitions: new Map(), isKnown: false, missingSinceMs: null }
+    const topic = this.#topics.get(topicId) ?? { partitions: new Map(), hasBeenInMetadata: false, missingSinceMs: null }
     topic.partitions.set(partition, { leaderId, leaderEpoch })
     this.#topics.set(topicId, topic)
     return true
@@ -53,11 +56,12 @@ export class LeaderTable {
   dropDeletedTopics(exists: (topicId: string) => boolean, nowMs: number): void {
     for (const [topicId, topic] of this.#topics) {
       if (exists(topicId)) {
-        topic.isKnown = true
+        topic.hasBeenInMetadata = true
         continue
       }
       topic.missingSinceMs ??= nowMs
-      if (topic.isKnown || nowMs - topic.missingSinceMs >= TOPIC_DELETED_AFTER_MS) this.#topics.delete(topicId)
+      if (topic.hasBeenInMetadata || nowMs - topic.missingSinceMs >= TOPIC_DELETED_AFTER_MS)
+        this.#topics.delete(topicId)
     }
   }
 }

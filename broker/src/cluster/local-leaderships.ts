@@ -25,7 +25,7 @@ export class LocalLeaderships {
     for (const partition of this.#context.registry.all()) if (partition.isServing) yield partition
   }
 
-  /** The leader table entries for {@link partitions}. */
+  /** The leader id and epoch of each of {@link partitions}, as entries of the leader table. */
   *entries(): Generator<LeaderEntry> {
     for (const partition of this.partitions()) yield this.#entryOf(partition)
   }

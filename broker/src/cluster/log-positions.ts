@@ -63,12 +63,12 @@ export class LogPositions {
     const positions: (LogPosition | null)[] = []
     for (let first = 0; first < queries.length; first += CONCURRENT_READS_MAX) {
       const chunk = queries.slice(first, first + CONCURRENT_READS_MAX)
-      positions.push(...(await Promise.all(chunk.map((query) => this.#findOne(query)))))
+      positions.push(...(await Promise.all(chunk.map((query) => this.#lookUpOne(query)))))
     }
     return positions
   }
 
-  async #findOne({ topicId, partition, offset, timestampMs }: PositionQuery): Promise<LogPosition | null> {
+  async #lookUpOne({ topicId, partition, offset, timestampMs }: PositionQuery): Promise<LogPosition | null> {
     const { image, registry } = this.#context
     const topic = image().topicsById.get(topicId)
     const replica = topic === undefined ? null : registry.get(topic.name, partition)
@@ -77,9 +77,10 @@ export class LogPositions {
       const { logStartOffset, visibleEnd, highWatermark } = replica.bounds()
       // A reader whose offset is below the log start skips the deleted records and continues at the log start.
       const next = offset === null ? null : Math.max(offset, logStartOffset)
-      const hasMissedNothing = offset !== null && replica.resumeOffset(offset) >= logStartOffset
+      // If the reader has missed no record, the result reports a log start that is not beyond the reader's offset.
+      const hasMissedNoRecords = offset !== null && replica.resumeOffset(offset) >= logStartOffset
       return {
-        logStartOffset: hasMissedNothing ? Math.min(offset, logStartOffset) : logStartOffset,
+        logStartOffset: hasMissedNoRecords ? Math.min(offset, logStartOffset) : logStartOffset,
         visibleEnd,
         highWatermark,
         recordTimestampMs:
@@ -96,7 +97,7 @@ export class LogPositions {
   }
 }
 
-/** Time of the first record at or after `offset`; null when it has none. */
+/** The timestamp of the first record at or after `offset`; null if there is no such record or it has no timestamp. */
 async function recordTimestamp(partition: Partition, offset: number): Promise<number | null> {
   const { bytes } = await partition.read(offset, 1)
   if (bytes === null) return null

@@ -14,7 +14,7 @@ type Replica = { describe(): Pick<PartitionDescription, 'members' | 'generation'
 
 export interface RebuildNoticeOptions {
   readonly brokerId: number
-  /** `<data>`, for messages; null if the data is not on disk. */
+  /** The path of the data directory, used in messages; null if the data is not on disk. */
   readonly dataDirectory: string | null
   readonly partitions: () => Iterable<Replica>
   readonly logger: EventLog
@@ -23,7 +23,7 @@ export interface RebuildNoticeOptions {
 /** Reports, in the log and as a health problem, that this broker is rebuilding a lost data directory. */
 export class RebuildNotice {
   readonly #options: RebuildNoticeOptions
-  /** Number of replicas to rebuild at startup; null once all are rebuilt, or if the directory was never lost. */
+  /** How many replicas needed a rebuild at startup; null once all are rebuilt, or if the directory was never lost. */
   #initialRebuildCount: number | null = null
 
   constructor(options: RebuildNoticeOptions) {
@@ -100,6 +100,7 @@ export class LostDirectoryDetector {
     if (before === null || before === brokers || !isLeader) return
     for (const { brokerId, storageLost, run, directoryId } of brokers.values()) {
       const known = before.get(brokerId)
+      // `run` identifies one start of the broker's process, so each loss is logged only once.
       if (!storageLost || known === undefined || known.run === run) continue
       this.#logger.warn(
         { peer: brokerId, directoryId, formerDirectoryId: known.directoryId },

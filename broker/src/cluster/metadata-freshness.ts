@@ -18,8 +18,8 @@ export interface MetadataFreshnessOptions {
   readonly brokerId: number
   readonly image: () => Pick<MetadataImage, 'controllers' | 'metadataOffset'>
   /**
-   * Returns the age at which the metadata is stale; 0 for no limit. The option is null if no access decision depends on
-   * the metadata.
+   * Returns the age above which the metadata is stale; 0 for no limit. Pass null instead of a function if neither
+   * authentication nor authorization depends on the metadata.
    */
   readonly ageMsMax: (() => number) | null
   /** Resolves with the metadata offset that a broker has applied; null if it does not respond. */
@@ -28,7 +28,7 @@ export interface MetadataFreshnessOptions {
   readonly logger: EventLog
 }
 
-/** The value of `reason` in the metadata of an error. */
+/** The `reason` detail of the errors that this module creates. */
 const REASON = 'METADATA_STALE'
 const HINT = 'Use another broker. If all of them refuse, see StratalogMetadataStale in docs/runbook.md.'
 const TICK_MS = 500
@@ -113,10 +113,10 @@ export class MetadataFreshness {
   /** Returns warnings about outdated metadata for the health report, one sentence each. */
   problems(): string[] {
     const ageMs = this.ageMs ?? 0
-    if (this.isStale) return [`metadata is stale, so clients are refused: ${this.#cause()}`]
+    if (this.isStale) return [`metadata is stale, so clients are refused: ${this.#causeText()}`]
     if (ageMs < WARNING_AGE_MS) return []
     const consequence = this.#limitMs === 0 ? '' : `; clients will be refused in ${formatSeconds(this.#remainingMs())}`
-    return [`metadata may be outdated: ${this.#cause()}${consequence}`]
+    return [`metadata may be outdated: ${this.#causeText()}${consequence}`]
   }
 
   get #limitMs(): number {
@@ -125,8 +125,8 @@ export class MetadataFreshness {
 
   /**
    * Returns the time until the metadata is stale. The polling interval depends on the age limit, so after the limit is
-   * lowered, the last confirmation may already be too old. A change of the limit therefore starts a grace period: the
-   * new limit, or the time that remained under the previous limit if that is shorter.
+   * lowered, the last confirmation may already be too old. A change of the limit therefore starts a grace period. Its
+   * length is the new limit or the time that remained under the previous limit, whichever is shorter.
    */
   #remainingMs(): number {
     const { ageMs } = this
@@ -142,13 +142,13 @@ export class MetadataFreshness {
     return remainingMsForLimit(limitMs)
   }
 
-  #cause(): string {
+  #causeText(): string {
     return `a majority of the controllers last confirmed it ${formatSeconds(this.ageMs ?? 0)} ago`
   }
 
   #error(code: 'BROKER_NOT_AVAILABLE' | 'NETWORK_EXCEPTION'): StratalogError {
     const text =
-      `broker ${this.#options.brokerId} refuses clients because its metadata is stale: ${this.#cause()} ` +
+      `broker ${this.#options.brokerId} refuses clients because its metadata is stale: ${this.#causeText()} ` +
       `(the limit is ${formatSeconds(this.#limitMs)})`
     return new StratalogError(code, text, { hint: HINT, metadata: { reason: REASON } })
   }

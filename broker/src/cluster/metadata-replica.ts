@@ -1,6 +1,6 @@
 /**
  * This broker's replica of the metadata log. It is an ordinary partition, except that it is opened before any metadata
- * exists and is replaced in place if it is lost.
+ * exists and is replaced in place if its data is lost. Its generation number increases with each replacement.
  */
 import { StratalogError } from '@stratalog/proto'
 import {
@@ -59,7 +59,7 @@ export class MetadataReplica {
   }
 
   /** Replaces the replica by an empty one of a later generation. */
-  async renew(generation: number): Promise<Partition> {
+  async replaceWithEmpty(generation: number): Promise<Partition> {
     await this.#partition.close(new StratalogError('SHUTTING_DOWN', 'the metadata log is being rebuilt here'))
     this.#partition = await openPartition(this.#options, generation, null)
     this.#generation = generation
@@ -67,7 +67,7 @@ export class MetadataReplica {
   }
 
   /**
-   * Reopens the replica after a failure, without its unflushed data. Can be retried.
+   * Reopens the replica after a failure, discarding its unflushed data. Can be retried.
    * Errors: any error of Partition.open.
    */
   async reopen(): Promise<Partition> {

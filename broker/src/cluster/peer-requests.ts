@@ -24,8 +24,11 @@ import type {
   TopicIdPartition,
 } from './cluster-types.ts'
 
-export interface Registration extends RegistrationResponse {
-  /** Null if the responding broker does not know the founding id, or runs a release before 0.3.0. */
+export interface PeerRegistrationResponse extends RegistrationResponse {
+  /**
+   * The random id chosen when the cluster was first formed. It distinguishes clusters that have the same cluster id.
+   * Null if the responding broker does not know it, or runs a release before 0.3.0.
+   */
   readonly foundingId: string | null
   /** The brokers of the cluster. */
   readonly peers: readonly (readonly [brokerId: number, address: PeerRoute])[]
@@ -35,7 +38,10 @@ export interface Registration extends RegistrationResponse {
 export interface KnownBroker {
   /** The responding broker's cluster; null while it has none. */
   readonly clusterId: string | null
-  /** Null while the responding broker has no metadata; absent before release 0.3.0. */
+  /**
+   * See {@link PeerRegistrationResponse.foundingId}. Null while the responding broker has no metadata; absent before
+   * 0.3.0.
+   */
   readonly foundingId?: string | null | undefined
   /** The data directory id registered for the requesting broker; null if it is unknown. */
   readonly directoryId: string | null
@@ -52,8 +58,12 @@ export interface PositionQuery extends TopicIdPartition {
 
 /** The leader's response to a {@link PositionQuery}. */
 export interface LogPosition {
-  /** First readable offset. If the query's offset is lower but only control batches were deleted since, that offset. */
+  /**
+   * The first readable offset. If the query's offset is lower, but only control batches lay between the two, this is
+   * the query's offset instead.
+   */
   readonly logStartOffset: number
+  /** The offset after the last committed data record. */
   readonly visibleEnd: number
   /**
    * The end of the committed log; null if the leader runs release 0.1.0. Consumers may commit offsets up to it, because
@@ -75,7 +85,7 @@ const partitionFields = { topicId: text, partition: count }
 const addressFields = { host: text, port: count }
 
 /** Registers a starting broker, through any broker that responds. */
-export const REGISTER: PeerRequestType<BrokerRegistration, Registration> = {
+export const REGISTER: PeerRequestType<BrokerRegistration, PeerRegistrationResponse> = {
   kind: 'register',
   timeoutMs: 5000,
   request: jsonBody(registrationSchema),
@@ -93,7 +103,7 @@ export const REGISTER: PeerRequestType<BrokerRegistration, Registration> = {
   ),
 }
 
-/** Requests the next generation for a lost replica of the metadata log. */
+/** Requests a new generation (incarnation number) for a replica of the metadata log that has lost its data. */
 export const RENEW_METADATA_REPLICA: PeerRequestType<ReplicaId, Pick<ReplicaId, 'generation'>> = {
   kind: 'renew-metadata-copy',
   timeoutMs: 5000,
@@ -116,7 +126,7 @@ export const WHO_AM_I: PeerRequestType<null, KnownBroker> = {
   ),
 }
 
-/** Asks a partition's leader to transfer its leadership. The response names the next leader. */
+/** Asks a partition's leader to transfer its leadership. `chosen` in the response is the next leader's broker id. */
 export const TRANSFER_LEADER: PeerRequestType<
   TopicIdPartition & { readonly toBrokerId: number | null },
   { readonly chosen: number }
@@ -165,6 +175,7 @@ export const LOG_POSITIONS: PeerRequestType<readonly PositionQuery[], readonly (
 
 const brokerHealth: v.Type<BrokerHealth> = v.object({
   lost: list(v.object({ brokerId: count, sinceMs: number })),
+  // The state of the broker's disk space.
   room: v
     .object({
       level: v.union(...DISK_SPACE_LEVELS.map((level) => v.literal(level))),

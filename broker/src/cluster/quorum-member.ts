@@ -2,13 +2,13 @@
  * This broker's membership in the metadata quorum: its replica of the metadata log, the applied image, and the
  * controller.
  *
- * A lost replica is replaced in place by one of the next generation. The loss can be detected by this broker, by the
- * leader of the metadata log, or by the active controller during registration.
+ * A lost replica is replaced (renewed) by an empty one on the same broker, with the next generation number. The loss
+ * can be detected by this broker, by the leader of the metadata log, or by the active controller during registration.
  */
 import { InvariantError, StratalogError } from '@stratalog/proto'
 import { FEATURE_LEVEL_MAX } from '../config/feature-levels.ts'
 import { ControllerClient, type ControllerClientOptions } from '../controller/controller-client.ts'
-import { CONTROLLER } from '../controller/peer-requests.ts'
+import { CONTROLLER_REQUEST } from '../controller/peer-requests.ts'
 import { foundingIdOf } from '../metadata/founding-id.ts'
 import { type BrokerImage, EMPTY_IMAGE, type MetadataImage } from '../metadata/metadata-image.ts'
 import { type MetadataChange, MetadataLog, type MetadataLogOptions } from '../metadata/metadata-log.ts'
@@ -30,14 +30,17 @@ import type { Founding } from './founding.ts'
 import { JoinCluster, type JoinClusterOptions } from './join-cluster.ts'
 import { isLeaving } from './leader-balancer.ts'
 import { MetadataReplica } from './metadata-replica.ts'
-import type { Registration } from './peer-requests.ts'
+import type { PeerRegistrationResponse } from './peer-requests.ts'
 
 const METADATA_PARTITION_NAME = { topic: METADATA_TOPIC, partition: METADATA_PARTITION }
 
 export interface QuorumMemberOptions
   extends JoinClusterOptions,
-    Pick<ControllerClientOptions, 'random' | 'randomBytes' | 'hasLeader' | 'askLeaders' | 'featureLevelMaxOf'>,
-    Pick<ControllerDutiesOptions, 'newClusterId' | 'neededLevel' | 'foundingIdOf'> {
+    Pick<
+      ControllerClientOptions,
+      'random' | 'randomBytes' | 'hasLeader' | 'refreshLeaderReports' | 'featureLevelMaxOf'
+    >,
+    Pick<ControllerDutiesOptions, 'newClusterId' | 'requiredFeatureLevel' | 'foundingIdOf'> {
   readonly founding: Founding
   readonly environment: PartitionContext
   /** Provides the reports of brokers and leaders. */
@@ -50,8 +53,8 @@ export interface QuorumMemberOptions
   readonly onRegistered: (clusterId: string, metadataOffset: number) => Promise<void>
   readonly onFatal: (error: unknown) => void
   readonly extraWrites: NonNullable<MetadataLogOptions['extraWrites']>
-  /** Whether a broker is up with exactly this run id. */
-  readonly isUpAs: (brokerId: number, run: string) => boolean
+  /** Whether a broker is up with exactly this run id, which identifies one start of the broker's process. */
+  readonly isUpWithRun: (brokerId: number, run: string) => boolean
   readonly onChange: () => void
 }
 
@@ -74,7 +77,7 @@ export class QuorumMember {
     this.#options = options
     this.#reopenSchedule = new ReopenSchedule(options.random)
     this.#join = new JoinCluster(context, options, () => this.controller)
-    context.requests.serve(CONTROLLER, (request, from) => this.controller.receive(request, from))
+    context.requests.serve(CONTROLLER_REQUEST, (request, from) => this.controller.receive(request, from))
   }
 
   /** The cluster metadata that this broker has applied so far. */
@@ -95,13 +98,13 @@ export class QuorumMember {
     return requireStarted(this.#metadataLog)
   }
 
-  /** This broker's replica of the log. */
+  /** This broker's replica of the metadata log. */
   get partition(): Partition {
     return requireStarted(this.#replica).partition
   }
 
-  /** The replica, or null before it is open. */
-  get openPartition(): Partition | null {
+  /** Like {@link partition}, but null before the replica is open. */
+  get partitionIfOpen(): Partition | null {
     return this.#replica?.partition ?? null
   }
 
@@ -109,15 +112,15 @@ export class QuorumMember {
    * Opens the replica of the metadata log and registers this broker. {@link planJoin} decides which comes first.
    * Errors: see BrokerCore.start.
    */
-  async join(): Promise<Registration> {
+  async join(): Promise<PeerRegistrationResponse> {
     const { network, onRegistered, addresses, environment } = this.#options
     const plan = await this.#join.plan(MetadataReplica.storedGeneration(environment))
     let registration = plan.kind === 'join' ? await this.#register() : null
     network.setPeers(addresses())
     const generation = plan.kind === 'resume' ? plan.generation : (registration?.metadataGeneration ?? 0)
     await this.#startComponents(await this.#openReplica(generation, plan.kind === 'found' ? plan.voters : null))
-    // A sole initial controller can bootstrap the cluster without waiting for the next round of its duties.
-    if (this.metadataLog.isLeader && this.image.clusterId === null) await this.#duties?.foundCluster()
+    // A sole initial controller can bootstrap the cluster now, without waiting for its periodic tasks to run.
+    if (this.metadataLog.isLeader && this.image.clusterId === null) await this.#duties?.bootstrapCluster()
     registration ??= await this.#register(() => this.metadataLog.isLeader)
     // A reopened replica learns the commit position only from its peers, so it needs their addresses.
     network.setPeers(addresses())
@@ -133,15 +136,15 @@ export class QuorumMember {
   }
 
   /**
-   * Gets the next generation for a lost replica of any partition. A new replica of the metadata log is opened
+   * Requests the replacement of a lost replica of any partition. A new replica of the metadata log is opened
    * immediately. Other replicas are opened once their new generation appears in the metadata. Errors: see
    * ControllerClient.renewReplica.
    */
   async renew({ topicId, partition, brokerId, generation }: LostReplica): Promise<void> {
     const isOwnMetadata = topicId === METADATA_TOPIC_ID && brokerId === this.#context.brokerId
     if (isOwnMetadata && this.#join.knowsOtherBrokers) {
-      // A regular command would never complete: it waits until this broker has applied it, which requires the lost
-      // replica.
+      // A regular controller command would never complete, because it waits until this broker has applied the change,
+      // which requires the lost replica.
       await this.#replaceReplica(await this.#join.renewMetadataReplica(generation))
     } else await this.controller.renewReplica(topicId, partition, { brokerId, generation })
   }
@@ -152,7 +155,7 @@ export class QuorumMember {
     return this.#replacing
   }
 
-  /** Refuses commands from now on and closes the log cleanly. */
+  /** Rejects commands from now on and closes the log cleanly. */
   async close(): Promise<void> {
     this.#join.close()
     this.#duties?.close()
@@ -163,17 +166,17 @@ export class QuorumMember {
     await this.#replica?.close()
   }
 
-  async #register(isLeader?: () => boolean): Promise<Registration> {
+  async #register(isLeader?: () => boolean): Promise<PeerRegistrationResponse> {
     const registration = await this.#join.register(isLeader)
-    if (registration.foundingId !== null) await this.#adoptFounding(registration.foundingId)
+    if (registration.foundingId !== null) await this.#adoptFoundingId(registration.foundingId)
     return registration
   }
 
   /**
-   * Stores the cluster's founding id. If this broker had none, it sends the id to the connected brokers immediately,
-   * so that brokers with a different founding id close their connections.
+   * Stores the founding id, a random id that was chosen when the cluster was bootstrapped. If this broker had none, it
+   * sends the id to the connected brokers immediately, so that those with a different one close their connections.
    */
-  #adoptFounding(foundingId: string): Promise<void> {
+  #adoptFoundingId(foundingId: string): Promise<void> {
     const { founding, identity, network } = this.#options
     const isNew = identity().foundingId === null
     const stored = founding.adopt(foundingId)
@@ -195,7 +198,7 @@ export class QuorumMember {
     }
   }
 
-  /** Opens the replica. A corrupt one is replaced by one of the next generation if other replicas can fill it. */
+  /** Opens the replica. A corrupt one is replaced by one of the next generation if it can catch up from others. */
   async #openReplica(generation: number, voters: readonly ReplicaId[] | null): Promise<MetadataReplica> {
     const { environment, metadataDirectory } = this.#options
     const options = { environment, directory: metadataDirectory }
@@ -209,14 +212,14 @@ export class QuorumMember {
   }
 
   async #startComponents(replica: MetadataReplica): Promise<void> {
-    const { store, onFatal, extraWrites, isUpAs, identity, network, cluster, balance: limits } = this.#options
+    const { store, onFatal, extraWrites, isUpWithRun, identity, network, cluster, balance: limits } = this.#options
     const { brokerId, clock, requests } = this.#context
     this.#replica = replica
     const metadataLog = await MetadataLog.open({
       log: new PartitionReplicatedLog(replica.partition),
       store: new MetadataStore(store),
       extraWrites,
-      storeFault: () => this.#storeFault(),
+      storeFault: () => this.#storeError(),
       onFailed: onFatal,
     })
     this.#metadataLog = metadataLog
@@ -227,9 +230,9 @@ export class QuorumMember {
       clock,
       requests,
       metadataLog,
-      isBrokerUp: (broker) => !isOther(broker) || isUpAs(broker.brokerId, broker.run),
+      isBrokerUp: (broker) => !isOther(broker) || isUpWithRun(broker.brokerId, broker.run),
       isRunUp: (broker) =>
-        isOther(broker) ? isUpAs(broker.brokerId, broker.run) : broker.run === identity().runs.at(-1),
+        isOther(broker) ? isUpWithRun(broker.brokerId, broker.run) : broker.run === identity().runs.at(-1),
     })
     this.#controller = controller
     metadataLog.onChange((change) => this.#onChange(change))
@@ -242,7 +245,7 @@ export class QuorumMember {
     this.#duties = new ControllerDuties(this.#context, {
       ...this.#options,
       controller,
-      partition: () => replica.partition,
+      metadataReplica: () => replica.partition,
       maybeTransferLeadership: () => this.#maybeTransferLeadership(),
     })
   }
@@ -251,7 +254,7 @@ export class QuorumMember {
     const { onChange, onFatal } = this.#options
     const { brokerId, logger } = this.#context
     const foundingId = foundingIdOf(records)
-    if (foundingId !== null) this.#adoptFounding(foundingId).catch(onFatal)
+    if (foundingId !== null) this.#adoptFoundingId(foundingId).catch(onFatal)
     onChange()
     if (after.featureLevel !== before.featureLevel) {
       const levels = { featureLevel: after.featureLevel, known: FEATURE_LEVEL_MAX }
@@ -263,7 +266,7 @@ export class QuorumMember {
   }
 
   /** Returns the disk error that blocks metadata changes on this broker, or null. */
-  #storeFault(): StratalogError | null {
+  #storeError(): StratalogError | null {
     const { stalledBy: cause } = this.#options.environment.groupStates.writeStall
     if (cause === null) return null
     const text = `broker ${this.#context.brokerId} cannot store a change of metadata now: ${cause.message}`
@@ -276,7 +279,7 @@ export class QuorumMember {
    */
   #maybeTransferLeadership(): void {
     const { brokerId } = this.#context
-    if (!isLeaving(this.image, brokerId) && this.#storeFault() === null) return
+    if (!isLeaving(this.image, brokerId) && this.#storeError() === null) return
     const successor = bestSuccessor(this.partition, brokerId, (id) => !isLeaving(this.image, id))
     if (successor !== null) this.partition.transferLeadership(successor)
   }
@@ -286,7 +289,7 @@ export class QuorumMember {
     this.#replacing = this.#replacing.then(async () => {
       const replica = requireStarted(this.#replica)
       if (generation <= replica.generation) return
-      this.metadataLog.useLog(new PartitionReplicatedLog(await replica.renew(generation)))
+      this.metadataLog.useLog(new PartitionReplicatedLog(await replica.replaceWithEmpty(generation)))
     })
     return this.#replacing
   }

@@ -7,10 +7,10 @@ import type { PeerAddress, Peers } from '../peer/peer-network.ts'
 import { PeerRequests } from '../peer/peer-requests.ts'
 import { ManualClock, settled } from '../testing/manual-clock.ts'
 import { rawIdentity } from '../testing/network/raw-peer.ts'
-import type { Registration } from './peer-requests.ts'
+import type { PeerRegistrationResponse } from './peer-requests.ts'
 import { RegistrationClient } from './registration.ts'
 
-const REGISTRATION: Registration = {
+const REGISTRATION: PeerRegistrationResponse = {
   clusterId: 'c',
   foundingId: null,
   metadataOffset: 7,
@@ -94,6 +94,6 @@ test('a broker that stops before it registers sends no request to itself', async
     () => [],
   )
   client.close()
-  const ask = (): Promise<Registration> => assert.fail('asked')
+  const ask = (): Promise<PeerRegistrationResponse> => assert.fail('asked')
   assert.equal(await codeOf(client.register(REQUEST, () => ask)), 'SHUTTING_DOWN')
 })

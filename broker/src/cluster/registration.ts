@@ -13,7 +13,7 @@ import type { PeerAddress } from '../peer/peer-network.ts'
 import type { PeerRequestType } from '../peer/peer-requests.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import type { BrokerContext } from './broker-context.ts'
-import { REGISTER, RENEW_METADATA_REPLICA, type Registration } from './peer-requests.ts'
+import { type PeerRegistrationResponse, REGISTER, RENEW_METADATA_REPLICA } from './peer-requests.ts'
 
 const RETRY_INTERVAL_MS = 250
 /**
@@ -21,7 +21,7 @@ const RETRY_INTERVAL_MS = 250
  * process.
  */
 const DUPLICATE_WAIT_MS = 10_000
-/** Rounds between two warnings: about five seconds. */
+/** Retry rounds between two warnings, which take about five seconds. Each round tries all addresses. */
 const ROUNDS_PER_WARNING = 20
 
 /** Non-retriable errors that are retried anyway, because they may be transient or specific to one address. */
@@ -44,25 +44,27 @@ export class RegistrationClient {
   /**
    * Resolves when the broker is registered.
    *
-   * @param localSender returns a function that registers locally if this broker leads the metadata log; otherwise null.
+   * @param localSender called before each round of attempts. If this broker leads the metadata log, it returns a
+   * function that registers the broker without a network request. Otherwise it returns null.
    * Errors: INCONSISTENT_CLUSTER_ID, DUPLICATE_BROKER_REGISTRATION and other non-retriable errors; SHUTTING_DOWN.
    */
   register(
     request: BrokerRegistration,
-    localSender: () => (() => Promise<Registration>) | null = () => null,
-  ): Promise<Registration> {
+    localSender: () => (() => Promise<PeerRegistrationResponse>) | null = () => null,
+  ): Promise<PeerRegistrationResponse> {
     return this.#sendWithRetries(REGISTER, request, localSender)
   }
 
   /**
-   * Gets the next generation for this broker's replica of the metadata log, which it cannot open.
+   * Asks the cluster to replace this broker's replica of the metadata log, after the broker has failed to open it.
+   * Returns the generation number of the new replica.
    * Errors: PARTITION_DAMAGED if there is no other replica; other non-retriable errors; SHUTTING_DOWN.
    */
   async renewMetadataReplica(lost: ReplicaId): Promise<number> {
     return (await this.#sendWithRetries(RENEW_METADATA_REPLICA, lost, () => null)).generation
   }
 
-  /** Requests in progress reject with `reason`. */
+  /** Stops the retries. Requests in progress then reject with `reason`. */
   close(reason: StratalogError = new StratalogError('SHUTTING_DOWN')): void {
     this.#closeReason ??= reason
   }

@@ -34,7 +34,8 @@ export class ReplicaAssigner implements MetadataSubscriber {
   }
 
   /**
-   * Opens this broker's replicas in the image, except those that the registry defers (see {@link openDeferred}).
+   * Opens the replicas that the metadata image assigns to this broker, except those that the registry leaves for later
+   * (see {@link openDeferred}).
    * Errors: any error of the store.
    */
   async start(image: MetadataImage): Promise<void> {
@@ -50,12 +51,12 @@ export class ReplicaAssigner implements MetadataSubscriber {
   async openDeferred(image: MetadataImage): Promise<void> {
     const topics = [...this.#deferredTopicIds].flatMap((topicId) => image.topicsById.get(topicId) ?? [])
     this.#deferredTopicIds = new Set()
-    await Promise.all(topics.map((topic) => this.#converge(topic)))
+    await Promise.all(topics.map((topic) => this.#reconcileTopic(topic)))
   }
 
   /**
-   * Returns a marker row for each deleted topic. The rows are stored atomically with the records, so that the topic's
-   * directories are removed even after a crash.
+   * Returns a write to the key-value store for each deleted topic, which records the deletion. These writes are atomic
+   * with the metadata records, so that the topic's directories are removed even after a crash.
    */
   extraWrites(records: readonly MetadataRecord[], before: MetadataImage): readonly StoreOperation[] {
     return records
@@ -67,7 +68,7 @@ export class ReplicaAssigner implements MetadataSubscriber {
   /** Applies a metadata change to the replicas. The registry is called synchronously, to preserve the log's order. */
   async apply({ records, before, after }: MetadataChange): Promise<void> {
     const steps: Promise<void>[] = []
-    const changed = new Set<string>()
+    const changedTopicIds = new Set<string>()
     for (const record of records) {
       switch (record.type) {
         case 'topic-deleted':
@@ -83,22 +84,22 @@ export class ReplicaAssigner implements MetadataSubscriber {
         case 'reassignment-completed':
         case 'reassignment-cancelled':
         case 'replica-renewed':
-          changed.add(record.topicId)
+          changedTopicIds.add(record.topicId)
           break
         case 'broker-registered':
           if (record.storageLost)
-            for (const topic of topicsWithReplicaOn(after, record.brokerId)) changed.add(topic.topicId)
+            for (const topic of topicsWithReplicaOn(after, record.brokerId)) changedTopicIds.add(topic.topicId)
           break
         case 'broker-settings-changed':
-          if (changesTopicDefaults(record)) for (const topicId of after.topicsById.keys()) changed.add(topicId)
+          if (changesTopicDefaults(record)) for (const topicId of after.topicsById.keys()) changedTopicIds.add(topicId)
           break
         default:
           break
       }
     }
-    for (const topicId of changed) {
+    for (const topicId of changedTopicIds) {
       const topic = after.topicsById.get(topicId)
-      if (topic !== undefined) steps.push(this.#converge(topic))
+      if (topic !== undefined) steps.push(this.#reconcileTopic(topic))
     }
     await Promise.all(steps)
   }
@@ -108,7 +109,7 @@ export class ReplicaAssigner implements MetadataSubscriber {
     return this.#options.registry.whenIdle(topicName)
   }
 
-  async #converge(topic: TopicImage): Promise<void> {
+  async #reconcileTopic(topic: TopicImage): Promise<void> {
     await this.#options.registry.converge(this.#assignment(topic))
     this.#options.onApplied(topic.name)
   }

@@ -1,13 +1,13 @@
 /**
- * The replicas of this broker that are not served, including those that were lost and are not rebuilt yet.
+ * Reports this broker's unusable replicas, including those that were lost and are not rebuilt yet.
  *
- * A corrupt replica is replaced within milliseconds by an empty one of the next generation, which looks healthy in
- * isolation. But the partition lacks that replica until a leader has filled it, and without a majority there is no
- * leader. The loss is therefore reported until the new replica is a member of its Raft group. This state is derived
- * from the metadata, so it survives a restart.
+ * A corrupt replica is replaced within milliseconds by an empty one with the next generation number. The new replica
+ * looks healthy, but the partition is one replica short until it has caught up from a leader. That may never happen,
+ * because without a majority there is no leader. The loss is therefore reported until the new replica is a member of
+ * its Raft group. This state is derived from the metadata, so it survives a restart.
  */
 import { StratalogError } from '@stratalog/proto'
-import { replicaOfPartition, replicaOn } from '../metadata/metadata-image.ts'
+import { replicaOfPartition, replicaOnBroker } from '../metadata/metadata-image.ts'
 import { METADATA_PARTITION, METADATA_TOPIC, METADATA_TOPIC_ID } from '../metadata/metadata-topic.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { LostReplica } from '../partition/partition-types.ts'
@@ -21,7 +21,7 @@ type Context = Pick<BrokerContext, 'brokerId' | 'image' | 'registry'>
 
 export interface ReplicaProblemsOptions {
   /** This broker's replica of the metadata log; null before it is open. */
-  readonly metadata: () => Partition | null
+  readonly metadataReplica: () => Partition | null
   /** Whether the whole data directory is being rebuilt, which is reported separately. */
   readonly isDirectoryLost: () => boolean
 }
@@ -66,18 +66,18 @@ export class ReplicaProblems {
       const partitionImage = partitionImageOf(image(), replica)
       const localReplicaId = partitionImage === null ? undefined : replicaOfPartition(partitionImage, brokerId)
       if (partitionImage === null || localReplicaId === undefined || localReplicaId.generation === 0) continue
-      const isLeaving = partitionImage.target !== null && replicaOn(partitionImage.target, brokerId) === undefined
+      const isLeaving = partitionImage.target !== null && replicaOnBroker(partitionImage.target, brokerId) === undefined
       if (isLeaving || replica.members().voters.includes(nodeOfReplica(localReplicaId))) continue
       const loss = this.#lossBefore(replica, localReplicaId.generation)
       // A replica that is being moved here also has a new generation, but has lost no data.
-      const isArriving = replicaOn(partitionImage.replicas, brokerId) === undefined
+      const isArriving = replicaOnBroker(partitionImage.replicas, brokerId) === undefined
       if (loss !== null || !(isArriving || isDirectoryLost)) yield rebuildingProblem(replica, loss)
     }
   }
 
   *#metadataProblems(isDirectoryLost: boolean): Generator<PartitionProblem> {
     const { brokerId, image } = this.#context
-    const replica = this.#options.metadata()
+    const replica = this.#options.metadataReplica()
     if (replica === null) return
     const error = replica.problem()
     if (error?.code === 'PARTITION_DAMAGED') {
@@ -88,7 +88,7 @@ export class ReplicaProblems {
     const loss = this.#lossBefore(replica, generation)
     if (generation === 0 || (isDirectoryLost && loss === null)) return
     const { voters, learners } = replica.members()
-    const isController = replicaOn(image().controllers, brokerId) !== undefined
+    const isController = replicaOnBroker(image().controllers, brokerId) !== undefined
     const members = isController ? voters : [...voters, ...learners]
     if (!members.includes(nodeOfReplica({ brokerId, generation }))) yield rebuildingProblem(replica, loss)
   }

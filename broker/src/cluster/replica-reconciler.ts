@@ -81,7 +81,7 @@ export class ReplicaReconciler {
     this.#completing.add(partition)
     this.#completeMove(partition.topicId.toString('hex'), partition.partition, target)
       .catch((err: unknown) => {
-        // The report is retried in the next round, unless the move was cancelled.
+        // The report is retried at the next interval, unless the move was cancelled.
         if (isStratalogError(err) && err.retriable) return
         const fields = { topic: partition.topic, partition: partition.partition, err }
         this.#context.logger.warn(fields, 'could not report a finished partition move to the controller')

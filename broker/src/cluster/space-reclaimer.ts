@@ -1,9 +1,9 @@
 /**
  * Frees disk space while this broker is low on it. It only brings forward deletions that would happen later anyway.
  *
- * Retention runs every few seconds, so that a lowered setting takes effect soon. Followers also delete the records that
- * their leaders have deleted. They do not wait for the deletion request in the log, because it may follow records that
- * the follower has no space for.
+ * Retention then runs every few seconds, so that a lowered retention setting takes effect soon. In addition, a follower
+ * deletes the records that its leader has deleted. It does not wait to replicate the leader's deletion request, because
+ * that log entry may come after records for which the follower has no space.
  */
 import { isStratalogError } from '@stratalog/proto'
 import type { Partition } from '../partition/partition.ts'
@@ -16,9 +16,9 @@ export interface SpaceReclaimerOptions {
   /** Whether this broker has enough free disk space to accept writes. */
   readonly hasRoom: () => boolean
   /** Starts a retention pass. */
-  readonly retain: () => void
+  readonly runRetention: () => void
   /** Queries the leaders for the status of their partitions. */
-  readonly statuses: () => Promise<readonly PartitionStatus[]>
+  readonly fetchStatuses: () => Promise<readonly PartitionStatus[]>
   /** This broker's replica; null when there is none. */
   readonly replicaOf: (topic: string, partition: number) => Partition | null
   readonly logger: EventLog
@@ -44,17 +44,17 @@ export class SpaceReclaimer {
   }
 
   #run(): void {
-    const { hasRoom, retain } = this.#options
+    const { hasRoom, runRetention } = this.#options
     if (hasRoom()) return
-    retain()
+    runRetention()
     this.#running ??= this.#trimToLeaderLogStarts().finally(() => {
       this.#running = null
     })
   }
 
   async #trimToLeaderLogStarts(): Promise<void> {
-    const { statuses, replicaOf } = this.#options
-    for (const { topic, partition, log } of await statuses()) {
+    const { fetchStatuses, replicaOf } = this.#options
+    for (const { topic, partition, log } of await fetchStatuses()) {
       const replica = log === null ? null : replicaOf(topic, partition)
       if (log === null || replica === null || replica.isServing || this.#isStopped) continue
       const start = Math.min(log.logStartOffset, replica.committedEnd)

@@ -8,7 +8,7 @@ test('a starting broker that receives no metadata logs a warning, and the wait c
   const clock = new ManualClock()
   const warnings: unknown[] = []
   const stop = new AbortController()
-  const metadataLog = { reached: () => new Promise<void>(() => undefined), appliedEnd: 3 }
+  const metadataLog = { whenApplied: () => new Promise<void>(() => undefined), appliedEnd: 3 }
   const logger = { warn: (details: object) => void warnings.push(details) }
   const waiting = catchUpAtStart(metadataLog, 12, { clock, logger }, stop.signal)
   await clock.advance(11_000)

@@ -15,7 +15,7 @@ const WARNING_INTERVAL_MS = 5_000
  * @param registeredAt end offset (exclusive) of the registration in the metadata log.
  */
 export async function catchUpAtStart(
-  metadataLog: Pick<MetadataLog, 'reached' | 'appliedEnd'>,
+  metadataLog: Pick<MetadataLog, 'whenApplied' | 'appliedEnd'>,
   registeredAt: number,
   { clock, logger }: { readonly clock: Pick<Clock, 'every'>; readonly logger: Pick<EventLog, 'warn'> },
   signal: AbortSignal | undefined,
@@ -29,7 +29,7 @@ export async function catchUpAtStart(
   signal?.addEventListener('abort', abort)
   try {
     if (signal?.aborted) abort()
-    await Promise.race([metadataLog.reached(registeredAt), aborted.promise])
+    await Promise.race([metadataLog.whenApplied(registeredAt), aborted.promise])
   } finally {
     signal?.removeEventListener('abort', abort)
     stopWarning()

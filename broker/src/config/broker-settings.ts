@@ -1,7 +1,7 @@
 /** Describes broker settings to clients: values, sources, and whether they can be changed at runtime. */
 
 import type { DescribedSetting, SettingOrigin, SettingSource, SettingType } from './described-setting.ts'
-import { inertBrokerSetting } from './kafka-dynamic-settings.ts'
+import { noEffectBrokerSetting } from './kafka-dynamic-settings.ts'
 import { DELETE_TOPIC_ENABLE, kafkaSettingName } from './kafka-setting-names.ts'
 import { allSettings, type BrokerConfig } from './load-config.ts'
 import type { Setting } from './setting.ts'
@@ -55,15 +55,15 @@ export function describeBrokerSettings(
       origins: isSecret ? [] : origins,
     }
   })
-  const deleteTopicEnable = fixedSetting(
+  const deleteTopicEnable = describeReadOnlySetting(
     DELETE_TOPIC_ENABLE,
     'true',
     'default',
     'boolean',
     'Topics can always be deleted.',
   )
-  const inert = storedInertSettings(stored, settings['broker.id'])
-  return withKafkaNames([...nativeSettings, ...inert, deleteTopicEnable])
+  const noEffectSettings = describeNoEffectSettings(stored, settings['broker.id'])
+  return withKafkaNames([...nativeSettings, ...noEffectSettings, deleteTopicEnable])
 }
 
 /** Adds a copy of each setting that has a different name in Kafka, and sorts by name. */
@@ -77,13 +77,13 @@ export function withKafkaNames(settings: readonly DescribedSetting[]): Described
 }
 
 /** Lists the Kafka settings that have no effect in Stratalog but were set for this broker or cluster-wide. */
-function storedInertSettings(stored: StoredSettings, brokerId: number): DescribedSetting[] {
+function describeNoEffectSettings(stored: StoredSettings, brokerId: number): DescribedSetting[] {
   const scopes = [
     ['dynamic-broker', stored.get(brokerId)],
     ['dynamic-default', stored.get('all')],
   ] as const
   return [...new Set(scopes.flatMap(([, values]) => [...(values?.keys() ?? [])]))].flatMap((name) => {
-    const setting = inertBrokerSetting(name)
+    const setting = noEffectBrokerSetting(name)
     if (setting === undefined) return []
     const origins = [
       ...scopes.map(([source, values]) => ({ name, value: values?.get(name) ?? null, source })),
@@ -96,7 +96,7 @@ function storedInertSettings(stored: StoredSettings, brokerId: number): Describe
 }
 
 /** Describes a read-only setting. */
-export function fixedSetting(
+export function describeReadOnlySetting(
   name: string,
   value: string | null,
   source: SettingSource,

@@ -50,14 +50,14 @@ export function renderConfigPage(): string {
     if (section === undefined) throw new Error(`add ${name} to one of the SECTIONS in config-page.ts`)
     entries.get(section[0])!.push(renderSetting(name, setting))
   }
-  const contents = SECTIONS.map(([title]) => `- [${title}](#${anchorOf(title)})\n`).join('')
+  const tableOfContents = SECTIONS.map(([title]) => `- [${title}](#${anchorOf(title)})\n`).join('')
   const sections = [...entries].flatMap(([title, settings]) => [`## ${title}\n`, ...settings])
-  return [INTRODUCTION, contents, ...sections, '---\n', FOOTER].join('\n')
+  return [INTRODUCTION, tableOfContents, ...sections, '---\n', FOOTER].join('\n')
 }
 
 function renderSetting(name: string, { doc, allowed, default: fallback, isChangeable }: Setting<unknown>): string {
-  const shown = fallback === '' ? 'empty' : `\`${String(fallback)}\``
-  return `### ${name}\n\n${doc}\n\nDefault: ${shown}. Allowed: ${allowed}.${isChangeable ? ' **Dynamic**' : ''}\n`
+  const defaultText = fallback === '' ? 'empty' : `\`${String(fallback)}\``
+  return `### ${name}\n\n${doc}\n\nDefault: ${defaultText}. Allowed: ${allowed}.${isChangeable ? ' **Dynamic**' : ''}\n`
 }
 
 function anchorOf(title: string): string {

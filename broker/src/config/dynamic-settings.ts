@@ -20,7 +20,7 @@ const NOTHING_STORED: StoredSettings = new Map()
 export interface SettingsFollower {
   /**
    * Sets the source of dynamic settings.
-   * @param stored must return the same map object until a setting changes.
+   * @param stored returns the settings in the cluster metadata. It must return the same map until a setting changes.
    */
   follow(stored: () => StoredSettings): void
   /** Checks for changed settings and notifies listeners. */
@@ -32,7 +32,7 @@ export class DynamicSettings implements SettingsFollower {
   readonly topicDefaults: TopicDefaults
   readonly #config: BrokerConfig
   readonly #listeners: Array<(settings: Settings) => void> = []
-  #stored: () => StoredSettings = () => NOTHING_STORED
+  #readStored: () => StoredSettings = () => NOTHING_STORED
   #lastStored = NOTHING_STORED
   #overrides: ReadonlyMap<string, unknown> = new Map()
   /** The values that listeners were last notified of. */
@@ -51,8 +51,8 @@ export class DynamicSettings implements SettingsFollower {
     this.settings = settings as Settings
     this.topicDefaults = {
       get: (key) => {
-        const changed = this.#currentOverrides().get(TOPIC_DEFAULTS_PREFIX + key) as string | undefined
-        return changed ?? config.topicDefaults.get(key)
+        const overrides = this.#currentOverrides().get(TOPIC_DEFAULTS_PREFIX + key) as string | undefined
+        return overrides ?? config.topicDefaults.get(key)
       },
     }
   }
@@ -65,14 +65,14 @@ export class DynamicSettings implements SettingsFollower {
   }
 
   follow(stored: () => StoredSettings): void {
-    this.#stored = stored
+    this.#readStored = stored
     this.refresh()
   }
 
   refresh(): void {
-    const changed = this.#currentOverrides()
-    if (changed === this.#notifiedOverrides) return
-    this.#notifiedOverrides = changed
+    const overrides = this.#currentOverrides()
+    if (overrides === this.#notifiedOverrides) return
+    this.#notifiedOverrides = overrides
     for (const listener of this.#listeners) listener(this.settings)
   }
 
@@ -83,11 +83,11 @@ export class DynamicSettings implements SettingsFollower {
 
   /** Returns the parsed dynamic values. */
   #currentOverrides(): ReadonlyMap<string, unknown> {
-    const stored = this.#stored()
+    const stored = this.#readStored()
     if (stored === this.#lastStored) return this.#overrides
     this.#lastStored = stored
     this.#described = null
-    this.#overrides = effectiveValues(stored, this.#config.settings['broker.id'])
+    this.#overrides = parseOverrides(stored, this.#config.settings['broker.id'])
     return this.#overrides
   }
 }
@@ -96,7 +96,7 @@ export class DynamicSettings implements SettingsFollower {
  * Parses the dynamic settings that apply to this broker. Unknown names and invalid values are ignored, because another
  * release may have stored them.
  */
-function effectiveValues(stored: StoredSettings, brokerId: number): Map<string, unknown> {
+function parseOverrides(stored: StoredSettings, brokerId: number): Map<string, unknown> {
   const table = allSettings()
   const values = new Map<string, unknown>()
   for (const source of ['all', brokerId] as const) {

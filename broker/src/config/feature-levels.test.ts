@@ -30,7 +30,7 @@ test('docs/upgrades.md shows the levels', () => {
   const rows = RELEASES.slice(1).map((release, index) => {
     const level = index + 2
     const allowed = Object.values(FEATURES).filter((feature) => feature.level === level)
-    const text = allowed.map(({ what }) => what).join('; ') || `the same as level ${level - 1}`
+    const text = allowed.map(({ description }) => description).join('; ') || `the same as level ${level - 1}`
     return `| ${level} | ${release} | ${text} |`
   })
   for (const row of rows) assert.ok(page.includes(row), `docs/upgrades.md lacks the row\n${row}`)

@@ -1,7 +1,7 @@
 /**
  * Feature levels, which control the formats and messages that brokers may write and send.
  *
- * During a rolling upgrade, brokers of two releases run together and each can be rolled back. Anything that the older
+ * During a rolling upgrade, brokers of two releases run together, and may be rolled back. Anything that the older
  * release cannot read (a metadata record or field, a group record, a topic setting, a file format, a peer message) is
  * therefore written only once the cluster's level allows it. An operator raises the level when every broker supports
  * it; it is never lowered.
@@ -41,44 +41,48 @@ export type Feature =
   | 'lowercase-underscored-topics'
 
 /** The required level and a human-readable description of each feature. */
-export const FEATURES: Readonly<Record<Feature, { readonly level: number; readonly what: string }>> = {
-  'level-records': { level: 2, what: 'a record of the feature level in the metadata log' },
+export const FEATURES: Readonly<Record<Feature, { readonly level: number; readonly description: string }>> = {
+  'level-records': { level: 2, description: 'a record of the feature level in the metadata log' },
   'late-first-votes': {
     level: 2,
-    what: 'a leader for new partitions that are moved, or lose a replica, before they have one',
+    description: 'a leader for new partitions that are moved, or lose a replica, before they have one',
   },
-  interruptions: { level: 2, what: 'a count of the group members that crashed on a record' },
-  balancing: { level: 2, what: 'balancing the cluster' },
-  security: { level: 2, what: 'a user, an ACL or a quota' },
-  'broker-settings': { level: 2, what: 'a dynamic broker setting' },
-  queues: { level: 2, what: 'work queues' },
-  'late-folders': { level: 2, what: 'partitions whose directory is created with the first record' },
-  transactions: { level: 2, what: 'transactions' },
-  'take-cancellation': { level: 3, what: 'cancelling a forwarded wait for jobs' },
-  'follower-fetch': { level: 3, what: 'redirecting a consumer to a follower in its rack' },
-  'merged-batches': { level: 2, what: 'merging the empty batches of compacted topics' },
-  'underscored-topics': { level: 2, what: 'client topics whose names begin with __' },
-  'schedule-owners': { level: 3, what: 'the owner of a schedule, whose permissions and quota its runs use' },
-  'unfinished-jobs': { level: 3, what: 'protecting unfinished jobs from retention and compaction' },
-  'job-sequences': { level: 3, what: 'the order of delayed jobs with ids that are due at the same time' },
-  'revoked-certificates': { level: 3, what: 'revoking a certificate' },
-  'console-logouts': { level: 3, what: 'ending a console session at all brokers on logout' },
-  'kafka-settings': { level: 3, what: 'a Kafka setting or value that release 0.2.0 does not know' },
+  interruptions: { level: 2, description: 'a count of the group members that crashed on a record' },
+  balancing: { level: 2, description: 'balancing the cluster' },
+  security: { level: 2, description: 'a user, an ACL or a quota' },
+  'broker-settings': { level: 2, description: 'a dynamic broker setting' },
+  queues: { level: 2, description: 'work queues' },
+  'late-folders': { level: 2, description: 'partitions whose directory is created with the first record' },
+  transactions: { level: 2, description: 'transactions' },
+  'take-cancellation': { level: 3, description: 'cancelling a forwarded wait for jobs' },
+  'follower-fetch': { level: 3, description: 'redirecting a consumer to a follower in its rack' },
+  'merged-batches': { level: 2, description: 'merging the empty batches of compacted topics' },
+  'underscored-topics': { level: 2, description: 'client topics whose names begin with __' },
+  'schedule-owners': { level: 3, description: 'the owner of a schedule, whose permissions and quota its runs use' },
+  'unfinished-jobs': { level: 3, description: 'protecting unfinished jobs from retention and compaction' },
+  'job-sequences': { level: 3, description: 'the order of delayed jobs with ids that are due at the same time' },
+  'revoked-certificates': { level: 3, description: 'revoking a certificate' },
+  'console-logouts': { level: 3, description: 'ending a console session at all brokers on logout' },
+  'kafka-settings': { level: 3, description: 'a Kafka setting or value that release 0.2.0 does not know' },
   'kafka-groups': {
     level: 3,
-    what: 'negative committed offsets, transactions that move an offset back, and group ids that are empty, longer than 255 characters or have control characters',
+    description:
+      'negative committed offsets, transactions that move an offset back, and group ids that are empty, longer than 255 characters or have control characters',
   },
-  'lowercase-underscored-topics': { level: 3, what: 'a topic name of only underscores and lowercase letters after __' },
+  'lowercase-underscored-topics': {
+    level: 3,
+    description: 'a topic name of only underscores and lowercase letters after __',
+  },
   'queue-controls': {
     level: 3,
-    what: 'pausing, rate limits and bindings of queues, and the management of single jobs',
+    description: 'pausing, rate limits and bindings of queues, and the management of single jobs',
   },
 }
 
 /** The highest feature level that this release supports. A broker does not join a cluster with a higher level. */
 export const FEATURE_LEVEL_MAX: number = RELEASES.length
 
-/** The level assumed for brokers that report none (only release 0.1.0). */
+/** The feature level assumed for a broker that does not report one. Only release 0.1.0 does not. */
 export const FEATURE_LEVEL_UNREPORTED = 1
 
 export interface FeatureGate {
@@ -104,8 +108,8 @@ export function featureNotEnabledError(
 }
 
 /**
- * The error for a value that needs `feature`.
- * @param subject names the value.
+ * Builds the error for a value, such as a setting or a name, that needs a feature which is not enabled yet.
+ * @param subject describes the value in the error message.
  */
 export function valueNotEnabledError(code: ErrorName, feature: Feature, subject: string): StratalogError {
   const text = `${subject} needs feature level ${FEATURES[feature].level}: run \`stratalog cluster upgrade\``

@@ -1,4 +1,4 @@
-/** The settings of a single group. Names, types and syntax are Kafka's; values are stored as Kafka reports them. */
+/** Per-group settings. Their names, types and syntax are Kafka's, and values are stored in Kafka's normalized form. */
 import { nearestName, StratalogError } from '@stratalog/proto'
 import type { DescribedSetting, SettingOrigin, SettingType } from './described-setting.ts'
 import { type GroupStart, isLevel2Start, parseGroupStart } from './group-start.ts'
@@ -84,12 +84,12 @@ const DISTINCT_LIST: Syntax = {
   },
 }
 
-function noEffect(syntax: Syntax, fallback: string | null, reason: string): GroupSetting {
-  return { ...syntax, default: fallback, documentation: `No effect: ${reason}.` }
+function noEffectSetting(syntax: Syntax, defaultValue: string | null, reason: string): GroupSetting {
+  return { ...syntax, default: defaultValue, documentation: `No effect: ${reason}.` }
 }
 
-function streamsSetting(syntax: Syntax, fallback: string | null): GroupSetting {
-  return noEffect(syntax, fallback, 'the Streams group protocol is not supported')
+function streamsSetting(syntax: Syntax, defaultValue: string | null): GroupSetting {
+  return noEffectSetting(syntax, defaultValue, 'the Streams group protocol is not supported')
 }
 
 /** The settings that consumer groups and share groups have in common. */
@@ -108,8 +108,8 @@ function memberSettings(protocol: 'consumer' | 'share'): Readonly<Record<string,
       defaultFrom: 'group.heartbeat.interval.ms',
       documentation: 'Interval between heartbeats. Members use at most a third of their session timeout.',
     },
-    [`${protocol}.assignment.interval.ms`]: noEffect(integer(0, 15_000), '1000', noEffectReason),
-    [`${protocol}.assignor.offload.enable`]: noEffect(BOOLEAN, null, noEffectReason),
+    [`${protocol}.assignment.interval.ms`]: noEffectSetting(integer(0, 15_000), '1000', noEffectReason),
+    [`${protocol}.assignor.offload.enable`]: noEffectSetting(BOOLEAN, null, noEffectReason),
   }
 }
 
@@ -142,13 +142,17 @@ const SETTINGS: Readonly<Record<string, GroupSetting>> = {
     documentation: 'Delivery attempts per record. Unless it is set, queue.attempts of the topic applies.',
   },
   [RENEW_ENABLE_KEY]: { ...BOOLEAN, default: 'true', documentation: 'Whether members may renew the lock of a record.' },
-  'share.partition.max.record.locks': noEffect(integer(100, 4000), '2000', 'the limit of unfinished records is fixed'),
-  'errors.deadletterqueue.topic.name': noEffect(
+  'share.partition.max.record.locks': noEffectSetting(
+    integer(100, 4000),
+    '2000',
+    'the limit of unfinished records is fixed',
+  ),
+  'errors.deadletterqueue.topic.name': noEffectSetting(
     string('a name that does not begin with __', (text) => !text.startsWith('__')),
     '',
     DEAD_LETTER_REASON,
   ),
-  'errors.deadletterqueue.copy.record.enable': noEffect(BOOLEAN, 'false', DEAD_LETTER_REASON),
+  'errors.deadletterqueue.copy.record.enable': noEffectSetting(BOOLEAN, 'false', DEAD_LETTER_REASON),
   'streams.acceptable.recovery.lag': streamsSetting(integer(0, INT64_MAX), null),
   'streams.assignment.interval.ms': streamsSetting(integer(0, 15_000), '1000'),
   'streams.assignor.name': streamsSetting(
@@ -207,20 +211,23 @@ export function checkGroupTiming(before: GroupSettingValues, after: GroupSetting
     const former = groupTiming(before, protocol)
     const { sessionTimeoutMs, heartbeatIntervalMs } = groupTiming(after, protocol)
     if (sessionTimeoutMs === former.sessionTimeoutMs && heartbeatIntervalMs === former.heartbeatIntervalMs) continue
-    const session = `${protocol}.session.timeout.ms`
+    const sessionKey = `${protocol}.session.timeout.ms`
     if (sessionTimeoutMs !== null && (sessionTimeoutMs < min || sessionTimeoutMs > max)) {
       const bounds = 'group.min.session.timeout.ms and group.max.session.timeout.ms'
-      throw invalidConfig(session, `${session} is ${sessionTimeoutMs}; it must be ${min} to ${max} (${bounds})`)
+      throw invalidConfig(sessionKey, `${sessionKey} is ${sessionTimeoutMs}; it must be ${min} to ${max} (${bounds})`)
     }
     const timeoutMs = sessionTimeoutMs ?? limits.sessionTimeoutMs
     if (heartbeatIntervalMs !== null && heartbeatIntervalMs >= timeoutMs) {
       const name = `${protocol}.heartbeat.interval.ms`
-      throw invalidConfig(name, `${name} is ${heartbeatIntervalMs}; it must be below ${session}, ${timeoutMs}`)
+      throw invalidConfig(name, `${name} is ${heartbeatIntervalMs}; it must be below ${sessionKey}, ${timeoutMs}`)
     }
   }
 }
 
-/** The name of the first setting that release 0.2.0 would ignore or misread, or null. */
+/**
+ * The name of the first setting that requires feature level 3, because release 0.2.0 (level 2) would ignore or misread
+ * it; null if there is none.
+ */
 export function firstLevel3Setting(settings: GroupSettingValues): string | null {
   const isLevel2 = (name: string): boolean =>
     name === LOCK_DURATION_KEY ||

@@ -15,14 +15,15 @@ export interface HttpSettings {
 
 const ORIGIN = 'https?://[\\w.-]+(:\\d{1,5})?'
 
+/** `describe` sets the description of a static setting, and `describeDynamic` that of a dynamic setting. */
 export const HTTP_SETTINGS: { readonly [Name in keyof HttpSettings]: Setting<HttpSettings[Name]> } = {
-  'cluster.name': text({ default: '' }).changeable(
+  'cluster.name': text({ default: '' }).describeDynamic(
     'Cluster name shown in the console, such as "orders, production". Use the same value on all brokers.',
   ),
-  'console.mode': choice('auto', ['auto', 'read-only', 'off']).changeable(
+  'console.mode': choice('auto', ['auto', 'read-only', 'off']).describeDynamic(
     "Mode of the web console on the client port. With `auto`, a page has the permissions of the logged-in user; without a login it is read-only unless the browser runs on the broker's host. `read-only` prevents changes by pages, and `off` disables the console. Other clients are not affected.",
   ),
-  'console.records': boolean(true).changeable('Whether web pages can read the records of topics.'),
+  'console.records': boolean(true).describeDynamic('Whether web pages can read the records of topics.'),
   'http.origins': text({
     default: '',
     pattern: new RegExp(`^$|^${ORIGIN}(,${ORIGIN})*$`),
@@ -37,7 +38,7 @@ export const HTTP_SETTINGS: { readonly [Name in keyof HttpSettings]: Setting<Htt
   }).describe(
     'Proxies and load balancers that terminate TLS and connect to the broker in plaintext. Passwords are accepted in their HTTP requests with `x-forwarded-proto: https`.',
   ),
-  'metrics.open': boolean(false).changeable(
+  'metrics.open': boolean(false).describeDynamic(
     'Whether any client can read /metrics. Otherwise it requires permission to describe the cluster, because metrics contain topic and group names.',
   ),
   'metrics.topics.max': integer({ default: 100, min: 0, max: 10_000 }).describe(

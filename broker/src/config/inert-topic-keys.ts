@@ -18,9 +18,9 @@ const THROTTLED_REPLICAS = listOf('a list of PARTITION:BROKER of up to 32767 cha
   items.join() === '*' || items.every((item) => /^(\d+:\d+)?$/.test(item)) ? items : null,
 )
 
-function inert(key: string, type: ValueType, fallback: string, reason: string): TopicConfigKey {
+function inert(key: string, type: ValueType, defaultValue: string, reason: string): TopicConfigKey {
   const documentation = `No effect: ${reason}.`
-  return { key, field: null, type, default: fallback, documentation, feature: 'kafka-settings' }
+  return { key, field: null, type, default: defaultValue, documentation, feature: 'kafka-settings' }
 }
 
 export const INERT_TOPIC_KEYS: readonly TopicConfigKey[] = [

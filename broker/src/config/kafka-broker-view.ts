@@ -1,5 +1,5 @@
 /** Broker settings as Kafka admin tools expect them: Stratalog's own, plus the Kafka settings derived from them. */
-import { fixedSetting } from './broker-settings.ts'
+import { describeReadOnlySetting } from './broker-settings.ts'
 import type { DescribedSetting, SettingType } from './described-setting.ts'
 import { MIN_INSYNC_REPLICAS } from './inert-topic-keys.ts'
 import { DERIVED_SETTINGS, type Derivation } from './kafka-derived-settings.ts'
@@ -47,10 +47,10 @@ export function kafkaBrokerView(
 ): DescribedSetting[] {
   const nativeSettings: Settings = new Map(described.map((setting) => [setting.name, setting]))
   const all = [
-    ...unsetInertSettings(),
+    ...inertSettingDefaults(),
     ...DERIVED_SETTINGS.flatMap((derivation) => deriveSetting(nativeSettings, derivation)),
     ...CONSTANT_SETTINGS.map(([name, value, type, documentation]) =>
-      fixedSetting(name, value, 'default', type, documentation),
+      describeReadOnlySetting(name, value, 'default', type, documentation),
     ),
     ...described,
     ...replicationSettings(nativeSettings, context),
@@ -61,23 +61,31 @@ export function kafkaBrokerView(
 }
 
 /** Returns the default values of the Kafka settings that have no effect in Stratalog. */
-export function unsetInertSettings(): DescribedSetting[] {
+export function inertSettingDefaults(): DescribedSetting[] {
   return [...INERT_BROKER_SETTINGS].flatMap(([name, { type, default: value, documentation }]) =>
     value === null
       ? []
-      : [{ ...fixedSetting(name, value, 'default', type.kafkaType, documentation), isReadOnly: false }],
+      : [{ ...describeReadOnlySetting(name, value, 'default', type.kafkaType, documentation), isReadOnly: false }],
   )
 }
 
 /**
- * Computes a derived setting, rounding times up. The source is never reported as dynamic, because tools would then try
- * to delete the derived setting.
+ * Computes a Kafka setting from the Stratalog setting that it is derived from, rounding durations up. Its config source
+ * is never reported as dynamic, because tools would then try to delete the derived setting.
  */
-function deriveSetting(nativeSettings: Settings, [name, ownName, type, unit]: Derivation): DescribedSetting[] {
-  const { value = null, source } = nativeSettings.get(ownName) ?? {}
+function deriveSetting(nativeSettings: Settings, [name, stratalogName, type, unit]: Derivation): DescribedSetting[] {
+  const { value = null, source } = nativeSettings.get(stratalogName) ?? {}
   if (value === null) return []
   const scaled = unit === undefined || value === '-1' ? value : Math.min(Math.ceil(Number(value) / unit), INT32_MAX)
-  return [fixedSetting(name, String(scaled), source === 'default' ? source : 'broker', type, `Follows ${ownName}.`)]
+  return [
+    describeReadOnlySetting(
+      name,
+      String(scaled),
+      source === 'default' ? source : 'broker',
+      type,
+      `Follows ${stratalogName}.`,
+    ),
+  ]
 }
 
 function replicationSettings(
@@ -85,7 +93,7 @@ function replicationSettings(
   { replicationFactor, majority }: BrokerViewContext,
 ): DescribedSetting[] {
   const setting = (name: string, value: number, documentation: string): DescribedSetting =>
-    fixedSetting(name, String(value), 'default', 'int', documentation)
+    describeReadOnlySetting(name, String(value), 'default', 'int', documentation)
   const replicationFactorDoc = 'The default replication factor.'
   const minIsrDoc = 'A majority of the default replication factor: acks=all always waits for a majority.'
   const isMinIsrSet = (nativeSettings.get(MIN_INSYNC_REPLICAS)?.source ?? 'default') !== 'default'
@@ -108,8 +116,8 @@ function listenerSettings(nativeSettings: Settings, { address }: BrokerViewConte
     [protocol, withPort(textOf('listen')), withPort(textOf('advertised') || address)],
     ...extraListeners.map((listener) => listener.split(/[=@]/)),
   ]
-  const list = (name: string, type: SettingType, item: (listener: string[]) => string): DescribedSetting =>
-    fixedSetting(
+  const listenerSetting = (name: string, type: SettingType, item: (listener: string[]) => string): DescribedSetting =>
+    describeReadOnlySetting(
       name,
       listeners.map(item).join(','),
       'broker',
@@ -118,10 +126,10 @@ function listenerSettings(nativeSettings: Settings, { address }: BrokerViewConte
     )
   const authorizer = textOf('rights') === 'on' ? 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' : ''
   return [
-    list('listeners', 'list', ([name, listen]) => `${name}://${listen}`),
-    list('advertised.listeners', 'list', ([name, , advertised]) => `${name}://${advertised}`),
-    list('listener.security.protocol.map', 'string', ([name]) => `${name}:${protocol}`),
-    fixedSetting(
+    listenerSetting('listeners', 'list', ([name, listen]) => `${name}://${listen}`),
+    listenerSetting('advertised.listeners', 'list', ([name, , advertised]) => `${name}://${advertised}`),
+    listenerSetting('listener.security.protocol.map', 'string', ([name]) => `${name}:${protocol}`),
+    describeReadOnlySetting(
       'authorizer.class.name',
       authorizer,
       'broker',

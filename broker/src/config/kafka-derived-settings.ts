@@ -5,7 +5,7 @@
 import type { SettingType } from './described-setting.ts'
 
 /** Kafka's name, Stratalog's name, Kafka's type, and the number of Stratalog units per Kafka unit. */
-export type Derivation = readonly [name: string, ownName: string, type: SettingType, unit?: number]
+export type Derivation = readonly [kafkaName: string, stratalogName: string, type: SettingType, divisor?: number]
 
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS

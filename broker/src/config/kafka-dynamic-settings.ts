@@ -14,18 +14,18 @@ export interface InertSetting {
   readonly documentation: string
 }
 
-type Row = readonly [name: string, type: ValueType, fallback: string | null]
+type Row = readonly [name: string, type: ValueType, defaultValue: string | null]
 
 const INT32_MAX = '2147483647'
 const INT64_MAX = '9223372036854775807'
-/** Connection limits per address. A count of 0 is rejected, because it bans the address in Kafka but would not here. */
+/** Connection limits per address. 0 is rejected, because in Kafka it bans the address and here it would not. */
 const ADDRESS_LIMITS = restricted(ANY_TEXT, 'a list of HOST:COUNT with counts above 0', (value) =>
   value === '' ? true : value.split(',').every((entry) => /:\s*0*[1-9]\d*\s*$/.test(entry)),
 )
 
 function inert(reason: string, rows: readonly Row[]): (readonly [string, InertSetting])[] {
   const documentation = `No effect: ${reason}.`
-  return rows.map(([name, type, fallback]) => [name, { type, default: fallback, documentation }])
+  return rows.map(([name, type, defaultValue]) => [name, { type, default: defaultValue, documentation }])
 }
 
 export const INERT_BROKER_SETTINGS: ReadonlyMap<string, InertSetting> = new Map([
@@ -96,7 +96,7 @@ const LISTENER_SETTING: InertSetting = {
   documentation: 'No effect: all listeners share the limits of the broker.',
 }
 
-export function inertBrokerSetting(name: string): InertSetting | undefined {
+export function noEffectBrokerSetting(name: string): InertSetting | undefined {
   return LISTENER_TUNING.test(name) ? LISTENER_SETTING : INERT_BROKER_SETTINGS.get(name)
 }
 
@@ -109,7 +109,7 @@ export function isKafkaSecuritySetting(name: string): boolean {
  * The ranges that Kafka allows, keyed by Stratalog's setting name. A dynamic value that is valid in Kafka but outside
  * Stratalog's range is stored as given, and the nearest valid value takes effect.
  */
-export const WIDER_RANGES: ReadonlyMap<string, ValueType> = new Map([
+export const WIDER_KAFKA_RANGES: ReadonlyMap<string, ValueType> = new Map([
   ['limits.address.connections.max', int32(1)],
   ['limits.connections.max', int32(1)],
   ['log.cleaner.backoff.ms', int64(0)],

@@ -45,7 +45,7 @@ export interface EffectiveSetting {
 export interface ConfigProblem {
   /** The setting or environment variable, as the user wrote it. */
   readonly name: string
-  /** `flag`, `environment variable STRATALOG_...`, `file broker.toml`. */
+  /** Where the value came from: `flag`, `environment variable STRATALOG_...` or `file broker.toml`. */
   readonly source: string
   readonly message: string
 }
@@ -73,7 +73,7 @@ interface GivenValue {
 
 const ENV_PREFIX = 'STRATALOG_'
 /** Variables with the prefix that belong to other programs, such as clients. */
-const OTHER_VARIABLES: readonly string[] = [
+const IGNORED_VARIABLES: readonly string[] = [
   'STRATALOG_BOOTSTRAP',
   'STRATALOG_CONFIG',
   'STRATALOG_FROM_SOURCE',
@@ -91,7 +91,8 @@ const OTHER_VARIABLES: readonly string[] = [
 ]
 
 /** Variables that Kubernetes injects into pods for a service named `stratalog` or `stratalog-*`. */
-const SERVICE_VARIABLE = /^STRATALOG(_[A-Z0-9]+)*_(SERVICE_HOST|SERVICE_PORT(_\w+)?|PORT(_\d+_(TCP|UDP|SCTP)(_\w+)?)?)$/
+const KUBERNETES_SERVICE_VARIABLE =
+  /^STRATALOG(_[A-Z0-9]+)*_(SERVICE_HOST|SERVICE_PORT(_\w+)?|PORT(_\d+_(TCP|UDP|SCTP)(_\w+)?)?)$/
 
 let settingsTable: ReadonlyMap<string, Setting<unknown>> | null = null
 
@@ -102,8 +103,9 @@ export function allSettings(): ReadonlyMap<string, Setting<unknown>> {
 }
 
 /**
- * Builds the `topic.defaults.*` settings. Values stay text, as topics store them. A config without an effect is
- * included only if Kafka has a broker setting for its default.
+ * Builds the `topic.defaults.*` settings. Values remain strings, because topics store them that way. A topic
+ * config that has no effect in Stratalog (its `field` is null) is included only if Kafka has a broker setting for its
+ * default.
  */
 function topicConfigSettings(): Record<string, Setting<string>> {
   return Object.fromEntries(
@@ -128,6 +130,7 @@ function topicConfigSetting({ key, type, default: fallback, documentation }: Top
   }
 }
 
+/** The name of the environment variable for a setting. */
 export function environmentName(setting: string): string {
   return ENV_PREFIX + setting.toUpperCase().replaceAll('.', '__')
 }
@@ -153,7 +156,7 @@ export function loadConfig(inputs: ConfigInputs = {}): BrokerConfig {
     else problems.push(badValue(entry, setting))
   }
   if (problems.length > 0) throw new ConfigError(problems)
-  const config = assemble(table, values)
+  const config = buildConfig(table, values)
   const { settings } = config
   const unsecured = unsecuredPortProblems(settings, (name) => values.has(name))
   const conflicts = [...tlsProblems(settings), ...peerTlsProblems(settings), ...unsecured].map((problem) => ({
@@ -170,7 +173,7 @@ export function renderEffectiveConfig(config: BrokerConfig): string {
   return config.effective.map((row) => `${row.name} = ${textOf(row)}  # ${row.source}`).join('\n')
 }
 
-function assemble(
+function buildConfig(
   table: ReadonlyMap<string, Setting<unknown>>,
   values: ReadonlyMap<string, { value: unknown; source: string }>,
 ): BrokerConfig {
@@ -201,8 +204,8 @@ function fromEnvironment(
   const byVariable = new Map([...table.keys()].map((name) => [environmentName(name), name]))
   const given: GivenValue[] = []
   for (const [variable, value] of Object.entries(env)) {
-    if (!variable.startsWith(ENV_PREFIX) || value === undefined || OTHER_VARIABLES.includes(variable)) continue
-    if (!byVariable.has(variable) && SERVICE_VARIABLE.test(variable)) continue
+    if (!variable.startsWith(ENV_PREFIX) || value === undefined || IGNORED_VARIABLES.includes(variable)) continue
+    if (!byVariable.has(variable) && KUBERNETES_SERVICE_VARIABLE.test(variable)) continue
     given.push({
       name: byVariable.get(variable) ?? variable.slice(ENV_PREFIX.length).toLowerCase().replaceAll('__', '.'),
       givenAs: variable,

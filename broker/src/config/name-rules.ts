@@ -37,7 +37,7 @@ function newRule(pattern: string, replacement: string, caseFlag: string | undefi
     const match = anchoredPattern.exec(name)
     if (match === null) return null
     const result = replacement.replaceAll(/\\(.)|\$(\d+)/gs, (text, character?: string, digits?: string) =>
-      digits === undefined ? (character ?? text) : groupText(match, digits),
+      digits === undefined ? (character ?? text) : expandGroupReference(match, digits),
     )
     if (caseFlag === 'L') return result.toLowerCase()
     return caseFlag === 'U' ? result.toUpperCase() : result
@@ -56,7 +56,7 @@ function regularExpression(pattern: string): RegExp {
  * Expands a group reference. As in Java, `$12` means group 1 followed by "2" if there are fewer than 12 groups. A
  * reference to a missing group is literal text.
  */
-function groupText(match: RegExpExecArray, digits: string): string {
+function expandGroupReference(match: RegExpExecArray, digits: string): string {
   for (let length = digits.length; length > 0; length--) {
     const group = Number(digits.slice(0, length))
     if (group < match.length) return (match[group] ?? '') + digits.slice(length)

@@ -1,6 +1,9 @@
 /** The configuration of a topic as its partitions use it. */
 
-/** When an append counts as durable: after fdatasync, or in the page caches of a majority. */
+/**
+ * When an append counts as durable: once a majority of the replicas has fsynced it (`fsync`), or has it in the page
+ * cache (`replicated`).
+ */
 export type FlushPolicy = 'fsync' | 'replicated'
 
 /** Delete old segments, keep the last record of each key, or both. */
@@ -13,7 +16,7 @@ export type CompressionType = 'producer' | 'uncompressed' | 'gzip' | 'snappy' | 
 export interface PartitionConfig {
   /** How long records are retained; -1 = no limit. */
   readonly retentionMs: number
-  /** Bytes per partition; -1 = no limit. */
+  /** Bytes retained per partition; -1 = no limit. */
   readonly retentionBytes: number
   /** Maximum segment size in bytes, unless a single batch is larger. */
   readonly segmentBytesMax: number

@@ -23,11 +23,11 @@ export type Revocation =
   | { readonly kind: 'serial'; readonly serial: string; readonly issuer: string; readonly note: string }
   | { readonly kind: 'name'; readonly commonName: string; readonly issuer: string; readonly notBeforeS: number }
 
-const ENTRY = /^(key|serial|name):([\w.~%!*'()-]+)(?:@((?:[\da-f]{12}){1,2}))?(?::([\w.~%!*'()-]+))?$/
+const ENTRY_PATTERN = /^(key|serial|name):([\w.~%!*'()-]+)(?:@((?:[\da-f]{12}){1,2}))?(?::([\w.~%!*'()-]+))?$/
 
 /** Parses one entry of the list. Returns null if it is malformed. */
 export function parseRevocation(entry: string): Revocation | null {
-  const [, kind, value = '', issuer = '', lastField = ''] = ENTRY.exec(entry) ?? []
+  const [, kind, value = '', issuer = '', lastField = ''] = ENTRY_PATTERN.exec(entry) ?? []
   const [name, note] = [percentDecoded(value), percentDecoded(lastField)]
   if (name === null || note === null) return null
   if (kind === 'key' && issuer === '' && /^[\da-f]{64}$/i.test(value))

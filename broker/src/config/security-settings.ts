@@ -5,6 +5,7 @@ import { boolean, choice, integer, type Setting, text } from './setting.ts'
 import { TLS_SETTINGS, type TlsSettings } from './tls-settings.ts'
 
 export interface SecuritySettings extends AuthenticationSettings, PeerTlsSettings, TlsSettings {
+  /** Whether ACLs are enforced. `log` allows everything and logs what `on` would deny. */
   readonly rights: 'off' | 'log' | 'on'
   readonly 'super.users': string
   readonly 'allow.everyone.if.no.acl.found': boolean
@@ -29,7 +30,7 @@ export const SECURITY_SETTINGS: { readonly [Name in keyof SecuritySettings]: Set
   'allow.everyone.if.no.acl.found': boolean(false).describe(
     'Whether a resource without ACLs is open to all users. Its first ACL restricts it to the users that ACLs allow.',
   ),
-  'metadata.max.staleness.ms': integer({ default: 15 * 60_000, min: STALENESS_MS_MIN, orZero: true }).changeable(
+  'metadata.max.staleness.ms': integer({ default: 15 * 60_000, min: STALENESS_MS_MIN, orZero: true }).describeDynamic(
     'How long a broker keeps serving clients without a controller majority confirming that its users, ACLs and revoked certificates are current. It then serves only diagnostics until it catches up. Applies only with authentication, client certificates or rights = on. 0 for no limit.',
   ),
 }

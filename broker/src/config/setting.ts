@@ -1,7 +1,7 @@
 /**
  * Defines a setting: its parser, allowed values and description.
  *
- * Values arrive as text (environment, flags) or typed (TOML) and pass the same schema. Errors and the documentation
+ * One schema validates both text values (environment, flags) and typed values (TOML). Errors and the documentation
  * show the same description of the allowed values.
  */
 import * as v from '@badrap/valita'
@@ -24,13 +24,13 @@ export interface Setting<Value> {
 export interface SettingDraft<Value> {
   describe(doc: string): Setting<Value>
   /** Like `describe`, for a dynamic setting. */
-  changeable(doc: string): Setting<Value>
+  describeDynamic(doc: string): Setting<Value>
 }
 
 function draft<Value>(setting: Omit<Setting<Value>, 'doc' | 'isChangeable'>): SettingDraft<Value> {
   return {
     describe: (doc) => ({ ...setting, isChangeable: false, doc }),
-    changeable: (doc) => ({ ...setting, isChangeable: true, doc }),
+    describeDynamic: (doc) => ({ ...setting, isChangeable: true, doc }),
   }
 }
 
@@ -43,7 +43,7 @@ interface IntegerRange {
   readonly orZero?: boolean
 }
 
-export function integer({ default: fallback, min, max, orZero = false }: IntegerRange): SettingDraft<number> {
+export function integer({ default: defaultValue, min, max, orZero = false }: IntegerRange): SettingDraft<number> {
   const isInRange = (value: number): boolean => value >= min && value <= (max ?? Number.MAX_SAFE_INTEGER)
   const isAllowed = (value: unknown): value is number =>
     Number.isSafeInteger(value) && ((orZero && value === 0) || isInRange(Number(value)))
@@ -52,7 +52,7 @@ export function integer({ default: fallback, min, max, orZero = false }: Integer
     kind: 'integer',
     allowed: orZero ? `0, or ${range}` : range,
     range: { min, max: max ?? Number.MAX_SAFE_INTEGER },
-    default: fallback,
+    default: defaultValue,
     schema: v.unknown().map(numberFromText).assert(isAllowed),
   })
 }
@@ -71,14 +71,17 @@ export function text(options: {
   })
 }
 
-export function choice<const Value extends string>(fallback: Value, choices: readonly Value[]): SettingDraft<Value> {
+export function choice<const Value extends string>(
+  defaultValue: Value,
+  choices: readonly Value[],
+): SettingDraft<Value> {
   const schema = v.union(...choices.map((value) => v.literal(value))) as v.Type<Value>
-  return draft({ kind: 'choice', allowed: `one of ${choices.join(', ')}`, default: fallback, schema })
+  return draft({ kind: 'choice', allowed: `one of ${choices.join(', ')}`, default: defaultValue, schema })
 }
 
-export function boolean(fallback: boolean): SettingDraft<boolean> {
+export function boolean(defaultValue: boolean): SettingDraft<boolean> {
   const schema = v.unknown().map(booleanFromText).chain(v.boolean())
-  return draft({ kind: 'boolean', allowed: 'true or false', default: fallback, schema })
+  return draft({ kind: 'boolean', allowed: 'true or false', default: defaultValue, schema })
 }
 
 function numberFromText(value: unknown): unknown {

@@ -4,6 +4,9 @@
  * docs/config.md is generated from it, and a test checks that the page is current. The environment variable of a
  * setting is `STRATALOG_` followed by its name in upper case, with `__` for each dot. Defaults for topic configs
  * (`topic.defaults.*`) come from topic-config.ts.
+ *
+ * A definition ends with its description. `.changeable(...)` marks a setting that can be changed while the broker runs;
+ * a setting with `.describe(...)` needs a restart.
  */
 import { HOST_PORT_PATTERN } from './host-port.ts'
 import { HTTP_SETTINGS, type HttpSettings } from './http-settings.ts'
@@ -157,13 +160,13 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
     pattern: HOST_PORT_LIST,
     allowed: 'HOST:PORT of one or more brokers, separated by commas, or empty',
   }).describe('Peer addresses of brokers in an existing cluster to join. Needed only at the first start.'),
-  'log.level': choice('info', ['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent']).changeable(
+  'log.level': choice('info', ['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent']).describeDynamic(
     "Minimum log level. Logs are JSON lines on standard error (pino's format).",
   ),
   'reflection.enabled': boolean(true).describe(
     'Enables gRPC reflection, so that tools such as grpcurl need no .proto files. Loaded on first use.',
   ),
-  'shutdown.grace.ms': integer({ default: 10_000, min: 0, max: HOUR_MS }).changeable(
+  'shutdown.grace.ms': integer({ default: 10_000, min: 0, max: HOUR_MS }).describeDynamic(
     'How long a shutdown waits for in-flight requests before it forcibly closes connections.',
   ),
   'produce.timeout.default.ms': integer({ default: 30_000, min: 1, max: HOUR_MS }).describe(
@@ -172,25 +175,25 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
   'produce.timeout.max.ms': integer({ default: 300_000, min: 1, max: HOUR_MS }).describe(
     'Maximum acknowledgement timeout that a producer can request; larger values are capped.',
   ),
-  'producer.id.expiration.ms': integer({ default: 24 * HOUR_MS, min: 1000 }).changeable(
+  'producer.id.expiration.ms': integer({ default: 24 * HOUR_MS, min: 1000 }).describeDynamic(
     "How long an idle producer's last sequence number is retained to detect duplicates.",
   ),
   'retention.check.ms': integer({ default: 60_000, min: 100, max: 24 * HOUR_MS }).describe(
     'Interval between checks for segments that retention can delete.',
   ),
-  'log.scrub.bytes.per.second': integer({ default: 10 * MIB, min: 0 }).changeable(
+  'log.scrub.bytes.per.second': integer({ default: 10 * MIB, min: 0 }).describeDynamic(
     'Read rate of the background scan for corrupt segments, across all partitions; 0 disables it. Corrupt data is rebuilt from other replicas.',
   ),
-  'log.scrub.interval.ms': integer({ default: 24 * HOUR_MS, min: 100 }).changeable(
+  'log.scrub.interval.ms': integer({ default: 24 * HOUR_MS, min: 100 }).describeDynamic(
     'Time from the end of one scan of a partition, or from its creation, to its next scan. After a start all non-empty partitions are due. The least recently scanned go first, and log.scrub.bytes.per.second can delay them.',
   ),
-  'log.cleaner.backoff.ms': integer({ default: 15_000, min: 100, max: HOUR_MS }).changeable(
+  'log.cleaner.backoff.ms': integer({ default: 15_000, min: 100, max: HOUR_MS }).describeDynamic(
     'Interval between checks for partitions that are due for compaction. Also the initial backoff after a failed compaction, which grows with each failure.',
   ),
-  'log.cleaner.io.max.bytes.per.second': integer({ default: 50 * MIB, min: 0 }).changeable(
+  'log.cleaner.io.max.bytes.per.second': integer({ default: 50 * MIB, min: 0 }).describeDynamic(
     'Maximum read and write rate of compaction, across all partitions; 0 for no limit.',
   ),
-  'log.cleaner.dedupe.buffer.size': integer({ default: 128 * MIB, min: MIB, max: 4096 * MIB }).changeable(
+  'log.cleaner.dedupe.buffer.size': integer({ default: 128 * MIB, min: MIB, max: 4096 * MIB }).describeDynamic(
     'Maximum memory for the keys of a compaction round, at 32 bytes per key, allocated on demand during the round. A partition with more new keys takes several rounds.',
   ),
   'open.files.max': integer({ default: 100_000, min: 16, max: 1_000_000 }).describe(
@@ -211,19 +214,19 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
   'follower.cache.drop': boolean(true).describe(
     'On Linux, a follower that writes 4 MiB/s or more to a non-compacted partition evicts all but the last 4 MiB from the page cache. This leaves more cache for consumers and makes writes cheaper. Disable it if replays or backups, which also read from followers, repeatedly read recent records. Embedded brokers evict nothing.',
   ),
-  'replication.catch.up.bytes.per.second': integer({ default: 100 * MIB, min: 0 }).changeable(
+  'replication.catch.up.bytes.per.second': integer({ default: 100 * MIB, min: 0 }).describeDynamic(
     'Maximum disk read rate for lagging replicas, across all partitions; 0 for no limit. Records still in memory do not count.',
   ),
-  'balance.moves.max': integer({ default: 4, min: 1, max: 1000 }).changeable(
+  'balance.moves.max': integer({ default: 4, min: 1, max: 1000 }).describeDynamic(
     'Maximum number of concurrent partition moves when the cluster balances itself.',
   ),
-  'balance.lost.broker.ms': integer({ default: HOUR_MS, min: MINUTE_MS, orZero: true }).changeable(
+  'balance.lost.broker.ms': integer({ default: HOUR_MS, min: MINUTE_MS, orZero: true }).describeDynamic(
     'How long a broker can be down before its replicas are re-created on other brokers; 0 for never. A value shorter than a restart or typical repair causes needless copying.',
   ),
-  'replay.bytes.per.second': integer({ default: 0, min: 0 }).changeable(
+  'replay.bytes.per.second': integer({ default: 0, min: 0 }).describeDynamic(
     'Maximum rate at which a broker serves reads marked as replays, across all partitions; 0 for no limit. Live consumers always have priority.',
   ),
-  'replay.beside.live.bytes.per.second': integer({ default: 32 * MIB, min: 0 }).changeable(
+  'replay.beside.live.bytes.per.second': integer({ default: 32 * MIB, min: 0 }).describeDynamic(
     'Maximum replay rate while the broker has live traffic: a write or a live read within the last second. 0 for no additional limit.',
   ),
   'disk.reserve.bytes': integer({ default: -1, min: -1 }).describe(
@@ -235,10 +238,10 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
   'limits.partition.producers.max': integer({ default: 10_000, min: 10, max: 10_000_000 }).describe(
     'Maximum number of idempotent producers tracked per partition. The longest idle one is evicted first.',
   ),
-  'limits.connections.max': integer({ default: 4096, min: 1, max: 1_000_000 }).changeable(
+  'limits.connections.max': integer({ default: 4096, min: 1, max: 1_000_000 }).describeDynamic(
     'Maximum number of client connections. Further connections are closed immediately.',
   ),
-  'limits.address.connections.max': integer({ default: 2048, min: 1, max: 1_000_000 }).changeable(
+  'limits.address.connections.max': integer({ default: 2048, min: 1, max: 1_000_000 }).describeDynamic(
     'Maximum number of connections per client address. Raise it if many clients share an address, such as behind a load balancer.',
   ),
   'limits.connection.streams.max': integer({ default: 256, min: 1, max: 100_000 }).describe(
@@ -247,19 +250,19 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
   'limits.message.bytes.max': integer({ default: 64 * MIB, min: 64 * KIB, max: 1024 * MIB }).describe(
     'Maximum gRPC message size; a larger message fails its call with RESOURCE_EXHAUSTED. Each call can buffer one partial message, so this size times the number of calls bounds the memory that hostile clients can occupy.',
   ),
-  'limits.produce.unanswered.bytes': integer({ default: 64 * MIB, min: 64 * KIB }).changeable(
+  'limits.produce.unanswered.bytes': integer({ default: 64 * MIB, min: 64 * KIB }).describeDynamic(
     'Maximum size of received but unacknowledged batches, across all connections. Above it the broker stops reading produce streams; each can still deliver one more message.',
   ),
-  'limits.produce.connection.unanswered.bytes': integer({ default: 16 * MIB, min: 64 * KIB }).changeable(
+  'limits.produce.connection.unanswered.bytes': integer({ default: 16 * MIB, min: 64 * KIB }).describeDynamic(
     'Like limits.produce.unanswered.bytes, but per connection.',
   ),
   'limits.fetch.credit.bytes.max': integer({ default: 16 * MIB, min: 64 * KIB }).describe(
     'Maximum outstanding fetch credit per consumer and partition. More is rejected with INVALID_REQUEST.',
   ),
-  'limits.fetch.outstanding.bytes': integer({ default: 64 * MIB, min: 64 * KIB }).changeable(
+  'limits.fetch.outstanding.bytes': integer({ default: 64 * MIB, min: 64 * KIB }).describeDynamic(
     'Memory for records being read or waiting to be sent, including copies, across all connections and protocols. Each read reserves its memory first. Above half of the limit responses shrink; at the limit readers queue. A batch larger than the limit is still delivered.',
   ),
-  'limits.fetch.connection.outstanding.bytes': integer({ default: 4 * MIB, min: 64 * KIB }).changeable(
+  'limits.fetch.connection.outstanding.bytes': integer({ default: 4 * MIB, min: 64 * KIB }).describeDynamic(
     'Unsent record bytes per connection at which its fetch streams and plain-record reads pause. Each stream can still have one message in flight, up to 1.5 times this size on a fast link.',
   ),
   'limits.fetch.handles.max': integer({ default: 10_000, min: 1, max: 1_000_000 }).describe(
@@ -296,49 +299,49 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
   'offsets.topic.checkpoint.bytes': integer({ default: 16 * MIB, min: 64 * KIB }).describe(
     'Once a partition of the offsets topic has grown by this much, and by four times the size of its group state, the leader appends a checkpoint and deletes older records.',
   ),
-  'offsets.retention.ms': integer({ default: 7 * 24 * HOUR_MS, min: 1000 }).changeable(
+  'offsets.retention.ms': integer({ default: 7 * 24 * HOUR_MS, min: 1000 }).describeDynamic(
     'How long the committed offsets of an empty group are retained.',
   ),
-  'group.assignor': choice('uniform', ['uniform', 'range']).changeable(
+  'group.assignor': choice('uniform', ['uniform', 'range']).describeDynamic(
     'Assignor for groups whose members specify none. `uniform` spreads partitions evenly across all topics with few moves; `range` assigns the same contiguous partitions of each topic.',
   ),
-  'group.heartbeat.interval.ms': integer({ default: 3000, min: 100, max: HOUR_MS }).changeable(
+  'group.heartbeat.interval.ms': integer({ default: 3000, min: 100, max: HOUR_MS }).describeDynamic(
     'Heartbeat interval of group members while assignments are stable.',
   ),
-  'group.session.timeout.ms': integer({ default: 45_000, min: 100, max: HOUR_MS }).changeable(
+  'group.session.timeout.ms': integer({ default: 45_000, min: 100, max: HOUR_MS }).describeDynamic(
     'Time without a heartbeat after which a member is removed, unless it specifies its own timeout. Clamped to group.min.session.timeout.ms and group.max.session.timeout.ms.',
   ),
-  'group.min.session.timeout.ms': integer({ default: 1000, min: 100, max: HOUR_MS }).changeable(
+  'group.min.session.timeout.ms': integer({ default: 1000, min: 100, max: HOUR_MS }).describeDynamic(
     'Minimum session timeout that a member can request.',
   ),
-  'group.max.session.timeout.ms': integer({ default: 1_800_000, min: 100, max: 24 * HOUR_MS }).changeable(
+  'group.max.session.timeout.ms': integer({ default: 1_800_000, min: 100, max: 24 * HOUR_MS }).describeDynamic(
     'Maximum session timeout that a member can request.',
   ),
-  'group.rebalance.timeout.ms': integer({ default: 60_000, min: 100, max: 24 * HOUR_MS }).changeable(
+  'group.rebalance.timeout.ms': integer({ default: 60_000, min: 100, max: 24 * HOUR_MS }).describeDynamic(
     'Time that a member has to release revoked partitions before it is removed, unless it specifies its own timeout.',
   ),
-  'group.max.size': integer({ default: 1000, min: 1, max: 100_000 }).changeable(
+  'group.max.size': integer({ default: 1000, min: 1, max: 100_000 }).describeDynamic(
     'Maximum number of members per group. Further joins fail with GROUP_MAX_SIZE_REACHED.',
   ),
-  'group.initial.rebalance.delay.ms': integer({ default: 3000, min: 0, max: HOUR_MS }).changeable(
+  'group.initial.rebalance.delay.ms': integer({ default: 3000, min: 0, max: HOUR_MS }).describeDynamic(
     'How long an empty classic Kafka group waits for more members before its first assignment. Higher values reduce rebalances when many members start together.',
   ),
-  'transaction.max.timeout.ms': integer({ default: HOUR_MS, min: 10_000, max: 2 ** 31 - 1 }).changeable(
+  'transaction.max.timeout.ms': integer({ default: HOUR_MS, min: 10_000, max: 2 ** 31 - 1 }).describeDynamic(
     "Maximum transaction timeout that a producer can request. An abandoned transaction blocks read_committed consumers until it times out. The default allows Flink's default of one hour; Kafka's is 15 minutes.",
   ),
-  'transactional.id.expiration.ms': integer({ default: 7 * 24 * HOUR_MS, min: 1000, max: 2 ** 31 - 1 }).changeable(
+  'transactional.id.expiration.ms': integer({ default: 7 * 24 * HOUR_MS, min: 1000, max: 2 ** 31 - 1 }).describeDynamic(
     'How long an unused transactional id is retained. A change applies to each id from its next use.',
   ),
   'queue.deliveries.durable': boolean(false).describe(
     'Whether each job delivery is persisted before the worker receives it, so that the attempt counts even if the broker crashes. Use it if a job can crash the broker, such as an embedded one. Adds one commit to delivery latency.',
   ),
-  'auto.create.topics.enable': boolean(true).changeable(
+  'auto.create.topics.enable': boolean(true).describeDynamic(
     'Whether a Kafka client that requests auto-creation, as most producers do, creates a missing topic. Other clients create topics explicitly.',
   ),
-  'topic.defaults.partition.count': integer({ default: 1, min: 1, max: 10_000 }).changeable(
+  'topic.defaults.partition.count': integer({ default: 1, min: 1, max: 10_000 }).describeDynamic(
     'Default partition count of new topics.',
   ),
-  'topic.defaults.replication.factor': integer({ default: 0, min: 0, max: 32 }).changeable(
+  'topic.defaults.replication.factor': integer({ default: 0, min: 0, max: 32 }).describeDynamic(
     'Default replication factor of new topics. 0 means 3, or the number of brokers that are up and accept replicas if that is lower.',
   ),
 }

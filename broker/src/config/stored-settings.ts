@@ -2,7 +2,7 @@
 import { nearestName, StratalogError } from '@stratalog/proto'
 import type { Feature } from './feature-levels.ts'
 import { DERIVED_SETTINGS } from './kafka-derived-settings.ts'
-import { inertBrokerSetting, isKafkaSecuritySetting, WIDER_RANGES } from './kafka-dynamic-settings.ts'
+import { isKafkaSecuritySetting, noEffectBrokerSetting, WIDER_KAFKA_RANGES } from './kafka-dynamic-settings.ts'
 import { kafkaSettingName, nativeSettingName } from './kafka-setting-names.ts'
 import { allSettings } from './load-config.ts'
 import type { Setting } from './setting.ts'
@@ -26,7 +26,7 @@ const DYNAMIC_FROM_LEVEL_3: ReadonlySet<string> = new Set([
   'transactional.id.expiration.ms',
 ])
 
-const SYNTAX: Partial<Record<Setting<unknown>['kind'], ValueType>> = { integer: int64(), boolean: BOOLEAN }
+const VALUE_TYPES_BY_KIND: Partial<Record<Setting<unknown>['kind'], ValueType>> = { integer: int64(), boolean: BOOLEAN }
 
 /**
  * Validates a change, resolves its Kafka aliases and normalizes its values. If the change is invalid, returns an
@@ -38,7 +38,7 @@ export function checkedChange({ set, unset }: SettingsChange): SettingsChange | 
   for (const [givenName, value] of [...Object.entries(set), ...unset.map((name) => [name, null] as const)]) {
     const name = nativeSettingName(givenName)
     const setting = table.get(name)
-    const type = setting === undefined ? inertBrokerSetting(name)?.type : dynamicType(name, setting)
+    const type = setting === undefined ? noEffectBrokerSetting(name)?.type : dynamicType(name, setting)
     if (type === undefined) return invalidConfig(givenName, unknownNameMessage(givenName, table))
     if (Object.hasOwn(normalizedChange.set, name) || normalizedChange.unset.includes(name))
       return invalidConfig(givenName, `${name} is changed twice`)
@@ -58,10 +58,10 @@ export function checkedChange({ set, unset }: SettingsChange): SettingsChange | 
 }
 
 function dynamicType(name: string, setting: Setting<unknown>): Pick<ValueType, 'allowed' | 'normalize'> {
-  const syntax = topicDefaultType(name) ?? SYNTAX[setting.kind]
+  const syntax = topicDefaultType(name) ?? VALUE_TYPES_BY_KIND[setting.kind]
   const normalize = (text: string): string | null => {
     const value = syntax?.normalize(text) ?? text
-    return setting.schema.try(value).ok ? value : (WIDER_RANGES.get(name)?.normalize(text) ?? null)
+    return setting.schema.try(value).ok ? value : (WIDER_KAFKA_RANGES.get(name)?.normalize(text) ?? null)
   }
   return { allowed: setting.allowed, normalize }
 }
@@ -80,12 +80,15 @@ export function storedValue(name: string, setting: Setting<unknown>, text: strin
   if (!setting.isChangeable) return undefined
   const parsed = setting.schema.try(text)
   if (parsed.ok) return parsed.value
-  const wider = WIDER_RANGES.get(name)?.normalize(text) ?? null
+  const wider = WIDER_KAFKA_RANGES.get(name)?.normalize(text) ?? null
   if (wider === null || setting.range === undefined) return undefined
   return Math.min(Math.max(Math.ceil(Number(wider)), setting.range.min), setting.range.max)
 }
 
-/** The features needed to store a valid value, apart from `broker-settings`, which every dynamic setting needs. */
+/**
+ * Returns the cluster features that must be enabled before this value can be stored. `value` must be valid. The result
+ * omits `broker-settings`, which every dynamic setting needs.
+ */
 export function brokerSettingFeatures(name: string, value: string): readonly Feature[] {
   if (name.startsWith(TOPIC_DEFAULTS_PREFIX))
     return topicConfigFeatures(name.slice(TOPIC_DEFAULTS_PREFIX.length), value)
@@ -96,10 +99,10 @@ export function brokerSettingFeatures(name: string, value: string): readonly Fea
 function unknownNameMessage(name: string, table: ReadonlyMap<string, unknown>): string {
   const source = DERIVED_SETTINGS.find(([derived]) => derived === name)?.[1]
   if (source !== undefined) return `${name} is read-only: it follows ${kafkaSettingName(source)}`
-  return `there is no setting ${name}${advice(name, table)}`
+  return `there is no setting ${name}${unknownNameHint(name, table)}`
 }
 
-function advice(name: string, table: ReadonlyMap<string, unknown>): string {
+function unknownNameHint(name: string, table: ReadonlyMap<string, unknown>): string {
   const nearest = nearestName(name, [...table.keys()])
   if (nearest !== null) return `; did you mean ${nearest}?`
   return isKafkaSecuritySetting(name) ? ': listeners, TLS and authentication are configured when a broker starts' : ''

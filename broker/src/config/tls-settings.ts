@@ -30,7 +30,7 @@ export const TLS_SETTINGS: { readonly [Name in keyof TlsSettings]: Setting<TlsSe
     default: '',
     pattern: { test: isRevocationText },
     allowed: `entries key:SHA256, serial:HEX[@ISSUER] or name:CN[@ISSUER]:SECONDS, separated by commas; at most ${REVOKED_CHARS_MAX} characters`,
-  }).changeable(
+  }).describeDynamic(
     "Client and broker certificates to reject on the client and peer ports, including on open connections. Manage it with `stratalog security revoke`. Dynamic changes are cluster-wide only; entries in a broker's own configuration also apply.",
   ),
   'ssl.principal.mapping.rules': text({ default: 'DEFAULT' }).describe(

@@ -1,4 +1,7 @@
-/** The topic configs that have an effect: type, range, default and documentation. Names and ranges are Kafka's. */
+/**
+ * Defines the type, range, default and documentation of each topic config that Stratalog implements. Other configs are
+ * stored but have no effect. Configs that also exist in Kafka have Kafka's names and ranges.
+ */
 import type { Feature } from './feature-levels.ts'
 import { INT64_MAX } from './kafka-values.ts'
 import type { PartitionConfig, QueueConfig } from './partition-config.ts'
@@ -6,7 +9,7 @@ import { decimal, int32, int64, listOf, oneOf, restricted, type ValueType } from
 
 /** The parsed configs of a topic. Integers beyond the safe range are capped at `Number.MAX_SAFE_INTEGER`. */
 export interface TopicConfig extends PartitionConfig, QueueConfig {
-  /** `flush.messages`. Its effect, like that of `flushMs`, is already reflected in `flushPolicy`. */
+  /** The value of `flush.messages`. Its effect, like that of `flushMs`, is already reflected in `flushPolicy`. */
   readonly flushMessages: number
   readonly flushMs: number
 }
@@ -39,9 +42,9 @@ function config(
   key: string,
   field: keyof TopicConfig,
   type: ValueType,
-  fallback: string,
+  defaultValue: string,
 ): { describe(documentation: string): TopicConfigKey } {
-  return { describe: (documentation) => ({ key, field, type, default: fallback, documentation }) }
+  return { describe: (documentation) => ({ key, field, type, default: defaultValue, documentation }) }
 }
 
 /** The topic configs that have an effect, in display order. */

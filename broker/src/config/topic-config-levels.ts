@@ -1,4 +1,7 @@
-/** The feature levels that topic configs and values require, and the handling of Kafka configs below level 3. */
+/**
+ * Determines which cluster features a topic config needs before it can be stored. Feature level 2 corresponds to
+ * release 0.2.0. Level 3 adds the feature `kafka-settings`, which allows more of Kafka's configs and values.
+ */
 import type { Feature, FeatureGate } from './feature-levels.ts'
 import { INTERNAL_SEGMENT_BYTES, MIN_INSYNC_REPLICAS } from './inert-topic-keys.ts'
 import { normalizeTopicConfigs, topicConfigKey } from './topic-config.ts'
@@ -52,7 +55,7 @@ export function storableChange(
   const values = normalizeTopicConfigs(set)
   if (gate.allows('kafka-settings')) return { set: values, unset }
   return {
-    set: new Map([...values].filter(([key, value]) => !isImplied(key, value, majority))),
+    set: new Map([...values].filter(([key, value]) => !isRedundant(key, value, majority))),
     unset: unset.filter((key) => !isLevel3Config(key)),
   }
 }
@@ -61,8 +64,8 @@ function isLevel3Config(key: string): boolean {
   return topicConfigKey(key)?.feature === 'kafka-settings'
 }
 
-/** Whether `key` is a level 3 config and `value` only states what applies without it. */
-function isImplied(key: string, value: string, majority: number): boolean {
+/** Whether `key` is a level 3 config, and setting it to `value` would have the same effect as leaving it unset. */
+function isRedundant(key: string, value: string, majority: number): boolean {
   if (key === MIN_INSYNC_REPLICAS) return /^[1-9]\d*$/.test(value) && Number(value) <= majority
   return key !== INTERNAL_SEGMENT_BYTES && isLevel3Config(key) && value === topicConfigKey(key)?.default
 }

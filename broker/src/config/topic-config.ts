@@ -10,7 +10,7 @@ export type { TopicConfig, TopicConfigKey }
 /** Topic config defaults from the broker's settings, by key. */
 export type TopicDefaults = Pick<ReadonlyMap<string, string>, 'get'>
 
-/** All topic configs, in display order. */
+/** All topic configs, in display order. *Inert* ones are accepted for compatibility with Kafka, but have no effect. */
 export const TOPIC_CONFIG_KEYS: readonly TopicConfigKey[] = [...EFFECTIVE_TOPIC_KEYS, ...INERT_TOPIC_KEYS]
 
 /** Prefix that turns a topic config key into the broker setting for its default. */
@@ -71,8 +71,8 @@ export function normalizeTopicConfigs(configs: Readonly<Record<string, string>>)
 }
 
 /**
- * Describes the configs in table order. The topic's value overrides the broker's, which overrides the default. Configs
- * without an effect are listed only if they are set.
+ * Describes the configs in display order. The topic's value overrides the broker's, which overrides the default.
+ * Configs without an effect are listed only if they are set.
  */
 export function describeTopicConfig(
   configs: ReadonlyMap<string, string>,
@@ -89,11 +89,12 @@ export function describeTopicConfig(
   })
 }
 
+/** Returns the text for {@link TopicConfigEntry.note}. */
 function noteOf(entry: TopicConfigKey, value: string, resolved: TopicConfig): string {
   if (entry.field === null) return 'no effect'
   const effective = resolved[entry.field]
-  const isAsSet = value === '' || effective === parseValue(entry, value)
-  return isAsSet ? '' : `in effect: ${effective}`
+  const isAppliedAsConfigured = value === '' || effective === parseValue(entry, value)
+  return isAppliedAsConfigured ? '' : `in effect: ${effective}`
 }
 
 /**

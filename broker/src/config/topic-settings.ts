@@ -8,7 +8,7 @@ export interface TopicSettingsInput {
   readonly configs: ReadonlyMap<string, string>
   /** The broker's settings, whose topic defaults apply where the topic has no value. */
   readonly brokerSettings: readonly DescribedSetting[]
-  /** Number of replicas that hold every acknowledged record. */
+  /** The size of a majority of the topic's replicas. This many replicas hold every acknowledged record. */
   readonly majority: number
 }
 

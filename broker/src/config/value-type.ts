@@ -70,7 +70,7 @@ export function listOf(allowed: string, normalizeItems: (items: string[]) => rea
   return { kind: 'text', kafkaType: 'list', allowed, choices: [], normalize }
 }
 
-/** The values of `type` whose normal form passes `isAllowed`. */
+/** Narrows `type` to the values whose normal form passes `isAllowed`. `allowed` describes those values. */
 export function restricted(type: ValueType, allowed: string, isAllowed: (value: string) => boolean): ValueType {
   const normalize = (text: string): string | null => {
     const value = type.normalize(text)

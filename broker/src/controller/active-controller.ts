@@ -1,10 +1,11 @@
 /**
- * Decides on commands while this broker leads the metadata log.
+ * Processes the commands that change cluster metadata, while this broker leads the metadata log.
  *
  * ```
  *  queue ─> decide on the image ─> append one batch ─> committed ─> applied ─> respond
  * ```
- * A *decision* turns a command and the metadata image into records, or into an error.
+ * The *image* is the metadata applied so far. A *decision* turns a command and the image into records, or into an
+ * error.
  *
  * Invariant: a decision is made only when the image contains every record that can be committed before the decision's
  * own records. That is the whole log as of this broker's election, plus everything that this broker has appended since.
@@ -27,7 +28,7 @@ import type { ControllerResponse } from './peer-requests.ts'
 export interface PendingCommand {
   readonly commandId: string
   readonly command: Command
-  /** Validates the command and returns its result without applying it. */
+  /** Whether to only validate the command and return its result, without applying it. */
   readonly validateOnly: boolean
   /** Response timeout in ms, above 0. */
   readonly timeoutMs: number
@@ -38,9 +39,9 @@ export interface PendingCommand {
 export interface ActiveControllerOptions {
   readonly metadataLog: MetadataLog
   readonly clock: Clock
-  readonly context: Omit<DecisionContext, 'comesWithoutStorage'>
+  readonly context: Omit<DecisionContext, 'hasLostStorage'>
   /** Queries the partition leaders, to refresh what `context.hasLeader` returns. */
-  readonly askLeaders: () => Promise<void>
+  readonly refreshLeaderReports: () => Promise<void>
 }
 
 /** Maximum number of pending commands. Further ones fail with OVERLOADED. */
@@ -65,10 +66,10 @@ interface QueuedCommand extends PendingCommand {
 }
 
 type Outcome =
-  | { readonly kind: 'answer'; readonly queued: QueuedCommand; readonly result: Decided }
+  | { readonly kind: 'answer'; readonly queued: QueuedCommand; readonly result: CommandResponseFields }
   | { readonly kind: 'error'; readonly queued: QueuedCommand; readonly error: StratalogError }
 
-type Decided = Pick<ControllerResponse, 'result' | 'topic'>
+type CommandResponseFields = Pick<ControllerResponse, 'result' | 'topic'>
 
 interface Decisions {
   readonly outcomes: readonly Outcome[]
@@ -79,10 +80,10 @@ interface Decisions {
 export class ActiveController {
   readonly #options: ActiveControllerOptions
   readonly #context: DecisionContext
-  readonly #refusedBrokers = new RejectedBrokers()
+  readonly #rejectedBrokers = new RejectedBrokers()
   readonly #stopListening: () => void
   #queue: QueuedCommand[] = []
-  /** Commands in the queue and those whose commit is awaited. */
+  /** All unfinished commands: queued, or waiting for their records to be committed. */
   readonly #pending = new Set<QueuedCommand>()
   #closed = false
   /** While the term is `leaderEpoch`, no decision is made until the image has reached `endOffset`. */
@@ -90,7 +91,7 @@ export class ActiveController {
 
   constructor(options: ActiveControllerOptions) {
     this.#options = options
-    this.#context = { ...options.context, comesWithoutStorage: (broker) => this.#refusedBrokers.has(broker) }
+    this.#context = { ...options.context, hasLostStorage: (broker) => this.#rejectedBrokers.has(broker) }
     this.#stopListening = options.metadataLog.onAdvance(() => this.#processQueue())
   }
 
@@ -104,9 +105,9 @@ export class ActiveController {
    */
   async submit(command: PendingCommand): Promise<ControllerResponse> {
     const { command: requested } = command
-    const { metadataLog, clock, askLeaders } = this.#options
+    const { metadataLog, clock, refreshLeaderReports } = this.#options
     if (requested.type === 'register-broker' && lacksStorage(metadataLog.image, requested.registration))
-      await askLeaders()
+      await refreshLeaderReports()
     if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
     if (this.#pending.size >= PENDING_COUNT_MAX) {
       throw new StratalogError('OVERLOADED', `${PENDING_COUNT_MAX} metadata changes are already pending`)
@@ -171,7 +172,7 @@ export class ActiveController {
     committed
       .then(async () => {
         invariant(position !== null, 'a committed batch has a log position')
-        await metadataLog.reached(position.endOffset)
+        await metadataLog.whenApplied(position.endOffset)
         completeCommands(outcomes, clusterId, position.endOffset)
       })
       .catch((error: unknown) => {
@@ -192,14 +193,14 @@ export class ActiveController {
       if (outcomes.length > 0 && !isBatchable) break
       this.#queue.shift()
       const decision = decideOnce(nextImage, queued.commandId, queued.command, this.#context)
-      this.#refusedBrokers.recordDecision(queued.command, decision, nextImage)
+      this.#rejectedBrokers.recordDecision(queued.command, decision, nextImage)
       if (decision instanceof StratalogError) {
         outcomes.push({ kind: 'error', queued, error: decision })
         continue
       }
-      const after = replay(nextImage, decision.records)
+      const imageAfterCommand = replay(nextImage, decision.records)
       if (queued.validateOnly) {
-        const topic = topicOf(after, decision.result['topicId'])
+        const topic = topicOf(imageAfterCommand, decision.result['topicId'])
         outcomes.push({ kind: 'answer', queued, result: { result: decision.result, topic } })
         continue
       }
@@ -210,7 +211,7 @@ export class ActiveController {
         outcomes.push({ kind: 'error', queued, error: new StratalogError('INVALID_REQUEST', text) })
         continue
       }
-      nextImage = after
+      nextImage = imageAfterCommand
       bytes += addedBytes
       // The user is stored with the command's last record, `command-executed`.
       records.push(
@@ -246,7 +247,7 @@ export function notController({ leaderId, leaderEpoch }: MetadataLog): Stratalog
   return new StratalogError('NOT_CONTROLLER', undefined, { leader: { leaderId, leaderEpoch, host: null, port: null } })
 }
 
-/** Errors of a replica that no longer leads. */
+/** Errors that mean that the local metadata replica is no longer the leader. */
 const LEADERSHIP_LOST_ERRORS: ReadonlySet<string> = new Set([
   'NOT_LEADER_OR_FOLLOWER',
   'LEADER_NOT_AVAILABLE',

@@ -17,7 +17,7 @@ class Cluster {
     isBrokerUp: () => true,
     isRunUp: () => false,
     hasLeader: () => true,
-    comesWithoutStorage: () => false,
+    hasLostStorage: () => false,
     featureLevelMaxOf: () => FEATURE_LEVEL_MAX,
     newTopicId: () => (++this.#serial).toString(16).padStart(32, '0'),
   }

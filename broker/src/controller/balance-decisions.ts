@@ -1,4 +1,7 @@
-/** Decisions on balancing: when a round begins and ends, and its steps. Pure. */
+/**
+ * The controller's decisions on cluster balancing, as pure functions from a command to metadata records. A balancing
+ * *round* lasts from a request until the cluster is balanced, and consists of partition moves.
+ */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { featureGate } from '../config/feature-levels.ts'
 import { replay } from '../metadata/apply-records.ts'
@@ -24,22 +27,22 @@ export function decidePauseBalancing(image: MetadataImage, { paused }: CommandOf
 /**
  * Starts the planned partition moves. Skips partitions that changed since the plan was made. Starts nothing if
  * balancing is paused or no round is in progress.
- * Result: startedCount.
+ * The command's result is `startedCount`.
  */
 export function decideBalancePartitions(
   image: MetadataImage,
   { steps }: CommandOf<'balance-partitions'>,
   context: DecisionContext,
 ): Decision {
-  const { isPaused, isUnderWay, kept } = image.balance
+  const { isPaused, isUnderWay: isInProgress, kept: excludedPartitions } = image.balance
   const records: MetadataRecord[] = []
   const moved = new Set<string>()
-  for (const { topic, partition, from, to } of isPaused || !isUnderWay ? [] : steps) {
+  for (const { topic, partition, from, to } of isPaused || !isInProgress ? [] : steps) {
     const topicImage = image.topicsByName.get(topic)
     const current = topicImage?.partitions[partition]
     if (topicImage === undefined || current === undefined || current.target !== null) continue
     const key = partitionKey({ topicId: topicImage.topicId, partition })
-    if (kept.has(key) || moved.has(key)) continue
+    if (excludedPartitions.has(key) || moved.has(key)) continue
     const isAsPlanned =
       current.replicas.length === from.length && current.replicas.every(({ brokerId }, i) => brokerId === from[i])
     if (!isAsPlanned) continue
@@ -75,13 +78,17 @@ export function decideManualMove(
   if (topicId === undefined || !image.balance.isUnderWay) return decision
   const partitionRef = { topicId, partition: command.partition }
   if (image.balance.kept.has(partitionKey(partitionRef))) return decision
-  const excluded = { type: 'balancing-excluded', ...partitionRef } as const
+  const exclusionRecord = { type: 'balancing-excluded', ...partitionRef } as const
   if (!isStratalogError(decision, 'REASSIGNMENT_IN_PROGRESS')) {
-    return decision instanceof StratalogError ? decision : accepted([...decision.records, excluded], decision.result)
+    return decision instanceof StratalogError
+      ? decision
+      : accepted([...decision.records, exclusionRecord], decision.result)
   }
-  const cancelled = { type: 'reassignment-cancelled', ...partitionRef } as const
-  const move = decideMovePartition(replay(image, [cancelled]), command, context)
-  return move instanceof StratalogError ? move : accepted([cancelled, ...move.records, excluded], move.result)
+  const cancellationRecord = { type: 'reassignment-cancelled', ...partitionRef } as const
+  const move = decideMovePartition(replay(image, [cancellationRecord]), command, context)
+  return move instanceof StratalogError
+    ? move
+    : accepted([cancellationRecord, ...move.records, exclusionRecord], move.result)
 }
 
 /**

@@ -1,4 +1,7 @@
-/** Decisions on brokers: registration, maintenance, decommissioning. Pure. */
+/**
+ * The controller's decisions on registering, draining and decommissioning brokers. Each `decide…` function is pure: it
+ * returns an error, or the metadata records to write and the command's result, whose fields are listed after "Result:".
+ */
 import { StratalogError } from '@stratalog/proto'
 import { FEATURE_LEVEL_MAX, FEATURE_LEVEL_UNREPORTED } from '../config/feature-levels.ts'
 import {
@@ -7,7 +10,7 @@ import {
   type MetadataImage,
   type PartitionImage,
   replicaOfPartition,
-  replicaOn,
+  replicaOnBroker,
   type TopicImage,
 } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
@@ -24,10 +27,10 @@ import {
   MOVE_COUNT_MAX,
   quorumOf,
 } from './commands.ts'
-import { checkJoining } from './feature-decisions.ts'
+import { checkJoiningFeatureLevel } from './feature-decisions.ts'
 import { checkLostStorage } from './lost-storage.ts'
-import { targetOf } from './move-decisions.ts'
-import { ReplicaPlacer, takesReplicas } from './placement.ts'
+import { targetReplicasOf } from './move-decisions.ts'
+import { acceptsNewReplicas, ReplicaPlacer } from './placement.ts'
 
 /** Maximum number of partitions listed in an error. */
 const LISTED_COUNT_MAX = 3
@@ -66,7 +69,7 @@ const FORMER_RUN_COUNT_MAX = 100
  * ```
  * (1) Rejected with DUPLICATE_BROKER_REGISTRATION while the last registered run is still up.
  *
- * Lost storage is accepted only if the other brokers can replace it: see {@link checkLostStorage}.
+ * A broker with lost storage is accepted only if the others can restore its data: see {@link checkLostStorage}.
  * Before any of this, a broker that does not support the cluster's feature level is rejected with INVALID_REQUEST.
  */
 export function decideRegisterBroker(
@@ -80,14 +83,14 @@ export function decideRegisterBroker(
   if (error !== null) return error
   if (image.clusterId === null) return new StratalogError('LEADER_NOT_AVAILABLE', 'the cluster is not founded yet')
   if (clusterId !== null && clusterId !== image.clusterId) return clusterIdMismatchError(image.clusterId, clusterId)
-  const featureLevelError = checkJoining(image, brokerId, featureLevelMax)
+  const featureLevelError = checkJoiningFeatureLevel(image, brokerId, featureLevelMax)
   if (featureLevelError !== null) return featureLevelError
   if (isRemovedDirectory(image, directoryId)) {
     const text = `broker ${brokerId} presents data directory ${directoryId}, whose broker was decommissioned`
     return new StratalogError('BROKER_DECOMMISSIONED', text)
   }
   const known = image.brokers.get(brokerId)
-  if (known === undefined) return withBalancing(acceptRegistration(null, registration, false), image)
+  if (known === undefined) return withRebalanceRequest(acceptRegistration(null, registration, false), image)
   if (known.formerRuns.includes(runs.at(-1)!)) {
     const text = `broker ${brokerId} has been started again since this registration was sent`
     return new StratalogError('DUPLICATE_BROKER_REGISTRATION', text)
@@ -129,8 +132,8 @@ export function decideDrainBroker(
 /**
  * Decides on decommissioning a broker, or on cancelling that.
  *
- * The first partitions start to move immediately; {@link decideMaybeRemoveBroker} moves the rest. Result:
- * remainingCount.
+ * The first partitions start to move immediately; {@link decideMaybeRemoveBroker} moves the rest.
+ * Result: remainingCount, the number of partitions that still have a replica on the broker.
  */
 export function decideDecommissionBroker(
   image: MetadataImage,
@@ -139,7 +142,7 @@ export function decideDecommissionBroker(
 ): Decision {
   const broker = findBroker(image, brokerId)
   if (broker instanceof StratalogError) return broker
-  const remainingCount = replicaCount(image, brokerId)
+  const remainingCount = partitionCountOn(image, brokerId)
   if (broker.isDecommissioning === decommissioning) return accepted([], { remainingCount })
   const record: MetadataRecord = { type: 'broker-decommissioned', brokerId, decommissioning }
   if (!decommissioning) return accepted([record, ...cancelMovesOffBroker(image, brokerId)], { remainingCount })
@@ -160,7 +163,7 @@ export function decideMaybeRemoveBroker(
   const broker = findBroker(image, brokerId)
   if (broker instanceof StratalogError) return broker
   if (!broker.isDecommissioning) return invalid(`broker ${brokerId} is not being decommissioned`)
-  const remainingCount = replicaCount(image, brokerId)
+  const remainingCount = partitionCountOn(image, brokerId)
   const controllerRecords = replaceController(image, brokerId, context)
   if (remainingCount > 0) {
     return accepted([...controllerRecords, ...movesOffBroker(image, brokerId, context)], {
@@ -170,13 +173,16 @@ export function decideMaybeRemoveBroker(
   }
   // The old controller's vote may be needed to remove it from the metadata quorum. The broker is therefore removed from
   // the cluster in a later step.
-  if (replicaOn(image.controllers, brokerId) !== undefined) {
+  if (replicaOnBroker(image.controllers, brokerId) !== undefined) {
     return accepted(controllerRecords, { removed: false, remainingCount })
   }
-  return withBalancing(accepted([{ type: 'broker-removed', brokerId }], { removed: true, remainingCount }), image)
+  return withRebalanceRequest(
+    accepted([{ type: 'broker-removed', brokerId }], { removed: true, remainingCount }),
+    image,
+  )
 }
 
-function withBalancing({ records, result }: Accepted, image: MetadataImage): Decision {
+function withRebalanceRequest({ records, result }: Accepted, image: MetadataImage): Decision {
   return accepted([...records, ...balancingAfterChange(image)], result)
 }
 
@@ -226,7 +232,7 @@ function acceptRepeatedRegistration(known: BrokerImage, registration: BrokerRegi
 
 /** Returns all replicas on a broker. For a controller, this includes its replica of the metadata log. */
 function replicasOn(image: MetadataImage, brokerId: number): ReplicaId[] {
-  const controller = replicaOn(image.controllers, brokerId)
+  const controller = replicaOnBroker(image.controllers, brokerId)
   const found = controller === undefined ? [] : [controller]
   for (const [, { replicas, target }] of partitionsOf(image)) {
     found.push(...[...replicas, ...(target ?? [])].filter((replica) => replica.brokerId === brokerId))
@@ -235,7 +241,7 @@ function replicasOn(image: MetadataImage, brokerId: number): ReplicaId[] {
 }
 
 /** Counts the partitions with a current or target replica on the broker. */
-function replicaCount(image: MetadataImage, brokerId: number): number {
+function partitionCountOn(image: MetadataImage, brokerId: number): number {
   let count = 0
   for (const [, partition] of partitionsOf(image)) {
     if (replicaOfPartition(partition, brokerId) !== undefined) count++
@@ -261,16 +267,17 @@ export function checkQuorums(
   isRemaining: (replica: ReplicaId) => boolean,
   event: string,
 ): StratalogError | null {
-  const lost: string[] = []
+  const namesWithoutQuorum: string[] = []
   const check = (name: string, replicas: readonly ReplicaId[]): void => {
-    if (replicaOn(replicas, brokerId) === undefined) return
-    if (replicas.filter(isRemaining).length < quorumOf(replicas.length)) lost.push(name)
+    if (replicaOnBroker(replicas, brokerId) === undefined) return
+    if (replicas.filter(isRemaining).length < quorumOf(replicas.length)) namesWithoutQuorum.push(name)
   }
   check('the controllers', image.controllers)
   for (const [{ name }, { partition, replicas }] of partitionsOf(image)) check(`${name}-${partition}`, replicas)
-  if (lost.length === 0) return null
-  const more = lost.length > LISTED_COUNT_MAX ? ` and ${lost.length - LISTED_COUNT_MAX} more` : ''
-  const text = `when ${event}, quorum would be lost for ${lost.slice(0, LISTED_COUNT_MAX).join(', ')}${more}`
+  if (namesWithoutQuorum.length === 0) return null
+  const more =
+    namesWithoutQuorum.length > LISTED_COUNT_MAX ? ` and ${namesWithoutQuorum.length - LISTED_COUNT_MAX} more` : ''
+  const text = `when ${event}, quorum would be lost for ${namesWithoutQuorum.slice(0, LISTED_COUNT_MAX).join(', ')}${more}`
   return new StratalogError('QUORUM_WOULD_BE_LOST', text)
 }
 
@@ -285,7 +292,7 @@ function checkDecommission(image: MetadataImage, brokerId: number, context: Deci
     return broker !== undefined && context.isBrokerUp(broker)
   }
   const quorumError =
-    checkOnlyReplicas(image, brokerId, isUp) ??
+    checkNoSoleReplicaDown(image, brokerId, isUp) ??
     checkQuorums(image, brokerId, isUp, `broker ${brokerId} is decommissioned`)
   if (quorumError !== null) return quorumError
   const placer = placerWithout(image, brokerId, context)
@@ -299,7 +306,7 @@ function checkDecommission(image: MetadataImage, brokerId: number, context: Deci
 }
 
 /** An error if the broker is down and has the only replica of a partition. */
-function checkOnlyReplicas(
+function checkNoSoleReplicaDown(
   image: MetadataImage,
   brokerId: number,
   isUp: (replica: ReplicaId) => boolean,
@@ -337,7 +344,7 @@ function movesOffBroker(image: MetadataImage, brokerId: number, context: Decisio
     if (!brokerIds.includes(brokerId) || !placer.canReplace(brokerIds, brokerId)) continue
     if (currentTopic !== topic) placer.beginTopic(topic)
     currentTopic = topic
-    const target = targetOf(partition, placer.replace(brokerIds, brokerId))
+    const target = targetReplicasOf(partition, placer.replace(brokerIds, brokerId))
     if (target instanceof StratalogError) continue
     const { topicId } = topic
     records.push({ type: 'partition-reassigned', topicId, partition: partition.partition, target })
@@ -350,7 +357,9 @@ function cancelMovesOffBroker(image: MetadataImage, brokerId: number): MetadataR
   const records: MetadataRecord[] = []
   for (const [{ topicId }, { partition, replicas, target }] of partitionsOf(image)) {
     const isMovingAway =
-      target !== null && replicaOn(replicas, brokerId) !== undefined && replicaOn(target, brokerId) === undefined
+      target !== null &&
+      replicaOnBroker(replicas, brokerId) !== undefined &&
+      replicaOnBroker(target, brokerId) === undefined
     if (isMovingAway) records.push({ type: 'reassignment-cancelled', topicId, partition })
   }
   return records
@@ -362,13 +371,13 @@ function cancelMovesOffBroker(image: MetadataImage, brokerId: number): MetadataR
  */
 function replaceController(image: MetadataImage, brokerId: number, { isBrokerUp }: DecisionContext): MetadataRecord[] {
   const { controllers, brokers } = image
-  if (replicaOn(controllers, brokerId) === undefined) return []
+  if (replicaOnBroker(controllers, brokerId) === undefined) return []
   const others = controllers.filter((replica) => replica.brokerId !== brokerId)
   const racks = new Set(others.map((replica) => brokers.get(replica.brokerId)?.rack ?? ''))
   const rackPenalty = ({ rack }: BrokerImage): number => (rack !== '' && racks.has(rack) ? 1 : 0)
   const [successor] = [...brokers.values()]
-    .filter((broker) => replicaOn(controllers, broker.brokerId) === undefined)
-    .filter((broker) => takesReplicas(broker) && isBrokerUp(broker))
+    .filter((broker) => replicaOnBroker(controllers, broker.brokerId) === undefined)
+    .filter((broker) => acceptsNewReplicas(broker) && isBrokerUp(broker))
     .sort((left, right) => rackPenalty(left) - rackPenalty(right) || left.brokerId - right.brokerId)
   if (successor === undefined) return others.length === 0 ? [] : [{ type: 'controllers-changed', controllers: others }]
   const controller = { brokerId: successor.brokerId, generation: successor.metadataGeneration }

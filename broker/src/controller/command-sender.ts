@@ -11,10 +11,10 @@ import type { Clock } from '../runtime/clock.ts'
 import { type ActiveController, notController, type PendingCommand } from './active-controller.ts'
 import { topicOf } from './commands.ts'
 import {
-  CONTROLLER,
+  adaptCommandToReceiver,
+  CONTROLLER_REQUEST,
   type ControllerRequest,
   type ControllerResponse,
-  commandFor,
   supportsUserField,
 } from './peer-requests.ts'
 
@@ -55,7 +55,7 @@ export class CommandSender {
   #lastLeadership: string
   #closed = false
 
-  /** @param activeController decides while this broker leads the metadata log. */
+  /** @param activeController handles the commands locally while this broker leads the metadata log. */
   constructor(options: CommandSenderOptions, activeController: ActiveController) {
     this.#options = options
     this.#activeController = activeController
@@ -66,8 +66,8 @@ export class CommandSender {
   /**
    * Sends a command and resolves once this broker has applied it.
    *
-   * Errors: any error of the command's decision; NOT_CONTROLLER, BROKER_NOT_AVAILABLE or REQUEST_TIMED_OUT at the
-   * deadline; SHUTTING_DOWN.
+   * Errors: any error with which the controller rejects the command; NOT_CONTROLLER, BROKER_NOT_AVAILABLE or
+   * REQUEST_TIMED_OUT at the deadline; SHUTTING_DOWN.
    */
   async send(command: PendingCommand): Promise<ControllerResponse> {
     if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
@@ -109,10 +109,15 @@ export class CommandSender {
     const { leaderId } = metadataLog
     if (leaderId === null || leaderId === brokerId) throw notController(metadataLog)
     const featureLevelMax = featureLevelMaxOf(leaderId)
-    const command = commandFor(leaderId, featureLevelMax, request.command)
+    const command = adaptCommandToReceiver(leaderId, featureLevelMax, request.command)
     const { user, ...withoutUser } = request
     const withUser = user !== undefined && supportsUserField(featureLevelMax) ? { ...withoutUser, user } : withoutUser
-    return await requests.send(leaderId, CONTROLLER, { ...withUser, command, mayForward: false }, request.timeoutMs)
+    return await requests.send(
+      leaderId,
+      CONTROLLER_REQUEST,
+      { ...withUser, command, mayForward: false },
+      request.timeoutMs,
+    )
   }
 
   /** Stops sending. Commands in flight fail with SHUTTING_DOWN but may still take effect. */
@@ -131,7 +136,7 @@ export class CommandSender {
     const { commandId, command, validateOnly, user } = pending
     if (command.type === 'found-cluster') throw notController(metadataLog)
     // Limit each attempt, because an unresponsive broker may have lost its leadership meanwhile.
-    const timeoutMs = Math.max(1, Math.min(remainingMs, CONTROLLER.timeoutMs))
+    const timeoutMs = Math.max(1, Math.min(remainingMs, CONTROLLER_REQUEST.timeoutMs))
     return await this.forward({ commandId, command, validateOnly, timeoutMs, mayForward: true, user })
   }
 
@@ -143,13 +148,13 @@ export class CommandSender {
     const { metadataLog, clock } = this.#options
     const { promise, resolve, reject } = withResolvers<void>()
     const cancel = clock.schedule(Math.max(1, remainingMs), () => {
-      // Opening thousands of partitions takes time. The change is committed, and clients can query which ones have
-      // leaders.
+      // Succeed even if the replicas are not open yet, because opening thousands of them takes time. The change is
+      // committed, and clients can query which partitions have leaders.
       if (metadataLog.image.metadataOffset >= metadataOffset) resolve()
-      else reject(notApplied(metadataOffset))
+      else reject(notAppliedError(metadataOffset))
     })
     metadataLog
-      .reached(metadataOffset)
+      .whenApplied(metadataOffset)
       .then(() => (topic === null ? undefined : metadataLog.whenTopicApplied(topic)))
       .then(resolve, reject)
     try {
@@ -189,7 +194,7 @@ function leadershipOf({ isLeader, leaderId, leaderEpoch }: MetadataLog): string 
   return `${leaderEpoch} ${leaderId} ${isLeader}`
 }
 
-function notApplied(metadataOffset: number): StratalogError {
+function notAppliedError(metadataOffset: number): StratalogError {
   const text = `the change is committed, but this broker has not applied the metadata up to offset ${metadataOffset} yet`
   return new StratalogError('REQUEST_TIMED_OUT', text)
 }

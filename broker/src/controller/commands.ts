@@ -1,8 +1,8 @@
 /**
  * The commands of the active controller, and helpers that its decisions share.
  *
- * A decision turns a command and the image into records and a result, or into an error (decide.ts). Commands travel
- * between brokers as JSON (peer-requests.ts), so they are plain data.
+ * A decision turns a command and the image (the current metadata) into records and a result, or into an error
+ * (decide.ts). Commands travel between brokers as JSON (peer-requests.ts), so they are plain data.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { BrokerImage, MetadataImage, PartitionImage, TopicImage } from '../metadata/metadata-image.ts'
@@ -45,7 +45,7 @@ export interface AlterTopicConfigCommand {
 /** The registration that a broker sends at startup. */
 export interface BrokerRegistration {
   readonly brokerId: number
-  /** Null while it belongs to no cluster. */
+  /** Null while the broker belongs to no cluster. */
   readonly clusterId: string | null
   /** The address advertised to clients. */
   readonly host: string
@@ -54,11 +54,11 @@ export interface BrokerRegistration {
   /** The address advertised to brokers. */
   readonly peerHost: string
   readonly peerPort: number
-  /** Identifies its data directory. A wiped directory has a new id. */
+  /** Identifies the broker's data directory. A wiped directory has a new id. */
   readonly directoryId: string
   /**
-   * Ids of the recent runs (process starts) on this directory, the current run last. Never empty, and the same in every
-   * retry.
+   * Ids of the recent runs (process starts) on this directory, with the current run last. The list is never empty, and
+   * is the same in every retry of the registration.
    */
   readonly runs: readonly string[]
 }
@@ -114,7 +114,8 @@ export type Command =
       readonly type: 'register-broker'
       readonly registration: BrokerRegistration
       /**
-       * The highest feature level that the broker supports. Omitted if release 0.1.0 forwards or decides the command.
+       * The highest feature level that the broker supports. Omitted if a broker of release 0.1.0 forwards or decides
+       * the command.
        */
       readonly featureLevelMax?: number | undefined
     }
@@ -146,7 +147,7 @@ export type Command =
       readonly target: readonly ReplicaId[]
     }
   | {
-      /** Replaces a lost replica by an empty one of the next generation. */
+      /** Replaces a replica that lost its data with an empty replica, which has the next generation number. */
       readonly type: 'renew-replica'
       readonly topicId: string
       readonly partition: number
@@ -157,9 +158,12 @@ export type Command =
   | { readonly type: 'request-balancing' }
   | { readonly type: 'pause-balancing'; readonly paused: boolean }
   | { readonly type: 'balance-partitions'; readonly steps: readonly PartitionStep[] }
-  /** Ends a balancing round. `requestCount` is the image's value when the cluster was found to be balanced. */
+  /**
+   * Ends a balancing round. `requestCount` is the number of balancing requests in the image at the time when the
+   * cluster was found to be balanced.
+   */
   | { readonly type: 'complete-balancing'; readonly requestCount: number }
-  /** Sets dynamic settings of one broker or of all, and resets others to their startup values. */
+  /** Sets dynamic settings of one broker or of all brokers, and resets those in `unset` to their startup values. */
   | {
       readonly type: 'change-broker-settings'
       readonly broker: number | 'all'
@@ -194,7 +198,8 @@ export function topicOf(command: Command): string | null {
 
 export interface DecisionContext {
   /**
-   * Whether the registered process is up, as far as the controller knows. Always true for the controller's own broker.
+   * Whether the process that made this registration is up, as far as the controller knows. Always true for the
+   * controller's own broker.
    */
   readonly isBrokerUp: (broker: BrokerImage) => boolean
   /**
@@ -205,7 +210,7 @@ export interface DecisionContext {
   /** Whether the partition's leader reports a majority of voters, not counting `withoutBrokerId`. */
   readonly hasLeader: (topicId: string, partition: number, withoutBrokerId: number) => boolean
   /** Whether the broker has tried to register without its previous storage since its last registration. */
-  readonly comesWithoutStorage: (broker: BrokerImage) => boolean
+  readonly hasLostStorage: (broker: BrokerImage) => boolean
   /** The highest feature level that the registered process supports; null while it is down. */
   readonly featureLevelMaxOf: (broker: BrokerImage) => number | null
   /** Returns a new, unique id of 32 hexadecimal digits. */

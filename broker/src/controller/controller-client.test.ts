@@ -113,12 +113,12 @@ test('many commands share few batches, and each gets its own response', async ()
 
 test('the queue of commands is bounded, and an overload passes', async () => {
   const cluster = await ControllerCluster.bootstrapped([1])
-  cluster.log.holdsCommits = true
+  cluster.log.commitsManually = true
   const names = Array.from({ length: 1001 }, (_, i) => `topic-${i}`)
   const results = names.map((name) => cluster.controller(1).createTopic(command(name)))
   await settled()
   assert.deepEqual([...cluster.controller(1).image.topicsByName.keys()], [])
-  cluster.log.holdsCommits = false
+  cluster.log.commitsManually = false
   cluster.log.commit()
   await cluster.runUntilSettled(Promise.all(results))
   assert.equal(cluster.controller(1).image.topicsByName.size, names.length)

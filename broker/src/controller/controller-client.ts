@@ -31,7 +31,7 @@ import type { ControllerRequest, ControllerResponse } from './peer-requests.ts'
 
 export interface ControllerClientOptions
   extends CommandSenderOptions,
-    Pick<ActiveControllerOptions, 'askLeaders'>,
+    Pick<ActiveControllerOptions, 'refreshLeaderReports'>,
     Pick<DecisionContext, 'isBrokerUp' | 'isRunUp' | 'hasLeader'> {
   readonly randomBytes: (count: number) => Buffer
 }
@@ -45,7 +45,7 @@ export interface RegistrationResponse {
   readonly clusterId: string
   /** End of the metadata log that contains the registration. */
   readonly metadataOffset: number
-  /** Generation of the broker's replica of the metadata log. */
+  /** Generation of the broker's replica of the metadata log. A generation increases when a replica is rebuilt. */
   readonly metadataGeneration: number
   /** Whether the broker's replicas were given a new generation, which invalidates the data on its disk. */
   readonly storageLost: boolean
@@ -60,7 +60,7 @@ const COMMAND_TIMEOUT_MS = 15_000
 /** Maximum length of a recorded user name, the same as in the audit log. */
 const USER_CHARS_MAX = 256
 /** Format of client-supplied command ids. */
-const COMMAND_ID = /^[\w-]{8,64}$/
+const COMMAND_ID_PATTERN = /^[\w-]{8,64}$/
 
 export class ControllerClient {
   readonly #metadataLog: MetadataLog
@@ -69,7 +69,7 @@ export class ControllerClient {
   readonly #sender: CommandSender
   /** Producer ids that this broker has reserved but not issued: [next, end). The rest of a block is lost on restart. */
   #producerIds = { next: 0, end: 0 }
-  /** The reservation in flight, shared by all waiting callers. */
+  /** The request in flight for the next block of producer ids, shared by all waiting callers. */
   #reservation: Promise<void> | null = null
   #closed = false
   /** The user to whom new changes are attributed; see {@link changeAs}. */
@@ -118,7 +118,7 @@ export class ControllerClient {
     }
   }
 
-  /** Reads batches of the metadata log; see MetadataLog.readBack. */
+  /** Reads raw batches of the metadata log; see {@link MetadataLog.readRaw}. */
   readBack(offset: number, maxBytes: number): Promise<LogRead> {
     return this.#metadataLog.readRaw(offset, maxBytes)
   }
@@ -129,20 +129,20 @@ export class ControllerClient {
   }
 
   /**
-   * Writes the cluster's first records. Call it only on the leader of the metadata log, while `image.clusterId` is
-   * null. Idempotent. Errors: INCONSISTENT_CLUSTER_ID, INVALID_REQUEST, NOT_CONTROLLER.
+   * Bootstraps the cluster by writing its first records. Call it only on the leader of the metadata log, while
+   * `image.clusterId` is null. Idempotent. Errors: INCONSISTENT_CLUSTER_ID, INVALID_REQUEST, NOT_CONTROLLER.
    */
   async foundCluster(founding: {
     readonly clusterId: string
     readonly controllers: readonly ReplicaId[]
-    /** A level that all controllers support. */
+    /** A feature level that all controllers support. */
     readonly featureLevel: number
   }): Promise<void> {
     await this.#execute({ type: 'found-cluster', ...founding })
   }
 
   /**
-   * Registers a starting broker, local or remote. A retry writes nothing.
+   * Registers a starting broker, local or remote. Idempotent: a repeated request writes no further record.
    *
    * Errors: INCONSISTENT_CLUSTER_ID, DUPLICATE_BROKER_REGISTRATION, BROKER_DECOMMISSIONED; INVALID_REQUEST, also for a
    * broker that does not support the cluster's feature level.
@@ -312,7 +312,7 @@ export class ControllerClient {
   }
 
   /**
-   * Records that a partition's Raft group has reached `target`.
+   * Records that a partition's Raft group now consists of the `target` replicas.
    * @returns false if the target has changed.
    */
   async completeReassignment(topicId: string, partition: number, target: readonly ReplicaId[]): Promise<boolean> {
@@ -321,7 +321,8 @@ export class ControllerClient {
   }
 
   /**
-   * Replaces a lost replica, including one of the metadata log, by an empty one of the next generation. Idempotent.
+   * Replaces a lost replica of a partition or of the metadata log with an empty replica of the next generation.
+   * Idempotent.
    *
    * @returns the current generation.
    * Errors: UNKNOWN_TOPIC_ID, REPLICA_NOT_AVAILABLE, INVALID_REQUEST; PARTITION_DAMAGED for the only replica.
@@ -379,7 +380,7 @@ export class ControllerClient {
 
   /**
    * Ends the balancing round, unless another round was requested in the meantime.
-   * @param requestCount the image's request count at the time when the cluster was found to be balanced.
+   * @param requestCount the number of balancing requests in the image when the cluster was found to be balanced.
    */
   async completeBalancing(requestCount: number): Promise<void> {
     await this.#execute({ type: 'complete-balancing', requestCount })
@@ -425,16 +426,17 @@ export class ControllerClient {
 
   /**
    * Sends a command to the active controller.
-   * @param givenId the command id of a client that may retry; empty to generate one.
+   * @param clientCommandId a command id that the client supplied, so that its retries take effect once; empty to
+   * generate one.
    */
-  async #execute(command: Command, validateOnly = false, givenId = ''): Promise<ControllerResponse> {
+  async #execute(command: Command, validateOnly = false, clientCommandId = ''): Promise<ControllerResponse> {
     const user = this.#user
     if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
-    if (givenId !== '' && !COMMAND_ID.test(givenId)) {
-      const text = `command_id is ${JSON.stringify(givenId.slice(0, 80))}; it must be 8 to 64 letters, digits, - or _`
+    if (clientCommandId !== '' && !COMMAND_ID_PATTERN.test(clientCommandId)) {
+      const text = `command_id is ${JSON.stringify(clientCommandId.slice(0, 80))}; it must be 8 to 64 letters, digits, - or _`
       throw new StratalogError('INVALID_REQUEST', text, { metadata: { field: 'command_id' } })
     }
-    const commandId = givenId === '' ? this.#randomBytes(12).toString('hex') : givenId
+    const commandId = clientCommandId === '' ? this.#randomBytes(12).toString('hex') : clientCommandId
     return this.#sender.send({ commandId, command, validateOnly, timeoutMs: COMMAND_TIMEOUT_MS, user })
   }
 

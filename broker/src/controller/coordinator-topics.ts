@@ -1,4 +1,7 @@
-/** Decisions that create the coordinators' internal topics and add replicas as brokers become available. Pure. */
+/**
+ * Controller decisions that create the internal topics of the group and transaction coordinators, and add replicas to
+ * them as brokers become available. The functions return metadata records and have no side effects.
+ */
 import { StratalogError } from '@stratalog/proto'
 import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
@@ -9,7 +12,7 @@ import {
   TRANSACTIONS_TOPIC_CONFIGS,
 } from '../metadata/transactions-topic.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext } from './commands.ts'
-import { targetOf } from './move-decisions.ts'
+import { targetReplicasOf } from './move-decisions.ts'
 import { ReplicaPlacer } from './placement.ts'
 import { checkPartitionCount, placedPartitions } from './topic-decisions.ts'
 
@@ -36,7 +39,10 @@ export function decideEnsureTransactionsTopic(
   return ensureTopic(image, { name: TRANSACTIONS_TOPIC, partitionCount, configs: TRANSACTIONS_TOPIC_CONFIGS }, context)
 }
 
-/** Creates the topic or adds its missing replicas. Writes no records if nothing is missing. Result: topicId. */
+/**
+ * Creates the topic or adds its missing replicas. The decision has no records if nothing is missing. Its result
+ * contains the `topicId`.
+ */
 function ensureTopic(
   image: MetadataImage,
   { name, partitionCount, configs }: CoordinatorTopic,
@@ -73,8 +79,8 @@ function addMissingReplicas(topic: TopicImage, replicationFactor: number, placer
     const { replicas, target } = partition
     const missingCount = replicationFactor - replicas.length
     if (target !== null || missingCount <= 0) return []
-    const present = replicas.map(({ brokerId }) => brokerId)
-    const newTarget = targetOf(partition, placer.addReplicas(present, missingCount))
+    const currentBrokerIds = replicas.map(({ brokerId }) => brokerId)
+    const newTarget = targetReplicasOf(partition, placer.addReplicas(currentBrokerIds, missingCount))
     if (newTarget instanceof StratalogError) return []
     return [{ type: 'partition-reassigned' as const, topicId, partition: partition.partition, target: newTarget }]
   })

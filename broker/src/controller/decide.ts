@@ -1,8 +1,9 @@
 /**
- * Decides on one command, and returns either records and a result, or an error. Pure.
+ * Evaluates one controller command against the metadata image. Returns the metadata records to append and the command's
+ * result, or an error. Pure.
  *
- * A command takes effect once. Its last record stores its id and result, so a retry after a lost response gets the same
- * result and changes nothing.
+ * A command takes effect only once. A final `command-executed` record stores the command's id and result, so a retry
+ * after a lost response gets the same result and changes nothing.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { MetadataImage } from '../metadata/metadata-image.ts'

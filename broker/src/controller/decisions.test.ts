@@ -7,7 +7,7 @@ import type { MetadataRecord } from '../metadata/metadata-records.ts'
 import { rowChanges } from '../metadata/metadata-rows.ts'
 import { METADATA_TOPIC_ID } from '../metadata/metadata-topic.ts'
 import { GENERATION_MAX } from '../replication/raft-ids.ts'
-import { checkFirstReleaseReads } from '../testing/first-release-schema.ts'
+import { assertReadableByFirstRelease } from '../testing/first-release-schema.ts'
 import type { BrokerRegistration, Command, DecisionContext } from './commands.ts'
 import { decideOnce } from './decide.ts'
 
@@ -23,7 +23,7 @@ class Cluster {
     isBrokerUp: ({ brokerId }) => !this.down.has(brokerId),
     isRunUp: ({ brokerId }) => this.running.has(brokerId),
     hasLeader: (topicId, partition) => !this.leaderless.has(`${this.image.topicsById.get(topicId)?.name}-${partition}`),
-    comesWithoutStorage: () => false,
+    hasLostStorage: () => false,
     featureLevelMaxOf: () => 1,
     newTopicId: () => (++this.#serial).toString(16).padStart(32, '0'),
   }
@@ -42,7 +42,7 @@ class Cluster {
     const decision = decideOnce(this.image, `command-${++this.#serial}`, command, this.#context)
     if (decision instanceof StratalogError) throw decision
     const after = replay(this.image, decision.records)
-    checkFirstReleaseReads(decision.records, rowChanges(this.image, after))
+    assertReadableByFirstRelease(decision.records, rowChanges(this.image, after))
     this.image = after
     return decision.records
   }

@@ -4,10 +4,10 @@ import { StratalogError } from '@stratalog/proto'
 import { FEATURE_LEVEL_MAX } from '../config/feature-levels.ts'
 import { replay } from '../metadata/apply-records.ts'
 import { EMPTY_IMAGE, type MetadataImage } from '../metadata/metadata-image.ts'
-import { checkFirstReleaseReads } from '../testing/first-release-schema.ts'
+import { assertReadableByFirstRelease } from '../testing/first-release-schema.ts'
 import type { Accepted, Command, DecisionContext } from './commands.ts'
 import { decideOnce } from './decide.ts'
-import { checkRecordFeatures, FOUNDING_WAIT_MS, foundingLevel } from './feature-decisions.ts'
+import { BOOTSTRAP_WAIT_MS, checkRecordFeatures, initialFeatureLevel } from './feature-decisions.ts'
 
 /** Brokers of several releases, with the feature level that each live one supports, by id. */
 class Brokers {
@@ -18,7 +18,7 @@ class Brokers {
     isBrokerUp: ({ brokerId }) => this.up.has(brokerId),
     isRunUp: () => false,
     hasLeader: () => true,
-    comesWithoutStorage: () => false,
+    hasLostStorage: () => false,
     featureLevelMaxOf: ({ brokerId }) => this.up.get(brokerId) ?? null,
     newTopicId: () => 'a'.repeat(32),
   }
@@ -67,7 +67,10 @@ test('the level is raised permanently once every broker supports it', () => {
   const { records, result } = brokers.accept(upgrade())
   assert.deepEqual(records[0], { type: 'feature-level-raised', featureLevel: 2 })
   assert.deepEqual(result, { featureLevel: 2, previousFeatureLevel: 1 })
-  assert.throws(() => checkFirstReleaseReads(records, []), /release 0.1.0 .*not read the record feature-level-raised/)
+  assert.throws(
+    () => assertReadableByFirstRelease(records, []),
+    /release 0.1.0 .*not read the record feature-level-raised/,
+  )
   assert.deepEqual(brokers.accept(upgrade(2)), { records: [], result: { featureLevel: 2, previousFeatureLevel: 2 } })
   brokers.refuse(upgrade(1), 'FEATURE_UPDATE_FAILED', /at feature level 2; a level is never lowered/)
   brokers.refuse(
@@ -137,17 +140,17 @@ test('a broker of an older release joins before the level is raised, or not at a
 })
 
 test('a cluster begins at the highest level that all its controllers know', () => {
-  assert.equal(foundingLevel([2], 0), 2)
-  assert.equal(foundingLevel([2, 2, 2], 0), 2)
-  assert.equal(foundingLevel([2, 1, 2], 0), 1)
-  assert.equal(foundingLevel([3, 3, 3], 0), 3)
-  assert.equal(foundingLevel([3, 2, 3], 0), 2)
-  assert.equal(foundingLevel([3, null, 3], FOUNDING_WAIT_MS, 2), 2)
-  assert.equal(foundingLevel([99, 99], 0), FEATURE_LEVEL_MAX)
-  assert.equal(foundingLevel([2, null, 2], FOUNDING_WAIT_MS - 1), null)
-  assert.equal(foundingLevel([2, null, 2], FOUNDING_WAIT_MS), 1)
-  assert.equal(foundingLevel([2, null, 2], FOUNDING_WAIT_MS, 2), 2)
-  assert.equal(foundingLevel([2, null, 1], FOUNDING_WAIT_MS, 2), 1)
+  assert.equal(initialFeatureLevel([2], 0), 2)
+  assert.equal(initialFeatureLevel([2, 2, 2], 0), 2)
+  assert.equal(initialFeatureLevel([2, 1, 2], 0), 1)
+  assert.equal(initialFeatureLevel([3, 3, 3], 0), 3)
+  assert.equal(initialFeatureLevel([3, 2, 3], 0), 2)
+  assert.equal(initialFeatureLevel([3, null, 3], BOOTSTRAP_WAIT_MS, 2), 2)
+  assert.equal(initialFeatureLevel([99, 99], 0), FEATURE_LEVEL_MAX)
+  assert.equal(initialFeatureLevel([2, null, 2], BOOTSTRAP_WAIT_MS - 1), null)
+  assert.equal(initialFeatureLevel([2, null, 2], BOOTSTRAP_WAIT_MS), 1)
+  assert.equal(initialFeatureLevel([2, null, 2], BOOTSTRAP_WAIT_MS, 2), 2)
+  assert.equal(initialFeatureLevel([2, null, 1], BOOTSTRAP_WAIT_MS, 2), 1)
 })
 
 test('records wait for the level that allows them', () => {

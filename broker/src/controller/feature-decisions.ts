@@ -1,9 +1,9 @@
 /**
- * Decisions on the cluster's feature level: the initial level, raising it, which brokers may join, and which records
- * require it. Pure.
+ * The controller's decisions on the cluster's feature level (comparable to Kafka's `metadata.version`): the initial
+ * level, upgrades, which brokers may join, and which level each metadata record requires. All functions are pure.
  *
  * Invariant: every registered broker supports the current level. Registrations and upgrades are decided sequentially,
- * each on an image that contains all earlier ones, so they cannot race.
+ * each on a metadata image that includes all earlier decisions, so they cannot race.
  */
 import { StratalogError } from '@stratalog/proto'
 import { FEATURE_LEVEL_MAX, FEATURES, type Feature, featureGate, releaseFor } from '../config/feature-levels.ts'
@@ -23,8 +23,8 @@ const LISTED_COUNT_MAX = 10
 
 /**
  * Decides on permanently raising the level. All readers of the metadata log must support the new level: every
- * registered broker, whatever its state, and every controller that has not registered yet. Result: featureLevel,
- * previousFeatureLevel.
+ * registered broker, whatever its state, and every controller that has not registered yet. A requested level of 0
+ * selects the highest supported level. The result has `featureLevel` and `previousFeatureLevel`.
  */
 export function decideUpgradeCluster(
   image: MetadataImage,
@@ -82,7 +82,11 @@ function blockingReason(
 }
 
 /** Returns an error if a joining broker does not support the cluster's feature level; otherwise null. */
-export function checkJoining(image: MetadataImage, brokerId: number, featureLevelMax: number): StratalogError | null {
+export function checkJoiningFeatureLevel(
+  image: MetadataImage,
+  brokerId: number,
+  featureLevelMax: number,
+): StratalogError | null {
   const { featureLevel } = image
   if (featureLevelMax >= featureLevel) return null
   const text = `the cluster is at feature level ${featureLevel}, and broker ${brokerId} supports levels up to ${featureLevelMax}`
@@ -90,26 +94,26 @@ export function checkJoining(image: MetadataImage, brokerId: number, featureLeve
 }
 
 /** How long a new cluster waits for controllers that are not up, in ms. */
-export const FOUNDING_WAIT_MS = 5000
+export const BOOTSTRAP_WAIT_MS = 5000
 
 /**
  * Returns the level of a new cluster: the highest that all its controllers support. A controller that is not up after
- * {@link FOUNDING_WAIT_MS} may run any release, so the cluster then starts at the lowest sufficient level and can be
+ * {@link BOOTSTRAP_WAIT_MS} may run any release, so the cluster then starts at the lowest sufficient level and can be
  * upgraded later.
  *
  * @param controllerLevels the level that each controller supports; null if it is down.
  * @param waitedMs time since the first attempt to bootstrap the cluster.
- * @param neededLevel the level that this broker's settings require.
+ * @param requiredFeatureLevel the level that this broker's settings require.
  * @returns null to keep waiting.
  */
-export function foundingLevel(
+export function initialFeatureLevel(
   controllerLevels: readonly (number | null)[],
   waitedMs: number,
-  neededLevel = 1,
+  requiredFeatureLevel = 1,
 ): number | null {
   const levels = controllerLevels.filter((level) => level !== null)
   if (levels.length === controllerLevels.length) return Math.min(FEATURE_LEVEL_MAX, ...levels)
-  return waitedMs < FOUNDING_WAIT_MS ? null : Math.min(neededLevel, ...levels)
+  return waitedMs < BOOTSTRAP_WAIT_MS ? null : Math.min(requiredFeatureLevel, ...levels)
 }
 
 /**
@@ -123,8 +127,8 @@ export function checkRecordFeatures(image: MetadataImage, records: readonly Meta
     if ('featureLevel' in record) featureLevel = record.featureLevel
     const unsupported = featuresOf(record).find((feature) => !gate.allows(feature))
     if (unsupported === undefined) continue
-    const { level, what } = FEATURES[unsupported]
-    const text = `${what} needs feature level ${level}, and the cluster is at ${featureLevel}`
+    const { level, description } = FEATURES[unsupported]
+    const text = `${description} needs feature level ${level}, and the cluster is at ${featureLevel}`
     return new StratalogError('INVALID_REQUEST', `${text}: see \`stratalog cluster upgrade\``)
   }
   return null
@@ -132,7 +136,7 @@ export function checkRecordFeatures(image: MetadataImage, records: readonly Meta
 
 /**
  * Returns the features that a record requires; none for records that release 0.1.0 can read. Add new record types and
- * new fields here. Topic settings declare their feature in their own table.
+ * new fields here. The features of topic settings are declared in topic-config-levels.ts.
  */
 function featuresOf(record: MetadataRecord): readonly Feature[] {
   if (isSecurityRecord(record)) return ['security']

@@ -56,7 +56,7 @@ class Brokers {
       isBrokerUp: (broker) => upAs(broker) !== null,
       isRunUp: () => false,
       hasLeader: () => true,
-      comesWithoutStorage: () => false,
+      hasLostStorage: () => false,
       featureLevelMaxOf: (broker) => upAs(broker)?.featureLevelMax ?? null,
       newTopicId: () => 'a'.repeat(32),
     }

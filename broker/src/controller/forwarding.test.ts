@@ -6,7 +6,7 @@ import * as fc from '@stratalog/test-support/fast-check'
 import { ControllerCluster, identityOf, registrationOf } from '../testing/controller-cluster.ts'
 import { MemoryStore } from '../testing/disk/memory-store.ts'
 import { settled } from '../testing/manual-clock.ts'
-import { CONTROLLER, commandFor } from './peer-requests.ts'
+import { adaptCommandToReceiver, CONTROLLER_REQUEST } from './peer-requests.ts'
 
 const topic = (name: string, partitionCount = 1, replicationFactor = 1) => {
   return { name, partitionCount, replicationFactor, configs: new Map<string, string>() }
@@ -83,11 +83,11 @@ test('a command in flight during a leader change takes effect once or not at all
   for (const uncommitted of ['kept', 'lost'] as const) {
     for (const asked of [1, 2, 3]) {
       const cluster = await ControllerCluster.bootstrapped([1, 2, 3])
-      cluster.log.holdsCommits = true
+      cluster.log.commitsManually = true
       const waiting = cluster.controller(asked).createTopic(topic('a', 2))
       await settled()
       cluster.log.elect(2, uncommitted)
-      cluster.log.holdsCommits = false
+      cluster.log.commitsManually = false
       const created = await cluster.runUntilSettled(waiting)
       assert.equal(cluster.controller(3).image.topicsByName.get('a')?.topicId, created.topicId)
       assert.equal(cluster.controller(3).image.commands.size, 5)
@@ -109,7 +109,7 @@ test('a new leader decides only once it has applied all that was committed befor
 
 test('no decision is made while the outcome of a batch is unknown', async () => {
   const cluster = await ControllerCluster.bootstrapped([1])
-  cluster.log.holdsCommits = true
+  cluster.log.commitsManually = true
   const first = cluster.controller(1).createTopic(topic('a'))
   const second = cluster.controller(1).createTopic(topic('a'))
   first.catch(() => undefined)
@@ -117,7 +117,7 @@ test('no decision is made while the outcome of a batch is unknown', async () => 
   const batches = cluster.log.batches.length
   await assert.rejects(cluster.runUntilSettled(first), (error) => isStratalogError(error, 'REQUEST_TIMED_OUT'))
   assert.equal(cluster.log.batches.length, batches)
-  cluster.log.holdsCommits = false
+  cluster.log.commitsManually = false
   cluster.log.commit()
   await assert.rejects(second)
   await settled()
@@ -163,7 +163,7 @@ test('a controller whose log is shorter than its image stops its broker', async 
 
 test('closing settles the commands in flight', async () => {
   const cluster = await ControllerCluster.bootstrapped([1, 2])
-  cluster.log.holdsCommits = true
+  cluster.log.commitsManually = true
   const local = cluster.controller(1).createTopic(topic('a'))
   const forwarded = cluster.controller(2).createTopic(topic('b'))
   await settled()
@@ -176,18 +176,21 @@ test('closing settles the commands in flight', async () => {
 
 test('a leader of release 0.1.0 is sent nothing that it does not know', async () => {
   const command = { type: 'register-broker', registration: registrationOf(9), featureLevelMax: 2 } as const
-  const sentTo = (featureLevelMax: number | null) => commandFor(1, featureLevelMax, command)
+  const sentTo = (featureLevelMax: number | null) => adaptCommandToReceiver(1, featureLevelMax, command)
   assert.deepEqual(sentTo(2), command)
   assert.deepEqual(sentTo(1), { type: 'register-broker', registration: registrationOf(9) })
   // The leader's level is never guessed, because a new broker mistaken for an old one would be rejected permanently.
   assert.throws(() => sentTo(null), /broker 1, the active controller, is not connected/)
 
   const byId = { type: 'delete-topic', name: 'orders', topicId: '1'.repeat(32) } as const
-  assert.deepEqual(commandFor(1, 2, byId), byId)
-  assert.deepEqual(commandFor(1, 1, byId), { type: 'delete-topic', name: 'orders' })
+  assert.deepEqual(adaptCommandToReceiver(1, 2, byId), byId)
+  assert.deepEqual(adaptCommandToReceiver(1, 1, byId), { type: 'delete-topic', name: 'orders' })
   const placed = { type: 'add-partitions', name: 'orders', partitionCount: 2, assignments: [[1]] } as const
-  assert.deepEqual(commandFor(1, 2, placed), placed)
-  assert.throws(() => commandFor(1, 1, placed), /runs release 0.1.0, which does not support replica assignments/)
+  assert.deepEqual(adaptCommandToReceiver(1, 2, placed), placed)
+  assert.throws(
+    () => adaptCommandToReceiver(1, 1, placed),
+    /runs release 0.1.0, which does not support replica assignments/,
+  )
 
   const cluster = await ControllerCluster.bootstrapped([1, 2])
   cluster.featureLevelMaxOf = (brokerId) => (brokerId === 1 ? 1 : 2)
@@ -213,8 +216,8 @@ test('property: bytes are a request or INVALID_REQUEST, nothing else', () => {
     timeoutMs: 1,
     mayForward: true,
   } as const
-  const valid = CONTROLLER.request.encode(request)
-  assert.deepEqual(CONTROLLER.request.decode(valid), request)
+  const valid = CONTROLLER_REQUEST.request.encode(request)
+  assert.deepEqual(CONTROLLER_REQUEST.request.decode(valid), request)
   const mutated = fc.tuple(fc.nat(valid.length - 1), fc.nat(255)).map(([at, byte]) => {
     const bytes = Buffer.from(valid)
     bytes[at] = byte
@@ -229,7 +232,7 @@ test('property: bytes are a request or INVALID_REQUEST, nothing else', () => {
       ),
       (bytes) => {
         try {
-          CONTROLLER.request.decode(Buffer.from(bytes))
+          CONTROLLER_REQUEST.request.decode(Buffer.from(bytes))
         } catch (error) {
           assert.ok(isStratalogError(error, 'INVALID_REQUEST'), String(error))
         }
@@ -286,10 +289,10 @@ test('a broker that restarts follows on from its own disk', async () => {
   await metadataLog.close()
   await cluster.controller(1).createTopic(topic('b'))
   const again = await cluster.start(2, disk.crash())
-  await again.metadataLog.reached(cluster.log.committedEnd)
+  await again.metadataLog.whenApplied(cluster.log.committedEnd)
   assert.deepEqual(again.metadataLog.image, cluster.controller(1).image)
   const wiped = await cluster.start(2, new MemoryStore())
-  await wiped.metadataLog.reached(cluster.log.committedEnd)
+  await wiped.metadataLog.whenApplied(cluster.log.committedEnd)
   assert.deepEqual(wiped.metadataLog.image, cluster.controller(1).image)
 })
 

@@ -45,7 +45,7 @@ function check(situation: Situation): StratalogError | null {
   return checkLostStorage(image, image.brokers.get(LOST)!, registration, {
     hasLeader: () => isLed,
     isBrokerUp: ({ brokerId }) => !down.includes(brokerId) && !emptied.includes(brokerId),
-    comesWithoutStorage: ({ brokerId }) => emptied.includes(brokerId),
+    hasLostStorage: ({ brokerId }) => emptied.includes(brokerId),
   })
 }
 

@@ -1,6 +1,6 @@
 /**
  * Decides whether a broker may register without its previous data. That is allowed only if other brokers have all of
- * the data. Pure.
+ * the data. The decision has no side effects.
  *
  * An unknown data directory usually means an unmounted disk. Registering the broker gives each of its replicas a new
  * generation. The old directory is then invalid, even if the disk is mounted later. A partition without a majority on
@@ -28,14 +28,14 @@ const LISTED_COUNT_MAX = 5
 
 /** The state of the partitions that the broker had a replica of. */
 interface AffectedPartitions {
-  /** Names of the partitions that can elect a leader again. */
+  /** Names of the partitions that have no leader now, but can elect one again. */
   readonly waiting: string[]
   /** Names of the partitions that can never elect a leader again. */
   readonly lost: string[]
   /** Brokers that hold replicas of these partitions and are down. */
   readonly down: Set<number>
   /** Brokers that hold replicas of these partitions and have also lost their storage. */
-  readonly emptied: Set<number>
+  readonly alsoWithoutStorage: Set<number>
 }
 
 /**
@@ -48,10 +48,10 @@ export function checkLostStorage(
   image: MetadataImage,
   known: BrokerImage,
   registration: BrokerRegistration,
-  context: Pick<DecisionContext, 'hasLeader' | 'isBrokerUp' | 'comesWithoutStorage'>,
+  context: Pick<DecisionContext, 'hasLeader' | 'isBrokerUp' | 'hasLostStorage'>,
 ): StratalogError | null {
   const { brokerId } = known
-  const affected: AffectedPartitions = { waiting: [], lost: [], down: new Set(), emptied: new Set() }
+  const affected: AffectedPartitions = { waiting: [], lost: [], down: new Set(), alsoWithoutStorage: new Set() }
   for (const { name, topicId, partitions } of image.topicsById.values()) {
     for (const partition of partitions) {
       if (replicaOfPartition(partition, brokerId) === undefined) continue
@@ -64,7 +64,10 @@ export function checkLostStorage(
   return affected.waiting.length > 0 ? retryLaterError(situation, affected) : null
 }
 
-/** Whether a known broker registers without its previous data, from a different disk or an old backup. */
+/**
+ * Whether a known broker registers without its previous data. A different directory id means another disk. A directory
+ * that has no record of the broker's last registered run (process start) is an old backup.
+ */
 export function lacksStorage(image: MetadataImage, { brokerId, directoryId, runs }: BrokerRegistration): boolean {
   const known = image.brokers.get(brokerId)
   if (known === undefined) return false
@@ -72,20 +75,20 @@ export function lacksStorage(image: MetadataImage, { brokerId, directoryId, runs
 }
 
 function classifyPartition(
-  { waiting, lost, down, emptied }: AffectedPartitions,
+  { waiting, lost, down, alsoWithoutStorage }: AffectedPartitions,
   name: string,
   { replicas, target }: PartitionImage,
   image: MetadataImage,
   { brokerId }: BrokerImage,
-  { isBrokerUp, comesWithoutStorage }: Pick<DecisionContext, 'isBrokerUp' | 'comesWithoutStorage'>,
+  { isBrokerUp, hasLostStorage }: Pick<DecisionContext, 'isBrokerUp' | 'hasLostStorage'>,
 ): void {
   const isMajorityElsewhere = [replicas, target ?? []].some((members) => {
     const others = members.flatMap((member) =>
       member.brokerId === brokerId ? [] : (image.brokers.get(member.brokerId) ?? []),
     )
-    const withStorage = others.filter((broker) => !comesWithoutStorage(broker))
+    const withStorage = others.filter((broker) => !hasLostStorage(broker))
     for (const broker of others) {
-      if (!withStorage.includes(broker)) emptied.add(broker.brokerId)
+      if (!withStorage.includes(broker)) alsoWithoutStorage.add(broker.brokerId)
       else if (!isBrokerUp(broker)) down.add(broker.brokerId)
     }
     return withStorage.length >= quorumOf(members.length)
@@ -94,9 +97,11 @@ function classifyPartition(
   names.push(name)
 }
 
-function quorumLostError(situation: string, { lost, emptied }: AffectedPartitions): StratalogError {
+function quorumLostError(situation: string, { lost, alsoWithoutStorage }: AffectedPartitions): StratalogError {
   const alsoLost =
-    emptied.size === 0 ? '' : `, ${formatBrokers(emptied)} ${emptied.size === 1 ? 'has' : 'have'} also lost data`
+    alsoWithoutStorage.size === 0
+      ? ''
+      : `, ${formatBrokers(alsoWithoutStorage)} ${alsoWithoutStorage.size === 1 ? 'has' : 'have'} also lost data`
   const text =
     `${situation}${alsoLost}, and the other brokers cannot rebuild its replicas of ${formatList(lost)}: ` +
     'mount the disk with that data and restart the broker. If that disk is permanently lost, delete these topics first, or ' +
@@ -142,7 +147,7 @@ const LOST_STORAGE_ERRORS: ReadonlySet<string> = new Set(['QUORUM_WOULD_BE_LOST'
  * entry per registered broker.
  */
 export class RejectedBrokers {
-  /** The id of each rejected broker's last registered run, which still had its storage, by broker id. */
+  /** For each rejected broker, the id of its last registered run (process start), in which it still had its storage. */
   readonly #lastRuns = new Map<number, string>()
 
   /** Records the outcome of a decision, if it concerned a registration. */

@@ -1,4 +1,8 @@
-/** Decisions on the replicas of a partition: moves and replacements. Pure. */
+/**
+ * The controller's handling of commands that move a partition or replace (renew) a lost replica. Each `decide` function
+ * is pure, and returns either an error or the metadata records to write. A replica's generation is a number that
+ * distinguishes it from earlier replicas of the partition on the same broker.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import { StratalogError } from '@stratalog/proto'
 import {
@@ -33,7 +37,7 @@ export function decideMovePartition(
   const topicPartition = { topic: topic.name, partition: partition.partition }
   const error = checkBrokerIds(image, partition, brokerIds, topicPartition, context)
   if (error !== null) return error
-  const target = targetOf(partition, brokerIds)
+  const target = targetReplicasOf(partition, brokerIds)
   if (target instanceof StratalogError) return target
   const { topicId } = topic
   if (isDeepStrictEqual(target, partition.target ?? partition.replicas)) return accepted([])
@@ -70,9 +74,10 @@ export function decideCompleteReassignment(
 }
 
 /**
- * Replaces a lost replica; writes no records if that was already decided. Result: the current replica's generation.
+ * Replaces a lost replica, and writes no records if it was replaced already. The command's result is the generation of
+ * the replacement.
  *
- * Rejected for a partition's only replica, because no other has its data.
+ * The command is rejected for a partition's only replica, because no other replica has its data.
  */
 export function decideRenewReplica(
   image: MetadataImage,
@@ -103,7 +108,7 @@ function decideRenewMetadataReplica(image: MetadataImage, lost: ReplicaId): Deci
 }
 
 /**
- * Decides on giving a lost replica its next generation.
+ * Decides whether to replace a lost replica by one of the next generation.
  * @param voters the current voters. The renewal is rejected if the lost replica is the only one.
  */
 function decideRenewal(
@@ -129,7 +134,7 @@ function decideRenewal(
 }
 
 /** Returns the target replicas on these brokers. Existing ones are kept, and new ones get an unused generation. */
-export function targetOf(
+export function targetReplicasOf(
   partition: PartitionImage,
   brokerIds: readonly number[],
 ): readonly ReplicaId[] | StratalogError {
@@ -140,8 +145,8 @@ export function targetOf(
 }
 
 /**
- * Returns an error for brokers that cannot hold the partition, otherwise null. Brokers that already hold it need not be
- * up.
+ * Returns an error if any of the brokers cannot hold a replica of the partition, otherwise null. A broker that already
+ * holds a replica may be down.
  */
 export function checkBrokerIds(
   image: MetadataImage,

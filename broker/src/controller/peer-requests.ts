@@ -1,8 +1,8 @@
 /**
  * The wire format of commands to the active controller and of its responses.
  *
- * `found-cluster` is never sent, because the first active controller decides it locally. A body is a version byte
- * followed by JSON. Unknown fields are rejected, as in release 0.1.0.
+ * A body is a version byte followed by JSON. Unknown fields are rejected, as in release 0.1.0. The `found-cluster`
+ * command, which bootstraps a new cluster, is never sent, because the first active controller executes it locally.
  */
 import * as v from '@badrap/valita'
 import { StratalogError } from '@stratalog/proto'
@@ -44,8 +44,8 @@ export interface ControllerRequest {
 export interface ControllerResponse {
   readonly clusterId: string
   /**
-   * End offset of the command's records in the metadata log. If the command wrote none, the offset of the image on
-   * which it was decided.
+   * End offset of the command's records in the metadata log. If the command wrote none, the offset of the metadata
+   * image against which the command was evaluated.
    */
   readonly metadataOffset: number
   readonly result: CommandResult
@@ -70,7 +70,7 @@ export const registrationSchema: v.Type<BrokerRegistration> = v.object({
   runs: list(text),
 })
 
-/** Checks only types. The decisions validate the values and report specific errors. */
+/** Checks only types. The controller's `decide...` functions validate the values and report specific errors. */
 const commandSchema: v.Type<RemoteCommand> = v.union(
   v.object({
     type: v.literal('create-topic'),
@@ -133,7 +133,7 @@ const responseSchema: v.Type<ControllerResponse> = v.object({
 })
 
 /** Sends a command to the active controller, or to a broker that forwards it. */
-export const CONTROLLER: PeerRequestType<ControllerRequest, ControllerResponse> = {
+export const CONTROLLER_REQUEST: PeerRequestType<ControllerRequest, ControllerResponse> = {
   kind: 'controller',
   timeoutMs: 5000,
   request: {
@@ -154,7 +154,11 @@ export const CONTROLLER: PeerRequestType<ControllerRequest, ControllerResponse> 
  * Errors: FEATURE_UPDATE_FAILED or INVALID_REQUEST for an unsupported command; BROKER_NOT_AVAILABLE if the level is
  * needed but unknown.
  */
-export function commandFor(brokerId: number, featureLevelMax: number | null, command: RemoteCommand): RemoteCommand {
+export function adaptCommandToReceiver(
+  brokerId: number,
+  featureLevelMax: number | null,
+  command: RemoteCommand,
+): RemoteCommand {
   if (isReadableByAllReleases(command)) return command
   const receiver = `broker ${brokerId}, the active controller,`
   if (featureLevelMax === null) throw new StratalogError('BROKER_NOT_AVAILABLE', `${receiver} is not connected`)
@@ -194,7 +198,7 @@ export function commandFor(brokerId: number, featureLevelMax: number | null, com
 
 /**
  * Whether the receiver accepts the `user` field.
- * @param featureLevelMax as in {@link commandFor}.
+ * @param featureLevelMax as in {@link adaptCommandToReceiver}.
  */
 export function supportsUserField(featureLevelMax: number | null): boolean {
   return featureLevelMax !== null && featureLevelMax > FEATURE_LEVEL_UNREPORTED

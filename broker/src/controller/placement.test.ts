@@ -4,7 +4,7 @@ import * as fc from '@stratalog/test-support/fast-check'
 import { replay } from '../metadata/apply-records.ts'
 import { type BrokerImage, EMPTY_IMAGE, type MetadataImage } from '../metadata/metadata-image.ts'
 import { newPartition } from '../metadata/metadata-records.ts'
-import { ReplicaPlacer, takesReplicas } from './placement.ts'
+import { acceptsNewReplicas, ReplicaPlacer } from './placement.ts'
 
 /** Brokers 1, 2, 3... by their racks. */
 function imageOf(racks: readonly string[]): MetadataImage {
@@ -56,7 +56,7 @@ test('property: replicas are on different brokers, and in as many racks as there
       const racks = rackSizes.flatMap((size, i) => Array.from({ length: size }, () => `rack-${i}`))
       const image = imageOf(racks)
       const factor = Math.min(replicationFactor, racks.length)
-      for (const brokerIds of placeAll(new ReplicaPlacer(image, takesReplicas), partitionCount, factor)) {
+      for (const brokerIds of placeAll(new ReplicaPlacer(image, acceptsNewReplicas), partitionCount, factor)) {
         assert.equal(brokerIds.length, factor)
         assert.equal(new Set(brokerIds).size, factor)
         assert.equal(new Set(brokerIds.map((id) => racks[id - 1])).size, Math.min(factor, rackSizes.length))
@@ -77,7 +77,7 @@ test('property: without racks, replicas and preferred leaders differ by at most 
         let image = imageOf(Array.from({ length: brokerCount }, () => ''))
         for (const [i, [partitionCount, wanted]] of topics.entries()) {
           const factor = Math.min(wanted, brokerCount)
-          const placed = placeAll(new ReplicaPlacer(image, takesReplicas), partitionCount, factor)
+          const placed = placeAll(new ReplicaPlacer(image, acceptsNewReplicas), partitionCount, factor)
           assert.ok(spread(counts(image, placed.flat())) <= 1, 'replicas of the topic')
           assert.ok(
             spread(
@@ -107,7 +107,7 @@ test('property: racks of the same size are balanced', () => {
       (rackCount, brokersPerRack, partitionCount) => {
         const racks = Array.from({ length: rackCount * brokersPerRack }, (_, i) => `rack-${i % rackCount}`)
         const image = imageOf(racks)
-        const placed = placeAll(new ReplicaPlacer(image, takesReplicas), partitionCount, Math.min(3, rackCount))
+        const placed = placeAll(new ReplicaPlacer(image, acceptsNewReplicas), partitionCount, Math.min(3, rackCount))
         assert.ok(spread(counts(image, placed.flat())) <= 2)
       },
     ),
@@ -117,10 +117,10 @@ test('property: racks of the same size are balanced', () => {
 test('a broker that has just joined does not get all of a new topic', () => {
   let image = imageOf(['', '', ''])
   image = withTopic(image, 'old', placeAll(new ReplicaPlacer(image, ({ brokerId }) => brokerId < 3), 30, 2))
-  const placed = placeAll(new ReplicaPlacer(image, takesReplicas), 9, 1)
+  const placed = placeAll(new ReplicaPlacer(image, acceptsNewReplicas), 9, 1)
   assert.deepEqual(counts(image, placed.flat()), [3, 3, 3])
   // Among brokers with equally many replicas of the topic, the least loaded one is chosen.
-  assert.deepEqual(new ReplicaPlacer(image, takesReplicas).place(1), [3])
+  assert.deepEqual(new ReplicaPlacer(image, acceptsNewReplicas).place(1), [3])
 })
 
 test('property: the same image gives the same places', () => {
@@ -128,7 +128,7 @@ test('property: the same image gives the same places', () => {
     fc.property(shape, ({ rackSizes, replicationFactor, partitionCount }) => {
       const image = imageOf(rackSizes.map((_, i) => `rack-${i}`))
       const factor = Math.min(replicationFactor, rackSizes.length)
-      const place = () => placeAll(new ReplicaPlacer(image, takesReplicas), partitionCount, factor)
+      const place = () => placeAll(new ReplicaPlacer(image, acceptsNewReplicas), partitionCount, factor)
       assert.deepEqual(place(), place())
     }),
   )
@@ -139,7 +139,7 @@ test('brokers that are drained, being emptied or filtered out get nothing', () =
     { type: 'broker-drained', brokerId: 1, drained: true },
     { type: 'broker-decommissioned', brokerId: 2, decommissioning: true },
   ])
-  const filter = (broker: BrokerImage) => takesReplicas(broker) && broker.brokerId !== 3
+  const filter = (broker: BrokerImage) => acceptsNewReplicas(broker) && broker.brokerId !== 3
   const placer = new ReplicaPlacer(image, filter)
   assert.equal(placer.candidateCount, 1)
   assert.deepEqual(placeAll(placer, 3, 1), [[4], [4], [4]])
@@ -147,11 +147,11 @@ test('brokers that are drained, being emptied or filtered out get nothing', () =
 
 test('a leaving broker is replaced at the same position, by one in a rack that has no replica yet', () => {
   const image = imageOf(['a', 'b', 'c', 'a', 'b'])
-  const placer = new ReplicaPlacer(image, takesReplicas)
+  const placer = new ReplicaPlacer(image, acceptsNewReplicas)
   assert.equal(placer.canReplace([1, 2, 3], 1), true)
   assert.deepEqual(placer.replace([3, 1, 2], 1), [3, 4, 2])
   assert.deepEqual(placer.replace([3, 2], 2), [3, 1])
   const [leader, ...rest] = placer.replace([1, 2, 3], 1)
   assert.ok(leader !== 1 && rest.length === 2)
-  assert.equal(new ReplicaPlacer(imageOf(['', '']), takesReplicas).canReplace([1, 2], 1), false)
+  assert.equal(new ReplicaPlacer(imageOf(['', '']), acceptsNewReplicas).canReplace([1, 2], 1), false)
 })

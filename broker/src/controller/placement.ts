@@ -12,9 +12,9 @@ import { invariant } from '@stratalog/proto'
 import type { BrokerImage, MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
 import type { DecisionContext } from './commands.ts'
 
-interface Load {
+interface BrokerLoad {
   readonly brokerId: number
-  /** Failure domain; unique to the broker when it has none. */
+  /** The failure domain. A broker without a rack gets a unique value. */
   readonly rack: string
   replicaCount: number
   leaderCount: number
@@ -23,7 +23,7 @@ interface Load {
 }
 
 /** Whether a live broker accepts new replicas. */
-export function takesReplicas({
+export function acceptsNewReplicas({
   isDrained,
   isDecommissioning,
 }: Pick<BrokerImage, 'isDrained' | 'isDecommissioning'>): boolean {
@@ -32,8 +32,8 @@ export function takesReplicas({
 
 /** Places partitions sequentially and tracks the resulting load. Use one instance per decision. */
 export class ReplicaPlacer {
-  readonly #loads: ReadonlyMap<number, Load>
-  readonly #candidates: readonly Load[]
+  readonly #loads: ReadonlyMap<number, BrokerLoad>
+  readonly #candidates: readonly BrokerLoad[]
 
   constructor(image: MetadataImage, filter: (broker: BrokerImage) => boolean) {
     this.#loads = loadsOf(image)
@@ -42,10 +42,13 @@ export class ReplicaPlacer {
 
   /** Creates a placer for the live brokers that accept new replicas. */
   static onLiveBrokers(image: MetadataImage, { isBrokerUp }: Pick<DecisionContext, 'isBrokerUp'>): ReplicaPlacer {
-    return new ReplicaPlacer(image, (broker) => takesReplicas(broker) && isBrokerUp(broker))
+    return new ReplicaPlacer(image, (broker) => acceptsNewReplicas(broker) && isBrokerUp(broker))
   }
 
-  /** Call before placing partitions of an existing topic; otherwise they are treated as a new topic. */
+  /**
+   * Sets the per-topic counts from an existing topic. Call it before placing that topic's partitions; otherwise they
+   * are placed as if the topic were new.
+   */
   beginTopic(topic: TopicImage): void {
     for (const load of this.#loads.values()) {
       load.topicReplicaCount = 0
@@ -67,12 +70,12 @@ export class ReplicaPlacer {
    */
   place(replicationFactor: number): readonly number[] {
     invariant(replicationFactor >= 1 && replicationFactor <= this.candidateCount, 'there are brokers for every replica')
-    const chosen: Load[] = []
+    const chosen: BrokerLoad[] = []
     while (chosen.length < replicationFactor) chosen.push(this.#pickBroker(chosen))
     return this.#leaderFirst(chosen)
   }
 
-  /** Returns `brokerIds` in their order, followed by up to `count` more. */
+  /** Returns `brokerIds` in their order, followed by up to `count` newly chosen brokers. */
   addReplicas(brokerIds: readonly number[], count: number): readonly number[] {
     const chosen = brokerIds.map((brokerId) => this.#loadOf(brokerId))
     const availableCount = this.#candidates.filter((load) => !chosen.includes(load)).length
@@ -80,32 +83,34 @@ export class ReplicaPlacer {
     return chosen.map(({ brokerId }) => brokerId)
   }
 
-  /** Whether another broker can take the replica of `leaving`. */
-  canReplace(brokerIds: readonly number[], leaving: number): boolean {
-    return this.#candidates.some(({ brokerId }) => brokerId !== leaving && !brokerIds.includes(brokerId))
+  /** Whether another broker can take the replica of `leavingBrokerId`. */
+  canReplace(brokerIds: readonly number[], leavingBrokerId: number): boolean {
+    return this.#candidates.some(({ brokerId }) => brokerId !== leavingBrokerId && !brokerIds.includes(brokerId))
   }
 
   /**
-   * Returns `brokerIds` with another broker in place of `leaving`, the preferred leader first. Requires that
+   * Returns `brokerIds` with another broker in place of `leavingBrokerId`, the preferred leader first. Requires that
    * {@link canReplace} is true.
    */
-  replace(brokerIds: readonly number[], leaving: number): readonly number[] {
-    const others = brokerIds.filter((brokerId) => brokerId !== leaving).map((brokerId) => this.#loadOf(brokerId))
-    const replacement = this.#pickBroker(others, leaving)
-    const position = brokerIds.indexOf(leaving)
+  replace(brokerIds: readonly number[], leavingBrokerId: number): readonly number[] {
+    const others = brokerIds
+      .filter((brokerId) => brokerId !== leavingBrokerId)
+      .map((brokerId) => this.#loadOf(brokerId))
+    const replacement = this.#pickBroker(others, leavingBrokerId)
+    const position = brokerIds.indexOf(leavingBrokerId)
     if (position > 0) return others.map(({ brokerId }) => brokerId).toSpliced(position, 0, replacement.brokerId)
     return this.#leaderFirst([...others, replacement])
   }
 
   /** Picks the best broker for one more replica in addition to `chosen`, and adds the replica to its load. */
-  #pickBroker(chosen: readonly Load[], except: number | null = null): Load {
-    let best: Load | null = null
+  #pickBroker(chosen: readonly BrokerLoad[], except: number | null = null): BrokerLoad {
+    let best: BrokerLoad | null = null
     let bestScore: readonly number[] = []
     for (const load of this.#candidates) {
       if (chosen.includes(load) || load.brokerId === except) continue
       const sameRackCount = chosen.reduce((sum, { rack }) => (rack === load.rack ? sum + 1 : sum), 0)
       const score = [sameRackCount, load.topicReplicaCount, load.replicaCount, load.brokerId]
-      if (best !== null && compare(score, bestScore) >= 0) continue
+      if (best !== null && compareScores(score, bestScore) >= 0) continue
       best = load
       bestScore = score
     }
@@ -115,28 +120,30 @@ export class ReplicaPlacer {
     return best
   }
 
-  /** Puts the broker with the fewest preferred leaders first. */
-  #leaderFirst(chosen: readonly Load[]): readonly number[] {
-    const leader = chosen.reduce((best, load) => (compare(leaderScore(load), leaderScore(best)) < 0 ? load : best))
+  /** Chooses the preferred leader: the broker that leads the fewest partitions. Returns the ids with that one first. */
+  #leaderFirst(chosen: readonly BrokerLoad[]): readonly number[] {
+    const leader = chosen.reduce((best, load) =>
+      compareScores(leaderScore(load), leaderScore(best)) < 0 ? load : best,
+    )
     leader.topicLeaderCount++
     leader.leaderCount++
     return [leader, ...chosen.filter((load) => load !== leader)].map(({ brokerId }) => brokerId)
   }
 
-  #loadOf(brokerId: number): Load {
+  #loadOf(brokerId: number): BrokerLoad {
     const load = this.#loads.get(brokerId)
     invariant(load !== undefined, () => `broker ${brokerId} has a replica and does not exist`)
     return load
   }
 }
 
-function leaderScore({ topicLeaderCount, leaderCount, brokerId }: Load): readonly number[] {
+function leaderScore({ topicLeaderCount, leaderCount, brokerId }: BrokerLoad): readonly number[] {
   return [topicLeaderCount, leaderCount, brokerId]
 }
 
 /** Returns the load of every broker once the moves in progress are complete. */
-function loadsOf(image: MetadataImage): ReadonlyMap<number, Load> {
-  const loads = new Map<number, Load>()
+function loadsOf(image: MetadataImage): ReadonlyMap<number, BrokerLoad> {
+  const loads = new Map<number, BrokerLoad>()
   for (const { brokerId, rack } of image.brokers.values()) {
     loads.set(brokerId, {
       brokerId,
@@ -159,8 +166,8 @@ function loadsOf(image: MetadataImage): ReadonlyMap<number, Load> {
 /** The brokers of the topic's replicas, and whether each is the preferred leader. */
 function* replicasOf(
   { partitions }: TopicImage,
-  loads: ReadonlyMap<number, Load>,
-): Generator<readonly [load: Load, isLeader: boolean]> {
+  loads: ReadonlyMap<number, BrokerLoad>,
+): Generator<readonly [load: BrokerLoad, isLeader: boolean]> {
   for (const { replicas, target } of partitions) {
     for (const [i, { brokerId }] of (target ?? replicas).entries()) {
       const load = loads.get(brokerId)
@@ -169,7 +176,7 @@ function* replicasOf(
   }
 }
 
-function compare(left: readonly number[], right: readonly number[]): number {
+function compareScores(left: readonly number[], right: readonly number[]): number {
   for (const [i, value] of left.entries()) {
     const difference = value - right[i]!
     if (difference !== 0) return difference

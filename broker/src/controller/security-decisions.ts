@@ -1,4 +1,4 @@
-/** Decisions on users, ACLs and quotas. Pure. */
+/** Decides which metadata records the controller writes for a change to users, ACLs or quotas. Pure. */
 import { StratalogError } from '@stratalog/proto'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import {
@@ -11,10 +11,10 @@ import {
 } from '../metadata/security-image.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext } from './commands.ts'
 
-/** Limit per kind of entry, because every broker keeps all of them in memory. */
+/** The limit on each of credentials, ACLs and quotas. It exists because every broker keeps them all in memory. */
 const ENTRIES_MAX = 100_000
 
-/** Decides atomically on all records. Adding the first user also creates the cluster's secret. */
+/** Accepts or rejects all requested records together. Adding the first user also creates the cluster's secret. */
 export function decideChangeSecurity(
   image: MetadataImage,
   { records: requested }: CommandOf<'change-security'>,

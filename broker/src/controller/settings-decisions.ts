@@ -1,4 +1,7 @@
-/** Decisions on dynamic broker settings. Pure. */
+/**
+ * The controller's logic for changes of dynamic broker settings. It validates a command, and returns either an error or
+ * the metadata records to write. It has no side effects.
+ */
 
 import { StratalogError } from '@stratalog/proto'
 import { applyRevocationText, REVOKED_CERTIFICATES, REVOKED_CHARS_MAX } from '../config/revoked-certificates.ts'
@@ -13,7 +16,7 @@ import { accepted, type CommandOf, type Decision, findBroker } from './commands.
  */
 const SETTING_COUNT_MAX = 1000
 
-/** Decides on changing the dynamic settings of one broker or of all. Skips changes that have no effect. */
+/** Decides on changing the dynamic settings of one broker or of all brokers. Skips changes that have no effect. */
 export function decideChangeBrokerSettings(
   image: MetadataImage,
   { broker, ...requested }: CommandOf<'change-broker-settings'>,
@@ -30,11 +33,16 @@ export function decideChangeBrokerSettings(
   )
   const unset = change.unset.filter((name) => currentSettings?.has(name))
   if (Object.keys(set).length === 0 && unset.length === 0) return accepted([])
-  const next = new Map([...(currentSettings ?? []), ...Object.entries(set)].filter(([name]) => !unset.includes(name)))
-  if (next.size > SETTING_COUNT_MAX) {
-    return new StratalogError('INVALID_CONFIG', `${next.size} settings would be set; the limit is ${SETTING_COUNT_MAX}`)
+  const resultingSettings = new Map(
+    [...(currentSettings ?? []), ...Object.entries(set)].filter(([name]) => !unset.includes(name)),
+  )
+  if (resultingSettings.size > SETTING_COUNT_MAX) {
+    return new StratalogError(
+      'INVALID_CONFIG',
+      `${resultingSettings.size} settings would be set; the limit is ${SETTING_COUNT_MAX}`,
+    )
   }
-  const conflict = checkCompactionLags((key) => next.get(TOPIC_DEFAULTS_PREFIX + key))
+  const conflict = checkCompactionLags((key) => resultingSettings.get(TOPIC_DEFAULTS_PREFIX + key))
   return conflict ?? accepted([{ type: 'broker-settings-changed', broker, set, unset }])
 }
 

@@ -1,4 +1,7 @@
-/** Decisions on topics and producer ids. Pure. */
+/**
+ * The controller's logic for commands on topics and producer ids. Each `decide` function validates a command, and
+ * returns either an error or the metadata records to write. The functions have no side effects.
+ */
 import { StratalogError } from '@stratalog/proto'
 import {
   checkCompactionLags,
@@ -29,10 +32,10 @@ export function decideCreateTopic(
 ): Decision {
   const { name, partitionCount, replicationFactor, configs, assignments } = command
   const error =
-    checkClientTopic(name) ??
+    checkNonInternalTopicName(name) ??
     checkNameUnused(image, name) ??
     checkConfigs(configs) ??
-    checkConflicts(image, new Map(Object.entries(configs)), Object.keys(configs)) ??
+    checkCompactionLagConflict(image, new Map(Object.entries(configs)), Object.keys(configs)) ??
     checkPartitionCount(name, partitionCount)
   if (error !== null) return error
   const spec = { name, from: 0, to: partitionCount, replicationFactor, assignments }
@@ -65,8 +68,8 @@ export function decideAlterTopicConfig(image: MetadataImage, command: CommandOf<
   const error = checkConfigs(set) ?? checkUnset(set, unset)
   if (error !== null) return error
   const { topicId, configs } = topic
-  const next = new Map([...configs, ...Object.entries(set)].filter(([key]) => !unset.includes(key)))
-  const conflict = checkConflicts(image, next, [...Object.keys(set), ...unset])
+  const resultingConfigs = new Map([...configs, ...Object.entries(set)].filter(([key]) => !unset.includes(key)))
+  const conflict = checkCompactionLagConflict(image, resultingConfigs, [...Object.keys(set), ...unset])
   if (conflict !== null) return conflict
   const changed = Object.entries(set).filter(([key, value]) => configs.get(key) !== value)
   const removed = unset.filter((key) => configs.has(key))
@@ -83,17 +86,17 @@ export function decideAddPartitions(
 ): Decision {
   const topic = findTopic(image, name)
   if (topic instanceof StratalogError) return topic
-  const current = topic.partitions.length
+  const currentCount = topic.partitions.length
   const error = isInternalTopic(name) ? internalTopicError(name) : checkPartitionCount(name, partitionCount)
   if (error !== null) return error
-  if (partitionCount <= current) {
-    return invalidPartitions(name, `topic ${name} has ${current} partitions; ${partitionCount} would not add any`)
+  if (partitionCount <= currentCount) {
+    return invalidPartitions(name, `topic ${name} has ${currentCount} partitions; ${partitionCount} would not add any`)
   }
   const [first] = topic.partitions
   const replicationFactor = (first!.target ?? first!.replicas).length
   const placer = ReplicaPlacer.onLiveBrokers(image, context)
   placer.beginTopic(topic)
-  const spec = { name, from: current, to: partitionCount, replicationFactor, assignments }
+  const spec = { name, from: currentCount, to: partitionCount, replicationFactor, assignments }
   const partitions = newPartitions(image, spec, placer, context)
   if (partitions instanceof StratalogError) return partitions
   const { topicId } = topic
@@ -118,7 +121,7 @@ interface NewPartitionsSpec {
   readonly assignments: Assignments | undefined
 }
 
-/** Places new partitions by the client's assignments or, without any, by the placer. */
+/** Places new partitions on the brokers that the client assigned, or else on brokers that the placer chooses. */
 function newPartitions(
   image: MetadataImage,
   spec: NewPartitionsSpec,
@@ -144,7 +147,7 @@ export function placedPartitions(
   return Array.from({ length: to - from }, (_, i) => newPartition(from + i, placer.place(replicationFactor)))
 }
 
-function checkClientTopic(name: string): StratalogError | null {
+function checkNonInternalTopicName(name: string): StratalogError | null {
   return checkTopicName(name) ?? (isInternalTopic(name) ? internalTopicError(name) : null)
 }
 
@@ -213,7 +216,7 @@ function checkConfigs(configs: Readonly<Record<string, string>>): StratalogError
  * Checks the minimum compaction lag against the maximum. The check runs only if one of the two changes, so that an
  * existing conflict with the cluster's defaults does not block changes to other configs.
  */
-function checkConflicts(
+function checkCompactionLagConflict(
   image: MetadataImage,
   configs: ReadonlyMap<string, string>,
   changedKeys: readonly string[],

@@ -24,7 +24,7 @@ export function initialAppliedPosition(logStartOffset: number): AppliedPosition 
 }
 
 /** Whether the record marks the beginning or end of a checkpoint. Such marks are not part of the group state. */
-export function isMark(record: CoordinatorRecord): record is CheckpointMark {
+export function isCheckpointMark(record: CoordinatorRecord): record is CheckpointMark {
   return record.type === 'checkpoint-begin' || record.type === 'checkpoint-end'
 }
 

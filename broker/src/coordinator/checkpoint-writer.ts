@@ -1,7 +1,7 @@
 /**
  * Writes checkpoints: appends all live records again, so that the log before them can be trimmed.
  *
- * A checkpoint is enclosed by a begin mark and an end mark (applied-position.ts). Groups are written one at a time
+ * A checkpoint is enclosed by a begin mark and an end mark (applied-position.ts). Groups are written in chunks
  * while requests continue. Changes made in the meantime also follow the begin mark, so replaying from that mark yields
  * the whole state. Each chunk commits before the next is written, which keeps request latency low.
  *
@@ -21,7 +21,7 @@ import type { GroupRecordStore } from './group-host/group-record-store.ts'
 export interface CheckpointWriterOptions {
   readonly shard: GroupShard
   readonly log: ReplicatedLog
-  readonly store: Pick<GroupRecordStore, 'delayed'>
+  readonly store: Pick<GroupRecordStore, 'delayedRecords'>
   /** Resolves when all records appended before the call are applied to the store. */
   readonly whenApplied: () => Promise<void>
   readonly clock: Clock
@@ -44,27 +44,27 @@ export class CheckpointWriter {
    * The end offset of the last checkpoint; null while one is being written. The next checkpoint waits until this offset
    * is applied.
    */
-  #writtenEnd: number | null = 0
+  #lastCheckpointEnd: number | null = 0
   #lastId = 0
   /** The delayed jobs that changed since the current checkpoint began; null while none is being written. */
   #changedJobs: Set<string> | null = null
   /** Size of the delayed jobs in the last checkpoint. */
-  #delayedBytes = 0
+  #delayedJobBytes = 0
 
   constructor(options: CheckpointWriterOptions) {
     this.#options = options
   }
 
   /**
-   * Begins a checkpoint when the log has grown enough.
-   * @returns whether it did.
+   * Begins a checkpoint if the log has grown enough. `foldedEnd` is the offset up to which the log is applied.
+   * @returns whether a checkpoint was begun.
    */
   maybeBegin({ foldedEnd, bytesSinceCheckpoint }: AppliedPosition): boolean {
     const { shard, bytesMin } = this.#options
-    if (this.#writtenEnd === null || foldedEnd < this.#writtenEnd) return false
-    if (bytesSinceCheckpoint <= Math.max(bytesMin, LOG_GROWTH_FACTOR * (shard.stateBytes + this.#delayedBytes)))
+    if (this.#lastCheckpointEnd === null || foldedEnd < this.#lastCheckpointEnd) return false
+    if (bytesSinceCheckpoint <= Math.max(bytesMin, LOG_GROWTH_FACTOR * (shard.stateBytes + this.#delayedJobBytes)))
       return false
-    this.#writtenEnd = null
+    this.#lastCheckpointEnd = null
     this.#changedJobs = new Set()
     // The end of the term aborts the checkpoint; the next leader starts another.
     this.#write().catch(() => undefined)
@@ -72,7 +72,7 @@ export class CheckpointWriter {
   }
 
   /** Tracks which delayed jobs change during a checkpoint. Must be called with every record as it is appended. */
-  appended(records: readonly CoordinatorRecord[]): void {
+  onAppended(records: readonly CoordinatorRecord[]): void {
     if (this.#changedJobs === null) return
     for (const record of records) if (isDelayed(record)) this.#changedJobs.add(changeKeyOf(record))
   }
@@ -96,15 +96,15 @@ export class CheckpointWriter {
     const takeUnchanged = (): DelayedRecord[] => {
       return jobs.pending.splice(0).filter((record) => !this.#changedJobs!.has(changeKeyOf(record)))
     }
-    for await (const record of store.delayed()) {
+    for await (const record of store.delayedRecords()) {
       jobs.pending.push(record)
       if (record.type === 'delayed-job') jobs.bytes += JOB_OVERHEAD_BYTES + (record.value?.value?.length ?? 0)
       if (jobs.pending.length >= CHUNK_JOBS_MAX) await append(takeUnchanged())
     }
     await append([...takeUnchanged(), { type: 'checkpoint-end', checkpointId }])
     this.#changedJobs = null
-    this.#delayedBytes = jobs.bytes
-    this.#writtenEnd = log.logEndOffset
+    this.#delayedJobBytes = jobs.bytes
+    this.#lastCheckpointEnd = log.logEndOffset
   }
 }
 

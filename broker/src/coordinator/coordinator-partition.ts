@@ -27,13 +27,13 @@ export interface CoordinatorPartitionOptions {
 }
 
 /** A coordinator that serves requests for one leader epoch. */
-export interface TermCoordinator {
+export interface EpochCoordinator {
   /** Stops serving, and fails the pending requests with `error`. */
   end(error: StratalogError): void
 }
 
 /** One attempt to load the state. It is cancelled when the leader epoch changes or the partition is closed. */
-export interface Load<Active> {
+export interface LoadAttempt<Active> {
   readonly epoch: number
   /**
    * Whether this is the first load to complete since the broker started. If so, any in-process client in the stored
@@ -44,7 +44,7 @@ export interface Load<Active> {
   isCurrent(): boolean
   /**
    * Makes `active` the partition's coordinator, or ends it if the load was cancelled.
-   * @returns whether it is active.
+   * @returns whether `active` became the coordinator.
    */
   complete(active: Active): boolean
 }
@@ -53,7 +53,7 @@ export interface Load<Active> {
  * Starts a load.
  * @returns an optional cleanup function, which is called when the load is completed or cancelled.
  */
-export type Loader<Active> = (load: Load<Active>) => (() => void) | null
+export type Loader<Active> = (load: LoadAttempt<Active>) => (() => void) | null
 
 /** Delay between a failed append and the reload. */
 const RELOAD_DELAY_MS = 100
@@ -64,9 +64,9 @@ type State<Active> =
   | { readonly kind: 'leading'; readonly epoch: number; readonly active: Active }
   | { readonly kind: 'ended'; readonly error: StratalogError }
 
-export class CoordinatorPartition<Active extends TermCoordinator> {
+export class CoordinatorPartition<Active extends EpochCoordinator> {
   readonly #options: CoordinatorPartitionOptions
-  readonly #subject: 'group' | 'transaction'
+  readonly #coordinatorType: 'group' | 'transaction'
   readonly #loader: Loader<Active>
   #state: State<Active> = { kind: 'following' }
   #cancelReload: (() => void) | null = null
@@ -74,15 +74,15 @@ export class CoordinatorPartition<Active extends TermCoordinator> {
 
   /**
    * Starts as a follower.
-   * @param subject names the coordinator in errors and log messages.
+   * @param coordinatorType names the coordinator in errors and log messages.
    */
   protected constructor(
     options: CoordinatorPartitionOptions,
-    subject: 'group' | 'transaction',
+    coordinatorType: 'group' | 'transaction',
     loader: Loader<Active>,
   ) {
     this.#options = options
-    this.#subject = subject
+    this.#coordinatorType = coordinatorType
     this.#loader = loader
   }
 
@@ -128,7 +128,10 @@ export class CoordinatorPartition<Active extends TermCoordinator> {
   protected onAppendFailed(active: Active, error: StratalogError): void {
     if (this.activeOrNull !== active) return
     const { topic, partition, clock, logger } = this.#options
-    logger.warn({ topic, partition, err: error }, `${this.#subject} records were not committed; reloading the state`)
+    logger.warn(
+      { topic, partition, err: error },
+      `${this.#coordinatorType} records were not committed; reloading the state`,
+    )
     this.#cancelReload = clock.schedule(RELOAD_DELAY_MS, () => {
       this.#cancelReload = null
       this.checkLeadership()
@@ -141,9 +144,9 @@ export class CoordinatorPartition<Active extends TermCoordinator> {
     const { topic, partition, onFatal, logger } = this.#options
     if (error instanceof InvariantError) onFatal(error)
     const reason = error instanceof Error ? error.message : error
-    const text = `the ${this.#subject} coordinator of ${topic}-${partition} has failed: ${reason}`
+    const text = `the ${this.#coordinatorType} coordinator of ${topic}-${partition} has failed: ${reason}`
     const fields = { topic, partition, err: error }
-    logger.error(fields, `the ${this.#subject} coordinator of a partition has failed permanently`)
+    logger.error(fields, `the ${this.#coordinatorType} coordinator of a partition has failed permanently`)
     this.end(new StratalogError('STORAGE_ERROR', text, { topic, partition, cause: error }))
   }
 
@@ -181,7 +184,7 @@ export class CoordinatorPartition<Active extends TermCoordinator> {
   #notCoordinator(): StratalogError {
     const { topic, partition, log } = this.#options
     const leader = { leaderId: log.leaderId, leaderEpoch: log.leaderEpoch, host: null, port: null }
-    const text = `this broker does not lead ${topic}-${partition}, which stores the ${this.#subject}`
+    const text = `this broker does not lead ${topic}-${partition}, which stores the ${this.#coordinatorType}`
     return new StratalogError('NOT_COORDINATOR', text, { topic, partition, leader })
   }
 

@@ -1,12 +1,12 @@
 /**
  * Opens a coordinator for each local replica of `__consumer_offsets` and `__transaction_state`, passes topic changes to
- * the groups, and requests more replicas of those two topics when brokers join.
+ * the group coordinator, and requests more replicas of the two internal topics when brokers join.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../cluster/cluster-view.ts'
 import type { ControllerClient } from '../controller/controller-client.ts'
 import { lacksReplicas } from '../controller/coordinator-topics.ts'
-import { takesReplicas } from '../controller/placement.ts'
+import { acceptsNewReplicas } from '../controller/placement.ts'
 import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
 import { OFFSETS_TOPIC } from '../metadata/offsets-topic.ts'
 import { TRANSACTIONS_TOPIC } from '../metadata/transactions-topic.ts'
@@ -65,13 +65,13 @@ export class CoordinatorTopicsWatcher {
       groups.topicsChanged(this.#catalog.build(image))
     }
     const offsetsTopic = image.topicsByName.get(OFFSETS_TOPIC)
-    if (offsetsTopic !== undefined) void groups.host(this.#hostingOf(offsetsTopic))
+    if (offsetsTopic !== undefined) void groups.updateReplicas(this.#hostedReplicasOf(offsetsTopic))
     const transactionsTopic = image.topicsByName.get(TRANSACTIONS_TOPIC)
-    if (transactionsTopic !== undefined) transactions.host(this.#hostingOf(transactionsTopic))
+    if (transactionsTopic !== undefined) transactions.host(this.#hostedReplicasOf(transactionsTopic))
     this.#requestReplicas()
   }
 
-  #hostingOf({ name, topicId, partitions }: TopicImage): HostedReplicas {
+  #hostedReplicasOf({ name, topicId, partitions }: TopicImage): HostedReplicas {
     const { brokerId, registry } = this.#options
     const open = new Map<number, Partition>()
     const assigned = new Set<number>()
@@ -95,7 +95,7 @@ export class CoordinatorTopicsWatcher {
     const { topicsByName } = controller.image
     const topics = [topicsByName.get(OFFSETS_TOPIC), topicsByName.get(TRANSACTIONS_TOPIC)]
     const brokers = [...cluster.liveness().values()]
-    const eligible = brokers.filter((broker) => broker.isUp && takesReplicas(broker))
+    const eligible = brokers.filter((broker) => broker.isUp && acceptsNewReplicas(broker))
     const underReplicated = topics.filter((topic) => topic !== undefined && lacksReplicas(topic, eligible.length))
     if (underReplicated.length === 0) return
     this.#cancelPause = clock.schedule(REQUEST_PAUSE_MS, () => {

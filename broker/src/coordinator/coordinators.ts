@@ -51,7 +51,7 @@ export class Coordinators {
   }
 
   /**
-   * Must be called once the partitions are open.
+   * Starts the coordinators. Must be called after the partitions have been opened.
    * @returns a function that stops the coordinators.
    */
   start(parts: Omit<CoordinatorTopicsWatcherOptions, 'groups' | 'transactions'>): () => Promise<void> {

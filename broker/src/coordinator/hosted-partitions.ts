@@ -1,10 +1,10 @@
 /** The coordinator partitions of one internal topic on this broker, one for each open local replica. */
 import type { Partition } from '../partition/partition.ts'
-import type { CoordinatorPartition, TermCoordinator } from './coordinator-partition.ts'
+import type { CoordinatorPartition, EpochCoordinator } from './coordinator-partition.ts'
 
-type Closable<Active extends TermCoordinator> = CoordinatorPartition<Active> & { close(): Promise<void> | void }
+type Closable<Active extends EpochCoordinator> = CoordinatorPartition<Active> & { close(): Promise<void> | void }
 
-export class HostedPartitions<Active extends TermCoordinator> {
+export class HostedPartitions<Active extends EpochCoordinator> {
   readonly #hosted = new Map<number, { readonly replica: Partition; readonly coordinator: Closable<Active> }>()
 
   get(partition: number): CoordinatorPartition<Active> | undefined {
@@ -29,21 +29,21 @@ export class HostedPartitions<Active extends TermCoordinator> {
 
   /**
    * The partitions whose replica was closed or reopened.
-   * @param open the replicas that are open now.
+   * @param openReplicas the replicas that are open now.
    */
-  stalePartitions(open: ReadonlyMap<number, Partition>): number[] {
-    return [...this.#hosted].filter(([id, { replica }]) => open.get(id) !== replica).map(([id]) => id)
+  stalePartitions(openReplicas: ReadonlyMap<number, Partition>): number[] {
+    return [...this.#hosted].filter(([id, { replica }]) => openReplicas.get(id) !== replica).map(([id]) => id)
   }
 
   /** The coordinators of the partitions that this broker leads. */
-  *actives(): Generator<Active> {
+  *activeCoordinators(): Generator<Active> {
     for (const { coordinator } of this.#hosted.values()) {
       const { activeOrNull } = coordinator
       if (activeOrNull !== null) yield activeOrNull
     }
   }
 
-  /** Problem descriptions for operators. */
+  /** Describes, for operators, each coordinator that has failed permanently. */
   problems(): string[] {
     return [...this.#hosted.values()].flatMap(({ coordinator }) => coordinator.problem ?? [])
   }

@@ -19,7 +19,7 @@ function start() {
   const cluster = new MemoryLogCluster()
   const log = cluster.replica(1)
   cluster.elect(1)
-  cluster.holdsCommits = true
+  cluster.commitsManually = true
   const clock = new ManualClock()
   const appender = new RecordAppender(log, encodeRecord, clock, assert.fail)
   /** The record count of each batch since the last call. */

@@ -6,8 +6,8 @@
  * include their requests, the next batch lingers for half the duration of the last commit. With a single caller there
  * is no linger.
  *
- * After a batch fails, nothing more is appended and all waiting requests fail with its error. The owner limits
- * {@link pendingBytes}.
+ * After a batch fails, nothing more is appended and all waiting requests fail with its error. This class applies no
+ * backpressure, so the caller must keep {@link pendingBytes} bounded.
  */
 import { StratalogError, withResolvers } from '@stratalog/proto'
 import { estimateRecordBytes, RecordBatchBuilder } from '@stratalog/proto/records'
@@ -17,7 +17,7 @@ import type { EncodedRecord } from './consumer-groups/record-codec.ts'
 
 /** A batch is closed at this size; a larger record gets a batch of its own. */
 const BATCH_BYTES_MAX = 1024 * 1024
-/** Indivisible records stay in one batch up to this size, which is just below the log's `max.message.bytes`. */
+/** The size limit for records that must stay in one batch. It is just below the log's `max.message.bytes`. */
 const INDIVISIBLE_BYTES_MAX = 8 * 1024 * 1024 - 8192
 /** Maximum batches in flight. Several are needed on links where a commit takes longer than the batching delay. */
 const IN_FLIGHT_COUNT_MAX = 4
@@ -41,10 +41,10 @@ export class RecordAppender<Record> {
   readonly #inFlight = new Set<OpenBatch>()
   #openBatch: OpenBatch | null = null
   #isFlushDeferred = false
-  /** The number of requests that the next batch waits for, until {@link #dueMs}. */
-  #expectedCount = 1
+  /** The number of requests that the next batch waits for, until {@link #lingerDeadlineMs}. */
+  #expectedRequestCount = 1
   /** The time after which the open batch stops waiting for more requests. */
-  #dueMs = 0
+  #lingerDeadlineMs = 0
   #cancelTimer: (() => void) | null = null
   #lastCommit: Promise<void> = Promise.resolve()
   #pendingBytes = 0
@@ -122,8 +122,8 @@ export class RecordAppender<Record> {
 
   #maybeFlush(): void {
     if (this.#openBatch === null || this.#inFlight.size >= IN_FLIGHT_COUNT_MAX) return
-    const isComplete = this.#inFlight.size === 0 && this.#openBatch.requestCount >= this.#expectedCount
-    const waitMs = this.#dueMs - this.#clock.monotonicMs()
+    const isComplete = this.#inFlight.size === 0 && this.#openBatch.requestCount >= this.#expectedRequestCount
+    const waitMs = this.#lingerDeadlineMs - this.#clock.monotonicMs()
     if (isComplete || waitMs <= 0) this.#flush()
     else {
       this.#cancelTimer ??= this.#clock.schedule(Math.ceil(waitMs), () => {
@@ -140,7 +140,7 @@ export class RecordAppender<Record> {
     this.#cancelTimer?.()
     this.#cancelTimer = null
     batch.flushedAtMs = this.#clock.monotonicMs()
-    this.#dueMs = batch.flushedAtMs + LINGER_MS_MAX
+    this.#lingerDeadlineMs = batch.flushedAtMs + LINGER_MS_MAX
     this.#lastCommit = batch.commit
     this.#inFlight.add(batch)
     const bytes = batch.builder.buildSync()
@@ -158,8 +158,9 @@ export class RecordAppender<Record> {
     this.#pendingBytes -= sizeBytes
     batch.resolve()
     const nowMs = this.#clock.monotonicMs()
-    this.#expectedCount = batch.requestCount
-    if (this.#inFlight.size === 0) this.#dueMs = Math.min(this.#dueMs, nowMs + (nowMs - batch.flushedAtMs) / 2)
+    this.#expectedRequestCount = batch.requestCount
+    if (this.#inFlight.size === 0)
+      this.#lingerDeadlineMs = Math.min(this.#lingerDeadlineMs, nowMs + (nowMs - batch.flushedAtMs) / 2)
     this.#cancelTimer?.()
     this.#cancelTimer = null
     this.#maybeFlush()

@@ -1,6 +1,6 @@
 /** Builds the topic catalog for each metadata image. Unchanged topics keep their object identity across catalogs. */
 import type { BrokerImage, MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
-import { type TopicCatalog, type TopicSummary, topicsOf } from './consumer-groups/topic-catalog.ts'
+import { type TopicCatalog, type TopicSummary, topicCatalogOf } from './consumer-groups/topic-catalog.ts'
 
 interface CachedTopic {
   readonly image: TopicImage
@@ -25,7 +25,7 @@ export class TopicCatalogBuilder {
     }
     this.#cachedTopics = cachedTopics
     this.#racks = racks
-    return topicsOf(
+    return topicCatalogOf(
       metadataOffset,
       [...cachedTopics.values()].map(({ summary }) => summary),
     )

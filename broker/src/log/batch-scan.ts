@@ -9,10 +9,10 @@ export interface BatchChunk {
   readonly buffer: Buffer
   /** Position of `buffer[0]` in the file. */
   readonly position: number
-  /** Starts of the batches in `buffer`, ascending. */
+  /** The positions in `buffer` at which batches start, ascending. */
   readonly starts: readonly number[]
   /** End of the last whole batch in `buffer`. */
-  readonly wholeBytes: number
+  readonly completeBatchBytes: number
 }
 
 export interface ScanEnd {
@@ -39,11 +39,12 @@ export async function* scanChunks(
     const readBytes = await file.read(buffer, position)
     if (readBytes < buffer.length) return { position, reason: `the file ends at byte ${position + readBytes}` }
     const split = splitBatches(buffer, end - position)
-    if (split.starts.length > 0) yield { buffer, position, starts: split.starts, wholeBytes: split.wholeBytes }
-    position += split.wholeBytes
+    if (split.starts.length > 0)
+      yield { buffer, position, starts: split.starts, completeBatchBytes: split.completeBatchBytes }
+    position += split.completeBatchBytes
     if (split.reason !== null) return { position, reason: split.reason }
-    // A batch larger than the chunk is read again by itself.
-    nextReadBytes = split.wholeBytes === 0 ? split.nextBytes : Math.max(chunkBytes, split.nextBytes)
+    // If the first batch was larger than the chunk, read again with exactly the size of that batch.
+    nextReadBytes = split.completeBatchBytes === 0 ? split.nextBytes : Math.max(chunkBytes, split.nextBytes)
   }
   return { position, reason: null }
 }
@@ -63,11 +64,11 @@ export async function scanBatches(
   for (;;) {
     const { done, value } = await chunks.next()
     if (done) return { ...value, scannedBytes }
-    const { buffer, starts, wholeBytes } = value
-    scannedBytes += wholeBytes
+    const { buffer, starts, completeBatchBytes } = value
+    scannedBytes += completeBatchBytes
     for (const [index, at] of starts.entries()) {
       const position = value.position + at
-      const reason = visit(buffer, at, (starts[index + 1] ?? wholeBytes) - at, position)
+      const reason = visit(buffer, at, (starts[index + 1] ?? completeBatchBytes) - at, position)
       if (reason !== null) return { position, reason, scannedBytes }
     }
   }
@@ -80,7 +81,7 @@ export function segmentBytes(file: FileHandle, sizeBytes: number): SegmentBytes 
 
 interface Split {
   readonly starts: number[]
-  readonly wholeBytes: number
+  readonly completeBatchBytes: number
   /** Minimum size of the next read that yields a whole batch. */
   readonly nextBytes: number
   readonly reason: string | null
@@ -93,11 +94,11 @@ function splitBatches(buffer: Buffer, remainingBytes: number): Split {
   while (at < buffer.length) {
     const batch = nextBatch(buffer, at, remainingBytes - at)
     if (batch === null) break
-    if (typeof batch === 'string') return { starts, wholeBytes: at, nextBytes: 0, reason: batch }
+    if (typeof batch === 'string') return { starts, completeBatchBytes: at, nextBytes: 0, reason: batch }
     const { sizeBytes } = batch
-    if (sizeBytes > buffer.length - at) return { starts, wholeBytes: at, nextBytes: sizeBytes, reason: null }
+    if (sizeBytes > buffer.length - at) return { starts, completeBatchBytes: at, nextBytes: sizeBytes, reason: null }
     starts.push(at)
     at += sizeBytes
   }
-  return { starts, wholeBytes: at, nextBytes: RECORD_BATCH_OVERHEAD_BYTES, reason: null }
+  return { starts, completeBatchBytes: at, nextBytes: RECORD_BATCH_OVERHEAD_BYTES, reason: null }
 }

@@ -1,9 +1,10 @@
 /**
  * Writes the recovery checkpoint and the files that must be durable before it: indexes, state snapshot and epoch file.
  *
- * The checkpoint is replaced atomically when a segment is sealed, every `checkpointIntervalBytes`, and at close if much
- * was written since the last one. Segments, epochs, log start and flushed end thus change together, in one rename. A
- * truncation is recorded in the checkpoint first, so that startup can complete it after a crash.
+ * The checkpoint records the segments, epochs, log start and flushed end. It is replaced by one rename, so these change
+ * atomically. It is written when a segment is sealed, every `checkpointIntervalBytes`, and at close if much was written
+ * since the last checkpoint. A truncation is recorded in it first, so that startup can complete the truncation after a
+ * crash.
  *
  * The checkpoint holds the *scan start*: the position from which recovery verifies the log. The *recovery point* is a
  * separate small file that records the flushed end after each flush.
@@ -32,18 +33,19 @@ import { runBounded } from '../runtime/run-bounded.ts'
 import { shortageOf } from '../storage/file-system.ts'
 import type { LogCore } from './log-core.ts'
 import type { RecoveryInputs } from './recovery-inputs.ts'
-import { type Segment, scanFrom } from './segment.ts'
+import { type Segment, scanStartAtBase } from './segment.ts'
 import type { StateSnapshotFiles } from './state-snapshot-files.ts'
 
-const SCAN_ALL: ScanStart = scanFrom(0)
+const SCAN_ALL: ScanStart = scanStartAtBase(0)
 /** Buffer for encoding a recovery point. All logs can share it, because it is written synchronously after encoding. */
-const RECOVERY_SLOT = Buffer.alloc(RECOVERY_SLOT_BYTES)
+const RECOVERY_POINT_BUFFER = Buffer.alloc(RECOVERY_SLOT_BYTES)
 
 export class Checkpointer {
   readonly snapshots: StateSnapshotFiles
   readonly #core: LogCore
   #cachedRecoveryPointPath: string | null = null
   #recoverySequence: number
+  /** The number of the last checkpoint written. Each recovery point names the generation that it belongs to. */
   #generation: number
   #scanStart: ScanStart
   #writtenEpochVersion: number | null = null
@@ -55,24 +57,24 @@ export class Checkpointer {
   #hasFiles: boolean
 
   /**
-   * @param last the directory's checkpoint; null for an empty log without files.
+   * @param lastCheckpoint the directory's checkpoint; null for an empty log without files.
    * @param epochFileIsCurrent whether the epoch file equals the epoch cache.
    */
   constructor(
     core: LogCore,
     inputs: Pick<RecoveryInputs, 'snapshots' | 'recoveryPointSequence'>,
-    last: Pick<LogCheckpoint, 'generation' | 'scan'> | null,
+    lastCheckpoint: Pick<LogCheckpoint, 'generation' | 'scan'> | null,
     epochFileIsCurrent: boolean,
   ) {
     this.#core = core
     this.snapshots = inputs.snapshots
-    this.#generation = last?.generation ?? 0
-    this.#scanStart = last?.scan ?? SCAN_ALL
+    this.#generation = lastCheckpoint?.generation ?? 0
+    this.#scanStart = lastCheckpoint?.scan ?? SCAN_ALL
     this.#recoverySequence = inputs.recoveryPointSequence
     if (epochFileIsCurrent) this.#writtenEpochVersion = core.epochs.version
     this.#hasBegunCreatingDirectory = core.options.isUnwritten !== true
     this.#isDirectoryCreated = this.#hasBegunCreatingDirectory
-    this.#hasFiles = last !== null
+    this.#hasFiles = lastCheckpoint !== null
   }
 
   get hasBegunCreatingDirectory(): boolean {
@@ -125,13 +127,13 @@ export class Checkpointer {
       const lease = await core.openFiles.acquire(this.#recoveryPointPath, { create: true })
       const { firstAppendMs, newestMs } = core.activeSegment
       try {
-        const position = encodeRecoveryPoint(RECOVERY_SLOT, ++this.#recoverySequence, {
+        const position = encodeRecoveryPoint(RECOVERY_POINT_BUFFER, ++this.#recoverySequence, {
           generation: this.#generation,
           flushedEndOffset: core.flushedEndOffset,
           epochDigest: digestEpochs(core.epochs.entries, this.#scanStart.offset, core.flushedEndOffset),
           times: firstAppendMs === null ? null : { firstAppendMs, newestMs },
         })
-        lease.file.writeSync([RECOVERY_SLOT], position)
+        lease.file.writeSync([RECOVERY_POINT_BUFFER], position)
       } finally {
         lease.release()
       }
@@ -141,7 +143,7 @@ export class Checkpointer {
   }
 
   /**
-   * Moves the scan start to the end of the active segment, whose bytes must be synced.
+   * Moves the scan start to the end of the active segment, whose bytes must already be synced.
    * @param withSnapshot false after a truncation, when the producer state is not rebuilt yet.
    */
   async checkpoint(withSnapshot = true): Promise<void> {
@@ -152,7 +154,10 @@ export class Checkpointer {
     await this.write(await core.activeSegment.describeScanStart(), core.segments, null)
   }
 
-  /** Seals the active segment, whose bytes must be synced; `next`, whose file exists, becomes the scan start. */
+  /**
+   * Seals the active segment, whose bytes must already be synced.
+   * @param next the following segment, which becomes the scan start. Its file must already exist.
+   */
   async sealActive(next: Segment): Promise<void> {
     const core = this.#core
     const { activeSegment } = core

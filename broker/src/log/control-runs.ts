@@ -3,12 +3,12 @@
  *
  * All uncommitted runs and a few committed ones are kept, so that the visible end (the offset after the last committed
  * data record) is exact for any future high watermark.
- * Invariant: runs are disjoint, not adjacent, and ascending. Changed by the writer loop only.
+ * Invariant: runs are disjoint, not adjacent, and ascending. Only the log's writer loop changes them.
  */
 import type { Offset } from '@stratalog/proto'
 import { lowerBound } from './lower-bound.ts'
 
-/** Limit on committed runs, because every checkpoint stores all runs. */
+/** Beyond this many runs, the oldest committed ones are dropped, because every checkpoint stores all runs. */
 const RUN_COUNT_MAX = 32
 
 /** Offsets [start, end). */

@@ -1,8 +1,8 @@
 /**
  * Tracks deletion requests in the log and the offset below which records were deleted.
  *
- * A request is a RECORDS_DELETED control batch. It takes effect when it is committed: records below its offset are
- * hidden from readers. Disk space is freed afterwards, by whole segments.
+ * A request is a RECORDS_DELETED control batch. It takes effect when it is committed: records below its
+ * `beforeOffset` are hidden from readers. Disk space is freed afterwards, by whole segments.
  * ```
  *  log start (a batch boundary)      readable from                    the request, appended, then committed
  *  v                                 v                                v
@@ -10,7 +10,8 @@
  * ```
  * Invariant: {@link DeletionRequests.deletedEnd} never decreases, as committed deletions are final.
  * Invariant: segments are deleted only below `deletedEnd`, so a request that is later truncated has deleted nothing.
- * Changed by the writer loop only; {@link DeletionRequests.applyDeletion} may be called at any time.
+ * Only the log's writer loop changes this state, except through {@link DeletionRequests.applyDeletion}, which may be
+ * called at any time.
  */
 import { type Offset, toOffset } from '@stratalog/proto'
 import { decodeBatchSync, decodeControlRecord, isControl, lastOffsetOf } from '@stratalog/proto/records'
@@ -39,7 +40,7 @@ export class DeletionRequests {
     }))
   }
 
-  /** End of the deletions that took effect (exclusive); 0 if none did. */
+  /** The offset below which records are deleted; 0 if no deletion has taken effect. */
   get deletedEnd(): Offset {
     return toOffset(this.#deletedEnd)
   }
@@ -50,8 +51,8 @@ export class DeletionRequests {
   }
 
   /** Adds the control batch if it is a deletion request. */
-  maybeAdd(batch: Buffer, at: number): void {
-    const request = deletionIn(batch, at)
+  maybeAdd(batch: Buffer, batchPosition: number): void {
+    const request = decodeDeletionRequest(batch, batchPosition)
     if (request !== null) this.#requests.push(request)
   }
 
@@ -66,13 +67,13 @@ export class DeletionRequests {
   }
 
   /** Whether any request at or below `endOffset` has taken effect and awaits the deletion of its segments. */
-  isDue(endOffset: number): boolean {
+  hasDue(endOffset: number): boolean {
     return this.#requests.some((request) => this.#isDue(request, endOffset))
   }
 
   /**
-   * Removes the due requests up to `endOffset`.
-   * @returns their highest batch offset, or 0 if there are none.
+   * Removes the requests up to `endOffset` that have taken effect.
+   * @returns their highest `batchOffset`, or 0 if there are none.
    */
   takeDue(endOffset: number): Offset {
     const due = this.#requests.filter((request) => this.#isDue(request, endOffset))
@@ -102,11 +103,11 @@ export class DeletionRequests {
 }
 
 /** Decodes the deletion request in a batch; null for other batches. Errors: CORRUPT_MESSAGE. */
-export function deletionIn(batch: Buffer, at: number): DeletionRequest | null {
-  if (!isControl(batch, at)) return null
-  const record = decodeBatchSync(batch, at).next()
+export function decodeDeletionRequest(batch: Buffer, batchPosition: number): DeletionRequest | null {
+  if (!isControl(batch, batchPosition)) return null
+  const record = decodeBatchSync(batch, batchPosition).next()
   const decoded = record === null ? null : decodeControlRecord(record)
   if (decoded?.kind !== 'records-deleted') return null
   const { beforeOffset, batchOffset } = decoded
-  return { endOffset: lastOffsetOf(batch, at) + 1, beforeOffset, batchOffset }
+  return { endOffset: lastOffsetOf(batch, batchPosition) + 1, beforeOffset, batchOffset }
 }

@@ -3,7 +3,7 @@
  *
  * Consumers read from leaders, yet with a replication factor of 3, two thirds of a broker's writes are follower writes.
  * Evicting those writes lets the cache hold three times as much data for lagging consumers. It also lets later writes
- * reuse the same pages. New pages are slower in a virtual machine, which may first have to get them from its host. Logs
+ * reuse the same pages. That is faster in a virtual machine, which may have to request new pages from its host. Logs
  * with a low write rate are not evicted, because they may fit in the cache entirely.
  */
 import type { LogCore } from './log-core.ts'
@@ -15,7 +15,7 @@ const MIB = 1024 * 1024
  */
 const STEP_BYTES = 2 * MIB
 /**
- * The number of newest bytes that stay cached. It is the size of one group of writes, which may be unsynced and so
+ * The number of newest bytes that stay cached. It is the size of one group commit, whose pages may be unsynced and so
  * cannot be dropped. If more were kept, the pages would be cold by the time they are reused.
  */
 const KEPT_BYTES = 4 * MIB
@@ -42,7 +42,7 @@ export class FollowerPageEviction {
     return activeSegment.sizeBytes >= KEPT_BYTES && !config.isCompacted
   }
 
-  /** Called after each write of a follower. */
+  /** Drops the older pages if the log is being written in bulk. Called after each write of a follower. */
   advance(): void {
     const { activeSegment: segment, fileSystem, options } = this.#core
     const from = this.#position

@@ -4,8 +4,8 @@
  * An entry means that the batches from `startOffset` up to the next entry have `epoch`. With the cache, Raft can check
  * the previous entry's term and find where two logs diverge without reading the log. The entry just below the log start
  * is kept, because a follower that starts replicating there needs the preceding term.
- * Invariant: epochs and start offsets ascend strictly. Changed by the writer loop only. Source: Kafka
- * LeaderEpochFileCache.
+ * Invariant: epochs and start offsets ascend strictly. Only the log's writer loop changes the cache.
+ * Modelled on Kafka's LeaderEpochFileCache.
  */
 import { invariant, type LeaderEpoch, type Offset, toLeaderEpoch } from '@stratalog/proto'
 import type { EpochEntry } from '@stratalog/proto/segment-files'
@@ -59,9 +59,9 @@ export class LeaderEpochCache {
   }
 
   /**
-   * The largest known epoch up to `epoch`, and the end of its batches.
-   * @param logEndOffset end of the newest epoch.
-   * @returns null if every known epoch is newer. Source: Kafka OffsetsForLeaderEpoch.
+   * Returns the largest known epoch up to `epoch` and its end offset, like Kafka's OffsetsForLeaderEpoch.
+   * @param logEndOffset the end offset of the newest epoch.
+   * @returns null if every known epoch is newer.
    */
   endOffsetFor(epoch: number, logEndOffset: Offset): { epoch: LeaderEpoch; endOffset: Offset } | null {
     const after = this.#entries.findIndex((entry) => entry.epoch > epoch)
@@ -79,7 +79,7 @@ export class LeaderEpochCache {
     }
   }
 
-  /** Drops the epochs that end below `logStartOffset`, except the last of them. */
+  /** Drops the epochs before the one that contains `logStartOffset - 1`. */
   dropBelow(logStartOffset: Offset): void {
     const keepFrom = this.#indexAt(logStartOffset - 1)
     if (keepFrom <= 0) return

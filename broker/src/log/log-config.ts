@@ -13,15 +13,15 @@ type TopicSetting =
 /** All settings may change while the log is open. */
 export interface LogConfig extends Pick<PartitionConfig, TopicSetting> {
   readonly isCompacted: boolean
-  /** Size limit of a group (batches written and synced together), unless a single batch is larger. Default 4 MiB. */
+  /** Size limit of a write group (batches written and synced together), unless one batch is larger. Default 4 MiB. */
   readonly groupBytesMax: number
-  /** Groups up to this size are written on the main thread. Default 128 KiB, which takes about 40 us at 3.5 GB/s. */
+  /** Write groups up to this size are written on the main thread. Default 128 KiB, or about 40 us at 3.5 GB/s. */
   readonly inlineWriteBytesMax: number
   /** Log bytes between two checkpoints, which bounds what recovery reads after a crash. Default 64 MiB. */
   readonly checkpointIntervalBytes: number
   /**
-   * Closing skips the checkpoint if at most this many bytes were written since the last one. Recovery verifies the
-   * default of 1 MiB in a millisecond or two, whereas the syncs of a checkpoint take several times as long.
+   * Closing the log skips the checkpoint if at most this many bytes were written since the last one. Default 1 MiB,
+   * which recovery verifies in a millisecond or two, whereas the syncs of a checkpoint take several times as long.
    */
   readonly closeWithoutCheckpointBytes: number
   /** With `flush.policy=replicated`, the longest delay between a write and its sync. Default 100 ms. */
@@ -51,12 +51,12 @@ export const DEFAULT_LOG_CONFIG: LogConfig = {
 
 /** The topic's settings, and defaults for the others. */
 export function logConfigOf(config: PartitionConfig): LogConfig {
-  const known = LOG_CONFIGS.get(config) ?? newLogConfig(config)
-  LOG_CONFIGS.set(config, known)
-  return known
+  const logConfig = LOG_CONFIGS.get(config) ?? newLogConfig(config)
+  LOG_CONFIGS.set(config, logConfig)
+  return logConfig
 }
 
-/** Lets the partitions of a topic share one LogConfig, as they share one PartitionConfig. */
+/** A cache that lets the partitions of a topic share one LogConfig, as they share one PartitionConfig. */
 const LOG_CONFIGS = new WeakMap<PartitionConfig, LogConfig>()
 
 function newLogConfig(config: PartitionConfig): LogConfig {

@@ -7,7 +7,8 @@
  * ```
  * Invariant: logStartOffset <= flushedEndOffset <= writtenEndOffset <= logEndOffset; only a truncation moves an end
  * back.
- * Invariant: `segments` is never empty, contiguous, ascending; the last one is active and ends at writtenEndOffset.
+ * Invariant: `segments` is contiguous, ascending and never empty; the last one is active and ends at writtenEndOffset.
+ *
  * Only the *writer loop* changes this state. The writer loop is the serial queue `steps`, and a *step* is one task in
  * it.
  */
@@ -70,15 +71,15 @@ export interface LogListener {
 /** State that is derived from the batches of a log and can be rebuilt from them. */
 export interface DerivedState {
   /**
-   * Called with the newest valid snapshot at open and after a truncation with `replay`, before any
-   * {@link onRecoveredBatch}. Null means that there is no snapshot and the state starts empty.
+   * Receives the newest valid snapshot, before any call of {@link onRecoveredBatch}. Called when the log is opened, and
+   * after a truncation with the `replay` option. Null means that there is no snapshot and the state starts empty.
    */
   onRecoveredSnapshot(snapshot: StateSnapshot | null): void
   /** Called with the header of every batch from the snapshot's offset, or the log start, to the log end. */
   onRecoveredBatch(header: BatchHeader): void
   /**
-   * Returns a snapshot of exactly the batches below `endOffset`, the current log end; called at rolls, checkpoints and
-   * close, and at the end of {@link PartitionLog.open}, before it resolves.
+   * Returns a snapshot of exactly the batches below `endOffset`, the current log end. Called at segment rolls, at
+   * checkpoints, on close, and just before {@link PartitionLog.open} resolves.
    */
   takeSnapshot(endOffset: Offset): Buffer
 }
@@ -87,15 +88,16 @@ export interface PartitionLogOptions {
   /** `<topic>-<partition>` directory; created if missing. */
   readonly directory: string
   /**
-   * Whether the log was never written and has no directory, in which case the listener creates it at the first write.
-   * Default false, which creates it immediately.
+   * Whether the log was never written and has no directory. If true, the listener creates the directory at the first
+   * write. If false (the default), the directory is created immediately.
    */
   readonly isUnwritten?: boolean
   readonly fileSystem: FileSystem
   readonly config: LogConfig
+  /** Limits the number of concurrent fdatasync calls. */
   readonly flusher: Semaphore
   readonly openFiles: OpenFileCache
-  /** Memory for the newest batches, shared by all partitions. Default: 1 MiB for this log. */
+  /** The memory budget for caching the newest batches, shared by all partitions. Default: 1 MiB for this log. */
   readonly tails?: TailCacheBudget
   readonly clock: Pick<Clock, 'nowMs' | 'schedule'>
   readonly listener?: LogListener
@@ -120,9 +122,11 @@ export class LogCore {
   /** The writer loop: runs steps that change files or `segments`, one at a time. */
   readonly steps: SerialQueue = new SerialQueue()
   readonly epochs: LeaderEpochCache = new LeaderEpochCache()
+  /** The newest runs of consecutive control batches, which readers never see. */
   controlRuns: ControlRuns = new ControlRuns()
+  /** The requests to delete records, which are stored in the log as control batches. */
   deletions: DeletionRequests = new DeletionRequests()
-  /** Null before the first batch of a transaction. */
+  /** The transaction state of the log; null until the log has a transactional batch. */
   transactions: LogTransactions | null = null
   /** Exclusive end of the committed batches, as reported by the log's owner. */
   committedEnd: Offset = toOffset(0)
@@ -143,11 +147,11 @@ export class LogCore {
   undeletedSegments: Segment[] = []
   /** Incremented when compaction replaces a segment's file. Reads that began earlier may contain removed records. */
   replacementCount = 0
-  /** The segment whose file compaction is replacing. Meanwhile its path may refer to the old or the new file. */
+  /** The segment that compaction is now replacing. Meanwhile its path may refer to the old or the new file. */
   segmentBeingReplaced: Segment | null = null
   /** Serialises replacements and repairs of the index files of sealed segments. */
   readonly indexWork: SerialQueue = new SerialQueue()
-  /** Target of a running truncation or reset, during which nothing may be appended; else null. */
+  /** The target offset of a running truncation or reset; null if none is running. Nothing may be appended meanwhile. */
   truncatingTo: Offset | null = null
   /** Set when the log starts to close. Operations then fail instead of waiting for disk space. */
   isClosing = false
@@ -175,7 +179,7 @@ export class LogCore {
     return this.segments[this.segments.length - 1]!
   }
 
-  /** Updates epochs, transactions, control runs and deletion requests for the batch at `at`, the last in the log. */
+  /** Updates epochs, transactions, control runs and deletion requests for the log's newest batch, at `buffer[at]`. */
   trackBatch(buffer: Buffer, at: number, start: Offset, end: Offset): void {
     this.epochs.assign(toLeaderEpoch(leaderEpochOf(buffer, at)), start)
     const inTransaction = isTransactional(buffer, at)
@@ -228,7 +232,7 @@ export class LogCore {
   }
 
   /** Retries the operation while it fails for lack of disk space, file handles or memory, unless the log is closing. */
-  async retryWhileFull<T>(operation: () => Promise<T>): Promise<T> {
+  async retryWhileDiskFull<T>(operation: () => Promise<T>): Promise<T> {
     for (;;) {
       try {
         const result = await operation()

@@ -153,7 +153,7 @@ test('open files are bounded however many segments are read', async () => {
   await again.close()
   await files.close()
   await openFiles.close()
-  assert.equal(fileSystem.openCount, 0)
+  assert.equal(fileSystem.openFileCount, 0)
 })
 
 test('a long scan after a crash is not repeated by the next start', async () => {

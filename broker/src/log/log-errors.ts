@@ -1,5 +1,5 @@
 /**
- * Errors of the log, for operators: stable codes and a hint.
+ * The errors that a partition log throws. They are meant for operators, and each has a stable code and a hint.
  *
  * Clients never see these codes; they get STORAGE_ERROR, DISK_FULL, PARTITION_DAMAGED or OFFSET_OUT_OF_RANGE. The log
  * retries an operation only after LOG_DISK_FULL.
@@ -45,13 +45,13 @@ export class LogDiskFullError extends LogError {
   readonly hint: string
 
   constructor(path: string, cause: unknown) {
-    const [lacking, hint] = SHORTAGE_TEXTS[shortageOf(cause) ?? 'disk']
-    super(`no ${lacking} left to write ${path}`, { cause })
+    const [resourceName, hint] = SHORTAGE_TEXTS[shortageOf(cause) ?? 'disk']
+    super(`no ${resourceName} left to write ${path}`, { cause })
     this.hint = `${hint}; the partition resumes by itself.`
   }
 }
 
-const SHORTAGE_TEXTS: Readonly<Record<Shortage, readonly [lacking: string, hint: string]>> = {
+const SHORTAGE_TEXTS: Readonly<Record<Shortage, readonly [resourceName: string, hint: string]>> = {
   disk: ['space', 'Free space or lower the retention of large topics'],
   files: ['file handle', 'Raise the limit of open files (`ulimit -n`, LimitNOFILE) or lower `open.files.max`'],
   memory: ['memory', 'Give the host or its container more memory'],

@@ -37,7 +37,7 @@ import { type Query, type ReadOptions, SegmentRead } from './segment-read.ts'
 
 const REPLAY_READ_BYTES = 1024 * 1024
 const TIMESTAMP_READ_BYTES = 256 * 1024
-/** The first step of the backward search for the greatest timestamp. */
+/** The size of the first step in the backward search for the greatest timestamp. Later steps grow. */
 const FIRST_STEP_MS = 1
 
 export class ReadResult {
@@ -77,7 +77,10 @@ interface Continuation {
   readonly truncationCount: number
 }
 
-/** Number of readers that can resume at their last position without using the index or rereading the previous batch. */
+/**
+ * Maximum number of saved read positions. A reader with a saved position resumes there, without an index lookup and
+ * without rereading the previous batch.
+ */
 const CONTINUATIONS_MAX = 16
 
 export class LogReader {
@@ -134,12 +137,13 @@ export class LogReader {
   }
 
   /**
-   * See PartitionLog.greatestTimestamp. A segment's maximum timestamp is only an upper bound, because it may belong to
-   * a control batch, or to a record that is deleted or lies beyond `endOffset`.
+   * Returns the greatest record timestamp below `endOffset`; see PartitionLog.greatestTimestamp. A segment's maximum
+   * timestamp is only an upper bound, because it may belong to a control batch, or to a record that is deleted or lies
+   * beyond `endOffset`.
    */
   async greatestTimestamp(endOffset: Offset): Promise<number> {
     const { segments, activeSegment, readableFrom } = this.#core
-    // The other replicas may commit batches before this one has written them.
+    // Start with the batches that are in no segment yet. Other replicas can commit them before this one writes them.
     const unwrittenFrom = toOffset(Math.max(activeSegment.endOffset, readableFrom))
     let greatest = await this.#greatestBetween(unwrittenFrom, endOffset, Number.POSITIVE_INFINITY)
     for (const segment of segments.toSorted((a, b) => b.maxTimestamp - a.maxTimestamp)) {
@@ -186,7 +190,7 @@ export class LogReader {
   }
 
   /** Reads the batches from `from` to `last` (inclusive) to find corruption. */
-  async check(from: Offset, last: Offset): Promise<void> {
+  async checkIntegrity(from: Offset, last: Offset): Promise<void> {
     const { logStartOffset, flushedEndOffset } = this.#core
     const start = toOffset(Math.max(from, logStartOffset))
     for await (const { nextOffset } of this.#readChunks(start, flushedEndOffset, REPLAY_READ_BYTES)) {
@@ -214,7 +218,7 @@ export class LogReader {
     const isStale = (): boolean =>
       core.truncationCount !== truncationCount || query.from < core.logStartOffset || isReplaced()
     try {
-      const bytes = await core.openFiles.using(segment.logPath, (file) => this.#readSegment(file, segment, query))
+      const bytes = await core.openFiles.withFile(segment.logPath, (file) => this.#readSegment(file, segment, query))
       if (isStale()) return null
       return resultOf(bytes === null ? [] : [bytes], query.from)
     } catch (error) {
@@ -232,16 +236,17 @@ export class LogReader {
   }
 
   async #readSegment(file: FileHandle, segment: Segment, query: Query): Promise<Buffer | null> {
-    if (await segment.lacksIndex()) await this.repair(segment)
+    if (await segment.lacksIndex()) await this.repairIndexes(segment)
     const start = this.#takeContinuation(segment, query.from) ?? (await segment.locate(query.from))
     const { truncationCount } = this.#core
     const read = new SegmentRead(this.#core, file, segment, query)
     const found = await read.run(start)
+    // 'anchor-mismatch' means that the batch at the start position is not the one that the offset index lists there.
     if (found !== 'anchor-mismatch') {
       if (found !== null) this.#saveContinuation(read.end, { segment, position: read.endPosition, truncationCount })
       return found
     }
-    await this.repair(segment)
+    await this.repairIndexes(segment)
     const retried = await new SegmentRead(this.#core, file, segment, query).run({ position: 0, anchorLastOffset: null })
     if (retried === 'anchor-mismatch') throw new InvariantError('a read from the segment start has no anchor')
     return retried
@@ -265,7 +270,7 @@ export class LogReader {
   }
 
   /** Rebuilds the indexes of a sealed segment, unless that was already done since the log was opened. */
-  async repair(segment: Segment): Promise<void> {
+  async repairIndexes(segment: Segment): Promise<void> {
     if (segment.sealedAtMs === null || this.#repaired?.has(segment)) return
     this.#repaired ??= new Set()
     this.#repaired.add(segment)
@@ -325,8 +330,8 @@ export class LogReader {
       return null
     } catch (error) {
       if (!isStratalogError(error)) throw error
-      // The producer sent undecodable records, which the log does not validate. The batch's timestamp is the best
-      // estimate.
+      // The producer sent undecodable records, and the log does not validate records. Fall back to the batch's maximum
+      // timestamp.
       const offset = Math.max(baseOffsetOf(bytes, position), this.#core.readableFrom)
       return { offset: toOffset(offset), timestamp: maxTimestampOf(bytes, position), leaderEpoch }
     }

@@ -1,15 +1,15 @@
 /**
  * Opens a log and repairs it after a crash. After a clean stop, recovery reads a few small files. After a crash, it
  * also verifies the batches since the last checkpoint. The *scan segment* is the segment in which that verification
- * starts.
+ * starts. The *recovery point* is a small file that records how far the log was flushed after the checkpoint.
  *
  * ```
  *  sealed segments   | scan segment                              (later segments, after a crash while rolling)
  *  trusted: stat only| trusted    ^ scan.offset ... verified ... ^ flushed end ... verified ... ^ first invalid byte
  *                                  bad bytes here are an error      bad bytes here are a torn write: truncated
  * ```
- * Invariant: afterwards every scanned batch is valid; epoch cache, indexes and control runs match the log; all of it is
- * durable. Running it twice gives the same log.
+ * Invariant: after recovery, every scanned batch is valid, and the epoch cache, the indexes and the control runs
+ * (ranges of consecutive control batches) match the log. All of this is durable. A second recovery gives the same log.
  */
 import { dirname } from 'node:path'
 import { invariant, type Offset, toLeaderEpoch, toOffset } from '@stratalog/proto'
@@ -33,7 +33,7 @@ import type { LogCore, RecoveryReport } from './log-core.ts'
 import { LogSegmentCorruptError } from './log-errors.ts'
 import { LogTransactions } from './log-transactions.ts'
 import { type RecoveryInputs, readRecoveryInputs } from './recovery-inputs.ts'
-import { Segment, scanFrom } from './segment.ts'
+import { Segment, scanStartAtBase } from './segment.ts'
 import { StateSnapshotFiles } from './state-snapshot-files.ts'
 
 /** Chunk size for rewriting scanned batches. */
@@ -50,11 +50,11 @@ const RESCANNED_BYTES_MAX = 8 * 1024 * 1024
  * - `recovery-point`: only the recovery point, which is enough if the scanned part is short.
  * - `nothing`: the files are already current.
  */
-export type DueWrite = 'checkpoint' | 'recovery-point' | 'nothing'
+export type RequiredWrite = 'checkpoint' | 'recovery-point' | 'nothing'
 
 export interface RecoveredLog {
   readonly checkpointer: Checkpointer
-  readonly due: DueWrite
+  readonly dueWrite: RequiredWrite
   readonly report: RecoveryReport
 }
 
@@ -79,10 +79,12 @@ export async function recoverLog(core: LogCore): Promise<RecoveredLog> {
 
 /** Initialises an empty log in memory, without creating its files. */
 function emptyLog(core: LogCore, snapshots: StateSnapshotFiles, recoveryPointSequence = 0): RecoveredLog {
-  core.segments = [Segment.trusted(core.directory, scanFrom(0), core.openFiles, core.options.clock.nowMs())]
+  core.segments = [
+    Segment.fromScanStart(core.directory, scanStartAtBase(0), core.openFiles, core.options.clock.nowMs()),
+  ]
   const checkpointer = new Checkpointer(core, { snapshots, recoveryPointSequence }, null, true)
   const report = { scannedBytes: 0, truncatedBytes: 0, truncatedReason: null, logEndOffset: toOffset(0) }
-  return { checkpointer, due: 'nothing', report }
+  return { checkpointer, dueWrite: 'nothing', report }
 }
 
 class Recovery {
@@ -92,7 +94,7 @@ class Recovery {
   /** Base offsets of the existing `.log` files, ascending. */
   #logBaseOffsets: readonly number[]
   #scannedBytes = 0
-  /** Position in each segment, by base offset, from which batches may not be synced. */
+  /** By segment base offset, the file position of the first batch that might be unsynced. */
   readonly #unsyncedFrom = new Map<Offset, number>()
   /**
    * Whether files were created or removed. A checkpoint is then due, because its directory sync makes those changes
@@ -104,7 +106,7 @@ class Recovery {
    * that time.
    */
   #isAgeUnknown = false
-  /** End of the batches in the scan segment whose times are known (exclusive). */
+  /** The offset below which the arrival times of the scan segment's batches are known. */
   #knownTimesEndOffset = 0
 
   constructor(core: LogCore, inputs: RecoveryInputs, checkpoint: LogCheckpoint) {
@@ -119,7 +121,7 @@ class Recovery {
     const checkpoint = this.#checkpoint
     // If the process was killed between a checkpoint's rename and its directory sync, the rename is not durable yet.
     if (this.#inputs.recoveryPoint === null) await core.fileSystem.syncDirectory(core.directory)
-    await this.#redo()
+    await this.#completeInterruptedOperation()
     await this.#removeLeftovers()
     for (const sealed of checkpoint.sealed) await this.#openSealedSegment(sealed)
     core.logStartOffset = toOffset(checkpoint.logStartOffset)
@@ -145,9 +147,9 @@ class Recovery {
       truncatedReason: truncatedBytes > 0 ? (scanEnd.reason ?? 'segments after a gap') : null,
       logEndOffset: core.logEndOffset,
     }
-    const isDueNow = this.#scannedBytes > RESCANNED_BYTES_MAX || (await this.#mustCheckpoint())
-    const due = isDueNow ? 'checkpoint' : this.#isRecoveryPointCurrent() ? 'nothing' : 'recovery-point'
-    return { checkpointer, due, report }
+    const needsCheckpoint = this.#scannedBytes > RESCANNED_BYTES_MAX || (await this.#mustCheckpoint())
+    const due = needsCheckpoint ? 'checkpoint' : this.#isRecoveryPointCurrent() ? 'nothing' : 'recovery-point'
+    return { checkpointer, dueWrite: due, report }
   }
 
   /**
@@ -186,7 +188,7 @@ class Recovery {
   }
 
   /** Completes an interrupted truncation or reset. */
-  async #redo(): Promise<void> {
+  async #completeInterruptedOperation(): Promise<void> {
     const { redo, scan } = this.#checkpoint
     if (redo === null) return
     const isReset = redo.kind === 'reset'
@@ -250,14 +252,14 @@ class Recovery {
   async #scanSegments(): Promise<ScanEnd> {
     const core = this.#core
     const { scan } = this.#checkpoint
-    let segment = Segment.trusted(core.directory, scan, core.openFiles, core.options.clock.nowMs())
+    let segment = Segment.fromScanStart(core.directory, scan, core.openFiles, core.options.clock.nowMs())
     this.#restoreTimes(segment)
     if (!this.#logBaseOffsets.includes(scan.segmentBaseOffset)) await this.#createScanSegment(segment)
     for (;;) {
       core.segments.push(segment)
       const scanEnd = await this.#scanSegment(segment)
       if (scanEnd.reason !== null) return scanEnd
-      // A segment that follows without a gap was created by a roll whose checkpoint is missing.
+      // Continue if a segment follows without a gap. It was created by a roll whose checkpoint was not written.
       if (!this.#logBaseOffsets.includes(segment.endOffset) || segment.sizeBytes === 0) return scanEnd
       segment = Segment.empty(core.directory, segment.endOffset, core.openFiles)
     }
@@ -278,7 +280,7 @@ class Recovery {
     const fileBytes = await fileSystem.size(segment.logPath)
     if (fileBytes < segment.sizeBytes) return { position: fileBytes, reason: `the file has ${fileBytes} bytes` }
     if (fileBytes === segment.sizeBytes) return { position: fileBytes, reason: null }
-    const scanEnd = await openFiles.using(segment.logPath, (file) =>
+    const scanEnd = await openFiles.withFile(segment.logPath, (file) =>
       scanBatches(file, segment.sizeBytes, fileBytes, (buffer, at, sizeBytes) =>
         this.#recoverBatch(segment, buffer, at, sizeBytes),
       ),
@@ -304,7 +306,7 @@ class Recovery {
     return null
   }
 
-  /** Sets the scan segment's times from the last flush, if it had batches then. */
+  /** Restores the scan segment's timestamps from the recovery point, if the segment had batches at that flush. */
   #restoreTimes(segment: Segment): void {
     const { recoveryPoint } = this.#inputs
     if (recoveryPoint === null || recoveryPoint.times === null) return
@@ -386,7 +388,7 @@ class Recovery {
     for (const segment of scanned) {
       const from = this.#unsyncedFrom.get(segment.baseOffset)
       if (from !== undefined) {
-        await openFiles.using(segment.logPath, async (file) => {
+        await openFiles.withFile(segment.logPath, async (file) => {
           await rewrite(file, from, segment.sizeBytes)
           await file.datasync()
         })
@@ -396,7 +398,7 @@ class Recovery {
   }
 
   async #truncateFile(path: string, length: number): Promise<void> {
-    await this.#core.openFiles.using(path, async (file) => {
+    await this.#core.openFiles.withFile(path, async (file) => {
       await file.truncate(length)
       await file.datasync()
     })

@@ -44,7 +44,7 @@ export interface ScrubStep {
   readonly next: ScrubCursor | null
 }
 
-/** Number of reads that must find the corruption. */
+/** The number of reads that must find a corruption before it is reported. */
 const ATTEMPT_COUNT = 2
 export const SCRUB_ENDED: ScrubStep = { readBytes: 0, next: null }
 
@@ -53,7 +53,7 @@ export const SCRUB_ENDED: ScrubStep = { readBytes: 0, next: null }
  * Errors: LOG_SEGMENT_CORRUPT, also reported to the log's listener; LOG_CLOSED; file system errors.
  */
 export async function scrubLog(core: LogCore, from: ScrubCursor | null, buffer: Buffer): Promise<ScrubStep> {
-  // During a truncation the last segment does not match its files.
+  // Wait for a running truncation to finish, because the last segment does not match its files until then.
   if (core.truncatingTo !== null) await core.steps.run(async () => undefined)
   if (isClosed(core)) throw core.stateError()!
   const cursor = from === null ? startOf(core, core.segments[0]!) : validCursor(core, from)
@@ -62,6 +62,7 @@ export async function scrubLog(core: LogCore, from: ScrubCursor | null, buffer: 
   for (let count = 0; count < ATTEMPT_COUNT; count++) {
     const outcome = await scrubOnce(core, cursor, buffer)
     if (!(outcome instanceof LogSegmentCorruptError)) return outcome
+    // If a segment is being replaced, wait for that to finish.
     if (core.segmentBeingReplaced !== null) await core.indexWork.run(async () => undefined)
     // The data was truncated, deleted or compacted meanwhile, or the log was closed.
     if (validCursor(core, cursor) !== cursor || isClosed(core)) return { readBytes: 0, next: cursor }
@@ -96,7 +97,7 @@ async function scrubOnce(
   if (segment === undefined || cursor.offset >= core.flushedEndOffset) return SCRUB_ENDED
   const check = new SegmentScrub(core, segment, cursor, buffer)
   try {
-    return await core.openFiles.using(segment.logPath, (file) => check.run(file))
+    return await core.openFiles.withFile(segment.logPath, (file) => check.run(file))
   } catch (error) {
     if (error instanceof LogSegmentCorruptError) return error
     if (fileErrorCode(error) !== 'ENOENT') throw error
@@ -104,7 +105,7 @@ async function scrubOnce(
   }
 }
 
-/** Verifies one chunk of one segment, up to the flushed end as of its construction. */
+/** Verifies one chunk of one segment. It stops at the flushed end that the log had when this object was created. */
 class SegmentScrub {
   readonly #core: LogCore
   readonly #segment: Segment
@@ -142,7 +143,7 @@ class SegmentScrub {
       at += sizeBytes
     }
     const exceedsBuffer = at === 0 && filledBytes > 0 && this.#offset < this.#flushedEnd
-    if (exceedsBuffer) await this.#checkLarge(file, filledBytes)
+    if (exceedsBuffer) await this.#checkLargeBatch(file, filledBytes)
     return { readBytes: this.#readBytes, next: this.#nextCursor() }
   }
 
@@ -156,7 +157,7 @@ class SegmentScrub {
   }
 
   /** Verifies a batch that is larger than the buffer, computing its CRC incrementally. */
-  async #checkLarge(file: FileHandle, filledBytes: number): Promise<void> {
+  async #checkLargeBatch(file: FileHandle, filledBytes: number): Promise<void> {
     if (filledBytes < RECORD_BATCH_OVERHEAD_BYTES)
       throw this.#corruption(`${filledBytes} bytes are too few for a batch header`)
     const buffer = this.#buffer
@@ -192,12 +193,12 @@ class SegmentScrub {
     return sizeBytes
   }
 
-  /** Continues after a valid batch, whose epoch must match the epoch cache. */
+  /** Checks a batch's leader epoch against the epoch cache, and moves past the batch. */
   #advance(at: number, sizeBytes: number): void {
     const epoch = leaderEpochOf(this.#buffer, at)
     // The epoch cache has no entries below the log start, which may lie in the middle of a segment.
-    const isKnown = this.#offset >= this.#core.logStartOffset
-    if (isKnown && epoch !== this.#expectedEpoch())
+    const isEpochCached = this.#offset >= this.#core.logStartOffset
+    if (isEpochCached && epoch !== this.#expectedEpoch())
       throw this.#corruption(`leader epoch is ${epoch}, not ${this.#expectedEpoch()}`)
     this.#offset = lastOffsetOf(this.#buffer, at) + 1
     this.#position += sizeBytes

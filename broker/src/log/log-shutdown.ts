@@ -26,10 +26,10 @@ export function closeLog(core: LogCore, checkpointer: Checkpointer, writer: LogW
 export async function deleteLog(core: LogCore, checkpointer: Checkpointer, writer: LogWriter): Promise<void> {
   await core.steps.run(() => releaseResources(core, checkpointer, writer))
   if (!checkpointer.hasBegunCreatingDirectory) return
-  const renamed = core.directory + DELETED_DIRECTORY_SUFFIX
-  await core.fileSystem.removeDirectory(renamed)
-  await core.fileSystem.rename(core.directory, renamed)
-  await core.fileSystem.removeDirectory(renamed)
+  const deletedPath = core.directory + DELETED_DIRECTORY_SUFFIX
+  await core.fileSystem.removeDirectory(deletedPath)
+  await core.fileSystem.rename(core.directory, deletedPath)
+  await core.fileSystem.removeDirectory(deletedPath)
 }
 
 /**

@@ -33,10 +33,11 @@ export interface OpenTransaction {
 
 interface EndedTransaction extends OpenTransaction {
   readonly markerOffset: number
-  /** The entry for the aborted-transaction index. Null after a commit, or if a segment's index has it already. */
+  /** The entry for the aborted-transaction index. Null if it committed, or is already in a segment's index. */
   readonly aborted: AbortedTransaction | null
 }
 
+/** The marker offset that a checkpoint stores for an open transaction. */
 const NOT_ENDED = -1
 
 /** A log creates this object only at its first transactional batch, because most logs have no transactions. */
@@ -70,8 +71,8 @@ export class LogTransactions {
   }
 
   /**
-   * Records the transactional batch at `at`, the last in the log.
-   * @returns the aborted transaction for an abort marker.
+   * Records a transactional batch that was just appended to the log. The batch starts at byte `at` of `buffer`.
+   * @returns the aborted transaction if the batch is an abort marker, else null.
    */
   append(buffer: Buffer, at: number): AbortedTransaction | null {
     const marker = transactionMarkerIn(buffer, at)

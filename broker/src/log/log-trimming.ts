@@ -6,7 +6,7 @@ import type { LogCore } from './log-core.ts'
 import { LogDiskFullError } from './log-errors.ts'
 import { removeIndexes, removeSegment } from './log-truncation.ts'
 import type { LogWriter } from './log-writer.ts'
-import { type RetentionResult, retentionStart } from './retention.ts'
+import { logStartAfterRetention, type RetentionResult } from './retention.ts'
 
 export class LogTrimming {
   readonly #core: LogCore
@@ -19,7 +19,7 @@ export class LogTrimming {
     this.#writer = writer
   }
 
-  /** Deletes all segments below the new log start, which must be flushed and at or below the high watermark. */
+  /** Deletes all segments below `logStartOffset`, which must not exceed the flushed end or the high watermark. */
   deleteTo(logStartOffset: Offset): Promise<RetentionResult> {
     return this.#core.steps.run(() => this.#deleteBelowIfNeeded(logStartOffset))
   }
@@ -32,7 +32,7 @@ export class LogTrimming {
     const core = this.#core
     return core.steps.run(async () => {
       core.assertReadable()
-      if (!core.deletions.isDue(committedEnd)) return this.#deleteBelowIfNeeded(core.logStartOffset)
+      if (!core.deletions.hasDue(committedEnd)) return this.#deleteBelowIfNeeded(core.logStartOffset)
       return this.#deleteBelow(toOffset(Math.max(core.logStartOffset, core.deletions.takeDue(committedEnd))))
     })
   }
@@ -40,22 +40,22 @@ export class LogTrimming {
   /**
    * Deletes segments below the high watermark that exceed the retention time or size. The active segment is deleted
    * only if all of it expired or was deleted on request. Also rolls an active segment older than `segmentMaxAgeMs`.
-   * @param leaderStart see {@link retentionStart}.
-   * @param keptFrom no record at or after this offset expires.
+   * @param leaderStart the leader's log start offset, or 0 if it is unknown; see {@link logStartAfterRetention}.
+   * @param retainFromOffset no record at or after this offset expires.
    */
   enforceRetention(
     nowMs: number,
     highWatermark: Offset,
     leaderStart: number,
-    keptFrom: number,
+    retainFromOffset: number,
   ): Promise<RetentionResult> {
     const core = this.#core
-    const expirableEnd = toOffset(Math.min(highWatermark, keptFrom))
+    const expirableEnd = toOffset(Math.min(highWatermark, retainFromOffset))
     return core.steps.run(async () => {
       core.assertReadable()
       const start = this.#hasOnlyDeletedRecords(highWatermark)
         ? core.writtenEndOffset
-        : retentionStart(core.segments, core.config, nowMs, expirableEnd, leaderStart)
+        : logStartAfterRetention(core.segments, core.config, nowMs, expirableEnd, leaderStart)
       const { firstAppendMs } = core.activeSegment
       const tooOld = firstAppendMs !== null && nowMs - firstAppendMs >= core.config.segmentMaxAgeMs
       if (tooOld || start === core.writtenEndOffset) await this.#rollUnlessDiskFull()
@@ -64,10 +64,10 @@ export class LogTrimming {
   }
 
   /** Whether the leader's log start could make retention delete more, and is therefore worth requesting. */
-  dependsOnLeader(nowMs: number, highWatermark: Offset): boolean {
+  retentionDependsOnLeader(nowMs: number, highWatermark: Offset): boolean {
     const { segments, config } = this.#core
     const startFor = (leaderStart: number): number | null =>
-      retentionStart(segments, config, nowMs, highWatermark, leaderStart)
+      logStartAfterRetention(segments, config, nowMs, highWatermark, leaderStart)
     return startFor(highWatermark) !== startFor(0)
   }
 
@@ -108,10 +108,10 @@ export class LogTrimming {
     core.tail.dropBelow(logStartOffset)
     core.segments = core.segments.slice(removed.length)
     core.undeletedSegments.push(...removed)
-    // Keep the epochs from the checkpoint's scan start on. Recovery compares them with the digest in the recovery
-    // point.
+    // Keep the leader epochs from the offset at which recovery starts to scan, because recovery verifies them against a
+    // digest that is stored in the recovery point.
     core.epochs.dropBelow(toOffset(Math.min(logStartOffset, this.#checkpointer.scanOffset)))
-    const freed = await this.#writer.guard(() => this.#removeFiles())
+    const freed = await this.#writer.guardIo(() => this.#removeFiles())
     this.#writer.retryAfterDiskFull()
     return { logStartOffset, ...freed }
   }

@@ -2,7 +2,7 @@
  * Truncates a log at its end, or empties it and resets it to another offset. log-trimming.ts deletes from its start.
  *
  * Both operations write the checkpoint before they change files, so after a crash either the log is unchanged or
- * startup completes the change. All functions run in a step of the writer loop.
+ * startup completes the change. All functions must be called from the log's writer loop, which serializes changes.
  */
 import { invariant, type Offset, toOffset } from '@stratalog/proto'
 import { baseOffsetOf, lastOffsetOf, sizeOf } from '@stratalog/proto/records'
@@ -10,11 +10,11 @@ import type { EpochEntry } from '@stratalog/proto/segment-files'
 import type { Checkpointer } from './checkpointer.ts'
 import type { LogCore } from './log-core.ts'
 import { LogSegmentCorruptError } from './log-errors.ts'
-import { Segment, scanFrom } from './segment.ts'
+import { Segment, scanStartAtBase } from './segment.ts'
 
 /**
  * Removes all batches at or after `endOffset`.
- * @param endOffset a batch boundary in the log. If it is below the written end, all written batches must be synced.
+ * @param endOffset a batch boundary in the log. If it is below `writtenEndOffset`, the log must have been synced.
  */
 export async function truncateLog(core: LogCore, checkpointer: Checkpointer, endOffset: Offset): Promise<void> {
   invariant(endOffset >= core.logStartOffset, () => `truncation to ${endOffset}, below the log start`)
@@ -27,7 +27,7 @@ export async function truncateLog(core: LogCore, checkpointer: Checkpointer, end
   core.cleanedEnd = toOffset(Math.min(core.cleanedEnd, endOffset))
   core.truncationCount++
   if (endOffset >= core.writtenEndOffset) {
-    // A snapshot may cover batches that were not written yet. Remove it, because their offsets will be reused.
+    // A state snapshot may cover truncated batches that were never written. Remove it, as their offsets will be reused.
     if (await checkpointer.snapshots.removeBeyond(endOffset)) await core.fileSystem.syncDirectory(core.directory)
     return
   }
@@ -40,7 +40,7 @@ export async function truncateLog(core: LogCore, checkpointer: Checkpointer, end
   core.flushedEndOffset = toOffset(Math.min(core.flushedEndOffset, endOffset))
   await segment.rewindTo(kept.baseOffset, kept.position)
   const position = kept.position + kept.bytes.length
-  await core.retryWhileFull(async () => {
+  await core.retryWhileDiskFull(async () => {
     await segment.persistKeptIndexes()
     const scan = await segment.describeScanStart()
     await checkpointer.write(scan, core.segments, { kind: 'truncate', position, endOffset })
@@ -48,7 +48,7 @@ export async function truncateLog(core: LogCore, checkpointer: Checkpointer, end
   for (const each of removed.toReversed()) await removeSegment(core, each)
   await checkpointer.snapshots.removeBeyond(endOffset)
   await core.fileSystem.syncDirectory(core.directory)
-  await core.openFiles.using(segment.logPath, async (file) => {
+  await core.openFiles.withFile(segment.logPath, async (file) => {
     await file.truncate(position)
     await file.datasync()
   })
@@ -57,12 +57,12 @@ export async function truncateLog(core: LogCore, checkpointer: Checkpointer, end
     segment.addBatch(kept.bytes, at, core.config.indexIntervalBytes, nowMs)
   }
   invariant(segment.endOffset === endOffset, () => `truncation to ${endOffset} ended at ${segment.endOffset}`)
-  await core.retryWhileFull(() => checkpointer.checkpoint(false))
+  await core.retryWhileDiskFull(() => checkpointer.checkpoint(false))
 }
 
 /**
- * Reads the batches between the last index entry below `endOffset` and `endOffset`. The caller rewinds the segment to
- * that entry and adds these batches again.
+ * Finds the last index entry below `endOffset`, and reads the batches from there up to `endOffset`. The caller rewinds
+ * the segment to that entry and adds these batches again.
  */
 async function readKeptBatches(
   core: LogCore,
@@ -72,37 +72,40 @@ async function readKeptBatches(
   if (endOffset === segment.baseOffset) return { baseOffset: endOffset, position: 0, bytes: Buffer.alloc(0) }
   const { position } = await segment.locate(toOffset(endOffset - 1))
   const bytes = Buffer.allocUnsafe(segment.sizeBytes - position)
-  const readBytes = await core.openFiles.using(segment.logPath, (file) => file.read(bytes, position))
+  const readBytes = await core.openFiles.withFile(segment.logPath, (file) => file.read(bytes, position))
   let at = 0
-  let reached: number = segment.baseOffset
+  let scannedOffset: number = segment.baseOffset
   while (at < readBytes) {
-    reached = baseOffsetOf(bytes, at)
-    if (reached >= endOffset) break
-    reached = lastOffsetOf(bytes, at) + 1
+    scannedOffset = baseOffsetOf(bytes, at)
+    if (scannedOffset >= endOffset) break
+    scannedOffset = lastOffsetOf(bytes, at) + 1
     at += sizeOf(bytes, at)
   }
   if (readBytes < bytes.length || at > bytes.length) {
-    throw new LogSegmentCorruptError(segment.logPath, reached, position + readBytes, 'the file ends early')
+    throw new LogSegmentCorruptError(segment.logPath, scannedOffset, position + readBytes, 'the file ends early')
   }
-  invariant(reached === endOffset, () => `truncation to ${endOffset} inside the batch that ends at ${reached}`)
+  invariant(
+    scannedOffset === endOffset,
+    () => `truncation to ${endOffset} inside the batch that ends at ${scannedOffset}`,
+  )
   return { baseOffset: toOffset(baseOffsetOf(bytes, 0)), position, bytes: bytes.subarray(0, at) }
 }
 
 /**
  * Empties the log and resets it to `startOffset`.
- * @param previous the epoch of the batch before `startOffset`; null if unknown.
+ * @param previousEpoch the epoch of the batch before `startOffset`; null if unknown.
  */
 export async function resetLog(
   core: LogCore,
   checkpointer: Checkpointer,
   startOffset: Offset,
-  previous: EpochEntry | null,
+  previousEpoch: EpochEntry | null,
 ): Promise<void> {
   const removed = [...core.undeletedSegments.splice(0), ...core.segments]
   const newSegment = Segment.empty(core.directory, startOffset, core.openFiles)
-  const scan = scanFrom(startOffset)
+  const scan = scanStartAtBase(startOffset)
   core.tail.clear()
-  core.epochs.reset(previous === null ? [] : [previous])
+  core.epochs.reset(previousEpoch === null ? [] : [previousEpoch])
   core.controlRuns.truncateTo(toOffset(0))
   core.deletions.truncateTo(0)
   core.transactions = null
@@ -114,10 +117,10 @@ export async function resetLog(
   core.writtenEndOffset = startOffset
   core.logEndOffset = startOffset
   core.truncationCount++
-  await core.retryWhileFull(() => checkpointer.write(scan, core.segments, { kind: 'reset' }))
+  await core.retryWhileDiskFull(() => checkpointer.write(scan, core.segments, { kind: 'reset' }))
   for (const segment of removed.toReversed()) await removeSegment(core, segment)
   await checkpointer.snapshots.removeBeyond(-1)
-  await core.retryWhileFull(async () => {
+  await core.retryWhileDiskFull(async () => {
     await core.openFiles.create(newSegment.logPath)
     await checkpointer.write(scan, core.segments, null)
   })

@@ -33,8 +33,8 @@ export class LogWriter {
   #waiters: FlushWaiter[] = []
   #isWriteLoopRunning = false
   /**
-   * Keeps the active file open until it is synced, because errors are reported only to descriptors that were open
-   * during the write.
+   * Keeps the active segment's file open until it is synced, because the kernel reports errors only to descriptors that
+   * were open during the write.
    */
   #activeLease: FileLease | null = null
   /** Whether a write to the active file is in flight. */
@@ -46,7 +46,7 @@ export class LogWriter {
   #backgroundSync: Promise<void> | null = null
   /** Whether a failed write was truncated without a sync, so that its bytes could reappear after a power loss. */
   #hasUnsyncedTruncation = false
-  /** Whether the active file was synced since the log was opened, which makes a truncation by recovery durable. */
+  /** Whether the active file was synced since the log was opened. Until then, recovery's truncation is not durable. */
   #isLengthDurable = false
   #cancelTimer: (() => void) | null = null
 
@@ -91,7 +91,7 @@ export class LogWriter {
 
   /** Writes and syncs all pending batches. Must run in a step. Errors: LOG_IO_FAILED, LOG_DISK_FULL. */
   async drain(): Promise<void> {
-    await this.guard(async () => {
+    await this.guardIo(async () => {
       while (this.#core.tail.pendingCount > 0) await this.#writeGroup()
       await this.#sync()
       this.#resolveWaiters()
@@ -108,32 +108,32 @@ export class LogWriter {
     this.#cancelTimer?.()
     this.#cancelTimer = null
     if (this.#backgroundSync !== null) await this.#backgroundSync
-    if (syncsFirst) await this.guard(() => this.#sync())
-    this.#releaseActive()
+    if (syncsFirst) await this.guardIo(() => this.#sync())
+    this.#releaseActiveFile()
   }
 
   /** Drains, then moves the checkpoint to the log end. Must run in a step. */
   async checkpoint(): Promise<void> {
     await this.drain()
-    await this.guard(() => this.#checkpointer.checkpoint())
+    await this.guardIo(() => this.#checkpointer.checkpoint())
   }
 
   /** Drains, then begins a new segment unless the active one is empty. Must run in a step. */
   async roll(): Promise<void> {
     await this.drain()
-    if (this.#core.activeSegment.sizeBytes > 0) await this.guard(() => this.#roll())
+    if (this.#core.activeSegment.sizeBytes > 0) await this.guardIo(() => this.#roll())
   }
 
   /** Rejects all waiting flushes. The files stay as they are. */
   async close(): Promise<void> {
     this.#cancelTimer?.()
     await this.#backgroundSync
-    // The sync may have scheduled another.
+    // The background sync may have scheduled another sync when it finished.
     this.#cancelTimer?.()
     const error = this.#core.stateError() ?? new LogClosedError(this.#core.directory)
     this.#core.setState({ kind: 'closed' })
     for (const waiter of this.#waiters.splice(0)) waiter.reject(error)
-    this.#releaseActive()
+    this.#releaseActiveFile()
   }
 
   async #runWriteLoop(): Promise<void> {
@@ -157,7 +157,7 @@ export class LogWriter {
   async #step(): Promise<void> {
     const core = this.#core
     if (!this.#hasWork()) return
-    await this.guard(async () => {
+    await this.guardIo(async () => {
       if (core.config.flushPolicy === 'fsync') await this.#writeAndSync()
       else {
         if (core.tail.pendingCount > 0) await this.#writeGroup()
@@ -182,16 +182,16 @@ export class LogWriter {
     if (core.flushedEndOffset === core.writtenEndOffset) return
     this.#isSyncing = true
     this.#writeDuringSync()
-    let parallelWrite: { readonly error: unknown } | null = null
+    let parallelWriteFailure: { readonly error: unknown } | null = null
     try {
-      await this.#syncActive()
+      await this.#syncActiveFile()
       this.#resolveWaiters()
     } finally {
       this.#isSyncing = false
-      parallelWrite = await this.#parallelWrite
+      parallelWriteFailure = await this.#parallelWrite
       this.#parallelWrite = null
     }
-    if (parallelWrite !== null) throw parallelWrite.error
+    if (parallelWriteFailure !== null) throw parallelWriteFailure.error
   }
 
   /** Writes the next group during the running sync, unless it needs a new segment. */
@@ -273,7 +273,7 @@ export class LogWriter {
   async #roll(): Promise<void> {
     const core = this.#core
     // Recovery may have truncated the file without a sync, so the truncated bytes could reappear after a power loss.
-    if (!this.#isLengthDurable) await this.#syncActive()
+    if (!this.#isLengthDurable) await this.#syncActiveFile()
     const next = Segment.empty(core.directory, core.activeSegment.endOffset, core.openFiles)
     await core.openFiles.create(next.logPath)
     // The checkpoint's directory sync makes the new file's name durable too.
@@ -285,12 +285,12 @@ export class LogWriter {
     const core = this.#core
     if (this.#backgroundSync !== null) await this.#backgroundSync
     if (core.state.kind === 'failed') throw core.state.error
-    if (core.flushedEndOffset < core.writtenEndOffset || this.#hasUnsyncedTruncation) await this.#syncActive()
-    this.#releaseActive()
+    if (core.flushedEndOffset < core.writtenEndOffset || this.#hasUnsyncedTruncation) await this.#syncActiveFile()
+    this.#releaseActiveFile()
   }
 
-  /** One fdatasync for everything written, after which the flushed end advances. */
-  async #syncActive(): Promise<void> {
+  /** Runs one fdatasync for everything that was written, and then advances the flushed end offset. */
+  async #syncActiveFile(): Promise<void> {
     const core = this.#core
     const { writtenEndOffset } = core
     this.#activeLease ??= await core.openFiles.acquire(core.activeSegment.logPath)
@@ -307,10 +307,10 @@ export class LogWriter {
     core.flushedEndOffset = writtenEndOffset
     core.options.listener?.onFlushed?.(writtenEndOffset)
     await this.#checkpointer.writeRecoveryPoint()
-    if (core.flushedEndOffset === core.writtenEndOffset && !this.#isWriting) this.#releaseActive()
+    if (core.flushedEndOffset === core.writtenEndOffset && !this.#isWriting) this.#releaseActiveFile()
   }
 
-  #releaseActive(): void {
+  #releaseActiveFile(): void {
     this.#activeLease?.release()
     this.#activeLease = null
   }
@@ -322,7 +322,7 @@ export class LogWriter {
       this.#cancelTimer = null
       const { state, truncatingTo } = this.#core
       if (state.kind === 'failed' || state.kind === 'closed' || truncatingTo !== null) return
-      this.#backgroundSync = this.guard(() => this.#syncActive())
+      this.#backgroundSync = this.guardIo(() => this.#syncActiveFile())
         .catch((error: unknown) => {
           if (error instanceof InvariantError) throw error
         })
@@ -353,7 +353,7 @@ export class LogWriter {
    * Runs an I/O operation. If it fails, the log's state becomes `disk-full` for a lack of disk space, file handles or
    * memory, and `failed` for any other I/O error.
    */
-  async guard<T>(operation: () => Promise<T>): Promise<T> {
+  async guardIo<T>(operation: () => Promise<T>): Promise<T> {
     try {
       return await operation()
     } catch (error) {
@@ -371,8 +371,8 @@ export class LogWriter {
     this.#cancelTimer = core.options.clock.schedule(core.config.diskFullRetryMs, () => {
       this.#cancelTimer = null
       this.retryAfterDiskFull()
-      // The retry and the background sync share one timer. A write that succeeded before this retry could therefore not
-      // schedule its sync.
+      // The retry and the background sync share one timer. If a write succeeded while the retry held the timer, it was
+      // unable to schedule its sync, so do that now.
       if (core.state.kind === 'open' && core.flushedEndOffset < core.writtenEndOffset) this.#syncInBackground()
     })
     return error

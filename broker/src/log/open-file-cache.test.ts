@@ -13,7 +13,7 @@ async function cacheOf(openFilesMax: number): Promise<OpenFileCache> {
 
 /** The handle that the cache has for a file; another one shows that the file was closed meanwhile. */
 function handleOf(cache: OpenFileCache, name: string): Promise<object> {
-  return cache.using(`/d/${name}`, async (file) => file, CREATE)
+  return cache.withFile(`/d/${name}`, async (file) => file, CREATE)
 }
 
 test('the least recently used file is closed first', async () => {

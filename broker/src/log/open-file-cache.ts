@@ -23,7 +23,7 @@ interface Entry {
   leaseCount: number
   /** Whether the file is closed when its last lease is released. */
   isInvalidated: boolean
-  /** Its neighbours in IdleFiles. */
+  /** The adjacent entries in the linked list {@link IdleFiles}. */
   older: Entry | null
   newer: Entry | null
 }
@@ -39,7 +39,7 @@ export class OpenFileCache {
   readonly #openFilesMax: number
   /** By path. */
   readonly #entries = new Map<string, Entry>()
-  /** Invariant: exactly the entries without a lease. */
+  /** Invariant: contains exactly the entries that have no lease. */
   readonly #idle = new IdleFiles()
   readonly #closing = new Set<Promise<void>>()
 
@@ -74,13 +74,17 @@ export class OpenFileCache {
     }
   }
 
-  /** Creates the file unless it exists. Durability: none. */
+  /** Creates the file unless it exists. Does not sync the file or its directory. */
   async create(path: string): Promise<void> {
     const lease = await this.acquire(path, { create: true })
     lease.release()
   }
 
-  async using<T>(path: string, use: (file: FileHandle) => Promise<T>, options: { create?: boolean } = {}): Promise<T> {
+  async withFile<T>(
+    path: string,
+    use: (file: FileHandle) => Promise<T>,
+    options: { create?: boolean } = {},
+  ): Promise<T> {
     const lease = await this.acquire(path, options)
     try {
       return await use(lease.file)
@@ -114,7 +118,7 @@ export class OpenFileCache {
     this.#evict(0)
   }
 
-  /** Closes unused files, and leased ones once released. */
+  /** Closes all unused files now. Leased files are closed when they are released. */
   async close(): Promise<void> {
     for (const path of [...this.#entries.keys()]) this.invalidate(path)
     await Promise.all(this.#closing)
@@ -144,7 +148,8 @@ export class OpenFileCache {
   }
 
   #close(entry: Entry): void {
-    // Closing fails only if the descriptor is already gone; the bytes were synced before the lease ended.
+    // Errors are ignored. Closing fails only if the descriptor is already gone, and all written data was synced before
+    // the lease ended.
     const closed: Promise<void> = entry.opening
       .then((file) => file.close())
       .catch(() => undefined)
@@ -189,7 +194,7 @@ class IndexCache {
   readonly #bytesMax: number
   readonly #files = new Map<string, Buffer>()
   #sizeBytes = 0
-  /** Incremented by {@link invalidate}, because a load that began earlier may have read a replaced file. */
+  /** Counts invalidations. A load that overlaps one does not cache its result, which may come from a replaced file. */
   #invalidationCount = 0
 
   constructor(fileSystem: FileSystem, bytesMax: number) {

@@ -170,7 +170,7 @@ test('a read from a file includes its last batch if that fits', async () => {
   const log = await open({ indexIntervalBytes: 200 })
   const batches = appendBatches(log, 8, 500)
   await log.flush()
-  log.dropUnread()
+  log.evictTailIfUnread()
   assert.deepEqual((await log.read(toOffset(0), log.logEndOffset, 1e6)).bytes, Buffer.concat(batches))
 })
 
@@ -184,7 +184,7 @@ for (const [source, valueBytes] of [
     const log = await open({ indexIntervalBytes: 200 })
     const batches = appendBatches(log, 20, valueBytes)
     await log.flush()
-    if (source !== 'memory') log.dropUnread()
+    if (source !== 'memory') log.evictTailIfUnread()
     const { length } = batches[0]!
     let from = 0
     for (const [maxBytes, enoughBytes, count] of [

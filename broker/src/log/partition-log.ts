@@ -1,6 +1,6 @@
 /**
- * The log of one partition, which is also its Raft log: batches in segment files, appended at the end, flushed in
- * groups, read by offset or timestamp, truncated at either end.
+ * The log of one partition, which is also its Raft log. It stores record batches in segment files. Batches are appended
+ * at the end, flushed by group commit, and read by offset or timestamp. The log can be truncated at either end.
  *
  * The work is done by LogWriter, LogReader, LogTrimming, Checkpointer, CompactionRunner, log-recovery, log-truncation
  * and log-shutdown. They share a LogCore, which lists the invariants. Layout on disk: docs/log-format.md "Segment
@@ -28,7 +28,7 @@ import { closeLog, deleteLog, syncLog } from './log-shutdown.ts'
 import { LogTrimming } from './log-trimming.ts'
 import { resetLog, truncateLog } from './log-truncation.ts'
 import { LogWriter } from './log-writer.ts'
-import { expiredBytes, type RetentionResult, retentionStart } from './retention.ts'
+import { expiredBytes, logStartAfterRetention, type RetentionResult } from './retention.ts'
 import type { Segment } from './segment.ts'
 import type { ReadOptions } from './segment-read.ts'
 import { type LogSplit, splitPoints } from './split-points.ts'
@@ -53,7 +53,7 @@ export class PartitionLog {
     this.#core = core
     this.#checkpointer = checkpointer
     this.#reader = new LogReader(core)
-    this.transactions = new TransactionReads(core, (segment) => this.#reader.repair(segment))
+    this.transactions = new TransactionReads(core, (segment) => this.#reader.repairIndexes(segment))
     this.#writer = new LogWriter(core, checkpointer)
   }
 
@@ -66,12 +66,12 @@ export class PartitionLog {
   static async open(options: PartitionLogOptions): Promise<PartitionLog> {
     const core = new LogCore(options)
     try {
-      const { checkpointer, due, report } = await recoverLog(core)
+      const { checkpointer, dueWrite, report } = await recoverLog(core)
       const log = new PartitionLog(core, checkpointer)
       await log.#replayState()
-      if (due === 'checkpoint') await log.#writer.checkpoint()
+      if (dueWrite === 'checkpoint') await log.#writer.checkpoint()
       // The replica may acknowledge the scanned batches from now on, so the next startup must detect their loss.
-      else if (due === 'recovery-point') await checkpointer.writeRecoveryPoint()
+      else if (dueWrite === 'recovery-point') await checkpointer.writeRecoveryPoint()
       core.checkInvariants()
       options.listener?.onRecovered?.(report)
       return log
@@ -98,8 +98,9 @@ export class PartitionLog {
   }
 
   /**
-   * Returns the offset at which a reader at `offset` resumes. That is {@link readableFrom} if the deleted offsets in
-   * between held only control batches; otherwise `offset`.
+   * Returns the offset at which a reader at `offset` resumes. If `offset` is below {@link readableFrom} and only
+   * control batches lay between the two, the reader has missed no record and resumes at {@link readableFrom}.
+   * Otherwise the result is `offset`.
    */
   resumeOffset(offset: number): number {
     const { readableFrom, controlRuns } = this.#core
@@ -218,16 +219,17 @@ export class PartitionLog {
   }
 
   /**
-   * Evicts written batches from the tail cache, either all or those below `endOffset`, unless {@link read} was called
-   * recently. Later reads are served from the page cache.
+   * Evicts written batches from the tail cache (the in-memory copy of the newest batches), unless {@link read} was
+   * called recently. Later reads are served from the page cache.
+   * @param endOffset if given, only batches below it are evicted.
    */
-  dropUnread(endOffset?: Offset): void {
+  evictTailIfUnread(endOffset?: Offset): void {
     this.#core.tail.evictUnread(endOffset)
   }
 
-  /** Called after a follower has written replicated batches, which are rarely read here. */
+  /** Called after this follower has written replicated batches. Evicts them from caches, as they are rarely read. */
   onFollowerWrite(): void {
-    this.dropUnread()
+    this.evictTailIfUnread()
     if (!FollowerPageEviction.isNeededBy(this.#core)) return
     this.#pageEviction ??= new FollowerPageEviction(this.#core)
     this.#pageEviction.advance()
@@ -287,8 +289,8 @@ export class PartitionLog {
 
   /**
    * Returns the range of records below `endOffset` for Kafka clients, excluding leading and trailing control batches.
-   * The start never exceeds the end, even if retention has left only control batches. This ensures that neither value
-   * decreases when the next record is appended. O(1).
+   * If retention has left only control batches, the start is lowered to the end, so that neither value decreases when
+   * the next record is appended. O(1).
    */
   recordRange(endOffset: Offset): { readonly start: Offset; readonly end: Offset } {
     const { readableFrom, controlRuns } = this.#core
@@ -302,29 +304,31 @@ export class PartitionLog {
    * `endOffset`.
    *
    * Durable when it resolves; on a full disk it waits for space. Errors: LOG_IO_FAILED, LOG_CLOSED.
-   * @param options.replay rebuilds the derived state, as at open. Default false: the caller adjusts its state itself.
+   * @param options.replay whether to rebuild the producer state from the log, as {@link open} does. By default, the
+   * caller adjusts that state itself.
    */
   async truncateTo(endOffset: Offset, options: { readonly replay?: boolean } = {}): Promise<void> {
     const core = this.#core
     if (endOffset >= core.logEndOffset) return
     await this.#withoutAppends(endOffset, async () => {
       await this.#writer.releaseFile({ syncsFirst: true })
-      await this.#writer.guard(() => truncateLog(core, this.#checkpointer, endOffset))
+      await this.#writer.guardIo(() => truncateLog(core, this.#checkpointer, endOffset))
       if (options.replay === true) await this.#replayState()
     })
     this.#writer.wake()
   }
 
   /**
-   * Empties the log and restarts it at `startOffset`, for a follower whose leader has nothing older.
+   * Empties the log and restarts it at `startOffset`, for a follower whose leader has nothing older. Durable when it
+   * resolves.
    * @param previous the epoch of the batch before `startOffset`, and an offset within that epoch; null if there is no
-   * such batch. Durable when it resolves.
+   * such batch.
    */
   async resetTo(startOffset: Offset, previous: EpochEntry | null): Promise<void> {
     const core = this.#core
     await this.#withoutAppends(toOffset(0), async () => {
       await this.#writer.releaseFile({ syncsFirst: false })
-      await this.#writer.guard(() => resetLog(core, this.#checkpointer, startOffset, previous))
+      await this.#writer.guardIo(() => resetLog(core, this.#checkpointer, startOffset, previous))
     })
   }
 
@@ -332,7 +336,7 @@ export class PartitionLog {
     return new LogTrimming(this.#core, this.#checkpointer, this.#writer)
   }
 
-  /** See {@link LogTrimming.deleteTo}. */
+  /** Deletes the segments below the new log start; see {@link LogTrimming.deleteTo}. */
   deleteTo(logStartOffset: Offset): Promise<RetentionResult> {
     return this.#trimming().deleteTo(logStartOffset)
   }
@@ -353,15 +357,15 @@ export class PartitionLog {
 
   /** Whether {@link executeDeletions} has anything to do. */
   hasDeletionsDue(committedEnd: Offset): boolean {
-    return this.#core.deletions.isDue(committedEnd)
+    return this.#core.deletions.hasDue(committedEnd)
   }
 
-  /** See {@link LogTrimming.executeDeletions}. */
+  /** Deletes the segments that committed deletion requests cover; see {@link LogTrimming.executeDeletions}. */
   executeDeletions(committedEnd: Offset): Promise<RetentionResult> {
     return this.#trimming().executeDeletions(committedEnd)
   }
 
-  /** See {@link LogTrimming.enforceRetention}. */
+  /** Deletes the segments that exceed the retention time or size; see {@link LogTrimming.enforceRetention}. */
   enforceRetention(
     nowMs: number,
     highWatermark: Offset,
@@ -371,9 +375,9 @@ export class PartitionLog {
     return this.#trimming().enforceRetention(nowMs, highWatermark, leaderStart, keptFrom)
   }
 
-  /** The log start after retention, or null if nothing expires. See {@link retentionStart}. */
-  expiredEnd(nowMs: number, highWatermark: Offset, leaderStart: number): Offset | null {
-    return retentionStart(this.#core.segments, this.#core.config, nowMs, highWatermark, leaderStart)
+  /** The log start after retention, or null if nothing expires. See {@link logStartAfterRetention}. */
+  startAfterRetention(nowMs: number, highWatermark: Offset, leaderStart: number): Offset | null {
+    return logStartAfterRetention(this.#core.segments, this.#core.config, nowMs, highWatermark, leaderStart)
   }
 
   /** The additional bytes that retention would delete now with `config`, compared with the current settings. */
@@ -384,8 +388,8 @@ export class PartitionLog {
   }
 
   /** Whether the leader's log start could make retention delete more. */
-  dependsOnLeader(nowMs: number, highWatermark: Offset): boolean {
-    return this.#trimming().dependsOnLeader(nowMs, highWatermark)
+  retentionDependsOnLeader(nowMs: number, highWatermark: Offset): boolean {
+    return this.#trimming().retentionDependsOnLeader(nowMs, highWatermark)
   }
 
   /** Plans a compaction round below `committedEnd`, the end of the committed and durable data. Cheap. */
@@ -438,7 +442,8 @@ export class PartitionLog {
   }
 
   /**
-   * Deletes the directory. It is first renamed with the suffix `.deleted`, so that startup can finish after a crash.
+   * Deletes the directory. It is first renamed with the suffix `.deleted`, so that the next startup can finish the
+   * deletion after a crash.
    */
   async delete(): Promise<void> {
     this.#core.isClosing = true
@@ -472,7 +477,7 @@ export class PartitionLog {
     const core = this.#core
     const { derivedState } = core.options
     if (derivedState === undefined) return
-    const snapshot = await this.#checkpointer.snapshots.newestAt(core.logEndOffset)
+    const snapshot = await this.#checkpointer.snapshots.newestAtOrBelow(core.logEndOffset)
     derivedState.onRecoveredSnapshot(snapshot)
     const from = toOffset(Math.max(snapshot?.offset ?? 0, core.logStartOffset))
     await this.#reader.replayHeaders(from, core.logEndOffset, (header) => derivedState.onRecoveredBatch(header))

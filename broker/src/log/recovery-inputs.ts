@@ -23,18 +23,22 @@ import {
 } from '@stratalog/proto/segment-files'
 import { type FileSystem, readIfExists, TEMPORARY_SUFFIX } from '../storage/file-system.ts'
 import { segmentFilePath } from './file-names.ts'
-import { scanFrom } from './segment.ts'
+import { scanStartAtBase } from './segment.ts'
 import { StateSnapshotFiles } from './state-snapshot-files.ts'
 
 export interface RecoveryInputs {
   /** Null for an empty directory. */
   readonly checkpoint: LogCheckpoint | null
-  /** Known durable end. Invalid bytes below it are corruption. */
+  /** The offset up to which the log is known to be flushed. Invalid data below this offset is corruption. */
   readonly flushedEndOffset: number
-  /** The newest recovery point of the checkpoint's generation; null if there is none. */
+  /**
+   * The newest recovery point (a flushed end offset recorded after the checkpoint) that has the checkpoint's generation
+   * number; null if there is none.
+   */
   readonly recoveryPoint: RecoveryPoint | null
+  /** The highest sequence number in the recovery point file; 0 if the file has no valid entry. */
   readonly recoveryPointSequence: number
-  /** Empty if the file is missing. */
+  /** The contents of the leader epoch checkpoint file; empty if the file is missing. */
   readonly epochFile: Buffer
   /** Base offsets of the `.log` files, ascending. */
   readonly logBaseOffsets: readonly number[]
@@ -80,7 +84,8 @@ export async function readRecoveryInputs(directory: string, fileSystem: FileSyst
 }
 
 /**
- * The checkpoint for a directory without one: all segments but the last count as sealed, the last is scanned.
+ * Builds a checkpoint for a directory that has none. Recovery then scans only the last segment, and treats the others
+ * as sealed (complete and immutable).
  * @param epochs the entries of the epoch file. Null if that file is unusable or the checkpoint was corrupt, in which
  * case all segments are scanned.
  */
@@ -104,7 +109,7 @@ async function synthesizeCheckpoint(
     logStartOffset: first,
     flushedEndOffset: scanBaseOffset,
     sealed,
-    scan: scanFrom(scanBaseOffset),
+    scan: scanStartAtBase(scanBaseOffset),
     epochs: (epochs ?? [])
       .filter((entry) => entry.startOffset < scanBaseOffset)
       .map((entry) => [entry.epoch, entry.startOffset] as const),
@@ -128,6 +133,7 @@ async function describeSealedFile(
   return { baseOffset, endOffset, sizeBytes, maxTimestamp, sealedAtMs: 0, ...abortedFrom }
 }
 
+/** Returns the lowest first offset of the aborted transactions in a `.txnindex` file, if it lists any. */
 function abortedFromOf(index: Buffer | null): Pick<SealedSegment, 'abortedFrom'> {
   let abortedFrom = Number.POSITIVE_INFINITY
   for (let at = 0; at + ABORTED_INDEX_ENTRY_BYTES <= (index?.length ?? 0); at += ABORTED_INDEX_ENTRY_BYTES) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { toOffset } from '@stratalog/proto'
-import { expiredBytes, type RetentionSegment, retentionStart, writtenMs } from './retention.ts'
+import { effectiveTimeMs, expiredBytes, logStartAfterRetention, type RetentionSegment } from './retention.ts'
 
 function segment(endOffset: number, newestMs: number, sealedAtMs: number | null = 10_000): RetentionSegment {
   return { endOffset: toOffset(endOffset), sizeBytes: 100, maxTimestamp: newestMs, newestMs, sealedAtMs }
@@ -12,7 +12,8 @@ const END = toOffset(1_000)
 
 test('age: the oldest segments expire up to the first that is young enough', () => {
   const segments = [segment(10, 100), segment(20, 200), segment(30, 150), segment(40, 400, null)]
-  const start = (nowMs: number): number | null => retentionStart(segments, { ...NONE, retentionMs: 50 }, nowMs, END)
+  const start = (nowMs: number): number | null =>
+    logStartAfterRetention(segments, { ...NONE, retentionMs: 50 }, nowMs, END)
   assert.equal(start(150), null)
   assert.equal(start(151), 10)
   assert.equal(start(250), 10)
@@ -28,7 +29,8 @@ test('expiredBytes is the total size of the segments that expire', () => {
 
 test('size: the oldest segments expire while the rest has retention.bytes', () => {
   const segments = [segment(10, 1), segment(20, 1), segment(30, 1), segment(40, 1, null)]
-  const start = (retentionBytes: number): number | null => retentionStart(segments, { ...NONE, retentionBytes }, 0, END)
+  const start = (retentionBytes: number): number | null =>
+    logStartAfterRetention(segments, { ...NONE, retentionBytes }, 0, END)
   assert.equal(start(400), null)
   assert.equal(start(300), 10)
   assert.equal(start(150), 20)
@@ -38,25 +40,25 @@ test('size: the oldest segments expire while the rest has retention.bytes', () =
 
 test('nothing above the high watermark expires', () => {
   const segments = [segment(10, 1), segment(20, 1), segment(30, 1, null)]
-  assert.equal(retentionStart(segments, { retentionMs: 0, retentionBytes: 0 }, 99_999, toOffset(19)), 10)
+  assert.equal(logStartAfterRetention(segments, { retentionMs: 0, retentionBytes: 0 }, 99_999, toOffset(19)), 10)
 })
 
 test('the age of a record counts from its timestamp or arrival, whichever is later, unless it is dated far ahead', () => {
   const hourMs = 3_600_000
   const arrivedMs = Date.UTC(2026, 0, 31)
-  assert.equal(writtenMs(arrivedMs - 90 * 24 * hourMs, arrivedMs), arrivedMs, 'a restored dump')
-  assert.equal(writtenMs(arrivedMs / 1000, arrivedMs), arrivedMs, 'seconds')
-  assert.equal(writtenMs(-1, arrivedMs), arrivedMs, 'none')
-  assert.equal(writtenMs(arrivedMs + hourMs, arrivedMs), arrivedMs + hourMs, 'a clock that is ahead')
-  assert.equal(writtenMs(arrivedMs + hourMs + 1, arrivedMs), arrivedMs, 'tomorrow')
-  assert.equal(writtenMs(arrivedMs * 1000, arrivedMs), arrivedMs, 'microseconds')
+  assert.equal(effectiveTimeMs(arrivedMs - 90 * 24 * hourMs, arrivedMs), arrivedMs, 'a restored dump')
+  assert.equal(effectiveTimeMs(arrivedMs / 1000, arrivedMs), arrivedMs, 'seconds')
+  assert.equal(effectiveTimeMs(-1, arrivedMs), arrivedMs, 'none')
+  assert.equal(effectiveTimeMs(arrivedMs + hourMs, arrivedMs), arrivedMs + hourMs, 'a clock that is ahead')
+  assert.equal(effectiveTimeMs(arrivedMs + hourMs + 1, arrivedMs), arrivedMs, 'tomorrow')
+  assert.equal(effectiveTimeMs(arrivedMs * 1000, arrivedMs), arrivedMs, 'microseconds')
 })
 
 test('a replica that got all records late deletes what its leader has deleted, if the timestamps are old enough', () => {
   const late = (endOffset: number, maxTimestamp: number) => ({ ...segment(endOffset, 1_000), maxTimestamp })
   const segments = [late(10, 100), late(20, 200), late(30, 900), segment(40, 1_000, null)]
   const start = (leaderStart: number) =>
-    retentionStart(segments, { ...NONE, retentionMs: 500 }, 1_000, END, leaderStart)
+    logStartAfterRetention(segments, { ...NONE, retentionMs: 500 }, 1_000, END, leaderStart)
   assert.equal(start(0), null)
   assert.equal(start(19), 10)
   assert.equal(start(40), 20)

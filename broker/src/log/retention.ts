@@ -1,4 +1,4 @@
-/** Decides which segments expire by age or size, never above the high watermark. Has no side effects. */
+/** Decides which segments expire by age or size. Segments above the high watermark never expire. No side effects. */
 import { type Offset, toOffset } from '@stratalog/proto'
 import type { LogConfig } from './log-config.ts'
 
@@ -9,7 +9,7 @@ export interface RetentionSegment {
   readonly maxTimestamp: number
   /** When the segment was sealed, in ms; null for the active segment. */
   readonly sealedAtMs: number | null
-  /** Effective time of the newest record (see {@link writtenMs}); null while the segment has no records. */
+  /** Effective time of the newest record (see {@link effectiveTimeMs}); null while the segment has no records. */
   readonly newestMs: number | null
 }
 
@@ -24,24 +24,24 @@ const CLOCK_SKEW_MS_MAX = 60 * 60 * 1000
 
 /**
  * Returns the effective time of a record for retention and compaction: its timestamp or its arrival time, whichever is
- * later. An earlier timestamp is ignored, because it usually belongs to a copied record or is not in ms. A timestamp
- * far in the future is ignored too, because it is a mistake that would retain the segment too long.
+ * later. A timestamp before the arrival is ignored, because it usually belongs to a copied record or is not in ms. A
+ * timestamp far in the future is ignored too, because it is a mistake that would retain the segment too long.
  */
-export function writtenMs(timestamp: number, arrivedMs: number): number {
+export function effectiveTimeMs(timestamp: number, arrivedMs: number): number {
   return timestamp > arrivedMs && timestamp - arrivedMs <= CLOCK_SKEW_MS_MAX ? timestamp : arrivedMs
 }
 
 /**
  * The log start after retention, or null if nothing expires.
  *
- * A segment expires if its newest record is older than `retentionMs`, or if the log without it still has
- * `retentionBytes`. Segments expire oldest first.
+ * A segment expires if its newest record is older than `retentionMs`, or if the log without it would still hold at
+ * least `retentionBytes`. Segments expire oldest first.
  * @param leaderStart the leader's log start; 0 if unknown. Segments below it expire by their timestamps instead of
  * their arrival time. On a new replica all records have just arrived, so a reassignment would otherwise double the
  * retention.
  * Source: Kafka UnifiedLog.deleteRetentionMsBreachedSegments, deleteRetentionSizeBreachedSegments.
  */
-export function retentionStart(
+export function logStartAfterRetention(
   segments: readonly RetentionSegment[],
   config: Pick<LogConfig, 'retentionMs' | 'retentionBytes'>,
   nowMs: number,
@@ -63,14 +63,14 @@ export function retentionStart(
   return start
 }
 
-/** Bytes of the segments that retention would delete now with these settings; see {@link retentionStart}. */
+/** Bytes of the segments that retention would delete now with these settings; see {@link logStartAfterRetention}. */
 export function expiredBytes(
   segments: readonly RetentionSegment[],
   config: Pick<LogConfig, 'retentionMs' | 'retentionBytes'>,
   nowMs: number,
   highWatermark: Offset,
 ): number {
-  const start = retentionStart(segments, config, nowMs, highWatermark)
+  const start = logStartAfterRetention(segments, config, nowMs, highWatermark)
   if (start === null) return 0
   return segments.reduce((sum, { endOffset, sizeBytes }) => (endOffset <= start ? sum + sizeBytes : sum), 0)
 }

@@ -18,7 +18,7 @@ import {
   ABORTED_INDEX_ENTRY_BYTES,
   type EpochEntry,
   findCorruption,
-  isContinued,
+  isFollowedByNextBatch,
   OFFSET_INDEX_ENTRY_BYTES,
   parseSegmentFileName,
   placeFault,
@@ -38,14 +38,15 @@ export type SegmentDumpEntry = { readonly path: string } & (
   | { readonly kind: 'file'; readonly sizeBytes: number }
   | {
       readonly kind: 'batch'
-      /** First byte in the file. */
+      /** The batch's byte position in the file. */
       readonly position: number
       readonly header: BatchHeader
       readonly crcMatches: boolean
-      /** Why the base offset or leader epoch, which the CRC does not cover, is invalid; else null. */
+      /** Why the base offset or the leader epoch is invalid; null if both are valid. The CRC covers neither. */
       readonly headerFault: string | null
-      /** Null unless records were requested and can be decoded. Valid until the next entry. */
+      /** Null unless records were requested and can be decoded. Iterate them before requesting the next entry. */
       readonly records: Iterable<LogRecord> | null
+      /** Why the records cannot be decoded; null if they can be, or were not requested. */
       readonly recordsFault: string | null
     }
   | { readonly kind: 'index-entry'; readonly lastOffset: number; readonly position: number }
@@ -140,6 +141,7 @@ export async function* dumpSegment(path: string, options: SegmentDumpOptions = {
 
 interface LogDumpOptions {
   readonly records: boolean
+  /** The log's stored record of how far it was synced to disk, and with which leader epochs. */
   readonly synced: SyncedState
   /** Whether this is the last segment of the log. */
   readonly isLast: boolean
@@ -151,8 +153,8 @@ class LogDump {
   readonly #baseOffset: number
   readonly #options: LogDumpOptions
   /** The offset at which the next batch should begin. */
-  #offset: number
-  /** Start of each epoch, ascending. */
+  #expectedOffset: number
+  /** The start offset of each leader epoch found so far, ascending. */
   readonly #epochs: EpochEntry[] = []
   #isIntact = true
 
@@ -160,7 +162,7 @@ class LogDump {
     this.#file = file
     this.#baseOffset = baseOffset
     this.#options = options
-    this.#offset = baseOffset
+    this.#expectedOffset = baseOffset
   }
 
   async *entries(): AsyncGenerator<SegmentDumpEntry> {
@@ -170,8 +172,8 @@ class LogDump {
     for (let start = 0; start < bytes.sizeBytes; ) {
       const { position, reason } = yield* this.#batches(start, bytes)
       if (reason === null) break
-      const corruption = await findCorruption(bytes, position, this.#offset)
-      const wasSynced = isLast && this.#offset < synced.endOffset
+      const corruption = await findCorruption(bytes, position, this.#expectedOffset)
+      const wasSynced = isLast && this.#expectedOffset < synced.endOffset
       const evidence =
         corruption?.evidence ?? (wasSynced ? `the log was synced up to offset ${synced.endOffset}` : null)
       start = corruption?.next?.position ?? bytes.sizeBytes
@@ -182,9 +184,9 @@ class LogDump {
       }
       yield { kind: 'corrupt', path, position, sizeBytes, reason: `${reason}; ${evidence}` }
       this.#isIntact = false
-      this.#offset = corruption?.next?.header.baseOffset ?? this.#offset
+      this.#expectedOffset = corruption?.next?.header.baseOffset ?? this.#expectedOffset
     }
-    const reason = this.#isIntact ? synced.digestFault(this.#epochs, this.#baseOffset, this.#offset) : null
+    const reason = this.#isIntact ? synced.checkEpochDigest(this.#epochs, this.#baseOffset, this.#expectedOffset) : null
     if (reason !== null) yield { kind: 'corrupt', path, position: 0, sizeBytes: bytes.sizeBytes, reason }
   }
 
@@ -198,11 +200,11 @@ class LogDump {
         const entry = await this.#describe(value.buffer, at, value.position + at)
         const { position, header } = entry
         yield entry
-        // If the length is corrupt, it does not point to the next batch.
-        if (!entry.crcMatches && !(await isContinued(bytes, entry))) {
+        // After a CRC mismatch, the batch's length is trusted only if the next batch begins where the length points.
+        if (!entry.crcMatches && !(await isFollowedByNextBatch(bytes, entry))) {
           return { position, reason: 'CRC-32C does not match' }
         }
-        this.#offset = header.lastOffset + 1
+        this.#expectedOffset = header.lastOffset + 1
       }
     }
   }
@@ -213,7 +215,8 @@ class LogDump {
     const crcMatches = verifyBatchCrc(buffer, at, sizeBytes)
     const epochBefore = this.#epochs.at(-1)?.epoch
     const headerFault =
-      placeFault(buffer, at, this.#offset, epochBefore ?? 0) ?? this.#options.synced.epochFault(baseOffset, leaderEpoch)
+      placeFault(buffer, at, this.#expectedOffset, epochBefore ?? 0) ??
+      this.#options.synced.checkEpoch(baseOffset, leaderEpoch)
     if (!crcMatches || headerFault !== null) this.#isIntact = false
     else if (leaderEpoch !== epochBefore) {
       this.#epochs.push({ epoch: toLeaderEpoch(leaderEpoch), startOffset: toOffset(baseOffset) })
@@ -239,14 +242,20 @@ const ENTRY_BYTES: Readonly<Record<SegmentPath['kind'], number>> = {
 function* dumpIndex(file: SegmentPath, bytes: Buffer): Generator<SegmentDumpEntry> {
   const { path, baseOffset } = file
   const entryBytes = ENTRY_BYTES[file.kind]
-  const wholeBytes = bytes.length - (bytes.length % entryBytes)
-  for (let at = 0; at < wholeBytes; at += entryBytes) {
+  const completeEntryBytes = bytes.length - (bytes.length % entryBytes)
+  for (let at = 0; at < completeEntryBytes; at += entryBytes) {
     if (file.kind === 'index') yield { kind: 'index-entry', path, ...readOffsetIndexEntry(bytes, at, baseOffset) }
     else if (file.kind === 'txnindex') yield { kind: 'txnindex-entry', path, ...readAbortedIndexEntry(bytes, at) }
     else yield { kind: 'timeindex-entry', path, ...readTimeIndexEntry(bytes, at, baseOffset) }
   }
-  if (wholeBytes < bytes.length) {
+  if (completeEntryBytes < bytes.length) {
     const reason = `an entry has ${entryBytes} bytes`
-    yield { kind: 'incomplete', path, position: wholeBytes, sizeBytes: bytes.length - wholeBytes, reason }
+    yield {
+      kind: 'incomplete',
+      path,
+      position: completeEntryBytes,
+      sizeBytes: bytes.length - completeEntryBytes,
+      reason,
+    }
   }
 }

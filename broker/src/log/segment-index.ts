@@ -1,5 +1,6 @@
 /**
- * The indexes of a segment: fixed-size entries in a file, the newest ones in memory only.
+ * The indexes of a segment. Each index is a file of fixed-size entries. Its newest entries (the tail) are only in
+ * memory.
  *
  * ```
  *  file   [ entry 0 | entry 1 | ... | entry persisted-1 ]      read through the IndexCache
@@ -56,7 +57,8 @@ class IndexFile<Entry> {
   readonly #format: EntryFormat<Entry>
   readonly #openFiles: OpenFileCache
   /**
-   * Number of trusted entries in the file. Null for a sealed segment until they are counted; all of them are trusted.
+   * The number of trusted entries in the file. In a sealed segment all entries are trusted, and this is null until they
+   * have been counted.
    */
   #persistedCount: number | null
   #tail = NO_ENTRIES
@@ -120,7 +122,7 @@ class IndexFile<Entry> {
     return this.#persistedCount
   }
 
-  /** Releases the file, which the caller deletes. */
+  /** Removes the file from the caches, because the caller deletes it. */
   releaseFile(): void {
     this.#openFiles.invalidate(this.path)
     this.#openFiles.indexes.invalidate(this.path)
@@ -197,7 +199,7 @@ class IndexFile<Entry> {
       await file.truncate(endPosition)
       await file.datasync()
     }
-    await this.#openFiles.using(this.path, write, { create: true })
+    await this.#openFiles.withFile(this.path, write, { create: true })
     this.#persistedCount = endPosition / this.#format.sizeBytes
     this.#tail = NO_ENTRIES
     this.#tailCount = 0
@@ -240,7 +242,7 @@ export class OffsetIndex extends IndexFile<OffsetIndexEntry> {
     super(directory, baseOffset, OFFSET_FORMAT, openFiles, persistedCount)
   }
 
-  /** Whether the values fit an entry; otherwise the segment rolls first. */
+  /** Whether the values fit an entry's int32 fields. If they do not, the segment must be rolled before the append. */
   static fits(baseOffset: number, lastOffset: number, position: number): boolean {
     return lastOffset - baseOffset <= INT32_MAX && position <= INT32_MAX
   }
@@ -316,11 +318,11 @@ export class TimeIndex extends IndexFile<TimeIndexEntry> {
 }
 
 /**
- * Indexes the transactions that a segment's markers abort: Kafka's `.txnindex` file, which exists only if there are
- * any.
+ * Indexes the aborted transactions whose abort markers are in this segment. This is Kafka's `.txnindex` file, which
+ * exists only if the segment has such markers.
  */
 export class AbortedIndex extends IndexFile<AbortedTransaction> {
-  /** Lowest first offset of all entries; infinite if there are none. */
+  /** The lowest offset at which any of the indexed transactions begins; Infinity if the index is empty. */
   abortedFrom: number
 
   /** @param persistedCount as for {@link OffsetIndex}. */

@@ -29,7 +29,7 @@ export interface ReadMemory {
 }
 
 export interface ReadOptions {
-  /** Memory for data read from files: the chunks are valid until it is reused. */
+  /** Supplies the buffers for file reads. The returned data is valid only until the buffer is reused. */
   readonly memory?: ReadMemory | null
   /** Consulted before memory is allocated for batches. If it denies the allocation, the read returns no batches. */
   readonly admission?: ReadAdmission | null
@@ -39,6 +39,7 @@ export interface ReadOptions {
   readonly enoughBytes?: number
 }
 
+/** The offset range and size limits of a read. */
 export interface Query extends ReadOptions {
   readonly from: Offset
   readonly endOffset: Offset
@@ -80,7 +81,7 @@ export class SegmentRead {
     this.#expectedBaseOffset = start.anchorLastOffset === null ? baseOffset : null
     const chunkBytes = this.#withIndexInterval(this.#query.enoughBytes)
     let { position } = start
-    let nextReadBytes = (await this.#readEnd(position)) - position
+    let nextReadBytes = (await this.#firstReadEndPosition(position)) - position
     while (position < this.#segmentSizeBytes) {
       const bytes = Math.min(nextReadBytes, this.#segmentSizeBytes - position)
       const { memory, admission } = this.#query
@@ -89,8 +90,9 @@ export class SegmentRead {
       const readBytes = await this.#file.read(buffer, position)
       if (readBytes < buffer.length) throw this.#corruptionError(position + readBytes, 'the file ends early')
       if (this.#expectedBaseOffset === null) {
-        const anchored = buffer.length >= RECORD_BATCH_OVERHEAD_BYTES && anchorOf(buffer) === start.anchorLastOffset
-        if (!anchored) return 'anchor-mismatch'
+        const matchesAnchor =
+          buffer.length >= RECORD_BATCH_OVERHEAD_BYTES && lastOffsetOrNull(buffer) === start.anchorLastOffset
+        if (!matchesAnchor) return 'anchor-mismatch'
         this.#expectedBaseOffset = baseOffsetOf(buffer, 0)
       }
       const walked = this.#collectBatches(buffer, position)
@@ -103,14 +105,14 @@ export class SegmentRead {
   }
 
   /** The file position at which the first read ends. */
-  async #readEnd(position: number): Promise<number> {
+  async #firstReadEndPosition(position: number): Promise<number> {
     const { maxBytes, enoughBytes } = this.#query
     const bytesMax = this.#withIndexInterval(maxBytes)
     if (enoughBytes < maxBytes) {
       const next = await this.#segment.offsetIndex.firstAtOrAfter(position + enoughBytes)
       if (next !== null && next.position - position <= bytesMax) return next.position
     }
-    return this.#segment.readEnd(position, bytesMax)
+    return this.#segment.findReadEnd(position, bytesMax)
   }
 
   /** Adds the bytes that may lie between an index entry and the first requested batch. */
@@ -120,7 +122,7 @@ export class SegmentRead {
 
   /**
    * Verifies the batches in `buffer`, which was read at file `position`, and returns the requested ones in `bytes`.
-   * If there are none and the read is not `done`, it continues `walkedBytes` further on, with at least `nextBytes`.
+   * If there are none and the result is not `done`, the caller must skip `walkedBytes` and read at least `nextBytes`.
    */
   #collectBatches(
     buffer: Buffer,
@@ -133,7 +135,7 @@ export class SegmentRead {
     let done = false
     while (buffer.length - at >= RECORD_BATCH_OVERHEAD_BYTES) {
       const sizeBytes = sizeOf(buffer, at)
-      const lastOffset = this.#checkPosition(buffer, at, position, sizeBytes)
+      const lastOffset = this.#checkSizeAndOffsets(buffer, at, position, sizeBytes)
       if (lastOffset >= from) {
         const takenBytes = firstBatchAt === -1 ? 0 : at - firstBatchAt
         const exceedsLimit = (takenBytes >= enoughBytes || takenBytes + sizeBytes > maxBytes) && firstBatchAt !== -1
@@ -153,10 +155,10 @@ export class SegmentRead {
   }
 
   /**
-   * Checks the fields that locate the batch and its neighbours.
-   * @returns its last offset.
+   * Checks that the batch's size fits the segment, and that its offsets continue from the previous batch.
+   * @returns the batch's last offset.
    */
-  #checkPosition(buffer: Buffer, at: number, position: number, sizeBytes: number): number {
+  #checkSizeAndOffsets(buffer: Buffer, at: number, position: number, sizeBytes: number): number {
     const filePosition = position + at
     if (sizeBytes < RECORD_BATCH_OVERHEAD_BYTES || filePosition + sizeBytes > this.#segmentSizeBytes) {
       throw this.#corruptionError(filePosition, `batch size is ${sizeBytes}`)
@@ -196,7 +198,7 @@ export class SegmentRead {
 }
 
 /** Last offset of the batch at the start of `buffer`; null if it is corrupt. */
-export function anchorOf(buffer: Buffer): number | null {
+export function lastOffsetOrNull(buffer: Buffer): number | null {
   try {
     return lastOffsetOf(buffer, 0)
   } catch (error) {

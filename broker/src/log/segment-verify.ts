@@ -2,9 +2,9 @@
  * Verifies segment files for `stratalog segment verify`.
  *
  * The checks of the `.log` file are: sizes, magic bytes, contiguous offsets, CRCs, and epochs against the checkpoint.
- * Nothing may be missing before the next segment or the synced end. Every index entry must refer to an existing batch,
- * and the epoch file must match the batches. Read-only. An incomplete last batch is accepted if it may be a torn or
- * ongoing write.
+ * Nothing may be missing before the next segment, or before the offset up to which the log was fsynced. Every index
+ * entry must refer to an existing batch, and the epoch file must match the batches. An incomplete last batch is
+ * accepted if it may be a torn or ongoing write. No file is modified.
  */
 import { basename, dirname, join } from 'node:path'
 import { toLeaderEpoch, toOffset } from '@stratalog/proto'
@@ -78,7 +78,7 @@ export async function verifySegment(path: string, options: SegmentVerifyOptions 
     const options = { fileSystem, directory, baseOffset, nextBaseOffset, synced, epochStarts }
     segments.push(await new SegmentCheck(options).run())
   }
-  const checked = withEpochDigest(segments, synced, epochStarts)
+  const checked = withEpochDigestChecked(segments, synced, epochStarts)
   const problems = checked.flatMap((segment) => segment.problems)
   if (!isSingleFile) problems.push(...(await checkEpochFile(fileSystem, directory, segments, epochStarts)))
   return { sound: problems.length === 0, segments: checked, problems }
@@ -94,8 +94,8 @@ async function findNextBaseOffset(
   return siblings.find((file) => file.baseOffset > baseOffset)?.baseOffset ?? null
 }
 
-/** Adds a problem to the last segment if the epochs of the newest batches are not those that were synced. */
-function withEpochDigest(
+/** Adds a problem to the last segment if the newest batches' epochs differ from the digest stored at the last sync. */
+function withEpochDigestChecked(
   segments: readonly SegmentVerdict[],
   synced: SyncedState,
   epochStarts: ReadonlyMap<number, number>,
@@ -106,7 +106,7 @@ function withEpochDigest(
     epoch: toLeaderEpoch(epoch),
     startOffset: toOffset(startOffset),
   }))
-  const reason = synced.digestFault(found, segments[0]!.baseOffset, last.endOffset)
+  const reason = synced.checkEpochDigest(found, segments[0]!.baseOffset, last.endOffset)
   return reason === null
     ? segments
     : segments.with(-1, { ...last, problems: [{ path: last.path, position: 0, reason }] })
@@ -142,7 +142,7 @@ interface SegmentCheckOptions {
   /** Null for the last segment. */
   readonly nextBaseOffset: number | null
   readonly synced: SyncedState
-  /** The epochs of the earlier segments, keyed by start offset. The check adds those of this segment. */
+  /** Leader epochs found in earlier segments, keyed by each epoch's start offset. This segment's are added to it. */
   readonly epochStarts: Map<number, number>
 }
 
@@ -159,8 +159,8 @@ class SegmentCheck {
   /**
    * Index entries that no batch has matched yet: offset index entries by position, time index entries by last offset.
    */
-  readonly #unconfirmedPositions = new Map<number, number>()
-  readonly #unconfirmedTimestamps = new Map<number, number>()
+  readonly #unmatchedOffsetEntries = new Map<number, number>()
+  readonly #unmatchedTimeEntries = new Map<number, number>()
   #endOffset: number
   #epoch = 0
   #batchCount = 0
@@ -186,7 +186,7 @@ class SegmentCheck {
     try {
       const sizeBytes = await file.size()
       const end = await this.#checkLog(file, sizeBytes)
-      this.#reportUnconfirmed()
+      this.#reportUnmatchedIndexEntries()
       return {
         path: this.#path,
         baseOffset: this.#baseOffset,
@@ -204,17 +204,17 @@ class SegmentCheck {
 
   /** @returns the position after the last valid batch. */
   async #checkLog(file: FileHandle, sizeBytes: number): Promise<number> {
-    let isWholeBatch = false
+    let isCompleteButInvalid = false
     const { position, reason } = await scanBatches(file, 0, sizeBytes, (buffer, at, batchBytes, filePosition) => {
       const fault =
         batchFault(buffer, at, batchBytes, this.#endOffset, this.#epoch) ??
-        this.#synced.epochFault(this.#endOffset, leaderEpochOf(buffer, at))
-      isWholeBatch = fault !== null
+        this.#synced.checkEpoch(this.#endOffset, leaderEpochOf(buffer, at))
+      isCompleteButInvalid = fault !== null
       if (fault === null) this.#acceptBatch(buffer, at, filePosition)
       return fault
     })
     // A whole but invalid batch is never a write in progress; nothing after it can be checked.
-    if (reason !== null && (isWholeBatch || !this.#isLast)) this.#addProblem(this.#path, position, reason)
+    if (reason !== null && (isCompleteButInvalid || !this.#isLast)) this.#addProblem(this.#path, position, reason)
     else if (reason !== null) {
       const corruption = await findCorruption(segmentBytes(file, sizeBytes), position, this.#endOffset)
       if (corruption !== null) this.#addProblem(this.#path, position, `${reason}; ${corruption.evidence}`)
@@ -238,9 +238,9 @@ class SegmentCheck {
     const epoch = leaderEpochOf(buffer, at)
     if (epoch > this.#epoch || this.#epochStarts.size === 0) this.#epochStarts.set(this.#endOffset, epoch)
     this.#epoch = epoch
-    if (this.#unconfirmedPositions.get(position) === lastOffset) this.#unconfirmedPositions.delete(position)
-    if (this.#unconfirmedTimestamps.get(lastOffset) === maxTimestampOf(buffer, at))
-      this.#unconfirmedTimestamps.delete(lastOffset)
+    if (this.#unmatchedOffsetEntries.get(position) === lastOffset) this.#unmatchedOffsetEntries.delete(position)
+    if (this.#unmatchedTimeEntries.get(lastOffset) === maxTimestampOf(buffer, at))
+      this.#unmatchedTimeEntries.delete(lastOffset)
     this.#endOffset = lastOffset + 1
     this.#batchCount++
     this.#recordCount += recordCountOf(buffer, at)
@@ -250,12 +250,12 @@ class SegmentCheck {
   async #loadIndexes(): Promise<void> {
     await this.#loadIndex('index', OFFSET_INDEX_ENTRY_BYTES, (bytes, at) => {
       const { lastOffset, position } = readOffsetIndexEntry(bytes, at, this.#baseOffset)
-      this.#unconfirmedPositions.set(position, lastOffset)
+      this.#unmatchedOffsetEntries.set(position, lastOffset)
       return ['offset', lastOffset]
     })
     await this.#loadIndex('timeindex', TIME_INDEX_ENTRY_BYTES, (bytes, at) => {
       const { timestamp, lastOffset } = readTimeIndexEntry(bytes, at, this.#baseOffset)
-      this.#unconfirmedTimestamps.set(lastOffset, timestamp)
+      this.#unmatchedTimeEntries.set(lastOffset, timestamp)
       return ['timestamp', timestamp]
     })
   }
@@ -277,13 +277,13 @@ class SegmentCheck {
     }
   }
 
-  #reportUnconfirmed(): void {
+  #reportUnmatchedIndexEntries(): void {
     const name = basename(this.#path)
-    for (const [position, lastOffset] of this.#unconfirmedPositions) {
+    for (const [position, lastOffset] of this.#unmatchedOffsetEntries) {
       const reason = `no batch at byte ${position} of ${name} ends at offset ${lastOffset}`
       this.#addProblem(segmentFilePath(this.#directory, this.#baseOffset, 'index'), 0, reason)
     }
-    for (const [lastOffset, timestamp] of this.#unconfirmedTimestamps) {
+    for (const [lastOffset, timestamp] of this.#unmatchedTimeEntries) {
       const reason = `no batch of ${name} ends at offset ${lastOffset} with timestamp ${timestamp}`
       this.#addProblem(segmentFilePath(this.#directory, this.#baseOffset, 'timeindex'), 0, reason)
     }

@@ -16,19 +16,20 @@ import type {
 } from '@stratalog/proto/segment-files'
 import { segmentFilePath } from './file-names.ts'
 import type { OpenFileCache } from './open-file-cache.ts'
-import { writtenMs } from './retention.ts'
+import { effectiveTimeMs } from './retention.ts'
 import { AbortedIndex, OffsetIndex, TimeIndex } from './segment-index.ts'
 
+/** The byte position in a segment file at which a read starts, and what is known about the batch there. */
 export interface ReadStart {
   readonly position: number
   /**
-   * The anchor: the last offset of the batch at `position`, from the offset index. Null if the read starts at the
+   * The last offset of the batch at `position`, according to the offset index. Null if the read starts at the
    * start of the segment, or if `baseOffset` is given.
    */
   readonly anchorLastOffset: number | null
   /**
    * Base offset of the batch at `position`, if an earlier read ended there. If absent, the base offset comes from the
-   * batch that matches `anchorLastOffset` or, without an anchor, from the segment.
+   * batch that matches `anchorLastOffset` or, if that is null, from the segment.
    */
   readonly baseOffset?: number
 }
@@ -57,11 +58,14 @@ export class Segment {
   maxTimestampOffset: number
   /** Time of the first append, in ms by the broker's clock; null while the segment is empty. */
   firstAppendMs: number | null
-  /** Upper bound on the newest record's effective time in ms (see retention.ts); null without records. */
+  /**
+   * Upper bound on the time of the newest record, in ms; null without records. For retention, a record's time is the
+   * later of its timestamp and its arrival time (see retention.ts).
+   */
   newestMs: number | null
-  /** When the segment was sealed, in ms; null for the active segment. */
+  /** When the segment was sealed (closed for appends), in ms; null for the active segment. */
   sealedAtMs: number | null
-  /** Null until compaction has processed the whole segment. */
+  /** The segment's compaction state; null until compaction has processed the whole segment. */
   cleaned: CleanedSegment | null
   /** Set while a compacted file replaces this one. */
   replacement: SegmentReplacement | null = null
@@ -111,7 +115,7 @@ export class Segment {
    * @param revision nonzero for a file that replaces another.
    */
   static empty(directory: string, baseOffset: Offset, openFiles: OpenFileCache, revision = 0): Segment {
-    return new Segment(directory, openFiles, { ...scanFrom(baseOffset), newestMs: null }, revision)
+    return new Segment(directory, openFiles, { ...scanStartAtBase(baseOffset), newestMs: null }, revision)
   }
 
   /**
@@ -140,10 +144,11 @@ export class Segment {
   }
 
   /**
-   * Restores the part of a segment before `scan`, which needs no verification. Recovery scans the rest.
+   * Restores a segment up to `scan`, the position at which recovery starts to verify the log. The part before that
+   * position is trusted without verification.
    * @param nowMs as for {@link Segment.sealed}.
    */
-  static trusted(directory: string, scan: ScanStart, openFiles: OpenFileCache, nowMs: number): Segment {
+  static fromScanStart(directory: string, scan: ScanStart, openFiles: OpenFileCache, nowMs: number): Segment {
     const newestMs = scan.newestMs === undefined && scan.position > 0 ? nowMs : (scan.newestMs ?? null)
     return new Segment(directory, openFiles, { ...scan, newestMs }, 0)
   }
@@ -193,7 +198,7 @@ export class Segment {
     return this.#logPath
   }
 
-  /** Whether the batch fits the indexes; the size limit is checked elsewhere. */
+  /** Whether the indexes can address a batch that ends at `lastOffset`. The segment size limit is checked elsewhere. */
   canHold(lastOffset: number): boolean {
     return OffsetIndex.fits(this.baseOffset, lastOffset, this.sizeBytes)
   }
@@ -228,7 +233,7 @@ export class Segment {
     // Control batches do not affect the age of the segment's records.
     if (!hasRecords) return
     if (this.newestMs === null) this.#oldestMs = arrivedMs
-    this.newestMs = Math.max(this.newestMs ?? 0, writtenMs(maxTimestamp, arrivedMs))
+    this.newestMs = Math.max(this.newestMs ?? 0, effectiveTimeMs(maxTimestamp, arrivedMs))
   }
 
   /** The position from which to search for `offset`, which must be in this segment. */
@@ -239,10 +244,10 @@ export class Segment {
   }
 
   /**
-   * Chooses where a read of about `bytes` from the batch at `position` ends: at the start of another batch or the end
-   * of the file, so that no batch is read partially and then again. Exceeds `bytes` if the first batch is larger.
+   * Returns the end position for a read of about `bytes` from the batch at `position`. It chooses a batch boundary, so
+   * that no batch is read partially and then read again. The read exceeds `bytes` if the first batch is larger.
    */
-  async readEnd(position: number, bytes: number): Promise<number> {
+  async findReadEnd(position: number, bytes: number): Promise<number> {
     if (position + bytes >= this.sizeBytes) return this.sizeBytes
     const last = await this.offsetIndex.lastAtOrBefore(position + bytes)
     if (last !== null && last.position > position) return last.position
@@ -388,14 +393,14 @@ export class Segment {
 /** Minimum size at which a sealed segment is expected to have index entries. */
 const INDEXED_BYTES_MIN = 256 * 1024
 /**
- * If the next index entry is further away than this, entries are assumed to be missing, so the distance is not taken as
- * the size of one batch.
+ * The largest distance to the next index entry that is assumed to be a single batch. A larger distance is taken to mean
+ * that index entries are missing.
  */
 const INDEXED_BATCH_BYTES_MAX = 16 * 1024 * 1024
 const SEGMENT_START: ReadStart = { position: 0, anchorLastOffset: null }
 
 /** A scan start at the beginning of a segment, so that all of it is verified. */
-export function scanFrom(baseOffset: number): ScanStart {
+export function scanStartAtBase(baseOffset: number): ScanStart {
   return {
     segmentBaseOffset: baseOffset,
     offset: baseOffset,

@@ -15,7 +15,7 @@ import { baseOffsetOf, RECORD_BATCH_OVERHEAD_BYTES } from '@stratalog/proto/reco
 import { fileErrorCode } from '../storage/file-system.ts'
 import type { LogCore } from './log-core.ts'
 import type { Segment } from './segment.ts'
-import { anchorOf } from './segment-read.ts'
+import { lastOffsetOrNull } from './segment-read.ts'
 
 export const SPLIT_COUNT_MAX = 10_000
 
@@ -36,17 +36,21 @@ interface Cut {
 }
 
 /**
- * Returns contiguous splits in offset order; none for an empty range.
- * @param targetBytes approximate size of a piece; 0 = one piece. Raised to keep at most {@link SPLIT_COUNT_MAX} pieces.
- * Throws file system errors.
+ * Returns contiguous splits in offset order; none for an empty range. Throws file system errors.
+ * @param targetBytes approximate size of a split; 0 = one split for the whole range. A larger size is used if there
+ * would be more than {@link SPLIT_COUNT_MAX} splits.
  */
 export async function splitPoints(core: LogCore, start: Offset, end: Offset, targetBytes: number): Promise<LogSplit[]> {
   if (start >= end) return []
   const segments = core.segments.slice(Math.max(0, core.segmentIndexAt(start)), core.segmentIndexAt(end - 1) + 1)
-  const from = await positionIn(segments[0]!, start)
-  const to = await endPosition(segments, end)
-  const stepBytes = Math.max(1, targetBytes === 0 ? to : targetBytes, Math.ceil((to - from) / SPLIT_COUNT_MAX))
-  const cuts: Cut[] = [{ offset: start, position: from }]
+  const startPosition = await positionIn(segments[0]!, start)
+  const stopPosition = await positionOfEnd(segments, end)
+  const stepBytes = Math.max(
+    1,
+    targetBytes === 0 ? stopPosition : targetBytes,
+    Math.ceil((stopPosition - startPosition) / SPLIT_COUNT_MAX),
+  )
+  const cuts: Cut[] = [{ offset: start, position: startPosition }]
   let segmentPosition = 0
   for (const segment of segments) {
     const { sizeBytes } = segment
@@ -54,7 +58,7 @@ export async function splitPoints(core: LogCore, start: Offset, end: Offset, tar
       const last = cuts.at(-1)!
       const targetPosition = last.position + stepBytes
       // Stop if the remainder would be less than half a step, to avoid a much smaller last piece.
-      if (targetPosition > segmentPosition + sizeBytes || targetPosition + stepBytes / 2 > to) break
+      if (targetPosition > segmentPosition + sizeBytes || targetPosition + stepBytes / 2 > stopPosition) break
       const cut = await cutAt(core, segment, targetPosition - segmentPosition)
       if (cut === null || cut.offset <= last.offset || cut.offset >= end) break
       cuts.push({ offset: cut.offset, position: segmentPosition + cut.position })
@@ -62,7 +66,7 @@ export async function splitPoints(core: LogCore, start: Offset, end: Offset, tar
     segmentPosition += sizeBytes
   }
   return cuts.map((cut, index) => {
-    const next = cuts[index + 1] ?? { offset: end, position: to }
+    const next = cuts[index + 1] ?? { offset: end, position: stopPosition }
     return {
       startOffset: cut.offset,
       endOffset: next.offset,
@@ -76,13 +80,13 @@ async function positionIn(segment: Segment, offset: Offset): Promise<number> {
   return offset <= segment.baseOffset ? 0 : (await segment.locate(offset)).position
 }
 
-async function endPosition(segments: readonly Segment[], end: Offset): Promise<number> {
+async function positionOfEnd(segments: readonly Segment[], end: Offset): Promise<number> {
   const last = segments.at(-1)!
-  const before = segments.slice(0, -1).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
-  if (end >= last.endOffset) return before + last.sizeBytes
-  // All bytes up to the next index entry are counted, because a log of a few large batches has no entries.
+  const precedingBytes = segments.slice(0, -1).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
+  if (end >= last.endOffset) return precedingBytes + last.sizeBytes
+  // Round up to the next index entry. Rounding down could give 0, because a log of a few large batches has no entries.
   const next = await last.offsetIndex.firstAtOrAfter((await positionIn(last, end)) + 1)
-  return before + Math.min(last.sizeBytes, next?.position ?? last.sizeBytes)
+  return precedingBytes + Math.min(last.sizeBytes, next?.position ?? last.sizeBytes)
 }
 
 /** The first indexed batch boundary at or after `position`; null if there is none or the log contradicts the index. */
@@ -91,10 +95,12 @@ async function cutAt(core: LogCore, segment: Segment, position: number): Promise
   const entry = await segment.offsetIndex.firstAtOrAfter(position)
   if (entry === null || entry.position >= segment.sizeBytes) return null
   try {
-    const baseOffset = await core.openFiles.using(segment.logPath, async (file) => {
+    const baseOffset = await core.openFiles.withFile(segment.logPath, async (file) => {
       const header = Buffer.allocUnsafe(RECORD_BATCH_OVERHEAD_BYTES)
       const readBytes = await file.read(header, entry.position)
-      return readBytes === header.length && anchorOf(header) === entry.lastOffset ? baseOffsetOf(header, 0) : null
+      return readBytes === header.length && lastOffsetOrNull(header) === entry.lastOffset
+        ? baseOffsetOf(header, 0)
+        : null
     })
     return baseOffset === null ? null : { offset: baseOffset, position: entry.position }
   } catch (error) {

@@ -1,9 +1,9 @@
 /**
  * `<20-digit offset>.snapshot` files: snapshots of the producer state, so that a restart need not read the whole log.
  *
- * Format: CRC-32C of the rest, uint32 big endian, then the state as the partition encodes it. Written atomically;
- * invalid files count as missing. A snapshot covers all batches below its offset. Invariant: none lies beyond the log's
- * end.
+ * A file holds the CRC-32C of the state (uint32, big endian), followed by the state as the partition encodes it. Files
+ * are written atomically, and invalid files count as missing. A snapshot covers all batches below its offset.
+ * Invariant: no snapshot's offset is beyond the log end.
  */
 import type { Offset } from '@stratalog/proto'
 import { crc32c } from '@stratalog/proto/records'
@@ -19,7 +19,7 @@ const KEEP_COUNT = 3
 export class StateSnapshotFiles {
   readonly #directory: string
   readonly #fileSystem: FileSystem
-  /** Ascending. */
+  /** The offsets of the existing snapshots, ascending. */
   #offsets: Offset[]
 
   /** @param names the files in the directory. */
@@ -37,7 +37,7 @@ export class StateSnapshotFiles {
     return this.#offsets
   }
 
-  /** Writes a snapshot and deletes the oldest beyond {@link KEEP_COUNT}. Durable when it resolves. */
+  /** Writes a snapshot durably, and deletes all but the newest {@link KEEP_COUNT} snapshots. */
   async save(offset: Offset, bytes: Buffer): Promise<void> {
     const crc = Buffer.alloc(CRC_BYTES)
     crc.writeUInt32BE(crc32c(bytes))
@@ -50,7 +50,7 @@ export class StateSnapshotFiles {
   }
 
   /** The newest valid snapshot at or below `offset`, or null. */
-  async newestAt(offset: number): Promise<StateSnapshot | null> {
+  async newestAtOrBelow(offset: number): Promise<StateSnapshot | null> {
     for (const candidate of this.#offsets.toReversed()) {
       if (candidate > offset) continue
       const file = await this.#fileSystem.readFile(this.#path(candidate))

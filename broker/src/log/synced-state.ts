@@ -1,5 +1,6 @@
 /**
- * The state of a log according to its checkpoint and recovery point, for tools that read its files without opening it.
+ * What is known to be on disk in a log, according to its checkpoint and its recovery point (the record of a later
+ * flush). For tools that read a log's files without opening the log.
  */
 import { join } from 'node:path'
 import {
@@ -42,9 +43,10 @@ export class SyncedState {
   }
 
   /**
-   * Checks a batch's leader epoch, which its CRC does not cover, against the checkpoint. Returns the mismatch or null.
+   * Checks a batch's leader epoch, which its CRC does not cover, against the checkpoint. Returns a description of the
+   * mismatch, or null.
    */
-  epochFault(baseOffset: number, epoch: number): string | null {
+  checkEpoch(baseOffset: number, epoch: number): string | null {
     const checkpoint = this.#checkpoint
     if (checkpoint === null || baseOffset >= checkpoint.scan.offset) return null
     const [expectedEpoch = epoch] = checkpoint.epochs.findLast(([, startOffset]) => startOffset <= baseOffset) ?? []
@@ -55,9 +57,9 @@ export class SyncedState {
    * Compares the epochs of the batches after the checkpoint with the digest in the recovery point.
    *
    * @param found the start of each epoch among the valid batches in [startOffset, endOffset), ascending.
-   * @returns why they differ; null if they agree, or if the range does not cover the digest.
+   * @returns why they differ; null if they agree, or if the range lacks some offsets that the digest covers.
    */
-  digestFault(found: readonly EpochEntry[], startOffset: number, endOffset: number): string | null {
+  checkEpochDigest(found: readonly EpochEntry[], startOffset: number, endOffset: number): string | null {
     const [checkpoint, point] = [this.#checkpoint, this.#recoveryPoint]
     if (checkpoint === null || point === null) return null
     const from = checkpoint.scan.offset

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { toOffset } from '@stratalog/proto'
 import { adoptMemory, releaseMemory } from '../runtime/frame-memory.ts'
 import { dataBatch } from '../testing/batches.ts'
-import { inOwnMemory } from '../testing/network/sim-wire.ts'
+import { concatUnpooled } from '../testing/network/sim-wire.ts'
 import { TailCache, TailCacheBudget } from './tail-cache.ts'
 
 const SIZE = dataBatch({ baseOffset: 0 }).length
@@ -135,7 +135,7 @@ test('evictUnread with an offset keeps the batches from there on', () => {
 
 test('an eviction frees the memory that only the cache has held, unless the batch was read', () => {
   const tail = new TailCache(new TailCacheBudget())
-  const batches = [0, 1].map((baseOffset) => inOwnMemory([dataBatch({ baseOffset })]))
+  const batches = [0, 1].map((baseOffset) => concatUnpooled([dataBatch({ baseOffset })]))
   for (const batch of batches) {
     adoptMemory(batch, SIZE)
     tail.push(batch)

@@ -11,11 +11,11 @@
  */
 import type { Offset } from '@stratalog/proto'
 import { baseOffsetOf, lastOffsetOf } from '@stratalog/proto/records'
-import { holdMemory, keepMemory, releaseMemory } from '../runtime/frame-memory.ts'
+import { holdMemory, leaveMemoryToGc, releaseMemory } from '../runtime/frame-memory.ts'
 import { lowerBound } from './lower-bound.ts'
 
-/** Number of free slots at the front of an array at which it is compacted. */
-const COMPACT_SLOT_COUNT = 1024
+/** An array is compacted only when at least this many of its slots are unused. */
+const UNUSED_SLOTS_MIN = 1024
 /** Maximum number of pending batches that one call of `trim` skips before it gives up. */
 const PENDING_SKIPPED_MAX = 64
 /** Number of {@link TailCache.evictUnread} calls that are skipped after {@link TailCache.deferEviction}. */
@@ -27,6 +27,7 @@ export class TailCacheBudget {
   #sizeBytes = 0
   /** The owner of each cached batch, oldest first. */
   #owners: TailCache[] = []
+  /** Index of the oldest entry of `#owners` that is still in use. */
   #head = 0
   /** Approximate number of `#owners` entries whose batch has already been dropped. */
   #staleOwnerCount = 0
@@ -48,23 +49,27 @@ export class TailCacheBudget {
   subtract(sizeBytes: number, count: number): void {
     this.#sizeBytes -= sizeBytes
     this.#staleOwnerCount += count
-    if (this.#staleOwnerCount >= COMPACT_SLOT_COUNT && this.#staleOwnerCount * 2 > this.#owners.length)
+    if (this.#staleOwnerCount >= UNUSED_SLOTS_MIN && this.#staleOwnerCount * 2 > this.#owners.length)
       this.#dropStaleOwners()
   }
 
   /** Evicts the oldest batches beyond the limit. A log whose oldest batch is pending moves to the end of the queue. */
   trim(bytesMax: number = this.#bytesMax): void {
-    let pendingSeen = 0
-    while (this.#sizeBytes > bytesMax && this.#head < this.#owners.length && pendingSeen < PENDING_SKIPPED_MAX) {
+    let pendingSkippedCount = 0
+    while (
+      this.#sizeBytes > bytesMax &&
+      this.#head < this.#owners.length &&
+      pendingSkippedCount < PENDING_SKIPPED_MAX
+    ) {
       const owner = this.#owners[this.#head++]!
       const evictedBytes = owner.evictOldest()
       if (evictedBytes === null) {
-        // Otherwise one log on a full disk would keep the batches of all others in memory.
+        // Skip this log. Otherwise one log on a full disk would block the eviction of all other logs' batches.
         this.#owners.push(owner)
-        pendingSeen++
+        pendingSkippedCount++
       } else this.#sizeBytes -= evictedBytes
     }
-    if (this.#head >= COMPACT_SLOT_COUNT && this.#head * 2 > this.#owners.length) {
+    if (this.#head >= UNUSED_SLOTS_MIN && this.#head * 2 > this.#owners.length) {
       this.#owners = this.#owners.slice(this.#head)
       this.#head = 0
     }
@@ -136,7 +141,7 @@ export class TailCache {
     const sizeBytes = releaseBatch(this.#batches[this.#head]!)
     this.#batches[this.#head] = EMPTY
     this.#head++
-    if (this.#head >= COMPACT_SLOT_COUNT && this.#head * 2 > this.#batches.length) {
+    if (this.#head >= UNUSED_SLOTS_MIN && this.#head * 2 > this.#batches.length) {
       this.#batches = this.#batches.slice(this.#head)
       this.#firstPendingIndex -= this.#head
       this.#head = 0
@@ -202,7 +207,10 @@ export class TailCache {
     if (count > 0) this.#budget.subtract(sizeBytes, count)
   }
 
-  /** Whole batches below `endOffset`, starting with the one that contains `from`; null if `from` precedes the cache. */
+  /**
+   * Whole batches below `endOffset`, starting with the one that contains `from`; null if `from` precedes the cache.
+   * @param enoughBytes no further batch is added once the result has this size.
+   */
   read(from: Offset, endOffset: Offset, maxBytes: number, enoughBytes: number = maxBytes): Buffer[] | null {
     let index = this.#find(from)
     if (index === null) return null
@@ -212,7 +220,7 @@ export class TailCache {
       const batch = this.#batches[index]!
       if (lastOffsetOf(batch, 0) >= endOffset) break
       if ((sizeBytes >= enoughBytes || sizeBytes + batch.length > maxBytes) && chunks.length > 0) break
-      keepMemory(batch)
+      leaveMemoryToGc(batch)
       chunks.push(batch)
       sizeBytes += batch.length
     }

@@ -17,7 +17,7 @@ export class TransactionReads {
     this.#repair = repair
   }
 
-  /** Oldest first. */
+  /** The open transactions, oldest first. */
   get open(): Iterable<OpenTransaction> {
     return this.#core.transactions?.open ?? NONE
   }
@@ -31,14 +31,14 @@ export class TransactionReads {
     return this.#core.transactions?.openCount ?? 0
   }
 
-  /** The offset below which all transactions are decided, for a reader whose log ends at `endOffset`. */
+  /** The offset below which all transactions have ended, considering only the log below `endOffset`. */
   lastStableOffset(endOffset: Offset): Offset {
     const { transactions, logStartOffset } = this.#core
     if (transactions === null) return endOffset
     return toOffset(Math.max(Math.min(logStartOffset, endOffset), transactions.lastStableOffset(endOffset)))
   }
 
-  /** Records that everything below `endOffset` is committed. */
+  /** Records that Raft has committed the log below `endOffset`, so that it can no longer be truncated. */
   markCommitted(endOffset: Offset): void {
     const core = this.#core
     core.committedEnd = endOffset
@@ -52,7 +52,7 @@ export class TransactionReads {
   async abortedTransactions(from: Offset, end: Offset): Promise<readonly AbortedTransaction[]> {
     const { segments, transactions } = this.#core
     const found = new Map<number, AbortedTransaction>()
-    // Markers follow the records that they abort, possibly in later segments.
+    // Search all later segments too, because an abort marker may be in a later segment than the records it aborts.
     for (const segment of segments.slice(Math.max(0, this.#core.segmentIndexAt(from)))) {
       if ((segment.abortedIndex?.abortedFrom ?? Number.POSITIVE_INFINITY) >= end) continue
       if (await segment.lacksAbortedIndex()) await this.#repair(segment)

@@ -1,8 +1,8 @@
 /**
  * Estimates a partition's recent write rate from the timestamps and sizes of its segments.
  *
- * All replicas compute about the same value, regardless of their role and age. The balancer relies on this: moving a
- * replica does not change the partition's rate.
+ * All replicas compute about the same value, regardless of their role and age. The balancer relies on this, because
+ * moving a replica must not change the partition's rate.
  */
 
 export interface DatedSegment {

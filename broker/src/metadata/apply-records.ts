@@ -1,8 +1,11 @@
 /**
- * Applies metadata records to the image. Pure: the same records give the same image on every broker.
+ * Applies metadata records to the image, which is the in-memory state of the cluster metadata. The functions are
+ * deterministic, so the same records produce the same image on every broker.
  *
- * Records were validated when they were decided. A record that is inconsistent with earlier ones is therefore a bug,
- * and fails an invariant.
+ * Each replica has a *generation*, which is incremented when the replica loses its data and is rebuilt ("renewed").
+ *
+ * The controller validates records before it writes them. A record that is inconsistent with earlier ones is therefore
+ * a bug, and fails an invariant.
  */
 import { invariant } from '@stratalog/proto'
 import { featureGate } from '../config/feature-levels.ts'
@@ -18,7 +21,7 @@ import {
   RETAINED_COMMAND_COUNT,
   type RemovedBroker,
   replicaOfPartition,
-  replicaOn,
+  replicaOnBroker,
   type TopicImage,
 } from './metadata-image.ts'
 import type { MetadataRecord, PartitionRecord, RecordOf } from './metadata-records.ts'
@@ -40,7 +43,7 @@ export function replay(
   return { ...draft, security: draft.security.image, metadataOffset }
 }
 
-/** A mutable image. It owns its maps, whose values are shared and never modified. */
+/** A mutable copy of an image. Its maps are copies, but their values are shared and must never be modified. */
 interface Draft {
   clusterId: string | null
   featureLevel: number
@@ -87,7 +90,7 @@ function applyRecord(draft: Draft, record: MetadataRecord): void {
   }
   switch (record.type) {
     case 'cluster-founded':
-      foundCluster(draft, record)
+      initializeCluster(draft, record)
       return
     case 'feature-level-raised':
       invariant(record.featureLevel > draft.featureLevel, 'feature levels only rise')
@@ -147,7 +150,7 @@ function applyTopicRecord(draft: Draft, record: TopicRecord): void {
     case 'topic-created': {
       invariant(!draft.topicsByName.has(record.name), () => `topic ${record.name} is created twice`)
       invariant(!draft.topicsById.has(record.topicId), () => `topic id ${record.topicId} is used twice`)
-      checkIds(record.partitions, 0)
+      checkPartitionNumbers(record.partitions, 0)
       const configs = new Map(Object.entries(record.configs))
       putTopic(draft, { name: record.name, topicId: record.topicId, partitions: record.partitions, configs })
       return
@@ -168,13 +171,13 @@ function applyTopicRecord(draft: Draft, record: TopicRecord): void {
     }
     case 'partitions-added': {
       const topic = topicOf(draft, record.topicId)
-      checkIds(record.partitions, topic.partitions.length)
+      checkPartitionNumbers(record.partitions, topic.partitions.length)
       putTopic(draft, { ...topic, partitions: [...topic.partitions, ...record.partitions] })
     }
   }
 }
 
-function foundCluster(draft: Draft, { clusterId, controllers, featureLevel }: RecordOf<'cluster-founded'>): void {
+function initializeCluster(draft: Draft, { clusterId, controllers, featureLevel }: RecordOf<'cluster-founded'>): void {
   invariant(draft.clusterId === null, 'the cluster is founded twice')
   Object.assign(draft, draftOf(EMPTY_IMAGE), { clusterId, controllers, featureLevel })
 }
@@ -203,11 +206,12 @@ function register(draft: Draft, record: RecordOf<'broker-registered'>): void {
 }
 
 /**
- * Returns a new broker's metadata generation. A controller has the generation that is listed for it. A broker that
- * reuses the id of a removed broker gets that broker's generation plus one. Otherwise the generation is 0.
+ * Returns the generation of a new broker's replica of the metadata log. A controller keeps its generation from
+ * `draft.controllers`. A broker that reuses the id of a removed broker gets that broker's generation plus one.
+ * Otherwise the generation is 0.
  */
 function firstMetadataGeneration(draft: Draft, brokerId: number): number {
-  const controller = replicaOn(draft.controllers, brokerId)
+  const controller = replicaOnBroker(draft.controllers, brokerId)
   if (controller !== undefined) return controller.generation
   const removed = draft.removedBrokers.get(brokerId)
   return removed === undefined ? 0 : nextGeneration(removed.metadataGeneration)
@@ -215,7 +219,10 @@ function firstMetadataGeneration(draft: Draft, brokerId: number): number {
 
 function removeBroker(draft: Draft, brokerId: number): void {
   const { metadataGeneration, directoryId } = brokerOf(draft, brokerId)
-  invariant(replicaOn(draft.controllers, brokerId) === undefined, () => `broker ${brokerId} is still a controller`)
+  invariant(
+    replicaOnBroker(draft.controllers, brokerId) === undefined,
+    () => `broker ${brokerId} is still a controller`,
+  )
   draft.brokers.delete(brokerId)
   const directoryIds = [...(draft.removedBrokers.get(brokerId)?.directoryIds ?? []), directoryId]
   draft.removedBrokers.set(brokerId, { brokerId, metadataGeneration, directoryIds })
@@ -281,15 +288,15 @@ function withReplicaRenewed(
 }
 
 /**
- * Returns the `moved` flag for a partition that starts moving or has lost a replica. While the cluster may contain
- * release 0.1.0, the flag must be set. That release would otherwise treat the current `replicas` as the initial voters,
- * and could bootstrap the Raft group a second time.
+ * Returns the `moved` flag for a partition that starts moving or has lost a replica. The flag means that `replicas` are
+ * not the original ones. It must be set while the cluster may contain brokers of release 0.1.0. They would otherwise
+ * treat the current `replicas` as the initial voters, and could bootstrap the Raft group a second time.
  */
 function movedFlagAfterChange({ featureLevel }: Draft, { moved }: PartitionImage): boolean {
   return moved || !featureGate(() => featureLevel).allows('late-first-votes')
 }
 
-/** Returns the highest generation among removed replicas, if all replicas except `remaining` are removed. */
+/** Returns the highest generation of any removed replica, after removing all replicas that are not in `remaining`. */
 function retiredGenerationAfter(partition: PartitionImage, remaining: readonly ReplicaId[]): number {
   const leaving = [...partition.replicas, ...(partition.target ?? [])].filter(
     ({ brokerId, generation }) =>
@@ -363,7 +370,7 @@ function changePartition(
   putTopic(draft, { ...topic, partitions })
 }
 
-function checkIds(partitions: readonly PartitionRecord[], first: number): void {
+function checkPartitionNumbers(partitions: readonly PartitionRecord[], first: number): void {
   for (const [i, { partition }] of partitions.entries()) {
     invariant(partition === first + i, () => `expected partition ${first + i}, got ${partition}`)
   }

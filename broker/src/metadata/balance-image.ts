@@ -1,5 +1,5 @@
 /**
- * The balancing state in the metadata: whether balancing is paused, and whether a round is in progress.
+ * The state of automatic replica balancing in the metadata: whether it is paused, and whether a round is in progress.
  *
  * A round starts when a broker joins or leaves or an operator requests it, and ends when the cluster is balanced.
  * Nothing moves between rounds, so manual placements are preserved.
@@ -18,7 +18,7 @@ export type BalanceRecord =
   /** The cluster is balanced. */
   | { readonly type: 'balancing-completed' }
   | { readonly type: 'balancing-paused'; readonly paused: boolean }
-  /** An operator moved a partition during a round. It is excluded until the round ends. */
+  /** An operator moved a partition during a round. That partition is excluded from balancing until the round ends. */
   | ({ readonly type: 'balancing-excluded' } & ExcludedPartition)
 
 export interface BalanceImage {
@@ -28,8 +28,8 @@ export interface BalanceImage {
   /** Whether a round is in progress. */
   readonly isUnderWay: boolean
   /**
-   * The partitions that are excluded from this round because an operator moved them, by {@link partitionKey}. Empty
-   * between rounds.
+   * The partitions that are excluded from this round because an operator moved them. Keyed by {@link partitionKey};
+   * empty between rounds.
    */
   readonly kept: ReadonlyMap<string, ExcludedPartition>
 }
@@ -55,8 +55,8 @@ export function applyBalanceRecord(image: BalanceImage, record: BalanceRecord): 
       return { ...image, isPaused: record.paused }
     case 'balancing-excluded': {
       const { topicId, partition } = record
-      const kept = { topicId, partition }
-      return { ...image, kept: new Map([...image.kept, [partitionKey(kept), kept]]) }
+      const excluded = { topicId, partition }
+      return { ...image, kept: new Map([...image.kept, [partitionKey(excluded), excluded]]) }
     }
   }
 }

@@ -2,9 +2,9 @@
  * The founding id: a random id that is fixed when a cluster is founded (bootstrapped from empty data directories).
  *
  * The cluster id cannot distinguish two bootstraps, because `cluster.id` may set the same value for both. The founding
- * id is derived from the id of the command that wrote `cluster-founded`. Every release generates that command id at
- * random and stores it next to the record, and the metadata log is never trimmed. Clusters created by earlier releases
- * therefore have a founding id too, and no new record type or feature level is needed.
+ * id is derived from the id of the command that wrote `cluster-founded`. All Stratalog releases generate that
+ * command id at random and store it next to the record, and the metadata log is never trimmed. Clusters created by
+ * earlier releases therefore have a founding id too, and no new record type or feature level is needed.
  */
 import { createHash } from 'node:crypto'
 import { join } from 'node:path'
@@ -21,9 +21,9 @@ const FOUNDING_ID_DIGITS = 32
  * derivation must never change.
  */
 export function foundingIdOf(records: readonly MetadataRecord[]): string | null {
-  const foundedAt = records.findIndex(({ type }) => type === 'cluster-founded')
-  if (foundedAt === -1) return null
-  const command = records.slice(foundedAt).find((record) => record.type === 'command-executed')
+  const foundedIndex = records.findIndex(({ type }) => type === 'cluster-founded')
+  if (foundedIndex === -1) return null
+  const command = records.slice(foundedIndex).find((record) => record.type === 'command-executed')
   if (command === undefined) return null
   return createHash('sha256').update(command.commandId).digest('hex').slice(0, FOUNDING_ID_DIGITS)
 }
@@ -42,13 +42,13 @@ export async function readFoundingId(fileSystem: FileSystem, replicaDirectory: s
   if (firstSegment === undefined) return null
   const file = await fileSystem.open(join(replicaDirectory, firstSegment), { readonly: true })
   try {
-    return await scanForFounding(file)
+    return await scanForFoundingId(file)
   } finally {
     await file.close()
   }
 }
 
-async function scanForFounding(file: FileHandle): Promise<string | null> {
+async function scanForFoundingId(file: FileHandle): Promise<string | null> {
   const fileBytes = await file.size()
   const headerBytes = Buffer.alloc(RECORD_BATCH_OVERHEAD_BYTES)
   for (let position = 0; position < fileBytes; ) {

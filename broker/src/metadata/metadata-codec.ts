@@ -1,5 +1,5 @@
 /**
- * Encodes metadata records and rows as one version byte followed by UTF-8 JSON.
+ * Encodes the metadata log's records, and the rows of the stored metadata image, as a version byte and UTF-8 JSON.
  *
  * JSON is used because records are few and people read them when debugging. The version byte is needed because records
  * are kept indefinitely. A reader rejects unknown content, because skipping it would lose information.
@@ -32,7 +32,7 @@ const topicId = text.assert((value) => /^[0-9a-f]{32}$/.test(value), 'not a topi
 const stringMap = v.record(text)
 const brokerId = wholeNumber(0, 0xffff)
 const port = wholeNumber(0, 0xffff)
-/** The owner of dynamic settings: one broker, or all. */
+/** The brokers to which dynamic settings apply: one broker id, or all. */
 export const settingsOwner: v.Type<number | 'all'> = v.union(brokerId, v.literal('all'))
 const partitionFields = { topicId, partition: count }
 

@@ -4,13 +4,13 @@
 
 /** Stable names of the failures. */
 export type MetadataErrorCode =
-  /** A record or row that no release could have written. */
+  /** A metadata log record or a key-value store row is invalid in every release. */
   | 'METADATA_CORRUPT'
   /** A record, a row or the feature level is from a newer release. */
   | 'METADATA_TOO_NEW'
   /** The log does not match the stored image. */
   | 'METADATA_LOG_MISMATCH'
-  /** The store, or the metadata group's own log, failed. */
+  /** The key-value store or the metadata log failed. */
   | 'METADATA_STORAGE_FAILED'
 
 const HINTS: Readonly<Record<MetadataErrorCode, string>> = {

@@ -34,7 +34,7 @@ export interface TopicImage {
 
 /** A broker's latest registration and its administrative state. */
 export interface BrokerImage extends BrokerRun {
-  /** Generation of its replica of the metadata log. */
+  /** Generation of its replica of the metadata log. A replica's generation increases each time the replica is lost. */
   readonly metadataGeneration: number
   /** Whether the broker is drained for maintenance: it gives up its leaderships and receives no new replicas. */
   readonly isDrained: boolean
@@ -69,11 +69,14 @@ export interface MetadataImage {
   readonly topicsById: ReadonlyMap<string, TopicImage>
   readonly brokers: ReadonlyMap<number, BrokerImage>
   readonly removedBrokers: ReadonlyMap<number, RemovedBroker>
-  /** Dynamic settings. Has entries only for existing brokers (or `all`) with at least one setting. */
+  /**
+   * Dynamic settings, by broker or under the key `all` for all brokers. There are no entries that are empty or that
+   * belong to removed brokers.
+   */
   readonly brokerSettings: StoredSettings
   readonly security: SecurityImage
   readonly balance: BalanceImage
-  /** Producer ids below this are allocated, in blocks. */
+  /** The first producer id that is not allocated yet. Ids are allocated in blocks. */
   readonly nextProducerId: number
   /** The last commands by id, the oldest first; at most {@link RETAINED_COMMAND_COUNT}. */
   readonly commands: ReadonlyMap<string, ExecutedCommand>
@@ -128,17 +131,17 @@ export function isRemovedDirectory(image: Pick<MetadataImage, 'removedBrokers'>,
 export function sameReplicas(left: readonly ReplicaId[], right: readonly ReplicaId[]): boolean {
   return (
     left.length === right.length &&
-    left.every(({ brokerId, generation }) => replicaOn(right, brokerId)?.generation === generation)
+    left.every(({ brokerId, generation }) => replicaOnBroker(right, brokerId)?.generation === generation)
   )
 }
 
-export function replicaOn(replicas: readonly ReplicaId[], brokerId: number): ReplicaId | undefined {
+export function replicaOnBroker(replicas: readonly ReplicaId[], brokerId: number): ReplicaId | undefined {
   return replicas.find((replica) => replica.brokerId === brokerId)
 }
 
 /** The broker's replica of a partition, or the one that it will have after a move. */
 export function replicaOfPartition({ replicas, target }: PartitionImage, brokerId: number): ReplicaId | undefined {
-  return replicaOn(replicas, brokerId) ?? replicaOn(target ?? [], brokerId)
+  return replicaOnBroker(replicas, brokerId) ?? replicaOnBroker(target ?? [], brokerId)
 }
 
 function byBrokerId(left: ReplicaId, right: ReplicaId): number {

@@ -81,7 +81,7 @@ async function expected(): Promise<{ image: MetadataImage; rows: Map<string, Buf
   fill(log)
   const disk = new MemoryStore()
   const { metadataLog } = await follow(log, disk)
-  await metadataLog.reached(log.committedEnd)
+  await metadataLog.whenApplied(log.committedEnd)
   await metadataLog.close()
   return { image: metadataLog.image, rows: await rowsOf(disk) }
 }
@@ -150,7 +150,7 @@ test('after a crash at each store batch, applying resumes with the first missing
         const survivor = disk.crash()
         const again = await follow(log, survivor)
         assert.ok(again.metadataLog.image.metadataOffset >= 0 && before <= log.committedEnd)
-        await again.metadataLog.reached(log.committedEnd)
+        await again.metadataLog.whenApplied(log.committedEnd)
         assert.deepEqual(again.failures, [])
         assert.deepEqual(again.metadataLog.image, image)
         await again.metadataLog.close()
@@ -172,7 +172,7 @@ test('changes are applied and reported in the order of the log', async () => {
     received.push(after.metadataOffset)
   })
   fill(log)
-  await metadataLog.reached(log.committedEnd)
+  await metadataLog.whenApplied(log.committedEnd)
   assert.equal(carriedOut.length, 15)
   assert.deepEqual(
     received,
@@ -188,7 +188,7 @@ test('without a subscriber no change is applied, and few writes catch up with a 
   fill(log)
   const disk = new MemoryStore()
   const { metadataLog, carriedOut } = await follow(log, disk, false)
-  await metadataLog.reached(log.committedEnd)
+  await metadataLog.whenApplied(log.committedEnd)
   assert.equal(carriedOut.length, 0)
   assert.equal(disk.syncCount, 2, 'one on each side of the change of leaders')
   const started: MetadataImage[] = []
@@ -202,7 +202,7 @@ test('without a subscriber no change is applied, and few writes catch up with a 
   assert.deepEqual(started, [metadataLog.image])
   log.replica(1).append(batchOf([created(20)]))
   log.commit()
-  await metadataLog.reached(log.committedEnd)
+  await metadataLog.whenApplied(log.committedEnd)
   assert.deepEqual(
     carriedOut.map(({ records }) => records.map(({ type }) => type)),
     [['topic-created']],
@@ -216,7 +216,7 @@ test('changes do not wait for a subscriber that starts', async () => {
   leader.append(batchOf([FOUNDED]))
   log.commit()
   const { metadataLog } = await follow(log, new MemoryStore(), false)
-  await metadataLog.reached(log.committedEnd)
+  await metadataLog.whenApplied(log.committedEnd)
   const [starting, started] = [withResolvers<void>(), withResolvers<void>()]
   const start = (): Promise<void> => {
     starting.resolve()
@@ -228,7 +228,7 @@ test('changes do not wait for a subscriber that starts', async () => {
   await starting.promise
   leader.append(batchOf([created(1)]))
   log.commit()
-  await metadataLog.reached(log.committedEnd)
+  await metadataLog.whenApplied(log.committedEnd)
   assert.deepEqual(changes, ['topic-created'])
   started.resolve()
   await subscribed
@@ -241,7 +241,7 @@ test('a change that cannot be applied ends it; one that takes long holds up noth
   const { promise, reject } = withResolvers<void>()
   await metadataLog.subscribe({ ...following(() => undefined), apply: () => promise })
   fill(log)
-  await metadataLog.reached(log.committedEnd)
+  await metadataLog.whenApplied(log.committedEnd)
   assert.deepEqual(failures, [])
   reject(new InvariantError('a broker must not continue like this'))
   await settled()
@@ -262,11 +262,11 @@ test('unreadable records fail the log and leave earlier changes intact', async (
     fill(log)
     const disk = new MemoryStore()
     const { metadataLog, failures } = await follow(log, disk)
-    await metadataLog.reached(log.committedEnd)
+    await metadataLog.whenApplied(log.committedEnd)
     const before = await rowsOf(disk)
     log.replica(1).append(batch)
     log.commit()
-    const waiting = metadataLog.reached(log.committedEnd)
+    const waiting = metadataLog.whenApplied(log.committedEnd)
     await assert.rejects(waiting, (error) => isStratalogError(error, 'STORAGE_ERROR'))
     assert.equal(failures.length, 1)
     assert.ok(failures[0] instanceof MetadataError || failures[0] instanceof InvariantError)
@@ -283,7 +283,7 @@ test('a feature level from the future ends it', async () => {
   leader.append(batchOf([{ ...FOUNDED, featureLevel: 99 } as MetadataRecord]))
   log.commit()
   const { metadataLog, failures } = await follow(log, new MemoryStore())
-  await assert.rejects(metadataLog.reached(1))
+  await assert.rejects(metadataLog.whenApplied(1))
   assert.match(String(failures[0]), /feature level 99/)
 })
 
@@ -293,7 +293,7 @@ test('a failed store or log stops the metadata log; a corrupt replica is replace
   const { metadataLog, failures } = await follow(log, disk)
   disk.failWrites()
   fill(log)
-  await assert.rejects(metadataLog.reached(1))
+  await assert.rejects(metadataLog.whenApplied(1))
   assert.match(String(failures[0]), /could not be stored/)
 
   const other = new MemoryLogCluster()
@@ -307,7 +307,7 @@ test('a failed store or log stops the metadata log; a corrupt replica is replace
   assert.deepEqual(ends, [])
   const renewed = other.replica(3)
   second.useLog(renewed)
-  await second.reached(other.committedEnd)
+  await second.whenApplied(other.committedEnd)
   renewed.fail(new StratalogError('STORAGE_ERROR'))
   assert.match(String(ends[0]), /log has failed/)
 })

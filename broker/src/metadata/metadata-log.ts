@@ -8,8 +8,8 @@
  * Invariant: a batch is applied atomically, and `image` shows only durable state.
  * Applying a change does not wait for the subscriber, which opens the replicas. Opening thousands of partitions takes a
  * minute or two, and meanwhile brokers must register and producers must get ids.
- * A record that cannot be read or stored fails the log (`onFailed`). The broker must then stop, because its image would
- * be wrong.
+ * If a record cannot be read or stored, applying stops and `onFailed` is called. The broker must then stop, because its
+ * image would be wrong.
  */
 import { invariant, isStratalogError, type StratalogError } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
@@ -57,7 +57,7 @@ export interface MetadataSubscriber {
 export interface MetadataLogOptions {
   readonly log: ReplicatedLog
   readonly store: MetadataStore
-  /** Returns operations to store atomically with the records, such as markers for directories to remove. */
+  /** Returns operations to store atomically with the records, such as rows that name directories to remove. */
   readonly extraWrites?: (records: readonly MetadataRecord[], before: MetadataImage) => readonly StoreOperation[]
   /** Returns the error that currently delays storing changes, or null. Default: always null. */
   readonly storeFault?: () => StratalogError | null
@@ -134,7 +134,8 @@ export class MetadataLog implements ReplicatedState {
   }
 
   /**
-   * Calls `listener` synchronously when the image has changed or leadership may have. Returns the unsubscribe function.
+   * Calls `listener` synchronously when the image has changed, or when the leader may have changed. Returns the
+   * unsubscribe function.
    */
   onAdvance(listener: () => void): () => void {
     return this.#advanceListeners.add(listener)
@@ -157,8 +158,8 @@ export class MetadataLog implements ReplicatedState {
   }
 
   /** Resolves when the log below `offset` is applied. Rejects with {@link stoppedBy} if applying stops first. */
-  reached(offset: number): Promise<void> {
-    return this.#follower.reached(offset)
+  whenApplied(offset: number): Promise<void> {
+    return this.#follower.whenApplied(offset)
   }
 
   /**
@@ -191,7 +192,7 @@ export class MetadataLog implements ReplicatedState {
     this.#follower.start(log)
   }
 
-  /** Fails the log because it does not match the store. */
+  /** Stops applying and reports `error` to `onFailed`, for example because the log does not match the store. */
   fail(error: unknown): void {
     this.#follower.fail(error)
   }

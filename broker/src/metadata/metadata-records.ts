@@ -16,10 +16,13 @@ export interface PartitionRecord {
   readonly target: readonly ReplicaId[] | null
   /**
    * Whether a move has ever completed, so that `replicas` are not the original ones. At feature level 1 it is also set
-   * once a move has started or a replica was renewed.
+   * once a move has started or a lost replica has been replaced.
    */
   readonly moved: boolean
-  /** Highest generation among removed replicas, or -1. A new replica gets the next one. */
+  /**
+   * Highest generation among removed replicas, or -1. A new replica gets the next generation. A generation
+   * distinguishes a replica from earlier replicas of the partition on the same broker.
+   */
   readonly retiredGeneration: number
 }
 
@@ -61,11 +64,11 @@ export type MetadataRecord =
   | { readonly type: 'producer-ids-allocated'; readonly nextProducerId: number }
   /** A broker has started. Replaces its previous registration, except for the drained and decommissioning flags. */
   | ({ readonly type: 'broker-registered' } & BrokerRun)
-  /** Starts or ends maintenance, in which a broker gets no leaders or new replicas. */
+  /** Starts or ends maintenance, during which a broker is given no partition leaderships and no new replicas. */
   | { readonly type: 'broker-drained'; readonly brokerId: number; readonly drained: boolean }
   /** Starts or cancels the decommissioning of a broker. */
   | { readonly type: 'broker-decommissioned'; readonly brokerId: number; readonly decommissioning: boolean }
-  /** Removes an emptied broker. Its data directory may not register again. */
+  /** Removes a broker whose replicas have been moved away. Its data directory may not register again. */
   | { readonly type: 'broker-removed'; readonly brokerId: number }
   /** Starts moving a partition to `target`, replacing any move in progress. */
   | ({ readonly type: 'partition-reassigned'; readonly target: readonly ReplicaId[] } & PartitionName)
@@ -82,7 +85,7 @@ export type MetadataRecord =
     }
   | SecurityRecord
   | BalanceRecord
-  /** Stores a command's result for retries. It is the last of the command's records. */
+  /** Stores a command's result, so that a retry gets the same result. It is the last record that a command writes. */
   | { readonly type: 'command-executed'; readonly commandId: string; readonly result: CommandResult }
 
 export type RecordOf<Type extends MetadataRecord['type']> = Extract<MetadataRecord, { type: Type }>
@@ -100,9 +103,9 @@ export interface BrokerRun {
   readonly peerPort: number
   /** Identifies its data directory. */
   readonly directoryId: string
-  /** The id of this run. An old backup of the data directory does not contain this id. */
+  /** The id of this run. It reveals a data directory that was restored from an older backup, which lacks this id. */
   readonly run: string
-  /** The broker's recent earlier runs, from any directory. None of them can register again. */
+  /** The ids of the broker's recent previous runs, on any data directory. None of them can register again. */
   readonly formerRuns: readonly string[]
   /** Whether it registered without its previous data, in which case each of its replicas got the next generation. */
   readonly storageLost: boolean

@@ -1,14 +1,21 @@
 /**
- * Maps the image to rows of a key-value store, one for each part that can change independently. No I/O.
+ * Maps the metadata image to rows of a key-value store, one for each part that can change independently. No I/O.
  *
  * ```
- * meta/applied             the log offset that the rows reflect     meta/broker/<id>     a broker
- * meta/cluster             its id, controllers, feature level       meta/removed/<id>    a broker that was removed
- * meta/topic/<topic id>    a topic with its partitions              meta/producer-ids    the next producer id
- * meta/command/<slot>      an executed command, in a ring           meta/credential/<mechanism and user>
- * meta/acl/<id>            an ACL                                   meta/quota/<key and entity>
- * meta/secret              the cluster's secret                     meta/balancing       paused or in progress
- * meta/kept/<partition>    moved manually during a round            meta/settings/<id, all> dynamic settings
+ * meta/applied                           the log offset that the rows reflect
+ * meta/cluster                           the cluster's id, controllers and feature level
+ * meta/topic/<topic id>                  a topic with its partitions
+ * meta/broker/<id>                       a broker
+ * meta/removed/<id>                      a broker that was removed
+ * meta/producer-ids                      the next producer id
+ * meta/command/<slot>                    an executed command; the slots form a ring buffer
+ * meta/credential/<mechanism and user>   a user's credential
+ * meta/acl/<id>                          an ACL
+ * meta/quota/<key and entity>            a quota
+ * meta/secret                            the cluster's secret
+ * meta/balancing                         whether balancing is paused or in progress
+ * meta/kept/<partition>                  a partition that the balancing round excludes, because it was moved manually
+ * meta/settings/<broker id, or "all">    dynamic settings
  * ```
  */
 import * as v from '@badrap/valita'
@@ -67,7 +74,7 @@ const clusterSchema = v.object({
 /** The part of the cluster row that every release can read. */
 const levelSchema = v.object({ featureLevel: count }).rest(v.unknown())
 const balancingSchema = v.object({ isPaused: v.boolean(), requestCount: count, isUnderWay: v.boolean() })
-const keptSchema: v.Type<ExcludedPartition> = v.object({ topicId: text, partition: count })
+const excludedPartitionSchema: v.Type<ExcludedPartition> = v.object({ topicId: text, partition: count })
 const producerIdsSchema = v.object({ nextProducerId: count })
 
 const brokerSchema: v.Type<BrokerImage> = v.object({
@@ -109,12 +116,14 @@ export function rowChanges(before: MetadataImage, next: MetadataImage): StoreOpe
     operations.push(put(PRODUCER_IDS_KEY, { nextProducerId: next.nextProducerId }))
   }
   operations.push(
-    ...mapChanges('meta/topic/', before.topicsById, next.topicsById, topicRow),
-    ...mapChanges('meta/broker/', before.brokers, next.brokers, (broker) => broker),
-    ...mapChanges('meta/removed/', before.removedBrokers, next.removedBrokers, (removed) => removed),
+    ...rowChangesOfMap('meta/topic/', before.topicsById, next.topicsById, topicRow),
+    ...rowChangesOfMap('meta/broker/', before.brokers, next.brokers, (broker) => broker),
+    ...rowChangesOfMap('meta/removed/', before.removedBrokers, next.removedBrokers, (removed) => removed),
   )
   operations.push(
-    ...mapChanges('meta/settings/', before.brokerSettings, next.brokerSettings, (values) => Object.fromEntries(values)),
+    ...rowChangesOfMap('meta/settings/', before.brokerSettings, next.brokerSettings, (values) =>
+      Object.fromEntries(values),
+    ),
   )
   operations.push(...securityChanges(before.security, next.security, hasNewClusterId))
   operations.push(...balanceChanges(before.balance, next.balance, hasNewClusterId))
@@ -127,9 +136,9 @@ export function rowChanges(before: MetadataImage, next: MetadataImage): StoreOpe
 function securityChanges(before: SecurityImage, next: SecurityImage, hasNewClusterId: boolean): StoreOperation[] {
   const { secret } = next
   return [
-    ...mapChanges('meta/credential/', before.credentials, next.credentials, (credential) => credential),
-    ...mapChanges('meta/acl/', before.acls, next.acls, (acl) => acl),
-    ...mapChanges('meta/quota/', before.quotas, next.quotas, (quota) => quota),
+    ...rowChangesOfMap('meta/credential/', before.credentials, next.credentials, (credential) => credential),
+    ...rowChangesOfMap('meta/acl/', before.acls, next.acls, (acl) => acl),
+    ...rowChangesOfMap('meta/quota/', before.quotas, next.quotas, (quota) => quota),
     ...(secret !== before.secret || hasNewClusterId
       ? [secret === null ? remove(SECRET_KEY) : put(SECRET_KEY, secret)]
       : []),
@@ -143,8 +152,8 @@ function securityChanges(before: SecurityImage, next: SecurityImage, hasNewClust
 function balanceChanges(before: BalanceImage, next: BalanceImage, hasNewClusterId: boolean): StoreOperation[] {
   const { isPaused, requestCount, isUnderWay } = next
   const row = next === NO_BALANCING ? remove(BALANCING_KEY) : put(BALANCING_KEY, { isPaused, requestCount, isUnderWay })
-  const kept = mapChanges('meta/kept/', before.kept, next.kept, (partition) => partition)
-  return next !== before || hasNewClusterId ? [row, ...kept] : kept
+  const exclusionChanges = rowChangesOfMap('meta/kept/', before.kept, next.kept, (partition) => partition)
+  return next !== before || hasNewClusterId ? [row, ...exclusionChanges] : exclusionChanges
 }
 
 /** Builds the image from its stored rows. Errors: MetadataError for rows that cannot be read. */
@@ -160,35 +169,35 @@ export function imageOfRows(rows: readonly (readonly [key: string, value: Buffer
   const brokerSettings = new Map<number | 'all', ReadonlyMap<string, string>>()
   let { secret } = EMPTY_SECURITY
   let balance: BalanceImage = NO_BALANCING
-  const kept: ExcludedPartition[] = []
+  const excluded: ExcludedPartition[] = []
   let { nextProducerId } = EMPTY_IMAGE
   let metadataOffset: number | null = null
   let cluster: v.Infer<typeof clusterSchema> | null = null
-  // Check the feature level first, because at a later one other rows may be unreadable.
+  // Check the feature level first, because this release may be unable to read the other rows of a higher level.
   for (const [key, value] of rows) {
     if (key === CLUSTER_KEY) checkFeatureLevel(decodeVersioned(value, levelSchema, `the row ${key}`).featureLevel)
   }
   for (const [key, value] of rows) {
-    const where = `the row ${key}`
-    if (key === APPLIED_KEY) metadataOffset = decodeVersioned(value, appliedSchema, where).metadataOffset
-    else if (key.startsWith('meta/topic/')) topics.push(decodeVersioned(value, topicSchema, where))
-    else if (key.startsWith('meta/broker/')) brokers.push(decodeVersioned(value, brokerSchema, where))
-    else if (key.startsWith('meta/removed/')) removed.push(decodeVersioned(value, removedSchema, where))
-    else if (key.startsWith('meta/command/')) commands.push(decodeVersioned(value, commandSchema, where))
-    else if (key.startsWith('meta/credential/')) credentials.push(decodeVersioned(value, credentialSchema, where))
-    else if (key.startsWith('meta/acl/')) acls.push(decodeVersioned(value, aclSchema, where))
-    else if (key.startsWith('meta/quota/')) quotas.push(decodeVersioned(value, quotaSchema, where))
-    else if (key.startsWith('meta/kept/')) kept.push(decodeVersioned(value, keptSchema, where))
-    else if (key === BALANCING_KEY) balance = { ...balance, ...decodeVersioned(value, balancingSchema, where) }
+    const rowLabel = `the row ${key}`
+    if (key === APPLIED_KEY) metadataOffset = decodeVersioned(value, appliedSchema, rowLabel).metadataOffset
+    else if (key.startsWith('meta/topic/')) topics.push(decodeVersioned(value, topicSchema, rowLabel))
+    else if (key.startsWith('meta/broker/')) brokers.push(decodeVersioned(value, brokerSchema, rowLabel))
+    else if (key.startsWith('meta/removed/')) removed.push(decodeVersioned(value, removedSchema, rowLabel))
+    else if (key.startsWith('meta/command/')) commands.push(decodeVersioned(value, commandSchema, rowLabel))
+    else if (key.startsWith('meta/credential/')) credentials.push(decodeVersioned(value, credentialSchema, rowLabel))
+    else if (key.startsWith('meta/acl/')) acls.push(decodeVersioned(value, aclSchema, rowLabel))
+    else if (key.startsWith('meta/quota/')) quotas.push(decodeVersioned(value, quotaSchema, rowLabel))
+    else if (key.startsWith('meta/kept/')) excluded.push(decodeVersioned(value, excludedPartitionSchema, rowLabel))
+    else if (key === BALANCING_KEY) balance = { ...balance, ...decodeVersioned(value, balancingSchema, rowLabel) }
     else if (key.startsWith('meta/settings/')) {
       const owner = key.slice('meta/settings/'.length)
-      const values = new Map(Object.entries(decodeVersioned(value, v.record(text), where)))
+      const values = new Map(Object.entries(decodeVersioned(value, v.record(text), rowLabel)))
       brokerSettings.set(owner === 'all' ? owner : Number(owner), values)
-    } else if (key === SECRET_KEY) secret = decodeVersioned(value, secretSchema, where)
+    } else if (key === SECRET_KEY) secret = decodeVersioned(value, secretSchema, rowLabel)
     else if (key === PRODUCER_IDS_KEY) {
-      nextProducerId = decodeVersioned(value, producerIdsSchema, where).nextProducerId
-    } else if (key === CLUSTER_KEY) cluster = decodeVersioned(value, clusterSchema, where)
-    else throw new MetadataError('METADATA_TOO_NEW', `${where} is not one that this release knows`)
+      nextProducerId = decodeVersioned(value, producerIdsSchema, rowLabel).nextProducerId
+    } else if (key === CLUSTER_KEY) cluster = decodeVersioned(value, clusterSchema, rowLabel)
+    else throw new MetadataError('METADATA_TOO_NEW', `${rowLabel} is not one that this release knows`)
   }
   if (cluster === null || metadataOffset === null) {
     const missing = cluster === null ? CLUSTER_KEY : APPLIED_KEY
@@ -210,7 +219,9 @@ export function imageOfRows(rows: readonly (readonly [key: string, value: Buffer
       secret,
     },
     balance:
-      kept.length === 0 ? balance : { ...balance, kept: new Map(kept.map((each) => [partitionKey(each), each])) },
+      excluded.length === 0
+        ? balance
+        : { ...balance, kept: new Map(excluded.map((each) => [partitionKey(each), each])) },
     nextProducerId,
     commands: new Map(commands.map((command) => [command.commandId, command])),
     commandCount: (commands.at(-1)?.serial ?? -1) + 1,
@@ -224,7 +235,7 @@ export function checkFeatureLevel(featureLevel: number): void {
   throw new MetadataError('METADATA_TOO_NEW', text)
 }
 
-function mapChanges<Key extends string | number, Value extends object>(
+function rowChangesOfMap<Key extends string | number, Value extends object>(
   prefix: string,
   before: ReadonlyMap<Key, Value>,
   next: ReadonlyMap<Key, Value>,

@@ -1,8 +1,8 @@
 /**
- * The stored image of the metadata, as rows of the key-value store (metadata-rows.ts).
+ * Stores the metadata image (the cluster's current metadata) as rows of the key-value store; see metadata-rows.ts.
  *
- * Invariant: the rows and the offset in `meta/applied` change in one synced write, so that after a crash no record is
- * applied twice or skipped.
+ * Invariant: the rows and the applied log offset (key `meta/applied`) change in one synced write, so that after a crash
+ * no record is applied twice or skipped.
  */
 import { type KeyValueStore, keysWithPrefix, type StoreOperation } from '../storage/key-value-store.ts'
 import { MetadataError } from './metadata-error.ts'

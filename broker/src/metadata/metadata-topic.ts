@@ -19,7 +19,7 @@ export const METADATA_PARTITION = 0
  */
 export const METADATA_BATCH_BYTES_MAX: number = 16 * 1024 * 1024
 
-/** The log is never trimmed, because new brokers replay it to learn the cluster state. */
+/** The partition's config. The log is never trimmed, because new brokers replay it to learn the cluster state. */
 export const METADATA_PARTITION_CONFIG: PartitionConfig = {
   ...resolveTopicConfig(new Map(), new Map()),
   retentionMs: -1,

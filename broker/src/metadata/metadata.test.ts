@@ -5,7 +5,7 @@ import * as fc from '@stratalog/test-support/fast-check'
 import type { Command, DecisionContext } from '../controller/commands.ts'
 import { decideOnce } from '../controller/decide.ts'
 import { MemoryStore } from '../testing/disk/memory-store.ts'
-import { checkFirstReleaseReads } from '../testing/first-release-schema.ts'
+import { assertReadableByFirstRelease } from '../testing/first-release-schema.ts'
 import { replay } from './apply-records.ts'
 import { decodeMetadataRecord, encodeMetadataRecord } from './metadata-codec.ts'
 import { MetadataError } from './metadata-error.ts'
@@ -147,7 +147,7 @@ function recordsOf(script: readonly Scripted[], upSeed: number): MetadataRecord[
       isBrokerUp: (broker) => (broker.brokerId + upSeed + serial) % 4 !== 0,
       isRunUp: () => false,
       hasLeader: () => true,
-      comesWithoutStorage: () => false,
+      hasLostStorage: () => false,
       featureLevelMaxOf: () => 1,
       newTopicId: () => hexId(serial),
     }
@@ -182,7 +182,7 @@ test('property: at feature level 1 nothing is written that release 0.1.0 does no
       let image = FOUNDED
       for (const records of recordsOf(script, upSeed)) {
         const after = replay(image, records)
-        checkFirstReleaseReads(records, rowChanges(image, after))
+        assertReadableByFirstRelease(records, rowChanges(image, after))
         image = after
       }
     }),
@@ -231,7 +231,7 @@ test('property: whatever is decided, replicas are on brokers that exist, each on
           isBrokerUp: () => true,
           isRunUp: () => false,
           hasLeader: () => true,
-          comesWithoutStorage: () => false,
+          hasLostStorage: () => false,
           featureLevelMaxOf: () => 1,
           newTopicId: () => hexId(1),
         }

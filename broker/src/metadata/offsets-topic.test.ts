@@ -38,7 +38,7 @@ function contextOf(down: readonly number[] = []): DecisionContext {
     isBrokerUp: ({ brokerId }) => !down.includes(brokerId),
     isRunUp: () => false,
     hasLeader: () => true,
-    comesWithoutStorage: () => false,
+    hasLostStorage: () => false,
     featureLevelMaxOf: () => 1,
     newTopicId: () => 'c'.repeat(32),
   }

@@ -1,8 +1,8 @@
 /**
  * The topic that stores consumer groups: members, assignments and committed offsets.
  *
- * The controller creates it on the first lookup of a group coordinator; clients cannot create, change, write or delete
- * it. A group must always map to the same partition, so the partition count never changes.
+ * The controller creates it on the first lookup of a group coordinator; clients cannot create, change, write to or
+ * delete it. A group must always map to the same partition, so the partition count never changes.
  */
 
 export const OFFSETS_TOPIC = '__consumer_offsets'

@@ -23,7 +23,7 @@ export type Operation =
   | 'create-tokens'
   | 'describe-tokens'
 
-/** A password verifier, with binary values in base64. It is secret, and so is anything that stores it. */
+/** A password verifier, with binary values in base64. It must be kept secret, like anything that contains it. */
 export interface Credential {
   readonly user: string
   readonly mechanism: ScramMechanism
@@ -37,7 +37,7 @@ export interface Acl {
   /** 32 lower-case hexadecimal digits. */
   readonly id: string
   readonly resourceType: ResourceType
-  /** `literal` with the name `*` means every name; `prefixed` means every name that begins with it. */
+  /** `literal` matches exactly `name`, or every resource if `name` is `*`. `prefixed` treats `name` as a prefix. */
   readonly pattern: 'literal' | 'prefixed'
   readonly name: string
   /** `User:NAME`; `User:*` matches all users. */
@@ -84,7 +84,7 @@ export interface SecurityImage {
   readonly acls: ReadonlyMap<string, Acl>
   /** By {@link quotaKey}. */
   readonly quotas: ReadonlyMap<string, Quota>
-  /** Null before the first credential. */
+  /** The cluster's secret (see the record `secret-made`); null until the first credential is stored. */
   readonly secret: string | null
 }
 
@@ -137,7 +137,7 @@ export class SecurityDraft {
         return
       }
       case 'credential-removed':
-        remove(this.#mutableMap('credentials'), credentialKey(record))
+        removeExisting(this.#mutableMap('credentials'), credentialKey(record))
         return
       case 'acl-added': {
         const { type: _, ...acl } = record
@@ -146,7 +146,7 @@ export class SecurityDraft {
         return
       }
       case 'acl-removed':
-        remove(this.#mutableMap('acls'), record.id)
+        removeExisting(this.#mutableMap('acls'), record.id)
         return
       case 'quota-set': {
         const { type: _, ...quota } = record
@@ -154,7 +154,7 @@ export class SecurityDraft {
         return
       }
       case 'quota-removed':
-        remove(this.#mutableMap('quotas'), quotaKey(record))
+        removeExisting(this.#mutableMap('quotas'), quotaKey(record))
         return
       case 'secret-made':
         invariant(this.#image.secret === null, 'the cluster secret is created only once')
@@ -172,6 +172,6 @@ export class SecurityDraft {
   }
 }
 
-function remove(map: Map<string, unknown>, key: string): void {
+function removeExisting(map: Map<string, unknown>, key: string): void {
   invariant(map.delete(key), () => `a record removes ${key}, which does not exist`)
 }

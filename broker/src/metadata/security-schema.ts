@@ -47,7 +47,7 @@ const quotaFields = { entity, key: name, value: v.number() }
 export const credentialSchema: v.Type<Credential> = v.object(credentialFields)
 export const aclSchema: v.Type<Acl> = v.object(aclFields)
 export const quotaSchema: v.Type<Quota> = v.object(quotaFields)
-/** 64 hexadecimal digits. */
+/** The cluster's secret: 64 hexadecimal digits. */
 export const secretSchema: v.Type<string> = text.assert((value) => /^[0-9a-f]{64}$/.test(value), 'not a secret')
 
 export const securityRecordSchema: v.Type<SecurityRecord> = v.union(

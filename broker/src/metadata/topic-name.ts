@@ -1,4 +1,4 @@
-/** Validates topic names. They become directory names, so few characters are allowed. Source: Kafka Topic.validate. */
+/** Validates topic names. They become directory names, so the character set is small. Source: Kafka Topic.validate. */
 import { StratalogError } from '@stratalog/proto'
 import type { Feature } from '../config/feature-levels.ts'
 
@@ -24,18 +24,21 @@ const FORMERLY_RESERVED = /^__[a-z_]+$/
 
 /** Returns the error for an invalid topic name, or null. */
 export function checkTopicName(name: string): StratalogError | null {
-  const fault = nameFault(name)
+  const fault = invalidNameReason(name)
   return fault === null
     ? null
     : new StratalogError('INVALID_TOPIC', `topic name ${quoted(name)} ${fault}`, { topic: name })
 }
 
-/** Whether the topic belongs to the system: clients can neither create nor write nor delete it. */
+/** Whether the topic is internal to the brokers. Clients cannot create, write to or delete such a topic. */
 export function isInternalTopic(name: string): boolean {
   return name.startsWith(UNDERSCORES) && (INTERNAL_TOPICS.has(name) || RESERVED_TOPIC.test(name))
 }
 
-/** The features that a topic of this name needs, because an earlier release would treat it as internal. */
+/**
+ * Returns the cluster features that must be enabled before a topic can have this name. A name needs one if an earlier
+ * release would treat the topic as internal.
+ */
 export function topicNameFeatures(name: string): readonly Feature[] {
   if (!name.startsWith(UNDERSCORES) || isInternalTopic(name)) return []
   return [FORMERLY_RESERVED.test(name) ? 'lowercase-underscored-topics' : 'underscored-topics']
@@ -48,7 +51,7 @@ export function internalTopicError(name: string): StratalogError {
   })
 }
 
-function nameFault(name: string): string | null {
+function invalidNameReason(name: string): string | null {
   if (name === '') return 'is empty'
   if (name === '.' || name === '..') return 'is a reserved directory name'
   if (name.length > TOPIC_NAME_CHARS_MAX)

@@ -1,9 +1,9 @@
 /**
  * Read-your-writes for `acks=leader` on a partition with one replica.
  *
- * Such a batch is acknowledged when it is written, but committed only when it is synced. Kafka commits it immediately.
- * Readers here must not see records that a crash can lose, so requests that depend on the end offset wait for the sync.
- * Producers do not wait.
+ * On such a partition, a batch is acknowledged when it is written. Kafka commits it at that point. Stratalog commits it
+ * only when it is synced to disk, because readers must not see records that a crash can lose. Requests that depend on
+ * the end offset therefore wait for the sync. Producers do not wait.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { Listeners } from '../runtime/listeners.ts'
@@ -14,8 +14,8 @@ import { awaitProposal } from './proposal-wait.ts'
 const WAIT_MS_MAX = 5000
 
 /**
- * Resolves when `acknowledgedEnd` is committed; null if there is nothing to wait for. Rejects with an error from
- * ServingErrors if the replica stops serving.
+ * Returns a promise that resolves when the log is committed up to `acknowledgedEnd`, or null if there is nothing to
+ * wait for. The promise rejects with an error from ServingErrors if the replica stops serving.
  */
 export function awaitAcknowledged(
   parts: ReplicaParts,

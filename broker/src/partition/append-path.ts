@@ -15,7 +15,7 @@ import { canAcceptRecords } from '../replication/disk-space-gate.ts'
 import type { Listeners } from '../runtime/listeners.ts'
 import { OrderedResults } from '../runtime/ordered-results.ts'
 import type { Tickable } from '../runtime/tick-loop.ts'
-import { type BatchCheck, type CheckedBatch, checkClientBatch } from './batch-check.ts'
+import { type BatchCheckResult, checkClientBatch, type HeaderOrError } from './batch-check.ts'
 import { type BatchRules, batchRulesOf, rulesFor } from './batch-rules.ts'
 import { ELECTION_WAIT_MS, ElectionWait } from './election-wait.ts'
 import { NO_TIMEOUT, OffsetWaiters, type ProduceCallback } from './offset-waiters.ts'
@@ -30,7 +30,7 @@ const LOW_DISK_SPACE_MESSAGE =
 
 interface WaitingBatch {
   readonly batch: Buffer
-  readonly checked: BatchCheck
+  readonly checked: BatchCheckResult
   readonly options: ProduceOptions
   readonly done: ProduceCallback
 }
@@ -44,18 +44,19 @@ export class AppendPath implements Tickable {
   /** Producers with `acks=leader`, acknowledged after the leader's write. */
   readonly #writeWaiters: OffsetWaiters
   /**
-   * Preserves the order of batches that are validated asynchronously. Batches from trusted encoders have their own
-   * queue, because they come from other clients.
+   * Preserves the order of batches that are validated asynchronously. Trusted and untrusted (`foreign`) batches have
+   * separate queues, because they come from different clients and need no order between them.
    */
   readonly #validationOrder = { trusted: new OrderedResults(), foreign: new OrderedResults() }
-  readonly #election: ElectionWait<WaitingBatch>
+  /** Batches that wait for a leader election to finish. */
+  readonly #electionWait: ElectionWait<WaitingBatch>
   /** End of the last batch with `acks=leader`. */
   #leaderAcksEnd = 0
 
   /** @param changes notifies of changes to the replica's state. */
   constructor(parts: ReplicaParts, changes: Listeners, config: PartitionConfig) {
     this.#parts = parts
-    this.#election = new ElectionWait(parts, changes, ({ batch, checked, options, done }) => {
+    this.#electionWait = new ElectionWait(parts, changes, ({ batch, checked, options, done }) => {
       this.#appendInOrder(batch, checked, options, done)
     })
     this.#config = config
@@ -91,11 +92,11 @@ export class AppendPath implements Tickable {
    */
   produce(batch: Buffer, options: ProduceOptions, done: ProduceCallback): void {
     const { isEncoderTrusted = false, awaitsElection = false, timeoutMs } = options
-    const mustWait = this.#election.mustWait(awaitsElection && timeoutMs > ELECTION_WAIT_MS)
-    const unavailable = mustWait ? null : this.#parts.errors.current()
+    const mustWait = this.#electionWait.mustWait(awaitsElection && timeoutMs > ELECTION_WAIT_MS)
+    const unavailableError = mustWait ? null : this.#parts.errors.current()
     const rules = rulesFor(this.#rules, options)
-    const checked = unavailable ?? checkClientBatch(batch, rules, this.#parts, isEncoderTrusted)
-    if (mustWait) this.#election.add({ batch, checked, options, done })
+    const checked = unavailableError ?? checkClientBatch(batch, rules, this.#parts, isEncoderTrusted)
+    if (mustWait) this.#electionWait.add({ batch, checked, options, done })
     else this.#appendInOrder(batch, checked, options, done)
   }
 
@@ -109,7 +110,7 @@ export class AppendPath implements Tickable {
     const { trusted, foreign } = this.#validationOrder
     if (errors.terminalError !== null || producers.isBeingRebuilt || !trusted.isIdle || !foreign.isIdle) return
     if (this.#config.recordCountMax >= 0) return
-    this.#election.offer(({ batch, checked, options, done }) => {
+    this.#electionWait.offer(({ batch, checked, options, done }) => {
       if (checked instanceof Promise || checked instanceof StratalogError) return false
       if (options.acks !== 'all' || checked.transactional) return false
       const producer = producerOf(checked)
@@ -118,9 +119,9 @@ export class AppendPath implements Tickable {
     })
   }
 
-  #appendInOrder(batch: Buffer, checked: BatchCheck, options: ProduceOptions, done: ProduceCallback): void {
+  #appendInOrder(batch: Buffer, checked: BatchCheckResult, options: ProduceOptions, done: ProduceCallback): void {
     const order = this.#validationOrder[options.isEncoderTrusted === true ? 'trusted' : 'foreign']
-    order.deliver<CheckedBatch | RecompressedBatch>(checked, (result) => {
+    order.deliver<HeaderOrError | RecompressedBatch>(checked, (result) => {
       if (!(result instanceof RecompressedBatch)) this.#appendOrReject(batch, result, options, done)
       else {
         this.#appendOrReject(result.batch, result.header, options, (outcome) => {
@@ -131,7 +132,7 @@ export class AppendPath implements Tickable {
     })
   }
 
-  #appendOrReject(batch: Buffer, checked: CheckedBatch, options: ProduceOptions, done: ProduceCallback): void {
+  #appendOrReject(batch: Buffer, checked: HeaderOrError, options: ProduceOptions, done: ProduceCallback): void {
     const rejection = this.#append(batch, checked, options, done)
     if (rejection !== null) this.#reject(rejection, options, done)
   }
@@ -142,12 +143,12 @@ export class AppendPath implements Tickable {
     else waiters.add(0, 0, NO_TIMEOUT, { kind: 'error', error }, done)
   }
 
-  /** @param endOffset the new high watermark (exclusive). */
+  /** Acknowledges the `acks=all` batches below `endOffset`, the new high watermark. */
   onCommitted(endOffset: number): void {
     this.#commitWaiters.advanceTo(endOffset, this.#parts.log.flushedEndOffset)
   }
 
-  /** @param endOffset exclusive end of the data in the page cache. */
+  /** Acknowledges the `acks=leader` batches below `endOffset`, the end of the data written to the page cache. */
   onWritten(endOffset: number): void {
     this.#writeWaiters.advanceTo(endOffset, this.#parts.log.flushedEndOffset)
   }
@@ -164,6 +165,7 @@ export class AppendPath implements Tickable {
     this.#writeWaiters.failAllInPlace({ kind: 'error', error })
   }
 
+  /** Times out overdue waiters. Returns false if there were no waiters, in which case no more ticks are needed. */
   tick(nowMs: number): boolean {
     if (this.waiterCount === 0) return false
     this.#commitWaiters.expire(nowMs, this.#timeoutOutcome)
@@ -193,17 +195,17 @@ export class AppendPath implements Tickable {
    * Appends the batch unless it is a duplicate, and schedules its response.
    * @returns the error if the batch is rejected, else null.
    */
-  #append(batch: Buffer, header: CheckedBatch, options: ProduceOptions, done: ProduceCallback): StratalogError | null {
+  #append(batch: Buffer, header: HeaderOrError, options: ProduceOptions, done: ProduceCallback): StratalogError | null {
     const { producers } = this.#parts
     if (header instanceof StratalogError) return header
     // The partition may have stopped serving while the records were read.
-    const unavailable = this.#parts.errors.current()
-    if (unavailable !== null) return unavailable
+    const unavailableError = this.#parts.errors.current()
+    if (unavailableError !== null) return unavailableError
     const producer = producerOf(header)
     if (producer !== null && producers.isBeingRebuilt) return this.#parts.errors.notLeader()
     const check = producer === null ? null : producers.check(producer)
     if (check?.kind === 'refused') {
-      this.#rejectAsLeader(this.#error(check.code, check.message), options, done)
+      this.#rejectAfterLeadershipCheck(this.#error(check.code, check.message), options, done)
       return null
     }
     if (check?.kind === 'undecided') {
@@ -251,7 +253,7 @@ export class AppendPath implements Tickable {
     if (producer === null) producers.advanceTo(end)
     else producers.append(producer, { baseOffset, lastOffset: end - 1, leaderEpoch, logAppendTimeMs }, nowMs)
     this.#respondAt(end, { baseOffset, leaderEpoch, logAppendTimeMs, duplicate: false }, options, done)
-    group.drainIfLarge()
+    group.persistIfLarge()
     return null
   }
 
@@ -259,7 +261,7 @@ export class AppendPath implements Tickable {
    * Responds with an error that the producer will not retry. A majority must first confirm this broker's leadership,
    * because a deposed leader does not know what its successor has acknowledged.
    */
-  #rejectAsLeader(error: StratalogError, options: ProduceOptions, done: ProduceCallback): void {
+  #rejectAfterLeadershipCheck(error: StratalogError, options: ProduceOptions, done: ProduceCallback): void {
     const { group, context } = this.#parts
     if (group.isSoleVoter || options.acks === 'none') {
       this.#reject(error, options, done)
@@ -274,6 +276,7 @@ export class AppendPath implements Tickable {
     })
   }
 
+  /** Responds with success once the log has reached `endOffset` with the durability that `acks` requires. */
   #respondAt(
     endOffset: number,
     position: Pick<ProduceSuccess, 'baseOffset' | 'leaderEpoch' | 'logAppendTimeMs' | 'duplicate'>,

@@ -2,8 +2,10 @@
  * Validates a producer's batch once, for every protocol; later code trusts it.
  *
  * ```
- *  header, size, CRC ──> records, if the encoder is unknown or a setting needs them ──> recompression, if the ──> header | new batch | error
- *     all batches             uncompressed: immediately; compressed: in the thread pool     topic has another codec
+ *  1. Check the header, size and CRC   always
+ *  2. Check the records                if the encoder is not trusted, or a setting requires it
+ *                                      (compressed records are decompressed in the thread pool)
+ *  3. Recompress                       if the topic requires another codec
  * ```
  * A CRC proves that the bytes arrived intact, not that they are valid records. Stratalog's own encoder is tested and
  * identifies itself (`RecordEncoder` in produce.proto), so its batches need no per-record work here. Batches from all
@@ -30,8 +32,8 @@ import { INVALID_RECORDS_MAX, InvalidRecordsError } from './invalid-records-erro
 import type { PartitionName } from './partition-errors.ts'
 import { type RecompressedBatch, recompress } from './recompression.ts'
 
-export type CheckedBatch = BatchHeader | StratalogError
-export type BatchCheck = CheckedBatch | Promise<CheckedBatch | RecompressedBatch>
+export type HeaderOrError = BatchHeader | StratalogError
+export type BatchCheckResult = HeaderOrError | Promise<HeaderOrError | RecompressedBatch>
 
 /** A batch whose header is valid. */
 interface Candidate {
@@ -41,12 +43,13 @@ interface Candidate {
   readonly partitionName: PartitionName
 }
 
-/** Records validated before yielding to the event loop, about 4 ms of work. */
+/** The number of records validated before yielding to the event loop, about 4 ms of work. */
 const RECORDS_PER_STEP_MAX = 50_000
 const NO_LIMIT = Number.POSITIVE_INFINITY
 
 /**
- * Allows one decompression at a time per process. A batch may expand to 256 MiB, the maximum that a consumer accepts.
+ * Allows one decompression at a time per process, because a batch may expand to 256 MiB (the maximum that a consumer
+ * accepts).
  */
 const decompressionLock = new Semaphore(1)
 
@@ -58,15 +61,15 @@ const decompressionLock = new Semaphore(1)
  * header.
  * @param isEncoderTrusted whether Stratalog's own code encoded the records.
  * Errors: any from `validateClientHeader` and `recompress`; {@link InvalidRecordsError}; INVALID_REQUEST for a
- * transactional batch if the feature level is too low; INVALID_PRODUCER_EPOCH if its epoch is too high for a marker to
- * end the transaction.
+ * transactional batch if the feature level is too low; INVALID_PRODUCER_EPOCH if a transactional batch's producer epoch
+ * is too high for a transaction marker to bump it.
  */
 export function checkClientBatch(
   batch: Buffer,
   rules: BatchRules,
   target: PartitionName,
   isEncoderTrusted: boolean,
-): BatchCheck {
+): BatchCheckResult {
   const { maxBatchBytes, features, compression } = rules
   let header: BatchHeader
   try {
@@ -83,11 +86,11 @@ export function checkClientBatch(
   if (keepsCodec && isEncoderTrusted && isHeaderSufficient(header, rules)) return header
   const candidate: Candidate = { batch, header, limits: limitsOf(header, rules), partitionName: target }
   if (keepsCodec) return checkRecords(candidate)
-  const readRecords = (): Promise<Buffer | StratalogError> => readChecked(candidate)
+  const readRecords = (): Promise<Buffer | StratalogError> => readAndCheckRecords(candidate)
   return recompress({ batch, header, rule: compression, maxBatchBytes, target, readRecords })
 }
 
-/** Whether a trusted header is enough to show that all records are valid. */
+/** For a batch from a trusted encoder: whether its header alone shows that all records satisfy the rules. */
 function isHeaderSufficient({ codec, maxTimestamp }: BatchHeader, rules: BatchRules): boolean {
   if (rules.needsKeys || rules.timestampBeforeMaxMs !== NO_LIMIT) return false
   if (codec !== 'none' && rules.decompressedRecordBytesMax !== NO_LIMIT) return false
@@ -105,11 +108,11 @@ function limitsOf({ codec }: BatchHeader, rules: BatchRules): Candidate['limits'
   }
 }
 
-function checkRecords(candidate: Candidate): CheckedBatch | Promise<CheckedBatch> {
+function checkRecords(candidate: Candidate): HeaderOrError | Promise<HeaderOrError> {
   const { batch, header, limits } = candidate
   if (header.codec !== 'none') {
     return decompressionLock.run(async () => {
-      const records = await readChecked(candidate)
+      const records = await readAndCheckRecords(candidate)
       return isStratalogError(records) ? records : header
     })
   }
@@ -119,6 +122,7 @@ function checkRecords(candidate: Candidate): CheckedBatch | Promise<CheckedBatch
   return finishCheck(check).then(() => applyCheckResult(candidate, check) ?? header)
 }
 
+/** Fast path for uncompressed batches. False means that the full check is needed, not that the batch is invalid. */
 function passesQuickCheck({ batch, header, limits }: Candidate): boolean {
   const { recordCount, maxTimestamp } = header
   if (recordCount > RECORDS_PER_STEP_MAX || limits.earliestMs > 0 || maxTimestamp > limits.latestMs) return false
@@ -126,7 +130,7 @@ function passesQuickCheck({ batch, header, limits }: Candidate): boolean {
 }
 
 /** Validates the records and returns them uncompressed, or returns the error that rejects the batch. */
-async function readChecked(candidate: Candidate): Promise<Buffer | StratalogError> {
+async function readAndCheckRecords(candidate: Candidate): Promise<Buffer | StratalogError> {
   const { batch, header, limits, partitionName } = candidate
   const isCompressed = header.codec !== 'none'
   try {

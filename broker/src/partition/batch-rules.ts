@@ -35,13 +35,13 @@ const NO_LIMIT = Number.POSITIVE_INFINITY
 
 export function batchRulesOf(config: PartitionConfig, features: FeatureGate, clock: BatchRules['clock']): BatchRules {
   const { timestampType, maxDecompressedBytes } = config
-  const limitOf = (ms: number): number =>
+  const timestampLimitOf = (ms: number): number =>
     timestampType === 'CreateTime' && ms < Number.MAX_SAFE_INTEGER ? ms : NO_LIMIT
   return {
     maxBatchBytes: config.maxMessageBytes,
     needsKeys: isCompacted(config),
-    timestampBeforeMaxMs: limitOf(config.timestampBeforeMaxMs),
-    timestampAfterMaxMs: limitOf(config.timestampAfterMaxMs),
+    timestampBeforeMaxMs: timestampLimitOf(config.timestampBeforeMaxMs),
+    timestampAfterMaxMs: timestampLimitOf(config.timestampAfterMaxMs),
     decompressedRecordBytesMax: maxDecompressedBytes < DECOMPRESSED_BYTES_MAX ? maxDecompressedBytes : NO_LIMIT,
     compression: compressionOf(config),
     features,

@@ -2,15 +2,15 @@
  * Holds produced batches while their partition elects a leader.
  *
  * A broker with very many partitions elects the leader of an idle partition only on demand (dormant-groups.ts).
- * Rejecting the batch that triggers the election would cost a leader lookup and a retry, for each of thousands of
- * partitions.
+ * Rejecting the batch that triggers the election would cost the producer a leader lookup and a retry, for each of
+ * thousands of partitions.
  * Invariant: batches leave in arrival order. The queue is bounded because waiting batches still count against the
  * limits of their connection.
  */
 import type { Listeners } from '../runtime/listeners.ts'
 import type { ReplicaParts } from './partition-types.ts'
 
-/** Longest wait. It includes time for the election to be queued; see election-limiter.ts. */
+/** The longest time that a batch is held. It allows for the election itself being queued; see election-limiter.ts. */
 export const ELECTION_WAIT_MS = 1000
 
 export class ElectionWait<Batch> {
@@ -22,8 +22,8 @@ export class ElectionWait<Batch> {
 
   /**
    * @param changes the replica's change notifications.
-   * @param proceed called for each batch once a leader serves or is known, the replica has stopped, or the wait times
-   * out.
+   * @param proceed called for each batch when the wait ends: this replica serves as the leader, another live leader is
+   * known, the replica has stopped, or the wait has timed out.
    */
   constructor(parts: ReplicaParts, changes: Listeners, proceed: (batch: Batch) => void) {
     this.#parts = parts
@@ -59,10 +59,10 @@ export class ElectionWait<Batch> {
     group.wakeOnDemand()
   }
 
-  /** Offers the batches to `take` in order until it declines one. Accepted batches leave the queue. */
-  offer(take: (batch: Batch) => boolean): void {
+  /** Offers the batches to `accept` in order until it declines one. Accepted batches leave the queue. */
+  offer(accept: (batch: Batch) => boolean): void {
     const waiting = this.#waiting ?? []
-    while (waiting.length > 0 && take(waiting[0]!)) waiting.shift()
+    while (waiting.length > 0 && accept(waiting[0]!)) waiting.shift()
   }
 
   #release(): void {

@@ -61,7 +61,7 @@ test('a follower compares epochs, and never reports an offset as out of range', 
   const { leaderEpoch } = follower.range()
   const faults = [-1, leaderEpoch, leaderEpoch - 1, leaderEpoch + 1].map((epoch) => follower.fault(epoch)?.code)
   assert.deepEqual(faults, [undefined, undefined, 'FENCED_LEADER_EPOCH', 'UNKNOWN_LEADER_EPOCH'])
-  const positions = await Promise.all([1, 2, 3, -1].map((offset) => follower.positionFault(offset)))
+  const positions = await Promise.all([1, 2, 3, -1].map((offset) => follower.positionError(offset)))
   assert.deepEqual(
     positions.map((fault) => fault?.code),
     [undefined, 'OFFSET_NOT_AVAILABLE', BACK_TO_LEADER, BACK_TO_LEADER],

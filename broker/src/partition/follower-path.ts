@@ -1,12 +1,12 @@
 /**
- * Serves one client from a follower (KIP-392), up to the follower's high watermark.
+ * Serves one client's fetches from a follower (KIP-392), up to the follower's high watermark.
  *
  * Invariant: a follower never responds with OFFSET_OUT_OF_RANGE, because that error makes clients reset their position.
  * The follower's log may start later and end earlier than the leader's. For an offset that it lacks, it therefore
  * redirects the client to the leader with NOT_LEADER_OR_FOLLOWER.
  *
- * The follower also redirects the client when it lags, and after an election. The leader that sent the client here
- * announces each commit to this follower immediately, but a new leader does not.
+ * The follower also redirects the client when the follower lags, and after an election. The latter is needed because
+ * only the leader that sent the client here announces each commit to this follower immediately. A new leader does not.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { brokerOfNode } from '../replication/raft-ids.ts'
@@ -24,7 +24,7 @@ import type { PartitionRead, PartitionReadOptions, ReadPath } from './read-path.
 
 export type FetchedRecords = Pick<
   RecordReads,
-  'range' | 'hasRecordsAt' | 'fault' | 'positionFault' | 'read' | 'endOfEpoch'
+  'range' | 'hasRecordsAt' | 'fault' | 'positionError' | 'read' | 'endOfEpoch'
 >
 
 export class FollowerPath implements FetchedRecords {
@@ -59,8 +59,8 @@ export class FollowerPath implements FetchedRecords {
   }
 
   /**
-   * Returns null if `offset` is in this log or is known to arrive soon. Otherwise returns the error that redirects the
-   * client to the leader.
+   * Returns null if `offset` is in this log or is committed on the leader. Otherwise returns the error that
+   * redirects the client to the leader.
    */
   rangeFault(offset: number): StratalogError | null {
     const { log, group } = this.#parts
@@ -70,7 +70,7 @@ export class FollowerPath implements FetchedRecords {
   }
 
   /** Like {@link rangeFault}, but also returns OFFSET_NOT_AVAILABLE for an offset beyond the local high watermark. */
-  async positionFault(offset: number): Promise<StratalogError | null> {
+  async positionError(offset: number): Promise<StratalogError | null> {
     const { group, topic, partition } = this.#parts
     const fault = this.rangeFault(offset)
     if (fault !== null || offset <= group.highWatermark) return fault

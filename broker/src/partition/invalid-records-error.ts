@@ -7,7 +7,7 @@ import type { PartitionName } from './partition-errors.ts'
 
 export interface InvalidRecord {
   readonly recordIndex: number
-  /** Names the setting and its limit. */
+  /** Explains why the record is invalid, and names the topic setting that it violates, if any. */
   readonly message: string
 }
 
@@ -54,7 +54,7 @@ export class InvalidRecordsError extends StratalogError {
     })
     const distinct = new Map(faults.map((fault) => [fault.reason, fault]))
     const reasons = [...distinct.keys()]
-    // Clients look records up by these indexes, and fail on an index outside the batch.
+    // Omit a fault that lies after the last record, because clients look records up by these indexes and would fail.
     this.#indexes = faults.at(-1)!.recordIndex < recordCount ? indexes : indexes.subarray(0, -1)
     this.#reasonIds = Uint8Array.from(faults, ({ reason }) => reasons.indexOf(reason))
     this.#messages = [...distinct.values()].map((fault) => `the record ${explain(fault, limits, target.topic)}`)

@@ -72,20 +72,20 @@ const CONFIRMATION_TIMEOUT_MS = 1000
 const EPOCH_END_READ_BYTES = 64 * 1024
 
 export class KafkaReadPath {
-  readonly #parts: ReplicaParts
+  readonly #replica: ReplicaParts
   readonly #changes: Listeners
   readonly #servingError: (() => StratalogError | null) | null
 
   /** @param servingError returns the error that prevents serving clients. Pass null to serve only on the leader. */
   constructor(parts: ReplicaParts, changes: Listeners, servingError: (() => StratalogError | null) | null = null) {
     this.#servingError = servingError
-    this.#parts = parts
+    this.#replica = parts
     this.#changes = changes
   }
 
   /** The range of offsets that Kafka clients see. Neither its start nor its end ever decreases. O(1). */
   range(): RecordRange {
-    const { log, group } = this.#parts
+    const { log, group } = this.#replica
     const { highWatermark, leaderEpoch } = group
     const range = log.recordRange(highWatermark)
     const decidedEnd = log.transactions.lastStableOffset(highWatermark)
@@ -105,7 +105,7 @@ export class KafkaReadPath {
    * missed an election, and FENCED_LEADER_EPOCH if the client did.
    */
   fault(knownEpoch = -1): StratalogError | null {
-    const { errors, group, context, topic, partition } = this.#parts
+    const { errors, group, context, topic, partition } = this.#replica
     const { leaderEpoch, leaderId } = group
     if (knownEpoch > leaderEpoch) {
       const text = `leader epoch ${knownEpoch} is newer than this broker's ${leaderEpoch}`
@@ -126,11 +126,12 @@ export class KafkaReadPath {
    * is returned only when certain. For an offset beyond the log end, this broker first confirms that it is still the
    * leader, because a deposed leader lacks the records that its successor wrote.
    */
-  async positionFault(offset: number): Promise<StratalogError | null> {
-    const { log, group } = this.#parts
+  async positionError(offset: number): Promise<StratalogError | null> {
+    const { log, group } = this.#replica
     if (log.resumeOffset(offset) < log.readableFrom) return this.#outOfRange(offset)
     if (offset <= group.highWatermark) return null
     const isConfirmedBeyondEnd = offset > log.logEndOffset && (await this.#isStillLeader())
+    // The log end is checked again, because the log may have grown during the confirmation.
     if (isConfirmedBeyondEnd && offset > log.logEndOffset) return this.#outOfRange(offset)
     return offset <= group.highWatermark
       ? null
@@ -148,7 +149,7 @@ export class KafkaReadPath {
     maxBytes: number,
     { isolation = 'uncommitted', memory = null, admission = null }: RecordReadOptions = {},
   ): Promise<RecordRead> {
-    const { log, group, errors, context } = this.#parts
+    const { log, group, errors, context } = this.#replica
     const servingError = this.fault()
     if (servingError !== null) throw servingError
     const from = log.resumeOffset(offset)
@@ -160,18 +161,18 @@ export class KafkaReadPath {
         const { replacementCount } = log
         const end = this.#endFor(isolation)
         const read = await readRecordBatches(log, toOffset(from), end, maxBytes, { memory, admission })
-        const hasTransactions = isolation === 'committed' && read.chunks.some(hasTransactional)
+        const hasTransactions = isolation === 'committed' && read.chunks.some(hasTransactionalBatch)
         const aborted = hasTransactions
           ? await log.transactions.abortedTransactions(toOffset(from), toOffset(read.nextOffset))
-          : NONE
+          : NO_ABORTED_TRANSACTIONS
         if (hasTransactions && from < log.logStartOffset) throw this.#outOfRange(offset)
-        // Compaction may have removed the information on which batches are aborted.
+        // Read again if compaction ran meanwhile, because it may have removed the record of which batches are aborted.
         if (hasTransactions && log.replacementCount !== replacementCount) continue
         context.traffic.reads.observe((clock.monotonicMs() - startMs) / 1000)
         return new RecordRead(read, aborted)
       }
     } catch (error) {
-      throw errors.terminalErrorForClients() ?? publicError(error, this.#parts)
+      throw errors.terminalErrorForClients() ?? publicError(error, this.#replica)
     }
   }
 
@@ -182,30 +183,30 @@ export class KafkaReadPath {
    * may lie in between, and a reader that has finished the epoch may be positioned anywhere among them.
    */
   async endOfEpoch(epoch: number): Promise<EpochEnd | null> {
-    const { log, group } = this.#parts
+    const { log, group } = this.#replica
     if (epoch === -1 || epoch > group.leaderEpoch) return null
     const known = log.epochs.endOffsetFor(epoch, log.logEndOffset)
     if (known === null) return { epoch, endOffset: this.range().start }
     if (known.endOffset >= group.highWatermark) return { epoch: known.epoch, endOffset: group.highWatermark }
     const from = Math.max(known.endOffset, log.readableFrom)
-    const { chunks, nextOffset } = await this.#parts.context.lookups.run(() => this.read(from, EPOCH_END_READ_BYTES))
+    const { chunks, nextOffset } = await this.#replica.context.lookups.run(() => this.read(from, EPOCH_END_READ_BYTES))
     const [first] = chunks
     return { epoch: known.epoch, endOffset: first === undefined ? nextOffset : baseOffsetOf(first, 0) }
   }
 
   /** Leader epoch of the batch at `offset`, or the current epoch if `offset` is not below the high watermark. */
   epochAt(offset: number): number {
-    const { log, group } = this.#parts
+    const { log, group } = this.#replica
     return offset < group.highWatermark ? log.epochs.epochAt(offset) : group.leaderEpoch
   }
 
   #endFor(isolation: Isolation): Offset {
-    const { log, group } = this.#parts
+    const { log, group } = this.#replica
     return isolation === 'committed' ? log.transactions.lastStableOffset(group.highWatermark) : group.highWatermark
   }
 
   #isStillLeader(): Promise<boolean> {
-    const { group, errors, context } = this.#parts
+    const { group, errors, context } = this.#replica
     if (group.isSoleVoter) return Promise.resolve(errors.current() === null)
     return new Promise((resolve) => {
       const end = (isLeader: boolean): void => {
@@ -223,11 +224,11 @@ export class KafkaReadPath {
 
   #outOfRange(offset: number): StratalogError {
     const { start, end } = this.range()
-    return outOfRange(this.#parts, offset, start, end)
+    return outOfRange(this.#replica, offset, start, end)
   }
 
   #notAvailable(reason: string): StratalogError {
-    const { topic, partition } = this.#parts
+    const { topic, partition } = this.#replica
     return new StratalogError('OFFSET_NOT_AVAILABLE', `${topic}-${partition}: ${reason}`, { topic, partition })
   }
 }
@@ -247,7 +248,7 @@ export async function readRecordBatches(
     if (chunks.length === 0) return new PartitionRead([], nextOffset)
     const pieces = visibleSlicesOf(
       withoutDeleted(new PartitionRead(chunks, nextOffset), log.readableFrom).chunks,
-      isForClients,
+      isVisibleToClients,
     )
     if (pieces.length > 0) return new PartitionRead(pieces, nextOffset)
     next = nextOffset
@@ -255,13 +256,13 @@ export async function readRecordBatches(
 }
 
 /** Whether the batch has records or is an abort marker. */
-function isForClients(chunk: Buffer, at: number): boolean {
+function isVisibleToClients(chunk: Buffer, at: number): boolean {
   return isControl(chunk, at) ? abortedTransactionIn(chunk, at) !== null : recordCountOf(chunk, at) > 0
 }
 
-function hasTransactional(chunk: Buffer): boolean {
+function hasTransactionalBatch(chunk: Buffer): boolean {
   for (let at = 0; at < chunk.length; at += sizeOf(chunk, at)) if (isTransactional(chunk, at)) return true
   return false
 }
 
-const NONE: readonly AbortedTransaction[] = []
+const NO_ABORTED_TRANSACTIONS: readonly AbortedTransaction[] = []

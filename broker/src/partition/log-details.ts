@@ -113,10 +113,10 @@ export class ReplicaInspection {
 }
 
 const SEGMENTS_MAX = 200
-/** Limit on reported leaders, because each may need a disk read. */
+/** The maximum number of leaders to report. It is limited because each one may need a disk read. */
 const LEADERS_MAX = 50
 
-/** Fails as `PartitionLog.read` does. */
+/** Collects a log's leader history and newest segments. Errors: any error from `PartitionLog.read`. */
 async function detailsOf({ log }: Pick<ReplicaParts, 'log'>): Promise<LogDetails> {
   const { segments, epochs, flushedEndOffset } = log
   const leaders: Leadership[] = []

@@ -1,9 +1,9 @@
 /**
  * Applies the topic's settings to the log of an open replica.
  *
- * Invariant: with `flush.policy=replicated`, entries are acknowledged before they are synced. That starts only after
- * the mode is recorded in the stored Raft state, so that after a power loss the replica knows that it may have lost
- * acknowledged entries.
+ * Invariant: with `flush.policy=replicated`, entries are acknowledged before they are synced. The log switches to this
+ * policy only after the stored Raft state records it, so that after a power loss the replica knows that it may have
+ * lost acknowledged entries.
  */
 import type { PartitionConfig } from '../config/partition-config.ts'
 import { logConfigOf } from '../log/log-config.ts'
@@ -13,7 +13,7 @@ import type { RaftGroupState } from '../replication/raft-group-state.ts'
 export class LogSettings {
   readonly #log: PartitionLog
   readonly #state: RaftGroupState
-  #latest: PartitionConfig | null = null
+  #latestConfig: PartitionConfig | null = null
 
   constructor(log: PartitionLog, state: RaftGroupState) {
     this.#log = log
@@ -21,16 +21,16 @@ export class LogSettings {
   }
 
   update(config: PartitionConfig): void {
-    this.#latest = config
-    const isPolicySafe = config.flushPolicy === 'fsync' || this.#state.acksBeforeSync
+    this.#latestConfig = config
+    const canApplyPolicyNow = config.flushPolicy === 'fsync' || this.#state.acksBeforeSync
     const logConfig = logConfigOf(config)
-    this.#log.updateConfig(isPolicySafe ? logConfig : { ...logConfig, flushPolicy: 'fsync' })
-    if (isPolicySafe) return
+    this.#log.updateConfig(canApplyPolicyNow ? logConfig : { ...logConfig, flushPolicy: 'fsync' })
+    if (canApplyPolicyNow) return
     const onStored = (): void => {
-      if (this.#latest === config) this.#log.updateConfig(logConfigOf(config))
+      if (this.#latestConfig === config) this.#log.updateConfig(logConfigOf(config))
     }
-    // Until this is stored, the log keeps syncing before it acknowledges. If the store fails, other code stops the
-    // replica.
+    // Until the Raft state records the policy, the log keeps syncing before it acknowledges. A failure to store the
+    // state is ignored here, because other code stops the replica in that case.
     this.#state.enableAcksBeforeSync().then(onStored, () => undefined)
   }
 }

@@ -16,12 +16,12 @@ export type ProduceCallback = (outcome: ProduceOutcome) => void
 interface Waiter {
   /** Exclusive end offset to wait for. Infinite until a waiter queued by {@link OffsetWaiters.hold} is released. */
   endOffset: number
-  /** Monotonic time. */
+  /** The monotonic time at which the wait began. */
   readonly startMs: number
-  /** At most {@link NO_TIMEOUT}, so that it is a small integer and needs no allocation. */
+  /** Capped at {@link NO_TIMEOUT}, so that V8 can store it as a small integer without an allocation. */
   readonly timeoutMs: number
   readonly outcome: ProduceOutcome
-  /** Null once it has been called. */
+  /** The callback; null once it has been called. */
   done: ProduceCallback | null
 }
 
@@ -30,7 +30,7 @@ const INITIAL_CAPACITY = 16
 export const NO_TIMEOUT: number = 2 ** 31 - 1
 
 export class OffsetWaiters {
-  /** Its length is a power of two, or 0 before the first waiter. */
+  /** The ring buffer. Its length is a power of two, or 0 before the first waiter. */
   #ring: (Waiter | undefined)[] = []
   #head = 0
   #count = 0
@@ -101,7 +101,7 @@ export class OffsetWaiters {
       if (waiter.endOffset > endOffset) return
       this.#removeHead()
       if (waiter.done !== null && waiter.outcome.kind === 'ok') this.#latencies.observe((nowMs - waiter.startMs) / 1000)
-      waiter.done?.(waiter.endOffset > flushedEndOffset ? withoutSync(waiter.outcome) : waiter.outcome)
+      waiter.done?.(waiter.endOffset > flushedEndOffset ? downgradeToReplicated(waiter.outcome) : waiter.outcome)
     }
     this.#earliestDeadlineMs = Number.POSITIVE_INFINITY
   }
@@ -178,6 +178,6 @@ export class OffsetWaiters {
   }
 }
 
-function withoutSync(outcome: ProduceOutcome): ProduceOutcome {
+function downgradeToReplicated(outcome: ProduceOutcome): ProduceOutcome {
   return outcome.kind === 'ok' && outcome.durability === 'fsynced' ? { ...outcome, durability: 'replicated' } : outcome
 }

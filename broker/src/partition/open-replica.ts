@@ -29,13 +29,13 @@ export interface LogEventHandler {
 /** A replica that failed in this process and was closed, to be reopened. */
 export interface FailedReplica {
   readonly generation: number
-  /** Exclusive end of the log that can be trusted. */
+  /** The offset (exclusive) up to which the log was synced and can be trusted. */
   readonly flushedEnd: number
 }
 
 /**
- * Claims the replica's directory, opens the log and the stored Raft state, and calls `createPartition`. Closes the
- * log if that fails.
+ * Checks that the directory belongs to this replica, opens the log and the stored Raft state, and calls
+ * `createPartition`. Closes the log if a later step fails.
  */
 export async function openReplica<T extends LogEventHandler>(
   spec: PartitionSpec,
@@ -58,8 +58,8 @@ export async function openReplica<T extends LogEventHandler>(
     openFiles: context.openFiles,
     tails: context.tailCaches,
     clock: ticks.clock,
-    // An interrupted reset of the log to another offset is completed later. Until then, parts of the log may be
-    // missing.
+    // `resetTo` is set if a reset of the log to another offset was interrupted. Parts of the log may be missing until
+    // that reset is completed, so no offset counts as flushed.
     knownFlushedEnd:
       stored === null || stored.resetTo !== null ? 0 : Math.max(stored.flushedEnd, failed?.flushedEnd ?? 0),
     dropUnflushed: failed !== null,
@@ -131,8 +131,8 @@ class LogEvents implements LogListener {
     invariant(this.#state !== null, 'a log is written before its group is open')
     const { fileSystem } = this.#context
     await claimDirectory(fileSystem, this.#spec, true)
-    // Not awaited, because the store may reject writes for a while. Until the flag is stored, the only risk is that a
-    // removal of the directory goes undetected.
+    // Record that the directory exists. This is not awaited, because the store may reject writes for a while. Until it
+    // is stored, the only risk is that a removal of the directory goes undetected.
     this.#state.markDirectoryCreated().catch(() => undefined)
   }
 }

@@ -11,7 +11,7 @@
  *  new leader   removed    removed      the learner copies the rest
  *  learner      k=v        missing      k is not deleted
  * ```
- * Batches from which tombstones were removed are therefore marked. A learner that receives such a batch from the new
+ * Batches from which tombstones were removed therefore carry a flag. A learner that receives such a batch from the new
  * leader is rebuilt, because it cannot know which records to delete. The same applies to transaction markers: if the
  * learner missed a marker, that transaction would stay open.
  */
@@ -48,11 +48,11 @@ export class PartitionCompaction {
   /** Notified when this replica may have missed tombstones and must be rebuilt. */
   readonly #listener: Pick<RaftGroupListener, 'onReplicaLost'>
   #config: PartitionConfig
-  /** Offset of the log's first batch, if this process appended or will append it; else null. */
+  /** Offset of the log's first batch if the log was empty when it was opened or has been reset since; else null. */
   #firstOffset: number | null
-  /** Term of the leader that sent the first batch; null if an earlier process received it. */
+  /** Term of the leader that sent the log's first batch; null if that batch has not arrived since the log opened. */
   #firstTerm: number | null = null
-  /** All jobs below this offset are finished, as of the last {@link refreshFinishedJobs}. */
+  /** If the topic is a work queue: all jobs below this offset were finished at the last {@link refreshFinishedJobs}. */
   #finishedEnd = 0
 
   constructor(
@@ -82,13 +82,13 @@ export class PartitionCompaction {
     return { plan, isWorthwhile: isWorthwhile(plan, config), deleteRetentionMs: config.deleteRetentionMs }
   }
 
-  get hasMaxLag(): boolean {
+  get hasMaxCompactionLag(): boolean {
     return this.#config.maxCompactionLagMs < Number.MAX_SAFE_INTEGER && isCompacted(this.#config)
   }
 
   /** How long compaction is overdue according to `max.compaction.lag.ms`; 0 if it is not. */
-  get delayMs(): number {
-    return this.hasMaxLag ? (this.assess()?.plan.overdueMs ?? 0) : 0
+  get overdueMs(): number {
+    return this.hasMaxCompactionLag ? (this.assess()?.plan.overdueMs ?? 0) : 0
   }
 
   /**
@@ -100,7 +100,7 @@ export class PartitionCompaction {
     if (this.assess()?.plan.isRollDue === true && log.state.kind === 'open') await log.roll()
   }
 
-  /** Whether the topic is compacted and keeps its unfinished jobs. */
+  /** Whether the topic is compacted, and compaction must keep the work queue jobs that are not finished yet. */
   get keepsUnfinishedJobs(): boolean {
     return (
       this.#config.unfinishedJobs === 'keep' && isCompacted(this.#config) && this.#parts.errors.terminalError === null
@@ -110,16 +110,16 @@ export class PartitionCompaction {
   /** Extends compaction to the jobs that have been finished since the last call. */
   async refreshFinishedJobs(finishedEnd: FinishedEndQuery): Promise<void> {
     const { log } = this.#parts
-    const plan = log.compactionPlan(this.#config, this.#reads.decidedEnd)
+    const plan = log.compactionPlan(this.#config, this.#reads.lastStableOffset)
     if (isWorthwhile(plan, this.#config)) this.#finishedEnd = await removableEnd(log, plan.end, finishedEnd)
   }
 
   #compactableEnd(): Offset {
-    const { decidedEnd } = this.#reads
-    if (this.#config.unfinishedJobs === 'expire') return decidedEnd
+    const { lastStableOffset } = this.#reads
+    if (this.#config.unfinishedJobs === 'expire') return lastStableOffset
     // A round also rewrites the clean part of the log, so the compactable end must not lie inside that part.
-    const { cleanedEnd } = this.#parts.log.compactionPlan(this.#config, decidedEnd)
-    return toOffset(Math.min(decidedEnd, Math.max(cleanedEnd, this.#finishedEnd)))
+    const { cleanedEnd } = this.#parts.log.compactionPlan(this.#config, lastStableOffset)
+    return toOffset(Math.min(lastStableOffset, Math.max(cleanedEnd, this.#finishedEnd)))
   }
 
   /** Runs one round. Errors: as PartitionLog.compact. */
@@ -150,7 +150,7 @@ export class PartitionCompaction {
     return Math.min(...this.#parts.group.replicaStates().map(({ matchOffset }) => matchOffset))
   }
 
-  /** Reports a learner as lost if it may have missed tombstones, as described at the top of this file. */
+  /** Reports this replica as lost, so that it is rebuilt, if it is a learner that may have missed tombstones. */
   onAppended({ base, data }: Entry<Buffer>): void {
     const { group } = this.#parts
     if (base === this.#firstOffset) this.#firstTerm = group.leaderEpoch

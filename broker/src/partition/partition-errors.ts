@@ -20,18 +20,20 @@ export interface PartitionName {
 export function publicError(error: unknown, name: PartitionName): StratalogError {
   if (error instanceof StratalogError) return error
   if (error instanceof InvariantError || error instanceof RaftInvariantError) throw error
-  const where = `partition ${name.topic}-${name.partition}`
+  const partitionLabel = `partition ${name.topic}-${name.partition}`
   const options = { ...name, cause: error }
   if (error instanceof LogSegmentCorruptError) {
-    return new StratalogError('PARTITION_DAMAGED', `${where} is damaged: ${error.message}`, options)
+    return new StratalogError('PARTITION_DAMAGED', `${partitionLabel} is damaged: ${error.message}`, options)
   }
-  if (error instanceof LogDiskFullError) return new StratalogError('DISK_FULL', `${where}: ${error.message}`, options)
-  if (error instanceof LogClosedError) return new StratalogError('SHUTTING_DOWN', `${where} is being closed`, options)
+  if (error instanceof LogDiskFullError)
+    return new StratalogError('DISK_FULL', `${partitionLabel}: ${error.message}`, options)
+  if (error instanceof LogClosedError)
+    return new StratalogError('SHUTTING_DOWN', `${partitionLabel} is being closed`, options)
   if (error instanceof LogOffsetOutOfRangeError) {
     return outOfRange(name, error.offset, error.logStartOffset, error.logEndOffset)
   }
   const text = messageOf(error)
-  return new StratalogError('STORAGE_ERROR', `${where} failed: ${text}`, options)
+  return new StratalogError('STORAGE_ERROR', `${partitionLabel} failed: ${text}`, options)
 }
 
 /**
@@ -86,7 +88,7 @@ export function proposalError(
 
 /**
  * Chooses the error for clients while this replica does not serve them: NOT_LEADER_OR_FOLLOWER if the partition has
- * other replicas, else the cause.
+ * other replicas, else the error that keeps this replica from serving.
  */
 export class ServingErrors {
   readonly #name: PartitionName
@@ -105,7 +107,7 @@ export class ServingErrors {
 
   /**
    * Returns the error for clients; null while this replica serves them. Call it only for a client that needs the
-   * partition, because it makes a dormant group elect a leader.
+   * partition, because it makes a dormant Raft group (one whose election was deferred) elect a leader.
    */
   current(): StratalogError | null {
     if (this.#group.isServing) return this.terminalErrorForClients()
@@ -114,8 +116,8 @@ export class ServingErrors {
   }
 
   /**
-   * {@link terminalError} as reported to clients. If there are other replicas, a failure redirects clients to the next
-   * leader.
+   * {@link terminalError} as reported to clients. If there are other replicas, corruption or a storage error is
+   * reported as NOT_LEADER_OR_FOLLOWER, so that clients move to the next leader.
    */
   terminalErrorForClients(): StratalogError | null {
     const { terminalError } = this
@@ -125,7 +127,7 @@ export class ServingErrors {
       : terminalError
   }
 
-  /** The replica's current problem, for operators, on leaders and followers alike; else null. */
+  /** Returns the error to show to operators; null if the replica is healthy. Being a follower is not an error. */
   problem(): StratalogError | null {
     if (this.terminalError !== null) return this.terminalError
     if (this.#group.isServing) return null

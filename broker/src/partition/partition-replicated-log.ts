@@ -6,10 +6,10 @@ import type { Partition } from './partition.ts'
 import type { ProduceOptions } from './produce-outcome.ts'
 
 /** Effectively no timeout, because callers have their own deadlines and must learn the outcome of their batch. */
-const NEVER_MS = 1e15
+const NO_TIMEOUT_MS = 1e15
 const APPEND_OPTIONS: ProduceOptions = {
   acks: 'all',
-  timeoutMs: NEVER_MS,
+  timeoutMs: NO_TIMEOUT_MS,
   isEncoderTrusted: true,
   origin: 'coordinator',
 }

@@ -30,14 +30,15 @@ export interface PartitionContext extends RaftGroupContext {
   readonly lookups: Semaphore
   readonly groupStates: RaftGroupStateStore
   /**
-   * Called when a replica has lost acknowledged records and must be rebuilt as the next generation. Called once per
-   * replica; must not throw.
+   * Called when a replica has lost acknowledged records and must be replaced by an empty replica with the next
+   * generation number. Called once per replica; must not throw.
    */
   readonly onReplicaLost: (lost: LostReplica) => void
   /** Called when the role, leader or readiness of a local partition changes. Must not throw. */
   readonly onLeadership: (partition: PartitionIdentity) => void
   /**
-   * Like Partition.onAdvance, but one callback for all partitions, which saves the memory of thousands of listeners.
+   * Called when a replica's high watermark, log start or leadership changes. It is like Partition.onAdvance, but one
+   * callback serves all partitions, which saves the memory of thousands of listeners.
    */
   readonly onAdvance?: (replica: CommittedReplica) => void
   /** A replica adds itself to this set when it gets a transactional batch. */
@@ -53,13 +54,14 @@ export interface PartitionContext extends RaftGroupContext {
 }
 
 /**
- * The context for partitions of internal topics, which may use the disk reserve and whose traffic is counted
- * separately.
+ * The context for partitions of internal topics. They may use the reserved disk space, their elections are never
+ * deferred, and their traffic is counted separately.
  */
 export function forInternalTopic(context: PartitionContext): PartitionContext {
   return { ...context, dormant: null, diskSpace: AMPLE_DISK_SPACE, traffic: context.internalTraffic }
 }
 
+/** A view of a replica that exposes its committed range. */
 export interface CommittedReplica extends PartitionIdentity {
   /**
    * Exclusive end of the records that are committed, durable on this replica, and not part of an undecided transaction.
@@ -103,7 +105,7 @@ export interface PartitionSpec {
   readonly partition: number
   /** The generation of this broker's replica: 0 for the first, incremented each time it is lost. */
   readonly generation: number
-  /** Voters of a new group, the preferred leader first; null for a replica that joins an existing one. */
+  /** Voters of a new Raft group, the preferred leader first; null for a replica that joins an existing group. */
   readonly initialVoters: readonly ReplicaId[] | null
   /** Default: the first of the initial voters. */
   readonly preferredLeaderId?: number | undefined
@@ -149,7 +151,7 @@ export interface PartitionDescription {
   readonly partition: number
   /** Broker ids of the voters. */
   readonly replicas: readonly number[]
-  /** Node ids; see raft-ids.ts. The voter list is empty until this replica learns the members. */
+  /** The Raft group's members, as node ids (see raft-ids.ts). The voter list is empty until this replica learns it. */
   readonly members: ConfState
   /** The generation of this broker's replica. */
   readonly generation: number
@@ -163,7 +165,7 @@ export interface PartitionDescription {
   /** Write rate, averaged over the last hour or longer; see write-rate.ts. */
   readonly writtenBytesPerSecond: number
   readonly producerCount: number
-  /** Writing has stopped because the disk is full. */
+  /** Whether writing has stopped because the disk is full. */
   readonly diskFull: boolean
   /** Whether this replica and a majority of the voters have disk space for client records. */
   readonly hasDiskSpace: boolean

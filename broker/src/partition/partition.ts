@@ -2,9 +2,9 @@
  * One replica of a partition: its log, its Raft group, and the operations that clients use.
  *
  * A replica serves clients while it is the leader and has committed an entry of its own term. Otherwise clients get an
- * error. Corrupt, failed, closed and deleted are final states; replica-failures.ts handles corrupt and failed replicas.
+ * error. A replica that is corrupt, failed, closed or deleted never serves again; see also replica-failures.ts.
  * Invariant: logStartOffset <= visibleEnd <= highWatermark <= logEndOffset; the high watermark never decreases.
- * ReplicaRegistry opens and closes it.
+ * ReplicaRegistry opens and closes replicas.
  */
 import { invariant, type Offset, type StratalogError } from '@stratalog/proto'
 import type { ConfState, Entry, NodeId, TransferResult } from 'raft-ts'
@@ -79,7 +79,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   readonly #readPath: ReadPath
   readonly #listeners = new Listeners()
   readonly #failures: ReplicaFailures
-  /** Term in which the waiting batches were proposed. */
+  /** The term in which the batches that await acknowledgement were proposed. */
   #leaderTerm = 0
   /** {@link committedEnd} when the listeners were last called. */
   #lastNotifiedEnd = 0
@@ -128,7 +128,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   /**
    * Opens the replica, recovers it if necessary, and starts its Raft group. A single-replica group is serving when this
    * resolves, unless a disk problem prevents it.
-   * @param failed the state of a replica that failed in this process, see {@link failedReplica}; else null.
+   * @param failed the result of {@link failedReplica} if this replica failed earlier in this process; else null.
    * Errors: LogError, StoreError, PARTITION_DAMAGED (also reported as a lost replica), STORAGE_ERROR; the broker
    * continues without the partition.
    */
@@ -148,7 +148,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     }
   }
 
-  /** See AppendPath.produce. */
+  /** Appends a producer's batch; see AppendPath.produce. */
   produce(batch: Buffer, options: ProduceOptions, done: ProduceCallback): void {
     this.#appendPath ??= new AppendPath(this.#parts, this.#listeners, this.#config)
     this.#appendPath.produce(batch, options, done)
@@ -162,7 +162,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     return awaitAcknowledged(this.#parts, this.#listeners, this.#appendPath?.leaderAcknowledgedEnd ?? 0)
   }
 
-  /** See RestorePath.restore. */
+  /** Writes batches from a backup; see RestorePath.restore. */
   restore(range: StoredRange): Promise<number> {
     return new RestorePath(this.#parts, this.#listeners).restore(range)
   }
@@ -185,23 +185,24 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     return new FollowerPath(this.#parts, this.#listeners, this.#readPath, leaderEpoch)
   }
 
-  /** See {@link readableFollowers}. */
+  /** The broker ids of the followers that a reader at `offset` may use; see {@link readableFollowers}. */
   readableFollowers(offset: number): number[] {
     return readableFollowers(this.#parts, offset)
   }
 
-  /** See RaftGroup.announceCommitsTo. */
+  /** Sends each new commit position to that broker's replica immediately; see RaftGroup.announceCommitsTo. */
   announceCommitsTo(brokerId: number): void {
     this.#group.announceCommitsTo(brokerId)
   }
 
-  /** See ReadPath.committedEnd. {@link onAdvance} reports changes. */
+  /** Exclusive end of the records that are committed and on this replica's disk. {@link onAdvance} reports changes. */
   get committedEnd(): Offset {
     return this.#readPath.committedEnd
   }
 
+  /** The last stable offset: like {@link committedEnd}, but stops at the first undecided transaction. */
   get decidedEnd(): Offset {
-    return this.#readPath.decidedEnd
+    return this.#readPath.lastStableOffset
   }
 
   /** The current offsets of the log, for a reader with this isolation level (default `committed`). */
@@ -254,7 +255,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
 
   /** See ReplicaFailures.failedReplica. */
   failedReplica(): FailedReplica | null {
-    return this.#failures.failedReplica()
+    return this.#failures.stateForReopen()
   }
 
   /** The members of the Raft group, as node ids; see raft-ids.ts. */
@@ -262,13 +263,13 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     return this.#group.members
   }
 
-  /** The state of every member, on the leader; empty on followers. Allocates. */
+  /** The state of every member, on the leader; empty on followers. Each call builds a new array. */
   replicaStates(): ReplicaState[] {
     return this.#errors.terminalError === null ? this.#group.replicaStates() : []
   }
 
   /**
-   * Starts the next membership change that is needed to reach these voters and learners, unless one is running.
+   * Starts the next membership change that is needed to reach these voters and learners, unless one is in progress.
    *
    * The leader's broker repeats the call, after every change and about once a second, until it returns 'done'.
    */
@@ -336,6 +337,11 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     this.#logSettings.update(config)
   }
 
+  /**
+   * Deletes expired segments.
+   * @param leaderStart returns the leader's log start offset.
+   * @param finishedEnd returns the offset below which all queue jobs are finished.
+   */
   async enforceRetention(
     leaderStart?: () => Promise<number>,
     finishedEnd: FinishedEndQuery = async () => 0,
@@ -394,7 +400,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     if (this.transactions.mayBeOpen) this.#context.transactionalReplicas?.add(this)
     this.#group.start()
     this.#deletion.onCommitted()
-    this.onMembers()
+    this.onMembershipChanged()
     while (
       this.#group.isSoleVoter &&
       !this.isServing &&
@@ -443,7 +449,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
    * Handles a change of role, leader or term. Batches that are pending during a leader change may or may not be
    * committed, so their producers get a retriable error.
    */
-  onLeadership(): void {
+  onLeadershipChanged(): void {
     this.inspection.onLeadership()
     this.#deletion.onCommitted()
     const { leaderId, leaderEpoch } = this.#group
@@ -454,7 +460,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     this.#notify()
   }
 
-  onMembers(): void {
+  onMembershipChanged(): void {
     if (this.members().voters.includes(this.#group.nodeId)) this.#failures.removeStaleDirectories()
     this.#notify()
   }

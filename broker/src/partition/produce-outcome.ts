@@ -9,7 +9,7 @@ export type Durability = 'memory' | 'replicated' | 'fsynced'
 
 export interface ProduceOptions {
   readonly acks: Acks
-  /** Timeout for the acknowledgement, ms > 0. */
+  /** Timeout for the acknowledgement; must be positive. */
   readonly timeoutMs: number
   /**
    * Whether Stratalog's own code encoded the records, so that they need not be parsed; see batch-check.ts. Default
@@ -17,7 +17,7 @@ export interface ProduceOptions {
    */
   readonly isEncoderTrusted?: boolean
   /**
-   * The source of the batch; default `client`. The other origins are exempt from the limits on timestamps and
+   * The source of the batch; default `client`. The two other origins are exempt from the limits on timestamps and
    * decompressed size.
    * - `queue`: jobs that the broker moves.
    * - `coordinator`: records of internal topics. They are never recompressed, because the caller reads the assigned

@@ -5,8 +5,11 @@
  * version int8 = 1 or 2 | endOffset int64 | producerCount int32 | producers
  * producer: producerId int64 | producerEpoch int16 | lastSeenMs int64 | batchCount int8 | batches
  * batch:    firstSequence int32 | lastSequence int32 | baseOffset int64 | lastOffset int64 | leaderEpoch int32 | logAppendTimeMs int64
- *           | in version 2: openFrom int64, -1 = no transaction is open after it, -2 = it is a marker
+ *           | openFrom int64 (only in version 2)
  * ```
+ * `openFrom` is the first offset of the transaction that is open after the batch; -1 if none is open; -2 if the batch
+ * is a transaction marker.
+ *
  * All big endian. Version 2 is written only if a producer uses transactions, because older releases cannot read it.
  */
 import { invariant } from '@stratalog/proto'
@@ -15,11 +18,11 @@ import { ProducerState, retriableBatches, type WrittenBatch } from './producer-s
 const PLAIN_VERSION = 1
 const TRANSACTIONS_VERSION = 2
 const HEADER_BYTES = 13
-const PRODUCER_BYTES = 19
+const PRODUCER_HEADER_BYTES = 19
 const BATCH_BYTES = 36
 const OPEN_FROM_BYTES = 8
 const NOT_OPEN = -1
-const MARKER = -2
+const TRANSACTION_MARKER = -2
 
 /** Encodes the state. Batches at or beyond `endOffset` are left out, because a crash may lose them. */
 export function encodeProducerSnapshot(state: ProducerState, endOffset: number): Buffer {
@@ -32,7 +35,9 @@ export function encodeProducerSnapshot(state: ProducerState, endOffset: number):
   const allBatches = producers.flatMap(({ batches }) => batches)
   const hasTransactions = allBatches.some(({ openFrom, isMarker }) => isMarker || openFrom !== null)
   const batchBytes = BATCH_BYTES + (hasTransactions ? OPEN_FROM_BYTES : 0)
-  const bytes = Buffer.allocUnsafe(HEADER_BYTES + producers.length * PRODUCER_BYTES + allBatches.length * batchBytes)
+  const bytes = Buffer.allocUnsafe(
+    HEADER_BYTES + producers.length * PRODUCER_HEADER_BYTES + allBatches.length * batchBytes,
+  )
   bytes.writeInt8(hasTransactions ? TRANSACTIONS_VERSION : PLAIN_VERSION, 0)
   writeInt64(bytes, 1, Math.min(endOffset, state.endOffset))
   let position = bytes.writeInt32BE(producers.length, 9)
@@ -44,13 +49,13 @@ export function encodeProducerSnapshot(state: ProducerState, endOffset: number):
     for (const batch of batches) {
       position = writeBatch(bytes, position, batch)
       if (hasTransactions)
-        position = writeInt64(bytes, position, batch.isMarker ? MARKER : (batch.openFrom ?? NOT_OPEN))
+        position = writeInt64(bytes, position, batch.isMarker ? TRANSACTION_MARKER : (batch.openFrom ?? NOT_OPEN))
     }
   }
   return bytes
 }
 
-/** Throws InvariantError for a version of a newer release. */
+/** Decodes a snapshot. Throws InvariantError if it has a format version from a newer release. */
 export function decodeProducerSnapshot(bytes: Buffer, producerCountMax: number): ProducerState {
   const hasTransactions = bytes[0] === TRANSACTIONS_VERSION
   const isKnown = hasTransactions || bytes[0] === PLAIN_VERSION
@@ -63,7 +68,7 @@ export function decodeProducerSnapshot(bytes: Buffer, producerCountMax: number):
     const producerEpoch = bytes.readInt16BE(position + 8)
     const lastSeenMs = readInt64(bytes, position + 10)
     const batchCount = bytes.readInt8(position + 18)
-    position += PRODUCER_BYTES
+    position += PRODUCER_HEADER_BYTES
     const batches: WrittenBatch[] = []
     for (let b = 0; b < batchCount; b++) {
       const openFrom = hasTransactions ? readInt64(bytes, position + BATCH_BYTES) : NOT_OPEN
@@ -95,7 +100,7 @@ function readBatch(bytes: Buffer, position: number, producerEpoch: number, openF
     leaderEpoch: bytes.readInt32BE(position + 24),
     logAppendTimeMs: readInt64(bytes, position + 28),
     openFrom: openFrom < 0 ? null : openFrom,
-    isMarker: openFrom === MARKER,
+    isMarker: openFrom === TRANSACTION_MARKER,
   }
 }
 

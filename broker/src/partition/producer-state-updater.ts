@@ -16,7 +16,7 @@ import { decodeProducerSnapshot, encodeProducerSnapshot } from './producer-snaps
 import { ProducerState } from './producer-state.ts'
 
 interface PendingTruncation {
-  /** The new start offset if the log is reset; else null. */
+  /** The new start offset if the whole log is discarded (a reset); null for an ordinary truncation. */
   readonly resetTo: number | null
 }
 
@@ -56,6 +56,7 @@ export class ProducerStateUpdater implements DerivedState {
     else if (end > this.state.endOffset) this.#update(readBatchHeader(data, 0))
   }
 
+  /** Called when Raft reports a truncation, which the log carries out later; see {@link onTruncationDone}. */
   onTruncated(endOffset: number): void {
     this.#truncations.push({ resetTo: null })
     this.state.isBeingRebuilt = true

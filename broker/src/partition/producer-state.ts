@@ -1,13 +1,13 @@
 /**
  * Tracks a partition's idempotent producers in order to detect duplicate batches.
  *
- * Pure: replaying the headers of the log's batches gives the same state. For each producer id, the state holds the
- * epoch and the last five batches, because producers have at most five in flight. Transaction markers are stored among
- * these as batches without records. A marker with a higher epoch fences late writes. Batches that are not durable yet
- * are kept in addition to those five, so that the state is exact after any possible truncation.
+ * The state is derived from the log: replaying the batch headers rebuilds it. For each producer id, it holds the epoch
+ * and the last five batches, because producers have at most five in flight. Transaction markers are stored among these
+ * as batches without records. A marker with a higher epoch fences late writes. Batches that are not durable yet are
+ * kept in addition to those five, so that the state is exact after any possible truncation.
  *
  * Invariant: a producer's batches ascend in offset and, within an epoch, are consecutive in sequence.
- * Invariant: at most {@link BATCH_COUNT_MAX} durable batches of a producer are kept once another one arrives.
+ * Invariant: after a producer's batch is added, at most {@link BATCH_COUNT_MAX} of its durable batches are kept.
  * Invariant: `endOffset` only grows, except in {@link ProducerState.truncateTo} and {@link ProducerState.resetTo}.
  * Source: Kafka ProducerStateManager, ProducerAppendInfo, ProducerStateEntry.
  */
@@ -205,7 +205,7 @@ export class ProducerState {
   /** The first offset of the producer's open transaction, and its current epoch; null for an unknown producer. */
   statusOf(producerId: number): { readonly openFrom: number | null; readonly producerEpoch: number } | null {
     const entry = this.#producers.get(producerId)
-    return entry === undefined ? null : { openFrom: openFromOf(entry), producerEpoch: entry.producerEpoch }
+    return entry === undefined ? null : { openFrom: openTransactionStartOf(entry), producerEpoch: entry.producerEpoch }
   }
 
   /** Advances the end offset past a batch that has no producer id. */
@@ -257,7 +257,7 @@ export class ProducerState {
     for (const entry of this.#producers.values()) {
       // Entries are in LRU order.
       if (entry.lastSeenMs >= beforeMs) break
-      if (openFromOf(entry) !== null) continue
+      if (openTransactionStartOf(entry) !== null) continue
       this.#producers.delete(entry.producerId)
       count++
     }
@@ -272,7 +272,9 @@ export class ProducerState {
 
   /** For tests and simulation: O(n). */
   checkInvariants(): void {
-    const evictableCount = [...this.#producers.values()].filter((entry) => openFromOf(entry) === null).length
+    const evictableCount = [...this.#producers.values()].filter(
+      (entry) => openTransactionStartOf(entry) === null,
+    ).length
     invariant(this.#producers.size <= this.producerCountMax || evictableCount === 0, 'too many producers')
     invariant(NO_PRODUCERS.size === 0, 'a producer is shared by all partitions')
     for (const { batches } of this.#producers.values()) {
@@ -307,7 +309,7 @@ export class ProducerState {
     }
     const last = entry.batches.at(-1)!
     const isConsecutive = written.firstSequence === addSequence(last.lastSequence, 1)
-    // A sequence gap means that the producer was evicted and compaction then merged its intermediate batches away.
+    // A sequence gap means that the producer was evicted, and compaction then removed the batches in between.
     if (last.producerEpoch === producerEpoch && !isConsecutive) entry.batches.length = 0
     entry.producerEpoch = producerEpoch
     entry.batches.push(written)
@@ -327,14 +329,14 @@ export class ProducerState {
     this.#producers.set(entry.producerId, entry)
     if (this.#producers.size <= this.producerCountMax) return
     for (const oldest of this.#producers.values()) {
-      if (openFromOf(oldest) !== null) continue
+      if (openTransactionStartOf(oldest) !== null) continue
       this.#producers.delete(oldest.producerId)
       return
     }
   }
 }
 
-function openFromOf({ batches }: ProducerEntry): number | null {
+function openTransactionStartOf({ batches }: ProducerEntry): number | null {
   return batches.at(-1)!.openFrom
 }
 

@@ -1,4 +1,4 @@
-/** Waits on the leader until one of its proposals is committed or has taken effect. */
+/** Lets a partition's leader wait until one of its Raft proposals is committed or has taken effect. */
 import { StratalogError } from '@stratalog/proto'
 import type { Listeners } from '../runtime/listeners.ts'
 import type { ReplicaParts } from './partition-types.ts'
@@ -14,8 +14,8 @@ export interface ProposalWait {
 /**
  * Resolves once `isDone` returns true, which is checked after every change of the replica.
  * @param changes the replica's change notifications.
- * Errors: any from ServingErrors; LEADER_NOT_AVAILABLE and `timeoutError`, after which the proposal may still be
- * committed.
+ * Errors: any error for which the replica stops serving (see ServingErrors); LEADER_NOT_AVAILABLE; `timeoutError`.
+ * After the last two, the proposal may still be committed.
  */
 export function awaitProposal(
   { group, errors, context, topic, partition }: ReplicaParts,
@@ -23,20 +23,20 @@ export function awaitProposal(
   { leaderEpoch, isDone, timeoutMs, timeoutError }: ProposalWait,
 ): Promise<void> {
   return new Promise((resolve, reject) => {
-    const end = (error: StratalogError | null): void => {
+    const finish = (error: StratalogError | null): void => {
       stopListening()
-      cancel()
+      cancelTimeout()
       if (error === null) resolve()
       else reject(error)
     }
     const check = (): void => {
       const servingError = errors.current()
-      if (servingError !== null) end(servingError)
+      if (servingError !== null) finish(servingError)
       else if (group.leaderEpoch !== leaderEpoch) {
-        end(new StratalogError('LEADER_NOT_AVAILABLE', undefined, { topic, partition }))
-      } else if (isDone()) end(null)
+        finish(new StratalogError('LEADER_NOT_AVAILABLE', undefined, { topic, partition }))
+      } else if (isDone()) finish(null)
     }
-    const cancel = context.ticks.clock.schedule(timeoutMs, () => end(timeoutError()))
+    const cancelTimeout = context.ticks.clock.schedule(timeoutMs, () => finish(timeoutError()))
     const stopListening = changes.add(check)
     check()
   })

@@ -1,5 +1,5 @@
 /**
- * Reads a partition for clients: whole committed data batches, offsets by timestamp, and split points.
+ * Reads a partition for clients: whole committed data batches, offsets by timestamp, and offset ranges of a given size.
  *
  * Control batches are skipped, as are aborted batches unless the reader requests all records; `nextOffset` points past
  * them. Records from the start of an undecided transaction onwards are withheld. If records were deleted up to the
@@ -39,8 +39,8 @@ export class ReadPath {
     return toOffset(Math.max(log.logStartOffset, Math.min(group.highWatermark, log.flushedEndOffset)))
   }
 
-  /** Like {@link committedEnd}, but stops at the first undecided transaction. */
-  get decidedEnd(): Offset {
+  /** The last stable offset: like {@link committedEnd}, but stops at the first undecided transaction. */
+  get lastStableOffset(): Offset {
     return this.#parts.log.transactions.lastStableOffset(this.committedEnd)
   }
 
@@ -58,7 +58,7 @@ export class ReadPath {
 
   /**
    * Reads committed data batches, starting with the one that contains `offset`: at most `maxBytes`, but at least one
-   * batch if there is any. Works only while the replica serves clients.
+   * batch if there is any. Works only on a leader that is serving clients.
    */
   async read(offset: number, maxBytes: number, options?: PartitionReadOptions): Promise<PartitionRead> {
     this.#assertReadable()
@@ -71,7 +71,7 @@ export class ReadPath {
     return this.#read(offset, toOffset(this.bounds().highWatermark), maxBytes, options)
   }
 
-  /** As {@link read}, on leader and followers alike: up to {@link committedEnd}. */
+  /** Like {@link read}, but works on followers too, and reads only up to {@link committedEnd}. */
   async readCommitted(offset: number, maxBytes: number, options?: PartitionReadOptions): Promise<PartitionRead> {
     if (this.#parts.errors.terminalError !== null) throw this.#parts.errors.terminalError
     return this.#read(offset, toOffset(this.bounds(this.committedEnd).highWatermark), maxBytes, options)
@@ -172,7 +172,7 @@ export class ReadPath {
 }
 
 export class PartitionRead {
-  /** Whole data batches in order, one or more per chunk; empty if nothing more is committed. Must not be changed. */
+  /** Whole data batches in order, one or more per chunk; empty if nothing more is committed. Must not be modified. */
   readonly chunks: readonly Buffer[]
   readonly sizeBytes: number
   /** The offset to continue from, after the returned batches and any hidden ones that follow. */
@@ -232,17 +232,17 @@ export async function readData(
 export function withoutDeleted(read: PartitionRead, readableFrom: Offset): PartitionRead {
   const first = read.chunks[0]!
   if (baseOffsetOf(first, 0) >= readableFrom) return read
-  const trimmedBatch = remainderOf(first, readableFrom)
+  const trimmedBatch = trimFirstBatch(first, readableFrom)
   if (trimmedBatch === null) return read
-  const others = [first.subarray(sizeOf(first, 0)), ...read.chunks.slice(1)].filter(({ length }) => length > 0)
-  return new PartitionRead([trimmedBatch, ...others], read.nextOffset)
+  const remainingChunks = [first.subarray(sizeOf(first, 0)), ...read.chunks.slice(1)].filter(({ length }) => length > 0)
+  return new PartitionRead([trimmedBatch, ...remainingChunks], read.nextOffset)
 }
 
 /**
  * The first batch without its deleted records. Null if it has no deleted records or cannot be decoded; it is then
  * served unchanged.
  */
-function remainderOf(chunk: Buffer, readableFrom: Offset): Buffer | null {
+function trimFirstBatch(chunk: Buffer, readableFrom: Offset): Buffer | null {
   try {
     return filterBatch(chunk, 0, ({ offset }) => offset >= readableFrom)
   } catch (error) {

@@ -15,7 +15,7 @@ const GROWTH_BYTES_MAX = 256 * 1024 * 1024
 
 /**
  * Limits on concurrent recompressions, by whether the producer's batch is compressed. A compressed batch may expand to
- * 256 MiB, so only one is processed at a time. Together the two limits leave one thread of the pool free for disk I/O.
+ * 256 MiB, so only one is processed at a time. The limits add up to 3, which leaves one libuv thread for disk I/O.
  */
 const CONCURRENCY_LIMITS = { compressed: new Semaphore(1), uncompressed: new Semaphore(2) }
 
@@ -41,7 +41,8 @@ export class RecompressedBatch {
   }
 }
 
-export interface Recompression {
+/** A batch to recompress. */
+export interface RecompressionTask {
   readonly batch: Buffer
   readonly header: BatchHeader
   readonly rule: CompressionRule
@@ -55,7 +56,7 @@ export interface Recompression {
  * Converts a batch to the topic's codec. Resolves with the original header if an optional conversion is not possible.
  * Errors are returned, not thrown: any from `readRecords`, MESSAGE_TOO_LARGE, OVERLOADED, UNSUPPORTED_COMPRESSION_TYPE.
  */
-export function recompress(task: Recompression): Promise<RecompressedBatch | BatchHeader | StratalogError> {
+export function recompress(task: RecompressionTask): Promise<RecompressedBatch | BatchHeader | StratalogError> {
   return CONCURRENCY_LIMITS[task.header.codec === 'none' ? 'uncompressed' : 'compressed'].run(async () => {
     const records = await task.readRecords()
     if (isStratalogError(records)) return records
@@ -64,7 +65,7 @@ export function recompress(task: Recompression): Promise<RecompressedBatch | Bat
   })
 }
 
-async function rebuild(task: Recompression, records: Buffer): Promise<RecompressedBatch | StratalogError> {
+async function rebuild(task: RecompressionTask, records: Buffer): Promise<RecompressedBatch | StratalogError> {
   const { batch, rule, maxBatchBytes } = task
   const { topic, partition } = task.target
   try {

@@ -11,7 +11,7 @@
 import { StratalogError } from '@stratalog/proto'
 import { encodeRecordsDeleted, isControl, isTransactional, NO_TIMESTAMP } from '@stratalog/proto/records'
 import type { Entry } from 'raft-ts'
-import { type DeletionRequest, deletionIn } from '../log/deletion-requests.ts'
+import { type DeletionRequest, decodeDeletionRequest } from '../log/deletion-requests.ts'
 import { LogClosedError } from '../log/log-errors.ts'
 import type { Listeners } from '../runtime/listeners.ts'
 import { outOfRange, proposalError, publicError } from './partition-errors.ts'
@@ -19,7 +19,7 @@ import type { ReplicaParts } from './partition-types.ts'
 import { awaitProposal } from './proposal-wait.ts'
 import type { ReadPath } from './read-path.ts'
 
-/** Longest wait for the commit of a request. */
+/** How long to wait for a deletion request to be committed. */
 const TIMEOUT_MS = 10_000
 
 export interface DeletionOutcome {
@@ -57,7 +57,7 @@ export class RecordDeletion {
 
   onAppended({ kind, data }: Entry<Buffer>): void {
     if (kind !== 'data' || data === null || !isControl(data, 0) || isTransactional(data, 0)) return
-    const request = deletionIn(data, 0)
+    const request = decodeDeletionRequest(data, 0)
     if (request !== null) this.#uncommitted.push(request)
   }
 
@@ -68,11 +68,12 @@ export class RecordDeletion {
 
   /**
    * Deletes records below `beforeOffset`, on the leader. Resolves when the deletion is committed and in effect here.
-   * @param beforeOffset first offset to keep, at most the visible end; null for the visible end. An offset that is
-   * already deleted is not an error.
+   * @param beforeOffset first offset to keep, at most the visible end (the end of the committed data records); null
+   * for the visible end. An offset that is already deleted is not an error.
    * @param validateOnly whether to validate the request without deleting anything.
-   * Errors: OFFSET_OUT_OF_RANGE beyond the visible end; any from ServingErrors; OVERLOADED; DISK_FULL;
-   * REQUEST_TIMED_OUT. After a timeout or a leader change the deletion may still happen; retrying is safe.
+   * Errors: OFFSET_OUT_OF_RANGE beyond the visible end; OVERLOADED; DISK_FULL; REQUEST_TIMED_OUT; if this replica is
+   * not serving, the error from ServingErrors. After a timeout or a leader change the deletion may still happen;
+   * retrying is safe.
    */
   async delete(beforeOffset: number | null, validateOnly: boolean): Promise<DeletionOutcome> {
     const { log } = this.#parts
@@ -156,7 +157,7 @@ export class RecordDeletion {
     const proposed = group.propose(batch, 1)
     if (proposed.kind !== 'accepted') throw proposalError(proposed, this.#parts)
     producers.advanceTo(proposed.end)
-    group.drainIfLarge()
+    group.persistIfLarge()
     return proposed.term
   }
 

@@ -10,8 +10,9 @@
  *
  * A replica has no directory until its first write.
  *
- * A replica of an older generation may have cast votes and acknowledged entries that the Raft group no longer relies
- * on, so it must not be reopened. Its directory is renamed and kept until the new replica is a voter.
+ * A replica that has lost data is replaced by one with the next generation number. A replica of an older generation
+ * may have cast votes and acknowledged entries that the Raft group no longer relies on, so it must not be reopened. Its
+ * directory is renamed and kept until the new replica is a voter.
  */
 import { basename, dirname, join, sep } from 'node:path'
 import { StratalogError, topicPartitionKey } from '@stratalog/proto'
@@ -119,7 +120,8 @@ export function isUnwritten(row: GroupStateRow | null): boolean {
 }
 
 /**
- * Ensures that the directory holds the generation to open. An older one is renamed, and its stored Raft state deleted.
+ * Ensures that the directory belongs to the generation in `spec`. The directory of an older generation is renamed, and
+ * that generation's stored Raft state is deleted.
  *
  * Safe to repeat after a crash. Fails as {@link claimDirectory} does, or with STORAGE_ERROR if a newer generation has
  * run here.
@@ -143,6 +145,7 @@ export async function claimReplica(spec: PartitionSpec, context: PartitionContex
     if (stored !== null) await groupStates.put(key, null)
   }
   const row = groupStates.get(key)
+  // The feature `late-folders` lets a partition's directory be created with its first record.
   const mayLackDirectory = isUnwritten(row) && context.features.allows('late-folders')
   if (mayLackDirectory && !(spec.hasDirectory ?? (await fileSystem.exists(directory)))) return false
   // If the first write was a snapshot, the broker may have crashed after storing the snapshot's position and before
@@ -153,7 +156,7 @@ export async function claimReplica(spec: PartitionSpec, context: PartitionContex
 
 /**
  * Removes the directories of abandoned replicas.
- * @param names the candidates; null = list the parent directory.
+ * @param names the directory names to consider; null = list the parent directory.
  */
 export async function removeStaleReplicas(
   fileSystem: FileSystem,
@@ -188,8 +191,8 @@ async function renameAsStale(
   if (foundTopicId !== null && foundTopicId !== topicId) return
   const stalePath = `${directory}.stale-g${oldGeneration ?? generation - 1}`
   if (await fileSystem.exists(stalePath)) {
-    // An interrupted start already renamed the old directory, so this one belongs to the new replica and is still
-    // empty.
+    // An interrupted start already renamed the old directory, so `directory` belongs to the new replica and is
+    // still empty.
     if (oldGeneration === null) return
     await fileSystem.removeDirectory(stalePath)
   }

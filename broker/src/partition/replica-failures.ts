@@ -2,7 +2,7 @@
  * Handles the failure of a replica: stops it, and reports it to the cluster if it has lost acknowledged records.
  *
  * A replica that failed without losing such records (STORAGE_ERROR) may be reopened. One that lost them
- * (PARTITION_DAMAGED) is reported once and rebuilt as the next generation.
+ * (PARTITION_DAMAGED) is reported once and rebuilt as a new replica with the next *generation* number.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { NodeId } from 'raft-ts'
@@ -20,13 +20,13 @@ export interface FailureListener {
   onStoppedServing(error: StratalogError): void
 }
 
-const NONE: readonly NodeId[] = []
+const NO_NODES: readonly NodeId[] = []
 
 export class ReplicaFailures {
   readonly #spec: PartitionSpec
   readonly #parts: ReplicaParts
   readonly #listener: FailureListener
-  #reportedNodes: readonly NodeId[] = NONE
+  #reportedLostNodes: readonly NodeId[] = NO_NODES
   #mayHaveStaleDirectories: boolean
 
   constructor(spec: PartitionSpec, parts: ReplicaParts, listener: FailureListener) {
@@ -37,7 +37,7 @@ export class ReplicaFailures {
   }
 
   /** The state needed to reopen the replica after a failure of the disk or the store; null in all other cases. */
-  failedReplica(): FailedReplica | null {
+  stateForReopen(): FailedReplica | null {
     const { errors, log } = this.#parts
     if (errors.terminalError?.code !== 'STORAGE_ERROR') return null
     return { generation: this.#spec.generation, flushedEnd: log.flushedEndOffset }
@@ -101,8 +101,8 @@ export class ReplicaFailures {
   }
 
   #report(node: NodeId, error: StratalogError): void {
-    if (this.#reportedNodes.includes(node)) return
-    this.#reportedNodes = [...this.#reportedNodes, node]
+    if (this.#reportedLostNodes.includes(node)) return
+    this.#reportedLostNodes = [...this.#reportedLostNodes, node]
     reportLost(this.#spec, this.#parts.context, node, error)
   }
 }

@@ -11,35 +11,37 @@ import { type FinishedEndQuery, removableEnd } from './unfinished-jobs.ts'
 /**
  * Deletes old segments. Never rejects: errors are logged.
  * @returns whether the log start moved.
- * @param leaderStart returns the leader's log start, see retention.ts; 0 if unknown, and on the leader itself.
- * @param finishedEnd returns the offset below which all queue jobs are finished; later jobs are kept. Null if
+ * @param queryLeaderStart returns the leader's log start, see retention.ts; 0 if unknown, and on the leader itself.
+ * @param queryFinishedEnd returns the offset below which all queue jobs are finished; later jobs are kept. Null if
  * unfinished jobs expire like other records.
  */
 export async function enforceRetention(
   { topic, partition, log, group, producers, context }: ReplicaParts,
-  leaderStart: () => Promise<number> = async () => 0,
-  finishedEnd: FinishedEndQuery | null = null,
+  queryLeaderStart: () => Promise<number> = async () => 0,
+  queryFinishedEnd: FinishedEndQuery | null = null,
 ): Promise<boolean> {
   const { ticks, limits, logger } = context
   const { highWatermark } = group
   const nowMs = ticks.clock.nowMs()
   producers.expire(nowMs - limits.producerIdExpirationMs)
-  const before = log.readableFrom
+  const previousStart = log.readableFrom
   try {
-    const start = log.dependsOnLeader(nowMs, highWatermark) ? await leaderStart() : 0
-    const expiredEnd = (): Offset => log.expiredEnd(nowMs, highWatermark, start) ?? log.logStartOffset
-    const keptFrom = finishedEnd === null ? highWatermark : await removableEnd(log, expiredEnd(), finishedEnd)
-    await log.enforceRetention(nowMs, highWatermark, start, keptFrom)
+    const leaderStartOffset = log.retentionDependsOnLeader(nowMs, highWatermark) ? await queryLeaderStart() : 0
+    const expiredEnd = (): Offset =>
+      log.startAfterRetention(nowMs, highWatermark, leaderStartOffset) ?? log.logStartOffset
+    const keptFrom = queryFinishedEnd === null ? highWatermark : await removableEnd(log, expiredEnd(), queryFinishedEnd)
+    await log.enforceRetention(nowMs, highWatermark, leaderStartOffset, keptFrom)
   } catch (error) {
     // The log was closed during the request to the leader.
     if (error instanceof LogClosedError) return false
     logger.error({ topic, partition, err: error }, 'retention failed')
   }
-  return log.readableFrom !== before
+  return log.readableFrom !== previousStart
 }
 
 /**
- * See PartitionLog.scrub, which reports corruption itself. A disk error is logged and ends the scrub; it is not thrown.
+ * Runs one step of a scrub, which checks the stored segments for corruption. PartitionLog.scrub reports corruption
+ * itself. A disk error is logged and ends the scrub; it is not thrown.
  */
 export async function scrubReplica(
   { topic, partition, log, context }: ReplicaParts,

@@ -6,9 +6,9 @@
  *  batches         [ . . . ]      [ . . ]                   as they were stored
  *  log             [ . . . ][empty][ . . ][ empty ]         gaps are filled with empty batches, as after compaction
  * ```
- * Producer ids are removed, because the source cluster assigned them. A producer of this cluster may have the same id,
- * and its batches could be mistaken for duplicates. A backup contains no aborted or undecided records, so transactional
- * batches become ordinary ones. All other fields and the records are unchanged.
+ * Producer ids are removed, because the source cluster assigned them. Otherwise, the batches of a producer that has the
+ * same id in this cluster could be mistaken for duplicates. A backup contains no aborted or undecided records, so
+ * transactional batches become ordinary ones. All other fields and the records are unchanged.
  */
 import { type Offset, StratalogError } from '@stratalog/proto'
 import {
@@ -26,7 +26,7 @@ import type { ReplicaParts } from './partition-types.ts'
 import { awaitProposal } from './proposal-wait.ts'
 
 /** Longest wait for the commit. */
-const TIMEOUT_MS = 20_000
+const COMMIT_TIMEOUT_MS = 20_000
 
 export interface StoredRange {
   readonly startOffset: number
@@ -51,8 +51,8 @@ export class RestorePath {
   }
 
   /**
-   * Resolves with the end of the range once it is committed. If the limit on uncommitted bytes is reached, resolves
-   * with an earlier offset, from which the next call continues.
+   * Appends the range, and resolves with its end offset once it is committed. If the limit on uncommitted bytes is
+   * reached, resolves with an earlier offset, from which the next call continues.
    *
    * Errors: OFFSET_OUT_OF_RANGE if the log does not end at the start of the range (metadata `logEndOffset`);
    * CORRUPT_MESSAGE, INVALID_RECORD; any from ServingErrors; DISK_FULL, OVERLOADED. After REQUEST_TIMED_OUT or
@@ -61,8 +61,8 @@ export class RestorePath {
   async restore(range: StoredRange): Promise<number> {
     const { errors, group, log } = this.#parts
     const batchesToAppend = [...batchesCovering(range, this.#parts)]
-    const unavailable = errors.current()
-    if (unavailable !== null) throw unavailable
+    const unavailableError = errors.current()
+    if (unavailableError !== null) throw unavailableError
     if (group.endOffset !== range.startOffset) throw this.#endOffsetMismatch(range.startOffset, group.endOffset)
     if (log.state.kind === 'disk-full' || !hasDiskSpace(this.#parts)) {
       throw this.#error(
@@ -72,17 +72,18 @@ export class RestorePath {
     }
     const endOffset = this.#propose(batchesToAppend)
     const { leaderEpoch } = group
-    group.drainIfLarge()
+    group.persistIfLarge()
     await awaitProposal(this.#parts, this.#changes, {
       leaderEpoch,
       isDone: () => group.highWatermark >= endOffset,
-      timeoutMs: TIMEOUT_MS,
-      timeoutError: () => this.#error('REQUEST_TIMED_OUT', `the batches were not committed within ${TIMEOUT_MS} ms`),
+      timeoutMs: COMMIT_TIMEOUT_MS,
+      timeoutError: () =>
+        this.#error('REQUEST_TIMED_OUT', `the batches were not committed within ${COMMIT_TIMEOUT_MS} ms`),
     })
     return endOffset
   }
 
-  /** @returns the end offset of the accepted batches. */
+  /** Proposes the batches to Raft until it is overloaded. Returns the end offset of the accepted batches. */
   #propose(batchesToAppend: readonly BatchToAppend[]): Offset {
     const { group, producers, context } = this.#parts
     for (const [index, { batch, offsetCount }] of batchesToAppend.entries()) {
@@ -110,7 +111,10 @@ export class RestorePath {
   }
 }
 
-/** Batches that cover the whole range. Errors: CORRUPT_MESSAGE, INVALID_RECORD, INVALID_REQUEST. */
+/**
+ * Validates and yields the range's batches, with empty batches in the gaps so that every offset is covered.
+ * Errors: CORRUPT_MESSAGE, INVALID_RECORD, INVALID_REQUEST.
+ */
 export function* batchesCovering(range: StoredRange, target: PartitionName): Generator<BatchToAppend, void, undefined> {
   const { batches, endOffset } = range
   let nextOffset = range.startOffset

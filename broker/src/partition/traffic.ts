@@ -2,7 +2,7 @@
  * Counts client reads and writes, per partition and per broker, since the replica was opened.
  *
  * The counters only increase; callers derive rates from earlier values. Replication and the broker's own reads are not
- * counted. A batch counts when its leader appends it, even if its producer must resend it after an election.
+ * counted. A batch is counted when the leader appends it, even if its producer must resend it after an election.
  */
 import { Histogram } from '../runtime/histogram.ts'
 

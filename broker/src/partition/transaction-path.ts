@@ -1,8 +1,8 @@
 /**
  * Ends transactions in this partition, on the leader, by appending the marker that their coordinator has decided on.
  *
- * A marker identifies the transaction by its epoch and carries the producer's next epoch. A late or duplicate marker
- * therefore cannot end a later transaction. After the marker, further writes to the ended transaction are rejected.
+ * A marker identifies the transaction by its producer epoch, and carries the producer's next epoch. A late or duplicate
+ * marker therefore cannot end a later transaction. After the marker, writes to the ended transaction are rejected.
  */
 import { StratalogError } from '@stratalog/proto'
 import { encodeTransactionMarker, isTransactional } from '@stratalog/proto/records'
@@ -24,8 +24,8 @@ export interface TransactionEnd {
   readonly coordinatorEpoch: number
 }
 
-/** Timeout for the commit of a marker, after which the coordinator resends it. */
-const TIMEOUT_MS = 10_000
+/** Time limit for replicating a marker to a majority. After a timeout, the coordinator resends the marker. */
+const MARKER_TIMEOUT_MS = 10_000
 
 export function isTransactionalEntry({ data }: Entry<Buffer>): boolean {
   return data !== null && isTransactional(data, 0)
@@ -33,11 +33,11 @@ export function isTransactionalEntry({ data }: Entry<Buffer>): boolean {
 
 export class TransactionPath {
   readonly #parts: ReplicaParts
-  readonly #changes: Listeners
+  readonly #advanceListeners: Listeners
 
   constructor(parts: ReplicaParts, changes: Listeners) {
     this.#parts = parts
-    this.#changes = changes
+    this.#advanceListeners = changes
   }
 
   /** The transactions without a marker in this replica's log, oldest first. */
@@ -46,8 +46,8 @@ export class TransactionPath {
   }
 
   /**
-   * Whether a transaction may be open. Also true while a truncation or an append is waiting for the disk, because that
-   * could open one.
+   * Whether a transaction may be open. Also true while a truncation or an append is waiting for the disk, because
+   * either could leave a transaction open.
    */
   get mayBeOpen(): boolean {
     const { log, group } = this.#parts
@@ -70,10 +70,10 @@ export class TransactionPath {
     const hasNextEpoch = status !== null && status.producerEpoch >= request.nextEpoch
     if (isOpen || !hasNextEpoch) this.#propose(request, isOpen ? status : null)
     const { endOffset } = group
-    await awaitProposal(this.#parts, this.#changes, {
+    await awaitProposal(this.#parts, this.#advanceListeners, {
       leaderEpoch,
       isDone: () => group.highWatermark >= endOffset,
-      timeoutMs: TIMEOUT_MS,
+      timeoutMs: MARKER_TIMEOUT_MS,
       timeoutError: () => this.#timeoutError(),
     })
   }
@@ -98,12 +98,12 @@ export class TransactionPath {
     if (proposed.kind !== 'accepted') throw proposalError(proposed, this.#parts)
     const { base: baseOffset, term: leaderEpoch } = proposed
     producers.endTransaction({ producerId, producerEpoch: nextEpoch }, { baseOffset, leaderEpoch }, nowMs)
-    group.drainIfLarge()
+    group.persistIfLarge()
   }
 
   #timeoutError(): StratalogError {
     const { topic, partition } = this.#parts
-    const text = `the transaction marker was not committed within ${TIMEOUT_MS} ms`
+    const text = `the transaction marker was not committed within ${MARKER_TIMEOUT_MS} ms`
     return new StratalogError('REQUEST_TIMED_OUT', text, { topic, partition })
   }
 }

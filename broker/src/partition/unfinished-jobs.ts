@@ -12,11 +12,12 @@ export type FinishedEndQuery = (wantedEnd: number) => Promise<number>
 export async function removableEnd(
   log: Pick<PartitionLog, 'visibleEnd' | 'readableFrom'>,
   wantedEnd: Offset,
-  finishedEnd: FinishedEndQuery,
+  queryFinishedEnd: FinishedEndQuery,
 ): Promise<number> {
-  // Consumer groups do not advance over trailing control batches, and need not advance over deleted records.
+  // Only offsets that can hold a job matter. Trailing control batches are excluded, because groups never advance past
+  // them. If all jobs below `wantedEnd` are already deleted, there is nothing to wait for.
   const jobsEnd = log.visibleEnd(wantedEnd)
   if (jobsEnd <= log.readableFrom) return wantedEnd
-  const finished = await finishedEnd(jobsEnd)
+  const finished = await queryFinishedEnd(jobsEnd)
   return finished >= jobsEnd ? wantedEnd : Math.max(finished, log.readableFrom)
 }

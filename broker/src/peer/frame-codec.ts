@@ -46,6 +46,7 @@ export type PeerFrame =
   | { readonly kind: 'refusal'; readonly reason: string; readonly code: string }
   | { readonly kind: 'raft'; readonly messages: readonly Message<Buffer>[] }
   | { readonly kind: 'request'; readonly id: number; readonly request: string; readonly body: Buffer }
+  /** The successful response to the request with this `id`. */
   | { readonly kind: 'answer'; readonly id: number; readonly body: Buffer }
   | { readonly kind: 'error'; readonly id: number; readonly error: StratalogError }
   | { readonly kind: 'announcement'; readonly announcement: string; readonly body: Buffer }
@@ -101,7 +102,7 @@ export function decodeFrame(header: Buffer, payload: Buffer): DecodedFrame {
  *
  * @param payload the frame's payload, in memory that nothing else uses.
  */
-export function adoptAppends(frame: PeerFrame, payload: Buffer): void {
+export function startRefCounting(frame: PeerFrame, payload: Buffer): void {
   if (frame.kind !== 'raft' || frame.messages.some(({ type }) => type !== 'append')) return
   adoptMemory(payload, payload.length)
 }
@@ -207,6 +208,7 @@ function helloOf(fields: stratalog.v1.PeerHello.$Properties): Hello {
   if (agreedVersion(PROTOCOL_VERSIONS, versions) !== null) {
     assertWellFormed(Number.isSafeInteger(registeredAt) && registeredAt >= 0, () => `registered at ${registeredAt}`)
     assertWellFormed(brokerId <= BROKER_ID_MAX, () => `broker id ${brokerId}`)
+    // `runs` has an id for each recent start of the broker, including the current one (see PeerIdentity).
     assertWellFormed(runs.length > 0, () => 'no runs')
     assertWellFormed((fields.port ?? 0) <= 0xffff, () => `port ${fields.port}`)
   }

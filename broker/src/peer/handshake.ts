@@ -21,8 +21,9 @@ export interface HelloExpectation {
 }
 
 /**
- * Text in the rejection of a peer with a different founding id. It is part of the protocol: a different cluster id
- * gives the same error code, so only this text distinguishes the two cases.
+ * Text in the rejection of a peer with a different founding id (the random id chosen when a cluster is bootstrapped).
+ * The text is part of the protocol, because a different cluster id gives the same error code, and only this text
+ * distinguishes the two cases.
  */
 const FOUNDED_TWICE = 'was founded twice'
 
@@ -62,8 +63,8 @@ export function rejectionOf(hello: Hello, expected: HelloExpectation): Rejection
 }
 
 /**
- * Rejects a peer with another cluster id or founding id (the random id chosen when a cluster is bootstrapped). Returns
- * null for any other peer. A broker may learn its own ids after the handshake, so open connections are checked too.
+ * Returns a rejection if the peer has another cluster id or founding id, and otherwise null. A broker may learn its own
+ * ids after the handshake, so open connections are checked too.
  */
 export function clusterRejection(peer: PeerIdentity, local: PeerIdentity): Rejection | null {
   if (peer.clusterId !== null && local.clusterId !== null && peer.clusterId !== local.clusterId) {
@@ -74,7 +75,7 @@ export function clusterRejection(peer: PeerIdentity, local: PeerIdentity): Rejec
 }
 
 /**
- * Rejects a peer whose certificate is revoked. Checked for open connections too.
+ * Returns a rejection if the peer's certificate is revoked, and otherwise null. Open connections are checked too.
  * @param certificate null without TLS.
  */
 export function revocationRejection(certificate: PeerCertificate | null): Rejection | null {
@@ -91,7 +92,7 @@ function foundingRejection(peer: PeerIdentity, local: PeerIdentity): Rejection |
 }
 
 /** Whether a rejection was caused by different founding ids. Either side may have issued it. */
-export function isFoundingRejection({ code, reason }: Rejection): boolean {
+export function isFoundingIdMismatch({ code, reason }: Rejection): boolean {
   return code === 'INCONSISTENT_CLUSTER_ID' && reason.includes(FOUNDED_TWICE)
 }
 
@@ -126,8 +127,8 @@ export function rejectionOfDialled(
 
 /**
  * Converts this broker's rejection of a dialled peer into the reason for closing the connection. On an outgoing
- * connection, BROKER_DECOMMISSIONED means that this broker was decommissioned. If the peer was decommissioned, the code
- * therefore becomes BROKER_NOT_AVAILABLE.
+ * connection, BROKER_DECOMMISSIONED would be taken to mean that this broker was decommissioned, not the peer. That code
+ * is therefore replaced by BROKER_NOT_AVAILABLE.
  */
 export function asLocalRejection(rejection: Rejection): Rejection {
   return rejection.code === 'BROKER_DECOMMISSIONED' ? unavailable(rejection.reason) : rejection

@@ -1,12 +1,14 @@
 /**
- * Encodes Raft messages as fields in the header of a frame, and their batches and snapshots as its payload.
+ * Encodes and decodes the Raft messages in a frame between brokers. The messages' fields go into the frame's header,
+ * and their batches and snapshots go into its payload.
  *
  * ```
  *  header   [ append A: 300 bytes ][ heartbeat B ][ append C: 4,000 bytes ] ...
  *  payload  [ A's batches ........ ][ C's batches .......................... ] ...
  * ```
  * The payload is not copied on either side. Decoding checks that numbers are in range, and that the batches of an
- * append are complete, match their CRC and are contiguous from `prev`. A failed check throws {@link MalformedFrame}.
+ * append are complete, match their CRC and are contiguous from `prev`, the position at which the append starts. A
+ * failed check throws {@link MalformedFrame}.
  */
 import { InvariantError, invariant, type stratalog } from '@stratalog/proto'
 import { baseOffsetOf, iterateBatches, lastOffsetOf, sizeOf, verifyBatchCrc } from '@stratalog/proto/records'
@@ -19,7 +21,7 @@ import { GroupKeyReader, GroupKeyWriter } from './raft-group-key.ts'
 
 export interface EncodedMessages {
   readonly fields: stratalog.v1.RaftMessage.$Properties[]
-  /** The Buffers of the messages: they must not change until they are sent. */
+  /** The messages' own Buffers, not copies. They must not change until they are sent. */
   readonly payload: Buffer[]
 }
 
@@ -60,8 +62,8 @@ export function decodeMessages(fields: readonly RaftFields[], payload: Buffer): 
 }
 
 /**
- * Whether a message uses the bulk connection. All appends do, with or without entries, so that they cannot overtake
- * each other.
+ * Whether a message is sent on the peer connection for bulk data. All appends are, even those without entries, so that
+ * they cannot overtake each other.
  */
 export function isBulk({ type }: Message<Buffer>): boolean {
   return type === 'append' || type === 'snapshot' || type === 'forward-proposal'
@@ -129,7 +131,7 @@ function batchOf(entry: Entry<Buffer>): Buffer {
   return batch
 }
 
-/** The entries of an append, checked against its `prev` and terms. */
+/** Decodes the entries of an append message, and checks their offsets and epochs against its `prev` and terms. */
 function entriesOf(append: Pick<AppendMessage<Buffer>, 'prev' | 'prevTerm' | 'term'>, bytes: Buffer): Entry<Buffer>[] {
   let end = append.prev
   let term = append.prevTerm

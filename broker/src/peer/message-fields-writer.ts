@@ -1,4 +1,7 @@
-/** Encodes the fields of a Raft message; see peer.proto, RaftMessage. */
+/**
+ * Converts a Raft message to the fields of `RaftMessage` in peer.proto. The message types share the fields `end`,
+ * `positionTerm` and `flag`, and each type gives them its own meaning.
+ */
 import { invariant, stratalog } from '@stratalog/proto'
 import type { Message, Snapshot } from 'raft-ts'
 

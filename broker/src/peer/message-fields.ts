@@ -18,6 +18,7 @@ import { assertWellFormed } from './malformed-frame.ts'
 
 /** A message as the generated decoder returns it: fields with default values may be absent. */
 export type RaftFields = stratalog.v1.RaftMessage.$Properties
+/** Parses the payload of an append message into log entries. */
 export type EntriesReader = (
   append: Pick<AppendMessage<Buffer>, 'prev' | 'prevTerm' | 'term'>,
   bytes: Buffer,
@@ -61,6 +62,7 @@ export function messageOf(fields: RaftFields, group: string, bytes: Buffer, entr
 }
 
 function payloadlessMessageOf(fields: RaftFields, envelope: Envelope): Message<Buffer> {
+  // `flag` is a boolean protobuf field whose meaning depends on the message type.
   const { type, flag } = fields
   switch (type) {
     case Type.RAFT_MESSAGE_TYPE_APPEND_ACCEPTED:

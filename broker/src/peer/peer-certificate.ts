@@ -16,7 +16,7 @@ export interface PeerCertificate {
   isRevoked(): boolean
 }
 
-/** Ignore the common name, and reject wildcards, which would match every broker. */
+/** Options for `checkHost` that ignore the common name and reject wildcards, which would match every broker. */
 const EXACT_MATCH = { subject: 'never', wildcards: false } as const
 
 /**

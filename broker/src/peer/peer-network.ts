@@ -32,12 +32,13 @@ export function isDialable({ host }: PeerAddress): boolean {
   return !WILDCARD_HOSTS.has(host)
 }
 
-/** The identity that a broker sends in its hello. */
+/** The identity that a broker sends in its hello, the handshake message of a peer connection. */
 export interface PeerIdentity {
   /** Null until the broker has joined a cluster. */
   readonly clusterId: string | null
   /**
-   * Distinguishes separate bootstraps of clusters with the same id. Null while unknown, and in releases before 0.3.0.
+   * A random id that is chosen when a cluster is first formed. It distinguishes clusters that have the same cluster id.
+   * Null while unknown, and in releases before 0.3.0.
    */
   readonly foundingId: string | null
   readonly brokerId: number
@@ -65,7 +66,7 @@ export interface PeerIdentity {
 export interface ForeignPeer {
   readonly brokerId: number
   readonly reason: string
-  /** Whether this broker opened the connection, to an address of `brokerId`. */
+  /** Whether the connection is outgoing: this broker dialled an address that it has for `brokerId`. */
   readonly isDialled: boolean
   /** Whether the peer has this cluster's id but a different founding id. */
   readonly hasOtherFoundingId: boolean
@@ -81,8 +82,9 @@ export interface Rejection {
 /** Receives input from peers. Its methods are called synchronously and must not throw. */
 export interface PeerListener {
   /**
-   * Whether this peer's Raft messages are accepted, which requires it to be the process registered under its id. Called
-   * for every frame. Requests are accepted from every peer that is not rejected.
+   * Whether this peer's Raft messages are accepted. They are accepted only from the process that is registered under
+   * the peer's broker id. Called for every frame. Requests, in contrast, are accepted from any peer that is not
+   * rejected.
    */
   mayReplicate(peer: PeerIdentity): boolean
   /** Returns the reason to reject connections with a peer, or null. Called for every hello and every incoming frame. */

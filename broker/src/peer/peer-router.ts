@@ -31,6 +31,7 @@ export interface PeerRouterOptions {
   readonly onAnnouncement: (kind: string, body: Buffer, from: number) => string | null
   /** Called when a broker becomes reachable. */
   readonly onUp: (brokerId: number) => void
+  /** Called for a peer that belongs to another cluster. */
   readonly onForeign: (peer: ForeignPeer) => void
   /** See {@link PeerListener.onDecommissioned}. */
   readonly onDecommissioned: (reportedBy: number) => void
@@ -40,7 +41,7 @@ export interface PeerRouterOptions {
   readonly logger: EventLog
 }
 
-const LOGGED_DEFECTS_MAX = 100
+const LOGGED_WARNINGS_MAX = 100
 /**
  * Maximum delay of the next Raft tick after a peer is lost. Elections for the groups that the peer led begin at that
  * tick. The delay gives other brokers time to detect the loss too, because they refuse to vote until they have.
@@ -51,16 +52,19 @@ export class PeerRouter implements PeerListener {
   readonly #options: PeerRouterOptions
   readonly #reachablePeers = new Map<number, PeerIdentity>()
   /**
-   * The reasons for ignoring announcements that were already logged. Each is logged once, because a newer release may
-   * frequently send announcements of an unknown kind.
+   * The warnings about ignored announcements that have been logged. Each warning is logged only once, because a newer
+   * release may frequently send announcements of an unknown kind.
    */
-  readonly #loggedDefects = new Set<string>()
+  readonly #loggedWarnings = new Set<string>()
 
   constructor(options: PeerRouterOptions) {
     this.#options = options
   }
 
-  /** Whether a broker is reachable and its current run has the id `run`; see {@link PeerIdentity.runs}. */
+  /**
+   * Whether a broker is reachable and its current run (the period since it last started) has the id `run`. See
+   * {@link PeerIdentity.runs}.
+   */
   isUpWithRun(brokerId: number, run: string): boolean {
     const peer = this.#reachablePeers.get(brokerId)
     return peer?.runs.at(-1) === run
@@ -71,7 +75,10 @@ export class PeerRouter implements PeerListener {
     return this.#reachablePeers.get(brokerId)?.featureLevelMax ?? null
   }
 
-  /** The founding id that a broker presented when it connected; null if it had none or cannot be reached. */
+  /**
+   * The id of the cluster bootstrap ("founding") that a broker reported when it connected; null if it had none or
+   * cannot be reached.
+   */
   foundingIdOf(brokerId: number): string | null {
     return this.#reachablePeers.get(brokerId)?.foundingId ?? null
   }
@@ -100,9 +107,9 @@ export class PeerRouter implements PeerListener {
     const defect = this.#options.onAnnouncement(kind, body, from)
     if (defect === null) return
     const key = `${from} ${kind} ${defect}`
-    if (this.#loggedDefects.has(key)) return
-    if (this.#loggedDefects.size >= LOGGED_DEFECTS_MAX) this.#loggedDefects.clear()
-    this.#loggedDefects.add(key)
+    if (this.#loggedWarnings.has(key)) return
+    if (this.#loggedWarnings.size >= LOGGED_WARNINGS_MAX) this.#loggedWarnings.clear()
+    this.#loggedWarnings.add(key)
     this.#options.logger.warn({ kind, from, defect }, 'ignored an announcement of another broker')
   }
 

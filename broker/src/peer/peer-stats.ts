@@ -1,10 +1,10 @@
-/** Counters of the peer network since its start, over all connections, for metrics and tests. */
+/** Traffic counters of the broker-to-broker network, totaled over all connections. Metrics and tests read them. */
 export class PeerStats {
   framesSent = 0
-  /** The subset of `framesSent` with Raft messages. */
+  /** Sent frames that contain Raft messages. Included in `framesSent`. */
   raftFramesSent = 0
   framesReceived = 0
-  /** The subset of `framesReceived` of a kind that only a newer release knows. */
+  /** Received frames that were ignored because only a newer release knows their type. Included in `framesReceived`. */
   framesIgnored = 0
   bytesSent = 0
   bytesReceived = 0

@@ -4,7 +4,7 @@
  */
 import { StratalogError } from '@stratalog/proto'
 import type { Clock } from '../runtime/clock.ts'
-import { timedOut } from './request-errors.ts'
+import { timeoutError } from './request-errors.ts'
 
 interface Pending {
   readonly resolve: (body: Buffer) => void
@@ -13,7 +13,7 @@ interface Pending {
 }
 
 /** Ids are uint32 and wrap around. */
-const ID_END = 0x1_0000_0000
+const ID_MODULUS = 0x1_0000_0000
 
 export class PendingRequests {
   readonly #clock: Clock
@@ -35,7 +35,9 @@ export class PendingRequests {
   begin(peerName: string, kind: string, timeoutMs: number, send: (id: number) => void): Promise<Buffer> {
     const id = this.#nextUnusedId()
     return new Promise((resolve, reject) => {
-      const cancelTimer = this.#clock.schedule(timeoutMs, () => this.settle(id, timedOut(peerName, kind, timeoutMs)))
+      const cancelTimer = this.#clock.schedule(timeoutMs, () =>
+        this.settle(id, timeoutError(peerName, kind, timeoutMs)),
+      )
       this.#pending.set(id, { resolve, reject, cancelTimer })
       send(id)
     })
@@ -51,8 +53,8 @@ export class PendingRequests {
     else pending.resolve(response)
   }
 
-  failAll(error: () => StratalogError): void {
-    for (const id of [...this.#pending.keys()]) this.settle(id, error())
+  failAll(createError: () => StratalogError): void {
+    for (const id of [...this.#pending.keys()]) this.settle(id, createError())
   }
 
   /** Drops all requests without settling them, because their callers are gone too. */
@@ -62,7 +64,7 @@ export class PendingRequests {
   }
 
   #nextUnusedId(): number {
-    do this.#lastId = (this.#lastId + 1) % ID_END
+    do this.#lastId = (this.#lastId + 1) % ID_MODULUS
     while (this.#pending.has(this.#lastId))
     return this.#lastId
   }

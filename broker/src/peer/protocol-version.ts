@@ -3,7 +3,7 @@
  *
  * | Version | What it adds |
  * |---|---|
- * | 1 | everything in peer.proto that names no later version |
+ * | 1 | everything in peer.proto that is not marked with a later version |
  * | 2 | a frame of an unknown kind is ignored; in version 1 it ends the connection |
  *
  * See "Versions" in docs/peer-protocol.md for the rules on changing the protocol.
@@ -21,7 +21,7 @@ export const PROTOCOL_VERSIONS: ProtocolVersions = { lowest: 1, highest: 2 }
 /** From this version on a receiver ignores frames whose kind it does not know. */
 export const UNKNOWN_FRAMES_VERSION = 2
 
-/** The highest version that both sides have; null when there is none. */
+/** The highest version that both sides support; null when there is none. */
 export function agreedVersion(ours: ProtocolVersions, theirs: ProtocolVersions): number | null {
   const version = Math.min(ours.highest, theirs.highest)
   return version >= Math.max(ours.lowest, theirs.lowest) ? version : null

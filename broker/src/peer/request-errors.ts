@@ -4,7 +4,7 @@ import type { Rejection } from './handshake.ts'
 import type { PeerAddress } from './peer-network.ts'
 
 /** The error of a request whose connection was refused or failed. */
-export function unreachable(
+export function unreachableError(
   peerName: string,
   { reason, code }: Rejection,
   address: PeerAddress | null,
@@ -16,13 +16,13 @@ export function unreachable(
 /** The connection closed before the response arrived: the request may have taken effect. */
 export class ResponseLostError extends StratalogError {
   constructor(peerName: string, rejection: Rejection, address: PeerAddress | null) {
-    const { code, message, metadata } = unreachable(peerName, rejection, address)
+    const { code, message, metadata } = unreachableError(peerName, rejection, address)
     super(code, message, { metadata })
   }
 }
 
 /** The error of a request that timed out: it may have taken effect. */
-export function timedOut(peerName: string, kind: string, timeoutMs: number): StratalogError {
+export function timeoutError(peerName: string, kind: string, timeoutMs: number): StratalogError {
   return new StratalogError('REQUEST_TIMED_OUT', `${peerName} did not respond to ${kind} within ${timeoutMs} ms`, {
     hint: 'The request may have taken effect. Retry it; if this persists, check that broker.',
     metadata: { timeoutMs: String(timeoutMs) },

@@ -1,8 +1,8 @@
 /**
- * Stores the committed end of every replica of this broker in one file, for programs that read the data directory
- * without a broker. Format: proto/src/committed-offsets.ts.
+ * Stores the committed end offset of every replica of this broker in one file, for programs that read the data
+ * directory without a broker. Each replica has one line. Format: proto/src/committed-offsets.ts.
  *
- * The file is replaced at most once a second, when a replica has advanced, and at a clean shutdown. It is not synced.
+ * The file is replaced when a replica has advanced (at most once a second), and at a clean shutdown. It is not synced.
  * After a power loss it has the old content, the new content, or malformed content that readers detect.
  * Invariant: a line covers only records that are committed, durable on this replica, and not part of an undecided
  * transaction. Closed replicas keep their line.
@@ -80,9 +80,10 @@ export class CommittedOffsetsFile {
   onReplicasRemoved(topic: string, partitions: ReadonlySet<number>): void {
     for (const replica of this.#advanced)
       if (replica.topic === topic && partitions.has(replica.partition)) this.#advanced.delete(replica)
-    let hasLine = false
-    for (const partition of partitions) if (this.#lines.delete(topicPartitionKey(topic, partition))) hasLine = true
-    if (!hasLine) return
+    let hasRemovedLine = false
+    for (const partition of partitions)
+      if (this.#lines.delete(topicPartitionKey(topic, partition))) hasRemovedLine = true
+    if (!hasRemovedLine) return
     // Rewrite the file. Readers treat a line whose directory is missing as a lost replica, unless it had no commits.
     this.#hasChanged = true
     this.#schedule()
@@ -130,7 +131,7 @@ export class CommittedOffsetsFile {
     try {
       await this.#replaceFile(encodeCommittedOffsets(this.#lines.values()))
     } catch (error) {
-      // Retried later, for example when a full disk has space again.
+      // The next write tries again, by which time a full disk may have space.
       this.#hasChanged = true
       this.#options.logger.warn({ err: error }, 'the committed offsets could not be written')
     }

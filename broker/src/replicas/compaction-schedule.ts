@@ -2,8 +2,8 @@
  * Chooses the replica to compact next: the most overdue one, else the one with the highest dirty ratio, else one with
  * expired tombstones. No I/O.
  *
- * After a failure, a replica backs off exponentially. After a successful round, a replica is not chosen for its
- * tombstones alone for a while, because the round may have been unable to remove them.
+ * After a failed compaction, retries of that replica back off exponentially. After a successful one, expired tombstones
+ * alone do not trigger another compaction for a while, because the last one may have been unable to remove them.
  */
 import { current, type Live } from '../runtime/live.ts'
 
@@ -13,7 +13,7 @@ export interface CompactionCandidate<Replica extends object> {
   readonly dirtyRatio: number
   /** How long ago `max.compaction.lag.ms` was exceeded; null if it was not. */
   readonly overdueMs: number | null
-  /** The dirty part is large enough, or overdue. */
+  /** Whether the dirty part of the log is large enough to compact, or compaction is overdue. */
   readonly isWorthwhile: boolean
   readonly hasExpiredTombstones: boolean
   readonly deleteRetentionMs: number
@@ -22,7 +22,7 @@ export interface CompactionCandidate<Replica extends object> {
 interface ReplicaState {
   failureCount: number
   notBeforeMs: number
-  /** Earliest time of a round that only removes tombstones, ms. */
+  /** Earliest time of a compaction that only removes tombstones, ms. */
   tombstonesNotBeforeMs: number
 }
 

@@ -1,7 +1,7 @@
 /**
  * Compacts the replicas of this broker in the background, within a byte-rate limit.
- * Invariant: one round runs at a time, so there is only one key map. After a failure the other replicas are still
- * compacted.
+ * Invariant: one compaction round runs at a time, so only one key map (the latest offset of each key) is in memory. If
+ * compacting one replica fails, the others are still compacted.
  */
 import { InvariantError, StratalogError } from '@stratalog/proto'
 import type { CompactionEngine } from '../log/compaction/compaction-work.ts'
@@ -37,7 +37,7 @@ export interface CompactorOptions {
   readonly replicatedEnd: (partition: CompactedPartition) => Promise<number>
   /** Returns the offset, at most `wantedEnd`, below which all queue jobs are finished; 0 if that is unknown. */
   readonly finishedEnd: (partition: CompactedPartition, wantedEnd: number) => Promise<number>
-  /** Whether all brokers understand merged batches. */
+  /** Whether compaction may merge empty batches, which requires that all brokers support merged batches. */
   readonly mergesEmpty: () => boolean
   readonly logger: EventLog
 }
@@ -47,7 +47,7 @@ type Candidate = CompactionCandidate<CompactedPartition>
 export class Compactor {
   readonly #options: CompactorOptions
   readonly #schedule: CompactionSchedule<CompactedPartition>
-  #current: CompactedPartition | null = null
+  #replicaInProgress: CompactedPartition | null = null
   #cancelTimer: (() => void) | null = null
   #running: Promise<void> = Promise.resolve()
   #isStopped = false
@@ -61,12 +61,12 @@ export class Compactor {
   /** Runs all due rounds. Never rejects. */
   async run(): Promise<void> {
     const { clock, backoffMs } = this.#options
-    let extendedAtMs = Number.NEGATIVE_INFINITY
+    let rangesExtendedAtMs = Number.NEGATIVE_INFINITY
     while (!this.#isStopped) {
-      // Extend the ranges inside the loop, because busy partitions can keep it running indefinitely.
-      if (clock.monotonicMs() - extendedAtMs >= current(backoffMs)) {
+      // Extend the compactable ranges inside the loop, because busy partitions can keep the loop running indefinitely.
+      if (clock.monotonicMs() - rangesExtendedAtMs >= current(backoffMs)) {
         await this.#extendCompactableRanges()
-        extendedAtMs = clock.monotonicMs()
+        rangesExtendedAtMs = clock.monotonicMs()
       }
       const candidates = this.#candidates()
       const chosen = this.#schedule.next(candidates, clock.monotonicMs())
@@ -75,14 +75,14 @@ export class Compactor {
     }
   }
 
-  /** Extends the part of each log that may be compacted. */
+  /** Extends the part of each log that may be compacted, by rolling overdue segments and checking for finished jobs. */
   async #extendCompactableRanges(): Promise<void> {
     const { partitions, finishedEnd, hasDiskSpace, logger } = this.#options
     for (const replica of [...partitions()]) {
       if (this.#isStopped) return
       const { topic, partition, compaction } = replica
       try {
-        if (compaction.hasMaxLag && hasDiskSpace()) await compaction.enforceMaxLag()
+        if (compaction.hasMaxCompactionLag && hasDiskSpace()) await compaction.enforceMaxLag()
       } catch (err) {
         if (err instanceof InvariantError) throw err
         if (!(err instanceof LogClosedError))
@@ -97,7 +97,7 @@ export class Compactor {
   async stop(): Promise<void> {
     this.#isStopped = true
     this.#cancelTimer?.()
-    this.#current?.compaction.abort()
+    this.#replicaInProgress?.compaction.abort()
     await this.#running
   }
 
@@ -132,7 +132,7 @@ export class Compactor {
     const mergesEmpty = this.#options.mergesEmpty()
     const { replica, hasExpiredTombstones } = candidate
     const { topic, partition } = replica
-    this.#current = replica
+    this.#replicaInProgress = replica
     const startedMs = clock.monotonicMs()
     try {
       const replicatedEnd = hasExpiredTombstones || mergesEmpty ? await this.#options.replicatedEnd(replica) : 0
@@ -155,14 +155,14 @@ export class Compactor {
       const isExpected = err instanceof LogClosedError || err instanceof LogCompactionOvertakenError
       if (!isExpected) logger.error({ topic, partition, err }, 'compaction has failed')
     } finally {
-      this.#current = null
+      this.#replicaInProgress = null
     }
   }
 
   /** Waits until the limit allows more I/O. Errors: DISK_FULL, after which the round is retried later. */
   async #throttle({ topic, partition }: CompactedPartition, bytes: number): Promise<void> {
     const { rate, clock, hasDiskSpace } = this.#options
-    // The remaining space is reserved for the metadata log and the store.
+    // The remaining space is reserved for the metadata log and the key-value store.
     if (!hasDiskSpace())
       throw new StratalogError('DISK_FULL', 'there is not enough disk space to compact', { topic, partition })
     rate.spend(bytes)

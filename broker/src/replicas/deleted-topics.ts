@@ -1,8 +1,9 @@
 /**
- * Tracks deleted topics whose directories may still exist, with one row each: `local/deleted/<topic id>`.
+ * Tracks deleted topics whose directories may still exist. Each has a row `local/deleted/<topic id>` in the broker's
+ * key-value store.
  *
- * The row is written in the batch that deletes the topic, and is removed after the topic's last directory. After a
- * crash at any moment, every directory therefore belongs to an existing topic or to such a row.
+ * The row is written atomically with the topic's deletion, and is removed only after all of the topic's directories.
+ * After a crash at any moment, every directory therefore belongs to an existing topic or to such a row.
  */
 import { DELETED_DIRECTORY_SUFFIX } from '../log/file-names.ts'
 import {
@@ -53,12 +54,12 @@ export async function loadDeletedTopics(store: KeyValueStore): Promise<DeletedTo
 }
 
 /** Deletes the topic's directories, then its Raft state, and finally the row. Idempotent. */
-export async function cleanUpTopic(deleted: DeletedTopic, cleanUp: CleanUpContext): Promise<void> {
+export async function cleanUpTopic(deleted: DeletedTopic, context: CleanUpContext): Promise<void> {
   const { topic, topicId, partitionCount } = deleted
-  const { store, groupStates, fileSystem, topicsDirectory } = cleanUp
+  const { store, groupStates, fileSystem, topicsDirectory } = context
   const directoriesToRemove = directoriesByPartition(topic, await namesIn(fileSystem, topicsDirectory))
   await runBounded(directoriesToRemove, CONCURRENT_REMOVALS_MAX, ([partition, directories]) =>
-    removeDirectories({ topic, topicId, partition }, directories, cleanUp),
+    removeDirectories({ topic, topicId, partition }, directories, context),
   )
   // This sync also covers directories that were removed before this call.
   await fileSystem.syncDirectory(topicsDirectory)
@@ -82,12 +83,12 @@ function directoriesByPartition(topic: string, names: readonly string[]): Readon
 }
 
 /** Deletes the directories and then the Raft state of a replica that is no longer assigned here. Idempotent. */
-export async function cleanUpReplica(replica: ReplicaName, cleanUp: Omit<CleanUpContext, 'store'>): Promise<void> {
+export async function cleanUpReplica(replica: ReplicaName, context: Omit<CleanUpContext, 'store'>): Promise<void> {
   const { topic, topicId, partition } = replica
-  const names = await namesIn(cleanUp.fileSystem, cleanUp.topicsDirectory)
-  await removeDirectories(replica, directoriesByPartition(topic, names).get(partition) ?? [], cleanUp)
-  await cleanUp.fileSystem.syncDirectory(cleanUp.topicsDirectory)
-  await cleanUp.groupStates.put(raftGroupKey(topicId, partition), null)
+  const names = await namesIn(context.fileSystem, context.topicsDirectory)
+  await removeDirectories(replica, directoriesByPartition(topic, names).get(partition) ?? [], context)
+  await context.fileSystem.syncDirectory(context.topicsDirectory)
+  await context.groupStates.put(raftGroupKey(topicId, partition), null)
 }
 
 /** @param directories the directory names of the current and earlier generations of the replica. */
@@ -100,7 +101,7 @@ async function removeDirectories(
   const renamed = directory + DELETED_DIRECTORY_SUFFIX
   await fileSystem.removeDirectory(renamed)
   if ((await directoryTopicId(fileSystem, directory)) === topicId) {
-    // Renamed first, so that the next start deletes the rest after a crash.
+    // Rename first, so that if the broker crashes during the removal, its next start deletes the remaining files.
     await fileSystem.rename(directory, renamed)
     await fileSystem.removeDirectory(renamed)
   }

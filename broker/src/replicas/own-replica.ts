@@ -1,7 +1,11 @@
 /** Determines a broker's own replica of a partition, and the initial members of its Raft group. */
 import type { ReplicaId } from '../replication/raft-ids.ts'
 
-/** The newest replica that the broker has or will have; null if none. */
+/**
+ * Returns the broker's replica with the highest generation; null if it has none. The generation distinguishes
+ * successive replicas of a partition on one broker, and is 0 for the original replicas.
+ * @param target the replicas that the partition is being moved to; null if no move is in progress.
+ */
 export function replicaOn(
   brokerId: number,
   replicas: readonly ReplicaId[],

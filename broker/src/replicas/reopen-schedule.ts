@@ -9,7 +9,7 @@ const DELAY_MS_MAX = 60_000
 const RESET_AFTER_MS = 600_000
 
 interface Attempt {
-  /** Attempts before this one. */
+  /** The number of earlier attempts. */
   readonly count: number
   readonly dueMs: number
 }
@@ -25,12 +25,13 @@ export class ReopenSchedule {
     this.#random = random
   }
 
-  /** Whether to reopen the failed replica now; a `true` counts as an attempt. */
+  /** Whether to reopen the failed replica now. If so, this call counts as an attempt and schedules the next one. */
   isDue(replica: string, nowMs: number): boolean {
     const next = this.#attempts.get(replica)
     // If the clock was set back, an attempt may be due further ahead than the maximum delay.
-    const isValid = next !== undefined && nowMs - next.dueMs < RESET_AFTER_MS && next.dueMs - nowMs <= DELAY_MS_MAX
-    if (!isValid) {
+    const isScheduleValid =
+      next !== undefined && nowMs - next.dueMs < RESET_AFTER_MS && next.dueMs - nowMs <= DELAY_MS_MAX
+    if (!isScheduleValid) {
       this.#scheduleAttempt(replica, 0, nowMs)
       return false
     }

@@ -26,7 +26,8 @@ export async function finishDeletions(
 ): Promise<void> {
   const assigned = new Set(assignments.map(({ topicId }) => topicId))
   for (const deleted of await loadDeletedTopics(options.store)) {
-    // A topic that is deleted during startup is opened first; `ReplicaRegistry.remove` is called for it later.
+    // Skip a topic that is still assigned. It was deleted during startup, so it is opened first and removed later by
+    // `ReplicaRegistry.remove`.
     if (!assigned.has(deleted.topicId)) await cleanUpTopic(deleted, cleanUpContext(options))
   }
   await removeLeftovers(options)
@@ -59,7 +60,7 @@ export function cleanUpContext({ store, topicsDirectory, context }: ReplicaClean
 /** Runs a step and logs its failure; the next startup repeats a failed step. Only an InvariantError is rethrown. */
 export async function logOnFailure(
   logger: EventLog,
-  subject: { readonly topic: string },
+  logFields: { readonly topic: string },
   failureMessage: string,
   step: () => Promise<void>,
 ): Promise<void> {
@@ -67,11 +68,11 @@ export async function logOnFailure(
     await step()
   } catch (error) {
     if (error instanceof InvariantError) throw error
-    logger.warn({ topic: subject.topic, err: error }, failureMessage)
+    logger.warn({ topic: logFields.topic, err: error }, failureMessage)
   }
 }
 
-/** Finishes interrupted removals: replicas of known topics that have run here and are no longer assigned. */
+/** Removes the replicas of known topics that have stored state on this broker but are no longer assigned to it. */
 async function removeUnassigned(
   assignments: readonly TopicAssignment[],
   options: ReplicaCleanupOptions,

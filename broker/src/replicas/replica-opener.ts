@@ -25,7 +25,7 @@ export interface ReplicaToOpen {
   readonly topicIdBytes: Buffer
   /** The id of the replica on this broker. */
   readonly localReplica: ReplicaId
-  /** The state that the replica left when it failed; null if it has not failed. */
+  /** The state kept from the replica's earlier failure; null if it has not failed. */
   readonly failed: FailedReplica | null
   /** Whether the partition directory exists; undefined if that has not been checked. */
   readonly hasDirectory: boolean | undefined

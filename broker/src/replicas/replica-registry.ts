@@ -3,6 +3,9 @@
  *
  * A partition that cannot be opened does not affect the others: its clients get the error. Directories of unknown
  * topics are reported and never deleted.
+ *
+ * A replica's *generation* distinguishes successive replicas of one partition on the same broker. A replica that is
+ * rebuilt gets a higher generation.
  */
 import { invariant, StratalogError, topicPartitionKey } from '@stratalog/proto'
 import type { FailedReplica } from '../partition/open-replica.ts'
@@ -42,8 +45,8 @@ const OPENING_COUNT_PER_TOPIC_MAX = 12
 const OPENING_UNWRITTEN_COUNT_MAX = 50
 
 /**
- * If more partitions than this were never written, startup defers opening them. Opening this many takes about a second,
- * in which active partitions could already be served.
+ * The maximum number of never-written partitions that are opened during startup. If there are more, all of them are
+ * opened later, because opening this many already delays the active partitions by about a second.
  */
 const UNWRITTEN_AT_START_MAX = 1000
 
@@ -91,7 +94,8 @@ export class ReplicaRegistry {
   readonly #listeners = new Listeners()
   /** Serializes the opening and closing of replicas per topic, so that none is opened twice. */
   readonly #changes = new KeyedQueue()
-  readonly #opening = new Semaphore(OPENING_COUNT_MAX)
+  readonly #openSlots = new Semaphore(OPENING_COUNT_MAX)
+  /** The backoff between attempts to reopen each failed replica. */
   readonly #reopenings: ReopenSchedule
   #strayDirectories: readonly string[] = []
 
@@ -155,10 +159,9 @@ export class ReplicaRegistry {
 
   /**
    * Finishes interrupted deletions, opens the replicas, and reports directories of unknown topics. Later changes wait
-   * for it.
-   * Rejects if the store fails.
-   * @returns the ids of topics whose unwritten replicas were deferred because there are too many; {@link converge}
-   * opens them.
+   * until this has completed. Rejects if the key-value store fails.
+   * @returns the ids of topics with never-written replicas that were not opened yet, because there are too many such
+   * replicas. {@link converge} opens them.
    */
   start(assignments: readonly TopicAssignment[]): Promise<ReadonlySet<string>> {
     return this.#changes.runExclusive(() => this.#start(assignments))
@@ -216,14 +219,14 @@ export class ReplicaRegistry {
   async #converge(assignment: TopicAssignment): Promise<void> {
     const { brokerId } = this.#options.context
     const { replicasByPartition, generations } = this.#entryOf(assignment)
-    const wanted = new Map(
+    const assignedGenerations = new Map(
       assignment.partitions.flatMap(({ partition, replicas, target }) => {
-        const own = replicaOn(brokerId, replicas, target)
-        return own === null ? [] : [[partition, own.generation] as const]
+        const localReplica = replicaOn(brokerId, replicas, target)
+        return localReplica === null ? [] : [[partition, localReplica.generation] as const]
       }),
     )
     for (const partition of [...replicasByPartition.keys()]) {
-      const generation = wanted.get(partition)
+      const generation = assignedGenerations.get(partition)
       if (generation === undefined) await this.#removeReplica(assignment, partition)
       else if (generation !== generations.get(partition)) await this.#replaceReplica(assignment, partition)
     }
@@ -248,7 +251,7 @@ export class ReplicaRegistry {
     await this.#logOnFailure(name, NOT_REMOVED_WARNING, () => cleanUpReplica(name, cleanUpContext(this.#options)))
   }
 
-  /** Closes an abandoned replica and opens the next generation. */
+  /** Closes a replica that the metadata has replaced with a newer generation, and opens that generation. */
   async #replaceReplica(assignment: TopicAssignment, partition: number): Promise<void> {
     const { topic } = assignment
     const entry = this.#entryOf(assignment)
@@ -267,7 +270,7 @@ export class ReplicaRegistry {
   }
 
   /**
-   * Stops all replicas together. No replica then holds an election while others are being closed, and their final Raft
+   * Stops all replicas together, so that none starts an election while others are being closed, and their final Raft
    * states share one write to the store. The logs stay open until {@link close}.
    */
   stop(): Promise<void> {
@@ -309,7 +312,7 @@ export class ReplicaRegistry {
     const nowMs = this.#options.context.ticks.clock.monotonicMs()
     let isAnyDue = false
     for (const [partition, replica] of [...entry.replicasByPartition]) {
-      if (!canBeReopened(replica) || !this.#isDue(entry, partition, replica, nowMs)) continue
+      if (!canBeReopened(replica) || !this.#isReopenDue(entry, partition, replica, nowMs)) continue
       if (replica instanceof Partition) await this.#closeFailed(entry, replica)
       entry.replicasByPartition.delete(partition)
       isAnyDue = true
@@ -317,8 +320,16 @@ export class ReplicaRegistry {
     if (isAnyDue) await this.#openAll([entry.assignment])
   }
 
-  /** DISK_FULL is retried on every call, because space may be freed at any time. Other errors back off. */
-  #isDue({ assignment }: TopicEntry, partition: number, replica: Partition | ClosedReplica, nowMs: number): boolean {
+  /**
+   * Whether it is time to try reopening the replica. After DISK_FULL it always is, because space may be freed at any
+   * time. Other errors are retried with backoff.
+   */
+  #isReopenDue(
+    { assignment }: TopicEntry,
+    partition: number,
+    replica: Partition | ClosedReplica,
+    nowMs: number,
+  ): boolean {
     if (!(replica instanceof Partition) && replica.error.code === 'DISK_FULL') return true
     return this.#reopenings.isDue(raftGroupKey(assignment.topicId, partition), nowMs)
   }
@@ -336,8 +347,8 @@ export class ReplicaRegistry {
   }
 
   /**
-   * Opens missing replicas. If more than `unwrittenCountMax` were never written, skips all of those and returns the ids
-   * of their topics.
+   * Opens missing replicas. If more than `unwrittenCountMax` of them were never written, it skips all never-written
+   * replicas and returns the ids of their topics.
    */
   async #openAll(
     assignments: readonly TopicAssignment[],
@@ -368,13 +379,13 @@ export class ReplicaRegistry {
       if (unopened.length > 0) await sleepOn(context.ticks.clock, 0)
     }
     await runBounded(written, OPENING_COUNT_PER_TOPIC_MAX, (replica) =>
-      this.#opening.run(() => this.#openPending(replica)),
+      this.#openSlots.run(() => this.#openPending(replica)),
     )
     this.#listeners.notify()
     return deferredTopicIds
   }
 
-  /** Whether the replica can be opened without disk I/O. */
+  /** Whether the replica was never written and needs no directory yet, so that it can be opened without disk I/O. */
   #isUnwritten({ assignment, partitionAssignment }: PendingReplica): boolean {
     const { features, groupStates } = this.#options.context
     return (

@@ -1,6 +1,6 @@
 /**
- * Chooses the replica to scrub next: the least recently checked one, once its interval has passed. Replicas that this
- * process has not checked come first; opening an empty replica counts as a check. No I/O.
+ * Chooses the replica to scrub (check for corruption) next: the least recently checked one, once the scrub interval has
+ * passed. Replicas that this process has not checked come first; opening an empty replica counts as a check. No I/O.
  */
 
 import { current, type Live } from '../runtime/live.ts'
@@ -38,18 +38,20 @@ export class ScrubSchedule<Replica extends ScheduledReplica> {
       if (this.#isDue(next, nowMs)) return next
     }
     const due = [...replicas].filter((replica) => this.#isDue(replica, nowMs))
-    due.sort((a, b) => (this.#lastEndMs(a) === this.#lastEndMs(b) ? 0 : this.#lastEndMs(a) - this.#lastEndMs(b)))
+    due.sort((a, b) =>
+      this.#lastCheckedAtMs(a) === this.#lastCheckedAtMs(b) ? 0 : this.#lastCheckedAtMs(a) - this.#lastCheckedAtMs(b),
+    )
     this.#planned = due.slice(0, PLANNED_MAX).reverse()
     return this.#planned.pop() ?? null
   }
 
   #isDue(replica: Replica, nowMs: number): boolean {
-    const endedMs = this.#lastEndMs(replica)
+    const endedMs = this.#lastCheckedAtMs(replica)
     // An end time in the future means that the clock was set back.
     return nowMs - endedMs >= current(this.#intervalMs) || endedMs > nowMs
   }
 
-  #lastEndMs(replica: Replica): number {
+  #lastCheckedAtMs(replica: Replica): number {
     return this.#checkEndedAtMs.get(replica) ?? replica.inspection.openedEmptyAtMs ?? Number.NEGATIVE_INFINITY
   }
 

@@ -21,14 +21,14 @@ export interface ScrubberOptions {
   readonly clock: Clock
   readonly rate: TokenBucket
   /** Whether scrubbing is enabled. Default true. */
-  readonly isOn?: Live<boolean>
+  readonly isEnabled?: Live<boolean>
   /** Time from the end of a replica's check to the start of its next one, in ms. */
   readonly intervalMs: Live<number>
 }
 
 /** Bytes per read; small enough that computing their CRC takes a fraction of a millisecond. */
 const CHUNK_BYTES = 256 * 1024
-/** Interval between searches for a due check, ms. Each search scans all replicas. */
+/** The longest pause before searching again for a replica that is due for a check. Each search scans all replicas. */
 const IDLE_MS_MAX = 5000
 /** Minimum cost charged for a chunk, because opening and seeking take longer than reading a few bytes. */
 const CHUNK_COST_BYTES_MIN = 16 * 1024
@@ -71,8 +71,8 @@ export class Scrubber {
    * @returns ms to wait.
    */
   async #run(): Promise<number> {
-    const { replicas, clock, rate, isOn = true } = this.#options
-    while (!this.#isStopped && current(isOn)) {
+    const { replicas, clock, rate, isEnabled = true } = this.#options
+    while (!this.#isStopped && current(isEnabled)) {
       const { delayMs } = rate
       if (delayMs > 0) return delayMs
       if (this.#currentCheck === null) {
@@ -80,14 +80,14 @@ export class Scrubber {
         if (replica === null) break
         this.#currentCheck = { replica, next: null }
       }
-      await this.#step(this.#currentCheck)
+      await this.#checkNextChunk(this.#currentCheck)
     }
     // No memory is held between checks.
     this.#buffer = null
     return this.#idleMs
   }
 
-  async #step(check: { readonly replica: ScrubbedReplica; next: ScrubCursor | null }): Promise<void> {
+  async #checkNextChunk(check: { readonly replica: ScrubbedReplica; next: ScrubCursor | null }): Promise<void> {
     const { clock, rate } = this.#options
     this.#buffer ??= Buffer.allocUnsafeSlow(CHUNK_BYTES)
     const { readBytes, next } = await check.replica.scrub(check.next, this.#buffer)

@@ -18,7 +18,7 @@ export interface TopicAssignment {
 
 export interface PartitionAssignment {
   readonly partition: number
-  /** The preferred leader first. */
+  /** The current replicas, with the preferred leader first. */
   readonly replicas: readonly ReplicaId[]
   /** The target replicas; null unless the partition is being moved or rebuilt. */
   readonly target: readonly ReplicaId[] | null

@@ -16,7 +16,7 @@ interface LookedUpBatch {
   readonly end: number
 }
 
-/** Invariant: ends ascend. */
+/** Invariant: the cached end offsets are in ascending order. */
 export class BatchBoundaries {
   #ends: number[] = []
   #nextSlot = 0
@@ -40,20 +40,20 @@ export class BatchBoundaries {
 
   /** Whether {@link atOrBelow} is exact for an `offset` below the log's end. */
   covers(offset: number): boolean {
-    const oldest = this.#ends.length === 0 ? null : this.#at(0)
+    const oldest = this.#ends.length === 0 ? null : this.#endAt(0)
     return (oldest !== null && oldest <= offset) || this.#lookedUpBaseAt(offset) !== null
   }
 
   /** The greatest cached boundary at or below `offset`; null if there is none. */
   atOrBelow(offset: number): number | null {
-    const next = lowerBound(0, this.#ends.length, (index) => this.#at(index) <= offset)
+    const next = lowerBound(0, this.#ends.length, (index) => this.#endAt(index) <= offset)
     const lookedUpBase = this.#lookedUpBaseAt(offset)
     if (next === 0) return lookedUpBase
-    return Math.max(this.#at(next - 1), lookedUpBase ?? 0)
+    return Math.max(this.#endAt(next - 1), lookedUpBase ?? 0)
   }
 
   truncateTo(endOffset: number): void {
-    const kept = Array.from(this.#ends.keys(), (i) => this.#at(i)).filter((end) => end <= endOffset)
+    const kept = Array.from(this.#ends.keys(), (i) => this.#endAt(i)).filter((end) => end <= endOffset)
     this.#ends = kept
     this.#nextSlot = kept.length % BOUNDARY_COUNT_MAX
     this.#lookedUp = this.#lookedUp.filter(({ end }) => end <= endOffset)
@@ -67,8 +67,8 @@ export class BatchBoundaries {
     return greatest
   }
 
-  /** @param index 0 is the oldest. */
-  #at(index: number): number {
+  /** Returns an end offset from the ring. Index 0 is the oldest. */
+  #endAt(index: number): number {
     const oldest = this.#ends.length < BOUNDARY_COUNT_MAX ? 0 : this.#nextSlot
     return this.#ends[(oldest + index) % this.#ends.length]!
   }

@@ -2,7 +2,7 @@
  * Decides when the local replica of one Raft group campaigns for leadership.
  *
  * A replica campaigns only if it can reach a majority and the broker's ElectionLimiter has a free slot. On a broker
- * with very many groups, an idle group defers its election; see dormant-groups.ts.
+ * with very many groups, an idle group is *dormant*: it defers its election; see dormant-groups.ts.
  *
  * The preferred leader of a new group campaigns without waiting for the election timeout. It repeats the campaign
  * during its first ticks, because other replicas may open the group later.
@@ -54,7 +54,7 @@ export class CampaignPolicy {
     return true
   }
 
-  /** Whether the node may start an election now. If so, the group holds a slot of the ElectionLimiter. */
+  /** Tries to acquire a slot of the ElectionLimiter. Returns whether the node may start an election now. */
   tryAcquireSlot(): boolean {
     const { groups, elections } = this.#context
     return this.#members.hasReachableMajority(groups) && elections.tryAcquire(this.#group)
@@ -69,7 +69,8 @@ export class CampaignPolicy {
   }
 
   /**
-   * Makes the group dormant if the broker defers elections and the loss of another broker has just woken this follower.
+   * Called after the loss of another broker. If that has woken this follower from quiescence (the idle state without
+   * heartbeats), and this broker defers elections, makes the group dormant.
    * @returns whether the group became dormant.
    */
   deferAfterPeerLoss(wasQuiescent: boolean): boolean {

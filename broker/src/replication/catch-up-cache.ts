@@ -24,7 +24,7 @@ export class CatchUpCache {
     this.#pages.push({ entries, ageTicks: 0 })
   }
 
-  /** Returns entries starting at the boundary `from`; null if no page has them. */
+  /** Returns the entries from log position `from` on, limited as by {@link takeWithin}; null if no page has them. */
   take(from: Position, to: Position, maxBytes: number): readonly Entry<Buffer>[] | null {
     for (const page of this.#pages) {
       const first = page.entries.findIndex((entry) => entry.base === from)
@@ -46,6 +46,7 @@ export class CatchUpCache {
     this.#pages = this.#pages.filter(({ entries }) => entries.length > 0)
   }
 
+  /** Must be called on every tick. */
   expireUnusedPages(): void {
     if (this.#pages.length === 0) return
     for (const page of this.#pages) page.ageTicks++

@@ -1,13 +1,16 @@
-/** Callers waiting for a majority to confirm leadership. Bounded by the Raft node's limit on pending reads. */
+/**
+ * Tracks the callers that wait for a majority to confirm this node's leadership (ReadIndex). Their number is bounded by
+ * the Raft node's limit on pending reads.
+ */
 import type { RawNode } from 'raft-ts'
 
 export class Confirmations {
   readonly #waiting = new Map<number, () => void>()
   #nextContext = 0
 
-  request(node: Pick<RawNode<Buffer>, 'readIndex'>, confirmed: () => void): void {
+  request(node: Pick<RawNode<Buffer>, 'readIndex'>, onConfirmed: () => void): void {
     const context = this.#nextContext++
-    if (node.readIndex(context).kind === 'pending') this.#waiting.set(context, confirmed)
+    if (node.readIndex(context).kind === 'pending') this.#waiting.set(context, onConfirmed)
   }
 
   /**
@@ -15,9 +18,9 @@ export class Confirmations {
    * @param context the id in the node's read state.
    */
   confirm(context: number): void {
-    const confirmed = this.#waiting.get(context)
+    const onConfirmed = this.#waiting.get(context)
     this.#waiting.delete(context)
-    confirmed?.()
+    onConfirmed?.()
   }
 
   /** Drops all waiters without calling them, because leadership was lost. */

@@ -27,7 +27,8 @@ export class DeferredMessages {
     try {
       for (const lookup of lookups) await this.#storage.loadBoundary(lookup)
     } catch {
-      // The log reports corruption itself. After a truncation or retention, the message is outdated and can be dropped.
+      // Drop the message. If the read failed on corruption, the log has reported that. If the offset was removed by
+      // truncation or retention, the message is outdated.
       return
     } finally {
       this.#count--

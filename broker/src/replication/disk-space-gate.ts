@@ -1,14 +1,14 @@
 /**
  * Stops replicating client records to brokers that are low on disk space.
  *
- * A broker that is low on space rejects records from clients. Once it has used half of its reserve, it also rejects
- * replicated records. Control batches are always replicated: a new leader needs one to serve reads, and a deletion
- * request frees space.
+ * A broker that is low on space rejects records from clients. Once it has used half of its reserved free space, it also
+ * rejects replicated records. Control batches are always replicated, because a new leader needs one before it can serve
+ * reads, and because a batch that deletes records frees space.
  */
 import { isControl } from '@stratalog/proto/records'
 import type { Entry, Message, NodeId, RawNode } from 'raft-ts'
 import type { PartitionLog } from '../log/partition-log.ts'
-import { holdSent } from './entry-memory.ts'
+import { retainMessageBatches } from './entry-memory.ts'
 import type { PeerTransport } from './peer-transport.ts'
 import { brokerOfNode } from './raft-ids.ts'
 
@@ -60,7 +60,7 @@ function isClientBatch({ kind, data }: Entry<Buffer>): boolean {
   return kind === 'data' && data !== null && !isControl(data, 0)
 }
 
-const NONE: readonly NodeId[] = []
+const NO_NODES: readonly NodeId[] = []
 
 /**
  * Drops the messages of one Raft group whose receiver lacks disk space for their records.
@@ -75,7 +75,7 @@ export class DiskSpaceGate {
   readonly #transport: PeerTransport
   readonly #log: Pick<PartitionLog, 'state'>
   /** Followers to which replication is paused for lack of disk space. */
-  #pausedFollowers: readonly NodeId[] = NONE
+  #pausedFollowers: readonly NodeId[] = NO_NODES
 
   constructor(
     node: RawNode<Buffer>,
@@ -92,7 +92,7 @@ export class DiskSpaceGate {
   /** Sends the message unless its receiver lacks disk space. */
   send(message: Message<Buffer>): void {
     if (hasSpaceFor(message, this.#diskSpace)) {
-      holdSent(message)
+      retainMessageBatches(message)
       this.#transport.send(message)
       return
     }
@@ -109,6 +109,7 @@ export class DiskSpaceGate {
     return true
   }
 
+  /** Resumes replication to the paused followers that have disk space again. */
   tick(): void {
     if (this.#pausedFollowers.length === 0) return
     for (const node of this.#pausedFollowers) {

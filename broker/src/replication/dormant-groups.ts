@@ -14,12 +14,13 @@
 import type { Tickable, TickLoop } from '../runtime/tick-loop.ts'
 
 /** A broker with at most this many groups holds all elections concurrently, which takes a second or two. */
-const AWAKE_COUNT_MAX = 1000
+const DORMANCY_THRESHOLD = 1000
 /** Groups woken in the background per tick. */
 const WAKEUPS_PER_TICK = 10
 /**
- * Maximum number of background wake-ups to skip, equal to ten ticks. That is the initial delay, in which clients
- * discover which broker to contact. It is also the longest pause after a burst of client requests.
+ * Background wake-ups are paused by skipping some of them, at most ten ticks' worth. This many are skipped when the
+ * first group becomes dormant, which gives clients time to discover which broker to contact. The same limit bounds the
+ * pause after a burst of client requests.
  */
 const SKIPPED_WAKEUPS_MAX = 10 * WAKEUPS_PER_TICK
 
@@ -33,31 +34,31 @@ export interface DormantGroup {
 export class DormantGroups implements Tickable {
   readonly #ticks: TickLoop
   readonly #groupCount: () => number
-  readonly #awakeCountMax: number
+  readonly #dormancyThreshold: number
   readonly #preferred = new Set<DormantGroup>()
   readonly #others = new Set<DormantGroup>()
   /** Upcoming background wake-ups to skip, one for each group that a client has woken. */
-  #skippedWakeupCount = 0
+  #wakeupsToSkip = 0
 
   /** @param groupCount returns the number of groups on the broker, including those not yet open. */
-  constructor(ticks: TickLoop, groupCount: () => number, awakeCountMax: number = AWAKE_COUNT_MAX) {
+  constructor(ticks: TickLoop, groupCount: () => number, dormancyThreshold: number = DORMANCY_THRESHOLD) {
     this.#ticks = ticks
     this.#groupCount = groupCount
-    this.#awakeCountMax = awakeCountMax
+    this.#dormancyThreshold = dormancyThreshold
   }
 
   /** Whether this broker has enough groups to defer elections. */
   get isEnabled(): boolean {
-    return this.#groupCount() > this.#awakeCountMax
+    return this.#groupCount() > this.#dormancyThreshold
   }
 
   /**
    * Makes the group dormant if elections are deferred.
-   * @returns whether it did.
+   * @returns whether the group is now dormant.
    */
   add(group: DormantGroup): boolean {
     if (!this.isEnabled) return false
-    if (this.#preferred.size + this.#others.size === 0) this.#skippedWakeupCount = SKIPPED_WAKEUPS_MAX
+    if (this.#preferred.size + this.#others.size === 0) this.#wakeupsToSkip = SKIPPED_WAKEUPS_MAX
     if (group.isPreferred) this.#preferred.add(group)
     else this.#others.add(group)
     this.#ticks.add(this)
@@ -76,13 +77,13 @@ export class DormantGroups implements Tickable {
   /** Wakes the group if it is dormant, because a client needs it. */
   wakeOnDemand(group: DormantGroup): void {
     if (!this.remove(group)) return
-    this.#skippedWakeupCount = Math.min(this.#skippedWakeupCount + 1, SKIPPED_WAKEUPS_MAX)
+    this.#wakeupsToSkip = Math.min(this.#wakeupsToSkip + 1, SKIPPED_WAKEUPS_MAX)
     group.wakeUp()
   }
 
   tick(): boolean {
-    const wakeupCount = WAKEUPS_PER_TICK - this.#skippedWakeupCount
-    this.#skippedWakeupCount = Math.max(0, -wakeupCount)
+    const wakeupCount = WAKEUPS_PER_TICK - this.#wakeupsToSkip
+    this.#wakeupsToSkip = Math.max(0, -wakeupCount)
     for (let i = 0; i < wakeupCount; i++) {
       const [next] = this.#preferred.size > 0 ? this.#preferred : this.#others
       if (next === undefined) return false

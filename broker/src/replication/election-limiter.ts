@@ -27,7 +27,7 @@ export class ElectionLimiter {
   readonly #waiting = new Set<Candidate>()
   readonly #stall: WriteStall
 
-  /** @param stall the stall state of the store that holds the votes. */
+  /** @param stall reports whether writes to the store that holds the votes are stalled. */
   constructor(stall: WriteStall = NEVER_STALLED) {
     this.#stall = stall
   }
@@ -43,8 +43,8 @@ export class ElectionLimiter {
       this.#candidates.add(group)
       return true
     }
-    const hasFailed = this.#candidates.delete(group)
-    if (hasFailed) this.#startWaitingElections()
+    const hadFailedElection = this.#candidates.delete(group)
+    if (hadFailedElection) this.#startWaitingElections()
     this.#waiting.add(group)
     return false
   }

@@ -50,7 +50,10 @@ interface ProposingNode {
   readonly members: ConfState
 }
 
-/** Provides the batch of each entry. Entries that Raft creates on the leader have none, so it is encoded here. */
+/**
+ * Provides the record batch of each entry. The leader and config entries that Raft itself creates come without a batch,
+ * so their batches are encoded here.
+ */
 export class EntryBatches {
   readonly #node: ProposingNode
   /**
@@ -129,7 +132,7 @@ function votersBatch(before: ConfState, change: ConfChange | null): Buffer {
 export function entriesIn(bytes: Buffer): Entry<Buffer>[] {
   const entries: Entry<Buffer>[] = []
   for (let position = 0; position < bytes.length; ) {
-    const sizeBytes = wholeSizeAt(bytes, position)
+    const sizeBytes = checkedBatchSizeAt(bytes, position)
     entries.push(entryAt(bytes, position, sizeBytes))
     position += sizeBytes
   }
@@ -159,7 +162,7 @@ function remainderFrom(batch: Buffer, from: Position): Buffer {
   return remainder
 }
 
-function wholeSizeAt(bytes: Buffer, position: number): number {
+function checkedBatchSizeAt(bytes: Buffer, position: number): number {
   const remainingBytes = bytes.length - position
   if (remainingBytes < RECORD_BATCH_OVERHEAD_BYTES)
     throw new CorruptMessageError(`${remainingBytes} bytes are not a batch`, position)
@@ -175,7 +178,7 @@ function entryAt(bytes: Buffer, position: number, sizeBytes: number): Entry<Buff
   if (baseOffset < 0 || lastOffset < baseOffset || lastOffset === Number.MAX_SAFE_INTEGER || leaderEpoch < 0) {
     throw new CorruptMessageError(`offsets ${baseOffset}..${lastOffset} in leader epoch ${leaderEpoch}`, position)
   }
-  const { kind, change } = isControl(bytes, position) ? kindAt(bytes, position) : DATA
+  const { kind, change } = isControl(bytes, position) ? kindAt(bytes, position) : DATA_KIND
   return {
     base: positionAt(toOffset(baseOffset)),
     end: positionAt(toOffset(lastOffset + 1)),
@@ -189,16 +192,16 @@ function entryAt(bytes: Buffer, position: number, sizeBytes: number): Entry<Buff
 
 type EntryKind = Pick<Entry<Buffer>, 'kind' | 'change'>
 
-const DATA: EntryKind = { kind: 'data', change: null }
-const LEADER: EntryKind = { kind: 'leader', change: null }
+const DATA_KIND: EntryKind = { kind: 'data', change: null }
+const LEADER_KIND: EntryKind = { kind: 'leader', change: null }
 
 function kindAt(bytes: Buffer, position: number): EntryKind {
-  if (isTransactional(bytes, position)) return DATA
+  if (isTransactional(bytes, position)) return DATA_KIND
   const record = recordAt(bytes, position)
   if (record === null) throw new CorruptMessageError('a control batch without a record', position)
   const decoded = decodeControlRecord(record)
-  if (decoded.kind === 'leader-change') return LEADER
-  if (decoded.kind === 'records-deleted') return DATA
+  if (decoded.kind === 'leader-change') return LEADER_KIND
+  if (decoded.kind === 'records-deleted') return DATA_KIND
   if (decoded.kind !== 'voters') throw new CorruptMessageError(`a control record of type ${decoded.type}`, position)
   if (decoded.context === null) throw new CorruptMessageError('a membership change without its steps', position)
   try {
@@ -218,7 +221,7 @@ function recordAt(bytes: Buffer, position: number): LogRecord | null {
 }
 
 /**
- * The first contradiction between received entries and their batches, or null.
+ * Describes the first mismatch between a received entry and its batch; null if there is none.
  *
  * CRCs are checked on receipt (peer/message-codec.ts) and not again here: that would be a pass over all replicated
  * bytes.

@@ -1,12 +1,15 @@
-/** Retains and releases the batches of entries on behalf of Raft and the network; see frame-memory.ts. */
+/**
+ * Retains and releases the memory of the record batches in Raft entries, while Raft or the network uses them. That
+ * memory belongs to received network frames; see frame-memory.ts.
+ */
 import type { Entry, Message, Position } from 'raft-ts'
 import { holdMemory, isAdopted, releaseMemory } from '../runtime/frame-memory.ts'
 
 /**
- * Releases the batches of persisted data entries. Call it after the node was told that they are persisted and a drain
- * is scheduled, because until that drain the node's unsent messages may reference them. Other kinds of entries are not
- * released, because membership changes outlive their entries.
- * @param persistedPosition the node's persisted position; it now reads entries below it only from the log.
+ * Releases the batches of persisted data entries, in a microtask. Call it after the Raft node has been notified that
+ * they are persisted and the sending of its pending messages has been scheduled, because those messages may reference
+ * the batches. Other kinds of entries are not released, because membership changes outlive their entries.
+ * @param persistedPosition the node now reads the entries below this position only from the log.
  */
 export function releasePersisted(entries: readonly Entry<Buffer>[], persistedPosition: Position): void {
   for (const { kind, end, data } of entries) {
@@ -16,16 +19,16 @@ export function releasePersisted(entries: readonly Entry<Buffer>[], persistedPos
 }
 
 /** Retains the batches of an outgoing message. */
-export function holdSent(message: Message<Buffer>): void {
-  forBatches(message, holdMemory)
+export function retainMessageBatches(message: Message<Buffer>): void {
+  forEachBatch(message, holdMemory)
 }
 
 /** Releases the batches of a message that the network no longer needs. */
-export function releaseSent(message: Message<Buffer>): void {
-  forBatches(message, releaseMemory)
+export function releaseMessageBatches(message: Message<Buffer>): void {
+  forEachBatch(message, releaseMemory)
 }
 
-function forBatches(message: Message<Buffer>, action: (batch: Buffer) => void): void {
+function forEachBatch(message: Message<Buffer>, action: (batch: Buffer) => void): void {
   if (message.type !== 'append') return
   for (const { data } of message.entries) if (data !== null) action(data)
 }

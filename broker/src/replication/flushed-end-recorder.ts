@@ -1,12 +1,13 @@
 /**
- * Stores each log's flushed end about once per second, in rotation if very many logs are busy.
+ * Stores each log's flushed end (the offset up to which the log is synced) about once per second. If very many logs
+ * are busy, they take turns.
  *
  * After a power loss, recovery treats an invalid batch beyond the stored end as a torn write and truncates it. Below
  * the stored end it reports corruption. A flipped bit can therefore cause an undetected loss of at most the last second
  * of a replica's writes, or the last five seconds with 1,000 busy logs.
  *
- * Idle groups cause neither writes nor timers. All groups share one synced write to the store, and nothing is queued
- * while the store is stalled.
+ * Each log belongs to a Raft group. Idle groups cause neither writes nor timers. All groups share one synced write to
+ * the key-value store, and nothing is queued while that store is stalled.
  */
 import type { Clock } from '../runtime/clock.ts'
 import { NEVER_STALLED, type WriteStall } from '../storage/recovering-store.ts'
@@ -19,8 +20,8 @@ export interface RecordedGroup {
 
 /** Interval between two rounds of writes, in ms. */
 export const FLUSHED_END_INTERVAL_MS = 1000
-/** Limit on logs per round, because each row costs as much CPU time as a small batch. */
-const STORED_COUNT_MAX = 200
+/** Limit on logs per round, because storing one flushed end costs as much CPU time as a small batch. */
+const LOGS_PER_ROUND_MAX = 200
 
 export class FlushedEndRecorder {
   readonly #clock: Pick<Clock, 'schedule'>
@@ -60,7 +61,7 @@ export class FlushedEndRecorder {
       this.#schedule()
       return
     }
-    const due = [...this.#advanced].slice(0, STORED_COUNT_MAX)
+    const due = [...this.#advanced].slice(0, LOGS_PER_ROUND_MAX)
     for (const group of due) this.#advanced.delete(group)
     if (this.#advanced.size > 0) this.#schedule()
     for (const group of due) group.storeFlushedEnd()

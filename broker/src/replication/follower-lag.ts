@@ -1,13 +1,14 @@
 /**
  * Measures how long a follower takes to reach the commit positions that its leader reports.
  *
- * It tracks one target at a time: the first reported commit that was beyond the follower's own. A follower under
- * constant load reaches each target within milliseconds, although it is almost always slightly behind its leader.
+ * One reported commit position at a time serves as the target. When the follower has reached it, the leader's latest
+ * commit position becomes the next target. A healthy follower under constant load is almost always slightly behind its
+ * leader, but it reaches each target within milliseconds, so it does not count as lagging.
  */
 
 /**
- * Lag at which a follower stops serving clients. A leader stops regarding the follower as caught up earlier than this,
- * so it does not redirect clients to a follower that would reject them.
+ * Lag at which a follower stops serving clients. The leader uses a lower limit to decide whether a follower is caught
+ * up, so it does not redirect clients to a follower that would reject them.
  */
 export const FOLLOWER_LAG_MS_MAX = 3000
 
@@ -23,17 +24,17 @@ export class FollowerLag {
 
   /**
    * Records a commit position that the leader has reported.
-   * @param ownCommit the follower's high watermark.
-   * @param nowMs monotonic.
+   * @param followerCommit the follower's high watermark.
+   * @param nowMs the time on the monotonic clock.
    */
-  observe(leaderCommit: number, ownCommit: number, nowMs: number): void {
+  observe(leaderCommit: number, followerCommit: number, nowMs: number): void {
     this.#leaderCommit = Math.max(this.#leaderCommit, leaderCommit)
-    if (ownCommit < this.#target) return
+    if (followerCommit < this.#target) return
     this.#target = this.#leaderCommit
     this.#targetSinceMs = nowMs
   }
 
-  isLagging(ownCommit: number, nowMs: number): boolean {
-    return ownCommit < this.#target && nowMs - this.#targetSinceMs > FOLLOWER_LAG_MS_MAX
+  isLagging(followerCommit: number, nowMs: number): boolean {
+    return followerCommit < this.#target && nowMs - this.#targetSinceMs > FOLLOWER_LAG_MS_MAX
   }
 }

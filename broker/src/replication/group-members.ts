@@ -5,11 +5,11 @@ import { planMembership } from './membership-plan.ts'
 import type { RaftGroupTable } from './raft-group-table.ts'
 import { brokerOfNode, endOffsetAt } from './raft-ids.ts'
 
-/** The state of a member, known to its leader. */
+/** The state of a member, as its leader sees it. */
 export interface ReplicaState {
   readonly nodeId: NodeId
   readonly role: 'voter' | 'learner'
-  /** Exclusive end of the durable part of its log that matches the leader's. */
+  /** The offset (exclusive) up to which the member's log is durable and matches the leader's. */
   readonly matchOffset: Offset
   /** Whether it sent a message within the last one to two seconds. */
   readonly isLive: boolean
@@ -30,19 +30,19 @@ export class GroupMembers {
   }
 
   /** All members except this node. */
-  others(): NodeId[] {
+  otherMembers(): NodeId[] {
     const { voters, votersOutgoing, learners } = this.#node.confState
     return [...new Set([...voters, ...votersOutgoing, ...learners])].filter((node) => node !== this.#node.id)
   }
 
   /** The other members on the given broker. There are two while a replica is being replaced. */
-  onBroker(brokerId: number): NodeId[] {
-    return this.others().filter((node) => brokerOfNode(node) === brokerId)
+  otherMembersOn(brokerId: number): NodeId[] {
+    return this.otherMembers().filter((node) => brokerOfNode(node) === brokerId)
   }
 
   /** The state of every member, on the leader; empty on followers. */
   states(): ReplicaState[] {
-    // This node's log may have been truncated since the threshold was recorded.
+    // This node's log may have been truncated since `caughtUpFrom` was recorded.
     const caughtUpFrom = Math.min(this.#liveness.caughtUpFrom, this.#node.endPosition)
     return this.#node.progress.map(({ id, learner, match }) => {
       const isLive = id === this.#node.id || this.#liveness.isLive(id)
@@ -56,7 +56,7 @@ export class GroupMembers {
     return endOffsetAt(Math.min(...this.#node.progress.map(({ match }) => match)))
   }
 
-  /** Starts the next change towards these members; on the leader only. */
+  /** Starts the next membership change towards the target `voters` and `learners`; on the leader only. */
   reconcile(voters: readonly NodeId[], learners: readonly NodeId[]): ReconcileResult {
     const caughtUp = new Set(this.states().flatMap(({ nodeId, isCaughtUp }) => (isCaughtUp ? [nodeId] : [])))
     const isCaughtUp = (id: NodeId): boolean => caughtUp.has(id)
@@ -69,12 +69,12 @@ export class GroupMembers {
   }
 
   /**
-   * Tells the node at startup which members are reachable. Unreachable members are reported as lost. They may never
-   * connect, and the group must be able to become quiescent without them.
+   * Tells the node at startup which members are reachable. Unreachable members are reported as lost, because they may
+   * never connect, and the group must be able to become quiescent (stop its heartbeats while idle) without them.
    * @param mayCampaign whether the node campaigns as soon as a majority is reachable.
    */
   reportReachability(groups: RaftGroupTable, mayCampaign: boolean): void {
-    for (const node of this.others()) {
+    for (const node of this.otherMembers()) {
       if (!groups.isUp(brokerOfNode(node))) this.#node.peerLost(node)
       else if (mayCampaign) this.#node.peerFound(node)
     }
@@ -106,8 +106,8 @@ const NONE: readonly NodeId[] = []
  *
  * Time is divided into periods of one election timeout. A node is live if it sent a message in the current or the
  * previous period. A log is caught up if it contains the leader's log as of the start of the previous period; that is
- * close enough for a leadership transfer. Each period has a list of senders instead of a timestamp per node, so that a
- * message costs only one lookup.
+ * close enough for a leadership transfer. The class keeps a list of senders per period instead of a timestamp per node,
+ * so that a message costs only one lookup.
  */
 export class ReplicaLiveness {
   readonly #periodTicks: number
@@ -136,13 +136,13 @@ export class ReplicaLiveness {
     return this.#logEndAtPreviousPeriodStart
   }
 
-  heard(from: NodeId): void {
+  recordMessageFrom(from: NodeId): void {
     if (!this.#senders.includes(from)) this.#senders = this.#senders.concat(from)
   }
 
   markLost(node: NodeId): void {
-    this.#senders = this.#senders.filter((heard) => heard !== node)
-    this.#previousSenders = this.#previousSenders.filter((heard) => heard !== node)
+    this.#senders = this.#senders.filter((sender) => sender !== node)
+    this.#previousSenders = this.#previousSenders.filter((sender) => sender !== node)
   }
 
   isLive(node: NodeId): boolean {

@@ -1,5 +1,6 @@
 /**
- * Applies the committed batches of a replicated log to the metadata or to consumer groups, on every replica.
+ * Applies the committed batches of a replicated log to a state machine, such as the metadata or the consumer groups. A
+ * LogFollower runs on every replica, including the Raft leader.
  *
  * ```
  *  log below committedEnd ─> checked and decoded ─> state.apply ─> waiters
@@ -26,7 +27,7 @@ export interface DecodedBatch {
 export interface ReplicatedState {
   /** Exclusive end of the batches that are applied and stored. */
   readonly appliedEnd: number
-  /** Whether batches that were read together are also applied together. */
+  /** Whether `apply` receives all batches of one read in a single call, instead of one batch per call. */
   readonly appliesInBulk: boolean
   /** Applies one or more batches. Their effect and the end offset of the last one are stored in one atomic write. */
   apply(batches: readonly DecodedBatch[]): Promise<void>
@@ -45,7 +46,7 @@ export interface ApplyPacing {
    * Batches are collected for this many ms and applied together, unless a caller is waiting for them. With 0 they are
    * applied as soon as they are committed.
    */
-  readonly everyMs: number
+  readonly intervalMs: number
 }
 
 export interface LogFollowerListener {
@@ -63,7 +64,7 @@ const READ_BYTES_MAX = 1024 * 1024
 /** Retry delay after a disk error. */
 const READ_RETRY_MS = 1000
 
-/** Errors after which the replica may still recover, or is reopened. */
+/** Read errors that do not stop the follower, because the replica may recover or be reopened. */
 const TRANSIENT_ERRORS: ReadonlySet<string> = new Set([
   'NOT_LEADER_OR_FOLLOWER',
   'LEADER_NOT_AVAILABLE',
@@ -118,7 +119,7 @@ export class LogFollower {
 
   /**
    * Starts applying.
-   * @param log the reopened replica, if the first one has failed.
+   * @param log the replica to read. Pass it to switch to a replica that was reopened after a failure.
    */
   start(log: ReplicatedLog = this.#log): void {
     this.#stopListening()
@@ -132,7 +133,7 @@ export class LogFollower {
   }
 
   /** Resolves when the log below `offset` is applied. Rejects with {@link stoppedBy} if the follower stops first. */
-  async reached(offset: number): Promise<void> {
+  async whenApplied(offset: number): Promise<void> {
     if (this.#state.appliedEnd >= offset) return
     if (this.#stoppedBy !== null) throw this.#stoppedBy
     await new Promise<void>((resolve, reject) => {
@@ -141,7 +142,7 @@ export class LogFollower {
     })
   }
 
-  /** Runs a task between two batches. Rejects if the task does. */
+  /** Runs a task while no batch is being applied. Rejects if the task does. */
   async pauseFor(task: () => Promise<void>): Promise<void> {
     while (this.#running !== null) await this.#running
     const done = Promise.resolve().then(task)
@@ -174,11 +175,11 @@ export class LogFollower {
   }
 
   #scheduleCatchUp(): void {
-    if (this.#pacing === null || this.#pacing.everyMs === 0 || this.#waiters.size > 0) this.#beginCatchUp()
+    if (this.#pacing === null || this.#pacing.intervalMs === 0 || this.#waiters.size > 0) this.#beginCatchUp()
     else if (this.#running !== null) this.#needsAnotherCatchUp = true
     else if (this.#cancelTimer === null && this.#stoppedBy === null && this.#isBehind) {
-      const { clock, everyMs } = this.#pacing
-      this.#cancelTimer = clock.schedule(everyMs, () => this.#beginCatchUp())
+      const { clock, intervalMs } = this.#pacing
+      this.#cancelTimer = clock.schedule(intervalMs, () => this.#beginCatchUp())
     }
   }
 

@@ -27,7 +27,7 @@ async function newPersister(waits = false) {
     store: disk,
     clock,
     onFailure: () => undefined,
-    onLost: (error) => failures.push(error),
+    onUnrecoverable: (error) => failures.push(error),
   })
   const store = waits ? await RaftGroupStateStore.open(rows, rows) : await RaftGroupStateStore.open(disk)
   const log = await PartitionLog.open({
@@ -172,7 +172,7 @@ test('a failed write of term or vote is reported as a failure', async () => {
 test('a vote waits while the disk is full, a close does not, and later updates are rejected', async () => {
   const { disk, clock, store, state, log, persister, persisted, failures } = await newPersister(true)
   let isFull = true
-  disk.fails = () => isFull
+  disk.shouldFail = () => isFull
   persister.submit(request({ hardState: { term: 9, vote: 1, commit: 0 } }))
   await settled()
   await clock.advance(1000)

@@ -3,12 +3,12 @@
  * stored state.
  *
  * Group commit: requests that arrive during a flush share the next one. Once enough bytes are queued, they are appended
- * to the log without waiting for the running flush, so that the log always has a full group to write next. Requests are
- * reported in order, each once it is fully durable. A full disk delays requests; any other failure is final. Requests
- * that truncate the log or change the membership are *exclusive*: they are flushed alone.
+ * to the log without waiting for the running flush, so that the log always has enough data to write next. Requests are
+ * reported to the node in order, each when it is fully durable. A full disk delays requests; any other failure is
+ * final. Requests that truncate the log or change the membership are *exclusive*: they are flushed alone.
  *
- * The commit position has no sync of its own. It is stored with the next term or vote, and at close; after a restart
- * the node learns it from the leader.
+ * A new commit position does not cause a write. It is stored with the next term or vote, and at close. After a restart
+ * the node learns the current commit position from the leader.
  * Invariant: a commit position is stored only after the log below it is durable. Otherwise, after a crash, entries that
  * should have been truncated could look committed. Term and vote may be ahead of the log.
  * Invariant: a membership change is stored before its entry is in the log. The commit position of its request is stored
@@ -42,7 +42,7 @@ export interface PersistedNode {
 
 /** Approximate size of the entries that share a flush and are acknowledged together. */
 const FLUSH_BYTES = 256 * 1024
-/** Limit on appended but unflushed bytes. It allows a few write groups, so that the disk never idles. */
+/** Limit on appended but unflushed bytes. It allows several group commits, so that the disk never idles. */
 const UNFLUSHED_BYTES_MAX = 16 * 1024 * 1024
 
 interface QueuedRequest {
@@ -59,12 +59,12 @@ export class LogPersister {
   readonly #node: PersistedNode
   readonly #queued: QueuedRequest[] = []
   #queuedBytes = 0
-  #flushCount = 0
+  #runningFlushCount = 0
   #unflushedBytes = 0
   /** Set while an exclusive request changes the log, during which nothing may be appended. */
   #isExclusiveRunning = false
   /** Resolves when all started flushes have ended; never rejects. */
-  #tail: Promise<void> = Promise.resolve()
+  #allFlushesDone: Promise<void> = Promise.resolve()
   #hasFailed = false
   #isClosed = false
   #onDiskFull: (() => void) | null = null
@@ -93,7 +93,7 @@ export class LogPersister {
   }
 
   /** Called when the disk is full, so that {@link close} stops waiting for running flushes. */
-  pause(): void {
+  notifyDiskFull(): void {
     this.#onDiskFull?.()
   }
 
@@ -108,10 +108,10 @@ export class LogPersister {
     const storeStalled = new Promise<void>((resolve) => {
       stopListening = writeStall.onStall(resolve)
     })
-    while (this.#flushCount > 0 && !this.#isDiskFull() && writeStall.stalledBy === null) {
-      await Promise.race([this.#tail, diskFull, storeStalled])
+    while (this.#runningFlushCount > 0 && !this.#isDiskFull() && writeStall.stalledBy === null) {
+      await Promise.race([this.#allFlushesDone, diskFull, storeStalled])
     }
-    // With `flush.policy=replicated` the end may be in the page cache only.
+    // With `flush.policy=replicated` the end of the log may be in the page cache only.
     if (log.state.kind === 'open' && !this.#hasFailed) await log.sync()
     if (writeStall.stalledBy === null) await Promise.race([this.#storeCommit(), storeStalled])
     stopListening()
@@ -126,6 +126,7 @@ export class LogPersister {
     if (hardState === null || this.#hasFailed) return
     const latest = { ...hardState, commit: this.#durableCommit(hardState) }
     const isSynced = log.state.kind === 'open' && log.flushedEndOffset === log.logEndOffset
+    // `memoryBoot` is set while acknowledged entries may exist only in memory. It holds the host's boot id.
     const mustClearBoot = memoryBoot && isSynced && state.memoryBootAtClose === null
     if (latest.commit === hardState.commit && flushedEnd === log.flushedEndOffset && !mustClearBoot) return
     const change = { hardState: latest, flushedEnd: log.flushedEndOffset, ...(mustClearBoot && { memoryBoot: null }) }
@@ -136,8 +137,8 @@ export class LogPersister {
   /**
    * Stores the log's flushed end. Durable when it resolves.
    *
-   * Does nothing during a truncation or reset, which lowers the stored end beforehand. Call it only while the store
-   * accepts writes, because the number of waiting calls is not bounded.
+   * Does nothing during a truncation or reset, because those first lower the stored end. Call it only while the store
+   * accepts writes, because otherwise waiting calls would accumulate without limit.
    */
   async storeFlushedEnd(): Promise<void> {
     const [state, log] = [this.#state, this.#log]
@@ -153,14 +154,14 @@ export class LogPersister {
     const first = this.#queued[0]
     if (first === undefined || this.#hasFailed || this.#isClosed || this.#isExclusiveRunning || this.#isDiskFull())
       return false
-    if (this.#flushCount === 0) return true
+    if (this.#runningFlushCount === 0) return true
     if (first.exclusive) return false
     return this.#queuedBytes >= FLUSH_BYTES && this.#unflushedBytes < UNFLUSHED_BYTES_MAX
   }
 
   #beginFlush(): void {
     const { requests, sizeBytes, exclusive } = this.#takeQueued()
-    this.#flushCount++
+    this.#runningFlushCount++
     this.#unflushedBytes += sizeBytes
     // A failure is captured here and handled once the earlier flushes have ended.
     const persisting = exclusive ? this.#persistExclusive(requests[0]!) : this.#persist(requests)
@@ -168,9 +169,9 @@ export class LogPersister {
       () => null,
       (error: unknown) => ({ error }),
     )
-    this.#tail = this.#tail.then(async () => {
+    this.#allFlushesDone = this.#allFlushesDone.then(async () => {
       const failure = await outcome
-      this.#flushCount--
+      this.#runningFlushCount--
       this.#unflushedBytes -= sizeBytes
       if (this.#hasFailed) return
       if (failure === null) {
@@ -231,7 +232,7 @@ export class LogPersister {
         this.#node.onTruncationDone(null)
       } else await this.#storeHardState([request])
       if (snapshot !== null) await this.#reset(snapshot)
-      if (changesMembers(request)) await state.storeChanges(entries)
+      if (changesMembers(request)) await state.storeMembershipChanges(entries)
       if (entries.length > 0) log.append(entries.map((entry) => batches.of(entry)))
     } finally {
       this.#isExclusiveRunning = false

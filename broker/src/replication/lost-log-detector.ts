@@ -4,15 +4,15 @@
  * The leader knows how far each follower's log matched. If a follower's log got shorter, the follower learns of commits
  * beyond its end, and rejects appends at positions that it had accepted. Either symptom is a *contradiction*. Delayed
  * messages briefly cause the same symptoms. A contradiction therefore counts only if it persists and the follower
- * accepts nothing beyond the position that it reported.
+ * accepts nothing beyond the match position that it reported in its rejections.
  */
 import type { Message, NodeId, Position, RawNode, StepResult } from 'raft-ts'
 import type { Clock } from '../runtime/clock.ts'
 
 /** How long a contradiction must persist, in ms. */
 const DURATION_MS_MIN = 3_000
-/** How often it must occur in that time. */
-const SEEN_COUNT_MIN = 3
+/** How often a contradiction must occur in that time. */
+const OCCURRENCE_COUNT_MIN = 3
 /** Longest gap between two occurrences, in ms. After a longer one, tracking starts again. */
 const GAP_MS_MAX = 2_000
 
@@ -26,14 +26,14 @@ interface Contradiction {
   readonly lastSeenMs: number
   readonly count: number
   /** The highest position up to which the replica reported that its log matches. */
-  readonly agreedEnd: Position
+  readonly reportedMatch: Position
 }
 
 export class LostLogDetector {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   /**
-   * The current contradictions. Those about this node's own log are keyed by message type, those about a follower by
-   * its node id.
+   * The current contradictions. The key is the message type for a contradiction in this node's own log, and the node id
+   * for one in a follower's log.
    */
   #contradictions: Map<string | NodeId, Contradiction> | null = null
 
@@ -63,13 +63,13 @@ export class LostLogDetector {
     if (message.type === 'append-accepted') {
       // A follower that accepts entries beyond the position that it reported has not lost data.
       const seen = this.#contradictions?.get(from)
-      if (seen !== undefined && message.end > seen.agreedEnd) this.#contradictions?.delete(from)
+      if (seen !== undefined && message.end > seen.reportedMatch) this.#contradictions?.delete(from)
       return null
     }
     if (message.type !== 'append-rejected' || term !== node.term || message.unconfigured) return null
     // A recovering follower reports its loss itself and will receive the missing entries.
     if (message.recovery !== undefined) return null
-    const match = matchOf(node, from)
+    const match = matchPositionOf(node, from)
     if (message.hint >= match || message.prev > node.endPosition) return null
     if (!this.#recordContradiction(from, message.hint)) return null
     const detail = `node ${from} had a log up to ${match}, but matches the leader only up to ${message.hint}`
@@ -78,21 +78,21 @@ export class LostLogDetector {
 
   /**
    * Records a contradiction.
-   * @returns whether it has lasted long enough.
+   * @returns whether it has persisted long enough to prove that data was lost.
    */
-  #recordContradiction(key: string | NodeId, agreed: Position): boolean {
+  #recordContradiction(key: string | NodeId, matchPosition: Position): boolean {
     const nowMs = this.#clock.monotonicMs()
     this.#contradictions ??= new Map()
     const previous = this.#contradictions.get(key)
     const isNewSeries = previous === undefined || nowMs - previous.lastSeenMs > GAP_MS_MAX
     const sinceMs = isNewSeries ? nowMs : previous.sinceMs
     const count = isNewSeries ? 1 : previous.count + 1
-    const agreedEnd = isNewSeries ? agreed : Math.max(agreed, previous.agreedEnd)
-    this.#contradictions.set(key, { sinceMs, lastSeenMs: nowMs, count, agreedEnd })
-    return nowMs - sinceMs >= DURATION_MS_MIN && count >= SEEN_COUNT_MIN
+    const reportedMatch = isNewSeries ? matchPosition : Math.max(matchPosition, previous.reportedMatch)
+    this.#contradictions.set(key, { sinceMs, lastSeenMs: nowMs, count, reportedMatch })
+    return nowMs - sinceMs >= DURATION_MS_MIN && count >= OCCURRENCE_COUNT_MIN
   }
 }
 
-function matchOf(node: RawNode<Buffer>, id: NodeId): Position {
+function matchPositionOf(node: RawNode<Buffer>, id: NodeId): Position {
   return node.progress.find((peer) => peer.id === id)?.match ?? 0
 }

@@ -15,6 +15,7 @@ export type MembershipPlan =
   | { readonly kind: 'transfer'; readonly to: NodeId }
 
 export interface MembershipGoal {
+  /** The leader that is planning the change. */
   readonly self: NodeId
   readonly voters: readonly NodeId[]
   /** Non-voting replicas. */
@@ -34,8 +35,8 @@ export function planMembership(confState: ConfState, goal: MembershipGoal): Memb
   const leaving = confState.voters.filter((id) => !voters.includes(id))
   if (promoted.length === 0 && leaving.length === 0) return { kind: 'done' }
   if (!promoted.every(isCaughtUp)) return { kind: 'wait' }
-  const isLeaving = leaving.includes(self)
-  const successor = isLeaving ? confState.voters.find((id) => voters.includes(id) && isCaughtUp(id)) : undefined
+  const isLeaderLeaving = leaving.includes(self)
+  const successor = isLeaderLeaving ? confState.voters.find((id) => voters.includes(id) && isCaughtUp(id)) : undefined
   if (successor !== undefined) return { kind: 'transfer', to: successor }
   return change([
     ...stepsOf('add-voter', promoted),

@@ -1,7 +1,8 @@
 /**
  * Stores the state of all Raft groups of a broker in the key-value store, one row per group.
  *
- * Changes that arrive during a write share the next synced batch. Row `raft/<topic id>-<partition>`: JSON, version 2.
+ * Changes that arrive during a write share the next synced batch. A row has the key `raft/<topic id>-<partition>`, and
+ * its value is JSON in format version 2.
  * Invariant: a put resolves only after its row, or a later one of the same group, is on disk.
  */
 import { invariant } from '@stratalog/proto'
@@ -31,7 +32,7 @@ export interface RaftMembership {
 }
 
 export interface GroupStateRow {
-  /** Generation of the replica that wrote the row. */
+  /** Generation of the replica that wrote the row. It increases each time this broker's replica is lost. */
   readonly generation: number
   /** Null before the first term. */
   readonly hardState: HardState | null
@@ -41,17 +42,18 @@ export interface GroupStateRow {
   /** Set while the log is being emptied and reset to a position. */
   readonly resetTo: { readonly position: Position; readonly term: Term } | null
   /**
-   * The host's boot id (see FileSystem) while this replica acknowledges entries before syncing them; null or absent if
-   * all acknowledged entries are on disk. If the boot id has changed, the replica may have lost some.
+   * The host's boot id (see FileSystem). It is set while this replica acknowledges entries before syncing them, and is
+   * null or absent if all acknowledged entries are on disk. If the host has a different boot id now, it has rebooted,
+   * and the replica may have lost acknowledged entries.
    */
   readonly memoryBoot?: string | null
-  /** The log was never written and may have no directory. */
+  /** Set if the log was never written and may have no directory. */
   readonly isUnwritten?: boolean
 }
 
 /**
  * The key of a group in the store and in messages. It includes the topic id, so that a re-created topic never finds old
- * votes. It omits the generation, so that all replicas belong to one group.
+ * votes. It omits the replica generation, so that all replicas of a partition belong to one group.
  */
 export function raftGroupKey(topicId: string, partition: number): string {
   return `${PREFIX}${topicId}-${partition}`

@@ -1,13 +1,14 @@
 /**
- * The stored state of one Raft group, cached in memory, and reconciled with the log when it is opened.
+ * The stored state of one Raft group: one row in the broker's key-value store. The row is cached in memory, and is
+ * reconciled with the log when it is opened.
  *
- * Invariant: a membership change is durable in `pending` before its entry is in the log, so a restarted node knows of
- * every change in its log.
+ * Invariant: a membership change is durable in `conf.pending` before its entry is in the log, so a restarted node knows
+ * of every change in its log.
  * Invariant: neither the commit position nor `flushedEnd` exceeds the durable end of the log; `flushedEnd` is lowered
  * before the log is truncated.
- * Invariant: `memoryBoot`, the host's boot id while unsynced entries are acknowledged, is durable before the first such
- * acknowledgement. After a reboot it keeps the earlier boot id until the node has recovered everything that it may have
- * acknowledged.
+ * Invariant: before the node first acknowledges an entry that is not synced, it durably stores the host's boot id in
+ * `memoryBoot`. After a reboot, that field keeps the earlier boot id until the node has recovered every entry that it
+ * may have acknowledged.
  */
 import { StratalogError, toOffset } from '@stratalog/proto'
 import { type ConfState, changeMembership, confStateOf, type Entry, type InitialState, type NodeId } from 'raft-ts'
@@ -20,7 +21,7 @@ export interface OpenGroupStateOptions {
   readonly store: RaftGroupStateStore
   readonly key: string
   readonly log: PartitionLog
-  /** Generation of this broker's replica. */
+  /** The replica's generation, which distinguishes it from earlier replicas of the partition on this broker. */
   readonly generation: number
   readonly nodeId: NodeId
   /** Voters of a new group; null for a replica that joins an existing one. */
@@ -31,7 +32,7 @@ export interface OpenGroupStateOptions {
   readonly acksBeforeSync?: boolean
   /** Whether the log has no directory yet. Default false. */
   readonly isUnwritten?: boolean
-  /** Stores the row even if unchanged, as its last put may have failed. Default false. */
+  /** Whether to store the row even if it is unchanged, because its last write may have failed. Default false. */
   readonly mustStore?: boolean
 }
 
@@ -43,7 +44,7 @@ export class RaftGroupState {
   readonly isNew: boolean
   readonly #store: RaftGroupStateStore
   readonly #key: string
-  readonly #boot: string
+  readonly #bootId: string
   #isRecovering: boolean
   #row: GroupStateRow
   #isClosed = false
@@ -53,7 +54,7 @@ export class RaftGroupState {
     this.isNew = isNew
     this.#store = options.store
     this.#key = options.key
-    this.#boot = bootOf(options)
+    this.#bootId = bootIdOf(options)
     this.#isRecovering = isRecovering
     this.#row = row
   }
@@ -61,26 +62,26 @@ export class RaftGroupState {
   /**
    * Reads the row, completes an interrupted truncation or reset of the log, and checks that log and row match.
    *
-   * The state is durable when this resolves, and the node must not vote earlier. Errors: PARTITION_DAMAGED when the log
-   * or the row lacks durable data; LogError; StoreError.
+   * The state is durable when this resolves, and the node must not vote before then. Errors: PARTITION_DAMAGED if the
+   * log or the row has lost data that was durable; LogError; StoreError.
    */
   static async open(options: OpenGroupStateOptions): Promise<RaftGroupState> {
     const { store, key, log, generation } = options
     const stored = store.get(key)
-    if (stored === null) checkNewLog(options)
+    if (stored === null) checkLogWithoutState(options)
     const conf = stored?.conf ?? initialConf(options)
     const before: GroupStateRow = { ...(stored ?? { generation, hardState: null, flushedEnd: 0, resetTo: null }), conf }
     if (before.resetTo !== null) await resetLogTo(log, before.resetTo.position, before.resetTo.term)
     else if (stored !== null) checkNothingLost(log, stored)
     const row = {
       ...before,
-      conf: confInLog(conf, log, before),
+      conf: reconcileMembership(conf, log, before),
       flushedEnd: log.flushedEndOffset,
       resetTo: null,
       ...((before.isUnwritten || options.isUnwritten) && { isUnwritten: options.isUnwritten === true }),
-      ...memoryBootAfter(before, options),
+      ...memoryBootUpdate(before, options),
     }
-    const state = new RaftGroupState(options, row, stored === null, isFromEarlierBoot(before, bootOf(options)))
+    const state = new RaftGroupState(options, row, stored === null, isFromEarlierBoot(before, bootIdOf(options)))
     const isStored = stored !== null && JSON.stringify(stored) === JSON.stringify(row)
     if (!isStored || options.mustStore === true) await store.put(key, row)
     return state
@@ -111,7 +112,7 @@ export class RaftGroupState {
 
   /** Makes {@link acksBeforeSync} true. Errors: as {@link update}. */
   async enableAcksBeforeSync(): Promise<void> {
-    if (!this.acksBeforeSync) await this.update({ memoryBoot: this.#boot })
+    if (!this.acksBeforeSync) await this.update({ memoryBoot: this.#bootId })
   }
 
   /** Records that the log has a directory, so a missing one is an error from now on. Errors: as {@link update}. */
@@ -125,7 +126,7 @@ export class RaftGroupState {
    */
   async markRecovered(): Promise<void> {
     this.#isRecovering = false
-    await this.update({ memoryBoot: this.#boot })
+    await this.update({ memoryBoot: this.#bootId })
   }
 
   /** The `memoryBoot` to store after a clean shutdown, when the whole log is on disk. */
@@ -146,7 +147,7 @@ export class RaftGroupState {
   }
 
   /** Stores the membership changes among entries that are about to be appended. */
-  storeChanges(entries: readonly Entry<Buffer>[]): Promise<void> {
+  storeMembershipChanges(entries: readonly Entry<Buffer>[]): Promise<void> {
     const { conf } = this.#row
     const first = entries[0]!
     const added = entries
@@ -157,7 +158,7 @@ export class RaftGroupState {
   }
 
   /** Stores the configuration after a committed change, whose entry ends at `confPosition`. */
-  applyChange(confState: ConfState, confPosition: number): Promise<void> {
+  applyMembershipChange(confState: ConfState, confPosition: number): Promise<void> {
     const { pending } = this.#row.conf
     return this.update({ conf: { confState, confPosition, pending: pending.filter(({ end }) => end > confPosition) } })
   }
@@ -185,7 +186,7 @@ export class RaftGroupState {
 }
 
 /** The host's boot id, or `unknown`, which {@link isFromEarlierBoot} treats as a different boot. */
-function bootOf({ boot }: OpenGroupStateOptions): string {
+function bootIdOf({ boot }: OpenGroupStateOptions): string {
   return boot || 'unknown'
 }
 
@@ -193,10 +194,10 @@ function isFromEarlierBoot({ memoryBoot }: Pick<GroupStateRow, 'memoryBoot'>, bo
   return Boolean(memoryBoot) && (memoryBoot !== boot || boot === 'unknown')
 }
 
-/** The row's new `memoryBoot`, if it needs one. Most replicas never acknowledge unsynced entries. */
-function memoryBootAfter(before: GroupStateRow, options: OpenGroupStateOptions): Pick<GroupStateRow, 'memoryBoot'> {
+/** Returns a `memoryBoot` field for the row if the replica begins to acknowledge unsynced entries, and otherwise {}. */
+function memoryBootUpdate(before: GroupStateRow, options: OpenGroupStateOptions): Pick<GroupStateRow, 'memoryBoot'> {
   if (before.memoryBoot || !options.acksBeforeSync) return {}
-  return { memoryBoot: bootOf(options) }
+  return { memoryBoot: bootIdOf(options) }
 }
 
 /** Empties the log and resets it to `position`, which follows an entry of `term`. */
@@ -214,7 +215,7 @@ function initialConf({ initialVoters }: OpenGroupStateOptions): RaftMembership {
  * Rejects a non-empty log without stored Raft state, because its node may already have voted and must not vote twice.
  * A sole voter may continue.
  */
-function checkNewLog({ log, initialVoters, nodeId, key }: OpenGroupStateOptions): void {
+function checkLogWithoutState({ log, initialVoters, nodeId, key }: OpenGroupStateOptions): void {
   if (log.logEndOffset === 0 && log.logStartOffset === 0) return
   if (initialVoters?.length === 1 && initialVoters[0] === nodeId) return
   const text = `${log.directory} holds a log up to offset ${log.logEndOffset}, but its Raft state (${key}) is missing`
@@ -227,8 +228,8 @@ function checkNothingLost(log: PartitionLog, { flushedEnd }: GroupStateRow): voi
   throw new StratalogError('PARTITION_DAMAGED', text)
 }
 
-/** Drops changes that are not in the log and applies those that are committed. */
-function confInLog(conf: RaftMembership, log: PartitionLog, { hardState }: GroupStateRow): RaftMembership {
+/** Reconciles the pending membership changes with the log: drops any that the log lacks, and applies committed ones. */
+function reconcileMembership(conf: RaftMembership, log: PartitionLog, { hardState }: GroupStateRow): RaftMembership {
   const committed = Math.min(Math.max(hardState?.commit ?? 0, log.logStartOffset), log.logEndOffset)
   let { confState, confPosition } = conf
   const pending: PendingChange[] = []

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ManualClock, turn } from '../testing/manual-clock.ts'
-import { type AddressedGroup, RaftGroupTable } from './raft-group-table.ts'
+import { RaftGroupTable, type RoutableGroup } from './raft-group-table.ts'
 
 const GROUP_COUNT = 1000
 
@@ -9,7 +9,7 @@ function tableOf(clock: ManualClock, usedCount = 1) {
   const table = new RaftGroupTable(clock)
   const heard: string[] = []
   for (let i = 0; i < GROUP_COUNT; i++) {
-    const group: AddressedGroup = {
+    const group: RoutableGroup = {
       key: String(i),
       leaderId: null,
       leaderEpoch: 0,

@@ -8,7 +8,8 @@
 import type { Message, StepResult } from 'raft-ts'
 import { type Clock, sleepOn } from '../runtime/clock.ts'
 
-export interface AddressedGroup {
+/** The part of a Raft group that this table uses. */
+export interface RoutableGroup {
   readonly key: string
   /** Null if unknown. */
   readonly leaderId: number | null
@@ -18,7 +19,7 @@ export interface AddressedGroup {
   readonly isQuiescent: boolean
   /** Whether the group has no leader and elects one on demand. */
   readonly isDormant: boolean
-  /** Returns null if the message is deferred until a log read, or dropped. */
+  /** Handles a Raft message. Returns null if the message is dropped, or deferred until a log read completes. */
   step(message: Message<Buffer>): StepResult | null
   sendFailed(message: Message<Buffer>): void
   /** Called when the connection to a broker is lost. */
@@ -29,18 +30,21 @@ export interface AddressedGroup {
 
 /** The loss or connection of a broker, with the groups that have not been notified of it yet. */
 interface PeerEvent {
-  readonly pending: Set<AddressedGroup>
-  readonly notify: (group: AddressedGroup) => void
+  readonly pending: Set<RoutableGroup>
+  readonly notify: (group: RoutableGroup) => void
 }
 
 /** Groups notified per turn of the event loop. */
 const GROUPS_PER_SLICE = 250
-/** Pause between slices of idle groups after a loss, which leaves CPU time for the elections of active groups. */
+/**
+ * When a broker is lost, idle groups are notified in slices with this pause between them. The pause leaves CPU time for
+ * the elections of active groups.
+ */
 const IDLE_LOSS_PAUSE_MS = 40
 
 export class RaftGroupTable {
   readonly #clock: Clock
-  readonly #groups = new Map<string, AddressedGroup>()
+  readonly #groups = new Map<string, RoutableGroup>()
   /** Connected brokers. */
   readonly #connectedBrokerIds = new Set<number>()
   /** The latest event of each broker, until all groups have been notified. */
@@ -50,17 +54,17 @@ export class RaftGroupTable {
     this.#clock = clock
   }
 
-  register(group: AddressedGroup): void {
+  register(group: RoutableGroup): void {
     this.#groups.set(group.key, group)
   }
 
   /** Removes the group. If another group has since been registered under its key, that group stays. */
-  unregister(group: AddressedGroup): void {
+  unregister(group: RoutableGroup): void {
     if (this.#groups.get(group.key) === group) this.#groups.delete(group.key)
     for (const { pending } of this.#peerEvents.values()) pending.delete(group)
   }
 
-  get(key: string): AddressedGroup | undefined {
+  get(key: string): RoutableGroup | undefined {
     return this.#groups.get(key)
   }
 
@@ -75,7 +79,7 @@ export class RaftGroupTable {
   }
 
   /** Delivers pending broker events to one group immediately. */
-  deliverPeerEvents(group: AddressedGroup): void {
+  deliverPeerEvents(group: RoutableGroup): void {
     if (this.#peerEvents.size === 0) return
     for (const { pending, notify } of this.#peerEvents.values()) if (pending.delete(group)) notify(group)
   }
@@ -88,24 +92,27 @@ export class RaftGroupTable {
     return this.#connectedBrokerIds.has(brokerId)
   }
 
-  /** Wakes quiescent groups that need the broker. */
+  /** Notifies all groups that the broker is lost. This wakes the quiescent groups that need it. */
   peerLost(brokerId: number): void {
     this.#connectedBrokerIds.delete(brokerId)
     void this.#notifyAll(brokerId, (group) => group.peerLost(brokerId), IDLE_LOSS_PAUSE_MS)
   }
 
-  /** Wakes groups that became quiescent while their replica on that broker was unreachable. */
+  /**
+   * Notifies all groups that the broker is connected. This wakes the groups that became quiescent while their replica
+   * on that broker was unreachable.
+   */
   peerUp(brokerId: number): void {
     this.#connectedBrokerIds.add(brokerId)
     void this.#notifyAll(brokerId, (group) => group.peerUp(brokerId), 0)
   }
 
-  all(): Iterable<AddressedGroup> {
+  all(): Iterable<RoutableGroup> {
     return this.#groups.values()
   }
 
   /** Notifies all groups. Stops early if a newer event for the broker supersedes this one. */
-  async #notifyAll(brokerId: number, notify: (group: AddressedGroup) => void, idlePauseMs: number): Promise<void> {
+  async #notifyAll(brokerId: number, notify: (group: RoutableGroup) => void, idlePauseMs: number): Promise<void> {
     const all = [...this.#groups.values()]
     const event = { pending: new Set([...all.filter(({ isQuiescent }) => !isQuiescent), ...all]), notify }
     this.#peerEvents.set(brokerId, event)

@@ -16,7 +16,7 @@ import type { RaftMeters } from './raft-meters.ts'
 export interface RaftGroupListener {
   /** The high watermark (exclusive end of the committed entries) advanced. */
   onCommitted(highWatermark: Offset): void
-  /** Called in log order, before the entry is written. */
+  /** An entry was appended. Called in log order, before the entry is written. */
   onAppended(entry: Entry<Buffer>): void
   /** The log is about to be truncated at `endOffset` (exclusive); called before the next append. */
   onTruncated(endOffset: Offset): void
@@ -25,14 +25,14 @@ export interface RaftGroupListener {
   /** The oldest pending truncation or reset is done. */
   onTruncationDone(): void
   /**
-   * This node has won its election but does not serve yet. Proposals made now are written and sent with its first
-   * entry.
+   * This node has won its election but does not serve clients yet. Proposals made during this call are written and sent
+   * together with the first entry of the new term.
    */
   onElected(): void
   /** Role, leader, term or readiness changed. */
-  onLeadership(): void
+  onLeadershipChanged(): void
   /** The group's membership changed. */
-  onMembers(): void
+  onMembershipChanged(): void
   /** A replica has evidently lost acknowledged data. May be called repeatedly. */
   onReplicaLost(node: NodeId, detail: string): void
   /** Storage failed and the group has stopped. Called once. */
@@ -43,13 +43,17 @@ export interface RaftGroupListener {
 export interface RaftGroupContext {
   readonly groups: RaftGroupTable
   readonly elections: ElectionLimiter
-  /** Null if groups never defer their elections. */
+  /** Defers the elections of idle groups; null if elections are never deferred. */
   readonly dormant: DormantGroups | null
   readonly transport: PeerTransport
   readonly ticks: TickLoop
+  /** Periodically stores the offset up to which each log is flushed. */
   readonly flushedEnds: FlushedEndRecorder
   readonly meters: RaftMeters
-  /** Free disk space of the brokers; AMPLE_DISK_SPACE for partitions that must be writable to free space. */
+  /**
+   * Reports whether the brokers have free disk space. Partitions that must stay writable on a nearly full disk, such as
+   * the metadata log, get AMPLE_DISK_SPACE, which always reports that there is space.
+   */
   readonly diskSpace: ReplicaDiskSpace
   /** Throttles file reads for lagging followers. */
   readonly catchUpThrottle: TokenBucket

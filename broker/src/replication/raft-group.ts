@@ -42,24 +42,25 @@ import { GroupMembers, type ReconcileResult, ReplicaLiveness, type ReplicaState 
 import { LogPersister, type PersistedNode } from './log-persister.ts'
 import { LostLogDetector } from './lost-log-detector.ts'
 import type { RaftGroupState } from './raft-group-state.ts'
-import type { AddressedGroup } from './raft-group-table.ts'
+import type { RoutableGroup } from './raft-group-table.ts'
 import type { RaftGroupContext, RaftGroupListener, RaftGroupOptions } from './raft-group-types.ts'
 import { brokerOfNode, endOffsetAt, leaderEpochOfTerm } from './raft-ids.ts'
 import { ELECTION_TICKS, raftSettings } from './raft-settings.ts'
-import { type BoundaryLookup, type LoadingNode, positionsToLookUp, RaftStorage } from './raft-storage.ts'
+import { type BoundaryLookup, positionsToLookUp, RaftStorage, type StorageListener } from './raft-storage.ts'
 import { ResignationNotice } from './resignation-notice.ts'
 
 /** Proposals of this many bytes are persisted immediately instead of at the end of the turn. */
-const DRAIN_BYTES = 512 * 1024
+const IMMEDIATE_DRAIN_BYTES = 512 * 1024
 /**
  * Batches of at least this size are evicted from the cache once all replicas have them, unless consumers are reading.
- * Buffers that stay cached for long are freed only by a full GC.
+ * They are evicted early because buffers that stay cached for long are freed only by a full GC.
  */
 const BULK_BYTES = 64 * 1024
 
-export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candidate, PersistedNode, LoadingNode {
+export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candidate, PersistedNode, StorageListener {
   readonly key: string
   readonly nodeId: NodeId
+  /** Whether this replica is the partition's preferred leader. */
   readonly isPreferred: boolean
   readonly #context: RaftGroupContext
   readonly #listener: RaftGroupListener
@@ -71,7 +72,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   readonly #persister: LogPersister
   readonly #liveness: ReplicaLiveness
   readonly #members: GroupMembers
-  readonly #lostLogs: LostLogDetector
+  readonly #lostLogDetector: LostLogDetector
   /** Null until a leader has sent an append. */
   #lag: FollowerLag | null = null
   #resignation: ResignationNotice | null = null
@@ -83,13 +84,14 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   #isDraining = false
   /** Bytes proposed since the last drain. */
   #undrainedBytes = 0
+  /** Whether the last proposed batch had at least `BULK_BYTES`. */
   #isBulkProposed = false
   /** Created on first use. */
   #deferred: DeferredMessages | null = null
   /** Created on first use. */
   #confirmations: Confirmations | null = null
   #isTicking = false
-  readonly #campaigns: CampaignPolicy
+  readonly #campaignPolicy: CampaignPolicy
   #isStopped = false
 
   constructor(options: RaftGroupOptions) {
@@ -112,16 +114,16 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
       group: state.key,
       storage: this.#storage,
       ...raftSettings({ random, uncommittedBytesMax, commitNews }),
-      mayStand: () => this.#campaigns.tryAcquireSlot(),
+      mayStand: () => this.#campaignPolicy.tryAcquireSlot(),
       mayForget: () => log.flushedEndOffset < log.writtenEndOffset,
       applied: commit,
     })
     this.#softState = { role: 'follower', leaderId: null, term: this.#node.term }
     this.#liveness = new ReplicaLiveness(ELECTION_TICKS, this.#node.endPosition)
     this.#members = new GroupMembers(this.#node, this.#liveness)
-    this.#lostLogs = new LostLogDetector(ticks.clock)
+    this.#lostLogDetector = new LostLogDetector(ticks.clock)
     this.#diskSpaceGate = new DiskSpaceGate(this.#node, context.diskSpace, context.transport, log)
-    this.#campaigns = new CampaignPolicy(this, this.#node, this.#members, context)
+    this.#campaignPolicy = new CampaignPolicy(this, this.#node, this.#members, context)
   }
 
   /** Exclusive end of the entries that this replica knows to be committed and has persisted. */
@@ -193,10 +195,10 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
 
   start(): void {
     this.#context.groups.register(this)
-    if (this.#campaigns.start(this.#state)) this.#scheduleDrain()
+    if (this.#campaignPolicy.start(this.#state)) this.#scheduleDrain()
   }
 
-  /** Called when a client needs the partition. Delivers pending broker events and wakes the group if it is dormant. */
+  /** Called when a client needs the partition. Delivers pending peer up/down events, and wakes a dormant group. */
   wakeOnDemand(): void {
     this.#context.groups.deliverPeerEvents(this)
     this.#context.dormant?.wakeOnDemand(this)
@@ -226,8 +228,8 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   }
 
   /** Persists large proposals immediately. Call it after {@link propose}, once the caller's state is up to date. */
-  drainIfLarge(): void {
-    if (this.#undrainedBytes >= DRAIN_BYTES) this.#drain()
+  persistIfLarge(): void {
+    if (this.#undrainedBytes >= IMMEDIATE_DRAIN_BYTES) this.#drain()
   }
 
   /**
@@ -260,11 +262,11 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   peerLost(brokerId: number): void {
     if (this.#isStopped) return
     const wasQuiescent = this.isQuiescent
-    for (const node of this.#members.onBroker(brokerId)) {
+    for (const node of this.#members.otherMembersOn(brokerId)) {
       this.#liveness.markLost(node)
       this.#node.peerLost(node)
     }
-    if (!this.#campaigns.deferAfterPeerLoss(wasQuiescent)) this.#resumeIfWoken()
+    if (!this.#campaignPolicy.deferAfterPeerLoss(wasQuiescent)) this.#resumeIfWoken()
   }
 
   /**
@@ -273,12 +275,12 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
    */
   peerUp(brokerId: number): void {
     if (this.#isStopped) return
-    for (const node of this.#members.onBroker(brokerId)) this.#node.peerFound(node)
+    for (const node of this.#members.otherMembersOn(brokerId)) this.#node.peerFound(node)
     this.#resumeIfWoken()
   }
 
   startDeferredElection(): boolean {
-    const hasStarted = !this.#isStopped && this.#campaigns.startDeferred()
+    const hasStarted = !this.#isStopped && this.#campaignPolicy.startDeferred()
     if (hasStarted) this.#scheduleDrain()
     return hasStarted
   }
@@ -311,7 +313,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
    */
   announceCommitsTo(brokerId: number): void {
     if (this.#isStopped) return
-    for (const node of this.#members.onBroker(brokerId)) this.#node.announceCommitsTo(node)
+    for (const node of this.#members.otherMembersOn(brokerId)) this.#node.announceCommitsTo(node)
     this.#resumeIfWoken()
   }
 
@@ -321,8 +323,8 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   }
 
   /**
-   * Starts the next change towards these members, unless one is running. The leader's broker repeats the call until it
-   * returns 'done'.
+   * Starts the next membership change that is needed to reach these voters and learners, unless one is in progress.
+   * The leader's broker repeats the call until it returns 'done'.
    */
   reconcile(voters: readonly NodeId[], learners: readonly NodeId[]): ReconcileResult {
     if (this.#isStopped || !this.#node.isLeader) return 'not-leader'
@@ -336,12 +338,12 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     this.#node.tick()
     this.#storage.tick()
     this.#diskSpaceGate.tick()
-    // While the node sends nothing, no responses are expected, so liveness is not updated.
+    // A node that is quiescent or about to be (`hushing`) sends no heartbeats, so its peers' silence means nothing.
     if (!this.#node.hushing && !this.#node.quiescent) this.#liveness.tick(this.#node.endPosition)
-    this.#campaigns.tick()
+    this.#campaignPolicy.tick()
     this.#drain()
     this.#isTicking = !this.#node.quiescent
-    if (!this.#isTicking) this.#log.dropUnread()
+    if (!this.#isTicking) this.#log.evictTailIfUnread()
     return this.#isTicking
   }
 
@@ -356,7 +358,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
 
   /** Called when the disk is full. Writes wait until {@link resume}. */
   pause(): void {
-    this.#persister.pause()
+    this.#persister.notifyDiskFull()
   }
 
   resume(): void {
@@ -373,7 +375,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     const { role, term } = this.#softState
     if (role !== 'leader') return
     this.#resignation = new ResignationNotice(this.#context.ticks.clock, this.#context.transport)
-    this.#resignation.send({ group: this.key, nodeId: this.nodeId, term, members: this.#members.others() })
+    this.#resignation.send({ group: this.key, nodeId: this.nodeId, term, members: this.#members.otherMembers() })
   }
 
   /** Stops once the writes in flight are durable, or the disk is full. The log stays open. */
@@ -394,7 +396,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     this.#context.meters.abandonTiming(this)
   }
 
-  /** Resumes the timers of a node that was woken; quiescent ones need none. */
+  /** Resumes the node's timers, unless it is still quiescent. */
   #resumeIfWoken(): void {
     if (!this.isQuiescent) this.#scheduleDrain()
   }
@@ -403,13 +405,13 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     // Drain first if there are proposals that the listener has not seen yet, because the message may truncate them.
     // Also drain if the node is about to lead, because it must first apply what the previous message committed.
     if (this.#undrainedBytes > 0 || message.type === 'timeout-now') this.#drain()
-    this.#liveness.heard(message.from)
+    this.#liveness.recordMessageFrom(message.from)
     const result = this.#node.step(message)
     if (message.type === 'append' && result.kind !== 'refused') {
       this.#lag ??= new FollowerLag()
       this.#lag.observe(message.commit, this.#highWatermark, this.#context.ticks.clock.monotonicMs())
     }
-    const lost = this.#lostLogs.check(message, result, this.#node)
+    const lost = this.#lostLogDetector.check(message, result, this.#node)
     if (lost !== null) this.#listener.onReplicaLost(lost.node, lost.detail)
     this.#scheduleDrain()
     return result
@@ -459,10 +461,10 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
       this.#node.applied(committed.to)
       this.#highWatermark = endOffsetAt(Math.max(this.#highWatermark, committed.to))
       this.#context.meters.onCommitted(this, this.#highWatermark)
-      if (this.#isBulkProposed && this.#node.isLeader) this.#log.dropUnread(this.#members.replicatedEnd())
+      if (this.#isBulkProposed && this.#node.isLeader) this.#log.evictTailIfUnread(this.#members.replicatedEnd())
     }
     if (leaderReady !== null) this.#hasCommittedInTerm = true
-    if (softState !== null || leaderReady !== null) listener.onLeadership()
+    if (softState !== null || leaderReady !== null) listener.onLeadershipChanged()
     if (committed !== null) listener.onCommitted(this.#highWatermark)
     for (const { context } of readStates) this.#confirmations?.confirm(Number(context))
   }
@@ -483,8 +485,8 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     if (change === null) return
     this.#members.maybeTransferBefore(change)
     const confState = this.#node.applyConfChange(change, end)
-    this.#state.applyChange(confState, end).catch((error: unknown) => this.onStorageFailed(error))
-    this.#listener.onMembers()
+    this.#state.applyMembershipChange(confState, end).catch((error: unknown) => this.onStorageFailed(error))
+    this.#listener.onMembershipChanged()
   }
 
   #persist(request: PersistRequest<Buffer>): void {
@@ -497,7 +499,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     if (snapshot !== null) {
       this.#storage.onTruncated(0)
       listener.onReset(endOffsetAt(snapshot.position))
-      listener.onMembers()
+      listener.onMembershipChanged()
     }
     for (const entry of entries) {
       this.#storage.onAppended(entry.end)

@@ -7,20 +7,20 @@ import type { SoftState } from 'raft-ts'
 import type { Clock } from '../runtime/clock.ts'
 import { Histogram } from '../runtime/histogram.ts'
 
-/** A proposal that takes longer is recorded with this duration, and another one is timed. */
+/** The longest commit latency. A slower proposal is recorded with this value, and the next proposal is timed. */
 const COMMIT_MS_MAX = 30_000
 
 export class RaftMeters {
   /** Elections in which a replica of this broker campaigned. */
   campaignCount = 0
-  /** Elections that it won. */
+  /** Elections that a replica of this broker won. */
   winCount = 0
   /** Latency from a leader's proposal until a majority has persisted it. */
   readonly commits: Histogram = new Histogram()
   readonly #clock: Pick<Clock, 'monotonicMs'>
   /** The group whose proposal is being timed. */
-  #group: object | null = null
-  #endOffset = 0
+  #timedGroup: object | null = null
+  #timedEndOffset = 0
   #startMs = 0
 
   constructor(clock: Pick<Clock, 'monotonicMs'>) {
@@ -30,24 +30,24 @@ export class RaftMeters {
   /** Starts timing the proposal that ends at `endOffset` (exclusive), unless another one is being timed. */
   onProposed(group: object, endOffset: number): void {
     const nowMs = this.#clock.monotonicMs()
-    if (this.#group !== null) {
+    if (this.#timedGroup !== null) {
       if (nowMs - this.#startMs < COMMIT_MS_MAX) return
       this.commits.observe(COMMIT_MS_MAX / 1000)
     }
-    this.#group = group
-    this.#endOffset = endOffset
+    this.#timedGroup = group
+    this.#timedEndOffset = endOffset
     this.#startMs = nowMs
   }
 
   onCommitted(group: object, highWatermark: number): void {
-    if (this.#group !== group || highWatermark < this.#endOffset) return
+    if (this.#timedGroup !== group || highWatermark < this.#timedEndOffset) return
     this.commits.observe((this.#clock.monotonicMs() - this.#startMs) / 1000)
-    this.#group = null
+    this.#timedGroup = null
   }
 
   /** Stops timing a group that lost leadership or has stopped, because the outcome of its proposal is unknown. */
   abandonTiming(group: object): void {
-    if (this.#group === group) this.#group = null
+    if (this.#timedGroup === group) this.#timedGroup = null
   }
 
   onSoftState(group: object, { role }: SoftState, previousRole: SoftState['role']): void {

@@ -5,13 +5,13 @@ import type { RaftGroupContext, RaftGroupOptions } from './raft-group-types.ts'
 /** Ticks without a message from the leader before an election: one second at the default tick of 100 ms. */
 export const ELECTION_TICKS = 10
 /**
- * Ticks between heartbeats. They can be infrequent, because followers detect a failed leader by its closed connection.
- * With 1,000 busy partitions, a heartbeat at every tick caused 40 times as many messages as appends.
+ * Ticks between heartbeats. Heartbeats can be infrequent, because followers detect a failed leader by its closed
+ * connection. With 1,000 busy partitions, a heartbeat at every tick would cause 40 times as many messages as appends.
  */
 const HEARTBEAT_TICKS = 3
 /**
- * A leader skips heartbeats to followers that it contacted within this many ticks, so they still get a message at least
- * every 0.7 s. Without this, 1,000 busy partitions sent more heartbeats than all other messages combined.
+ * A leader skips heartbeats to followers that it contacted within this many ticks. They still get a message at least
+ * every 0.7 s. Without this, 1,000 busy partitions would send more heartbeats than all other messages combined.
  */
 const CONTACT_TICKS = 4
 /**
@@ -43,6 +43,7 @@ export function raftSettings({
     leaderEntry: 'unless-empty',
     committed: 'positions',
     catchUp: 'start-position',
+    // Whether followers receive a new commit position immediately, or with the next append or heartbeat.
     commitNews,
     contactTicks: CONTACT_TICKS,
     persistCommit: false,

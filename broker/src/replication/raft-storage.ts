@@ -2,11 +2,12 @@
  * Implements Raft's storage interface on top of {@link PartitionLog}.
  *
  * The interface is synchronous, so it returns only entries that are in memory. Older entries, which only lagging
- * followers need, are reported as `pending` and read from files, at a limited rate. `onLoaded` then makes the Raft core
- * retry.
+ * followers need, are reported as `pending` and read from files, at a limited rate. The result of one such read is
+ * cached as a "page", and `onLoaded` then makes the Raft core retry.
  *
- * The boundaries of old batches are not in memory. Those that a message needs are looked up before the core handles it
- * ({@link RaftStorage.loadBoundary}); any other old position is rounded down to the start of its leader epoch.
+ * The boundaries (start and end offsets) of old batches are not in memory. Before the core handles a message, the
+ * boundaries that it needs are looked up ({@link RaftStorage.loadBoundary}). Any other old position is rounded down to
+ * the start of its leader epoch.
  *
  * Compaction merges empty batches (log/compaction/compaction-merge.ts). Another replica's log may end inside a merged
  * batch if it copied the original batches from an earlier leader. The logs match up to that offset, so the merged batch
@@ -46,11 +47,11 @@ export interface RaftStorageOptions {
   /** Throttles file reads. */
   readonly catchUpThrottle: TokenBucket
   readonly clock: Clock
-  readonly node: LoadingNode
+  readonly node: StorageListener
 }
 
 /** The Raft group that is notified of the outcome of file reads. */
-export interface LoadingNode {
+export interface StorageListener {
   /** Called when entries that were reported as `pending` are in memory. */
   onLoaded(): void
   /** Called when reading the log has failed. */
@@ -71,7 +72,7 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
   readonly #state: RaftGroupState
   readonly #catchUpThrottle: TokenBucket
   readonly #clock: Clock
-  readonly #node: LoadingNode
+  readonly #node: StorageListener
   readonly #boundaries = new BatchBoundaries()
   readonly #pages = new CatchUpCache()
   readonly #pendingReads: PendingRead[] = []
@@ -79,8 +80,11 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
   /** The log's replacement count when the pages were read. Pages from before a compaction are dropped. */
   #pagesReplacementCount = 0
   /** Lowest offset to which the log was truncated while a page was loading. Entries beyond it are dropped. */
-  #truncatedWhileLoading = Number.POSITIVE_INFINITY
-  /** For older batches, and those present at startup, only the epoch boundaries are known. */
+  #truncationOffsetDuringLoad = Number.POSITIVE_INFINITY
+  /**
+   * Declares to the Raft core that only some batch boundaries are known. For older batches, and those present at
+   * startup, only the boundaries between leader epochs are known.
+   */
   readonly boundaries = 'some'
 
   constructor({ log, state, catchUpThrottle, clock, node }: RaftStorageOptions) {
@@ -145,8 +149,8 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
     if (position <= this.startPosition() || position >= this.endPosition()) return true
     if (this.#boundaries.atOrBelow(position) === position || log.epochs.startOffsetAt(position) === position)
       return true
-    // A follower's log end needs a lookup even in the cached range: if it is not a boundary here, it lies inside a
-    // merged batch, or the logs differ before it.
+    // A follower's log end needs a lookup even in the cached range. If it is not a boundary in this log, only the batch
+    // can show whether it lies inside a merged batch or the two logs have diverged.
     if (!isFollowerLogEnd && this.#boundaries.covers(position)) return true
     const cached = log.readCached(toOffset(position), log.logEndOffset, 1)
     if (cached === null) return false
@@ -175,7 +179,7 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
   onTruncated(endOffset: number): void {
     this.#boundaries.truncateTo(endOffset)
     this.#pages.truncateTo(endOffset)
-    this.#truncatedWhileLoading = Math.min(this.#truncatedWhileLoading, endOffset)
+    this.#truncationOffsetDuringLoad = Math.min(this.#truncationOffsetDuringLoad, endOffset)
   }
 
   /** Expires unused pages. */
@@ -217,13 +221,15 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
   }
 
   async #load({ from, to, maxBytes }: PendingRead): Promise<void> {
-    this.#truncatedWhileLoading = Number.POSITIVE_INFINITY
+    this.#truncationOffsetDuringLoad = Number.POSITIVE_INFINITY
     try {
       const endOffset: Offset = toOffset(Math.min(to, this.endPosition()))
       const { bytes, sizeBytes } = await this.#log.read(toOffset(from), endOffset, maxBytes)
       this.#catchUpThrottle.spend(sizeBytes)
       this.#dropPagesAfterCompaction()
-      this.#pages.add(entriesStartingAt(from, entriesIn(bytes)).filter(({ end }) => end <= this.#truncatedWhileLoading))
+      this.#pages.add(
+        entriesStartingAt(from, entriesIn(bytes)).filter(({ end }) => end <= this.#truncationOffsetDuringLoad),
+      )
     } catch (error) {
       // Retention or a truncation removed the entries during the read. The Raft core retries.
       if (!(error instanceof LogOffsetOutOfRangeError || error instanceof LogClosedError)) throw error

@@ -30,7 +30,7 @@ export interface ReplicatedLog {
    */
   read(from: number, maxBytes: number): Promise<LogRead>
 
-  /** Deletes records below `offset`, a committed batch boundary. Rejects on a disk error. */
+  /** Deletes records below `offset`, which must be a committed batch boundary. Rejects on a disk error. */
   trimTo(offset: number): Promise<void>
 
   /**
@@ -40,8 +40,8 @@ export interface ReplicatedLog {
   confirmLeadership(confirmed: () => void): void
 
   /**
-   * Calls `listener`, synchronously, when a property may have changed.
-   * @returns a function that removes it.
+   * Calls `listener`, synchronously, whenever any property of this log may have changed.
+   * @returns a function that removes the listener.
    */
   onAdvance(listener: () => void): () => void
 }

@@ -11,7 +11,7 @@ import type { Clock } from '../runtime/clock.ts'
 import type { PeerTransport } from './peer-transport.ts'
 
 /** Interval between heartbeats, in ms. It spans several election timeouts. */
-const REPEAT_MS = 10_000
+const RESEND_INTERVAL_MS = 10_000
 
 export interface FailedLeader {
   readonly group: string
@@ -38,7 +38,7 @@ export class ResignationNotice {
       const heartbeat: Message<Buffer> = { type: 'heartbeat', group, from, to, term, commit: 0, readRound: 0 }
       this.#transport.send(heartbeat)
     }
-    this.#cancel = this.#clock.schedule(REPEAT_MS, () => this.send(failed))
+    this.#cancel = this.#clock.schedule(RESEND_INTERVAL_MS, () => this.send(failed))
   }
 
   stop(): void {

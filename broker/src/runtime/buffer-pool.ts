@@ -1,5 +1,5 @@
 /**
- * A pool of large reusable buffers, because a fresh buffer costs a page fault for every 4 KiB.
+ * A pool of large reusable buffers, because a newly allocated buffer costs a page fault for every 4 KiB.
  *
  * The pool keeps at most {@link BufferPoolOptions.keptBytesMax} bytes of free buffers. It discards them all after 10 to
  * 20 seconds without use.
@@ -10,7 +10,7 @@ import type { Clock } from './clock.ts'
  * The smallest buffer size; each size class is twice the previous one. Sizes are a sixteenth above a power of two,
  * because a log read fetches slightly more than was requested in order to find a batch boundary.
  */
-const UNIT_BYTES = 4096 + 256
+const SMALLEST_BUFFER_BYTES = 4096 + 256
 const IDLE_TIMEOUT_MS = 10_000
 
 export interface BufferPoolOptions {
@@ -22,7 +22,7 @@ export interface BufferPoolOptions {
 export class BufferPool {
   readonly #clock: Pick<Clock, 'schedule'>
   readonly #keptBytesMax: number
-  /** Free buffers, indexed by size class. A buffer of class `n` has `UNIT_BYTES * 2 ** n` bytes. */
+  /** Free buffers, indexed by size class. A buffer of class `n` has `SMALLEST_BUFFER_BYTES * 2 ** n` bytes. */
   readonly #free: Buffer[][] = []
   #keptBytes = 0
   #wasUsed = false
@@ -74,16 +74,16 @@ export class BufferPool {
 }
 
 function capacityOf(bytes: number): number {
-  return UNIT_BYTES * 2 ** sizeClassOf(bytes)
+  return SMALLEST_BUFFER_BYTES * 2 ** sizeClassOf(bytes)
 }
 
 function sizeClassOf(bytes: number): number {
-  return Math.max(0, Math.ceil(Math.log2(bytes / UNIT_BYTES)))
+  return Math.max(0, Math.ceil(Math.log2(bytes / SMALLEST_BUFFER_BYTES)))
 }
 
 /**
- * The memory of one read. A read may need several attempts and uses only the last, so each buffer replaces the previous
- * one.
+ * The pooled buffer of one log read. A read may need several attempts and keeps only the data of the last attempt, so
+ * each buffer replaces the previous one.
  */
 export class PooledMemory {
   readonly #pool: BufferPool

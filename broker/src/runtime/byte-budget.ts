@@ -14,7 +14,10 @@ export class ByteBudget {
   #usedBytes = 0
   #waiters: Array<() => void> = []
 
-  /** @param parent a budget that is shared with other budgets. Acquired bytes count against its limit too. */
+  /**
+   * @param limitBytes a constant, or a function that returns the current limit.
+   * @param parent a budget that is shared with other budgets. Acquired bytes count against its limit too.
+   */
   constructor(limitBytes: Live<number>, parent: ByteBudget | null = null) {
     this.#limitBytes = limitBytes
     this.#parent = parent

@@ -43,18 +43,18 @@ export interface CertificateFilesOptions {
 /** The expiry of a certificate, and the setting that names its file. */
 export interface CertificateExpiry {
   readonly setting: string
-  /** ms since 1970. */
+  /** The expiry time, in ms since 1970. */
   readonly expiresAtMs: number
 }
 
-const POLL_MS = 10_000
+const POLL_INTERVAL_MS = 10_000
 const DAY_MS = 86_400_000
 /** How long before its expiry a certificate is reported as a problem. */
 const WARNING_DAYS = 30
 
 export class CertificateFiles {
   readonly #options: CertificateFilesOptions
-  readonly #changes = new Listeners()
+  readonly #changeListeners = new Listeners()
   readonly #stopPolling: () => void
   #contents: TlsFileContents
   #current: CheckedCertificate
@@ -67,14 +67,14 @@ export class CertificateFiles {
     this.#options = options
     this.#contents = contents
     this.#current = current
-    this.#stopPolling = options.clock.every(POLL_MS, () => {
+    this.#stopPolling = options.clock.every(POLL_INTERVAL_MS, () => {
       if (!this.#isLoading) void this.reload()
     })
   }
 
   /**
-   * Loads the files and starts polling them. An expired certificate does not fail the call, but is reported in {@link
-   * problems}.
+   * Loads the files and starts polling them. An expired certificate does not fail the call, but is reported in
+   * {@link problems}.
    *
    * Errors: StartupError CERTIFICATE_UNUSABLE.
    */
@@ -103,7 +103,7 @@ export class CertificateFiles {
 
   /** @returns a function that removes the listener. */
   onChange(listener: () => void): () => void {
-    return this.#changes.add(listener)
+    return this.#changeListeners.add(listener)
   }
 
   /** Reloads the files and uses them if they are valid. Resolves once they are accepted or rejected; never rejects. */
@@ -147,7 +147,7 @@ export class CertificateFiles {
         this.#contents = contents
         this.#current = loaded
         logger.info({ expiresAt: new Date(loaded.expiresAtMs).toISOString() }, 'a new TLS certificate is in use')
-        this.#changes.notify()
+        this.#changeListeners.notify()
       }
       this.#reloadError = null
     } catch (error) {

@@ -32,7 +32,7 @@ export function identityOf(certificate: X509Certificate): CertificateIdentity {
   }
 }
 
-/** Lower-case hexadecimal without a sign, `0x`, colons or leading zeros. */
+/** Converts a serial number to lower-case hexadecimal without a sign, `0x`, colons or leading zeros. */
 export function normalizeSerial(text: string): string {
   return text
     .toLowerCase()

@@ -23,14 +23,14 @@ export function issuerIdOf(certificate: X509Certificate): string {
   })
 }
 
-/** The issuer id of the certificates that `authority` issues. */
+/** The id of a CA, computed from its own certificate. It equals the issuer id of the certificates that it issues. */
 export function authorityIdOf(authority: X509Certificate): string {
   return idOf(authority, (fields) => [fields[FIELD.subject]?.bytes, extensionOf(fields, SUBJECT_KEY_ID)?.content])
 }
 
 /**
- * Compares two issuer ids. A part that either id lacks matches anything, so that a certificate without a key identifier
- * does not escape a revocation.
+ * Compares two issuer ids. Only the hashes that both ids have are compared, so that a certificate without a key
+ * identifier does not escape a revocation.
  */
 export function isSameIssuer(one: string, other: string): boolean {
   return one.startsWith(other) || other.startsWith(one)

@@ -1,4 +1,4 @@
-/** Converts any error of a request into an error for clients. */
+/** Converts any error that is thrown while a request is handled into a StratalogError for the client. */
 import { InvariantError, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { EventLog } from './event-log.ts'
 

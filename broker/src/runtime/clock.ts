@@ -4,9 +4,9 @@ export interface Clock {
   nowMs(): number
   /** Milliseconds since an arbitrary moment; not affected by changes of the system time. */
   monotonicMs(): number
-  /** Runs `task` every `intervalMs` until cancelled; does not keep the process alive. */
+  /** Runs `task` every `intervalMs`, without keeping the process alive. Returns a function that cancels the timer. */
   every(intervalMs: number, task: () => void): () => void
-  /** Runs `task` once after `delayMs` unless cancelled; does not keep the process alive. */
+  /** Runs `task` once after `delayMs`, without keeping the process alive. Returns a function that cancels the timer. */
   schedule(delayMs: number, task: () => void): () => void
   /**
    * Only test clocks have this method. It calls `listener` whenever a test moves the date forward with `passTime`,

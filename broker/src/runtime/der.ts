@@ -17,7 +17,7 @@ export const TAG = {
 /** First year that the two digits of `UTCTime` cannot express (RFC 5280, 4.1.2.5). */
 const GENERALIZED_TIME_YEAR = 2050
 
-/** One element: tag, length, content. */
+/** Encodes one element as its tag, length and content. */
 export function element(tag: number, ...content: readonly Uint8Array[]): Buffer {
   const body = Buffer.concat(content)
   if (body.length < 0x80) return Buffer.concat([Buffer.of(tag, body.length), body])
@@ -30,13 +30,13 @@ export function sequence(...elements: readonly Uint8Array[]): Buffer {
   return element(TAG.sequence, ...elements)
 }
 
-/** An `EXPLICIT` field: `[number]` around whole elements. */
+/** Encodes an `EXPLICIT` field, which wraps complete elements in the context-specific tag `[number]`. */
 export function explicit(number: number, ...elements: readonly Uint8Array[]): Buffer {
   return element(0xa0 | number, ...elements)
 }
 
-/** An `IMPLICIT` field: `[number]` in place of the tag of a primitive element. */
-export function implicit(number: number, content: Uint8Array): Buffer {
+/** Encodes an `IMPLICIT` field, which replaces a primitive element's tag with the context-specific tag `[number]`. */
+export function implicitlyTagged(number: number, content: Uint8Array): Buffer {
   return element(0x80 | number, content)
 }
 

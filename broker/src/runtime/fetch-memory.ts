@@ -20,7 +20,10 @@ import { type Clock, SYSTEM_CLOCK } from './clock.ts'
 import { Listeners } from './listeners.ts'
 import { current, type Live } from './live.ts'
 
-/** Response size that is allowed even under memory pressure, as a fraction of the limit and as an absolute minimum. */
+/**
+ * A *small* response is allowed even under memory pressure. Its size is at most this fraction of the limit, or
+ * SMALL_RESPONSE_BYTES_MIN if that is larger.
+ */
 const SMALL_RESPONSE_FRACTION = 1 / 256
 const SMALL_RESPONSE_BYTES_MIN = 64 * 1024
 /** Connections are checked for stalls at this interval, and only while readers wait. */
@@ -46,7 +49,7 @@ export class FetchMemory {
   readonly clock: Pick<Clock, 'schedule'>
   readonly #limitBytes: Live<number>
   readonly #waiters: Waiter[] = []
-  readonly #contention = new Listeners()
+  readonly #contentionListeners = new Listeners()
   /** Responses that were handed to the network, with the number of checks that found them unsent. */
   readonly #sending = new Map<Reservation, number>()
   #usedBytes = 0
@@ -95,7 +98,7 @@ export class FetchMemory {
    * @returns a function that removes the listener.
    */
   onContention(listener: () => void): () => void {
-    return this.#contention.add(listener)
+    return this.#contentionListeners.add(listener)
   }
 
   /**
@@ -129,7 +132,7 @@ export class FetchMemory {
     if (!this.isContended) return
     this.#hasWaitedSinceCheck = true
     this.#scheduleCheck()
-    this.#contention.notify()
+    this.#contentionListeners.notify()
   }
 
   dequeue(waiter: Waiter): void {
@@ -186,8 +189,8 @@ export class FetchAccount {
    * so that clients with short deadlines are not starved.
    */
   ticket: number | null = null
-  readonly #sentCounters = new Set<() => number>()
-  #sentBytes = 0
+  readonly #sentBytesCounters = new Set<() => number>()
+  #sentBytesAtLastProgress = 0
   #stalledChecks = 0
 
   constructor(memory: FetchMemory, onStall: () => void = () => {}) {
@@ -200,7 +203,7 @@ export class FetchAccount {
     return new Reservation(this)
   }
 
-  /** Charges a response that already exists and is being sent. */
+  /** Creates a reservation, regardless of the limit, for a response that already exists and is being sent. */
   chargeSending(bytes: number): Reservation {
     const reservation = this.open()
     reservation.add(bytes)
@@ -215,16 +218,16 @@ export class FetchAccount {
    * @returns a function that stops tracking the socket.
    */
   trackProgress(sentBytes: () => number): () => void {
-    this.#sentCounters.add(sentBytes)
-    return () => this.#sentCounters.delete(sentBytes)
+    this.#sentBytesCounters.add(sentBytes)
+    return () => this.#sentBytesCounters.delete(sentBytes)
   }
 
   /** @returns the number of consecutive checks without progress. */
   checkProgress(): number {
     let sentBytes = 0
-    for (const counter of this.#sentCounters) sentBytes += counter()
-    if (Math.abs(sentBytes - this.#sentBytes) < PROGRESS_BYTES_MIN) return ++this.#stalledChecks
-    this.#sentBytes = sentBytes
+    for (const counter of this.#sentBytesCounters) sentBytes += counter()
+    if (Math.abs(sentBytes - this.#sentBytesAtLastProgress) < PROGRESS_BYTES_MIN) return ++this.#stalledChecks
+    this.#sentBytesAtLastProgress = sentBytes
     this.#stalledChecks = 0
     return 0
   }
@@ -279,9 +282,10 @@ export class Reservation {
   add(bytes: number): void {
     if (this.#isReleased) return
     this.#usedBytes += bytes
-    if (this.#usedBytes > this.#heldBytes) this.#hold(this.#usedBytes)
+    if (this.#usedBytes > this.#heldBytes) this.#setHeldBytes(this.#usedBytes)
   }
 
+  /** Marks bytes as no longer in use. They stay reserved until {@link trim}. */
   remove(bytes: number): void {
     if (this.#isReleased) return
     this.#usedBytes -= bytes
@@ -290,7 +294,7 @@ export class Reservation {
 
   /** Frees what is reserved and not in use. */
   trim(): void {
-    this.#hold(this.#usedBytes)
+    this.#setHeldBytes(this.#usedBytes)
   }
 
   /**
@@ -314,7 +318,7 @@ export class Reservation {
         this.#endWait = null
         cancelTimer?.()
         signal?.removeEventListener('abort', cancel)
-        if (isAdmitted) this.#hold(bytes)
+        if (isAdmitted) this.#setHeldBytes(bytes)
         else memory.dequeue(waiter)
         resolve(isAdmitted)
       }
@@ -350,7 +354,7 @@ export class Reservation {
     this.trim()
   }
 
-  #hold(bytes: number): void {
+  #setHeldBytes(bytes: number): void {
     const change = bytes - this.#heldBytes
     this.#heldBytes = bytes
     if (change !== 0) this.account.memory.charge(change)

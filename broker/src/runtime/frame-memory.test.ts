@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { adoptMemory, holdMemory, keepMemory, releaseMemory } from './frame-memory.ts'
+import { adoptMemory, holdMemory, leaveMemoryToGc, releaseMemory } from './frame-memory.ts'
 
 /** Two batches behind a header. */
 function adoptedBatches(): [Buffer, Buffer] {
@@ -21,7 +21,7 @@ test('a frame is freed by the last release of its batches', () => {
 
 test('one batch that is kept keeps the frame, also if it is held and released later', () => {
   const [small, large] = adoptedBatches()
-  keepMemory(small)
+  leaveMemoryToGc(small)
   holdMemory(large)
   for (const batch of [small, large, large]) releaseMemory(batch)
   assert.deepEqual([small.length, large.length], [30, 60])

@@ -1,6 +1,6 @@
 /**
- * Frees the memory of a large frame by reference counting as soon as its batches are no longer used, instead of waiting
- * for the garbage collector.
+ * Frees the memory of a large network frame as soon as its record batches are no longer used. It uses reference
+ * counting instead of waiting for the garbage collector.
  *
  * The next frame then reuses memory that is still in the CPU caches, and bulk data triggers no full collections.
  *
@@ -9,7 +9,7 @@
  * ```
  *  held by      from                     until
  *  Raft         the frame's arrival      the entry is persisted
- *  tail cache   the append               its eviction; indefinitely, if it was read from there
+ *  tail cache   the append               the batch is evicted; indefinitely if it was read from the cache
  *  a socket     the start of the send    the message is written
  * ```
  * Invariant: memory is freed only when every hold has been released. A missing release is harmless: rejected, duplicate
@@ -47,7 +47,7 @@ export function holdMemory({ buffer, length }: Buffer): void {
 }
 
 /** Marks a batch as in use indefinitely, so that its memory is left to the garbage collector. */
-export function keepMemory(batch: Buffer): void {
+export function leaveMemoryToGc(batch: Buffer): void {
   heldBytes.delete(batch.buffer)
 }
 

@@ -49,7 +49,7 @@ export class Histogram {
     return copy
   }
 
-  /** Returns the observations made since `earlier`, a copy of this histogram. */
+  /** Returns the observations made since `earlier` was copied from this histogram. */
   since(earlier: Histogram): Histogram {
     const difference = this.copy()
     for (const [bucket, count] of earlier.counts.entries()) difference.counts[bucket]! -= count

@@ -1,7 +1,7 @@
 /**
  * Values that may change at runtime, such as dynamic settings.
  *
- * Read one with {@link current} on every use. A constant is passed as a plain value.
+ * Read such a value with {@link current} on every use. A constant is passed as a plain value.
  */
 export type Live<Value extends number | boolean | readonly object[]> = Value | (() => Value)
 

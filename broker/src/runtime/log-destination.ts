@@ -1,5 +1,5 @@
 /**
- * Writes log lines to a file descriptor that may be full, closed or unread.
+ * Writes log lines to a file descriptor, and copes with a full disk and with a reader that is gone or has stalled.
  *
  * Logging never stops or blocks the broker. A line is written immediately or dropped; a later line reports how many
  * were dropped.
@@ -21,7 +21,7 @@ const LAST_LINE_RETRY_MS = 10
 const NEWLINE = 0x0a
 
 /**
- * Formats the line that reports a loss.
+ * Formats the line that reports how many log lines were dropped.
  * @param reason a code such as `ENOSPC`.
  */
 export type LossNotice = (lostCount: number, reason: string) => string
@@ -29,18 +29,18 @@ export type LossNotice = (lostCount: number, reason: string) => string
 /** A destination for pino. Never throws. */
 export class LogDestination {
   readonly #descriptor: number
-  readonly #notice: LossNotice
+  readonly #formatLossNotice: LossNotice
   #lostCount = 0
   #lastLostLine = ''
   #lastErrorCode = ''
   /** Set if part of a lost line was written, so that the next line must begin with a newline. */
   #hasPartialLine = false
-  #retry: NodeJS.Timeout | null = null
+  #retryTimer: NodeJS.Timeout | null = null
 
   /** @param to a file descriptor, or a path to append to. */
   constructor(to: number | string, notice: LossNotice) {
     this.#descriptor = typeof to === 'string' ? openSync(to, 'a') : nonBlockingDescriptor(to)
-    this.#notice = notice
+    this.#formatLossNotice = notice
   }
 
   /** @param line ends with a newline. */
@@ -48,7 +48,7 @@ export class LogDestination {
     if (this.#reportLoss() && this.#tryWrite(line)) return
     this.#lostCount++
     this.#lastLostLine = line
-    this.#retry ??= setInterval(() => this.#reportLoss(), RETRY_MS).unref()
+    this.#retryTimer ??= setInterval(() => this.#reportLoss(), RETRY_MS).unref()
   }
 
   /**
@@ -73,11 +73,11 @@ export class LogDestination {
    */
   #reportLoss(): boolean {
     if (this.#lostCount === 0) return true
-    if (!this.#tryWrite(this.#notice(this.#lostCount, this.#lastErrorCode))) return false
+    if (!this.#tryWrite(this.#formatLossNotice(this.#lostCount, this.#lastErrorCode))) return false
     this.#lostCount = 0
     this.#lastLostLine = ''
-    if (this.#retry !== null) clearInterval(this.#retry)
-    this.#retry = null
+    if (this.#retryTimer !== null) clearInterval(this.#retryTimer)
+    this.#retryTimer = null
     return true
   }
 

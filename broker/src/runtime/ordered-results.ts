@@ -5,32 +5,32 @@
  */
 export class OrderedResults {
   /** Settles when all pending results are delivered; null if none is pending. */
-  #last: Promise<void> | null = null
+  #lastDelivery: Promise<void> | null = null
 
   /** Whether all results so far are delivered. */
   get isIdle(): boolean {
-    return this.#last === null
+    return this.#lastDelivery === null
   }
 
   /** Calls `onResult` synchronously if the result is available and no earlier one is pending. */
   deliver<Result>(result: Result | Promise<Result>, onResult: (result: Result) => void): void {
-    if (this.#last === null && !(result instanceof Promise)) {
+    if (this.#lastDelivery === null && !(result instanceof Promise)) {
       onResult(result)
       return
     }
-    const last = this.#deliverLater(this.#last, result, onResult)
-    this.#last = last
-    void last.then(() => {
-      if (this.#last === last) this.#last = null
+    const delivery = this.#deliverLater(this.#lastDelivery, result, onResult)
+    this.#lastDelivery = delivery
+    void delivery.then(() => {
+      if (this.#lastDelivery === delivery) this.#lastDelivery = null
     })
   }
 
   async #deliverLater<Result>(
-    before: Promise<void> | null,
+    previousDelivery: Promise<void> | null,
     result: Result | Promise<Result>,
     onResult: (result: Result) => void,
   ): Promise<void> {
-    await before
+    await previousDelivery
     onResult(await result)
   }
 }

@@ -1,4 +1,4 @@
-/** Charges one read of a log to a reservation, before the read allocates its buffer. */
+/** Reserves the memory for one read of a log before the read allocates its buffer, so that fetch memory is bounded. */
 import type { Reservation } from './fetch-memory.ts'
 
 export interface ReadAdmission {
@@ -17,10 +17,10 @@ export class ReadCharge implements ReadAdmission {
   readonly #reservation: Reservation
   readonly #isRequired: boolean
   readonly #costOf: (bytes: number) => number
-  #bytes = 0
+  #chargedBytes = 0
 
   /**
-   * @param isRequired see {@link Reservation.tryAdd}.
+   * @param isRequired whether the response would have no records without this read; see {@link Reservation.tryAdd}.
    * @param costOf returns the memory needed for a buffer of the given size, including the copies that will be made of
    *   it.
    */
@@ -31,18 +31,18 @@ export class ReadCharge implements ReadAdmission {
   }
 
   admit(bytes: number): boolean {
-    const extraBytes = this.#costOf(bytes) - this.#bytes
+    const extraBytes = this.#costOf(bytes) - this.#chargedBytes
     if (extraBytes <= 0) return true
     this.isRefused = !this.#reservation.tryAdd(extraBytes, this.#isRequired)
-    if (!this.isRefused) this.#bytes += extraBytes
+    if (!this.isRefused) this.#chargedBytes += extraBytes
     return !this.isRefused
   }
 
   /** Lowers the charge to at most `bytes`; 0 when the buffer is discarded. */
   reduceTo(bytes: number): void {
-    if (bytes >= this.#bytes) return
-    this.#reservation.remove(this.#bytes - bytes)
-    this.#bytes = bytes
+    if (bytes >= this.#chargedBytes) return
+    this.#reservation.remove(this.#chargedBytes - bytes)
+    this.#chargedBytes = bytes
   }
 }
 

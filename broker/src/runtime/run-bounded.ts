@@ -1,6 +1,6 @@
 /**
- * Calls `task` for every item, at most `concurrencyMax` concurrently. Rejects with the first failure after running
- * tasks have ended.
+ * Calls `task` for every item, at most `concurrencyMax` concurrently. After a failure, starts no more tasks, waits for
+ * those in flight, and then rejects with the error of a failed task.
  */
 
 export async function runBounded<T>(

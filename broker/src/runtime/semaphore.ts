@@ -4,7 +4,7 @@ import type { Histogram } from './histogram.ts'
 
 export interface TaskTimes {
   readonly clock: Pick<Clock, 'monotonicMs'>
-  /** Records the duration of each task, excluding its time in the queue. */
+  /** Records the duration of each task in seconds, excluding its time in the queue. */
   readonly times: Histogram
 }
 

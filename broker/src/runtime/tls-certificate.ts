@@ -4,7 +4,7 @@ import { createSecureContext } from 'node:tls'
 import { decodeText, messageOf } from '@stratalog/proto'
 import { StartupError } from './startup-error.ts'
 
-/** Has the same shape as the options of `node:tls`. */
+/** The PEM texts of a TLS endpoint, with the same field names as the options of `node:tls`. */
 export interface TlsCertificate {
   /** The endpoint's own certificate, followed by those of intermediate CAs. */
   readonly cert: string
@@ -49,7 +49,7 @@ export function checkCertificate({ cert, key, ca }: TlsFileContents): CheckedCer
     throw unusable(key, `is not the key of the first certificate in ${cert.name}: use a matching certificate and key`)
   }
   if (authorities.length > 0 && !authorities.some((authority) => isIssuedBy(leaf, authority))) {
-    throw unusable(cert, 'has further certificates, but not the one that issued the first: put it second')
+    throw unusable(cert, 'has a certificate chain without the issuer of its first certificate: put the issuer second')
   }
   const checked: CheckedCertificate = {
     leaf,

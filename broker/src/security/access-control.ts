@@ -1,7 +1,8 @@
 /**
  * Authorization. Services delegate every access decision to this class, which evaluates the cluster's ACLs.
  *
- * With `rights=off` everything is allowed. With `log` everything is allowed too, but what `on` would deny is logged.
+ * The setting `rights` selects the mode. With `on` the ACLs are enforced. With `off` everything is allowed. With `log`
+ * everything is allowed too, but operations that the ACLs would deny are logged.
  */
 import { isIP } from 'node:net'
 import { StratalogError } from '@stratalog/proto'
@@ -61,9 +62,9 @@ export function creationPermissions(topic: string): readonly RequiredPermission[
 }
 
 /** Maximum number of cached decisions. The cache is valid until an ACL changes. */
-const DECISIONS_MAX = 10_000
+const CACHED_DECISIONS_MAX = 10_000
 
-const ERRORS: Readonly<Record<ResourceType, StratalogError['code']>> = {
+const ERROR_CODES: Readonly<Record<ResourceType, StratalogError['code']>> = {
   topic: 'TOPIC_AUTHORIZATION_FAILED',
   group: 'GROUP_AUTHORIZATION_FAILED',
   cluster: 'CLUSTER_AUTHORIZATION_FAILED',
@@ -76,7 +77,7 @@ export class AccessControl {
   readonly #options: AccessControlOptions
   #acls: ReadonlyMap<string, Acl> | null = null
   #rules: AccessRules
-  readonly #decisions = new Map<string, Decision>()
+  readonly #decisionCache = new Map<string, Decision>()
 
   constructor(options: AccessControlOptions) {
     this.#options = options
@@ -135,8 +136,8 @@ export class AccessControl {
   }
 
   /**
-   * Asserts a permission that the whole call needs. An open call is revoked if it loses the permission. Throws the
-   * error from {@link authorizationError}.
+   * Asserts a permission that the call needs for as long as it runs. A call in progress is revoked if it later loses
+   * the permission. Throws the error from {@link authorizationError}.
    */
   assert(caller: AccessCaller, operation: Operation, type: ResourceType, name: string): void {
     const error = this.authorizationError(caller, operation, type, name)
@@ -157,6 +158,7 @@ export class AccessControl {
    * ACLs.
    *
    * Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST.
+   * @param requester the client that asks for the explanation.
    * @param caller the client to explain the decision for. Its `principal` has the form `User:NAME`.
    */
   explain(
@@ -172,7 +174,7 @@ export class AccessControl {
     return { isAllowed, by: by === null ? 'default' : textOf(by), isEnforced: this.isEnforced }
   }
 
-  /** Checks without writing to the audit log. Use it to filter lists. */
+  /** Whether the operation is allowed. A denial is not written to the audit log, so use this to filter lists. */
   allows(caller: AccessCaller, operation: Operation, type: ResourceType, name: string): boolean {
     return !this.isEnforced || this.#decide(caller, { operation, type, name }).isAllowed
   }
@@ -183,11 +185,11 @@ export class AccessControl {
     if (name === null) return rules.decideAny({ principal, address }, operation, type)
     // The length prefix keeps keys unambiguous, because names can contain any character.
     const key = `${operation} ${type} ${address} ${principal.length} ${principal}${name}`
-    const cached = this.#decisions.get(key)
+    const cached = this.#decisionCache.get(key)
     if (cached !== undefined) return cached
     const decision = rules.decide({ principal, address }, operation, { type, name })
-    if (this.#decisions.size >= DECISIONS_MAX) this.#decisions.clear()
-    this.#decisions.set(key, decision)
+    if (this.#decisionCache.size >= CACHED_DECISIONS_MAX) this.#decisionCache.clear()
+    this.#decisionCache.set(key, decision)
     return decision
   }
 
@@ -197,7 +199,7 @@ export class AccessControl {
     if (acls !== this.#acls) {
       this.#acls = acls
       this.#rules = new AccessRules([...acls.values()].map(ruleOf), rights)
-      this.#decisions.clear()
+      this.#decisionCache.clear()
     }
     return this.#rules
   }
@@ -223,7 +225,7 @@ function authorizationError(
 ): StratalogError {
   const resource = name === null ? `any ${type}` : `${type} ${JSON.stringify(name)}`
   const text = `${principal} is not authorized to ${operation} ${type === 'cluster' ? 'the cluster' : resource}`
-  return new StratalogError(ERRORS[type], text, type === 'topic' && name !== null ? { topic: name } : {})
+  return new StratalogError(ERROR_CODES[type], text, type === 'topic' && name !== null ? { topic: name } : {})
 }
 
 function textOf(by: NonNullable<Decision['by']>): string {

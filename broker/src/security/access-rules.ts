@@ -48,7 +48,7 @@ const IMPLIED: Partial<Record<Operation | 'all', Operation>> = {
 }
 
 const SUPER_USER: Decision = { isAllowed: true, by: 'super user' }
-const EVERYONE: Decision = { isAllowed: true, by: 'everyone' }
+const ALLOWED_WITHOUT_RULES: Decision = { isAllowed: true, by: 'everyone' }
 const NO_RULE: Decision = { isAllowed: false, by: null }
 
 /** The rules for one resource type, indexed by pattern. */
@@ -73,10 +73,11 @@ class RulesOfType {
   *matching(name: string): Generator<AccessRule> {
     yield* this.wildcardRules
     yield* this.byName.get(name) ?? []
-    yield* this.prefixesOf(name)
+    yield* this.matchingPrefixRules(name)
   }
 
-  *prefixesOf(name: string): Generator<AccessRule> {
+  /** Yields the prefixed rules that match the name. */
+  *matchingPrefixRules(name: string): Generator<AccessRule> {
     for (const length of this.prefixLengths) {
       if (length <= name.length) yield* this.byPrefix.get(name.slice(0, length)) ?? []
     }
@@ -108,7 +109,7 @@ export class AccessRules {
       allowing ??= rule
     }
     if (allowing !== null) return { isAllowed: true, by: allowing }
-    return !hasRules && allowsWithoutRules ? EVERYONE : NO_RULE
+    return !hasRules && allowsWithoutRules ? ALLOWED_WITHOUT_RULES : NO_RULE
   }
 
   /**
@@ -123,10 +124,10 @@ export class AccessRules {
     const allows = (rule: AccessRule): boolean => rule.permission === 'allow' && appliesTo(rule, caller, operation)
     const denying = rules?.wildcardRules.find(denies)
     if (denying !== undefined) return { isAllowed: false, by: denying }
-    if (allowsWithoutRules && (rules?.wildcardRules ?? []).length === 0) return EVERYONE
+    if (allowsWithoutRules && (rules?.wildcardRules ?? []).length === 0) return ALLOWED_WITHOUT_RULES
     if (rules === undefined) return NO_RULE
     const isOverriddenByDeny = ({ pattern, name }: AccessRule): boolean => {
-      for (const rule of rules.prefixesOf(name)) if (denies(rule)) return true
+      for (const rule of rules.matchingPrefixRules(name)) if (denies(rule)) return true
       return pattern === 'literal' && (rules.byName.get(name) ?? []).some(denies)
     }
     for (const rule of rules.wildcardRules) if (allows(rule)) return { isAllowed: true, by: rule }

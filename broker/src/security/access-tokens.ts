@@ -1,8 +1,8 @@
 /**
  * Authentication with access tokens (OAUTHBEARER, RFC 7628): the client's message, and the cache of the issuer's keys.
  *
- * Keys are read at startup, periodically, and when no cached key verifies a token. Tokens trigger at most one read in
- * ten seconds, across all connections. Cached keys stay in use while a read is in flight and after a read fails, so
+ * Keys are read at startup, periodically, and when no cached key verifies a token. Such tokens trigger at most one read
+ * in ten seconds, across all connections. Cached keys stay in use while a read is in flight and after a read fails, so
  * only tokens with an unknown key wait for the key server.
  */
 import { messageOf } from '@stratalog/proto'
@@ -20,7 +20,7 @@ export interface AccessTokensOptions extends TokenRules {
 }
 
 const RELOAD_INTERVAL_MS_MIN = 10_000
-const NO_KEYS: TokenResult = { refusal: "the broker cannot read the token issuer's keys", isKeyUnknown: true }
+const NO_KEYS_REJECTION: TokenResult = { refusal: "the broker cannot read the token issuer's keys", isKeyUnknown: true }
 
 export class AccessTokens {
   readonly #options: AccessTokensOptions
@@ -29,7 +29,7 @@ export class AccessTokens {
   #keys: TokenKeySet | null = null
   #document = ''
   #reading: Promise<void> | null = null
-  #readAtMs = Number.NEGATIVE_INFINITY
+  #lastReadStartMs = Number.NEGATIVE_INFINITY
 
   constructor(options: AccessTokensOptions) {
     this.#options = options
@@ -37,7 +37,7 @@ export class AccessTokens {
     void this.#readKeys()
   }
 
-  /** An object that is replaced whenever the issuer's keys change. */
+  /** An opaque object that is replaced whenever the issuer's keys change. Compare it by identity to detect a change. */
   get version(): object | null {
     return this.#keys
   }
@@ -46,7 +46,7 @@ export class AccessTokens {
     const keys = this.#keys
     const result = await this.#verify(token)
     if (!('refusal' in result) || !result.isKeyUnknown) return result
-    const isReadDue = this.#options.clock.monotonicMs() - this.#readAtMs >= RELOAD_INTERVAL_MS_MIN
+    const isReadDue = this.#options.clock.monotonicMs() - this.#lastReadStartMs >= RELOAD_INTERVAL_MS_MIN
     await (isReadDue ? this.#readKeys() : this.#reading)
     return this.#keys === keys ? result : await this.#verify(token)
   }
@@ -56,14 +56,14 @@ export class AccessTokens {
   }
 
   async #verify(token: string): Promise<TokenResult> {
-    return (await this.#keys?.verify(token, this.#options, this.#options.clock.nowMs())) ?? NO_KEYS
+    return (await this.#keys?.verify(token, this.#options, this.#options.clock.nowMs())) ?? NO_KEYS_REJECTION
   }
 
   /** Reads the issuer's keys. Concurrent callers share one read. Never rejects. */
   #readKeys(): Promise<void> {
     const { readKeys, clock, logger } = this.#options
     const read = async (): Promise<void> => {
-      this.#readAtMs = clock.monotonicMs()
+      this.#lastReadStartMs = clock.monotonicMs()
       try {
         const [document, { TokenKeySet }] = await Promise.all([readKeys(), import('./json-web-token.ts')])
         if (this.#keys !== null && document === this.#document) return
@@ -84,7 +84,10 @@ export class AccessTokens {
 const SEPARATOR = '\u0001'
 const AUTH_FIELD_PREFIX = 'auth='
 
-/** Reads `n,[a=USER],^Aauth=Bearer TOKEN^A[KEY=VALUE^A]^A`. Errors: AuthenticationError. */
+/**
+ * Parses the client's message: `n,[a=USER],^Aauth=Bearer TOKEN^A[KEY=VALUE^A]^A`, where `^A` is the byte 0x01.
+ * Errors: AuthenticationError.
+ */
 export function readTokenMessage(message: Buffer): { readonly token: string; readonly authorizationId: string } {
   const text = message.toString()
   const [head = '', ...pairs] = text.split(SEPARATOR)

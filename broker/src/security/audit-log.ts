@@ -19,7 +19,7 @@ export interface AuditEvent {
 
 const PERIOD_MS = 60_000
 const TEXT_CHARS_MAX = 256
-/** Maximum number of distinct events being counted. Further events are written immediately. */
+/** Maximum number of distinct events being counted. Beyond it, new events are logged at every occurrence. */
 const EVENTS_MAX = 1_000
 
 export class AuditLog {

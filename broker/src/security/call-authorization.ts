@@ -42,7 +42,7 @@ export class CallAuthorization {
   }
 
   /**
-   * Revokes the whole call when `check` fails.
+   * Records a permission that the call requires. If `check` fails in a later re-check, the whole call is revoked.
    * @param permission the key by which checks are deduplicated.
    */
   require(permission: string, check: Check): void {
@@ -119,18 +119,18 @@ export function assertAuthorized(context: Revocable): void {
 }
 
 /**
- * Settles as `wait` does, but rejects as soon as the call is revoked. This does not cancel `wait`, which ends when the
- * call's abort signal fires.
+ * Settles as `operation` does, but rejects as soon as the call is revoked. This does not cancel `operation`, which ends
+ * when the call's abort signal fires.
  *
  * @param onUndelivered receives a result that is not delivered to the caller, to release its resources.
  */
 export function whileAuthorized<Result>(
   context: Revocable,
-  wait: Promise<Result>,
+  operation: Promise<Result>,
   onUndelivered: (result: Result) => void = NO_OP,
 ): Promise<Result> {
   const { authorization } = context
-  if (!authorization) return wait
+  if (!authorization) return operation
   return new Promise((resolve, reject) => {
     const unsubscribe = authorization.onRevoked(reject)
     const onResult = (result: Result): void => {
@@ -142,7 +142,7 @@ export function whileAuthorized<Result>(
       reject(revocation)
       onUndelivered(result)
     }
-    void wait.then(onResult, reject).finally(unsubscribe)
+    void operation.then(onResult, reject).finally(unsubscribe)
   })
 }
 
@@ -176,11 +176,11 @@ export function interruptionOf(
   }
 }
 
-/** Settles as `wait` does, or resolves with null if the interruption comes first. */
+/** Settles as `operation` does, or resolves with null if the interruption comes first. */
 export async function unlessInterrupted<Result>(
   interruption: Interruption,
-  wait: Promise<Result>,
+  operation: Promise<Result>,
 ): Promise<Result | null> {
   const { promise, resolve } = withResolvers<null>()
-  return await Promise.race([wait, promise]).finally(interruption(() => resolve(null)))
+  return await Promise.race([operation, promise]).finally(interruption(() => resolve(null)))
 }

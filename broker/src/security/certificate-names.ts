@@ -32,7 +32,7 @@ export class CertificateNames {
   }
 }
 
-/** Attributes with a keyword. Others are written as their OID and the bytes of the value. */
+/** The RFC 2253 keywords by attribute OID. Any other attribute is written as its OID and its value in hexadecimal. */
 const KEYWORDS: ReadonlyMap<string, string> = new Map([
   ['2.5.4.3', 'CN'],
   ['2.5.4.6', 'C'],

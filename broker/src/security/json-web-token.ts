@@ -92,7 +92,7 @@ function publicPart(key: Readonly<Record<string, unknown>> | null): JWK {
   return Object.fromEntries(members.filter(([, value]) => typeof value === 'string'))
 }
 
-/** Makes the checks that `jose` does not make, and returns the token's user and expiry if they pass. */
+/** Performs the checks that `jose` omits, and returns the token's user and expiry if they pass. */
 function resultOfClaims(claims: JWTPayload, rules: TokenRules, nowMs: number): TokenResult {
   const user = claims[rules.userClaim]
   const expiresAtMs = claims.exp! * 1000

@@ -15,28 +15,28 @@ interface KeyRule {
   readonly mustBeInteger: boolean
 }
 
-const KEYS: Readonly<Record<QuotaKey, KeyRule>> = {
+const RULES_BY_KEY: Readonly<Record<QuotaKey, KeyRule>> = {
   producer_byte_rate: { entity: 'client', mustBeInteger: true },
   consumer_byte_rate: { entity: 'client', mustBeInteger: true },
   controller_mutation_rate: { entity: 'client', mustBeInteger: false },
   connection_creation_rate: { entity: 'address', mustBeInteger: true },
 }
-/** Exists in Kafka, but Stratalog does not measure request processing time per client. */
+/** This quota exists in Kafka, but Stratalog does not measure request processing time per client. */
 const UNSUPPORTED_KEY = 'request_percentage'
 const VALUE_MAX = Number.MAX_SAFE_INTEGER
 
-/** Returns INVALID_REQUEST if the quota cannot be set, otherwise null. Removal is always valid. */
+/** Returns INVALID_REQUEST if the quota cannot be set, otherwise null. Removing a quota needs no check. */
 export function checkQuota({ entity, key, value }: Quota): StratalogError | null {
-  const entityFault = entityFaultOf(entity)
-  if (entityFault !== null) return invalid('entity', entityFault)
+  const entityProblem = entityProblemOf(entity)
+  if (entityProblem !== null) return invalid('entity', entityProblem)
   if (key === UNSUPPORTED_KEY) {
     const text = `${key} is not supported: brokers do not measure the processing time of a client's requests`
     return invalid('key', `${text}; limit its bytes with producer_byte_rate and consumer_byte_rate`)
   }
-  if (!Object.hasOwn(KEYS, key)) {
-    return invalid('key', `there is no quota ${JSON.stringify(key)}; there are ${Object.keys(KEYS).join(', ')}`)
+  if (!Object.hasOwn(RULES_BY_KEY, key)) {
+    return invalid('key', `there is no quota ${JSON.stringify(key)}; there are ${Object.keys(RULES_BY_KEY).join(', ')}`)
   }
-  const { entity: entityType, mustBeInteger } = KEYS[key as QuotaKey]
+  const { entity: entityType, mustBeInteger } = RULES_BY_KEY[key as QuotaKey]
   if (entityType === 'address' && entity.address === undefined) return invalid('key', `${key} is for addresses only`)
   if (entityType === 'client' && entity.address !== undefined) {
     return invalid('key', `${key} is for users and client ids; an address can only have connection_creation_rate`)
@@ -49,7 +49,7 @@ export function checkQuota({ entity, key, value }: Quota): StratalogError | null
   return null
 }
 
-function entityFaultOf({ user, clientId, address }: QuotaEntity): string | null {
+function entityProblemOf({ user, clientId, address }: QuotaEntity): string | null {
   if (address !== undefined) {
     if (user !== undefined || clientId !== undefined) return 'a quota is for an address or for a client, not for both'
     return address === null || isIP(address) > 0 ? null : `${JSON.stringify(address)} is not an IP address`

@@ -16,7 +16,7 @@ import type { QuotaKey } from './quota-check.ts'
 import { RateQuota } from './rate-quota.ts'
 
 /** The client to meter. A request context satisfies this type. */
-export interface QuotaUser {
+export interface QuotaClient {
   readonly principal: Principal
   readonly clientId: string
 }
@@ -28,12 +28,15 @@ export interface QuotaMetersOptions {
 }
 
 type EntityName = string | null | undefined
-/** Limits by user, then by client id. A null name is the default entity; undefined means that the quota omits it. */
+/**
+ * Limits by user, then by client id. A null key stands for the default user or client id. An undefined key means that
+ * the quota does not specify a user or client id.
+ */
 type Limits = ReadonlyMap<EntityName, ReadonlyMap<EntityName, number>>
 
 /** Maximum number of meters. */
 const METERS_MAX = 10_000
-/** Client ids are untrusted and can be long. Ids that agree up to this length share the meter of a default quota. */
+/** Client ids are truncated to this length in meter keys, because they are untrusted and can be long. */
 const CLIENT_ID_LENGTH_MAX = 256
 const NO_LIMITS: ReadonlyMap<EntityName, number> = new Map()
 
@@ -65,41 +68,41 @@ export class QuotaMeters {
   }
 
   /**
-   * Records past usage.
+   * Charges usage that has already occurred to the client's quota.
    * @returns the throttle time, in ms.
    */
-  spend(user: QuotaUser, amount: number): number {
+  spend(user: QuotaClient, amount: number): number {
     const waitMs = this.#meterOf(user)?.spend(amount, this.#options.clock.monotonicMs()) ?? 0
     if (waitMs > 0) this.throttleCount++
     return waitMs
   }
 
   /** Returns the remaining throttle time, in ms. */
-  waitMs(user: QuotaUser): number {
+  waitMs(user: QuotaClient): number {
     return this.#meterOf(user)?.waitMs(this.#options.clock.monotonicMs()) ?? 0
   }
 
   /** Returns the burst that the client can use after being idle. */
-  burstMax(user: QuotaUser): number {
+  burstMax(user: QuotaClient): number {
     return this.#meterOf(user)?.burstMax ?? Number.POSITIVE_INFINITY
   }
 
-  #meterOf({ principal, clientId }: QuotaUser): RateQuota | null {
+  #meterOf({ principal, clientId }: QuotaClient): RateQuota | null {
     if (!this.hasQuotas) return null
     const { name } = principal
     for (const user of [name, null]) {
       const limits = this.#limits.get(user) ?? NO_LIMITS
-      const forBoth = limits.get(clientId) ?? limits.get(null)
-      if (forBoth !== undefined) return this.#meter(name, clientId, forBoth)
-      const forUser = limits.get(undefined)
-      if (forUser !== undefined) return this.#meter(name, null, forUser)
+      const userAndClientLimit = limits.get(clientId) ?? limits.get(null)
+      if (userAndClientLimit !== undefined) return this.#getOrCreateMeter(name, clientId, userAndClientLimit)
+      const userLimit = limits.get(undefined)
+      if (userLimit !== undefined) return this.#getOrCreateMeter(name, null, userLimit)
     }
     const limits = this.#limits.get(undefined) ?? NO_LIMITS
-    const forClientId = limits.get(clientId) ?? limits.get(null)
-    return forClientId === undefined ? null : this.#meter(null, clientId, forClientId)
+    const clientIdLimit = limits.get(clientId) ?? limits.get(null)
+    return clientIdLimit === undefined ? null : this.#getOrCreateMeter(null, clientId, clientIdLimit)
   }
 
-  #meter(user: string | null, clientId: string | null, limitPerSecond: number): RateQuota {
+  #getOrCreateMeter(user: string | null, clientId: string | null, limitPerSecond: number): RateQuota {
     const key = `${user === null ? '' : user.length}:${user}:${clientId?.slice(0, CLIENT_ID_LENGTH_MAX) ?? ''}`
     let meter = this.#meters.get(key)
     if (meter === undefined) {
@@ -126,8 +129,8 @@ export class QuotaMeters {
     for (const { entity, key, value } of quotas.values()) {
       if (key !== this.key) continue
       const user = entity.address === undefined ? entity.user : normalizedAddress(entity.address)
-      const ofUser = limits.get(user) ?? new Map<EntityName, number>()
-      limits.set(user, ofUser.set(entity.clientId, value))
+      const limitsByClientId = limits.get(user) ?? new Map<EntityName, number>()
+      limits.set(user, limitsByClientId.set(entity.clientId, value))
     }
     this.#quotas = quotas
     this.#limits = limits

@@ -6,7 +6,7 @@
  * of connections.
  */
 
-/** Burst window. A consumer can receive this much unused quota in one response. */
+/** The period over which unused quota accumulates. A consumer can use all of that quota in one response. */
 const BURST_WINDOW_MS = 10_000
 
 export class RateQuota {
@@ -31,24 +31,24 @@ export class RateQuota {
    * @returns the throttle time, in ms.
    */
   spend(amount: number, nowMs: number): number {
-    this.#payOff(nowMs)
+    this.#repayDebt(nowMs)
     this.#debt += amount
     return this.waitMs(nowMs)
   }
 
   /** Returns the throttle time, in ms. */
   waitMs(nowMs: number): number {
-    this.#payOff(nowMs)
+    this.#repayDebt(nowMs)
     return this.#debt <= 0 ? 0 : Math.ceil((this.#debt / this.limitPerSecond) * 1000)
   }
 
   /** Whether the state equals that of a new quota. */
   isUnused(nowMs: number): boolean {
-    this.#payOff(nowMs)
+    this.#repayDebt(nowMs)
     return this.#debt <= -this.burstMax
   }
 
-  #payOff(nowMs: number): void {
+  #repayDebt(nowMs: number): void {
     const elapsedMs = Math.max(0, nowMs - this.#lastRepaidAtMs)
     this.#lastRepaidAtMs = nowMs
     this.#debt = Math.max(-this.burstMax, this.#debt - (elapsedMs * this.limitPerSecond) / 1000)

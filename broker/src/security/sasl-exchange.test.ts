@@ -11,7 +11,7 @@ async function start(t: { after(task: () => void): void }) {
   const issuer = new TokenIssuer()
   const { api, setPassword } = await loginsWith(issuer)
   t.after(() => api.close())
-  const first = async (mechanism: Mechanism, text: string) => await api.begin(mechanism).next(Buffer.from(text))
+  const first = async (mechanism: Mechanism, text: string) => await api.beginSasl(mechanism).next(Buffer.from(text))
   return { issuer, api, setPassword, first }
 }
 
@@ -57,7 +57,7 @@ test('no mechanism lets a user act as another', async (t) => {
 
 test('a rejected token gets a response without an error, and authentication fails on the next message', async (t) => {
   const { api } = await start(t)
-  const exchange = api.begin('OAUTHBEARER')
+  const exchange = api.beginSasl('OAUTHBEARER')
   const token = new TokenIssuer().tokenFor('alice')
   const { response, login } = await exchange.next(Buffer.from(`n,,\u0001auth=Bearer ${token}\u0001\u0001`))
   assert.deepEqual([String(response), login], ['{"status":"invalid_token"}', null])

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import type { Credential, ScramMechanism } from '../metadata/security-image.ts'
 import { type AccessTokens, readTokenMessage } from './access-tokens.ts'
-import { AuthenticationError, ScramServer, WRONG_PASSWORD } from './scram.ts'
+import { AuthenticationError, ScramServer, WRONG_PASSWORD_MESSAGE } from './scram.ts'
 import type { UserPasswords } from './user-passwords.ts'
 
 export type Mechanism = ScramMechanism | 'OAUTHBEARER' | 'PLAIN'
@@ -30,7 +30,8 @@ export interface SaslExchange {
 
 const EMPTY: Buffer = Buffer.alloc(0)
 const NONCE_BYTES = 24
-const SAME_USER_ONLY = 'Authentication failed: Client requested an authorization id that is different from username'
+const AUTHORIZATION_ID_MISMATCH =
+  'Authentication failed: Client requested an authorization id that is different from username'
 
 /** @param tokens null if token authentication is not configured. */
 export function beginSaslExchange(
@@ -48,7 +49,7 @@ async function authenticatePlain(message: Buffer, passwords: UserPasswords): Pro
   const parts = message.toString().split('\0')
   const [authorizationId, user = '', password = ''] = parts
   if (parts.length !== 3) throw new AuthenticationError('Authentication failed: the message of PLAIN is malformed')
-  if (authorizationId !== '' && authorizationId !== user) throw new AuthenticationError(SAME_USER_ONLY)
+  if (authorizationId !== '' && authorizationId !== user) throw new AuthenticationError(AUTHORIZATION_ID_MISMATCH)
   return { response: EMPTY, login: await authenticatePassword(passwords, user, password) }
 }
 
@@ -57,7 +58,7 @@ export async function authenticatePassword(passwords: UserPasswords, user: strin
   if (user === '' || password === '')
     throw new AuthenticationError('Authentication failed: give a user name and a password')
   const credential = await passwords.check(user, password)
-  if (credential === null) throw new AuthenticationError(WRONG_PASSWORD, user)
+  if (credential === null) throw new AuthenticationError(WRONG_PASSWORD_MESSAGE, user)
   return { user, mechanism: 'PLAIN', expiresAtMs: null, credential }
 }
 
@@ -72,7 +73,7 @@ class ScramExchange implements SaslExchange {
   readonly #mechanism: ScramMechanism
   readonly #scram: ScramServer
   #credential: Credential | null = null
-  #hasBegun = false
+  #hasReceivedFirstMessage = false
 
   constructor(mechanism: ScramMechanism, passwords: UserPasswords) {
     this.#mechanism = mechanism
@@ -87,13 +88,13 @@ class ScramExchange implements SaslExchange {
   }
 
   next(message: Buffer): SaslStep {
-    if (!this.#hasBegun) {
-      this.#hasBegun = true
+    if (!this.#hasReceivedFirstMessage) {
+      this.#hasReceivedFirstMessage = true
       return { response: this.#scram.begin(message), login: null }
     }
     const { user, response } = this.#scram.finish(message)
     // Defense in depth: no proof should match the verifier of an unknown user.
-    if (this.#credential === null) throw new AuthenticationError(WRONG_PASSWORD, user)
+    if (this.#credential === null) throw new AuthenticationError(WRONG_PASSWORD_MESSAGE, user)
     return {
       response,
       login: { user, mechanism: this.#mechanism, expiresAtMs: null, credential: this.#credential },
@@ -124,6 +125,6 @@ class TokenExchange implements SaslExchange {
       this.#pendingError = error
       return { response: Buffer.from('{"status":"invalid_token"}'), login: null }
     }
-    throw new AuthenticationError(SAME_USER_ONLY)
+    throw new AuthenticationError(AUTHORIZATION_ID_MISMATCH)
   }
 }

@@ -26,7 +26,7 @@ export class AuthenticationError extends Error {
 
 export const ITERATIONS_MIN = 4096
 export const ITERATIONS_MAX = 16384
-export const WRONG_PASSWORD = 'Authentication failed: Invalid username or password'
+export const WRONG_PASSWORD_MESSAGE = 'Authentication failed: Invalid username or password'
 
 /** Checks a plaintext password against a verifier, for PLAIN and for HTTP and gRPC headers. */
 export async function verifyPassword(
@@ -51,10 +51,10 @@ interface ExchangeState {
   readonly verifier: ScramVerifier
   /** The GS2 header of the client's first message, which its final message must repeat. */
   readonly header: string
-  /** The accepted nonces: the standard one, and that of librdkafka before 2.6.1, which has the client's part twice. */
+  /** The accepted nonces: the standard form, and the form of librdkafka before 2.6.1, with the client's part twice. */
   readonly nonces: readonly string[]
   /** The client's and the server's first messages, which form the start of the signed text. */
-  readonly signed: string
+  readonly signedPrefix: string
 }
 
 /** One SCRAM exchange. Its methods throw {@link AuthenticationError}, which ends it. */
@@ -87,7 +87,13 @@ export class ScramServer {
     const verifier = verifierOfUser(user)
     const nonce = clientNonce.slice(2) + serverNonce
     const response = `r=${nonce},s=${verifier.salt.toString('base64')},i=${verifier.iterations}`
-    this.#state = { user, verifier, header, nonces: [`r=${nonce}`, clientNonce + nonce], signed: `${rest},${response}` }
+    this.#state = {
+      user,
+      verifier,
+      header,
+      nonces: [`r=${nonce}`, clientNonce + nonce],
+      signedPrefix: `${rest},${response}`,
+    }
     return Buffer.from(response)
   }
 
@@ -103,14 +109,14 @@ export class ScramServer {
     if (binding !== `c=${Buffer.from(state.header).toString('base64')}` || !state.nonces.includes(nonce)) {
       throw new AuthenticationError(`the last message of ${mechanism} does not belong to the first`)
     }
-    const signed = `${state.signed},${text.slice(0, proofAt)}`
+    const signed = `${state.signedPrefix},${text.slice(0, proofAt)}`
     const { storedKey, serverKey } = state.verifier
     const signature = scramHmac(mechanism, storedKey, signed)
     const proof = Buffer.from(text.slice(proofAt + 3), 'base64')
-    if (proof.length !== signature.length) throw new AuthenticationError(WRONG_PASSWORD, state.user)
+    if (proof.length !== signature.length) throw new AuthenticationError(WRONG_PASSWORD_MESSAGE, state.user)
     const clientKey = Buffer.from(proof.map((byte, index) => byte ^ signature[index]!))
     if (!timingSafeEqual(scramDigest(mechanism, clientKey), storedKey))
-      throw new AuthenticationError(WRONG_PASSWORD, state.user)
+      throw new AuthenticationError(WRONG_PASSWORD_MESSAGE, state.user)
     const response = `v=${scramHmac(mechanism, serverKey, signed).toString('base64')}`
     return { user: state.user, response: Buffer.from(response) }
   }

@@ -1,7 +1,7 @@
 /**
  * Reads the JWKS for access tokens from the file or https URL in the broker's settings.
  *
- * Invariant: no other address is ever contacted; redirects are errors.
+ * Invariant: only the configured URL is contacted; redirects are errors.
  */
 import { readFile } from 'node:fs/promises'
 import { get } from 'node:https'

@@ -24,20 +24,21 @@ interface VerifierShape {
   readonly iterations: number
 }
 
-const USUAL_SHAPE: VerifierShape = { saltBytes: 16, iterations: ITERATIONS_MIN }
+const DEFAULT_SHAPE: VerifierShape = { saltBytes: 16, iterations: ITERATIONS_MIN }
 
 export class UserPasswords {
   readonly #image: () => Pick<MetadataImage, 'security'>
   readonly #derivations = new Semaphore(DERIVATIONS_MAX)
-  /** The distinct shapes in use, cached together with the credentials they were computed from. */
+  /** A cache of the distinct shapes of the stored verifiers. */
   #shapes: readonly VerifierShape[] = []
+  /** The credentials map from which `#shapes` was computed. */
   #shapesVersion: object | null = null
 
   constructor(image: () => Pick<MetadataImage, 'security'>) {
     this.#image = image
   }
 
-  /** An object that is replaced whenever any user changes. */
+  /** An object whose identity changes whenever any user's credentials change. */
   get version(): object {
     return this.#image().security.credentials
   }
@@ -50,7 +51,7 @@ export class UserPasswords {
     return SCRAM_MECHANISMS.some((mechanism) => this.credential(mechanism, user) !== null)
   }
 
-  /** Whether the user still has this password. */
+  /** Whether the credential is still the one that is stored for its user. */
   isCurrent(credential: Credential): boolean {
     const { mechanism, user, salt } = credential
     return this.credential(mechanism, user)?.salt === salt
@@ -81,7 +82,7 @@ export class UserPasswords {
         .update(`${purpose} ${credentialKey({ mechanism, user })}`)
         .digest()
     const shapes = this.#knownShapes()
-    const { saltBytes, iterations } = shapes[bytesFor('shape').readUInt32BE(0) % shapes.length] ?? USUAL_SHAPE
+    const { saltBytes, iterations } = shapes[bytesFor('shape').readUInt32BE(0) % shapes.length] ?? DEFAULT_SHAPE
     const key = bytesFor('key').subarray(0, DIGEST_BYTES[mechanism])
     return {
       salt: bytesFor('salt').subarray(0, saltBytes),
@@ -91,7 +92,10 @@ export class UserPasswords {
     }
   }
 
-  /** The shapes in use. Fake verifiers imitate them all, because Kafka's tools create longer salts than Stratalog. */
+  /**
+   * Returns the distinct shapes of the stored verifiers. Each fake verifier imitates one of them. A fixed shape would
+   * stand out, because Kafka's tools create longer salts than Stratalog does.
+   */
   #knownShapes(): readonly VerifierShape[] {
     const { credentials } = this.#image().security
     if (credentials !== this.#shapesVersion) {

@@ -7,10 +7,10 @@ import type { ClientPort } from './port/client-port.ts'
 
 export interface ProtocolServer {
   /** Called when the broker is ready, before the first connection. */
-  admit(): void
+  startServing(): void
   /**
    * Rejects new work, responds to received requests and ends all streams.
-   * @returns whether all ended within `graceMs`.
+   * @returns whether all requests and streams ended within `graceMs`.
    */
   drain(graceMs: number): Promise<boolean>
   /** Called after the protocol's connections have been closed. */
@@ -57,9 +57,9 @@ export class BrokerServer {
   }
 
   /** Starts serving clients, including those that are already connected. */
-  admit(): void {
+  startServing(): void {
     this.#isServing = true
-    for (const protocol of this.#protocols) protocol.admit()
+    for (const protocol of this.#protocols) protocol.startServing()
     this.#port.admit()
   }
 

@@ -14,7 +14,7 @@ export function knownCode<Name extends string>(
 }
 
 /** Like {@link knownCode}, but returns null for `wildcardCode`. */
-export function knownCodeOr<Name extends string>(
+export function knownCodeOrWildcard<Name extends string>(
   wildcardCode: number,
   field: string,
   codes: { readonly [Each in Name]: number },

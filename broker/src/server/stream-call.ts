@@ -10,9 +10,9 @@ export interface OutboundStream<Out> {
    * Queues a message. It never blocks, so the caller must watch `unflushedBytes`. Does nothing once the call has ended.
    *
    * @param bytes the message's size, or a close upper bound.
-   * @param memories the buffers from {@link newMemory} that hold the message.
+   * @param buffers the buffers from {@link newMemory} that hold the message.
    */
-  write(message: Out, bytes: number, memories?: readonly PooledMemory[]): void
+  write(message: Out, bytes: number, buffers?: readonly PooledMemory[]): void
   /**
    * Returns a pooled buffer to read a message into. The buffer is reused once the message is flushed. If this method is
    * absent or returns null, each message allocates its own buffer.
@@ -26,9 +26,9 @@ export interface OutboundStream<Out> {
   onFlush(listener: (bytes: number) => void): void
   /** Calls `listener` once when the call ends for any reason, including a disconnect. */
   onClose(listener: () => void): void
-  /** Ends the call, after what was written. */
+  /** Ends the call once the written messages have been sent. */
   end(): void
-  /** Ends the call with an error, after what was written. */
+  /** Ends the call with an error once the written messages have been sent. */
   fail(error: StratalogError): void
 }
 
@@ -36,13 +36,13 @@ export interface StreamCall<In, Out> extends OutboundStream<Out> {
   onMessage(listener: (message: In) => void): void
   /** Calls `listener` when the client has finished sending but still reads. */
   onHalfClose(listener: () => void): void
-  /** Stops reading; at most one message more arrives. */
+  /** Stops reading. At most one more message is delivered. */
   pause(): void
   resume(): void
 }
 
-/** A call whose messages can also arrive on a data connection. */
+/** A call whose messages can also arrive outside gRPC, on a separate data connection. */
 export interface EncodedStreamCall<In, Out> extends StreamCall<In, Out> {
-  /** Passes an encoded message to the listener. The same limits and errors apply as for the call's own messages. */
+  /** Passes an encoded message to the `onMessage` listener, with the same limits and errors as for a gRPC message. */
   receive(bytes: Buffer): void
 }

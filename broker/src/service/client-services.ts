@@ -83,24 +83,26 @@ export interface ClientSettings {
   readonly fetchSessionLimits: SessionLimits
   /** Limits the received but unacknowledged batches of all connections. */
   readonly produceBudget: ByteBudget
-  /** Limits the data of all connections that has been read but not yet sent. */
+  /** Limits the data that has been read but not yet sent, across all connections. */
   readonly fetchMemory: FetchMemory
   readonly produceTimeoutDefaultMs: number
   readonly produceTimeoutMaxMs: number
   /** The rate limit of replay reads; 0 = no limit. */
   readonly replayBytesPerSecond: Live<number>
   /** The rate limit of replay reads while the broker has live traffic; 0 = no limit. */
-  readonly replayBesideLiveBytesPerSecond: Live<number>
+  readonly replayBytesPerSecondUnderLoad: Live<number>
   readonly defaultPartitionCount: Live<number>
   /** 0 = derived from the number of brokers. */
   readonly defaultReplicationFactor: Live<number>
   /** Topic defaults from the broker's settings. */
   readonly topicDefaults: TopicDefaults
   /** Whether topics are auto-created on first use by clients that request it. */
-  readonly createsTopics: Live<boolean>
+  readonly autoCreatesTopics: Live<boolean>
   /** Whether the delivery of a job is saved before its worker receives it. */
-  readonly savesDeliveries: boolean
+  readonly persistsDeliveryState: boolean
+  /** Authentication settings. */
   readonly login: LoginRules
+  /** Authorization settings. */
   readonly rights: AuthorizerSettings
   /** All broker settings, as they are described to clients. */
   readonly brokerSettings: Live<readonly DescribedSetting[]>
@@ -146,6 +148,7 @@ export class ClientServices {
   readonly access: AccessControl
   /** Rate limits. */
   readonly quotas: Quotas
+  /** Adds the leader's id and address to errors about partitions that another broker leads. */
   readonly errors: LeaderErrors
   readonly produce: ProduceApi
   readonly restore: RestoreApi
@@ -155,6 +158,7 @@ export class ClientServices {
   readonly topics: TopicApi
   readonly cluster: ClusterApi
   readonly balance: BalanceApi
+  /** Information about the brokers' hosts and processes. */
   readonly hosts: HostApi
   readonly locator: TopicLocator
   readonly configs: ConfigApi
@@ -171,7 +175,7 @@ export class ClientServices {
   readonly security: SecurityApi
   readonly addresses: BrokerAddresses
   readonly topicNames: TopicNames
-  /** Topics, settings and partitions as operators see them. */
+  /** This and the next two services describe topics, their settings and their partitions to operators. */
   readonly topicList: TopicList
   readonly topicSettings: TopicSettings
   readonly partitionList: PartitionList
@@ -227,7 +231,7 @@ export class ClientServices {
     this.fetchSessions = new SessionFetcher({ ...shared, fetch: this.fetch, topicNames: this.topicNames })
     const jobResponses = new JobResponses({ ...options, access, quotas, produce: this.produce })
     this.doneJobs = new DoneJobs({ ...options, locator: this.groups.locator })
-    const queueHost = this.#openQueues(options, metadata.lookup, jobResponses, coordinators)
+    const queueHost = this.#createQueueHost(options, metadata.lookup, jobResponses, coordinators)
     const withQueues = { ...metadata, ...limits, groups: this.groups, topics: this.topics, coordinators }
     const read: ReadRecords = (request, signal) => this.fetch.fetchInternal(request, signal)
     const queueTopics = new QueueTopics({ ...withQueues, ...settings, read })
@@ -239,21 +243,21 @@ export class ClientServices {
     this.backup = new BackupApi(withQueues)
     const shareHost = new ShareHost({ ...options, ...limits, queues: queueHost })
     this.shares = new ShareApi({ ...shared, ...withQueues, host: shareHost })
-    this.queueAdmin = this.#openQueueAdmin(options, { ...withQueues, host: queueHost, read, queueTopics })
+    this.queueAdmin = this.#createQueueAdmin(options, { ...withQueues, host: queueHost, read, queueTopics })
     this.transactions = new TransactionServices({ ...metadata, locator: this.groups.locator, queues: queueHost })
     this.statistics = new Statistics({ ...options, ...settings })
     const withStatistics = { ...withTopics, statistics: this.statistics }
     this.topicList = new TopicList({ ...withStatistics, groups: this.groups })
     this.topicSettings = new TopicSettings(withStatistics)
     this.partitionList = new PartitionList({ ...withStatistics, cluster: this.cluster })
-    this.history = new HistoryServices({ ...metadata, groups: this.groups.progress, statistics: this.statistics.own })
+    this.history = new HistoryServices({ ...metadata, groups: this.groups.progress, statistics: this.statistics.local })
   }
 
   #assertStarted(): void {
     if (!this.#hasStarted) throw new StratalogError('LEADER_NOT_AVAILABLE', 'this broker is still starting')
   }
 
-  #openQueues(
+  #createQueueHost(
     options: ClientServicesOptions,
     lookup: TopicLookup,
     jobResponses: JobResponses,
@@ -294,7 +298,7 @@ export class ClientServices {
     return queues
   }
 
-  #openQueueAdmin(
+  #createQueueAdmin(
     options: ClientServicesOptions,
     parts: Pick<QueueAdminOptions, 'lookup' | 'coordinators' | 'host' | 'read' | 'queueTopics'>,
   ): QueueAdminServices {
@@ -320,7 +324,7 @@ export class ClientServices {
     this.#internalTopics.begin()
   }
 
-  /** Stops the services' background work, and sends all delayed errors immediately. */
+  /** Stops the services' background work, and immediately sends the leader errors that were being held back. */
   close(): void {
     this.#errorDelay.close()
     this.login.close()

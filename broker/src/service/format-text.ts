@@ -14,7 +14,7 @@ export function joinNames(names: readonly string[], countMax = 5): string {
   return names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`
 }
 
-export function capitalised(text: string): string {
+export function capitalize(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1)
 }
 
@@ -32,7 +32,7 @@ export function formatRoughDuration(durationMs: number): string {
   return `${Math.max(0, Math.floor(durationMs / 1000))} s`
 }
 
-export function sizeText(bytes: number): string {
+export function formatSize(bytes: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
   const unit = Math.min(units.length - 1, bytes < 1 ? 0 : Math.floor(Math.log2(bytes) / 10))
   return `${Number((bytes / 1024 ** unit).toPrecision(3))} ${units[unit]}`

@@ -3,14 +3,14 @@
  * address instead and need not poll. A planned leadership transfer takes a few milliseconds, which is less than a
  * client's retry backoff.
  *
- * The number of delayed requests is bounded, because they still count against the limits of their stream.
+ * This class needs no limit on the number of delayed requests, because they still count against their stream's limits.
  */
 import type { StratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../cluster/cluster-view.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { LeaderErrors } from './leader-errors.ts'
 
-/** Receives the error in its client form, immediately or after the delay. Called once. */
+/** Receives the error to send to the client, immediately or after the delay. Called once. */
 export type ErrorCallback = (error: StratalogError) => void
 
 /** Whether this broker leads a partition and serves it. */

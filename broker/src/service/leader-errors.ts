@@ -1,5 +1,5 @@
 /**
- * Adds the leader and its address to errors of a partition that another broker leads.
+ * Adds the leader's id and address to an error response for a partition that another broker leads.
  *
  * If this broker's replica has failed and the partition has other replicas, clients are redirected to the leader. While
  * there is no leader, they get a retriable error.
@@ -20,7 +20,7 @@ export const LEADERSHIP_ERRORS: ReadonlySet<ErrorName> = new Set([
   'NOT_LEADER_OR_FOLLOWER',
   'REPLICA_NOT_AVAILABLE',
 ] as const)
-/** Errors of a partition whose leader is temporarily missing or unreachable. A read may be retried. */
+/** Errors that mean that a partition's leader is temporarily missing or unreachable. A read may be retried. */
 export const LEADERLESS_ERRORS: ReadonlySet<ErrorName> = new Set([...LEADERSHIP_ERRORS, 'BROKER_NOT_AVAILABLE'])
 /** Errors that mean that this broker's replica has failed. */
 const REPLICA_FAILURES: ReadonlySet<ErrorName> = new Set(['PARTITION_DAMAGED', 'STORAGE_ERROR'] as const)
@@ -32,7 +32,7 @@ export class LeaderErrors {
     this.#options = options
   }
 
-  /** Returns the error for the client. It is unchanged if it names no partition or is unrelated to leadership. */
+  /** Converts an error for the client. An error that names no partition or is unrelated to leadership is unchanged. */
   of(error: StratalogError): StratalogError {
     const { topic, partition } = error
     if (topic === null || partition === null) return error
@@ -47,12 +47,12 @@ export class LeaderErrors {
     if (leaderId !== null && leaderId !== brokerId) {
       const { host = null, port = null } = image().brokers.get(leaderId) ?? {}
       const text = `broker ${brokerId} does not lead ${name}; broker ${leaderId} does, since leader epoch ${leaderEpoch}`
-      return withCode('NOT_LEADER_OR_FOLLOWER', text, error, { leaderId, leaderEpoch, host, port })
+      return toLeadershipError('NOT_LEADER_OR_FOLLOWER', text, error, { leaderId, leaderEpoch, host, port })
     }
     if (error.code === 'SHUTTING_DOWN' || (hasReplicaFailed && assignment.replicas.length === 1)) return error
     const reason = hasReplicaFailed ? `: the replica on broker ${brokerId} has failed (${error.code})` : ''
     const noLeader = { leaderId: null, leaderEpoch, host: null, port: null }
-    return withCode('LEADER_NOT_AVAILABLE', `${name} has no leader at the moment${reason}`, error, noLeader)
+    return toLeadershipError('LEADER_NOT_AVAILABLE', `${name} has no leader at the moment${reason}`, error, noLeader)
   }
 
   /**
@@ -76,7 +76,7 @@ export class LeaderErrors {
   }
 }
 
-function withCode(code: ErrorName, text: string, error: StratalogError, leader: LeaderHint): StratalogError {
+function toLeadershipError(code: ErrorName, text: string, error: StratalogError, leader: LeaderHint): StratalogError {
   const { topic, partition, metadata } = error
   return StratalogError.answer(code, text, { cause: error, metadata, leader, topic: topic!, partition: partition! })
 }

@@ -10,10 +10,10 @@ import { type BatchHeader, readBatchHeader, shiftTimestamps, verifyBatchCrc } fr
 
 /**
  * Only timestamps within these limits of the real time are shifted; others are assumed to be chosen by the application.
- * The limit into the past covers the producer's default delivery timeout.
+ * `TIMESTAMP_AGE_MS_MAX` covers the producer's default delivery timeout.
  */
-const BEHIND_MS_MAX = 5 * 60_000
-const AHEAD_MS_MAX = 1000
+const TIMESTAMP_AGE_MS_MAX = 5 * 60_000
+const TIMESTAMP_LEAD_MS_MAX = 1000
 
 /**
  * Shifts the batch's timestamps in place. An invalid batch is left unchanged, for the partition to reject.
@@ -24,11 +24,11 @@ export function applyPassedTime(batch: Buffer, nowMs: number, aheadMs: number): 
   const header = verifiedHeader(batch)
   if (header === null) return
   const realMs = nowMs - aheadMs
-  const isCurrent = (timestampMs: number): boolean =>
-    timestampMs >= realMs - BEHIND_MS_MAX && timestampMs <= realMs + AHEAD_MS_MAX
+  const isNearRealTime = (timestampMs: number): boolean =>
+    timestampMs >= realMs - TIMESTAMP_AGE_MS_MAX && timestampMs <= realMs + TIMESTAMP_LEAD_MS_MAX
   // Some encoders omit the greatest timestamp.
-  const hasCurrentMax = header.maxTimestamp === -1 || isCurrent(header.maxTimestamp)
-  if (isCurrent(header.baseTimestamp) && hasCurrentMax) shiftTimestamps(batch, 0, aheadMs)
+  const isMaxNearRealTime = header.maxTimestamp === -1 || isNearRealTime(header.maxTimestamp)
+  if (isNearRealTime(header.baseTimestamp) && isMaxNearRealTime) shiftTimestamps(batch, 0, aheadMs)
 }
 
 function verifiedHeader(batch: Buffer): BatchHeader | null {

@@ -23,7 +23,7 @@ export interface RequestContext {
   readonly principal: Principal
   /** Empty when the client gave none. */
   readonly clientId: string
-  /** On the broker's clock; null = no deadline. */
+  /** The call's deadline as a time on the broker's clock; null = no deadline. */
   readonly deadlineMs: number | null
   /** Aborted when the client no longer waits for the response. */
   readonly signal: AbortSignal
@@ -41,7 +41,10 @@ export interface RequestContext {
    * itself.
    */
   throttle?(waitMs: number): void
-  /** Whether a change over the quota is rejected. Otherwise it is applied, and the client is throttled afterwards. */
+  /**
+   * Whether a request to create or delete partitions is rejected if the client is over its quota. Otherwise the request
+   * is executed, and the client is throttled afterwards.
+   */
   readonly takesQuotaErrors?: boolean
 }
 
@@ -54,7 +57,7 @@ export interface Listener {
   addressOf(brokerId: number): HostPort | null
 }
 
-/** The broker's only listener, unless the setting `listeners` defines more. */
+/** Creates the default listener. It is the only one, unless the setting `listeners` defines more. */
 export function defaultListener(advertised: HostPort | null): Listener {
   return { name: 'CLIENT', advertised, addressOf: () => null }
 }
@@ -68,7 +71,7 @@ export interface UnauthenticatedConnection {
    * there is capacity.
    */
   mayStay(): void
-  /** @param listener is called once. */
+  /** Calls `listener` once, when the client has authenticated. */
   onLogin(listener: () => void): void
 }
 

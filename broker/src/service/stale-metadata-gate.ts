@@ -1,6 +1,6 @@
 /**
- * Refuses clients in every protocol while the metadata is stale. Only the operations that diagnose the cluster are
- * still served.
+ * Rejects client requests in every protocol while this broker's copy of the cluster metadata is stale. Only the
+ * operations that diagnose the cluster are still served.
  */
 import type { StratalogError } from '@stratalog/proto'
 import type { MetadataFreshness } from '../cluster/metadata-freshness.ts'
@@ -39,8 +39,8 @@ export class StaleMetadataGate {
   }
 
   /**
-   * Must be called before a call is authenticated, because stale metadata would reject a new password with an error
-   * that clients do not retry.
+   * Checks whether a call may proceed. This check must precede authentication. Otherwise a broker with stale metadata
+   * would reject a new password, with an error that clients do not retry.
    *
    * @param call the object that is passed to `Reauthorizer.watch`.
    * @returns the error with which to reject the call, or null.

@@ -18,6 +18,7 @@ import type { ClientSettings } from '../service/client-services.ts'
 import type { FileSystem } from '../storage/file-system.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
 
+/** A `Live` limit can change at runtime: it is either a constant or a function that returns the current value. */
 export interface BrokerCoreLimits {
   readonly partition: PartitionLimits
   readonly flushConcurrencyMax: number
@@ -48,12 +49,12 @@ export interface GroupSettings {
   readonly transactionalIdExpirationMs: Live<number>
   /** Partition count of the offsets topic. Used only if this broker triggers the topic's creation. */
   readonly partitionCount: number
-  /** Minimum growth of a partition between two checkpoints. */
+  /** Minimum number of bytes appended to a coordinator's partition between two checkpoints. */
   readonly checkpointBytesMin: number
 }
 
 export interface BrokerCoreOptions {
-  /** Returns this broker's identity. Its cluster id and founding id are filled in once they are known. */
+  /** Returns this broker's identity. The cluster id and founding id (see `storeFoundingId`) are added once known. */
   readonly identity: () => PeerIdentity
   readonly rack: string
   /** The cluster's initial controllers and their peer addresses. */
@@ -84,19 +85,20 @@ export interface BrokerCoreOptions {
   /** Used if this broker creates the cluster. */
   readonly newClusterId: () => string
   /** The feature level that the settings need if this broker creates the cluster; default 1. */
-  readonly neededLevel?: number
+  readonly requiredFeatureLevel?: number
   /**
-   * Stores the cluster id and the metadata offset of the registration. The broker presents both to its peers from then
-   * on. The cluster id is durable when the promise resolves. Errors: as DataDirectory.storeClusterId.
+   * Stores the cluster id and the metadata offset of this broker's registration. The broker presents both to its peers
+   * from then on. The cluster id is durable when the promise resolves.
+   * Errors: any error of DataDirectory.storeClusterId.
    */
   readonly onRegistered: (clusterId: string, metadataOffset: number) => Promise<void>
-  /** Stores the random id chosen when the cluster was first formed; see FoundingOptions.storeFoundingId. */
+  /** Stores the founding id, a random id chosen when the cluster was formed; see FoundingOptions.storeFoundingId. */
   readonly storeFoundingId: (foundingId: string) => Promise<void>
   /** Called on an error that requires the broker to stop. */
   readonly onFatal: (error: unknown) => void
   /** Called if this broker was decommissioned and must stop serving. Called at most once, possibly during startup. */
   readonly onRemoved?: (error: StratalogError) => void
-  /** Called on a broken invariant. Must exit the process, whose data cannot be trusted. Default: {@link onFatal}. */
+  /** Called on a broken invariant. Must exit the process, as its state cannot be trusted. Default: {@link onFatal}. */
   readonly onInvariantBroken?: (error: InvariantError) => void
   /** For tests: called when a replica is lost. */
   readonly onReplicaLost?: (lost: LostReplica) => void

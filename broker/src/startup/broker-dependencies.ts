@@ -28,7 +28,7 @@ export interface BrokerDependencies {
   readonly failStop?: (error: InvariantError) => void
   /** Exits the process after a fatal error, such as the loss of the metadata. The default uses exit status 70. */
   readonly onFatal?: (error: unknown) => void
-  /** Aborts a start that waits for the other brokers. */
+  /** Aborts the startup while it is waiting for the other brokers. */
   readonly signal?: AbortSignal
   /** Directory of the built web console. Without it no console is served. */
   readonly consoleDirectory?: string

@@ -102,7 +102,7 @@ export function clientSettings(dynamic: DynamicSettings): ClientSettings {
     produceTimeoutDefaultMs: settings['produce.timeout.default.ms'],
     produceTimeoutMaxMs: settings['produce.timeout.max.ms'],
     replayBytesPerSecond: () => settings['replay.bytes.per.second'],
-    replayBesideLiveBytesPerSecond: () => settings['replay.beside.live.bytes.per.second'],
+    replayBytesPerSecondUnderLoad: () => settings['replay.beside.live.bytes.per.second'],
     rack: settings['broker.rack'],
     selectsReplicas: settings['replica.selector.class'] !== '',
     fetchSessionLimits: {
@@ -112,8 +112,8 @@ export function clientSettings(dynamic: DynamicSettings): ClientSettings {
     defaultPartitionCount: () => settings['topic.defaults.partition.count'],
     defaultReplicationFactor: () => settings['topic.defaults.replication.factor'],
     topicDefaults,
-    createsTopics: () => settings['auto.create.topics.enable'],
-    savesDeliveries: settings['queue.deliveries.durable'],
+    autoCreatesTopics: () => settings['auto.create.topics.enable'],
+    persistsDeliveryState: settings['queue.deliveries.durable'],
     login: loginRules(settings),
     rights: {
       mode: settings.rights,

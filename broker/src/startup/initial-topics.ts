@@ -1,4 +1,4 @@
-/** Creates the topics that an embedding program declares. */
+/** Creates the topics that an application declares when it embeds a broker. */
 import { checkOptions, isStratalogError, type OptionNames, StratalogError } from '@stratalog/proto'
 import { type ClientConnection, IN_PROCESS_PRINCIPAL, type RequestContext } from '../service/request-context.ts'
 import type { TopicApi } from '../service/topics/topic-api.ts'
@@ -15,7 +15,7 @@ export interface InitialTopic {
 const OPTION_NAMES: OptionNames<InitialTopic> = { name: true, partitionCount: true, configs: true }
 const MISSPELLING_HINTS = { partitions: 'did you mean partitionCount?', config: 'did you mean configs?' }
 
-/** @param topics names, or objects with options. Errors: INVALID_CONFIG naming the option. */
+/** Validates topics, given as names or objects, and returns objects. Errors: INVALID_CONFIG naming the option. */
 export function checkInitialTopics(topics: readonly (string | InitialTopic)[]): readonly InitialTopic[] {
   return topics.map((topic) => {
     if (typeof topic === 'string') return { name: topic }

@@ -33,13 +33,13 @@ export function openFileSystem(
   { settings }: BrokerConfig,
   { syncFileSystem, dropPages, logger, clock = SYSTEM_CLOCK }: StartupDependencies,
 ): FileSystem {
-  const drop = settings['follower.cache.drop'] ? dropPages : undefined
+  const dropCachedPages = settings['follower.cache.drop'] ? dropPages : undefined
   const mayUseSyncfs = settings['flush.syncfs.enabled'] && syncFileSystem !== undefined
-  const shared = mayUseSyncfs ? openSharedSync(directory, syncFileSystem) : null
-  if (shared === null) return new NodeFileSystem(null, drop)
-  const { device, syncAll } = shared
+  const sharedSync = mayUseSyncfs ? openSharedSync(directory, syncFileSystem) : null
+  if (sharedSync === null) return new NodeFileSystem(null, dropCachedPages)
+  const { device, syncAll } = sharedSync
   const queue = new SyncQueue({ separateCountMax: settings['flush.concurrency.max'], syncAll, clock, logger })
-  return new NodeFileSystem({ device, queue }, drop)
+  return new NodeFileSystem({ device, queue }, dropCachedPages)
 }
 
 /** File I/O runs in the libuv thread pool, so a small pool limits concurrent reads and syncs. */

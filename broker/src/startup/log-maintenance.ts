@@ -1,4 +1,4 @@
-/** Starts background log maintenance: the corruption scan and compaction. */
+/** Starts background log maintenance: the scrubber, which scans for corruption, and compaction. */
 
 import { CompactionThread } from '../log/compaction/compaction-thread.ts'
 import { type CompactionEngine, InlineCompactionEngine } from '../log/compaction/compaction-work.ts'
@@ -15,27 +15,29 @@ export interface MaintainedLogs {
   readonly partitions: () => Iterable<CompactedPartition>
   /** Whether the disk has space for another file. */
   readonly hasDiskSpace: () => boolean
-  /** This and the next two callbacks are passed to the compactor, and documented in CompactorOptions. */
+  /** Queries the leader for the offset below which all replicas have the log on disk; 0 if it does not respond. */
   readonly replicatedEnd: (partition: CompactedPartition) => Promise<number>
+  /** Returns the offset, at most `wantedEnd`, below which all queue jobs are finished; 0 if that is unknown. */
   readonly finishedEnd: (partition: CompactedPartition, wantedEnd: number) => Promise<number>
+  /** Whether compaction may merge empty batches, which requires that all brokers understand merged batches. */
   readonly mergesEmpty: () => boolean
 }
 
 export function startLogMaintenance(
   { clock, limits, logger, compactionEngine }: BrokerCoreOptions,
-  { replicas, ...compacted }: MaintainedLogs,
+  { replicas, ...compactorOptions }: MaintainedLogs,
   teardown: Teardown,
 ): void {
   const scrubber = new Scrubber({
     replicas,
     clock,
     rate: new TokenBucket(clock, limits.scrubBytesPerSecond),
-    isOn: () => current(limits.scrubBytesPerSecond) > 0,
+    isEnabled: () => current(limits.scrubBytesPerSecond) > 0,
     intervalMs: limits.scrubIntervalMs,
   })
   teardown.add('scrubber', () => scrubber.stop())
   const compaction = new Compactor({
-    ...compacted,
+    ...compactorOptions,
     engine: compactionEngine,
     clock,
     rate: new TokenBucket(clock, limits.compactionBytesPerSecond),

@@ -22,8 +22,8 @@ export function loginRules(settings: SecuritySettings): LoginRules {
 }
 
 function tokenRules(settings: SecuritySettings): LoginRules['tokens'] {
-  const keys = settings['sasl.oauthbearer.jwks.endpoint.url']
-  if (keys === '') return null
+  const jwksUrl = settings['sasl.oauthbearer.jwks.endpoint.url']
+  if (jwksUrl === '') return null
   const issuer = settings['sasl.oauthbearer.expected.issuer']
   const audience = settings['sasl.oauthbearer.expected.audience']
   if (issuer === '' || audience === '') {
@@ -36,7 +36,7 @@ function tokenRules(settings: SecuritySettings): LoginRules['tokens'] {
     userClaim: settings['sasl.oauthbearer.sub.claim.name'],
     clockSkewMs: settings['sasl.oauthbearer.clock.skew.seconds'] * 1000,
     refreshMs: settings['sasl.oauthbearer.jwks.endpoint.refresh.ms'],
-    readKeys: () => readTokenKeySource(keys),
+    readKeys: () => readTokenKeySource(jwksUrl),
   }
 }
 
@@ -63,17 +63,18 @@ export async function prepareAuthentication(settings: SecuritySettings, cluster:
   const superUsers = settings['super.users'].split(';').map((name) => name.slice('User:'.length))
   const users = new Set(Array.from(cluster.security.credentials.values(), ({ user }) => user))
   const file = settings['super.password.file']
-  const [first = ''] = superUsers
-  if (file !== '' && !users.has(first)) {
-    if (first === '') throw new StartupError('CONFIG_INVALID', 'super.password.file needs a user in super.users')
+  const [firstSuperUser = ''] = superUsers
+  if (file !== '' && !users.has(firstSuperUser)) {
+    if (firstSuperUser === '')
+      throw new StartupError('CONFIG_INVALID', 'super.password.file needs a user in super.users')
     const { level } = FEATURES.security
     if (cluster.featureLevel < level) {
       const text = `the cluster is at feature level ${cluster.featureLevel}, and users need level ${level}`
       const advice = 'start this broker without super.password.file, and run `stratalog cluster upgrade` first'
       throw new StartupError('CONFIG_INVALID', `${text}: ${advice}`)
     }
-    await cluster.change(await credentialsOf(first, await readPassword(file)))
-    users.add(first)
+    await cluster.change(await credentialsOf(firstSuperUser, await readPassword(file)))
+    users.add(firstSuperUser)
   }
   if (settings.rights === 'on' && !canAnyUserManage(settings, cluster.security)) {
     const text = 'rights=on would leave no user able to manage the cluster: no ACL allows altering it'

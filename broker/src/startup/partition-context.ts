@@ -32,7 +32,7 @@ export interface PartitionContextParts
 export function createPartitionContext(options: BrokerCoreOptions, parts: PartitionContextParts): PartitionContext {
   const { resources, groupStates, featureLevel, onReplicaLost, onLeadership, transactionalReplicas } = parts
   const { clock, random, logger, limits, network } = options
-  const { files: fileSystem, room: diskSpace } = resources
+  const { files: fileSystem, diskSpace } = resources
   const ticks = new TickLoop(clock, RAFT_TICK_MS)
   return {
     brokerId: toBrokerId(options.identity().brokerId),

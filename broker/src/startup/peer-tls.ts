@@ -46,10 +46,13 @@ export async function openPeerTls({ settings }: BrokerConfig, options: PeerTlsOp
   }
 }
 
+/** Returns the file from the `peer.tls.*` setting, or from the `tls.*` setting if the former is empty. */
 function fileOf(settings: Settings, kind: 'cert' | 'key' | 'ca'): FileSetting {
   const setting = `peer.tls.${kind}.file` as const
-  const shared = `tls.${kind}.file` as const
-  return settings[setting] === '' ? { setting: shared, path: settings[shared] } : { setting, path: settings[setting] }
+  const fallbackSetting = `tls.${kind}.file` as const
+  return settings[setting] === ''
+    ? { setting: fallbackSetting, path: settings[fallbackSetting] }
+    : { setting, path: settings[setting] }
 }
 
 /** Returns why other brokers would reject this broker's certificate, or null if it is valid. */

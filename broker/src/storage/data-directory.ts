@@ -4,8 +4,8 @@
  * Invariant: at most one process has a directory open. LevelDB's lock ensures this and is released when the process
  * exits; `broker.pid` only identifies the holder.
  *
- * This module tracks the directories that are open within the process, instead of relying on LevelDB. LevelDB would
- * also reject a second store, but it opens and closes the lock file to do so, which releases the process's lock.
+ * Within one process, this module itself prevents a directory from being opened twice. LevelDB would reject the second
+ * open too, but in doing so it opens and closes the lock file, which releases the lock that the process holds.
  */
 import { randomUUID } from 'node:crypto'
 import { constants } from 'node:fs'
@@ -59,7 +59,7 @@ export interface MetaProperties {
 export interface DataDirectoryOptions {
   readonly path: string
   readonly brokerId: number
-  /** The expected cluster, also written into a new directory; null accepts any. */
+  /** The expected cluster id, which is also written into a new directory; null accepts any cluster. */
   readonly clusterId?: string | null
   /** Repairs the store before it is read. Called if a power loss may have lost unsynced writes but kept later ones. */
   readonly repairStore?: (store: KeyValueStore) => Promise<void>
@@ -71,8 +71,8 @@ export class DataDirectory {
   /** The store's lock file also locks the directory. */
   readonly store: KeyValueStore
   readonly #realPath: string
-  /** The last write of the properties; never rejects. */
-  #writing: Promise<void> = Promise.resolve()
+  /** Resolves when the latest write of the properties has finished; never rejects. */
+  #lastWrite: Promise<void> = Promise.resolve()
 
   private constructor(path: string, realPath: string, properties: MetaProperties, store: KeyValueStore) {
     this.path = path
@@ -131,9 +131,10 @@ export class DataDirectory {
    */
   async storeClusterId(clusterId: string): Promise<void> {
     const { path } = this
-    const known = this.#properties.clusterId
-    if (known === clusterId) return
-    if (known !== null) throw mismatchError(path, `belongs to cluster ${known}, not to cluster ${clusterId}`)
+    const storedClusterId = this.#properties.clusterId
+    if (storedClusterId === clusterId) return
+    if (storedClusterId !== null)
+      throw mismatchError(path, `belongs to cluster ${storedClusterId}, not to cluster ${clusterId}`)
     await this.#update({ clusterId })
   }
 
@@ -145,18 +146,18 @@ export class DataDirectory {
   #update(change: Partial<MetaProperties>): Promise<void> {
     const { path } = this
     this.#properties = { ...this.#properties, ...change }
-    const written = this.#writing.then(async () => {
+    const written = this.#lastWrite.then(async () => {
       const temporary = join(path, `${META_PROPERTIES_FILE}.${process.pid}.tmp`)
       await writeSynced(temporary, renderMetaProperties(this.#properties))
       await rename(temporary, join(path, META_PROPERTIES_FILE))
       await syncDirectory(path)
     })
-    this.#writing = written.catch(() => undefined)
+    this.#lastWrite = written.catch(() => undefined)
     return written
   }
 
   async close(): Promise<void> {
-    await this.#writing
+    await this.#lastWrite
     await rm(join(this.path, PID_FILE), { force: true })
     await this.store.close()
     OPEN_DIRECTORIES.delete(this.#realPath)
@@ -249,14 +250,14 @@ async function syncDirectory(path: string): Promise<void> {
   await directory.sync()
 }
 
-function foreignDirectoryError(path: string, what: string): StartupError {
-  return new StartupError('DATA_DIRECTORY_FOREIGN', `directory ${path} is not a Stratalog data directory: ${what}`, {
+function foreignDirectoryError(path: string, reason: string): StartupError {
+  return new StartupError('DATA_DIRECTORY_FOREIGN', `directory ${path} is not a Stratalog data directory: ${reason}`, {
     details: { path },
   })
 }
 
-function mismatchError(path: string, what: string): StartupError {
-  return new StartupError('DATA_DIRECTORY_MISMATCH', `data directory ${path} ${what}`, { details: { path } })
+function mismatchError(path: string, reason: string): StartupError {
+  return new StartupError('DATA_DIRECTORY_MISMATCH', `data directory ${path} ${reason}`, { details: { path } })
 }
 
 export function newMetaProperties(brokerId: number, clusterId: string | null): MetaProperties {

@@ -7,8 +7,8 @@
  * `low` raises a warning. At `reserve`, client records are rejected. At `exhausted`, replicated records are rejected
  * too, and only metadata, group state and the key-value store are still written.
  *
- * Freeing space requires writes: a deletion is a batch in a log, a lower retention is a metadata record, and both write
- * to the key-value store. The reserve is kept for those writes.
+ * The reserve exists because freeing space itself requires writes. Deleting records appends a batch to a log, lowering
+ * a retention appends a metadata record, and both write to the key-value store.
  *
  * The file system is queried once per second, and immediately when the bytes accepted since the last query could reach
  * the next level. Accepted bytes that are not written yet count as used. Levels have hysteresis, so that they do not
@@ -20,7 +20,7 @@ import type { DiskSpace } from './file-system.ts'
 export const DISK_SPACE_LEVELS = ['ample', 'low', 'reserve', 'exhausted'] as const
 export type DiskSpaceLevel = (typeof DISK_SPACE_LEVELS)[number]
 
-/** Free bytes below which each level begins. */
+/** The thresholds of the levels. Each level applies when the free bytes fall below its threshold. */
 export interface DiskSpaceLimits {
   readonly lowBytes: number
   readonly reserveBytes: number
@@ -48,7 +48,7 @@ const RESERVE_BYTES_MIN = 8 * MEBIBYTE
 const RESERVE_FRACTION_MAX = 0.25
 const RESERVE_BYTES_MAX = GIBIBYTE
 const LOW_FRACTION = 0.1
-/** The `low` level begins at no less than this multiple of the reserve. */
+/** The threshold of the `low` level is at least this multiple of the reserve. */
 const LOW_RESERVE_MULTIPLE = 1.5
 const LOW_BYTES_MAX = 5 * GIBIBYTE
 /** Fraction of the reserve that replicated records must leave free. */
@@ -56,7 +56,10 @@ const EXHAUSTED_FRACTION = 0.5
 /** A level is left when free space exceeds its limit by this factor. */
 const HYSTERESIS_FACTOR = 1.125
 
-/** @param reserveBytes the configured reserve; null selects 5 % of the disk, between 8 MiB and 1 GiB. */
+/**
+ * Computes the thresholds for a disk of the given size.
+ * @param reserveBytes the configured reserve; null selects 5 % of the disk, between 8 MiB and 1 GiB.
+ */
 export function diskSpaceLimits(totalBytes: number, reserveBytes: number | null): DiskSpaceLimits {
   const defaultReserveBytes = Math.min(RESERVE_BYTES_MAX, Math.max(RESERVE_BYTES_MIN, totalBytes * RESERVE_FRACTION))
   const reserve = Math.floor(reserveBytes ?? Math.min(defaultReserveBytes, totalBytes * RESERVE_FRACTION_MAX))
@@ -64,7 +67,7 @@ export function diskSpaceLimits(totalBytes: number, reserveBytes: number | null)
   return { lowBytes: Math.floor(low), reserveBytes: reserve, exhaustedBytes: Math.floor(reserve * EXHAUSTED_FRACTION) }
 }
 
-/** @param before the current level. */
+/** Returns the level for `freeBytes`. The hysteresis depends on `before`, the level that has applied until now. */
 export function diskSpaceLevel(freeBytes: number, limits: DiskSpaceLimits, before: DiskSpaceLevel): DiskSpaceLevel {
   const from = DISK_SPACE_LEVELS.indexOf(before)
   const isBelow = (limitBytes: number, level: DiskSpaceLevel): boolean =>
@@ -76,7 +79,7 @@ export function diskSpaceLevel(freeBytes: number, limits: DiskSpaceLimits, befor
 
 export class DiskSpaceMonitor {
   readonly #options: DiskSpaceMonitorOptions
-  readonly #cancel: () => void
+  readonly #stopPolling: () => void
   #level: DiskSpaceLevel = 'ample'
   #space: DiskSpace | null = null
   #limits: DiskSpaceLimits | null = null
@@ -90,34 +93,34 @@ export class DiskSpaceMonitor {
   /** The bytes that can be accepted before the next level begins. */
   #allowanceBytes = Number.POSITIVE_INFINITY
   #querying: Promise<void> | null = null
-  #hasFailed = false
+  #lastQueryFailed = false
 
   constructor(options: DiskSpaceMonitorOptions) {
     this.#options = options
-    this.#cancel = options.clock.every(QUERY_INTERVAL_MS, () => this.#tick())
+    this.#stopPolling = options.clock.every(QUERY_INTERVAL_MS, () => this.#tick())
   }
 
   get level(): DiskSpaceLevel {
     return this.#level
   }
 
-  /** As of the last query; null before it. */
+  /** The free and total space that the last query reported; null before the first query. */
   get space(): DiskSpace | null {
     return this.#space
   }
 
-  /** Free bytes minus those that will still be written; null before the first query. */
+  /** The free bytes minus the accepted bytes that the last query did not count; null before the first query. */
   get unclaimedBytes(): number | null {
     return this.#space === null ? null : Math.max(0, this.#space.freeBytes - this.#uncountedBytes)
   }
 
-  /** Null before the first query. */
+  /** The thresholds of the levels; null before the first query. */
   get limits(): DiskSpaceLimits | null {
     return this.#limits
   }
 
   /** Records bytes that were accepted for writing. They count as used space immediately. */
-  spend(bytes: number): void {
+  recordAccepted(bytes: number): void {
     this.#acceptedBytes += bytes
     this.#outstandingBytes += bytes
     this.#uncountedBytes += bytes
@@ -126,8 +129,8 @@ export class DiskSpaceMonitor {
     void this.query()
   }
 
-  /** Records that bytes passed to {@link spend} have been written. */
-  written(bytes: number): void {
+  /** Records that bytes passed to {@link recordAccepted} have been written. */
+  recordWritten(bytes: number): void {
     this.#outstandingBytes = Math.max(0, this.#outstandingBytes - bytes)
   }
 
@@ -140,7 +143,7 @@ export class DiskSpaceMonitor {
   }
 
   async stop(): Promise<void> {
-    this.#cancel()
+    this.#stopPolling()
     await this.#querying
   }
 
@@ -157,10 +160,10 @@ export class DiskSpaceMonitor {
     let space: DiskSpace | null = null
     try {
       space = await this.#options.query()
-      this.#hasFailed = false
+      this.#lastQueryFailed = false
     } catch (error) {
-      if (!this.#hasFailed) this.#options.onQueryFailed(error)
-      this.#hasFailed = true
+      if (!this.#lastQueryFailed) this.#options.onQueryFailed(error)
+      this.#lastQueryFailed = true
     }
     this.#uncountedBytes -= writtenBytes
     this.#space = space

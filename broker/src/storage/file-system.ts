@@ -2,9 +2,9 @@
  * The file system interface through which the broker accesses the disk.
  *
  * Each method documents what is durable when it returns, because the log's guarantees depend on it: writes reach the
- * page cache, `datasync` makes a file's bytes durable, `syncDirectory` makes names durable. Errors carry Node's `code`
- * (ENOENT, EEXIST, ENOSPC, EIO). `NodeFileSystem` and `FakeFileSystem`, which injects faults, both pass
- * file-system-conformance.ts.
+ * page cache, `datasync` makes a file's bytes durable, `syncDirectory` makes file names durable. Errors carry Node's
+ * `code` (ENOENT, EEXIST, ENOSPC, EIO). Both implementations, `NodeFileSystem` and the fault-injecting
+ * `FakeFileSystem`, pass the tests in file-system-conformance.ts.
  */
 
 export interface OpenOptions {
@@ -14,7 +14,7 @@ export interface OpenOptions {
   readonly readonly?: boolean
 }
 
-/** At most one write at a time; reads may run in parallel. */
+/** An open file. It allows at most one write at a time; reads may run in parallel. */
 export interface FileHandle {
   readonly path: string
   /**
@@ -22,12 +22,12 @@ export interface FileHandle {
    * @returns bytes read; fewer only at the end of the file.
    */
   read(buffer: Uint8Array, position: number): Promise<number>
-  /** Writes all buffers in sequence. Durability: page cache. A failure may leave a prefix. */
+  /** Writes all buffers in sequence. Durability: page cache. After a failure, a prefix may have been written. */
   write(buffers: readonly Uint8Array[], position: number): Promise<void>
-  /** As {@link write}, on the calling thread: for small writes, which take microseconds. */
+  /** Like {@link write}, but blocks the calling thread. Meant for small writes, which take microseconds. */
   writeSync(buffers: readonly Uint8Array[], position: number): void
   /**
-   * Makes content and size durable. After a failure, unsynced data must be treated as lost and the sync not retried.
+   * Makes content and size durable. After a failure, treat unsynced data as lost and do not retry the sync.
    */
   datasync(): Promise<void>
   /** Shortens, or extends with zeros. Durability: page cache. */
@@ -52,7 +52,7 @@ export interface FileSystem {
   readDirectory(path: string): Promise<string[]>
   /** Creates the directory and its parents; no error if it exists. Durability: none. */
   makeDirectory(path: string): Promise<void>
-  /** ENOENT if it is missing. Durable after {@link syncDirectory} of its directory. */
+  /** Removes a file; ENOENT if it is missing. Durable after {@link syncDirectory} of its directory. */
   remove(path: string): Promise<void>
   /** Removes the directory recursively; no error if it is missing. */
   removeDirectory(path: string): Promise<void>
@@ -93,7 +93,7 @@ export function fileErrorCode(error: unknown): string | null {
   return typeof error.code === 'string' ? error.code : null
 }
 
-/** Null if the file is missing. */
+/** Reads a file. Returns null if it is missing. */
 export async function readIfExists(fileSystem: FileSystem, path: string): Promise<Buffer | null> {
   try {
     return await fileSystem.readFile(path)

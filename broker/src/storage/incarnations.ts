@@ -1,11 +1,11 @@
 /**
- * Gives an id to each *run* (incarnation), that is, each start of a broker on a data directory. The ids reveal when the
- * directory was restored from a backup.
+ * Gives an id to each *run* (incarnation), that is, each start of a broker on a data directory. The ids let the cluster
+ * detect that a directory was restored from a backup.
  *
  * Each start generates a random id, stores it and registers it with the cluster. The directory must contain the last
  * registered id; a restored backup lacks it. A counter would not work, because a backup that is started repeatedly can
- * reach a higher count than the original. A backup remains undetected only if the running brokers have not seen any
- * later start.
+ * reach a higher count than the original. A restore goes undetected only if no running broker has seen a start that
+ * came after the backup was taken.
  */
 import { invariant } from '@stratalog/proto'
 import type { KeyValueStore } from './key-value-store.ts'

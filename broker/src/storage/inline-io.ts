@@ -9,9 +9,9 @@
 import { performance } from 'node:perf_hooks'
 
 /** Duration at which a call counts as slow. Other processes on a busy machine delay a call by up to 3 ms. */
-const SLOW_MS = 5
-/** Time until calls are tried on the main thread again. */
-const PAUSE_MS = 50
+const SLOW_CALL_MS = 5
+/** After a slow call, how long calls use the thread pool before the main thread is tried again. */
+const THREAD_POOL_PERIOD_MS = 50
 /** Time budget per turn of the event loop for calls and the work between them. */
 const TURN_BUDGET_MS = 10
 
@@ -25,9 +25,9 @@ export interface InlineIoOptions {
 export class InlineIo {
   readonly #nowMs: () => number
   readonly #nextTurn: (task: () => void) => void
-  /** When the first call of this turn began; null before it. */
+  /** When the first call of this event loop turn began; null if there has been none. */
   #turnStartMs: number | null = null
-  #pausedUntilMs = 0
+  #useThreadPoolUntilMs = 0
   /** Calls that wait for the next turn, first come first served. */
   #waiting: (() => void)[] = []
 
@@ -51,14 +51,14 @@ export class InlineIo {
   }
 
   #call<T>(syncCall: () => T, asyncCall: () => Promise<T>, startMs: number): Promise<T> {
-    if (startMs < this.#pausedUntilMs) return asyncCall()
+    if (startMs < this.#useThreadPoolUntilMs) return asyncCall()
     try {
       return Promise.resolve(syncCall())
     } catch (error) {
       return Promise.reject(error)
     } finally {
       const endMs = this.#nowMs()
-      if (endMs - startMs > SLOW_MS) this.#pausedUntilMs = endMs + PAUSE_MS
+      if (endMs - startMs > SLOW_CALL_MS) this.#useThreadPoolUntilMs = endMs + THREAD_POOL_PERIOD_MS
     }
   }
 

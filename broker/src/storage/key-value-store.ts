@@ -22,7 +22,10 @@ export interface KeyValueStore {
   get(key: string): Promise<Buffer | null>
   /** Applies all operations or none. Durability: fsynced with `sync`, else page cache. Errors: STORE_FAILED. */
   batch(operations: readonly StoreOperation[], options: { readonly sync: boolean }): Promise<void>
-  /** Iterates over a snapshot, renewed if the store is reopened. Errors: STORE_VALUE_CORRUPT, STORE_FAILED. */
+  /**
+   * Iterates over a snapshot of the range. If the store is reopened meanwhile, the iteration continues on a new
+   * snapshot. Errors: STORE_VALUE_CORRUPT, STORE_FAILED.
+   */
   iterate(range: KeyRange): AsyncIterable<readonly [key: string, value: Buffer]>
   /**
    * Reopens the store. Must be called after a failed write, or later writes may be lost at the next startup.

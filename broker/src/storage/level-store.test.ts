@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { Level } from 'level'
 import { MemoryStore } from '../testing/disk/memory-store.ts'
-import { storeConformance } from '../testing/disk/store-conformance.ts'
+import { registerStoreTests } from '../testing/disk/store-conformance.ts'
 import { StoreError } from './key-value-store.ts'
 import { LevelStore, sealValue, unsealValue } from './level-store.ts'
 
@@ -37,7 +37,7 @@ async function logBytes(path: string): Promise<number> {
 // Its default action is to end the process.
 process.on('SIGXFSZ', () => undefined)
 
-storeConformance('LevelStore', async () => {
+registerStoreTests('LevelStore', async () => {
   const folder = await temporaryFolder()
   let store = await LevelStore.open(join(folder, 'store'))
   return {
@@ -55,13 +55,13 @@ storeConformance('LevelStore', async () => {
   }
 })
 
-storeConformance('MemoryStore', async () => {
+registerStoreTests('MemoryStore', async () => {
   const store = new MemoryStore()
   return {
     store,
     reopen: async () => store.crash(),
     failWrites: async (failing) => {
-      store.fails = (step) => failing && step !== 'read'
+      store.shouldFail = (step) => failing && step !== 'read'
       return true
     },
     dispose: async () => undefined,

@@ -7,7 +7,7 @@
  * before the failure is known here.
  *
  * When a log is full, LevelDB starts the next one without syncing the old, and copies the old one into a table in
- * parallel. Until that is done a power loss may lose unsynced writes of the old log and keep later ones.
+ * parallel. Until that is done, a power loss may lose unsynced writes of the old log while later writes survive.
  *
  * Values have a checksum of their own, as LevelDB verifies none by default.
  */
@@ -18,7 +18,7 @@ import type { Level } from 'level'
 import { fileErrorCode } from './file-system.ts'
 import { type KeyRange, type KeyValueStore, StoreError, type StoreOperation } from './key-value-store.ts'
 
-/** Read-ahead of an iteration; the library's 16 KiB would cost a thread-pool trip per few rows. */
+/** Read-ahead of an iteration; the library's default of 16 KiB would need a thread-pool call every few rows. */
 const ITERATE_AHEAD_BYTES = 1 << 20
 /** Rows per read of an iteration. The first page is small, because many readers want only a few rows. */
 const PAGE_ROWS = { first: 32, max: 1024 }
@@ -30,7 +30,7 @@ const SPARE_BYTES = 128 * 1024
 const VALUE_VERSION = 1
 const VALUE_OVERHEAD_BYTES = 5
 
-type Handle = Level<string, Buffer>
+type Database = Level<string, Buffer>
 
 interface RowIterator {
   nextv(count: number): Promise<[key: string, sealed: Buffer][]>
@@ -42,17 +42,17 @@ export class LevelStore implements KeyValueStore {
   /** Whether a power loss may have lost unsynced batches and kept later ones; see the file header. */
   readonly mayHaveHoles: boolean
   /** Null if reopening failed. */
-  #handle: Handle | null
+  #handle: Database | null
   /** Settles when the last write has ended; never rejects. */
   #writing: Promise<void> = Promise.resolve()
   /** The error with which writes are rejected until the store is reopened. */
   #failure: StoreError | null = null
   #reopening: Promise<void> | null = null
   /** Set between closing one handle and opening the next. Reads and writes wait for it. */
-  #changingHandle: Promise<void> | null = null
+  #handleReplacement: Promise<void> | null = null
   #isClosed = false
 
-  private constructor(path: string, mayHaveHoles: boolean, handle: Handle) {
+  private constructor(path: string, mayHaveHoles: boolean, handle: Database) {
     this.path = path
     this.mayHaveHoles = mayHaveHoles
     this.#handle = handle
@@ -81,7 +81,7 @@ export class LevelStore implements KeyValueStore {
   async *iterate(range: KeyRange): AsyncGenerator<readonly [string, Buffer]> {
     let lastKey: string | null = null
     let pageRows = PAGE_ROWS.first
-    let handle: Handle | null = null
+    let handle: Database | null = null
     let iterator: RowIterator | null = null
     try {
       for (;;) {
@@ -122,7 +122,7 @@ export class LevelStore implements KeyValueStore {
   }
 
   async #write(operations: readonly StoreOperation[], sync: boolean): Promise<void> {
-    while (this.#changingHandle !== null) await this.#changingHandle
+    while (this.#handleReplacement !== null) await this.#handleReplacement
     if (this.#failure !== null) throw this.#failure
     const sealed = operations.map((operation) =>
       operation.kind === 'put'
@@ -147,17 +147,17 @@ export class LevelStore implements KeyValueStore {
         throw fileErrorCode(error) === 'ENOENT' ? openError(this.path, error) : this.#storeError('write', error)
       })
     }
-    const changed = this.#changeHandle()
-    this.#changingHandle = changed.catch(() => undefined)
+    const changed = this.#replaceHandle()
+    this.#handleReplacement = changed.catch(() => undefined)
     try {
       await changed
       this.#failure = null
     } finally {
-      this.#changingHandle = null
+      this.#handleReplacement = null
     }
   }
 
-  async #changeHandle(): Promise<void> {
+  async #replaceHandle(): Promise<void> {
     const former = this.#handle
     this.#handle = null
     await former?.close()
@@ -165,8 +165,8 @@ export class LevelStore implements KeyValueStore {
     this.#handle = await openHandle(this.path, false)
   }
 
-  async #read<T>(run: (handle: Handle) => Promise<T>): Promise<T> {
-    while (this.#changingHandle !== null) await this.#changingHandle
+  async #read<T>(run: (handle: Database) => Promise<T>): Promise<T> {
+    while (this.#handleReplacement !== null) await this.#handleReplacement
     const handle = this.#handle
     if (handle === null) throw this.#failure ?? this.#storeError('read', new Error('it is not open'))
     try {
@@ -186,10 +186,10 @@ export class LevelStore implements KeyValueStore {
   }
 }
 
-async function openHandle(path: string, createIfMissing: boolean): Promise<Handle> {
+async function openHandle(path: string, createIfMissing: boolean): Promise<Database> {
   // Imported lazily, so that a bundled program can run an in-memory broker without the native module.
   const { Level } = await import('level')
-  const handle: Handle = new Level(path, { keyEncoding: 'utf8', valueEncoding: 'buffer', createIfMissing })
+  const handle: Database = new Level(path, { keyEncoding: 'utf8', valueEncoding: 'buffer', createIfMissing })
   try {
     await handle.open()
   } catch (error) {

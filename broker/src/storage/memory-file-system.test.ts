@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { fileSystemConformance } from '../testing/disk/file-system-conformance.ts'
-import { basicConformance } from '../testing/disk/store-conformance.ts'
+import { registerBasicStoreTests } from '../testing/disk/store-conformance.ts'
 import { fileErrorCode } from './file-system.ts'
 import { StoreError } from './key-value-store.ts'
 import { MemoryBudget } from './memory-budget.ts'
@@ -16,7 +16,7 @@ fileSystemConformance('memory', async () => {
   return { fileSystem, directory: '/data', cleanUp: () => Promise.resolve() }
 })
 
-basicConformance('memory', async () => {
+registerBasicStoreTests('memory', async () => {
   const store = new MemoryStore(new MemoryBudget(64 * MIB))
   return { store, reopen: () => Promise.resolve(store), dispose: () => Promise.resolve() }
 })

@@ -11,8 +11,8 @@ const ROW_OVERHEAD_BYTES = 200
 export class MemoryStore implements KeyValueStore {
   readonly #budget: MemoryBudget
   readonly #rows = new Map<string, Buffer>()
-  /** All keys in order; null after keys were added or removed. */
-  #keys: string[] | null = []
+  /** A cache of all keys in sorted order; reset to null when a key is added or removed. */
+  #sortedKeys: string[] | null = []
 
   constructor(budget: MemoryBudget) {
     this.#budget = budget
@@ -36,9 +36,9 @@ export class MemoryStore implements KeyValueStore {
     }
     for (const operation of operations) {
       const { key } = operation
-      const before = this.#rows.get(key)
-      if (before !== undefined) this.#budget.release(sizeOf(key, before))
-      if ((before !== undefined) !== (operation.kind === 'put')) this.#keys = null
+      const previousValue = this.#rows.get(key)
+      if (previousValue !== undefined) this.#budget.release(sizeOf(key, previousValue))
+      if ((previousValue !== undefined) !== (operation.kind === 'put')) this.#sortedKeys = null
       // Copied, because callers may reuse their buffer.
       if (operation.kind === 'put') this.#rows.set(key, Buffer.from(operation.value))
       else this.#rows.delete(key)
@@ -46,10 +46,10 @@ export class MemoryStore implements KeyValueStore {
   }
 
   async *iterate({ from, to }: KeyRange): AsyncGenerator<readonly [string, Buffer]> {
-    this.#keys ??= [...this.#rows.keys()].sort()
+    this.#sortedKeys ??= [...this.#rows.keys()].sort()
     const rows: (readonly [string, Buffer])[] = []
-    for (let i = lowerBound(this.#keys, from); i < this.#keys.length && this.#keys[i]! < to; i++) {
-      rows.push([this.#keys[i]!, this.#rows.get(this.#keys[i]!)!])
+    for (let i = lowerBound(this.#sortedKeys, from); i < this.#sortedKeys.length && this.#sortedKeys[i]! < to; i++) {
+      rows.push([this.#sortedKeys[i]!, this.#rows.get(this.#sortedKeys[i]!)!])
     }
     yield* rows
   }

@@ -26,10 +26,13 @@ import type { Sync, SyncQueue } from './sync-queue.ts'
  */
 const WRITE_BYTES_MAX = 1024 * 1024 - 1
 
-/** Larger files are written through the thread pool. */
+/** `writeFileAtomic` writes files up to this size synchronously, and larger ones through the thread pool. */
 const INLINE_BYTES_MAX = 16 * 1024
 
-/** Shared by all file systems of the process, as they share its main thread. */
+/**
+ * Runs small disk calls synchronously while they are fast, and otherwise in the thread pool. All file systems of the
+ * process share one instance, because they share the main thread.
+ */
 const inlineIo: InlineIo = new InlineIo()
 
 /** Linux generates a new id at each boot. */
@@ -49,7 +52,7 @@ export class NodeFileSystem implements FileSystem {
   /** Directory syncs in progress, by path. */
   readonly #directorySyncs = new Map<string, CoalescedTask>()
 
-  /** @param syncs null: every file is synced separately and immediately. */
+  /** @param syncs the queue that combines file syncs; if null, every file is synced separately and immediately. */
   constructor(syncs: DeviceSyncs | null = null, dropPages?: DropPages) {
     this.#syncs = syncs
     this.dropPages = dropPages

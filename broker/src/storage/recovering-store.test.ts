@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { MemoryStore } from '../testing/disk/memory-store.ts'
-import { basicConformance } from '../testing/disk/store-conformance.ts'
+import { registerBasicStoreTests } from '../testing/disk/store-conformance.ts'
 import { ManualClock, settled } from '../testing/manual-clock.ts'
 import { type KeyValueStore, keysWithPrefix, StoreError, type StoreOperation } from './key-value-store.ts'
 import { RecoveringStore } from './recovering-store.ts'
@@ -16,7 +16,7 @@ function recovering(disk = new MemoryStore()) {
     store: disk,
     clock,
     onFailure: (error) => reported.push(error?.message ?? null),
-    onLost: (error) => lost.push(error),
+    onUnrecoverable: (error) => lost.push(error),
   })
   return { disk, clock, reported, lost, store }
 }
@@ -27,7 +27,7 @@ async function keysOf(disk: KeyValueStore): Promise<string[]> {
   return keys
 }
 
-basicConformance('RecoveringStore', async () => {
+registerBasicStoreTests('RecoveringStore', async () => {
   const { disk, store } = recovering()
   return {
     store,
@@ -39,7 +39,7 @@ basicConformance('RecoveringStore', async () => {
 test('after a failed write the store is reopened and the write repeated', async () => {
   const { disk, reported, store } = recovering()
   let failures = 1
-  disk.fails = (step) => step === 'append' && failures-- > 0
+  disk.shouldFail = (step) => step === 'append' && failures-- > 0
   await store.batch([put('k1')], { sync: true })
   await store.batch([put('k2')], { sync: true })
   assert.deepEqual(await keysOf(disk.crash()), ['k1', 'k2'])
@@ -49,7 +49,7 @@ test('after a failed write the store is reopened and the write repeated', async 
 test('on a full disk writes wait in their order until there is space', async () => {
   const { disk, clock, reported, store } = recovering()
   let isFull = true
-  disk.fails = () => isFull
+  disk.shouldFail = () => isFull
   const answered: string[] = []
   const written = ['a', 'b', 'c'].map((value) =>
     store.batch([put('k', value)], { sync: true }).then(() => answered.push(value)),
@@ -72,11 +72,11 @@ test('on a full disk writes wait in their order until there is space', async () 
 
 test('resolved but unsynced writes are replayed after a failed sync', async () => {
   const { disk, store } = recovering()
-  disk.keptAfterFailedSync = () => 0
+  disk.keptFractionAfterFailedSync = () => 0
   await store.batch([put('k1')], { sync: false })
   await store.batch([put('k2')], { sync: false })
   let failures = 1
-  disk.fails = (step) => step === 'sync' && failures-- > 0
+  disk.shouldFail = (step) => step === 'sync' && failures-- > 0
   await store.batch([put('k3')], { sync: true })
   assert.deepEqual(await keysOf(disk.crash()), ['k1', 'k2', 'k3'])
 })
@@ -91,7 +91,7 @@ test('a write is synced when too many unsynced bytes are kept in memory', async 
 test('waiting batches share one write, and one write runs at a time', async () => {
   const { disk, store } = recovering()
   let running = 0
-  disk.pace = async () => {
+  disk.injectLatency = async () => {
     assert.equal(++running, 1)
     await settled()
     running--
@@ -105,7 +105,7 @@ test('reads wait while the store is being reopened', async () => {
   const { disk, clock, store } = recovering()
   await store.batch([put('k1'), put('k2'), put('k3')], { sync: true })
   let isFull = true
-  disk.fails = () => isFull
+  disk.shouldFail = () => isFull
   const written = store.batch([put('k4')], { sync: true })
   await settled()
   const value = store.get('k1')
@@ -116,7 +116,7 @@ test('reads wait while the store is being reopened', async () => {
   await written
   assert.equal((await value)?.toString(), 'x')
   assert.deepEqual(await keys, ['k1', 'k2', 'k3', 'k4'])
-  disk.fails = (step) => step === 'read'
+  disk.shouldFail = (step) => step === 'read'
   await assert.rejects(store.get('k1'), /cannot be read/)
 })
 

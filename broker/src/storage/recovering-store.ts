@@ -4,7 +4,7 @@
  * ```
  *  batch ─> waiting ─> one write at a time ──ok──> resolved
  *              ^              │ failed
- *              └──── reopened, after growing pauses ───┘
+ *              └──── reopen the store, with backoff ───┘
  * ```
  * Callers need not handle a full or failing disk. They must not acknowledge anything that depends on a write until that
  * write has resolved. Waiting batches share one write and sync.
@@ -22,7 +22,7 @@ export interface RecoveringStoreOptions {
   /** Called with the error when a write fails, and with null when writes work again. */
   readonly onFailure: (error: StoreError | null) => void
   /** Called once if the store cannot recover. The process must then exit. */
-  readonly onLost: (error: unknown) => void
+  readonly onUnrecoverable: (error: unknown) => void
 }
 
 /** Reports whether a store's writes are stalled by a disk problem, for callers that must not block on them. */
@@ -47,8 +47,8 @@ interface WaitingBatch {
   readonly reject: (error: unknown) => void
 }
 
-/** Approximate size of one write. */
-const WRITE_BYTES = 1024 * 1024
+/** Waiting batches are combined into one write until it reaches this size. */
+const COMBINED_WRITE_BYTES = 1024 * 1024
 /**
  * Limit on unsynced bytes kept for replay after a reopen. Beyond it a write is synced even if that was not requested.
  */
@@ -58,9 +58,9 @@ const PAUSE_MAX_MS = 5000
 
 export class RecoveringStore implements KeyValueStore, WriteStall {
   readonly #options: RecoveringStoreOptions
-  readonly #listeners = new Listeners()
+  readonly #stallListeners = new Listeners()
   /** Reads that wait for the store to recover. */
-  readonly #readers: (() => void)[] = []
+  readonly #waitingReads: (() => void)[] = []
   #waiting: WaitingBatch[] = []
   #writing: Promise<void> | null = null
   /** Resolved writes that may not be synced. */
@@ -82,7 +82,7 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
   }
 
   onStall(listener: () => void): () => void {
-    return this.#listeners.add(listener)
+    return this.#stallListeners.add(listener)
   }
 
   /** Waits while the store cannot be read. */
@@ -112,8 +112,8 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
   }
 
   /**
-   * Resolves once stored, however long that takes. Errors: permanent store errors; any store error after
-   * {@link stopRetrying}.
+   * Resolves once the operations are stored, however long that takes. Errors: permanent store errors; any store error
+   * after {@link stopRetrying}.
    */
   batch(operations: readonly StoreOperation[], { sync }: { readonly sync: boolean }): Promise<void> {
     return new Promise((resolve, reject) => {
@@ -122,7 +122,7 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
     })
   }
 
-  /** Only waits for writes in progress, because this class reopens the store when needed. */
+  /** Does not reopen anything, because this class reopens the store when needed. It waits for writes in progress. */
   async reopen(): Promise<void> {
     await this.#writing
   }
@@ -161,7 +161,8 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
   #takeWaiting(): WaitingBatch[] {
     let sizeBytes = 0
     let count = 0
-    while (count < this.#waiting.length && sizeBytes < WRITE_BYTES) sizeBytes += this.#waiting[count++]!.sizeBytes
+    while (count < this.#waiting.length && sizeBytes < COMBINED_WRITE_BYTES)
+      sizeBytes += this.#waiting[count++]!.sizeBytes
     return this.#waiting.splice(0, count)
   }
 
@@ -205,7 +206,7 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
   /** Records a failed write. Throws unless it should be retried. */
   #recordFailure(error: unknown): void {
     if (!(error instanceof StoreError && error.retriable)) {
-      if (this.#finalError === null) this.#options.onLost(error)
+      if (this.#finalError === null) this.#options.onUnrecoverable(error)
       this.#finalError ??= error
       this.#wakeReaders()
       throw error
@@ -217,20 +218,20 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
     else {
       const isNewStall = this.#stalledBy === null
       this.#stalledBy = error
-      if (isNewStall) this.#listeners.notify()
+      if (isNewStall) this.#stallListeners.notify()
     }
   }
 
-  /** Resolves when a failed read may be retried. Rethrows errors that are not caused by a failed write. */
+  /** Resolves when a failed read may be retried. Rethrows the error unless a failed write caused it. */
   async #waitUntilReadable(error: unknown): Promise<void> {
     const isTransient =
       error instanceof StoreError && error.retriable && this.#failure !== null && this.#finalError === null
     if (!isTransient) throw error
-    await new Promise<void>((resolve) => this.#readers.push(resolve))
+    await new Promise<void>((resolve) => this.#waitingReads.push(resolve))
   }
 
   #wakeReaders(): void {
-    for (const resolve of this.#readers.splice(0)) resolve()
+    for (const resolve of this.#waitingReads.splice(0)) resolve()
   }
 
   #recordRecovery(): void {
@@ -262,19 +263,19 @@ function sizeOf(operations: readonly StoreOperation[]): number {
 
 /**
  * Wraps a broker's store and logs its failures.
- * @param onLost see {@link RecoveringStoreOptions}.
+ * @param onUnrecoverable see {@link RecoveringStoreOptions}.
  */
-export function coreStore(
+export function createRecoveringStore(
   store: KeyValueStore,
   clock: Clock,
   logger: EventLog,
-  onLost: (error: unknown) => void,
+  onUnrecoverable: (error: unknown) => void,
 ): RecoveringStore {
   const onFailure = (error: StoreError | null): void => {
     if (error === null) logger.info({}, 'the store accepts writes again')
     else logger.error({ err: error, hint: error.hint }, 'a write to the store has failed; reopening the store')
   }
-  return new RecoveringStore({ store, clock, onFailure, onLost })
+  return new RecoveringStore({ store, clock, onFailure, onUnrecoverable })
 }
 
 export function storeProblems({ stalledBy }: WriteStall): string[] {

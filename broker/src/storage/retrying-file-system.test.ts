@@ -14,7 +14,7 @@ function retrying(
   return new RetryingFileSystem({
     fileSystem,
     clock: { schedule: (_delayMs, task) => setImmediate(task) },
-    release: () => releases.push('release'),
+    closeUnusedFiles: () => releases.push('release'),
     onShortage: (shortage) => shortages.push(shortage),
   })
 }

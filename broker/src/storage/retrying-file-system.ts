@@ -1,5 +1,5 @@
 /**
- * Retries calls that failed for lack of file handles or memory until they succeed.
+ * A file system wrapper. If a call fails for lack of file handles or memory, it is retried until it succeeds.
  *
  * EMFILE, ENFILE and ENOMEM do not indicate a disk fault. The call had no effect and succeeds once other files are
  * closed. Without the retries, these errors would count as disk errors and fail healthy replicas.
@@ -14,9 +14,10 @@ export interface RetryingFileSystemOptions {
   readonly fileSystem: FileSystem
   readonly clock: { schedule(delayMs: number, task: () => void): unknown }
   /** Closes files that are open but unused. Called before each retry. */
-  readonly release: () => void
+  readonly closeUnusedFiles: () => void
   /**
-   * Called with the shortage and its error when the first call starts waiting, and with null when the last one stops.
+   * Called with the shortage and its error when the first call starts to retry, and with null when no call is retrying
+   * any more.
    */
   readonly onShortage: (shortage: Exclude<Shortage, 'disk'> | null, error: unknown) => void
 }
@@ -35,6 +36,7 @@ export class RetryingFileSystem implements FileSystem {
     this.#fileSystem = options.fileSystem
   }
 
+  /** Identifies the host's current boot; empty if unknown. */
   get boot(): string {
     return this.#fileSystem.boot ?? ''
   }
@@ -83,11 +85,11 @@ export class RetryingFileSystem implements FileSystem {
   }
 
   async #retryWithBackoff<T>(operation: () => Promise<T>, firstError: unknown): Promise<T> {
-    const { clock, release, onShortage } = this.#options
+    const { clock, closeUnusedFiles, onShortage } = this.#options
     if (++this.#waitingCount === 1) onShortage(shortageOf(firstError) === 'memory' ? 'memory' : 'files', firstError)
     try {
       for (let delayMs = RETRY_MIN_MS; ; delayMs = Math.min(RETRY_MAX_MS, delayMs * 2)) {
-        release()
+        closeUnusedFiles()
         await sleepOn(clock, delayMs)
         try {
           return await operation()

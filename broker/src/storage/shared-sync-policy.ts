@@ -11,41 +11,41 @@ export interface SharedSyncPolicyOptions {
   readonly sharedCountMin: number
 }
 
-/** `gather` means a shared sync that first lets the other requests of the current event loop turn arrive. */
+/** `gather` is like `share`, but first waits for the other requests of the current event loop turn. */
 export type SyncDecision = 'share' | 'gather' | 'separate'
 
 /**
- * After a shared sync with at least `sharedCountMin` requests, all requests share for this long. Requests come in
- * bursts, and the first ones of each burst would otherwise be synced separately.
+ * After a shared sync with at least `sharedCountMin` requests, all requests use shared syncs for this long. Requests
+ * come in bursts, and the first ones of each burst would otherwise be synced separately.
  */
 const BUSY_MS = 500
 /** Weight of the newest separate sync in the moving average of their durations. */
 const NEWEST_WEIGHT = 1 / 16
 /**
- * A shared sync may take this many times as long as the separate syncs that it replaces, plus timing noise. It needs
- * two system calls in sequence, but saves CPU time.
+ * A shared sync may take this many times as long as the separate syncs that it replaces, plus TOLERATED_NOISE_MS. This
+ * is tolerated because a shared sync saves CPU time, although it needs two system calls in sequence.
  */
 const TOLERATED_FACTOR = 2
 const TOLERATED_NOISE_MS = 5
 /**
- * Shared syncs count as slower once their accumulated time beyond that tolerance exceeds this. Fast shared syncs reduce
- * the accumulated time.
+ * The time by which shared syncs exceed their tolerated duration is summed, and faster shared syncs reduce the sum.
+ * Once the sum is above this limit, shared syncs count as slower than separate ones.
  */
 const EXCESS_MS_MAX = 250
 /**
- * Range of the pause after slow or failed shared syncs. Consecutive pauses double, because each new attempt may delay
- * acknowledgements again.
+ * After slow or failed shared syncs, sharing is paused for a time in this range. Consecutive pauses double in length,
+ * because each new attempt may delay acknowledgements again.
  */
 export const PAUSE_MS_MIN = 2000
 export const PAUSE_MS_MAX = 300_000
-/** A pause is not consecutive if the previous one ended this long ago. */
+/** The pause length is reset to the minimum if the previous pause ended at least this long ago. */
 const PAUSE_RESET_MS = 60_000
 
-/** All times are of the monotonic clock. */
+/** All `nowMs` arguments are from the monotonic clock. */
 export class SharedSyncPolicy {
   readonly #options: SharedSyncPolicyOptions
   /** The moving average of the duration of separate syncs; null before the first one. */
-  #separateMs: number | null = null
+  #averageSeparateMs: number | null = null
   #excessMs = 0
   #busyUntilMs = Number.NEGATIVE_INFINITY
   #pausedUntilMs = Number.NEGATIVE_INFINITY
@@ -63,8 +63,8 @@ export class SharedSyncPolicy {
 
   /** Records a successful separate sync. */
   recordSeparate(durationMs: number): void {
-    const averageMs = this.#separateMs ?? durationMs
-    this.#separateMs = averageMs + (durationMs - averageMs) * NEWEST_WEIGHT
+    const averageMs = this.#averageSeparateMs ?? durationMs
+    this.#averageSeparateMs = averageMs + (durationMs - averageMs) * NEWEST_WEIGHT
   }
 
   /**
@@ -74,8 +74,8 @@ export class SharedSyncPolicy {
   recordShared(requestCount: number, durationMs: number, nowMs: number): boolean {
     const { separateCountMax, sharedCountMin } = this.#options
     if (requestCount >= sharedCountMin) this.#busyUntilMs = nowMs + BUSY_MS
-    if (this.#separateMs === null) return true
-    const separateMs = Math.ceil(requestCount / separateCountMax) * this.#separateMs
+    if (this.#averageSeparateMs === null) return true
+    const separateMs = Math.ceil(requestCount / separateCountMax) * this.#averageSeparateMs
     const toleratedMs = TOLERATED_FACTOR * separateMs + TOLERATED_NOISE_MS
     this.#excessMs = Math.max(0, this.#excessMs + durationMs - toleratedMs)
     return this.#excessMs <= EXCESS_MS_MAX

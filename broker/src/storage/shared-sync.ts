@@ -1,9 +1,9 @@
 /**
  * Syncs all data on the file system of one directory with a single `syncfs` call.
  *
- * Used only where `syncfs` reports every loss: on ext4 and XFS, from Linux 5.17. Since 5.8, `syncfs` has reported
- * failed write-back of file data (commit 735e4ae5ba28). Until 5.17, it discarded the result of the journal commit
- * (5679897eb104; 2d86293c7075 for XFS). Network and overlay file systems do not propagate errors.
+ * Used only where `syncfs` reports every write error: on ext4 and XFS, from Linux 5.17. Since 5.8, `syncfs` has
+ * reported failed write-back of file data (commit 735e4ae5ba28). Until 5.17, it discarded the result of the journal
+ * commit (5679897eb104; 2d86293c7075 for XFS). Network and overlay file systems do not propagate errors.
  */
 import * as fs from 'node:fs'
 import { release } from 'node:os'

@@ -63,15 +63,18 @@ export class SyncQueue {
   /** Requests that either kind of sync can fulfil, oldest first. */
   readonly #shareable: Request[] = []
   /** Requests that need a separate sync, oldest first. */
-  #unconfirmed: Request[] = []
+  #needingSeparateSync: Request[] = []
   #sequence = 0
   /** Incremented when a failed or abandoned shared sync ends, which makes every descriptor need a separate sync. */
   #epoch = 0
-  #separateCount = 0
-  /** Whether requests are waiting for a running or imminent shared sync. New shareable requests wait for the next. */
-  #isSharing = false
+  #separateInFlightCount = 0
+  /**
+   * Whether a shared sync is about to start, or is running and not abandoned. Meanwhile, shareable requests stay queued
+   * instead of being synced separately.
+   */
+  #isSharedSyncPending = false
   /** Whether a shared sync is in flight, possibly an abandoned one. */
-  #isSyncingAll = false
+  #isSharedSyncInFlight = false
 
   constructor(options: SyncQueueOptions) {
     const { separateCountMax, sharedCountMin = SHARED_COUNT_MIN } = options
@@ -80,7 +83,8 @@ export class SyncQueue {
   }
 
   /**
-   * Returns the queued sync of one open file or directory. Call it once for each descriptor.
+   * Registers an open file or directory, and returns a function that syncs it through this queue. Register each
+   * descriptor only once.
    *
    * @param syncSeparately the descriptor's `fdatasync`. The returned function rejects only with its errors.
    */
@@ -88,22 +92,22 @@ export class SyncQueue {
     const descriptor: Descriptor = { syncSeparately, confirmedEpoch: 0 }
     return () =>
       new Promise((resolve, reject) => {
-        const waiting = descriptor.confirmedEpoch === this.#epoch ? this.#shareable : this.#unconfirmed
+        const waiting = descriptor.confirmedEpoch === this.#epoch ? this.#shareable : this.#needingSeparateSync
         waiting.push({ descriptor, sequence: this.#sequence++, resolve, reject })
         this.#dispatch()
       })
   }
 
   #dispatch(): void {
-    if (!this.#isSharing && !this.#isSyncingAll && this.#shareable.length > 0) {
+    if (!this.#isSharedSyncPending && !this.#isSharedSyncInFlight && this.#shareable.length > 0) {
       const decision = this.#policy.decide(this.#shareable.length, this.#options.clock.monotonicMs())
-      this.#isSharing = decision !== 'separate'
-      if (decision === 'share') void this.#share()
+      this.#isSharedSyncPending = decision !== 'separate'
+      if (decision === 'share') void this.#runSharedSync()
       // Wait for the microtasks that are already queued: they bring the sync requests of other batches in the same
       // network frame.
-      else if (decision === 'gather') queueMicrotask(() => void this.#share())
+      else if (decision === 'gather') queueMicrotask(() => void this.#runSharedSync())
     }
-    while (this.#separateCount < this.#options.separateCountMax) {
+    while (this.#separateInFlightCount < this.#options.separateCountMax) {
       const request = this.#takeForSeparateSync()
       if (request === undefined) return
       this.#syncSeparately(request)
@@ -112,19 +116,19 @@ export class SyncQueue {
 
   /** Removes the oldest request that does not wait for a shared sync. */
   #takeForSeparateSync(): Request | undefined {
-    const shareable = this.#isSharing ? undefined : this.#shareable[0]
-    const unconfirmedSequence = this.#unconfirmed[0]?.sequence ?? Number.POSITIVE_INFINITY
-    if (shareable !== undefined && shareable.sequence < unconfirmedSequence) return this.#shareable.shift()
-    return this.#unconfirmed.shift()
+    const shareable = this.#isSharedSyncPending ? undefined : this.#shareable[0]
+    const separateSequence = this.#needingSeparateSync[0]?.sequence ?? Number.POSITIVE_INFINITY
+    if (shareable !== undefined && shareable.sequence < separateSequence) return this.#shareable.shift()
+    return this.#needingSeparateSync.shift()
   }
 
   #syncSeparately({ descriptor, resolve, reject }: Request): void {
     const { clock } = this.#options
     const epoch = this.#epoch
     const startMs = clock.monotonicMs()
-    this.#separateCount++
+    this.#separateInFlightCount++
     const end = (): void => {
-      this.#separateCount--
+      this.#separateInFlightCount--
       this.#dispatch()
     }
     descriptor.syncSeparately().then(
@@ -141,14 +145,14 @@ export class SyncQueue {
     )
   }
 
-  async #share(): Promise<void> {
+  async #runSharedSync(): Promise<void> {
     const { clock, logger } = this.#options
     const requests = this.#shareable.splice(0)
     const startMs = clock.monotonicMs()
     const outcome = await this.#syncAll()
     const nowMs = clock.monotonicMs()
     const durationMs = nowMs - startMs
-    this.#isSharing = false
+    this.#isSharedSyncPending = false
     if (outcome === 'synced') for (const { resolve } of requests) resolve()
     else this.#requireSeparateSyncs(requests)
     if (outcome !== 'synced' || !this.#policy.recordShared(requests.length, durationMs, nowMs)) {
@@ -166,7 +170,7 @@ export class SyncQueue {
   #syncAll(): Promise<SharedOutcome> {
     const { syncAll, clock, logger } = this.#options
     return new Promise((resolve) => {
-      this.#isSyncingAll = true
+      this.#isSharedSyncInFlight = true
       let isAbandoned = false
       const cancelTimeout = clock.schedule(SHARED_TIMEOUT_MS, () => {
         isAbandoned = true
@@ -175,7 +179,7 @@ export class SyncQueue {
       const end = (outcome: SharedOutcome): void => {
         cancelTimeout()
         if (isAbandoned || outcome === 'failed') this.#beginEpoch()
-        this.#isSyncingAll = false
+        this.#isSharedSyncInFlight = false
         resolve(outcome)
       }
       syncAll().then(
@@ -195,6 +199,8 @@ export class SyncQueue {
   }
 
   #requireSeparateSyncs(requests: readonly Request[]): void {
-    this.#unconfirmed = [...this.#unconfirmed, ...requests].sort((left, right) => left.sequence - right.sequence)
+    this.#needingSeparateSync = [...this.#needingSeparateSync, ...requests].sort(
+      (left, right) => left.sequence - right.sequence,
+    )
   }
 }

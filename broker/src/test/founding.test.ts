@@ -9,7 +9,7 @@ import { until } from '@stratalog/test-support'
 import type { BrokerDependencies } from '../broker.ts'
 import { reservePorts } from '../runtime/free-ports.ts'
 import { WireClient } from '../testing/clients/wire-client.ts'
-import { CutPeers } from '../testing/network/cut-peers.ts'
+import { CuttablePeerNetwork } from '../testing/network/cut-peers.ts'
 import { startTestBroker, type TestBroker } from '../testing/test-broker.ts'
 
 const FOUNDED_TWICE = /cluster production was founded twice/
@@ -86,11 +86,11 @@ test('brokers of the first founding refuse a second one, running or not, and kee
   await using hosts = await Hosts.create()
   const failures: unknown[] = []
   let isCut = false
-  let network: CutPeers | undefined
+  let network: CuttablePeerNetwork | undefined
   const starting = hosts.start(4, {
     onFatal: (error) => failures.push(error),
     aroundNetwork: (inner) => {
-      network = new CutPeers(inner, () => isCut)
+      network = new CuttablePeerNetwork(inner, () => isCut)
       return network
     },
   })
@@ -98,7 +98,7 @@ test('brokers of the first founding refuse a second one, running or not, and kee
   await (await starting).broker.createTopics([{ name: 'kept' }])
   const { foundingId: first } = await hosts.describe(1)
   isCut = true
-  network!.update()
+  network!.reportPeerChanges()
   await hosts.stop(1, 2, 3)
   await hosts.wipe(2, 3)
   await hosts.removeFoundingId(1)
@@ -117,7 +117,7 @@ test('brokers of the first founding refuse a second one, running or not, and kee
   assert.match(JSON.stringify(causes), /broker 1 belongs to another cluster.*founded twice/)
 
   isCut = false
-  network!.update()
+  network!.reportPeerChanges()
   await until(() => failures.length > 0, 'the running broker stops')
   assert.match(String(failures[0]), /controllers 2, 3 were replaced: .*cluster production was founded twice/)
   await hosts.stop(4)

@@ -33,7 +33,7 @@ function append(count: number, recordCount: number, valueBytes: number, newTerm:
   return command(
     `append(${count}x${recordCount}x${valueBytes},${newTerm ? 'new term,' : ''}${flush})`,
     async (model, real) => {
-      const { log, recent } = real.subject
+      const { log, recentBatches } = real.subject
       const epoch = model.lastEpoch + (newTerm ? 1 : 0)
       const batches: Buffer[] = []
       if (newTerm) batches.push(leaderChangeBatch(model.endOffset, epoch))
@@ -45,7 +45,7 @@ function append(count: number, recordCount: number, valueBytes: number, newTerm:
       log.append(batches)
       for (const batch of batches) {
         model.append(batch)
-        recent.applyBytes(batch)
+        recentBatches.applyBytes(batch)
       }
       if (flush) real.waiting.push(log.flush().catch(() => undefined))
     },
@@ -153,12 +153,12 @@ function* wrapped(program: Iterable<Command>): Generator<Command> {
       toString: () => inner.toString(),
       run: async (model, real) => {
         await inner.run(model, real)
-        const { log, recent } = real.subject
+        const { log, recentBatches } = real.subject
         assert.equal(log.logEndOffset, model.endOffset)
         assert.equal(log.logStartOffset, model.startOffset)
         assert.ok(log.flushedEndOffset >= model.acknowledgedEnd)
         await assertMatchesModel(log, model)
-        recent.assertMatches(model, log)
+        recentBatches.assertMatches(model, log)
       },
     }
   }

@@ -20,7 +20,7 @@ import type { FileSystem } from '../storage/file-system.ts'
 import { newIncarnation } from '../storage/incarnations.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
 import { seededRandom } from './disk/fake-disk.ts'
-import { TEST_GROUPS, testClients } from './group-settings.ts'
+import { TEST_GROUP_SETTINGS, testClientSettings } from './group-settings.ts'
 
 export interface BrokerCoreOptions {
   readonly fileSystem: FileSystem
@@ -33,10 +33,10 @@ export interface BrokerCoreOptions {
   /** The directory of the metadata log. Default `/data/metadata`. */
   readonly metadataDirectory?: string
   readonly uncommittedBytesMax?: number
-  /** Overrides the settings of {@link testClients}. */
+  /** Overrides the settings of {@link testClientSettings}. */
   readonly clients?: Partial<ClientSettings>
   readonly seed?: number
-  /** The highest feature level that the broker supports. The new cluster starts at it. Default: the latest. */
+  /** The highest feature level that the broker supports, and at which a new cluster starts. Default: the latest. */
   readonly featureLevelMax?: number
 }
 
@@ -127,8 +127,8 @@ export class BrokerCore {
         compactionMapBytes: 1024 * 1024,
       },
       compactionEngine: new InlineCompactionEngine(),
-      groups: TEST_GROUPS,
-      clients: { ...testClients(), ...options.clients },
+      groups: TEST_GROUP_SETTINGS,
+      clients: { ...testClientSettings(), ...options.clients },
       logger: { info: log('info'), warn: log('warn'), error: log('error') },
     })
     return new BrokerCore(core, logLines, lost)
@@ -139,7 +139,7 @@ export class BrokerCore {
     await this.controller.createTopic(command)
   }
 
-  /** Fails the test if the partition is not available. */
+  /** Returns a partition; throws if it is not available. */
   partition(topic: string, partition = 0): Partition {
     const found = this.registry.get(topic, partition)
     if (found instanceof StratalogError) throw found

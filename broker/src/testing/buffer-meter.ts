@@ -3,7 +3,7 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
 const MIB = 1024 * 1024
-const SAMPLE_MS = 100
+const SAMPLE_INTERVAL_MS = 100
 
 setFlagsFromString('--expose-gc')
 const collectGarbage = runInNewContext('gc') as () => void
@@ -15,9 +15,9 @@ export class BufferMeter implements Disposable {
   readonly #timer: NodeJS.Timeout = setInterval(() => {
     this.sampleCount++
     // Garbage collection is expensive, so skip it unless the allocated bytes exceed the peak.
-    const isHigher = process.memoryUsage().arrayBuffers - this.#startBytes > this.#peakBytes
-    if (isHigher) this.#peakBytes = Math.max(this.#peakBytes, bufferBytes() - this.#startBytes)
-  }, SAMPLE_MS)
+    const mayExceedPeak = process.memoryUsage().arrayBuffers - this.#startBytes > this.#peakBytes
+    if (mayExceedPeak) this.#peakBytes = Math.max(this.#peakBytes, bufferBytes() - this.#startBytes)
+  }, SAMPLE_INTERVAL_MS)
 
   get peakMib(): number {
     return Math.round(this.#peakBytes / MIB)

@@ -6,6 +6,7 @@ import { createCa, issueCertificate, type KeyedCertificate } from '../security/c
 
 const DAY_MS = 86_400_000
 
+/** Creates a certificate authority (CA) that is valid for a year. */
 export function newAuthority(name = 'Test authority'): KeyedCertificate {
   return createCa({ commonName: name }, { notAfter: new Date(Date.now() + 365 * DAY_MS) })
 }

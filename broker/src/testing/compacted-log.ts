@@ -1,4 +1,4 @@
-/** A log on a fake disk with a {@link CompactedModel}, for tests of compaction. */
+/** A log on a fake disk for compaction tests, paired with a {@link CompactedModel} of its expected content. */
 import { type Offset, toOffset } from '@stratalog/proto'
 import { patchProducer, type TransactionMarker } from '@stratalog/proto/records'
 import type { CompactionReport } from '../log/compaction/compaction.ts'
@@ -36,7 +36,9 @@ export const COMPACTION_CONFIG: CompactionConfig = {
 /** Overrides for a compaction round. */
 export interface RoundOptions {
   readonly engine?: CompactionEngine
+  /** The memory limit of the key map. */
   readonly mapBytesMax?: number
+  /** The offset below which every replica has the log on disk. */
   readonly replicatedEnd?: number
   readonly committedEnd?: number
   /** Base offsets of the batches that must not be merged. Default: none. Null disables merging. */
@@ -94,7 +96,7 @@ export class CompactedLog {
     this.pushBatch(batch)
   }
 
-  /** Ends the transaction that began at `firstOffset`. */
+  /** Appends the commit or abort marker of the transaction that began at `firstOffset`. */
   pushMarker(
     end: Pick<TransactionMarker, 'producerId' | 'producerEpoch' | 'isCommit' | 'firstOffset'>,
     epoch = 1,

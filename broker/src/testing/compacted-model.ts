@@ -72,7 +72,7 @@ export class CompactedModel {
   }
 
   /** The last value of every key among the records in [start, end), without deleted keys. */
-  state(start = 0, end: number = this.endOffset): Map<string, string> {
+  latestValues(start = 0, end: number = this.endOffset): Map<string, string> {
     const state = new Map<string, string>()
     for (const [offset, { key, value, isAborted }] of this.#records) {
       if (isAborted || key === null || offset < start || offset >= end) continue
@@ -99,19 +99,20 @@ export class CompactedModel {
   assertMatches(bytes: Buffer, start = 0): CompactedContent {
     const state = new Map<string, string>()
     const lastOffsets = new Map<string, number>()
-    const kept = new Set<number>()
+    const keptOffsets = new Set<number>()
     let [tombstoneCount, emptyBatchCount, end] = [0, 0, start]
     let batchIndex = this.#batches.findIndex(({ baseOffset }) => baseOffset >= start)
     for (const { position, header } of iterateBatches(bytes)) {
       const { baseOffset, lastOffset, leaderEpoch: epoch, control } = header
-      const merged = this.#batches.slice(
+      const coveredBatches = this.#batches.slice(
         batchIndex,
         this.#batches.findIndex((each) => each.lastOffset === lastOffset) + 1,
       )
-      batchIndex += merged.length
-      const coversWrittenBatches = merged[0]?.baseOffset === baseOffset && merged.every((each) => each.epoch === epoch)
+      batchIndex += coveredBatches.length
+      const coversWrittenBatches =
+        coveredBatches[0]?.baseOffset === baseOffset && coveredBatches.every((each) => each.epoch === epoch)
       assert.ok(coversWrittenBatches, `the batch at ${baseOffset} has different offsets or a different epoch`)
-      const isMerged = merged.length > 1 || merged[0]!.control !== control
+      const isMerged = coveredBatches.length > 1 || coveredBatches[0]!.control !== control
       assert.ok(!isMerged || (header.recordCount === 0 && !control), `records are merged at ${baseOffset}`)
       end = lastOffset + 1
       if (control) continue
@@ -120,7 +121,7 @@ export class CompactedModel {
         const record = { key: key?.toString() ?? null, value: value?.toString() ?? null, timestamp }
         const { producerId: _, isAborted, ...written } = this.#records.get(offset)!
         assert.deepEqual(record, written, `the record at ${offset} has changed`)
-        kept.add(offset)
+        keptOffsets.add(offset)
         if (record.key === null || isAborted) continue
         lastOffsets.set(record.key, offset)
         if (record.value === null) {
@@ -129,14 +130,14 @@ export class CompactedModel {
         } else state.set(record.key, record.value)
       }
     }
-    assert.deepEqual(sorted(state), sorted(this.state(start, end)), 'the last values of keys differ')
+    assert.deepEqual(sorted(state), sorted(this.latestValues(start, end)), 'the last values of keys differ')
     for (const [offset, { key }] of this.#records) {
       if (key === null && offset >= start && offset < end)
-        assert.ok(kept.has(offset), `a record without key, at ${offset}`)
+        assert.ok(keptOffsets.has(offset), `a record without key, at ${offset}`)
     }
-    const keylessCount = [...kept].filter((offset) => this.#records.get(offset)!.key === null).length
-    const replacedCount = kept.size - keylessCount - lastOffsets.size
-    return { recordCount: kept.size, replacedCount, tombstoneCount, emptyBatchCount, endOffset: end }
+    const keylessCount = [...keptOffsets].filter((offset) => this.#records.get(offset)!.key === null).length
+    const replacedCount = keptOffsets.size - keylessCount - lastOffsets.size
+    return { recordCount: keptOffsets.size, replacedCount, tombstoneCount, emptyBatchCount, endOffset: end }
   }
 }
 

@@ -6,7 +6,7 @@ import { StratalogError } from '@stratalog/proto'
 import { FEATURE_LEVEL_MAX } from '../config/feature-levels.ts'
 import type { BrokerRegistration } from '../controller/commands.ts'
 import { ControllerClient, type RegistrationResponse } from '../controller/controller-client.ts'
-import { CONTROLLER } from '../controller/peer-requests.ts'
+import { CONTROLLER_REQUEST } from '../controller/peer-requests.ts'
 import type { BrokerImage } from '../metadata/metadata-image.ts'
 import { MetadataLog } from '../metadata/metadata-log.ts'
 import { MetadataStore } from '../metadata/metadata-store.ts'
@@ -32,7 +32,7 @@ export interface ControllerNode {
   readonly failures: unknown[]
 }
 
-/** An injected fault for a peer request. */
+/** An injected fault for a peer request: `lost` drops the request, and `answer-lost` drops its response. */
 export type RequestFault = 'lost' | 'answer-lost' | null
 
 export class ControllerCluster {
@@ -40,7 +40,7 @@ export class ControllerCluster {
   readonly log: MemoryLogCluster = new MemoryLogCluster()
   readonly nodes: Map<number, ControllerNode> = new Map()
   /** Brokers that the controllers consider up. */
-  readonly up: Set<number> = new Set()
+  readonly upBrokerIds: Set<number> = new Set()
   /** Called for every peer request; returns the fault to inject. */
   fault: (from: number, to: number) => RequestFault = () => null
   requestCount = 0
@@ -91,16 +91,16 @@ export class ControllerCluster {
       clock: this.clock,
       random: this.#random,
       randomBytes: (count) => Buffer.from(Array.from({ length: count }, () => Math.floor(this.#random() * 256))),
-      isBrokerUp: (broker: BrokerImage) => this.up.has(broker.brokerId),
+      isBrokerUp: (broker: BrokerImage) => this.upBrokerIds.has(broker.brokerId),
       isRunUp: () => false,
       hasLeader: () => true,
-      askLeaders: async () => undefined,
-      featureLevelMaxOf: (id) => (this.up.has(id) ? this.featureLevelMaxOf(id) : null),
+      refreshLeaderReports: async () => undefined,
+      featureLevelMaxOf: (id) => (this.upBrokerIds.has(id) ? this.featureLevelMaxOf(id) : null),
     })
-    requests.serve(CONTROLLER, (request, from) => controller.receive(request, from))
+    requests.serve(CONTROLLER_REQUEST, (request, from) => controller.receive(request, from))
     const node: ControllerNode = { brokerId, log, disk, metadataLog, controller, requests, failures }
     this.nodes.set(brokerId, node)
-    this.up.add(brokerId)
+    this.upBrokerIds.add(brokerId)
     return node
   }
 
@@ -118,7 +118,7 @@ export class ControllerCluster {
       isSettled = true
     })
     watched.catch(() => undefined)
-    for (let passedMs = 0; !isSettled && passedMs < limitMs; passedMs += stepMs) {
+    for (let elapsedMs = 0; !isSettled && elapsedMs < limitMs; elapsedMs += stepMs) {
       await this.clock.advance(stepMs)
       await settled()
     }
@@ -137,6 +137,7 @@ export function registrationOf(brokerId: number): BrokerRegistration {
     peerHost: `host-${brokerId}`,
     peerPort: 9500,
     directoryId: `directory-${brokerId}`,
+    // Each start of a broker process (a run) has its own id.
     runs: [`run-${brokerId}`],
   }
 }

@@ -15,7 +15,7 @@ interface Operation {
   readonly responses: Readonly<Record<string, Response>>
 }
 
-interface Description {
+interface OpenApiDocument {
   readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>
   readonly components: {
     readonly schemas: Readonly<Record<string, Schema>>
@@ -25,7 +25,7 @@ interface Description {
 
 const { paths, components } = JSON.parse(
   readFileSync(fileURLToPath(import.meta.resolve('@stratalog/proto/schema/openapi.json')), 'utf8'),
-) as Description
+) as OpenApiDocument
 const SCHEMAS = Object.fromEntries(
   Object.entries(components.schemas).map(([name, schema]) => [`#/components/schemas/${name}`, toStrictSchema(schema)]),
 )
@@ -51,7 +51,7 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map(
  * Sends a request and checks the response's status and body against the description.
  * @param path The request path, including its query string.
  */
-export async function callDescribed(bootstrap: string, path: string, request: HttpRequest = {}): Promise<HttpAnswer> {
+export async function callAndValidate(bootstrap: string, path: string, request: HttpRequest = {}): Promise<HttpAnswer> {
   const received = await requestHttp(bootstrap, path, request)
   checkDescribed(request.method ?? 'GET', path, received)
   return received

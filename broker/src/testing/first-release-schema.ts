@@ -26,7 +26,7 @@ const partitions = v.array(partition)
 const configs = v.record(text)
 const partitionId = { topicId: text, partition: count }
 const result = v.record(v.union(text, v.number(), v.boolean()))
-const registered = {
+const brokerFields = {
   brokerId: count,
   host: text,
   port: count,
@@ -47,7 +47,7 @@ const record = v.union(
   v.object({ type: v.literal('topic-config-changed'), topicId: text, set: configs, unset: v.array(text) }),
   v.object({ type: v.literal('partitions-added'), topicId: text, partitions }),
   v.object({ type: v.literal('producer-ids-allocated'), nextProducerId: count }),
-  v.object({ type: v.literal('broker-registered'), ...registered }),
+  v.object({ type: v.literal('broker-registered'), ...brokerFields }),
   v.object({ type: v.literal('broker-drained'), brokerId: count, drained: v.boolean() }),
   v.object({ type: v.literal('broker-decommissioned'), brokerId: count, decommissioning: v.boolean() }),
   v.object({ type: v.literal('broker-removed'), brokerId: count }),
@@ -58,21 +58,21 @@ const record = v.union(
   v.object({ type: v.literal('command-executed'), commandId: text, result }),
 )
 
-const rows: ReadonlyArray<readonly [prefix: string, schema: v.Type<unknown>]> = [
+const rowSchemas: ReadonlyArray<readonly [prefix: string, schema: v.Type<unknown>]> = [
   ['meta/applied', v.object({ metadataOffset: count })],
   ['meta/cluster', v.object({ clusterId: text, featureLevel: v.literal(1), controllers: replicas })],
   ['meta/producer-ids', v.object({ nextProducerId: count })],
   ['meta/topic/', v.object({ name: text, topicId: text, partitions, configs })],
   [
     'meta/broker/',
-    v.object({ ...registered, metadataGeneration: count, isDrained: v.boolean(), isDecommissioning: v.boolean() }),
+    v.object({ ...brokerFields, metadataGeneration: count, isDrained: v.boolean(), isDecommissioning: v.boolean() }),
   ],
   ['meta/removed/', v.object({ brokerId: count, metadataGeneration: count, directoryIds: v.array(text) })],
   ['meta/command/', v.object({ serial: count, commandId: text, result })],
 ]
 
 /** Throws if release 0.1.0 could not read the records or rows of a metadata change. */
-export function checkFirstReleaseReads(
+export function assertReadableByFirstRelease(
   records: readonly MetadataRecord[],
   operations: readonly StoreOperation[],
 ): void {
@@ -81,7 +81,7 @@ export function checkFirstReleaseReads(
   }
   for (const operation of operations) {
     if (operation.kind !== 'put') continue
-    const schema = rows.find(([prefix]) => operation.key.startsWith(prefix))?.[1]
+    const schema = rowSchemas.find(([prefix]) => operation.key.startsWith(prefix))?.[1]
     if (schema === undefined || operation.value[0] !== 2) {
       throw new Error(`release 0.1.0 does not know the row ${operation.key}`)
     }

@@ -4,10 +4,10 @@ import { ByteBudget } from '../runtime/byte-budget.ts'
 import { FetchMemory } from '../runtime/fetch-memory.ts'
 import type { ClientSettings } from '../service/client-services.ts'
 import type { GroupSettings } from '../startup/broker-core-options.ts'
-import { NO_LOGINS } from './logins.ts'
+import { AUTH_OFF_RULES } from './logins.ts'
 
-/** Uses small limits, so that tests reach events that are rare in production, such as checkpoints. */
-export const TEST_GROUPS: GroupSettings = {
+/** Group settings with small limits, so that tests reach events that are rare in production, such as checkpoints. */
+export const TEST_GROUP_SETTINGS: GroupSettings = {
   config: {
     heartbeatIntervalMs: 3000,
     sessionTimeoutMs: 45_000,
@@ -26,23 +26,24 @@ export const TEST_GROUPS: GroupSettings = {
 }
 
 /** Client settings with limits too high to matter. */
-export function testClients(): ClientSettings {
+export function testClientSettings(): ClientSettings {
   return {
     produceBudget: new ByteBudget(2 ** 30),
     fetchMemory: new FetchMemory(2 ** 30),
     produceTimeoutDefaultMs: 30_000,
     produceTimeoutMaxMs: 300_000,
     replayBytesPerSecond: 0,
-    replayBesideLiveBytesPerSecond: 0,
+    // The rate limit of replay reads while the broker has live traffic; 0 = no limit.
+    replayBytesPerSecondUnderLoad: 0,
     rack: '',
     defaultPartitionCount: 1,
     defaultReplicationFactor: 0,
     topicDefaults: new Map(),
-    createsTopics: true,
+    autoCreatesTopics: true,
     selectsReplicas: true,
     fetchSessionLimits: { sessionCountMax: 1000, partitionCountMax: 100_000 },
-    savesDeliveries: false,
-    login: NO_LOGINS,
+    persistsDeliveryState: false,
+    login: AUTH_OFF_RULES,
     rights: { mode: 'off', superUsers: new Set(), allowsWithoutRules: false },
     brokerSettings: [],
   }

@@ -1,6 +1,6 @@
 /**
  * `@stratalog/broker/testing`: in-process brokers for tests, fault-injecting disks for broker processes, and a
- * standalone gRPC server for measuring the overhead around the log.
+ * standalone gRPC server with which benchmarks measure the overhead of everything except the log.
  */
 
 export { createLogger } from '../runtime/logger.ts'

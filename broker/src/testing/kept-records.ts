@@ -36,7 +36,7 @@ export async function readUpTo(client: WireClient, topic: string, endOffset: num
   return valuesOf(stream.received.flatMap((message) => message.data))
 }
 
-/** A broker with acknowledged records in the topic `kept`. */
+/** A test broker with a topic named `kept`, whose acknowledged records must never be lost. */
 export class KeptRecords {
   readonly broker: TestBroker
   readonly client: WireClient

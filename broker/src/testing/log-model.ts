@@ -44,7 +44,7 @@ export class LogModel {
     }
   }
 
-  /** Records that offsets from `endOffset` on no longer have to survive a crash. */
+  /** Marks `endOffset` and all later offsets as no longer required to survive a crash. */
   unacknowledgeFrom(endOffset: number): void {
     this.acknowledgedEnd = Math.min(this.acknowledgedEnd, endOffset)
   }
@@ -90,8 +90,8 @@ export class LogModel {
       if (!control && !open.has(producerId)) open.set(producerId, baseOffset)
       if (!control) continue
       open.delete(producerId)
-      const ended = abortedTransactionIn(bytes, 0)
-      if (ended !== null) aborted.push(ended)
+      const abortedTransaction = abortedTransactionIn(bytes, 0)
+      if (abortedTransaction !== null) aborted.push(abortedTransaction)
     }
     return { open, aborted }
   }

@@ -7,7 +7,7 @@ import { newCredential } from '../security/new-credential.ts'
 import { LoginApi, type LoginRules } from '../service/security/login-api.ts'
 
 /** Rules that disable authentication. */
-export const NO_LOGINS: LoginRules = {
+export const AUTH_OFF_RULES: LoginRules = {
   auth: 'off',
   mechanisms: ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'OAUTHBEARER', 'PLAIN'],
   sessionMsMax: 0,
@@ -28,7 +28,7 @@ export class TestLogins {
 
   constructor(rules: Partial<LoginRules> = {}, clock: Clock = SYSTEM_CLOCK) {
     this.api = new LoginApi({
-      rules: { ...NO_LOGINS, ...rules },
+      rules: { ...AUTH_OFF_RULES, ...rules },
       image: () => ({ security: this.#security }),
       audit: { write: (event) => this.auditEvents.push(event) },
       clock,
@@ -49,6 +49,6 @@ export class TestLogins {
     const credentials = new Map(this.#security.credentials)
     change(credentials)
     this.#security = { ...this.#security, credentials }
-    this.api.reauthorizer.metadataChanged()
+    this.api.reauthorizer.onMetadataChanged()
   }
 }

@@ -28,22 +28,22 @@ export class ManualClock implements Clock {
   }
 
   every(intervalMs: number, task: () => void): () => void {
-    return this.#set({ dueMs: this.#nowMs + intervalMs, intervalMs, task })
+    return this.#addTimer({ dueMs: this.#nowMs + intervalMs, intervalMs, task })
   }
 
   schedule(delayMs: number, task: () => void): () => void {
-    return this.#set({ dueMs: this.#nowMs + delayMs, intervalMs: null, task })
+    return this.#addTimer({ dueMs: this.#nowMs + delayMs, intervalMs: null, task })
   }
 
-  /** Advances time one timer at a time, and awaits `settle` after each. */
-  async advance(byMs: number, settle: () => Promise<void> = settled): Promise<void> {
+  /** Advances time, firing the timers that become due one by one. Awaits `settle` after each timer. */
+  async advance(byMs: number, afterEachTimer: () => Promise<void> = settled): Promise<void> {
     const endMs = this.#nowMs + byMs
-    for (let next = this.#next(endMs); next !== null; next = this.#next(endMs)) {
+    for (let next = this.#earliestTimerDueBy(endMs); next !== null; next = this.#earliestTimerDueBy(endMs)) {
       this.#nowMs = Math.max(this.#nowMs, next.dueMs)
       if (next.intervalMs === null) this.#timers.delete(next)
       else next.dueMs += next.intervalMs
       next.task()
-      await settle()
+      await afterEachTimer()
     }
     this.#nowMs = endMs
   }
@@ -56,7 +56,7 @@ export class ManualClock implements Clock {
     for (const timer of this.#timers) timer.dueMs = Math.max(timer.dueMs, this.#nowMs)
   }
 
-  #next(endMs: number): Timer | null {
+  #earliestTimerDueBy(endMs: number): Timer | null {
     let earliest: Timer | null = null
     for (const timer of this.#timers) {
       if (timer.dueMs <= endMs && (earliest === null || timer.dueMs < earliest.dueMs)) earliest = timer
@@ -64,7 +64,7 @@ export class ManualClock implements Clock {
     return earliest
   }
 
-  #set(timer: Timer): () => void {
+  #addTimer(timer: Timer): () => void {
     this.#timers.add(timer)
     return () => this.#timers.delete(timer)
   }

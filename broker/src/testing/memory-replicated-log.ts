@@ -19,9 +19,10 @@ export class MemoryLogCluster {
   readonly batches: Buffer[] = []
   leaderId: number | null = null
   leaderEpoch = 0
+  /** End offset (exclusive) of the committed batches. */
   committedEnd = 0
   /** If set, appends are committed only by {@link commit}. */
-  holdsCommits = false
+  commitsManually = false
   #commitWaiters: CommitWaiter[] = []
   readonly #replicas: MemoryReplicatedLog[] = []
 
@@ -55,14 +56,14 @@ export class MemoryLogCluster {
     }
     this.committedEnd = this.endOffset
     for (const { reject } of waiters) reject(new StratalogError('NOT_LEADER_OR_FOLLOWER'))
-    this.notify()
+    this.notifyListeners()
   }
 
   /** Starts a new term that has no leader. */
   depose(): void {
     this.leaderId = null
     this.leaderEpoch++
-    this.notify()
+    this.notifyListeners()
   }
 
   append(batch: Buffer): PendingAppend {
@@ -72,19 +73,19 @@ export class MemoryLogCluster {
     const committed = new Promise<void>((resolve, reject) => {
       this.#commitWaiters.push({ endOffset, resolve, reject })
     })
-    if (!this.holdsCommits) queueMicrotask(() => this.commit())
+    if (!this.commitsManually) queueMicrotask(() => this.commit())
     return { position: { endOffset, leaderEpoch }, committed }
   }
 
   commit(): void {
     this.committedEnd = this.endOffset
     const waiters = this.#commitWaiters.splice(0)
-    this.notify()
+    this.notifyListeners()
     for (const { resolve } of waiters) resolve()
   }
 
-  notify(): void {
-    for (const replica of this.#replicas) replica.notify()
+  notifyListeners(): void {
+    for (const replica of this.#replicas) replica.notifyListeners()
   }
 }
 
@@ -114,13 +115,13 @@ export class MemoryReplicatedLog implements ReplicatedLog {
   setBehind(isBehind: boolean): void {
     this.#staleCommittedEnd = this.committedEnd
     this.#isBehind = isBehind
-    this.notify()
+    this.notifyListeners()
   }
 
   /** Marks the replica as permanently failed. */
   fail(error: StratalogError): void {
     this.#failure = error
-    this.notify()
+    this.notifyListeners()
   }
 
   get isLeader(): boolean {
@@ -180,7 +181,7 @@ export class MemoryReplicatedLog implements ReplicatedLog {
 
   async trimTo(offset: number): Promise<void> {
     this.logStartOffset = Math.max(this.logStartOffset, offset)
-    this.notify()
+    this.notifyListeners()
   }
 
   onAdvance(listener: () => void): () => void {
@@ -188,7 +189,7 @@ export class MemoryReplicatedLog implements ReplicatedLog {
     return () => this.#listeners.delete(listener)
   }
 
-  notify(): void {
+  notifyListeners(): void {
     for (const listener of this.#listeners) listener()
   }
 }

@@ -56,7 +56,7 @@ export class MemoryStreamCall<In, Out> implements StreamCall<In, Out> {
   readonly received: Out[] = []
   isPaused = false
   /** The outcome of the call: null while it is open, then `ok` or the error. */
-  ending: StratalogError | 'ok' | null = null
+  outcome: StratalogError | 'ok' | null = null
   readonly #messageListeners: Array<(message: In) => void> = []
   readonly #halfCloseListeners: Array<() => void> = []
   readonly #flushListeners: Array<(bytes: number) => void> = []
@@ -72,7 +72,7 @@ export class MemoryStreamCall<In, Out> implements StreamCall<In, Out> {
   }
 
   write(message: Out, bytes: number): void {
-    if (this.ending === null) this.written.push({ message, bytes })
+    if (this.outcome === null) this.written.push({ message, bytes })
   }
 
   onMessage(listener: (message: In) => void): void {
@@ -100,13 +100,14 @@ export class MemoryStreamCall<In, Out> implements StreamCall<In, Out> {
   }
 
   end(): void {
-    this.ending ??= 'ok'
+    this.outcome ??= 'ok'
   }
 
   fail(error: StratalogError): void {
-    this.ending ??= error
+    this.outcome ??= error
   }
 
+  /** Sends a message from the client to the session. */
   send(message: In): void {
     for (const listener of this.#messageListeners) listener(message)
   }

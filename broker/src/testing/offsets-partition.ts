@@ -5,18 +5,20 @@ import type {
   HeartbeatRequest,
   HeartbeatResponse,
 } from '../coordinator/consumer-groups/group-types.ts'
-import { type TopicCatalog, topicsOf } from '../coordinator/consumer-groups/topic-catalog.ts'
+import { type TopicCatalog, topicCatalogOf } from '../coordinator/consumer-groups/topic-catalog.ts'
 import type { ActiveCoordinator } from '../coordinator/group-host/active-coordinator.ts'
 import { GroupCoordinatorPartition } from '../coordinator/group-host/group-coordinator-partition.ts'
 import { GroupRecordStore } from '../coordinator/group-host/group-record-store.ts'
 import { MemoryStore } from './disk/memory-store.ts'
-import { TEST_GROUPS } from './group-settings.ts'
+import { TEST_GROUP_SETTINGS } from './group-settings.ts'
 import { ManualClock, settled } from './manual-clock.ts'
 import { MemoryLogCluster, type MemoryReplicatedLog } from './memory-replicated-log.ts'
 
 export const TOPIC_ID: string = 'a'.repeat(32)
 export const OFFSETS_TOPIC_ID: string = 'b'.repeat(32)
-export const TOPICS: TopicCatalog = topicsOf(1, [{ name: 'orders', topicId: TOPIC_ID, partitionCount: 2, racks: null }])
+export const TOPICS: TopicCatalog = topicCatalogOf(1, [
+  { name: 'orders', topicId: TOPIC_ID, partitionCount: 2, racks: null },
+])
 export const CHECKPOINT_BYTES = 4096
 
 export interface Replica {
@@ -49,10 +51,10 @@ export async function openReplica(
     partition: 0,
     log,
     store: new GroupRecordStore(store, OFFSETS_TOPIC_ID, 0),
-    config: TEST_GROUPS.config,
+    config: TEST_GROUP_SETTINGS.config,
     features: { allows: () => true },
     checkpointBytesMin,
-    applyMs,
+    applyDelayMs: applyMs,
     clock,
     topics: () => options.topics ?? TOPICS,
     catchUpMetadata: options.catchUpMetadata ?? (() => Promise.resolve()),
@@ -66,14 +68,14 @@ export async function openReplica(
 }
 
 /** Returns the active coordinator or, if there is none, a stub that fails every request with the partition's error. */
-export function active(partition: GroupCoordinatorPartition): ActiveCoordinator {
+export function activeCoordinatorOf(partition: GroupCoordinatorPartition): ActiveCoordinator {
   const found = partition.active
   if (!(found instanceof StratalogError)) return found
-  const refuse = (): Promise<never> => Promise.reject(found)
-  return { run: refuse, heartbeat: refuse } as unknown as ActiveCoordinator
+  const reject = (): Promise<never> => Promise.reject(found)
+  return { run: reject, heartbeat: reject } as unknown as ActiveCoordinator
 }
 
-export function requestOf(memberId: string, overrides: Partial<HeartbeatRequest> = {}): HeartbeatRequest {
+export function heartbeatRequestOf(memberId: string, overrides: Partial<HeartbeatRequest> = {}): HeartbeatRequest {
   const base = { groupId: 'g', memberId, memberEpoch: 0, instanceId: '', subscription: null, owned: null }
   return { ...base, stalls: [], address: '', ...overrides }
 }
@@ -88,8 +90,8 @@ export function join(partition: GroupCoordinatorPartition, groupId = 'g', member
     sessionTimeoutMs: 0,
     assignor: '',
   }
-  const request = requestOf(memberId, { groupId, subscription, owned: new Map() })
-  return active(partition).run(groupId, (shard, nowMs) => shard.heartbeat(request, nowMs))
+  const request = heartbeatRequestOf(memberId, { groupId, subscription, owned: new Map() })
+  return activeCoordinatorOf(partition).run(groupId, (shard, nowMs) => shard.heartbeat(request, nowMs))
 }
 
 /** A heartbeat in flight. `outcome` is null until it completes, and then holds the response or the error code. */
@@ -103,7 +105,7 @@ export class PendingHeartbeat {
       this.#onDisconnect = listener
       if (this.#isDisconnected) listener()
     }
-    active(partition)
+    activeCoordinatorOf(partition)
       .heartbeat(request, { maxWaitMs, onGone })
       .then(
         (response) => {
@@ -137,11 +139,13 @@ export function commit(
   groupId = 'h',
 ): Promise<readonly CommittedOffset[]> {
   const offsets = [{ topicId: TOPIC_ID, partition: 0, offset, leaderEpoch: -1, metadata: '' }]
-  return active(partition).run(groupId, (shard, nowMs) => shard.offsets.commit(groupId, null, offsets, nowMs))
+  return activeCoordinatorOf(partition).run(groupId, (shard, nowMs) =>
+    shard.offsets.commit(groupId, null, offsets, nowMs),
+  )
 }
 
 export async function fetchOffsets(partition: GroupCoordinatorPartition, groupId = 'h'): Promise<number[]> {
-  const offsets = await active(partition).run(groupId, (shard) => shard.offsets.fetch(groupId, null, null))
+  const offsets = await activeCoordinatorOf(partition).run(groupId, (shard) => shard.offsets.fetch(groupId, null, null))
   return offsets.map(({ offset }) => offset)
 }
 
@@ -153,7 +157,8 @@ export async function errorCodeOf(outcome: Promise<unknown>): Promise<string> {
   return isStratalogError(error) ? error.code : String(error)
 }
 
-export async function rowsOf(store: MemoryStore): Promise<Map<string, string>> {
+/** Returns the store's rows that hold group records, with their values in hex. */
+export async function groupRowsOf(store: MemoryStore): Promise<Map<string, string>> {
   const rows = new Map<string, string>()
   for await (const [key, value] of store.iterate({ from: '', to: '~' })) {
     if (key.includes('/g/')) rows.set(key, value.toString('hex'))
@@ -170,7 +175,7 @@ export interface WaitingMember {
   readonly waiting: PendingHeartbeat
 }
 
-/** Starts a leader with one group member. The member owns all partitions, and has a delayed heartbeat pending. */
+/** Starts a leader with one group member. The member owns all partitions, and has a long-poll heartbeat pending. */
 export async function startWithWaitingMember(maxWaitMs?: number): Promise<WaitingMember> {
   const cluster = new MemoryLogCluster()
   const clock = new ManualClock()
@@ -179,7 +184,7 @@ export async function startWithWaitingMember(maxWaitMs?: number): Promise<Waitin
   cluster.elect(1)
   await settled()
   const { memberEpoch } = await join(partition)
-  const request = requestOf('m', { memberEpoch, owned: new Map([[TOPIC_ID, [0, 1]]]) })
+  const request = heartbeatRequestOf('m', { memberEpoch, owned: new Map([[TOPIC_ID, [0, 1]]]) })
   const waiting = new PendingHeartbeat(partition, request, maxWaitMs)
   await settled()
   return { cluster, clock, partition, replica, request, memberEpoch, waiting }
@@ -187,7 +192,7 @@ export async function startWithWaitingMember(maxWaitMs?: number): Promise<Waitin
 
 /** Returns how long a member of the group `g` has been silent, according to the group's description. */
 export function silentMs(partition: GroupCoordinatorPartition, memberId: string): Promise<number | undefined> {
-  return active(partition).run('g', (shard, nowMs) => {
+  return activeCoordinatorOf(partition).run('g', (shard, nowMs) => {
     const description = shard.describe('g', nowMs)
     if (description instanceof StratalogError) return description
     const response = description.members.find((member) => member.memberId === memberId)?.silentMs

@@ -13,7 +13,7 @@ export interface MessageRoute {
   readonly to: number
 }
 
-/** Builds an append message from consecutive batches that start at offset `prev`. Its entries hold the batch data. */
+/** Builds an append message whose entries are `batches`. The batches are consecutive and start at offset `prev`. */
 export function appendMessage(
   group: string,
   route: MessageRoute,
@@ -134,12 +134,12 @@ function anyAppend(envelope: Arbitraries<{ group: string; from: number; to: numb
     prev: fc.nat(1_000_000),
     prevTerm: fc.integer({ min: 1, max: 9 }),
     commit: position,
-    later: fc.nat(5),
+    termsAhead: fc.nat(5),
     batches: fc.array(batch, { maxLength: 6 }),
   })
   return fc
     .tuple(fc.record(envelope), shape)
-    .map(([{ group, from, to }, { prev, prevTerm, commit, later: termsAhead, batches }]) => {
+    .map(([{ group, from, to }, { prev, prevTerm, commit, termsAhead, batches }]) => {
       const encodedBatches: Buffer[] = []
       let end = prev
       let epoch = prevTerm

@@ -54,7 +54,7 @@ export interface ReplicaSetOptions {
   readonly tailBytes?: number
   /** Catch-up read rate limit per broker; 0 = unlimited. */
   readonly catchUpBytesPerSecond?: number
-  /** Passed to `DormantGroups` as its limit on awake Raft groups. By default, no group becomes dormant. */
+  /** Number of Raft groups beyond which elections are deferred (see `DormantGroups`). Default: never deferred. */
   readonly awakeGroupsMax?: number
   /** Chance that a message is lost. */
   readonly lossRate?: number
@@ -72,6 +72,7 @@ export interface ReplicaHost {
   partition: Partition | null
   /** The error that prevented the partition from opening, or null. */
   failure: unknown
+  /** The generation with which the replica is opened: 0 at first, and higher for the replacement of a lost replica. */
   generation: number
   /** The replicas that this broker has reported as lost. */
   readonly lost: LostReplica[]
@@ -87,7 +88,7 @@ export class ReplicaSet {
   onDeliver: ((message: Message<Buffer>) => boolean) | null = null
   readonly #options: ReplicaSetOptions
   readonly #initialVoters: readonly ReplicaId[]
-  readonly #cuts = new Map<string, Cut>()
+  readonly #cutLinks = new Map<string, CutLink>()
   #queuedMessages: Message<Buffer>[] = []
 
   private constructor(options: ReplicaSetOptions) {
@@ -148,7 +149,7 @@ export class ReplicaSet {
   /** Opens the replica of a broker that is down, with its current generation. */
   async open(brokerId: number): Promise<void> {
     const host = this.host(brokerId)
-    const environment: PartitionContext = await this.#environment(host, (message) => {
+    const environment: PartitionContext = await this.#createEnvironment(host, (message) => {
       // Code of a crashed broker may still be running. Drop the messages that it sends.
       if (host.environment === environment) this.#queuedMessages.push(copyAsReceived(message))
     })
@@ -196,8 +197,8 @@ export class ReplicaSet {
 
   /** Drops all messages between two brokers. */
   cut(a: number, b: number): void {
-    if (this.#cuts.has(linkOf(a, b))) return
-    this.#cuts.set(linkOf(a, b), { brokerIds: [a, b], sinceMs: this.clock.monotonicMs(), isNoticed: false })
+    if (this.#cutLinks.has(linkOf(a, b))) return
+    this.#cutLinks.set(linkOf(a, b), { brokerIds: [a, b], sinceMs: this.clock.monotonicMs(), isDetected: false })
   }
 
   /** Drops all messages to and from a broker. */
@@ -207,10 +208,10 @@ export class ReplicaSet {
 
   /** Restores all cut links. */
   heal(): void {
-    for (const { brokerIds, isNoticed } of this.#cuts.values()) {
-      if (isNoticed) this.#notifyBoth(brokerIds, (groups, other) => groups.peerUp(other))
+    for (const { brokerIds, isDetected } of this.#cutLinks.values()) {
+      if (isDetected) this.#notifyBoth(brokerIds, (groups, other) => groups.peerUp(other))
     }
-    this.#cuts.clear()
+    this.#cutLinks.clear()
   }
 
   /** Delivers messages until there are none. */
@@ -234,7 +235,7 @@ export class ReplicaSet {
     for (let passedMs = 0; passedMs < ms; passedMs += TICK_MS) {
       await this.deliver()
       await this.clock.advance(TICK_MS, turn)
-      this.#noticeCuts()
+      this.#detectCutLinks()
     }
     await this.deliver()
   }
@@ -337,10 +338,10 @@ export class ReplicaSet {
    * Reports the peer as lost once a link has been cut for `CUT_DETECTION_MS`, as the real network does. An idle Raft
    * group sends no messages, so it would not detect the cut by itself.
    */
-  #noticeCuts(): void {
-    for (const cut of this.#cuts.values()) {
-      if (cut.isNoticed || this.clock.monotonicMs() - cut.sinceMs < CUT_DETECTION_MS) continue
-      cut.isNoticed = true
+  #detectCutLinks(): void {
+    for (const cut of this.#cutLinks.values()) {
+      if (cut.isDetected || this.clock.monotonicMs() - cut.sinceMs < CUT_DETECTION_MS) continue
+      cut.isDetected = true
       this.#notifyBoth(cut.brokerIds, (groups, other) => groups.peerLost(other))
     }
   }
@@ -355,7 +356,7 @@ export class ReplicaSet {
   #deliver(message: Message<Buffer>): void {
     const { lossRate = 0 } = this.#options
     const to = brokerOfNode(message.to)
-    const isCut = this.#cuts.has(linkOf(brokerOfNode(message.from), to))
+    const isCut = this.#cutLinks.has(linkOf(brokerOfNode(message.from), to))
     const isLost = isCut || (lossRate > 0 && this.random() < lossRate)
     const { environment } = this.hosts.get(to) ?? {}
     if (isLost || !environment || this.onDeliver?.(message) === false) this.droppedCount++
@@ -376,7 +377,7 @@ export class ReplicaSet {
     }
   }
 
-  async #environment(host: ReplicaHost, send: (message: Message<Buffer>) => void): Promise<PartitionContext> {
+  async #createEnvironment(host: ReplicaHost, send: (message: Message<Buffer>) => void): Promise<PartitionContext> {
     const { fileSystem, store, brokerId, lost } = host
     const { awakeGroupsMax } = this.#options
     const ticks = new TickLoop(this.clock, TICK_MS)
@@ -411,10 +412,10 @@ export class ReplicaSet {
 }
 
 /** A cut link between two brokers. */
-interface Cut {
+interface CutLink {
   readonly brokerIds: readonly [number, number]
   readonly sinceMs: number
-  isNoticed: boolean
+  isDetected: boolean
 }
 
 function linkOf(a: number, b: number): string {

@@ -47,8 +47,8 @@ export async function startServedCore(
   { clients = {}, unauthenticatedMax = null, tls = null }: ServedCoreOptions = {},
 ): Promise<ServedCore> {
   const clock = new ManualClock()
-  const parts = { fileSystem: new FakeFileSystem(), store: new MemoryStore(), clock }
-  const core = await BrokerCore.start({ ...parts, featureLevelMax: FEATURE_LEVEL_MAX, clients })
+  const fakes = { fileSystem: new FakeFileSystem(), store: new MemoryStore(), clock }
+  const core = await BrokerCore.start({ ...fakes, featureLevelMax: FEATURE_LEVEL_MAX, clients })
   const logger = createLogger({ level: 'silent', brokerId: 1 })
   const budgets = { produceUnansweredBytes: 16 * MIB, fetchOutstandingBytes: 16 * MIB }
   const port = new ClientPort({ connectionsMax: 100, ...budgets }, logger, tls)
@@ -74,7 +74,8 @@ export async function startServedCore(
     },
   })
   const address = await port.listen({ host: '127.0.0.1', port: 0 })
-  grpc.admit()
+  // Start serving client connections.
+  grpc.startServing()
   port.admit()
   t.after(async () => {
     await port.stop(0)

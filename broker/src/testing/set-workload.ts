@@ -129,7 +129,7 @@ export class SetWorkload {
   }
 }
 
-/** Labels of all committed records of a replica, by offset. */
+/** Returns the label (the value's text, such as `p1.7`) of each committed record of a replica, by offset. */
 export async function labelsIn(partition: Partition): Promise<Map<number, string>> {
   const labels = new Map<number, string>()
   for (let next: number = partition.bounds().logStartOffset; ; ) {

@@ -16,7 +16,7 @@ export class ShiftedClock implements Clock {
     if (!(ms >= 0 && Number.isFinite(ms))) {
       throw new StratalogError('INVALID_CONFIG', `passTime got ${ms}; it must be a non-negative number of milliseconds`)
     }
-    // Dates are stored as integers.
+    // Round up, because timestamps are stored as whole milliseconds.
     const passedMs = Math.ceil(ms)
     this.#aheadMs += passedMs
     for (const listener of [...this.#listeners]) listener(passedMs)

@@ -2,7 +2,7 @@
 import { checkOptions, type OptionNames, StratalogError } from '@stratalog/proto'
 import { reservePorts } from '../runtime/free-ports.ts'
 import { checkInitialTopics, type InitialTopic } from '../startup/initial-topics.ts'
-import { CutPeers } from './network/cut-peers.ts'
+import { CuttablePeerNetwork } from './network/cut-peers.ts'
 import { startTestBroker, type TestBroker, type TestBrokerOptions } from './test-broker.ts'
 
 export interface TestClusterOptions {
@@ -32,7 +32,7 @@ export interface TestCluster extends AsyncDisposable {
   cut(brokerId: number, others?: readonly number[]): void
   /** Restores all links. */
   heal(): void
-  /** Calls {@link TestBroker.passTime} on every broker. */
+  /** Moves the date of every broker ahead; see {@link TestBroker.passTime}. */
   passTime(ms: number): void
   /** Stops the brokers that are still running, and removes all data directories. */
   close(): Promise<void>
@@ -101,15 +101,17 @@ class Links {
   /** The cut links, such as `1-2`. */
   readonly #cutLinks = new Set<string>()
   /** The current peer network of each broker. A restart replaces the entry. */
-  readonly #networks = new Map<number, CutPeers>()
+  readonly #networks = new Map<number, CuttablePeerNetwork>()
 
   constructor(ids: readonly number[]) {
     this.#ids = ids
   }
 
-  networkWrapperFor(id: number): (network: ConstructorParameters<typeof CutPeers>[0]) => CutPeers {
+  networkWrapperFor(
+    id: number,
+  ): (network: ConstructorParameters<typeof CuttablePeerNetwork>[0]) => CuttablePeerNetwork {
     return (network) => {
-      const cut = new CutPeers(network, (other) => this.#cutLinks.has(linkOf(id, other)))
+      const cut = new CuttablePeerNetwork(network, (other) => this.#cutLinks.has(linkOf(id, other)))
       this.#networks.set(id, cut)
       return cut
     }
@@ -133,7 +135,7 @@ class Links {
   }
 
   #update(): void {
-    for (const network of this.#networks.values()) network.update()
+    for (const network of this.#networks.values()) network.reportPeerChanges()
   }
 }
 

@@ -13,7 +13,9 @@ export const LOG_FILE: string = `${DIRECTORY}/00000000000000000000.log`
 
 export interface LogFixture {
   fileSystem: FakeFileSystem
+  /** The state changes that the log has reported, in order. */
   readonly states: LogState['kind'][]
+  /** The reason for each corruption that the log has reported. */
   readonly corruptions: string[]
   nowMs: number
   /** Runs all timers that the log has scheduled, regardless of their delay. */
@@ -81,7 +83,7 @@ export async function errorCodeOf(promise: Promise<unknown>): Promise<string | n
   }
 }
 
-/** Runs all microtasks that do not wait for a timer or a held sync. */
+/** Lets pending promise chains run until they finish, or wait for a timer or for a sync that the test has blocked. */
 export async function flushMicrotasks(): Promise<void> {
   for (let turn = 0; turn < 200; turn++) await null
 }

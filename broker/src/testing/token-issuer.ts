@@ -35,10 +35,10 @@ export class TokenIssuer {
       iat: nowS,
       exp: nowS + lifetimeMs / 1000,
     }
-    const signed = [{ alg: 'ES256', kid: this.#keyId }, claims]
+    const signingInput = [{ alg: 'ES256', kid: this.#keyId }, claims]
       .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
       .join('.')
-    const signature = sign('sha256', Buffer.from(signed), { key: this.#privateKey, dsaEncoding: 'ieee-p1363' })
-    return `${signed}.${signature.toString('base64url')}`
+    const signature = sign('sha256', Buffer.from(signingInput), { key: this.#privateKey, dsaEncoding: 'ieee-p1363' })
+    return `${signingInput}.${signature.toString('base64url')}`
   }
 }

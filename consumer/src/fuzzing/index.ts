@@ -83,7 +83,7 @@ let sample: SampleFolder | null = null
 
 async function sampleFolder(): Promise<SampleFolder> {
   if (sample !== null) return sample
-  const folder = await LogFolder.create({ indexBytes: 100 })
+  const folder = await LogFolder.create({ indexIntervalBytes: 100 })
   for (const codec of ['none', 'zstd', 'lz4', 'gzip'] as const) {
     folder.appendNumbers(10, codec)
     folder.roll()
@@ -115,9 +115,9 @@ async function readWithReplacedFile(input: Buffer): Promise<void> {
 }
 
 /**
- * Reads a data directory offline after replacing one of its files: plans the topic and reads it to the end. An input is
- * one byte that selects the file, followed by its content. The directory is real, because replays have no file system
- * abstraction for their input.
+ * Replaces one file of a broker's data directory, and then replays the whole topic from that directory. The first byte
+ * of a fuzz input selects the file, and the rest is the file's new content. The directory is on the real file system,
+ * because replays have no file system abstraction for their input.
  */
 const replayFolder: FuzzTarget = {
   name: 'files/replay-folder',

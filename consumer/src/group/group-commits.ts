@@ -1,4 +1,6 @@
-/** A member's offset commits: periodic, on request, and at the start of a partition. */
+/**
+ * Commits the offsets of a consumer group member: periodically, on request, and when it starts to read a partition.
+ */
 import {
   backoffDelayMs,
   type CommittedOffset,
@@ -12,7 +14,7 @@ import { checkOptions, type ErrorName, type OptionNames, StratalogError, type To
 import { ConsumerBatch } from '../consumer-batch.ts'
 import { ConsumerRecord } from '../consumer-record.ts'
 import { markProcessed, offsetsOf } from '../delivery-tracking.ts'
-import { invalid } from '../positions.ts'
+import { invalidRequestError } from '../positions.ts'
 import type { EmitEvent, GroupSubscriptionEvents } from '../subscription-events.ts'
 import type { GroupPartition } from './group-partition.ts'
 import type { MemberDriver } from './member-driver.ts'
@@ -94,7 +96,7 @@ export class GroupCommits {
   }
 
   start(intervalMs: number): void {
-    this.#timer = setInterval(() => this.commitSoon(), intervalMs)
+    this.#timer = setInterval(() => this.commitInBackground(), intervalMs)
   }
 
   stop(): void {
@@ -103,10 +105,10 @@ export class GroupCommits {
   }
 
   /** Commits the processed offsets, unless such a commit is in flight. Failures are reported as events. */
-  commitSoon(): void {
+  commitInBackground(): void {
     if (this.#isCommitting || this.#isStopped) return
     const partitions = [...this.#partitions.values()]
-    if (!partitions.some((partition) => partition.uncommitted() !== null)) return
+    if (!partitions.some((partition) => partition.uncommittedPosition() !== null)) return
     this.#isCommitting = true
     void this.commitProcessed(partitions, INTERVAL_COMMIT_TIMEOUT_MS).finally(() => {
       this.#isCommitting = false
@@ -118,21 +120,24 @@ export class GroupCommits {
     return this.commit(() => partitions.flatMap(commitsForProcessed), timeoutMs)
   }
 
-  /** Commits the start offsets of those partitions that have no committed offset. Must precede their first record. */
-  commitStarts(partitions: readonly GroupPartition[]): void {
+  /**
+   * Commits the start offset of each partition that has no committed offset. Must be called before the partition's
+   * first record is delivered.
+   */
+  commitStartOffsets(partitions: readonly GroupPartition[]): void {
     const starts = partitions.filter(({ committed }) => committed === null).flatMap(commitsForProcessed)
     if (starts.length > 0) void this.commit(() => starts, INTERVAL_COMMIT_TIMEOUT_MS)
   }
 
   /**
    * Commits `offset` and marks the records from there on as being processed, so that the next owner can identify a
-   * poison record after a crash (poison-record-search.ts).
-   * @param former the partition whose records were marked before, if any. Its processed offsets are committed too.
+   * poison record (one that crashes the process). The marked records are the search window of poison-record-search.ts.
+   * @param previousPartition the partition of the previous window, if any. Its processed offsets are committed too.
    */
   async commitWindowStart(
     partition: GroupPartition,
     offset: number,
-    former: GroupPartition | null,
+    previousPartition: GroupPartition | null,
     timeoutMs: number,
   ): Promise<void> {
     const { tracker, state } = partition
@@ -141,16 +146,19 @@ export class GroupCommits {
     // earlier one would be mistaken for log truncation.
     const leaderEpoch = Math.max(tracker.commitPosition(state).leaderEpoch, tracker.find(offset)?.leaderEpoch ?? -1)
     const start = commitOf(partition, { offset, leaderEpoch })
-    await this.commit(() => [...(former === null ? [] : commitsForProcessed(former)), start], timeoutMs)
+    await this.commit(
+      () => [...(previousPartition === null ? [] : commitsForProcessed(previousPartition)), start],
+      timeoutMs,
+    )
   }
 
   /**
-   * Waits for earlier commits, then commits the offsets that `gather` returns. Never rejects; returns the outcomes in
-   * order.
-   * @param timeoutMs counted from the end of that wait. Offsets not committed by then get an error.
+   * Waits for earlier commits, then commits the offsets that `getCommits` returns. Never rejects; returns the outcomes
+   * in order.
+   * @param timeoutMs starts when the earlier commits have finished. Offsets not committed in time get an error.
    */
-  commit(gather: () => readonly PartitionCommit[], timeoutMs: number): Promise<CommitOutcome[]> {
-    const outcomes = this.#lastCommit.then(() => this.#commitNow(gather(), performance.now() + timeoutMs))
+  commit(getCommits: () => readonly PartitionCommit[], timeoutMs: number): Promise<CommitOutcome[]> {
+    const outcomes = this.#lastCommit.then(() => this.#commitNow(getCommits(), performance.now() + timeoutMs))
     this.#lastCommit = outcomes
     return outcomes
   }
@@ -185,7 +193,7 @@ export class GroupCommits {
     if (committed.length > 0) this.#emit('committed', committed)
   }
 
-  /** Adds the range of records that is being processed during a search for a poison record, if there is one. */
+  /** During a search for a poison record, adds the range of records being processed to the commit as `interruption`. */
   #withInterruption(commit: PartitionCommit): PartitionCommit {
     const interruption = this.#partitions.get(partitionKey(commit.topicPartition))?.interruption ?? null
     return interruption === null ? commit : { ...commit, interruption }
@@ -276,12 +284,12 @@ export function explicitCommitOf({ topicPartition }: GroupPartition, offset: Off
   checkOptions('an offset to commit', offset, OFFSET_FIELDS)
   if (!Number.isSafeInteger(offset.offset) || offset.offset < 0) {
     const name = `${offset.topic}-${offset.partition}`
-    throw invalid(`offset of ${name} is ${offset.offset}; it must be an integer of 0..2^53-1`)
+    throw invalidRequestError(`offset of ${name} is ${offset.offset}; it must be an integer of 0..2^53-1`)
   }
   return { ...offset, topicId: topicPartition.topicId, topicPartition }
 }
 
 function commitsForProcessed(partition: GroupPartition): PartitionCommit[] {
-  const position = partition.uncommitted()
+  const position = partition.uncommittedPosition()
   return position === null ? [] : [commitOf(partition, position)]
 }

@@ -21,16 +21,16 @@ type Interruption = NonNullable<CommittedOffset['interruption']>
 export class GroupPartition {
   readonly topicPartition: MemberPartition
   readonly key: string
-  /** null until its first offset is known. */
+  /** The read state; null until the offset to start from is known. */
   state: PartitionState | null = null
   tracker: OffsetTracker | null = null
   /** The last commit that the coordinator has acknowledged; null = none. */
   committed: CommitPosition | null = null
   /** The range of records that previous owners were processing when they crashed; null = none. */
-  interrupted: Interruption | null = null
+  inheritedCrashRange: Interruption | null = null
   /**
-   * The range of records that this member is processing while it searches for a poison record. The range is sent with
-   * every commit, so that the next owner knows it after a crash.
+   * The range of records that this member is processing while it searches for a poison record (one that crashes the
+   * process). The range is sent with every commit, so that the next owner knows it after a crash.
    */
   interruption: Interruption | null = null
   /** Whether `onAssigned` has been called for the partition. */
@@ -57,7 +57,7 @@ export class GroupPartition {
   }
 
   /** Aborted when the partition is being revoked, or is lost. */
-  get leaving(): AbortSignal {
+  get revocationSignal(): AbortSignal {
     return this.#leaving.signal
   }
 
@@ -67,9 +67,9 @@ export class GroupPartition {
   }
 
   /** Starts reading. */
-  begin(core: SubscriptionState, state: PartitionState, start: CommitPosition): void {
+  begin(subscription: SubscriptionState, state: PartitionState, start: CommitPosition): void {
     this.state = state
-    this.tracker = createTracker(core, state, start, () => {
+    this.tracker = createTracker(subscription, state, start, () => {
       this.#processingEnded.notify()
       this.#onProcessingEnded?.(this)
     })
@@ -80,11 +80,11 @@ export class GroupPartition {
     while ((this.tracker?.processing.size ?? 0) > 0) await this.#processingEnded.wait()
   }
 
-  leave(): void {
+  markLeaving(): void {
     this.#leaving.abort()
   }
 
-  lose(): void {
+  markLost(): void {
     this.#leaving.abort()
     this.#lost.abort()
   }
@@ -93,13 +93,13 @@ export class GroupPartition {
    * Returns the position to commit; null if it is already committed.
    * @param ranges further offset ranges to count as processed; see OffsetTracker.positionWith.
    */
-  uncommitted(ranges: readonly OffsetRange[] = []): CommitPosition | null {
+  uncommittedPosition(ranges: readonly OffsetRange[] = []): CommitPosition | null {
     const { state, tracker, committed } = this
     if (state === null || tracker === null) return null
     const position = ranges.length === 0 ? tracker.commitPosition(state) : tracker.positionWith(ranges)
     if (committed === null || position.offset > committed.offset) return position
-    // A lower offset is committed only if it has a later leader epoch. That means that the log was truncated, and the
-    // out-of-range policy has resumed in the newer records.
+    // A lower offset is committed only if it has a later leader epoch. This happens when the log was truncated, and the
+    // out-of-range policy has moved the consumer back to records that were written after the truncation.
     return position.offset < committed.offset && position.leaderEpoch > committed.leaderEpoch ? position : null
   }
 }

@@ -15,9 +15,9 @@ export function splitGroupRunOptions<K, V>(
 ): { readonly subscribe: SubscribeOptions; readonly run: RunOptions<K, V> } {
   checkOptions('consumer.run', options, { ...SUBSCRIBE_OPTIONS, ...RUN_OPTIONS })
   const isRunOption = ([name]: readonly [string, unknown]): boolean => Object.hasOwn(RUN_OPTIONS, name)
-  const given = Object.entries(options)
-  const subscribe = Object.fromEntries(given.filter((entry) => !isRunOption(entry))) as unknown as SubscribeOptions
-  const run = Object.fromEntries(given.filter(isRunOption)) as unknown as RunOptions<K, V>
+  const entries = Object.entries(options)
+  const subscribe = Object.fromEntries(entries.filter((entry) => !isRunOption(entry))) as unknown as SubscribeOptions
+  const run = Object.fromEntries(entries.filter(isRunOption)) as unknown as RunOptions<K, V>
   resolveRunOptions(run)
   return { subscribe, run }
 }

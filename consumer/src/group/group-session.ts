@@ -16,20 +16,22 @@ import { type GroupContext, PartitionHandover } from './partition-handover.ts'
 import { type StalledEntry, StalledHandlerDetector } from './stalled-handler-detector.ts'
 import { type Unattended, UnattendedPartitions } from './unattended-partitions.ts'
 
-/** With this many unfinished records, a partition gets no new deliveries until the number has halved. */
-const UNFINISHED_MAX = 10_000
+/** With this many unfinished records, a partition delivers no new records until the number has halved. */
+const UNFINISHED_RECORDS_MAX = 10_000
 
 export class GroupSession<K, V> {
   readonly member: MemberDriver
   readonly handover: PartitionHandover
   readonly stalledHandlers: StalledHandlerDetector
+  /** Completes when the member has joined the group. */
   readonly joined: Latch = new Latch()
+  /** Completes when the member has left the group or has failed. */
   readonly left: Latch = new Latch()
   readonly #context: GroupContext
   readonly #abortController = new AbortController()
   /**
-   * The trackers of lost partitions whose stalled handlers are still running. The member rejoins the group when this
-   * set is empty.
+   * The offset trackers of lost partitions whose stalled handlers are still running. The member rejoins the group when
+   * this set is empty.
    */
   readonly #stalledTrackers = new Set<OffsetTracker>()
   readonly #unattended: UnattendedPartitions<PartitionState>
@@ -74,7 +76,7 @@ export class GroupSession<K, V> {
 
   /** Starts joining the group. Errors: CANCELLED; network errors that last for `timeoutMs`. */
   async begin(timeoutMs: number): Promise<void> {
-    await this.handover.starts.begin(timeoutMs, this.ended)
+    await this.handover.startOffsets.begin(timeoutMs, this.ended)
     if (this.ended.aborted) return
     const { autoCommit, autoCommitIntervalMs } = this.#context.options
     this.stalledHandlers.start()
@@ -91,7 +93,7 @@ export class GroupSession<K, V> {
     const tracker = this.handover.partitionOf(state)?.tracker
     if (!tracker) return null
     const entry = trackDelivery(tracker, state, item, sinceMs)
-    if (tracker.unfinishedCount >= UNFINISHED_MAX && !state.onlyReturned)
+    if (tracker.unfinishedCount >= UNFINISHED_RECORDS_MAX && !state.redeliversOnly)
       this.#context.core.setOnlyReturned(state, true)
     return entry
   }
@@ -140,7 +142,7 @@ export class GroupSession<K, V> {
 
   #onProcessingEnded({ state, tracker }: GroupPartition): void {
     if (state === null || tracker === null) return
-    if (state.onlyReturned && tracker.unfinishedCount <= UNFINISHED_MAX / 2) {
+    if (state.redeliversOnly && tracker.unfinishedCount <= UNFINISHED_RECORDS_MAX / 2) {
       this.#context.core.setOnlyReturned(state, false)
     }
     if (tracker.processing.size > 0 || !this.#stalledTrackers.delete(tracker) || this.#stalledTrackers.size > 0) return

@@ -17,10 +17,10 @@ import { callWithin, hookWithin } from '../call-scope.ts'
 import type { ConsumerRecord } from '../consumer-record.ts'
 import { PartitionStream } from '../iterators.ts'
 import type { PartitionState } from '../partition-state.ts'
-import { invalid } from '../positions.ts'
+import { invalidRequestError } from '../positions.ts'
 import type { DeliveryObserver, IterationOptions } from '../pull-iterator.ts'
 import type { EmitEvent, GroupSubscriptionEvents } from '../subscription-events.ts'
-import { UnreadNotice } from '../unread-watch.ts'
+import { UnreadReporter } from '../unread-watch.ts'
 import { type CommitOutcome, type Committable, isUnknownTopic, toCommit } from './group-commits.ts'
 import { GroupSession } from './group-session.ts'
 import { RecordRunner } from './run/record-runner.ts'
@@ -43,9 +43,9 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
   readonly #setup: GroupSubscriptionSetup<K, V>
   readonly #session: GroupSession<K, V>
   readonly #observer: DeliveryObserver<K, V>
-  readonly #stopListening: () => void
+  readonly #removeAbortListener: () => void
   readonly #topicCheck: TopicCheck
-  readonly #unread: UnreadNotice
+  readonly #unreadPartitionsNotice: UnreadReporter
   /** The group events are a superset of the base subscription's. */
   readonly #emit = this.emitLater as EmitEvent<GroupSubscriptionEvents>
   /** Number of loops over `partitions()` that are waiting for an assignment. */
@@ -77,7 +77,7 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
         this.#emit(name, ...event)
       },
       control: this,
-      hasReadyRecords: (state) => this.delivery.cursor(state).available,
+      hasReadyRecords: (state) => this.delivery.cursor(state).isAvailable,
       hasReader: () => this.delivery.readerCount > 0 || this.#partitionWaiterCount > 0,
       onRemoved: (state) => {
         this.delivery.forget(state)
@@ -86,7 +86,7 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
       onFailed: (error) => this.end(error),
     })
     this.#session = session
-    this.#unread = new UnreadNotice({
+    this.#unreadPartitionsNotice = new UnreadReporter({
       client,
       group: subscribe.group,
       partitions: () => this.assignment,
@@ -96,7 +96,7 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
     this.#observer = {
       track: (state, item) => session.trackDelivery(state, item, session.stalledHandlers.nowMs),
     }
-    this.#stopListening = onAbort(signal, (error) => void this.#close(error))
+    this.#removeAbortListener = onAbort(signal, (error) => void this.#close(error))
   }
 
   /**
@@ -174,8 +174,9 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
    * Calls `handler` for each record, up to `concurrency` at a time, until the subscription is closed. A record counts
    * as processed when its handler has returned. See RunOptions for ordering and error handling.
    *
-   * Resolves when the subscription is closed and all handlers have returned. Errors: HANDLER_FAILED with the handler's
-   * error as cause (the next `run` gets the unprocessed records again); as for `records`; CANCELLED by the signal.
+   * Resolves when the subscription is closed and all handlers have returned.
+   * Errors: HANDLER_FAILED with the handler's error as cause (the next `run` gets the unprocessed records again);
+   * CANCELLED if the signal aborts; any error that `records` throws.
    *
    * If `transactions` is set to a producer, the handler receives `tx`. Records sent with it are committed atomically
    * with the input record's offset.
@@ -189,7 +190,7 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
       {
         ...run,
         handler: (record, context) => this.#handle(run.handler, record, context),
-        // Poison records cannot be detected without commits.
+        // Without `autoCommit` the limit is off, because poison records are detected by means of commits.
         maxDeliveries: this.#setup.subscribe.autoCommit ? run.maxDeliveries : 0,
       },
       (observer) => this.sourceFor(observer),
@@ -202,8 +203,8 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
   /**
    * Commits offsets now, and resolves when the commit is durable.
    *
-   * @param items default: all processed records. A record or batch counts as processed from now on; an offset is
-   * committed as given. A committed offset never moves backward.
+   * @param items the records, batches or offsets to commit; default: all processed records. A record or batch that is
+   * passed here counts as processed; an offset is committed as given. A committed offset never moves backward.
    * Errors: PARTITION_NOT_OWNED if the partition has moved to another member, INVALID_REQUEST, INVALID_CONFIG for an
    * unknown field, and coordinator errors.
    */
@@ -211,7 +212,7 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
     const { handover, commits } = this.#session
     const { requestTimeoutMs } = this.client.options
     if (items === undefined) {
-      throwFirst(await commits.commitProcessed([...handover.partitions], requestTimeoutMs))
+      throwFirstError(await commits.commitProcessed([...handover.partitions], requestTimeoutMs))
       return
     }
     const requested = listOf(items).flatMap((item) => {
@@ -222,7 +223,7 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
     })
     // If a partition has several offsets, the last one wins.
     const latest = new Map(requested.map((commit) => [commit.topicPartition, commit]))
-    throwFirst(await commits.commit(() => [...latest.values()], requestTimeoutMs))
+    throwFirstError(await commits.commit(() => [...latest.values()], requestTimeoutMs))
   }
 
   /**
@@ -249,7 +250,9 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
   committed(topicPartition: TopicPartition): number | null {
     const partition = this.#session.handover.find(topicPartition)
     if (partition === null)
-      throw invalid(`partition ${topicPartition.partition} of topic ${topicPartition.topic} is not assigned`)
+      throw invalidRequestError(
+        `partition ${topicPartition.partition} of topic ${topicPartition.topic} is not assigned`,
+      )
     return partition.committed?.offset ?? null
   }
 
@@ -276,6 +279,7 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
     await this.#close(null)
   }
 
+  /** Internal: resolves when any `close` that is in progress has completed. */
   override get over(): Promise<void> {
     return this.#closing ?? Promise.resolve()
   }
@@ -297,7 +301,7 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
 
   protected override end(error: StratalogError | null): void {
     this.#failure ??= error
-    // Without a client, the member can neither commit nor notify the coordinator.
+    // Once the client is closed, the member can neither commit nor notify the coordinator.
     if (error?.code === 'CLIENT_CLOSED') this.#session.stop()
     void this.#close(error)
   }
@@ -316,9 +320,9 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
   async #leave(error: StratalogError | null): Promise<void> {
     for (const state of this.core.partitions) this.core.halt(state)
     super.end(error)
-    this.#stopListening?.()
+    this.#removeAbortListener?.()
     this.#topicCheck.stop()
-    this.#unread.stop()
+    this.#unreadPartitionsNotice.stop()
     this.#session.handover.assigned.notify()
     await this.#session.close(this.#closeTimeoutMs)
     this.#setup.onClosed()
@@ -329,7 +333,7 @@ function listOf<K, V>(items: Committable<K, V> | readonly Committable<K, V>[]): 
   return Array.isArray(items) ? (items as readonly Committable<K, V>[]) : [items as Committable<K, V>]
 }
 
-function throwFirst(outcomes: readonly CommitOutcome[]): void {
+function throwFirstError(outcomes: readonly CommitOutcome[]): void {
   const failed = outcomes.find(({ error }) => error !== null)
   if (failed?.error) throw failed.error
 }

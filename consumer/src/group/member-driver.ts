@@ -28,8 +28,8 @@ export class MemberDriver {
   readonly #membership: Membership
   readonly #options: ResolvedSubscribeOptions
   readonly #onEffect: (effect: Exclude<MemberEffect, { readonly kind: 'send' }>) => void
-  readonly #stalls: () => stratalog.v1.MemberStall.$Properties[]
-  readonly #queue: MemberEffect[] = []
+  readonly #getStalls: () => stratalog.v1.MemberStall.$Properties[]
+  readonly #pendingEffects: MemberEffect[] = []
   #isDraining = false
   #isStopped = false
   #timer: NodeJS.Timeout | null = null
@@ -54,7 +54,7 @@ export class MemberDriver {
     this.group = group
     this.#options = options
     this.#onEffect = onEffect
-    this.#stalls = stalls
+    this.#getStalls = stalls
     this.#membership = new Membership({
       isStatic: instanceId !== '',
       sessionTimeoutMs,
@@ -80,11 +80,11 @@ export class MemberDriver {
   /** Passes an event and the current time to the state machine, and executes the resulting effects. */
   dispatch(event: (membership: Membership, nowMs: number) => MemberEffect[]): void {
     if (this.#isStopped) return
-    this.#queue.push(...event(this.#membership, performance.now()))
+    this.#pendingEffects.push(...event(this.#membership, performance.now()))
     if (this.#isDraining) return
     this.#isDraining = true
     try {
-      for (let effect = this.#queue.shift(); effect !== undefined; effect = this.#queue.shift()) {
+      for (let effect = this.#pendingEffects.shift(); effect !== undefined; effect = this.#pendingEffects.shift()) {
         if (effect.kind === 'send') this.#send(effect.heartbeat)
         else this.#onEffect(effect)
       }
@@ -103,14 +103,15 @@ export class MemberDriver {
       this.#closing.shorten(timeoutMs)
       return
     }
-    const joining = this.#membership.isMember ? null : this.#inFlight
+    const joinInFlight = this.#membership.isMember ? null : this.#inFlight
     this.#closing = new ClosingTime(timeoutMs, {
       silentMs: () => this.#unresponsiveMs(),
       onOver: () => this.#onCloseTimeout(),
     })
     this.dispatch((membership, nowMs) => membership.close(nowMs, Number.POSITIVE_INFINITY))
     // A join without a response must not delay the close.
-    if (joining !== null && !this.#membership.isDone) setTimeout(() => joining.abort(), LEAVE_TIMEOUT_MS).unref()
+    if (joinInFlight !== null && !this.#membership.isDone)
+      setTimeout(() => joinInFlight.abort(), LEAVE_TIMEOUT_MS).unref()
   }
 
   stop(): void {
@@ -186,7 +187,7 @@ export class MemberDriver {
       instanceId,
       ...(heartbeat.isFull ? { subscription: subscriptionOf(this.#options, client.options.clientId) } : {}),
       ...(heartbeat.owned === null ? {} : { owned: { partitions: byTopic(heartbeat.owned) } }),
-      stalls: isLeave ? [] : this.#stalls(),
+      stalls: isLeave ? [] : this.#getStalls(),
       maxWaitMs: isLeave ? 0 : Math.floor(timeoutMs * LONG_POLL_FRACTION),
     }
     const response = await client.groups.call(group, GroupsService.heartbeat, request, {

@@ -1,4 +1,7 @@
-/** The values exchanged between the Membership state machine and its driver: partitions, heartbeats and effects. */
+/**
+ * The types exchanged between the group membership state machine (Membership) and the driver that performs its I/O:
+ * partitions, heartbeats and effects.
+ */
 import type { StratalogError, TopicPartition } from '@stratalog/proto'
 
 export interface MemberPartition extends TopicPartition {
@@ -36,7 +39,7 @@ export type MemberEffect =
   | { readonly kind: 'assign'; readonly partitions: readonly MemberPartition[] }
   /** Stop delivering these partitions; call `onProcessed` when the delivered records are processed. */
   | { readonly kind: 'revoke'; readonly partitions: readonly MemberPartition[] }
-  /** Commit their processed offsets; call `onCommitted` when that has succeeded or failed permanently. */
+  /** Commit these partitions' processed offsets; call `onCommitted` when that has succeeded or failed permanently. */
   | { readonly kind: 'commit'; readonly partitions: readonly MemberPartition[] }
   /** Call the application's `onRevoked` hook for these partitions, then `onReleased`. */
   | { readonly kind: 'release'; readonly partitions: readonly MemberPartition[] }

@@ -41,7 +41,7 @@ interface OwnedPartition {
   deadlineMs: number
 }
 
-/** Used until the first response specifies an interval. */
+/** The heartbeat interval until the coordinator's first response specifies one. */
 const HEARTBEAT_INTERVAL_MS = 3_000
 const HEARTBEAT_INTERVAL_MIN_MS = 10
 /** Fraction of the rebalance timeout that a revocation may take. The rest is for the heartbeat that reports it. */
@@ -57,7 +57,9 @@ export class Membership {
   readonly #owned = new Map<string, OwnedPartition>()
   #target = new Map<string, MemberPartition>()
   #stage: 'out' | 'joining' | 'in' | 'leaving' | 'done' = 'out'
-  /** The state to reach: in the group (`member`), out of it until `rejoin` (`stalled`), or closed (`end`). */
+  /**
+   * The desired state. `member`: in the group. `stalled`: out of the group until `rejoin` is called. `end`: closed.
+   */
   #goal: 'member' | 'stalled' | 'end' = 'member'
   #memberEpoch = 0
   #nextHeartbeatId = 1
@@ -68,11 +70,12 @@ export class Membership {
   /** The id of the heartbeat that reports the currently owned partitions. */
   #ownedReportId: number | null = null
   #heartbeatDueMs = Number.POSITIVE_INFINITY
-  #sentMs = 0
+  #lastHeartbeatSentMs = 0
   /** Whether the next heartbeat reports a change, and is therefore sent immediately, superseding one in flight. */
   #isUrgent = false
   #intervalMs = HEARTBEAT_INTERVAL_MS
   #failureCount = 0
+  /** How many times in a row the member was fenced. It determines the backoff before rejoining. */
   #fenceCount = 0
   /** While set, no record is delivered. Cleared when the coordinator responds. */
   #isSuspended = false
@@ -107,7 +110,7 @@ export class Membership {
     return this.#owned.has(partitionKey(partition))
   }
 
-  /** When `tick` must be called; Infinity = after the next event. */
+  /** The time at which `tick` must be called; Infinity if nothing is due before the next event. */
   get nextDeadlineMs(): number {
     let deadlineMs =
       this.#inFlightId === null && this.#sendsHeartbeats ? this.#heartbeatDueMs : Number.POSITIVE_INFINITY
@@ -122,10 +125,10 @@ export class Membership {
   }
 
   tick(nowMs: number): MemberEffect[] {
-    const late = [...this.#owned.values()].filter(({ deadlineMs }) => deadlineMs <= nowMs)
-    if (late.length > 0) {
+    const overdue = [...this.#owned.values()].filter(({ deadlineMs }) => deadlineMs <= nowMs)
+    if (overdue.length > 0) {
       const text = 'the partition was not released in time: processing a record, a commit or a hook took too long'
-      this.#lose(late, new StratalogError('REQUEST_TIMED_OUT', text))
+      this.#markLost(overdue, new StratalogError('REQUEST_TIMED_OUT', text))
       this.#isUrgent = true
     }
     return this.#flushEffects(nowMs)
@@ -157,14 +160,15 @@ export class Membership {
     this.#needsFullHeartbeat = false
     if (id === this.#ownedReportId) this.#isOwnedReported = true
     // The coordinator acknowledges owned partitions only for the epoch in which they were reported.
-    if (response.memberEpoch !== this.#memberEpoch) this.#ownedChanged()
+    if (response.memberEpoch !== this.#memberEpoch) this.#markOwnedUnreported()
     this.#memberEpoch = response.memberEpoch
     if (response.heartbeatIntervalMs > 0) {
       this.#intervalMs = Math.max(HEARTBEAT_INTERVAL_MIN_MS, response.heartbeatIntervalMs)
     }
     // The interval is measured between sends, because a response may take the whole interval. A new assignment is
     // acknowledged immediately.
-    this.#heartbeatDueMs = response.assignment === null ? Math.max(nowMs, this.#sentMs + this.#intervalMs) : nowMs
+    this.#heartbeatDueMs =
+      response.assignment === null ? Math.max(nowMs, this.#lastHeartbeatSentMs + this.#intervalMs) : nowMs
     if (this.#stage === 'joining') {
       this.#stage = 'in'
       this.#effects.push({ kind: 'joined' })
@@ -186,9 +190,9 @@ export class Membership {
     this.#needsFullHeartbeat = true
     const { code } = error
     if (this.#stage === 'in' && (FENCED_ERRORS.has(code) || code === 'UNRELEASED_INSTANCE_ID')) {
-      this.#fence(error, nowMs)
+      this.#onFenced(error, nowMs)
     } else if (!this.#isTransient(error, nowMs)) {
-      this.#lose([...this.#owned.values()], error)
+      this.#markLost([...this.#owned.values()], error)
       this.#stage = 'done'
       this.#memberEpoch = 0
       this.#effects.push({ kind: 'fail', error })
@@ -220,7 +224,7 @@ export class Membership {
         this.#addOwned(partition)
         reassigned.push(partition)
       } else {
-        this.#ownedChanged()
+        this.#markOwnedUnreported()
         this.#isUrgent = true
       }
     }
@@ -236,7 +240,7 @@ export class Membership {
     if (this.#goal !== 'member') return []
     this.#goal = 'stalled'
     const owned = stuck.map((partition) => this.#owned.get(partitionKey(partition)))
-    this.#lose(
+    this.#markLost(
       owned.filter((entry) => entry !== undefined),
       reason,
     )
@@ -266,7 +270,7 @@ export class Membership {
   /** Handles the timeout of `close`: the remaining partitions are lost, and the member leaves. */
   abandonRemaining(reason: StratalogError, nowMs: number): MemberEffect[] {
     this.#goal = 'end'
-    this.#lose([...this.#owned.values()], reason)
+    this.#markLost([...this.#owned.values()], reason)
     return this.#flushEffects(nowMs)
   }
 
@@ -295,11 +299,11 @@ export class Membership {
     const wanted = [...this.#target].filter(([key]) => !this.#owned.has(key)).map(([, partition]) => partition)
     if (wanted.length === 0) return
     for (const partition of wanted) this.#addOwned(partition)
-    this.#ownedChanged()
+    this.#markOwnedUnreported()
     this.#effects.push({ kind: 'assign', partitions: wanted })
   }
 
-  #ownedChanged(): void {
+  #markOwnedUnreported(): void {
     this.#isOwnedReported = false
     this.#ownedReportId = null
   }
@@ -332,16 +336,16 @@ export class Membership {
     this.#effects.push({ kind: to === 'committing' ? 'commit' : 'release', partitions: advanced })
   }
 
-  #lose(owned: readonly OwnedPartition[], reason: StratalogError): void {
+  #markLost(owned: readonly OwnedPartition[], reason: StratalogError): void {
     if (owned.length === 0) return
     const partitions = owned.map(({ partition }) => partition)
     for (const partition of partitions) this.#owned.delete(partitionKey(partition))
-    this.#ownedChanged()
+    this.#markOwnedUnreported()
     this.#effects.push({ kind: 'lose', partitions, reason })
   }
 
-  #fence(error: StratalogError, nowMs: number): void {
-    this.#lose([...this.#owned.values()], error)
+  #onFenced(error: StratalogError, nowMs: number): void {
+    this.#markLost([...this.#owned.values()], error)
     this.#mayBeRegistered = false
     this.#join(nowMs)
     this.#heartbeatDueMs = nowMs + backoffDelayMs(this.#fenceCount, RETRY_BACKOFF, this.#settings.random)
@@ -413,7 +417,7 @@ export class Membership {
     const owned = isFull || !this.#isOwnedReported ? this.owned : null
     const memberEpoch = this.#stage === 'joining' ? 0 : this.#memberEpoch
     this.#inFlightId = this.#nextHeartbeatId++
-    this.#sentMs = nowMs
+    this.#lastHeartbeatSentMs = nowMs
     this.#isUrgent = false
     if (owned !== null) this.#ownedReportId = this.#inFlightId
     this.#mayBeRegistered = true

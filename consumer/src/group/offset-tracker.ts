@@ -6,7 +6,8 @@
  *   ... finished | finished | processing | finished | abandoned | processing | not delivered ...
  *                           ^ commit position
  * ```
- * A record is abandoned when a loop exits without processing it. The listener arranges its redelivery.
+ * A record is abandoned when the application's `for await` loop exits without processing it. The TrackerListener then
+ * arranges its redelivery.
  *
  * Invariant: entries are in offset order, and the first one is not finished.
  * Invariant: the commit position never moves backward, except by `rewind`.
@@ -36,7 +37,7 @@ export interface ReadPosition {
 export interface TrackerListener {
   /** Called when an entry is no longer being processed. */
   readonly onProcessingEnded?: (() => void) | undefined
-  /** Called when a loop exits at this entry, which must then be redelivered. */
+  /** Called when the application's loop exits without finishing this entry, which must then be redelivered. */
   readonly onAbandoned?: ((entry: DeliveredEntry) => void) | undefined
   /** Called when an abandoned entry is processed after all. `entry.offset` is the same as it was in `onAbandoned`. */
   readonly onLateFinish?: ((entry: DeliveredEntry) => void) | undefined
@@ -54,11 +55,14 @@ export class DeliveredEntry {
   isStallReported = false
   /** The record or batch; null once it is finished. */
   item: unknown = null
-  /** The partition state's generation at the delivery. A seek changes the generation. */
+  /** The value of the partition's generation counter when the entry was delivered. A seek changes that counter. */
   generation = 0
   /** Whether the records before `offset` are processed and later ones are not. */
   isPartlyFinished = false
-  /** The function that contains the loop processing this entry (see call-scope.ts); null = no loop. */
+  /**
+   * The source location of the application function whose loop is processing this entry (see call-scope.ts); null if no
+   * loop is.
+   */
   loopFunction: string | null = null
   state: 'processing' | 'finished' | 'abandoned' = 'processing'
   readonly #tracker: OffsetTracker
@@ -97,9 +101,11 @@ export class DeliveredEntry {
 export class OffsetTracker {
   readonly #listener: TrackerListener
   #entries: DeliveredEntry[] = []
+  /** The index of the first entry that is not finished. */
   #head = 0
   readonly #processing = new Set<DeliveredEntry>()
   #commitPosition: CommitPosition
+  /** The offset that the application has explicitly committed; see {@link confirmBelow}. */
   #confirmedOffset = 0
 
   constructor(start: CommitPosition, listener: TrackerListener = {}) {
@@ -107,6 +113,7 @@ export class OffsetTracker {
     this.#listener = listener
   }
 
+  /** The number of entries from the first unfinished one on, including later ones that are finished. */
   get unfinishedCount(): number {
     return this.#entries.length - this.#head
   }
@@ -124,10 +131,10 @@ export class OffsetTracker {
    * Returns the position that can be committed. If all entries are finished, it includes the gaps and control batches
    * that follow them.
    */
-  commitPosition(reading: ReadPosition): CommitPosition {
+  commitPosition(readPosition: ReadPosition): CommitPosition {
     const { offset, leaderEpoch } = this.#commitPosition
-    if (this.unfinishedCount > 0 || reading.position <= offset) return this.#commitPosition
-    return { offset: reading.position, leaderEpoch: Math.max(leaderEpoch, reading.lastEpoch) }
+    if (this.unfinishedCount > 0 || readPosition.position <= offset) return this.#commitPosition
+    return { offset: readPosition.position, leaderEpoch: Math.max(leaderEpoch, readPosition.lastEpoch) }
   }
 
   /**
@@ -235,7 +242,7 @@ export class OffsetTracker {
       this.#listener.onAbandoned?.(entry)
       entry.finishBelow(this.#confirmedOffset)
     }
-    this.#advance()
+    this.#advanceCommitPosition()
     if (wasProcessing) this.#listener.onProcessingEnded?.()
   }
 
@@ -247,7 +254,7 @@ export class OffsetTracker {
     entry.offset = offset
     entry.isPartlyFinished = true
     if (isAbandoned) this.#listener.onAbandoned?.(entry)
-    this.#advance()
+    this.#advanceCommitPosition()
   }
 
   /** Whether the entry is still tracked; false for entries from before a rewind. */
@@ -255,6 +262,7 @@ export class OffsetTracker {
     return this.#entries[this.#search(entry.offset)] === entry
   }
 
+  /** Returns the index of the first tracked entry that ends after `offset`, by binary search. */
   #search(offset: number): number {
     let low = this.#head
     let high = this.#entries.length
@@ -266,7 +274,7 @@ export class OffsetTracker {
     return low
   }
 
-  #advance(): void {
+  #advanceCommitPosition(): void {
     let first = this.#entries[this.#head]
     for (; first?.state === 'finished'; first = this.#entries[this.#head]) {
       this.#commitPosition = { offset: first.nextOffset, leaderEpoch: first.leaderEpoch }

@@ -1,5 +1,5 @@
 /**
- * Manages a member's partitions, from their assignment until they are revoked or lost.
+ * Manages a consumer group member's partitions, from their assignment until they are revoked or lost.
  *
  * Invariant: no record of a partition is delivered before `onAssigned` has returned, or after its revocation has
  * started.
@@ -21,7 +21,10 @@ import { type MemberPartition, partitionKey } from './member-effects.ts'
 import { type LocatedPartition, StartOffsets } from './start-offsets.ts'
 import type { PositionControl, ResolvedSubscribeOptions } from './subscribe-options.ts'
 
-/** Timeout of a partition's final commit. Membership stops waiting earlier if the revocation deadline passes. */
+/**
+ * Timeout of a partition's final commit. The member's state machine (`Membership`) stops waiting earlier if the
+ * revocation deadline passes.
+ */
 const LAST_COMMIT_TIMEOUT_MS = 30_000
 
 export interface GroupContext {
@@ -42,21 +45,21 @@ export interface GroupContext {
 
 export class PartitionHandover {
   readonly commits: GroupCommits
-  readonly starts: StartOffsets
-  /** Notified when further partitions can be read. */
+  readonly startOffsets: StartOffsets
+  /** Notified when newly assigned partitions can be read. */
   readonly assigned: ChangeSignal = new ChangeSignal()
   readonly #context: GroupContext
   readonly #member: MemberDriver
-  readonly #ended: AbortSignal
+  readonly #memberLeftSignal: AbortSignal
   readonly #onProcessingEnded: (partition: GroupPartition) => void
   /** Partitions by their `partitionKey`. */
   readonly #partitions = new Map<string, GroupPartition>()
   readonly #byState = new Map<PartitionState, GroupPartition>()
   readonly #leavingListeners = new Set<(partition: GroupPartition) => void>()
   /** Revoked partitions whose records are all processed, and which have not been reported to Membership yet. */
-  #finished: MemberPartition[] = []
+  #drainedPartitions: MemberPartition[] = []
   #suspension: Latch | null = null
-  /** The last hook in the chain. Hooks run sequentially and have no timeout. */
+  /** Resolves when the most recently queued application hook has ended. Hooks run sequentially, without a timeout. */
   #lastHook: Promise<void> = Promise.resolve()
 
   /**
@@ -71,10 +74,10 @@ export class PartitionHandover {
   ) {
     this.#context = context
     this.#member = member
-    this.#ended = ended
+    this.#memberLeftSignal = ended
     this.#onProcessingEnded = onProcessingEnded
     this.commits = new GroupCommits(member, this.#partitions, context.emit)
-    this.starts = new StartOffsets(member, context.options, context.onOutOfRange)
+    this.startOffsets = new StartOffsets(member, context.options, context.onOutOfRange)
   }
 
   get partitions(): Iterable<GroupPartition> {
@@ -84,9 +87,9 @@ export class PartitionHandover {
   /** Returns null if the member does not own the partition. */
   find({ topic, partition }: TopicPartition): GroupPartition | null {
     // Use the last match, because the old partition of a re-created topic may still be leaving.
-    const isNamed = ({ topicPartition }: GroupPartition): boolean =>
+    const isMatch = ({ topicPartition }: GroupPartition): boolean =>
       topicPartition.topic === topic && topicPartition.partition === partition
-    return [...this.#partitions.values()].findLast(isNamed) ?? null
+    return [...this.#partitions.values()].findLast(isMatch) ?? null
   }
 
   partitionOf(state: PartitionState): GroupPartition | null {
@@ -125,10 +128,10 @@ export class PartitionHandover {
       (topicPartition) => new GroupPartition(topicPartition, this.#onProcessingEnded),
     )
     for (const partition of partitions) this.#partitions.set(partition.key, partition)
-    const starting = this.starts.locate(partitions, (located) => this.#start(located), this.#ended)
+    const starting = this.startOffsets.locate(partitions, (located) => this.#start(located), this.#memberLeftSignal)
     starting.catch((error: unknown) => {
       if (!isStratalogError(error)) throw error
-      if (!this.#ended.aborted) this.#context.onFailed(error)
+      if (!this.#memberLeftSignal.aborted) this.#context.onFailed(error)
     })
   }
 
@@ -136,6 +139,7 @@ export class PartitionHandover {
     for (const partition of this.#ownedAmong(topicPartitions)) void this.#drainRevoked(partition)
   }
 
+  /** Commits the processed offsets of revoked partitions if `autoCommit` is on, then notifies `Membership`. */
   async commit(topicPartitions: readonly MemberPartition[]): Promise<void> {
     if (this.#context.options.autoCommit) {
       await this.commits.commitProcessed(this.#ownedAmong(topicPartitions), LAST_COMMIT_TIMEOUT_MS)
@@ -143,6 +147,7 @@ export class PartitionHandover {
     this.#member.dispatch((membership, nowMs) => membership.onCommitted(topicPartitions, nowMs))
   }
 
+  /** Completes a revocation: calls `onRevoked`, removes the partitions, and notifies `Membership`. */
   async release(topicPartitions: readonly MemberPartition[]): Promise<void> {
     const { options, emit } = this.#context
     const partitions = this.#ownedAmong(topicPartitions)
@@ -160,12 +165,13 @@ export class PartitionHandover {
     )
   }
 
+  /** Removes partitions that the member no longer owns, without committing, and calls `onLost`. */
   lose(topicPartitions: readonly MemberPartition[], reason: StratalogError): void {
     const { client, options, emit } = this.#context
     const partitions = this.#ownedAmong(topicPartitions)
     for (const partition of partitions) {
-      partition.lose()
-      this.#leave(partition)
+      partition.markLost()
+      this.#markLeaving(partition)
       this.#remove(partition)
     }
     const { group, memberId } = this.#member
@@ -185,8 +191,8 @@ export class PartitionHandover {
     this.#suspension = null
   }
 
-  #resumeDelivery({ state, isReady, leaving }: GroupPartition): void {
-    if (state === null || !isReady || leaving.aborted || this.#suspension !== null) return
+  #resumeDelivery({ state, isReady, revocationSignal }: GroupPartition): void {
+    if (state === null || !isReady || revocationSignal.aborted || this.#suspension !== null) return
     this.#context.core.endHalt(state)
   }
 
@@ -195,9 +201,9 @@ export class PartitionHandover {
     const { core, fetcher, emit } = this.#context
     const started: GroupPartition[] = []
     for (const { partition, start, committed, planned, error } of located) {
-      if (partition.leaving.aborted || this.#ended.aborted) continue
+      if (partition.revocationSignal.aborted || this.#memberLeftSignal.aborted) continue
       const { offset, leaderEpoch } = start
-      const isSymbolic = planned?.isSymbolic
+      const isSymbolic = planned?.isResolvedStart
       const bounds = planned?.bounds ?? { logStartOffset: 0, highWatermark: offset, visibleEnd: offset }
       const state = core.add({
         ...partition.topicPartition,
@@ -205,7 +211,7 @@ export class PartitionHandover {
         endOffset: null,
         bounds,
         lastEpoch: leaderEpoch,
-        isSymbolic,
+        isResolvedStart: isSymbolic,
       })
       core.halt(state)
       this.#byState.set(state, partition)
@@ -231,12 +237,12 @@ export class PartitionHandover {
     const { options, control, emit, onFailed } = this.#context
     try {
       await this.#runHook(async () => {
-        const partitions = started.filter(({ leaving }) => !leaving.aborted)
+        const partitions = started.filter(({ revocationSignal }) => !revocationSignal.aborted)
         if (partitions.length === 0) return
         for (const partition of partitions) partition.wasOnAssignedCalled = true
         const names = partitions.map(({ name }) => name)
         await options.hooks.onAssigned?.(names, control)
-        if (!options.autoCommit && options.from?.kind === 'latest') this.commits.commitStarts(partitions)
+        if (!options.autoCommit && options.from?.kind === 'latest') this.commits.commitStartOffsets(partitions)
         for (const partition of partitions) {
           partition.isReady = true
           this.#resumeDelivery(partition)
@@ -245,7 +251,7 @@ export class PartitionHandover {
       })
       // Commit the start position immediately. Otherwise the next owner would resolve `from` again, and may get a later
       // offset.
-      if (options.autoCommit && started.some(({ committed }) => committed === null)) this.commits.commitSoon()
+      if (options.autoCommit && started.some(({ committed }) => committed === null)) this.commits.commitInBackground()
     } catch (cause) {
       onFailed(new StratalogError('HANDLER_FAILED', `onAssigned failed: ${messageOf(cause)}`, { cause }))
     } finally {
@@ -255,27 +261,27 @@ export class PartitionHandover {
   }
 
   async #drainRevoked(partition: GroupPartition): Promise<void> {
-    this.#leave(partition)
+    this.#markLeaving(partition)
     if (partition.state !== null) {
       await partition.started.done
       await partition.whenIdle()
     } else {
       // Revoked before it started. Committing the resolved `latest` offset keeps the next owner from skipping records.
-      const start = await this.starts.latestOf(partition, this.#ended)
+      const start = await this.startOffsets.startOffsetToCommit(partition, this.#memberLeftSignal)
       if (start !== null) await this.commits.commit(() => [commitOf(partition, start)], LAST_COMMIT_TIMEOUT_MS)
     }
     // Batch the partitions that finish in one event loop turn, so that one commit covers them all.
-    if (this.#finished.push(partition.topicPartition) > 1) return
+    if (this.#drainedPartitions.push(partition.topicPartition) > 1) return
     queueMicrotask(() => {
-      const topicPartitions = this.#finished
-      this.#finished = []
+      const topicPartitions = this.#drainedPartitions
+      this.#drainedPartitions = []
       this.#member.dispatch((membership, nowMs) => membership.onProcessed(topicPartitions, nowMs))
     })
   }
 
-  #leave(partition: GroupPartition): void {
+  #markLeaving(partition: GroupPartition): void {
     if (partition.state !== null) this.#context.core.halt(partition.state)
-    partition.leave()
+    partition.markLeaving()
     for (const listener of this.#leavingListeners) listener(partition)
   }
 
@@ -286,7 +292,7 @@ export class PartitionHandover {
     if (state === null) return
     this.#byState.delete(state)
     core.remove(state)
-    fetcher.forget(state)
+    fetcher.removePartition(state)
     onRemoved(state)
   }
 

@@ -2,8 +2,8 @@
  * Detects records whose processing takes too long, and pauses of the whole process.
  *
  * Time is counted in ticks, each capped at twice the normal interval, so that a process pause does not count as a
- * stalled handler. Entries take their start time from `nowMs`, which changes only at a tick, so that delivering a
- * record need not read the system clock.
+ * stalled handler. The entry that tracks a delivered record takes its start time from `nowMs`, which changes only at a
+ * tick, so that delivering a record need not read the system clock.
  */
 import type { stratalog } from '@stratalog/proto'
 import type { GroupPartition } from './group-partition.ts'
@@ -16,7 +16,7 @@ import type { ResolvedSubscribeOptions } from './subscribe-options.ts'
  */
 const REPORT_AFTER_MS = 5_000
 /** After a pause of this fraction of the session timeout, the process must verify that it is still a member. */
-const CLOCK_GAP_FRACTION = 0.5
+const LONG_PAUSE_FRACTION = 0.5
 
 export type StalledEntry = readonly [GroupPartition, DeliveredEntry]
 
@@ -25,7 +25,7 @@ export class StalledHandlerDetector {
   readonly #options: ResolvedSubscribeOptions
   readonly #partitions: () => Iterable<GroupPartition>
   readonly #onStalled: (stalled: readonly StalledEntry[]) => void
-  readonly #onClockGap: () => void
+  readonly #onLongPause: () => void
   readonly #onTick: () => void
   #timer: NodeJS.Timeout | null = null
   #lastTickMs = 0
@@ -33,20 +33,20 @@ export class StalledHandlerDetector {
   nowMs = 0
 
   /**
-   * @param onStalled called once for each entry.
-   * @param onClockGap called before anything else that is due.
+   * @param onStalled called with the entries that have exceeded `maxProcessingTimeMs`. Each is reported only once.
+   * @param onLongPause called after a long process pause, before the other callbacks of that tick.
    */
   constructor(
     options: ResolvedSubscribeOptions,
     partitions: () => Iterable<GroupPartition>,
     onStalled: (stalled: readonly StalledEntry[]) => void,
-    onClockGap: () => void,
+    onLongPause: () => void,
     onTick: () => void,
   ) {
     this.#options = options
     this.#partitions = partitions
     this.#onStalled = onStalled
-    this.#onClockGap = onClockGap
+    this.#onLongPause = onLongPause
     this.#onTick = onTick
     this.#tickMs = Math.max(10, Math.min(500, Math.floor(options.maxProcessingTimeMs / 8)))
   }
@@ -82,7 +82,7 @@ export class StalledHandlerDetector {
   #tick(): void {
     const nowMs = performance.now()
     const { maxProcessingTimeMs, sessionTimeoutMs } = this.#options
-    if (nowMs - this.#lastTickMs >= this.#tickMs + sessionTimeoutMs * CLOCK_GAP_FRACTION) this.#onClockGap()
+    if (nowMs - this.#lastTickMs >= this.#tickMs + sessionTimeoutMs * LONG_PAUSE_FRACTION) this.#onLongPause()
     this.nowMs += Math.min(nowMs - this.#lastTickMs, this.#tickMs * 2)
     this.#lastTickMs = nowMs
     const stalled: StalledEntry[] = []

@@ -23,12 +23,15 @@ import { type MemberPartition, partitionKey } from './member-effects.ts'
 import type { CommitPosition } from './offset-tracker.ts'
 import type { ResolvedSubscribeOptions } from './subscribe-options.ts'
 
-/** How long to wait for leaders. A partition without a leader accepts no records, so its end does not change. */
+/**
+ * How long to wait for leaders to report end offsets. A short wait is enough, because a partition without a leader
+ * accepts no records, so its end does not change.
+ */
 const LEADERS_TIMEOUT_MS = 3_000
 
 interface KnownTopic {
   readonly partitionCount: number
-  /** Visible ends by partition number, for partitions whose leader has responded. */
+  /** The end offset that consumers can read up to, by partition number. Absent if the leader has not responded. */
   readonly ends: Map<number, number>
 }
 
@@ -42,7 +45,7 @@ export interface LocatedPartition {
   readonly start: CommitPosition
   /** The group's committed position; null = none. */
   readonly committed: CommitPosition | null
-  /** null if the leader was not queried. */
+  /** The start position as resolved by the partition's leader; null if the leader was not queried. */
   readonly planned: PlannedPartition | null
   readonly error: StratalogError | null
 }
@@ -122,7 +125,10 @@ export class StartOffsets {
     this.#policy = policy
   }
 
-  /** To be called before the member joins. Errors: CANCELLED; network errors that last for `timeoutMs`. */
+  /**
+   * Records the current end offsets if the subscription starts at `latest`. Must be called before the member joins.
+   * Errors: CANCELLED; network errors that last for `timeoutMs`.
+   */
   async begin(timeoutMs: number, signal: AbortSignal): Promise<void> {
     if (this.#from?.kind !== 'latest') return
     const ends = new LatestEnds()
@@ -132,7 +138,7 @@ export class StartOffsets {
 
   /**
    * Resolves when every partition has its start offset or is being revoked.
-   * @param onStart called as soon as some start offsets are known.
+   * @param onStart receives partitions as soon as their start offsets are known. It may be called several times.
    */
   async locate(
     partitions: readonly GroupPartition[],
@@ -141,7 +147,7 @@ export class StartOffsets {
   ): Promise<void> {
     let pending = partitions
     for (let failureCount = 1; ; failureCount++) {
-      pending = pending.filter(({ leaving }) => !leaving.aborted)
+      pending = pending.filter(({ revocationSignal }) => !revocationSignal.aborted)
       if (pending.length === 0 || signal.aborted) return
       const retries: GroupPartition[] = []
       let located: LocatedPartition[] = []
@@ -161,7 +167,7 @@ export class StartOffsets {
         } else if (result === undefined || result.offset === null) {
           withoutOffset.push(partition)
         } else {
-          partition.interrupted = result.interruption
+          partition.inheritedCrashRange = result.interruption
           const start = { offset: result.offset, leaderEpoch: result.leaderEpoch ?? -1 }
           located.push({ partition, start, committed: start, planned: null, error: null })
         }
@@ -189,7 +195,7 @@ export class StartOffsets {
    * because the next owner may have subscribed later and would skip records. Returns null if an offset is already
    * committed, or if the subscription does not start at `latest`.
    */
-  async latestOf(partition: GroupPartition, signal: AbortSignal): Promise<CommitPosition | null> {
+  async startOffsetToCommit(partition: GroupPartition, signal: AbortSignal): Promise<CommitPosition | null> {
     const offset = this.#ends?.endOf(partition.topicPartition) ?? null
     if (offset === null) return null
     const results = await this.#fetchCommitted([partition], signal)

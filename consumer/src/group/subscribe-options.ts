@@ -9,7 +9,13 @@ import {
 } from '@stratalog/client'
 import { checkOptions, type OptionNames, type TopicPartition } from '@stratalog/proto'
 import type { Resolved } from '../options.ts'
-import { type Instant, invalid, type Position, type ResolvedPosition, resolvePosition } from '../positions.ts'
+import {
+  type Instant,
+  invalidRequestError,
+  type Position,
+  type ResolvedPosition,
+  resolvePosition,
+} from '../positions.ts'
 
 /**
  * The start position of a partition without a committed offset: its first record, its end, or the first record at or
@@ -30,7 +36,10 @@ export interface SubscribeOptions {
   readonly group: string
   /** Topic names, which need not exist yet. At most 10,000. */
   readonly topics?: readonly string[] | undefined
-  /** All topics whose whole name matches (RE2 syntax), also those that are created later. At most 32,767 characters. */
+  /**
+   * Subscribes to every topic whose whole name matches this pattern (RE2 syntax), including topics that are created
+   * later. At most 32,767 characters.
+   */
   readonly topicPattern?: string | undefined
   /** The start position for partitions without a committed offset. */
   readonly from: GroupStart
@@ -74,8 +83,8 @@ export interface SubscribeOptions {
     | ((partitions: readonly TopicPartition[], control: PositionControl) => void | Promise<void>)
     | undefined
   /**
-   * Called when all delivered records are processed and committed. Other members get the partitions only after this
-   * hook returns.
+   * Called for revoked partitions, once all their delivered records are processed and committed. Other members get the
+   * partitions only after this hook returns.
    */
   readonly onRevoked?: ((partitions: readonly TopicPartition[]) => void | Promise<void>) | undefined
   /** Called for partitions that other members may already own. Their offsets can no longer be committed. */
@@ -106,7 +115,7 @@ export const SUBSCRIBE_OPTIONS: OptionNames<SubscribeOptions> = {
 
 type Hooks = Pick<SubscribeOptions, 'onAssigned' | 'onRevoked' | 'onLost'>
 
-/** Omitted strings are empty. */
+/** The validated options, with defaults applied. An omitted string option becomes the empty string. */
 export interface ResolvedSubscribeOptions
   extends Resolved<Omit<SubscribeOptions, 'from' | 'assignor' | 'closeTimeoutMs' | keyof Hooks>> {
   /** null = a committed offset is required. */
@@ -131,9 +140,10 @@ export function resolveSubscribeOptions(options: SubscribeOptions, defaultRack =
   })
   const { topics = [], topicPattern = '', autoCommit = true } = options
   if (topics.length === 0 && topicPattern === '') {
-    throw invalid('neither topics nor topicPattern is given: specify what to read')
+    throw invalidRequestError('neither topics nor topicPattern is given: specify what to read')
   }
-  if (topics.length > TOPICS_MAX) throw invalid(`topics has ${topics.length} names; it may have ${TOPICS_MAX}`)
+  if (topics.length > TOPICS_MAX)
+    throw invalidRequestError(`topics has ${topics.length} names; it may have ${TOPICS_MAX}`)
   for (const topic of topics) checkedName('a topic', topic)
   if (typeof autoCommit !== 'boolean') throw invalidOption('autoCommit', autoCommit, 'true or false')
   const { instanceId, rack = defaultRack, onAssigned, onRevoked, onLost } = options
@@ -161,7 +171,7 @@ const ASSIGNORS = ['uniform', 'range'] as const
 function startPosition(from: GroupStart): ResolvedPosition | null {
   if (from === 'committed') return null
   if (from === undefined) {
-    throw invalid(
+    throw invalidRequestError(
       `from is missing: specify where to start without a committed offset ('earliest', 'latest', 'committed')`,
     )
   }
@@ -171,7 +181,7 @@ function startPosition(from: GroupStart): ResolvedPosition | null {
 function checkedName(field: string, name: string): string {
   if (typeof name !== 'string' || name.length === 0 || Buffer.byteLength(name) > NAME_BYTES_MAX) {
     const value = typeof name === 'string' ? `has ${Buffer.byteLength(name)} bytes` : `is ${String(name)}`
-    throw invalid(`${field} ${value}; it must be a string of 1..${NAME_BYTES_MAX} bytes`)
+    throw invalidRequestError(`${field} ${value}; it must be a string of 1..${NAME_BYTES_MAX} bytes`)
   }
   return name
 }

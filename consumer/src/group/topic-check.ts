@@ -9,7 +9,7 @@ import type { ResolvedSubscribeOptions } from './subscribe-options.ts'
 import { matchesAny } from './topic-pattern.ts'
 
 const RECHECK_INTERVAL_MS = 10_000
-const NAMES_MAX = 10
+const LISTED_NAMES_MAX = 10
 
 interface Finding {
   readonly problem: string
@@ -24,6 +24,7 @@ export class TopicCheck {
   readonly #abortController = new AbortController()
   #timer: NodeJS.Timeout | null = null
   #isRunning = false
+  /** False while a topic is missing or the last check failed with a retriable error, so the check must be repeated. */
   #isResolved = true
 
   constructor(client: Client, options: ResolvedSubscribeOptions) {
@@ -33,13 +34,13 @@ export class TopicCheck {
 
   stop(): void {
     this.#abortController.abort()
-    this.#cancel()
+    this.#cancelTimer()
   }
 
   /** Schedules a check after `waitMs`, replacing one that is already scheduled. */
   schedule(waitMs = 0): void {
     if (this.#abortController.signal.aborted || this.#isRunning) return
-    this.#cancel()
+    this.#cancelTimer()
     this.#timer = setTimeout(() => void this.#run(), waitMs).unref()
   }
 
@@ -47,7 +48,7 @@ export class TopicCheck {
     if (!this.#isResolved) this.schedule()
   }
 
-  #cancel(): void {
+  #cancelTimer(): void {
     if (this.#timer !== null) clearTimeout(this.#timer)
     this.#timer = null
   }
@@ -57,7 +58,8 @@ export class TopicCheck {
     try {
       this.#isResolved = await this.#check()
     } catch (error) {
-      // Unreachable brokers are reported elsewhere, and without permission to describe topics nothing can be checked.
+      // Do not report the error: unreachable brokers are reported elsewhere, and a client that may not describe topics
+      // simply goes without the check.
       if (!isStratalogError(error)) throw error
       this.#isResolved = !error.retriable
     }
@@ -65,15 +67,15 @@ export class TopicCheck {
     if (!this.#isResolved) this.schedule(RECHECK_INTERVAL_MS)
   }
 
-  /** @returns whether all topics exist and the pattern matches one. */
+  /** @returns whether all subscribed topics exist and the pattern, if any, matches at least one topic. */
   async #check(): Promise<boolean> {
     const { topics, topicPattern, group } = this.#options
     const { metadata, admin } = this.#client
     const { signal } = this.#abortController
     if (topics.length > 0) await metadata.refresh(topics, { signal })
     const missing = topics.filter((topic) => metadata.peekError(topic)?.code === 'UNKNOWN_TOPIC_OR_PARTITION')
-    const more = missing.length > NAMES_MAX ? ` and ${missing.length - NAMES_MAX} more` : ''
-    const names = `${missing.slice(0, NAMES_MAX).join(', ')}${more}`
+    const more = missing.length > LISTED_NAMES_MAX ? ` and ${missing.length - LISTED_NAMES_MAX} more` : ''
+    const names = `${missing.slice(0, LISTED_NAMES_MAX).join(', ')}${more}`
     this.#report(missing.length > 0, `topics ${group}`, {
       problem: missing.length === 1 ? `topic ${names}, which does not exist` : `topics that do not exist: ${names}`,
       hint: 'Check the spelling (`stratalog topic list`), or create the topic: the member reads it as soon as it exists.',

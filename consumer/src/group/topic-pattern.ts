@@ -10,7 +10,7 @@ const MATCH_TIMEOUT_MS = 50
 export function matchesAny(pattern: string, names: readonly string[], timeoutMs: number = MATCH_TIMEOUT_MS): boolean {
   const flags = /^\(\?([ims]+)\)/.exec(pattern)
   const source = pattern.slice(flags?.[0].length ?? 0).replaceAll('(?P<', '(?<')
-  // JavaScript misreads classes such as [[:alpha:]]. Other unsupported syntax is an error under the `u` flag.
+  // JavaScript silently misreads POSIX classes such as [[:alpha:]]. Other unsupported syntax throws with the `u` flag.
   if (source.includes('[:')) return true
   try {
     const expression = new RegExp(`^(?:${source})$`, `u${flags?.[1] ?? ''}`)

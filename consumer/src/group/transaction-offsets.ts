@@ -1,6 +1,7 @@
 /**
- * Group offsets that a producer's transaction commits. The records and batches that the application passes count as
- * processed only once the transaction commits. If it fails, the next loop receives them again.
+ * Builds the group offsets that a producer's transaction commits. The application passes records and batches ("items")
+ * to `commitOffsets`, and they count as processed only once the transaction commits. If it fails, they are redelivered
+ * to the next loop over the subscription.
  */
 import type { TransactionId } from '@stratalog/client'
 import type { TransactionOffsets } from '@stratalog/producer'
@@ -13,7 +14,8 @@ import type { GroupPartition } from './group-partition.ts'
 import type { GroupSession } from './group-session.ts'
 import type { DeliveredEntry } from './offset-tracker.ts'
 
-interface NamedItems<K, V> {
+/** The items that the application passed for one partition. */
+interface PartitionItems<K, V> {
   readonly records: Item<K, V>[]
   /** The last explicit offset that the application passed. */
   explicitCommit: PartitionCommit | null
@@ -21,7 +23,7 @@ interface NamedItems<K, V> {
 
 /**
  * Returns the uncommitted offsets of all processed records, including these items; `null` if there are none.
- * @param items `null` if the application named none.
+ * @param items `null` if the application omitted the argument.
  * Errors: PARTITION_NOT_OWNED, INVALID_REQUEST, INVALID_CONFIG.
  */
 export function transactionOffsets<K, V>(
@@ -31,18 +33,18 @@ export function transactionOffsets<K, V>(
   const partitions = [...session.handover.partitions]
   if (items === null && partitions.some(({ tracker }) => (tracker?.processing.size ?? 0) > 0))
     throw ambiguousCommitError()
-  const named = namedItems(session, items ?? [])
+  const itemsByPartition = groupItemsByPartition(session, items ?? [])
   const offsets = new Map<GroupPartition, PartitionCommit>()
   for (const partition of partitions) {
-    const { records = [], explicitCommit = null } = named.get(partition) ?? {}
+    const { records = [], explicitCommit = null } = itemsByPartition.get(partition) ?? {}
     const ranges = records.map(offsetsOf).sort((a, b) => a.offset - b.offset)
-    const position = explicitCommit === null ? partition.uncommitted(ranges) : null
+    const position = explicitCommit === null ? partition.uncommittedPosition(ranges) : null
     const commit = position === null ? explicitCommit : commitOf(partition, position)
     if (commit !== null) offsets.set(partition, commit)
   }
   if (offsets.size === 0) return null
   return stagedOffsets(session, offsets, () => {
-    for (const [{ tracker }, { records, explicitCommit }] of named) {
+    for (const [{ tracker }, { records, explicitCommit }] of itemsByPartition) {
       if (tracker === null) continue
       for (const record of records) markProcessed(tracker, record)
       if (explicitCommit !== null) tracker.confirmBelow(explicitCommit.offset)
@@ -57,8 +59,8 @@ export interface HandledRecord {
 }
 
 /**
- * Returns the offsets that follow these records. No uncommitted record below those offsets may be missing from the
- * list. The records count as processed when the transaction commits.
+ * Returns the offsets that follow these records. The list must include every uncommitted record below those offsets.
+ * The records count as processed when the transaction commits.
  * @param handled at least one; in order within each partition.
  */
 export function offsetsAfter<K, V>(session: GroupSession<K, V>, handled: readonly HandledRecord[]): TransactionOffsets {
@@ -72,21 +74,22 @@ export function offsetsAfter<K, V>(session: GroupSession<K, V>, handled: readonl
   })
 }
 
-function namedItems<K, V>(
+function groupItemsByPartition<K, V>(
   { handover }: GroupSession<K, V>,
   items: readonly Committable<K, V>[],
-): ReadonlyMap<GroupPartition, NamedItems<K, V>> {
-  const named = new Map<GroupPartition, NamedItems<K, V>>()
+): ReadonlyMap<GroupPartition, PartitionItems<K, V>> {
+  const itemsByPartition = new Map<GroupPartition, PartitionItems<K, V>>()
   for (const item of items) {
-    const { topic, partition: number } = item
+    const { topic, partition: partitionIndex } = item
     const partition = handover.find(item)
-    if (partition === null) throw new StratalogError('PARTITION_NOT_OWNED', undefined, { topic, partition: number })
-    const entry = named.get(partition) ?? { records: [], explicitCommit: null }
-    named.set(partition, entry)
+    if (partition === null)
+      throw new StratalogError('PARTITION_NOT_OWNED', undefined, { topic, partition: partitionIndex })
+    const entry = itemsByPartition.get(partition) ?? { records: [], explicitCommit: null }
+    itemsByPartition.set(partition, entry)
     if (item instanceof ConsumerRecord || item instanceof ConsumerBatch) entry.records.push(item)
     else entry.explicitCommit = explicitCommitOf(partition, item)
   }
-  return named
+  return itemsByPartition
 }
 
 /**
@@ -101,7 +104,7 @@ function ambiguousCommitError(): StratalogError {
   })
 }
 
-/** Wraps offsets so that a transaction can stage them. `onCommitted` is called once, when it has committed. */
+/** Wraps offsets so that a transaction can stage them. `onCommitted` is called once, after the commit. */
 function stagedOffsets<K, V>(
   { commits, member }: GroupSession<K, V>,
   offsets: ReadonlyMap<GroupPartition, PartitionCommit>,
@@ -112,8 +115,8 @@ function stagedOffsets<K, V>(
     groupId: member.group,
     stage: async (transaction: TransactionId, timeoutMs: number) => {
       const outcomes = await commits.stage([...offsets.values()], transaction, timeoutMs)
-      // The group accepts the offset if a partition was lost and then reassigned to this member. Fail anyway, because
-      // those records are already being read again.
+      // If a partition was lost and then reassigned to this member, the coordinator accepts its offset. Fail anyway,
+      // because its records are already being read again.
       const lost = [...offsets.keys()].find((partition) => partition.lost.aborted)
       if (lost !== undefined) throw new StratalogError('PARTITION_NOT_OWNED', undefined, lost.name)
       for (const { commit, error } of outcomes) {

@@ -1,7 +1,7 @@
 /**
- * Finds a member's partitions that have records ready which the application is not reading. This happens when `run` has
- * failed, a loop has exited, or reading never began. In Kafka, `max.poll.interval.ms` covers this case as well as slow
- * handlers.
+ * Finds a group member's unattended partitions: records are ready, but the application is not reading them. This
+ * happens when `run` has failed, the application's loop has exited, or reading never began. In Kafka,
+ * `max.poll.interval.ms` covers this case as well as slow handlers.
  *
  * Paused partitions and those that wait for a broker have no ready records, so they never count.
  */
@@ -18,6 +18,7 @@ interface Waiting {
 
 export interface Unattended<Partition> {
   readonly partition: Partition
+  /** How long its records have been waiting. */
   readonly forMs: number
 }
 
@@ -34,13 +35,13 @@ export class UnattendedPartitions<Partition extends ReadProgress> {
    * @returns the partitions that have been ready at the same position for `limitMs`. Each is returned only once.
    */
   check(ready: readonly Partition[], nowMs: number): Unattended<Partition>[] {
-    const before = this.#waiting
-    if (ready.length === 0 && before.size === 0) return []
+    const previousWaiting = this.#waiting
+    if (ready.length === 0 && previousWaiting.size === 0) return []
     this.#waiting = new Map()
     const found: Unattended<Partition>[] = []
     for (const partition of ready) {
       const { position } = partition
-      const known = before.get(partition)
+      const known = previousWaiting.get(partition)
       const waiting = known?.position === position ? known : { position, sinceMs: nowMs, isReported: false }
       this.#waiting.set(partition, waiting)
       const forMs = nowMs - waiting.sinceMs

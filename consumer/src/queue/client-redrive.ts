@@ -16,40 +16,47 @@ import type { QueueCalls } from './queue-calls.ts'
 import { QueueSetup } from './queue-setup.ts'
 import { WorkStream } from './work-stream.ts'
 
-export interface ClientRedrive {
+export interface RedriveRequest {
   readonly queue: string
-  /** How many of the oldest letters to consider. */
+  /** How many dead letters to examine, starting with the oldest. */
   readonly count: number
   /** The ids of the dead letters to redrive; null = all. */
   readonly ids: ReadonlySet<string> | null
 }
 
-const BATCH_COUNT = 100
+const LETTERS_PER_BATCH = 100
 const LOCK_MS = 30_000
 /**
- * How long to wait for dead letters that were just counted. The coordinator may still be reading them, or another
- * client may have taken them.
+ * How long to wait for more dead letters when fewer than `count` have arrived. The coordinator may still be reading
+ * them, or another client may have taken them.
  */
 const TAKE_WAIT_MS = 2000
-/** A placeholder for all held dead letters. One entry is enough, because a renewal covers all locks of a stream. */
-const ALL_LETTERS: HeldJob = { delivery: {}, lose: () => undefined }
+/**
+ * A placeholder job that keeps the locks of all taken dead letters renewed. One is enough, because each renewal covers
+ * all locks of a stream.
+ */
+const LOCK_RENEWAL_PLACEHOLDER: HeldJob = { delivery: {}, lose: () => undefined }
 const DEFAULT_QUEUE_LAYOUT = { partitionCount: undefined, order: undefined, priorities: undefined }
 const REPLACED_HEADERS: ReadonlySet<string> = new Set([JOB_HEADERS.ttlMs, JOB_HEADERS.onlyGroup, JOB_HEADERS.redriven])
 
 /** @returns how many letters were redriven. */
-export async function redriveInClient(calls: QueueCalls, request: ClientRedrive, signal: AbortSignal): Promise<number> {
+export async function redriveInClient(
+  calls: QueueCalls,
+  request: RedriveRequest,
+  signal: AbortSignal,
+): Promise<number> {
   const { client } = calls
   const name = request.queue + DEAD_SUFFIX
   const target = new QueueSetup(calls, request.queue, DEFAULT_QUEUE_LAYOUT)
   await target.ensure({ signal })
-  const letters = new QueueSetup(calls, name, DEFAULT_QUEUE_LAYOUT)
+  const deadLetterQueue = new QueueSetup(calls, name, DEFAULT_QUEUE_LAYOUT)
   const stream = new WorkStream({
     client,
     queue: name,
     group: name,
     lockMs: LOCK_MS,
     exclusive: false,
-    prepare: async (closing) => (await letters.lookUp(closing))?.topicId.toString('hex') ?? null,
+    prepare: async (closing) => (await deadLetterQueue.lookUp(closing))?.topicId.toString('hex') ?? null,
     onJobs: () => undefined,
     onEnded: () => undefined,
   })
@@ -65,17 +72,21 @@ export async function redriveInClient(calls: QueueCalls, request: ClientRedrive,
 async function moveLetters(
   stream: WorkStream,
   producer: Producer,
-  { queue, count, ids }: ClientRedrive,
+  { queue, count, ids }: RedriveRequest,
   hasPriorities: boolean,
 ): Promise<number> {
   const skipped: JobDelivery[] = []
   let movedCount = 0
   for (let remainingCount = count; remainingCount > 0 && movedCount !== ids?.size; ) {
     const untilMs = performance.now() + TAKE_WAIT_MS
-    const letters = await stream.take({ count: Math.min(remainingCount, BATCH_COUNT), untilMs, signal: undefined })
+    const letters = await stream.take({
+      count: Math.min(remainingCount, LETTERS_PER_BATCH),
+      untilMs,
+      signal: undefined,
+    })
     if (letters.length === 0) break
     remainingCount -= letters.length
-    stream.hold(ALL_LETTERS)
+    stream.hold(LOCK_RENEWAL_PLACEHOLDER)
     const chosen: JobMessage[] = []
     for (const letter of letters) {
       const delivery = letter.delivery ?? {}
@@ -92,11 +103,13 @@ async function moveLetters(
 }
 
 function recordOf(letter: JobMessage, topic: string, hasPriorities: boolean): JobRecord {
-  const all = headersOf(letter.headers)
-  const headers = all.filter(({ key }) => !key.startsWith(DEAD_LETTER_HEADER_PREFIX) && !REPLACED_HEADERS.has(key))
-  const sourcePartition = Number(headerText(all, DEAD_LETTER_HEADERS.partition))
-  // A delayed job that the topic rejected has partition -1, and has failed for all groups.
-  const group = sourcePartition < 0 ? null : headerText(all, DEAD_LETTER_HEADERS.group)
+  const originalHeaders = headersOf(letter.headers)
+  const headers = originalHeaders.filter(
+    ({ key }) => !key.startsWith(DEAD_LETTER_HEADER_PREFIX) && !REPLACED_HEADERS.has(key),
+  )
+  const sourcePartition = Number(headerText(originalHeaders, DEAD_LETTER_HEADERS.partition))
+  // Partition -1 marks a delayed job that could not be written to its topic. It is redriven to all groups.
+  const group = sourcePartition < 0 ? null : headerText(originalHeaders, DEAD_LETTER_HEADERS.group)
   // Brokers of release 0.2.0 ignore these headers. They take effect once the brokers are upgraded.
   headers.push({ key: JOB_HEADERS.redriven, value: Buffer.from(topic) })
   if (group !== null) headers.push({ key: JOB_HEADERS.onlyGroup, value: Buffer.from(group) })

@@ -1,5 +1,5 @@
 /**
- * Limits the time to close a queue or a worker, by the rules of {@link ClosingTime}.
+ * Limits how long closing a queue or a worker may take. {@link ClosingTime} decides when the time is up.
  *
  * A closing queue waits for handlers, streams, calls and a producer. Instead of monitoring each of them, a single
  * periodic probe checks whether the cluster still responds.
@@ -25,7 +25,7 @@ export class CloseDeadline {
    */
   #silentTicks = 0
 
-  /** @param timeoutMs undefined = 30 s while the cluster responds, 3 s while it does not. */
+  /** @param timeoutMs the time limit. If undefined, it is 30 s while the cluster responds and 3 s while it does not. */
   constructor(timeoutMs: number | undefined, probe: Probe) {
     this.#probe = probe
     this.#time = new ClosingTime(timeoutMs, {
@@ -40,7 +40,7 @@ export class CloseDeadline {
   }
 
   /** Resolves when the work is finished or the time is up. */
-  async limit(work: Promise<unknown>): Promise<void> {
+  async waitFor(work: Promise<unknown>): Promise<void> {
     try {
       await Promise.race([work, this.#expired.done])
     } finally {

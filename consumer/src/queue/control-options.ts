@@ -1,4 +1,4 @@
-/** Converts the controls of a group (pause, rate limit, bindings) between their API and protocol forms. */
+/** Converts the controls of a queue's worker group (pause, rate limit, bindings) between API and protocol forms. */
 import { isUtf8 } from 'node:buffer'
 import { checkedInteger, type NumberRange } from '@stratalog/client'
 import { checkOptions, type OptionNames, type stratalog } from '@stratalog/proto'
@@ -18,7 +18,7 @@ export interface Binding {
    * By default all jobs match, including those without a key.
    */
   readonly key?: string
-  /** Null matches any value of that header. */
+  /** The headers that a job must have, with their values. A value of null matches any value of that header. */
   readonly headers?: Readonly<Record<string, string | Uint8Array | null>>
 }
 
@@ -29,12 +29,12 @@ export interface QueueControls {
   readonly bindings: readonly Binding[]
 }
 
-/** Absent fields keep their values. */
+/** A change of the controls, in protocol form. Controls that are absent here keep their values. */
 export type ControlChange = Pick<stratalog.v1.AlterQueueRequest.$Properties, 'paused' | 'rateLimit' | 'bindings'>
 
 const RATE_LIMIT_OPTIONS: OptionNames<RateLimit> = { max: true, periodMs: true }
 const BINDING_OPTIONS: OptionNames<Binding> = { key: true, headers: true }
-const POSITIVE: NumberRange = { default: 0, min: 1, max: UINT32_MAX }
+const POSITIVE_UINT32: NumberRange = { default: 0, min: 1, max: UINT32_MAX }
 
 /** Errors: INVALID_CONFIG. */
 export function controlChangeOf({ rateLimit, bindings }: Partial<Omit<QueueControls, 'paused'>>): ControlChange {
@@ -51,8 +51,8 @@ export function rateLimitChange(limit: RateLimit | null): ControlChange {
     throw invalidValue('rateLimit', limit, '{ max, periodMs } or null')
   }
   checkOptions('rateLimit', limit, RATE_LIMIT_OPTIONS)
-  const max = checkedInteger('rateLimit.max', limit.max, POSITIVE)
-  return { rateLimit: { max, periodMs: checkedInteger('rateLimit.periodMs', limit.periodMs, POSITIVE) } }
+  const max = checkedInteger('rateLimit.max', limit.max, POSITIVE_UINT32)
+  return { rateLimit: { max, periodMs: checkedInteger('rateLimit.periodMs', limit.periodMs, POSITIVE_UINT32) } }
 }
 
 /** Errors: INVALID_CONFIG. */

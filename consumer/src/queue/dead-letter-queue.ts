@@ -37,18 +37,18 @@ export interface RedriveOptions extends QueueCallOptions {
 }
 
 const REDRIVE_OPTIONS: OptionNames<RedriveOptions> = { ids: 'list', signal: true }
-const LETTER_ID = /^\d+@\d+$/
+const DEAD_LETTER_ID_PATTERN = /^\d+@\d+$/
 /** Maximum dead letters per redrive request. */
 const REDRIVE_COUNT_MAX = 1000
 
 export class DeadLetterQueue<_Value = unknown> {
   readonly #calls: QueueCalls
-  readonly #source: string
+  readonly #sourceQueue: string
   readonly #letters: QueueBacklog<Buffer>
 
   constructor(calls: QueueCalls, source: string) {
     this.#calls = calls
-    this.#source = source
+    this.#sourceQueue = source
     this.#letters = new QueueBacklog(calls, source + DEAD_SUFFIX, source + DEAD_SUFFIX, BYTES_SERDE)
   }
 
@@ -57,19 +57,19 @@ export class DeadLetterQueue<_Value = unknown> {
    * @param count default 10; at most 1,000.
    */
   peek(count?: number, options: QueueCallOptions = {}): Promise<DeadLetter[]> {
-    return this.#calls.track(async () => (await this.#letters.peek(count, options)).map(letterOf))
+    return this.#calls.track(async () => (await this.#letters.peek(count, options)).map(toDeadLetter))
   }
 
   /** Iterates over all dead letters, oldest first. */
   async *jobs(options: QueueCallOptions = {}): AsyncGenerator<DeadLetter> {
-    for await (const job of this.#letters.jobs({ signal: signalOf('jobs', options) })) yield letterOf(job)
+    for await (const job of this.#letters.jobs({ signal: signalOf('jobs', options) })) yield toDeadLetter(job)
   }
 
-  /** @returns null if it does not exist. */
+  /** Returns the dead letter with this id; null if it does not exist. */
   getJob(id: string, options: QueueCallOptions = {}): Promise<DeadLetter | null> {
     return this.#calls.track(async () => {
       const job = await this.#letters.getJob(id, options)
-      return job === null || job.state === 'scheduled' ? null : letterOf(job)
+      return job === null || job.state === 'scheduled' ? null : toDeadLetter(job)
     })
   }
 
@@ -78,8 +78,8 @@ export class DeadLetterQueue<_Value = unknown> {
   }
 
   /**
-   * Redrives dead letters. Each returns to the queue with its original priority, and is delivered only to the group in
-   * which it failed.
+   * Redrives dead letters: moves them back to their queue. Each keeps its original priority, and is delivered only to
+   * the group in which it failed.
    * @returns the number of redriven jobs.
    */
   retry(options: RedriveOptions = {}): Promise<number> {
@@ -94,7 +94,7 @@ export class DeadLetterQueue<_Value = unknown> {
         return await (ids === null ? this.#redriveOldest(count, signal) : this.#redriveIds(ids, signal))
       } catch (error) {
         if (!isUnimplemented(error)) throw error
-        const request = { queue: this.#source, count, ids: ids && new Set(ids) }
+        const request = { queue: this.#sourceQueue, count, ids: ids && new Set(ids) }
         return await this.#calls.abortable(signal, (combinedSignal) =>
           redriveInClient(this.#calls, request, combinedSignal),
         )
@@ -122,7 +122,7 @@ export class DeadLetterQueue<_Value = unknown> {
   async #redriveOldest(total: number, signal: AbortSignal | undefined): Promise<number> {
     let doneCount = 0
     while (doneCount < total) {
-      const request = { queue: this.#source, count: Math.min(REDRIVE_COUNT_MAX, total - doneCount) }
+      const request = { queue: this.#sourceQueue, count: Math.min(REDRIVE_COUNT_MAX, total - doneCount) }
       const { redrivenCount } = await this.#calls.call(QueueAdminService.redriveJobs, request, signal)
       if (redrivenCount === 0) break
       doneCount += redrivenCount
@@ -133,7 +133,7 @@ export class DeadLetterQueue<_Value = unknown> {
   async #redriveIds(ids: readonly string[], signal: AbortSignal | undefined): Promise<number> {
     let doneCount = 0
     for (let start = 0; start < ids.length; start += REDRIVE_COUNT_MAX) {
-      const request = { queue: this.#source, ids: ids.slice(start, start + REDRIVE_COUNT_MAX) }
+      const request = { queue: this.#sourceQueue, ids: ids.slice(start, start + REDRIVE_COUNT_MAX) }
       doneCount += (await this.#calls.call(QueueAdminService.redriveJobs, request, signal)).redrivenCount
     }
     return doneCount
@@ -143,12 +143,12 @@ export class DeadLetterQueue<_Value = unknown> {
 function checkedIds(ids: readonly string[]): string[] {
   if (ids === null) throw invalidValue('ids', ids, 'a list of ids of dead letters')
   return Array.from(new Set(ids), (id) => {
-    if (typeof id === 'string' && LETTER_ID.test(id)) return id
+    if (typeof id === 'string' && DEAD_LETTER_ID_PATTERN.test(id)) return id
     throw invalidValue('ids', id, "a list of ids of dead letters, such as '0@12'")
   })
 }
 
-function letterOf({ id, putId, key, value, headers, attempt, putAt }: PeekedJob<Buffer>): DeadLetter {
+function toDeadLetter({ id, putId, key, value, headers, attempt, putAt }: PeekedJob<Buffer>): DeadLetter {
   const text = (name: string): string => headerText(headers, name) ?? ''
   return {
     id,

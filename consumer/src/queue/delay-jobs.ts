@@ -28,8 +28,8 @@ export interface DelayRequest {
 const REQUEST_MAX = { count: 1000, bytes: 3 * 1024 * 1024 }
 const JOB_OVERHEAD_BYTES = 200
 /**
- * Maximum time that a put waits for a due job to be enqueued, for example while the queue is full. The job is durable
- * even if the wait times out.
+ * Maximum time that `put` waits for a job that is already due to be enqueued, for example while the queue is full. The
+ * job is durable even if the wait times out.
  */
 const PENDING_MS_MAX = 120_000
 /** Maximum time for retries. It must stay below the five minutes for which the broker deduplicates a request. */
@@ -51,7 +51,7 @@ export async function delayJobs(calls: QueueCalls, request: DelayRequest): Promi
   })
   const ids: string[] = []
   try {
-    for (const part of partsOf(jobs)) {
+    for (const part of splitIntoRequests(jobs)) {
       ids.push(...(await calls.abortable(request.signal, (signal) => send(calls, request, part, signal))))
     }
     return ids
@@ -71,6 +71,7 @@ async function send(
 ): Promise<string[]> {
   const request = { queue, jobs, requestId: randomUUID() }
   const isSchedule = timing.everyMs > 0 || timing.cron !== ''
+  // With `unlessPut`, the broker drops a job if one with the same id was enqueued recently.
   const isIdempotent = isDeduplicated || timing.unlessPut || (isSchedule && timing.id !== '')
   const mayRetry = (error: StratalogError): boolean =>
     isIdempotent ? error.retriable : isUnsent(error) || NO_COORDINATOR_ERRORS.has(error.code)
@@ -84,7 +85,7 @@ async function send(
   }
 }
 
-function* partsOf(jobs: readonly DelayedJob[]): Generator<DelayedJob[]> {
+function* splitIntoRequests(jobs: readonly DelayedJob[]): Generator<DelayedJob[]> {
   let part: DelayedJob[] = []
   let partBytes = 0
   for (const job of jobs) {

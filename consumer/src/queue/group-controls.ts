@@ -1,6 +1,6 @@
 /**
- * Changes a group's controls (pause, rate limit and bindings). Also applies the declared controls, which are those
- * passed as options to `createQueue`.
+ * Changes the controls of a queue's worker group: pause, rate limit and bindings (job filters). Also applies the
+ * declared controls, which are those passed as options to `createQueue`.
  */
 import { QueueAdminService } from '@stratalog/proto'
 import { type ControlChange, controlsOf, type QueueControls } from './control-options.ts'
@@ -24,7 +24,7 @@ export class GroupControls {
 
   /**
    * Changes the controls. Creates the queue if necessary, so that a group can be paused or bound before the first job.
-   * @param feature the name to use in error messages.
+   * @param feature names the operation in the error message, if the cluster does not support it.
    */
   async change(feature: string, change: ControlChange, signal: AbortSignal | undefined): Promise<QueueControls> {
     const alter = () => this.#calls.call(QueueAdminService.alterQueue, { ...this.#target, ...change }, signal)
@@ -47,7 +47,7 @@ export class GroupControls {
    * Applies the controls from `createQueue`. This happens only once per topic id, so that a reconnecting worker does
    * not undo an operator's change.
    */
-  async applyDeclared(topicId: string, signal: AbortSignal): Promise<void> {
+  async applyInitialControls(topicId: string, signal: AbortSignal): Promise<void> {
     const [option] = Object.keys(this.#declared)
     if (option === undefined || topicId === this.#appliedTopicId) return
     await this.#setup.requireFeature(`option ${option}`, signal)

@@ -30,11 +30,14 @@ export class JobExecutor<T> {
     this.#onHookFailed = onHookFailed
   }
 
-  /** Resolves with the handler's result. Errors: any error that the handler throws; HANDLER_TIMED_OUT. */
+  /**
+   * Runs the handler, and resolves with its result. Errors: any error that the handler throws; HANDLER_TIMED_OUT.
+   * @param outputs collects what the handler writes in the job's transaction; null without transactions.
+   */
   async handle(job: Job<T>, message: JobMessage, outputs: JobOutputs | null): Promise<unknown> {
     let isFinished = false
     const call = (): unknown =>
-      this.#options.timeoutMs === 0 ? this.#call(job, outputs) : this.#callWithTimeout(job, outputs)
+      this.#options.timeoutMs === 0 ? this.#callHandler(job, outputs) : this.#callWithTimeout(job, outputs)
     try {
       const work = isHandlerTraced() ? () => traceHandler(this.#context, message, job, call) : call
       return await callWithin(this.#context.scope, () => isFinished, work)
@@ -46,7 +49,8 @@ export class JobExecutor<T> {
   /** Acknowledges the job. Never rejects. */
   async reportSuccess(job: Job<T>, result: unknown, outputs: JobOutputs | null): Promise<void> {
     const { client, queue, group } = this.#context
-    // A job from `request` has reply headers. Only the default group, which has the queue's name, responds to it.
+    // A job that was put by `queue.request` has reply headers. Only the default group, which has the queue's name,
+    // responds to such a job.
     const mayBeRequest = job.headers.length > 0 && group === queue
     if (outputs === null) {
       if (mayBeRequest) await respondTo(client, queue, job, result)
@@ -85,7 +89,7 @@ export class JobExecutor<T> {
     for (const timer of this.#timers) clearTimeout(timer)
   }
 
-  #call(job: Job<T>, outputs: JobOutputs | null): unknown {
+  #callHandler(job: Job<T>, outputs: JobOutputs | null): unknown {
     const { handler } = this.#options
     return outputs === null ? (handler as WorkOptions<T>['handler'])(job, job) : this.#callWithOutputs(job, outputs)
   }
@@ -110,7 +114,7 @@ export class JobExecutor<T> {
     }, timeoutMs)
     this.#timers.add(timer)
     try {
-      return await Promise.race([timeout.promise, this.#call(job, outputs)])
+      return await Promise.race([timeout.promise, this.#callHandler(job, outputs)])
     } finally {
       clearTimeout(timer)
       this.#timers.delete(timer)
@@ -125,15 +129,15 @@ export class JobExecutor<T> {
     await hookWithin(this.#context.scope, async () => {
       decision = await onError(error, job)
     })?.()
-    // Ignore other return values, because a hook that only logs may return the result of its last call.
+    // Only a string or an object counts as a decision, because a hook that only logs may return an incidental value.
     const isDecision = typeof decision === 'string' || (typeof decision === 'object' && decision !== null)
     try {
       return isDecision ? checkedDecision('onError()', decision) : 'retry'
-    } catch (invalid) {
+    } catch (validationError) {
       const { client, queue } = this.#context
       client.notices.reportOnce(`onError of ${queue}`, {
         code: 'HOOK_FAILED',
-        message: `${messageOf(invalid)}; the job of ${queue} is retried`,
+        message: `${messageOf(validationError)}; the job of ${queue} is retried`,
         hint: "Return 'retry', 'fail', { retryAfterMs } or nothing from onError.",
       })
       return 'retry'

@@ -23,7 +23,7 @@ export type JobState = 'ready' | 'taken' | 'delayed'
 /** A job that is in the queue and not finished. */
 export interface JobInfo<T> extends PeekedJob<T> {
   readonly state: JobState
-  /** When a delayed job is redelivered, ms since 1970. */
+  /** When a job in the state `delayed` is redelivered, ms since 1970; null in other states. */
   readonly retryAt: number | null
   /** The value that its current worker last passed to `job.progress`; null if there is none. */
   readonly progress: unknown
@@ -31,7 +31,7 @@ export interface JobInfo<T> extends PeekedJob<T> {
   readonly lastError: string | null
 }
 
-/** A schedule, or a delayed job that is not due. */
+/** A schedule (a recurring job), or a job that was put with a delay and is not due yet. */
 export interface ScheduledJob<T> extends Pick<Job<T>, 'value' | 'key' | 'headers'> {
   readonly state: 'scheduled'
   /** The id that `put` returned. */
@@ -77,10 +77,10 @@ export class JobDecoder<T> {
   }
 
   toJobInfo({ job, state, retryAtMs, progress, lastError }: stratalog.v1.JobStatus.$Properties): JobInfo<T> {
-    const name = state === JOB_STATES.taken ? 'taken' : state === JOB_STATES.delayed ? 'delayed' : 'ready'
+    const stateName = state === JOB_STATES.taken ? 'taken' : state === JOB_STATES.delayed ? 'delayed' : 'ready'
     return Object.assign(this.toPeekedJob(job ?? {}), {
-      state: name,
-      retryAt: name === 'delayed' ? (retryAtMs ?? null) : null,
+      state: stateName,
+      retryAt: stateName === 'delayed' ? (retryAtMs ?? null) : null,
       progress: progress ? parseProgress(progress) : null,
       lastError: lastError || null,
     } as const)

@@ -19,6 +19,7 @@ export interface JobError {
   readonly stack: string
 }
 
+/** Returns a job's id, which consists of its partition and offset. */
 export function idOf({ partition, offset }: JobDelivery): string {
   return `${partition ?? 0}@${offset ?? 0}`
 }
@@ -45,6 +46,7 @@ export function headerText(headers: readonly RecordHeader[], name: string): stri
   return headers.findLast(({ key }) => key === name)?.value?.toString() ?? null
 }
 
+/** Returns the id that the producer gave to the job or to its schedule; null if there is none. */
 export function putIdOf(headers: readonly RecordHeader[]): string | null {
   return headers.length === 0 ? null : headerText(headers, JOB_HEADERS.putId)
 }

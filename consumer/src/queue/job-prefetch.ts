@@ -9,8 +9,8 @@ import type { JobDelivery, JobMessage } from './job-messages.ts'
 import type { WorkStream } from './work-stream.ts'
 
 const PREFETCH_MS = 50
-const COUNT_MAX = 1000
-const BYTES_MAX = 4 * 1024 * 1024
+const PREFETCH_COUNT_MAX = 1000
+const PREFETCH_BYTES_MAX = 4 * 1024 * 1024
 /** Handlers slower than this get no prefetching, because the round trip to the broker is negligible for them. */
 const HANDLER_MS_MAX = 10
 /** The window for measuring throughput. */
@@ -37,10 +37,12 @@ class PrefetchedJob implements HeldJob {
 }
 
 export class JobPrefetch {
+  /** The stream to the broker. It renews a job's lock from `hold` until `release`. */
   readonly #stream: Pick<WorkStream, 'hold' | 'release' | 'giveBack'>
   readonly #countMax: number
   /** The prefetched jobs. Some may have lost their locks. */
   readonly #jobs: PrefetchedJob[] = []
+  /** How many of `#jobs` have lost their locks. */
   #lostCount = 0
   readonly #onLost = (): void => {
     this.#lostCount++
@@ -57,7 +59,7 @@ export class JobPrefetch {
 
   constructor(stream: Pick<WorkStream, 'hold' | 'release' | 'giveBack'>, countMax: number) {
     this.#stream = stream
-    this.#countMax = Math.min(COUNT_MAX, countMax)
+    this.#countMax = Math.min(PREFETCH_COUNT_MAX, countMax)
   }
 
   /** The number of jobs still needed to reach the target. */
@@ -94,20 +96,20 @@ export class JobPrefetch {
     this.#windowJobCount++
     const windowMs = nowMs - this.#windowStartMs
     if (windowMs < WINDOW_MS) return
-    const countMax = Math.min(this.#countMax, BYTES_MAX / Math.max(1, this.#averageJobBytes))
+    const countMax = Math.min(this.#countMax, PREFETCH_BYTES_MAX / Math.max(1, this.#averageJobBytes))
     const isQuick = this.#averageHandlerMs <= HANDLER_MS_MAX
     this.#targetCount = isQuick ? Math.floor(Math.min(countMax, (this.#windowJobCount / windowMs) * PREFETCH_MS)) : 0
     this.#windowStartMs = nowMs
     this.#windowJobCount = 0
   }
 
-  /** Returns the jobs to the broker if none was taken since the previous call. Must be called periodically. */
+  /** Hands the prefetched jobs back to the broker if none was taken since the previous call. Call it periodically. */
   giveBackIfStuck(): void {
     if (this.#takenCount === this.#takenCountAtLastCheck) void this.giveBack()
     this.#takenCountAtLastCheck = this.#takenCount
   }
 
-  /** Returns the jobs to the broker for other workers. Resolves when the broker has stored their release. */
+  /** Hands the prefetched jobs back to the broker for other workers. Resolves when the broker has recorded that. */
   async giveBack(): Promise<void> {
     this.#targetCount = 0
     const releases: Promise<void>[] = []

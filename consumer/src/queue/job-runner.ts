@@ -1,13 +1,13 @@
 /**
- * One call of `run`: requests jobs, starts as many handlers as `concurrency` allows, and stops in an orderly way.
+ * One call of `queue.run`: requests jobs, starts as many handlers as `concurrency` allows, and stops in an orderly way.
  *
- * The next job starts while the result of the last one is being stored, so that many results share a commit.
+ * The next job starts while the result of the previous one is being stored, so that many results share a commit.
  */
 import { onAbort } from '@stratalog/client'
 import { type StratalogError, withResolvers } from '@stratalog/proto'
 import { ChangeSignal } from '../change-signal.ts'
 import { CloseDeadline, type Probe } from './close-deadline.ts'
-import { Job, type JobOrigin } from './job.ts'
+import { Job, type JobStreamContext } from './job.ts'
 import { type ExecutorContext, JobExecutor } from './job-executor.ts'
 import type { JobMessage } from './job-messages.ts'
 import { JobPrefetch } from './job-prefetch.ts'
@@ -18,7 +18,7 @@ import type { WorkStream, WorkStreamOptions } from './work-stream.ts'
 export interface RunnerContext<T> extends ExecutorContext {
   /** Resolves when the queue exists. */
   readonly createQueue: (signal: AbortSignal) => Promise<void>
-  readonly openStream: (handlers: Pick<WorkStreamOptions, 'onJobs' | 'onEnded'>) => JobOrigin<T>
+  readonly openStream: (handlers: Pick<WorkStreamOptions, 'onJobs' | 'onEnded'>) => JobStreamContext<T>
   /** Checks whether the cluster is reachable while the run stops; see close-deadline.ts. */
   readonly probe: Probe
   /** Limits the wait for results to be stored after the run's signal has aborted; undefined = the default. */
@@ -26,13 +26,13 @@ export interface RunnerContext<T> extends ExecutorContext {
 }
 
 /**
- * Limits the results that await the broker's confirmation. No job starts at the limit, which is the larger of `count`
- * and `factor` times the concurrency.
+ * Limits the results that await the broker's confirmation. The limit is `max(count, factor * concurrency)`. While it is
+ * reached, no further job starts.
  */
 const UNCONFIRMED_RESULTS_MAX = { count: 1000, factor: 16 }
 /** The most jobs that a worker may request. */
 const REQUESTED_JOBS_MAX = 10_000
-const STUCK_CHECK_INTERVAL_MS = 100
+const PREFETCH_CHECK_INTERVAL_MS = 100
 /**
  * Maximum time for starting handlers within one event loop turn. Without it, synchronous handlers would block lock
  * renewals and the sending of results.
@@ -42,7 +42,7 @@ const TURN_MS_MAX = 50
 export class JobRunner<T> {
   readonly #options: ResolvedWorkOptions<T>
   readonly #context: RunnerContext<T>
-  readonly #origin: JobOrigin<T>
+  readonly #origin: JobStreamContext<T>
   readonly #stream: WorkStream
   readonly #prefetch: JobPrefetch
   readonly #executor: JobExecutor<T>
@@ -51,7 +51,7 @@ export class JobRunner<T> {
   readonly #changed = new ChangeSignal()
   #runningCount = 0
   #unconfirmedResultCount = 0
-  /** Null without transactions. */
+  /** The series of transactions that commit the jobs' outputs and acknowledgements; null without transactions. */
   #series: JobSeries | null = null
   /**
    * Set while no job may start: before the run has started, while the transaction series is full, or until the next
@@ -78,7 +78,7 @@ export class JobRunner<T> {
   async run(): Promise<void> {
     const { client } = this.#context
     const stopListening = onAbort(this.#options.signal, () => void this.#stopOnSignal())
-    const stuckCheckTimer = setInterval(() => this.#prefetch.giveBackIfStuck(), STUCK_CHECK_INTERVAL_MS).unref()
+    const stuckCheckTimer = setInterval(() => this.#prefetch.giveBackIfStuck(), PREFETCH_CHECK_INTERVAL_MS).unref()
     try {
       if (client.closed) throw client.closing.reason
       if (this.#stopping === null) {
@@ -139,7 +139,7 @@ export class JobRunner<T> {
     const { probe, closeTimeoutMs } = this.#context
     const stopped = this.stop()
     await this.#until(() => this.#runningCount === 0)
-    await new CloseDeadline(closeTimeoutMs, probe).limit(
+    await new CloseDeadline(closeTimeoutMs, probe).waitFor(
       Promise.race([stopped, this.#finished.promise.catch(() => undefined)]),
     )
     this.abort()
@@ -164,10 +164,10 @@ export class JobRunner<T> {
   /** Starts jobs while there is capacity, and requests more. */
   #startAndRequestJobs(): void {
     if (!this.#isActive()) return
-    const capacity = this.#series?.waitForCapacity() ?? null
-    if (capacity !== null) {
+    const capacityAvailable = this.#series?.waitForCapacity() ?? null
+    if (capacityAvailable !== null) {
       this.#isSuspended = true
-      void capacity.then(() => this.#resume())
+      void capacityAvailable.then(() => this.#resume())
       return
     }
     const { concurrency } = this.#options
@@ -184,8 +184,8 @@ export class JobRunner<T> {
       if (!this.#isActive()) return
     }
     const count = concurrency - this.#runningCount - this.#stream.wantCount
-    const aheadCount = this.#prefetch.missingCount - this.#stream.wantAheadCount
-    if (count > 0 || aheadCount > 0) this.#stream.want(Math.max(0, count), Math.max(0, aheadCount))
+    const prefetchCount = this.#prefetch.missingCount - this.#stream.wantAheadCount
+    if (count > 0 || prefetchCount > 0) this.#stream.want(Math.max(0, count), Math.max(0, prefetchCount))
   }
 
   #isActive(): boolean {
@@ -230,7 +230,7 @@ export class JobRunner<T> {
     this.#unconfirmedResultCount++
     this.#changed.notify()
     this.#startAndRequestJobs()
-    // No further job can join the next transaction, so start it now.
+    // If no handler is running, no further job can join the next transaction, so start that transaction now.
     if (this.#runningCount === 0) outputs?.expedite()
     await stored
     this.#unconfirmedResultCount--

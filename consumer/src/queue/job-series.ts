@@ -1,8 +1,9 @@
 /**
  * Commits the outputs of job handlers together with the jobs' acknowledgements, many jobs per transaction.
  *
- * A transaction series commits the inputs of one lane (an ordered sequence) in order. Each job has its own lane, so no
- * job waits for another, and a lost lock discards only that job's outputs.
+ * It uses the producer's `TransactionSeries`, which runs one transaction after another. A series groups its inputs
+ * (here, jobs) into lanes, and commits the inputs of a lane in order. Each job has its own lane, so no job waits for
+ * another. If a job's lock is lost, only that job's outputs are discarded.
  */
 import type { Outputs, SeriesInput, TransactionOffsets, TransactionSeries } from '@stratalog/producer'
 import { type StratalogError, withResolvers } from '@stratalog/proto'
@@ -15,11 +16,11 @@ export interface JobSeriesOptions {
   readonly transactions: TransactionSource<unknown, unknown>
   /** Called on a fatal error, after which nothing can be committed. */
   readonly onFailed: (error: StratalogError) => void
-  /** Aborts the handlers' waits when the run ends. */
+  /** Aborted when the queue's `run` ends, which interrupts handlers that are waiting. */
   readonly signal: AbortSignal
 }
 
-/** Errors: CLIENT_CLOSED if the producer is closed. */
+/** Opens a series on the producer. Errors: CLIENT_CLOSED if the producer is closed. */
 export async function openJobSeries({ transactions, ...options }: JobSeriesOptions): Promise<JobSeries> {
   const series = await transactions.transaction((tx) =>
     tx.series<JobOutputs>({
@@ -86,8 +87,8 @@ export class JobOutputs {
   }
 
   /**
-   * Resolves with true when the job and its outputs are committed, or false if the job was lost. Rejects if the cluster
-   * rejects the outputs.
+   * Resolves with true when the job and its outputs are committed, or false if the job's lock was lost. Rejects if the
+   * cluster rejects the outputs.
    */
   commit(): Promise<boolean> {
     this.#input.finish()

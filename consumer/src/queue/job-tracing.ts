@@ -1,7 +1,7 @@
 /**
- * Publishes jobs on the same tracing channels as records: `stratalog:producer:send` around each put, and
- * `stratalog:consumer:process` around each handler call. A header such as `traceparent` that a subscriber adds during
- * the put is visible when the job is processed.
+ * Traces jobs on the same `diagnostics_channel` channels as records: `stratalog:producer:send` around each `put`, and
+ * `stratalog:consumer:process` around each handler call. If a channel subscriber adds a header such as `traceparent`
+ * during `put`, that header is visible when the job is processed.
  */
 
 import { tracingChannel } from 'node:diagnostics_channel'
@@ -33,10 +33,10 @@ export interface JobTrace {
   error?: unknown
 }
 
-const PROCESS = tracingChannel<unknown, JobTrace>('stratalog:consumer:process')
+const PROCESS_CHANNEL = tracingChannel<unknown, JobTrace>('stratalog:consumer:process')
 
 /**
- * Traces jobs that are not sent by a producer.
+ * Traces the enqueuing of jobs that do not go through a producer, which would otherwise trace them.
  * @param send receives the records, including any changes by subscribers.
  */
 export async function tracePut<Result>(
@@ -56,10 +56,10 @@ export async function tracePut<Result>(
 }
 
 export function isHandlerTraced(): boolean {
-  return isTraced(PROCESS)
+  return isTraced(PROCESS_CHANNEL)
 }
 
-/** Runs the handler within the stores that subscribers have bound. */
+/** Traces a handler call. The handler runs in the AsyncLocalStorage contexts that subscribers bound to the channel. */
 export function traceHandler(
   { queue, group }: { readonly queue: string; readonly group: string },
   message: JobMessage,
@@ -75,5 +75,5 @@ export function traceHandler(
     value: bufferOf(message.value),
     headers: job.headers,
   }
-  return PROCESS.tracePromise(async () => await handle(), { group, record, job, attempt: job.attempt })
+  return PROCESS_CHANNEL.tracePromise(async () => await handle(), { group, record, job, attempt: job.attempt })
 }

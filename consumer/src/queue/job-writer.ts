@@ -1,6 +1,8 @@
 /**
- * Puts jobs. Depending on its options, a job is sent through the producer, through the queue's coordinator, or in a
- * single produce request.
+ * Enqueues jobs (`queue.put`). A job takes one of three routes:
+ * - A job with a delay, a schedule or an id goes to the queue's coordinator.
+ * - A job with `timeoutMs`, which limits the wait while the queue is full, is sent in its own produce request.
+ * - Any other job goes through the producer.
  */
 import { invalidOption, type Serialize } from '@stratalog/client'
 import { createProducer, type Producer, SendBatchError } from '@stratalog/producer'
@@ -18,7 +20,7 @@ import { type RequestOptions, requestJob, resolveRequestOptions } from './reques
 /** Maximum retries of a put whose queue is deleted or re-created while the put is in flight. */
 const RECREATIONS_MAX = 3
 const NORMAL_PARTITION = PRIORITIES.indexOf('normal')
-const DEFAULTS = resolvePutOptions({}, 1)
+const DEFAULT_PUT_OPTIONS = resolvePutOptions({}, 1)
 
 export class JobWriter<T> {
   readonly #calls: QueueCalls
@@ -37,10 +39,10 @@ export class JobWriter<T> {
 
   /** @returns the ids of the jobs. */
   async put(values: readonly T[], rawOptions: PutOptions | undefined): Promise<string[]> {
-    const options = rawOptions === undefined ? DEFAULTS : resolvePutOptions(rawOptions, values.length)
+    const options = rawOptions === undefined ? DEFAULT_PUT_OPTIONS : resolvePutOptions(rawOptions, values.length)
     const records = Array.from(values, (value) => this.#recordOf(value, options))
     const { key, signal } = options
-    const turn = key === null ? null : this.#order.enter(String(key), routeOf(options))
+    const turn = key === null ? null : this.#order.registerPut(String(key), routeOf(options))
     try {
       if (turn?.start) await whenStarted(turn.start, signal)
       for (let attempt = 0; ; attempt++) {
@@ -61,16 +63,16 @@ export class JobWriter<T> {
   }
 
   /**
-   * Sends a request job after the earlier puts of its key. Later puts of that key do not wait for the response,
-   * because the request's handler may itself make such a put, and waiting would then deadlock.
+   * Enqueues a job and returns its worker's response. The job is sent after the earlier puts of its key. Later puts of
+   * that key do not wait for the response, because the job's handler may itself make such a put, and would deadlock.
    */
   async request(value: T, rawOptions: RequestOptions): Promise<unknown> {
     const { put, timeoutMs } = resolveRequestOptions(rawOptions)
     const record = this.#recordOf(value, put)
     const deadlineMs = performance.now() + timeoutMs
-    const earlier = put.key === null ? null : this.#order.ended(String(put.key))
+    const earlierPuts = put.key === null ? null : this.#order.whenPutsEnded(String(put.key))
     this.#calls.checkOpen()
-    if (earlier !== null) await whenStarted(earlier, put.signal)
+    if (earlierPuts !== null) await whenStarted(earlierPuts, put.signal)
     return await tracePut([record], async ([traced]) => {
       for (let attempt = 0; ; attempt++) {
         const retryTimeoutMs = deadlineMs - performance.now()
@@ -106,30 +108,30 @@ export class JobWriter<T> {
     if (priority === 'normal') return records
     const { partition, priorityHeader } = jobPlacement(
       PRIORITIES.indexOf(priority),
-      key !== null && this.#setup.isByKey,
+      key !== null && this.#setup.isOrderedByKey,
     )
     const allHeaders = priorityHeader === null ? headers : { ...headers, [JOB_HEADERS.priority]: priorityHeader }
     return records.map((record) => ({ ...record, partition, headers: allHeaders }))
   }
 
-  #setupRequest({ priority, gatedOption, signal }: ResolvedPutOptions, wasMissing: boolean): SetupRequest {
+  #setupRequest({ priority, featureGatedOption, signal }: ResolvedPutOptions, wasMissing: boolean): SetupRequest {
     return {
       signal,
       priorities: priority === undefined ? undefined : priority === 'normal' ? 'preferred' : 'required',
-      forceRefresh: wasMissing || (gatedOption !== null && !this.#setup.hasRequiredFeatureLevel),
+      forceRefresh: wasMissing || (featureGatedOption !== null && !this.#setup.hasRequiredFeatureLevel),
     }
   }
 
-  #checkSupport({ priority = 'normal', gatedOption }: ResolvedPutOptions): void {
+  #checkSupport({ priority = 'normal', featureGatedOption }: ResolvedPutOptions): void {
     if (this.#calls.ended.aborted) throw this.#calls.ended.reason
-    if (gatedOption !== null) this.#setup.assertFeature(gatedOption)
+    if (featureGatedOption !== null) this.#setup.assertFeature(featureGatedOption)
     if (priority !== 'normal' && !this.#setup.hasPriorities) {
       throw invalidOption('priority', priority, `normal, as the queue '${this.#queue}' was created without priorities`)
     }
   }
 
   async #send(records: readonly JobRecord[], options: ResolvedPutOptions): Promise<string[]> {
-    const { timing, fullTimeoutMs, signal } = options
+    const { timing, queueFullTimeoutMs, signal } = options
     const { client } = this.#calls
     if (records.length === 0) return []
     if (timing !== null) {
@@ -144,13 +146,13 @@ export class JobWriter<T> {
       return await tracePut(records, (traced) => delayJobs(this.#calls, { ...request, records: traced }))
     }
     const partitioned = this.#withPriorityPartition(records, options)
-    if (fullTimeoutMs !== null) {
+    if (queueFullTimeoutMs !== null) {
       return await tracePut(partitioned, async ([traced]) => {
         const record = { ...traced!, partition: traced!.partition ?? this.#normalPartition() ?? undefined }
         return [
           idOf(
             await this.#calls.abortable(signal, (combinedSignal) =>
-              putWithBackpressure(client, record, fullTimeoutMs, combinedSignal),
+              putWithBackpressure(client, record, queueFullTimeoutMs, combinedSignal),
             ),
           ),
         ]
@@ -171,11 +173,11 @@ export class JobWriter<T> {
 }
 
 /**
- * Returns the put's route for KeyOrder. Only the producer keeps the order of concurrent puts, and only within a
- * partition.
+ * Returns the put's route for KeyOrder: concurrent puts with the same non-null route keep their order. Only the
+ * producer keeps that order, and only within a partition, so the route is the priority, which selects the partition.
  */
-function routeOf({ timing, fullTimeoutMs, priority = 'normal' }: ResolvedPutOptions): string | null {
-  return timing === null && fullTimeoutMs === null ? priority : null
+function routeOf({ timing, queueFullTimeoutMs, priority = 'normal' }: ResolvedPutOptions): string | null {
+  return timing === null && queueFullTimeoutMs === null ? priority : null
 }
 
 /** Whether all jobs of a put failed because their topic or partition is gone. */

@@ -31,11 +31,11 @@ export interface RetryOptions {
 }
 
 /** The context that all jobs of a work stream share. */
-export interface JobOrigin<T> {
+export interface JobStreamContext<T> {
   readonly queue: string
   readonly stream: WorkStream
   readonly serde: Deserialize<T>
-  /** Whether the run commits a job's acknowledgement together with its handler's outputs. */
+  /** Whether `queue.run` commits a job's acknowledgement and its handler's outputs in one transaction. */
   readonly isTransactional: boolean
   /**
    * Returns null if the cluster is known to support the feature. Otherwise queries the cluster again, and rejects with
@@ -52,20 +52,20 @@ const PROGRESS_BYTES_MAX = 4096
 export let abortJob: (job: Job<unknown>, reason: StratalogError) => void
 
 export class Job<T> {
-  /** Partition and offset, the same for each attempt. */
+  /** Identifies the job by its partition and offset. It is the same for each attempt. */
   readonly id: string
-  /** The id with which the job or its schedule was put; null if it has none. */
+  /** The `id` option that was passed to `put` for this job or its schedule; null if there was none. */
   readonly putId: string | null
   readonly key: string | null
   readonly headers: readonly RecordHeader[]
   /** 1 for the first attempt. Deliveries that no handler received do not count. */
   readonly attempt: number
-  /** When it was put, ms since 1970. */
+  /** When the job was enqueued, in ms since 1970. */
   readonly putAt: number
-  readonly #origin: JobOrigin<T>
+  readonly #context: JobStreamContext<T>
   readonly #topicId: string | null
   readonly #held: HeldJob
-  readonly #bytes: Buffer | null
+  readonly #valueBytes: Buffer | null
   #isEnded = false
   /** Created when the signal is first used. */
   #abortController: AbortController | null = null
@@ -76,12 +76,12 @@ export class Job<T> {
     abortJob = (job, reason) => job.#abort(reason)
   }
 
-  constructor(origin: JobOrigin<T>, message: JobMessage) {
+  constructor(origin: JobStreamContext<T>, message: JobMessage) {
     const delivery = message.delivery ?? {}
-    this.#origin = origin
+    this.#context = origin
     this.#topicId = origin.stream.topicId
-    this.#bytes = bufferOf(message.value)
-    this.#held = { delivery, lose: (error) => this.#lose(error) }
+    this.#valueBytes = bufferOf(message.value)
+    this.#held = { delivery, lose: (error) => this.#onLockLost(error) }
     this.id = idOf(delivery)
     this.key = bufferOf(message.key)?.toString() ?? null
     this.headers = headersOf(message.headers)
@@ -93,7 +93,7 @@ export class Job<T> {
 
   /** Errors: SERIALIZATION_FAILED. */
   get value(): T {
-    return deserializeValue(this.#origin.serde, this.#bytes, this.#origin.queue, this.id)
+    return deserializeValue(this.#context.serde, this.#valueBytes, this.#context.queue, this.id)
   }
 
   /**
@@ -116,8 +116,8 @@ export class Job<T> {
    * Errors: LOCK_LOST, JOB_ENDED; INVALID_REQUEST in a run with transactions.
    */
   async done(): Promise<void> {
-    if (this.#origin.isTransactional) {
-      const text = `job ${this.id} of ${this.#origin.queue} is done together with what its handler sends, once the handler has returned`
+    if (this.#context.isTransactional) {
+      const text = `job ${this.id} of ${this.#context.queue} is completed in a transaction with the records that its handler sends, after the handler returns`
       throw new StratalogError('INVALID_REQUEST', text)
     }
     await this.#end({ done: true })
@@ -156,7 +156,7 @@ export class Job<T> {
       if (this.#lockLostError !== null) throw this.#lockLostError
       await this.#sendOutcome({ progress })
     }
-    const reported = this.#origin.checkFeature('job progress')?.then(report) ?? report()
+    const reported = this.#context.checkFeature('job progress')?.then(report) ?? report()
     // Avoid an unhandled rejection, because reports need not be awaited. The job's signal also reports a lost lock.
     reported.catch(() => undefined)
     return reported
@@ -165,7 +165,7 @@ export class Job<T> {
   /** Returns the job's acknowledgement in the form that `tx.done` adds to a transaction. Errors: JOB_ENDED. */
   transactionJob(): TransactionOffsets {
     if (this.#isEnded) throw this.#alreadyEndedError()
-    const { stream } = this.#origin
+    const { stream } = this.#context
     return {
       groupId: stream.group,
       isIndependent: true,
@@ -177,7 +177,7 @@ export class Job<T> {
     }
   }
 
-  /** Renews its lock. Rarely needed, because all locks are renewed while the process runs. Errors: LOCK_LOST. */
+  /** Renews the job's lock. Rarely needed, because locks are renewed automatically. Errors: LOCK_LOST. */
   extend(): Promise<void> {
     return this.#sendOutcome({ extend: true })
   }
@@ -187,13 +187,13 @@ export class Job<T> {
     this.#abortController?.abort(reason)
   }
 
-  #lose(error: StratalogError): void {
+  #onLockLost(error: StratalogError): void {
     this.#lockLostError = error
     this.#abort(error)
   }
 
   #sendOutcome(outcome: JobOutcome): Promise<void> {
-    const { stream, queue } = this.#origin
+    const { stream, queue } = this.#context
     // In a re-created queue, the same partition and offset identify a different job.
     if (stream.topicId !== this.#topicId) return Promise.reject(queueDeleted(queue))
     return stream.settle(this.#held.delivery, outcome)
@@ -209,7 +209,7 @@ export class Job<T> {
         await this.#sendOutcome({ doneWith: transaction })
         break
       } catch (error) {
-        if (isStratalogError(error, 'LOCK_LOST')) this.#lose(error)
+        if (isStratalogError(error, 'LOCK_LOST')) this.#onLockLost(error)
         if (!isStratalogError(error) || !error.retriable || performance.now() >= deadlineMs) throw error
       }
       await delay(backoffDelayMs(failureCount, STAGE_BACKOFF, Math.random))
@@ -218,7 +218,7 @@ export class Job<T> {
   }
 
   #alreadyEndedError(): StratalogError {
-    return new StratalogError('JOB_ENDED', `job ${this.id} of ${this.#origin.queue} was ended before`)
+    return new StratalogError('JOB_ENDED', `job ${this.id} of ${this.#context.queue} has already ended`)
   }
 
   async #end(outcome: JobOutcome): Promise<void> {
@@ -227,7 +227,7 @@ export class Job<T> {
     try {
       await this.#sendOutcome(outcome)
     } finally {
-      this.#origin.stream.release(this.#held)
+      this.#context.stream.release(this.#held)
     }
   }
 }

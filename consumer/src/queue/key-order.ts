@@ -1,6 +1,6 @@
 /**
- * Orders the puts of each key, so that their jobs are enqueued in call order even if they take different routes. A
- * route is the path by which a job is sent, such as one partition of the producer.
+ * Orders the `put` calls for each job key, so that the jobs are enqueued in call order even if they take different
+ * routes. A route is the path by which a job is sent, such as through the producer to one partition.
  *
  * The producer preserves order within a partition, so consecutive puts on such a route may be in flight together. Any
  * other put starts only when all earlier puts of its key have ended.
@@ -17,6 +17,7 @@ interface Stage {
   putCount: number
 }
 
+/** A put's place in the order of its key. */
 export interface Turn {
   /** The put may be sent when this resolves; null = immediately. Never rejects. */
   readonly start: Promise<void> | null
@@ -32,21 +33,21 @@ export class KeyOrder {
    * Registers a put.
    * @param route equal for puts whose order the transport preserves; null if it preserves none.
    */
-  enter(key: string, route: string | null): Turn {
+  registerPut(key: string, route: string | null): Turn {
     const last = this.#stages.get(key)
-    const isShared = route !== null && last?.route === route && last.putCount > 0
-    const stage = isShared ? last : { route, start: last?.ended.done ?? null, ended: new Latch(), putCount: 0 }
+    const joinsLastStage = route !== null && last?.route === route && last.putCount > 0
+    const stage = joinsLastStage ? last : { route, start: last?.ended.done ?? null, ended: new Latch(), putCount: 0 }
     this.#stages.set(key, stage)
     stage.putCount++
-    return { start: stage.start, end: () => this.#leave(key, stage) }
+    return { start: stage.start, end: () => this.#endPut(key, stage) }
   }
 
   /** Resolves when the puts of the key that are in flight now have ended; null if there are none. */
-  ended(key: string): Promise<void> | null {
+  whenPutsEnded(key: string): Promise<void> | null {
     return this.#stages.get(key)?.ended.done ?? null
   }
 
-  #leave(key: string, stage: Stage): void {
+  #endPut(key: string, stage: Stage): void {
     if (--stage.putCount > 0) return
     const finish = (): void => {
       if (this.#stages.get(key) === stage) this.#stages.delete(key)

@@ -7,20 +7,23 @@ import type { stratalog } from '@stratalog/proto'
 import type { QueueLayout } from './queue-options.ts'
 
 export function layoutWarnings(
-  wanted: QueueLayout,
+  requested: QueueLayout,
   { warnings, featureLevel }: stratalog.v1.CreateQueueResponse,
   { name, configs, partitions }: TopicMetadata,
 ): Notice[] {
   const messages = [...warnings]
   const warnIfDifferent = (option: keyof QueueLayout, actual: string | number | boolean): void => {
-    if (wanted[option] === undefined || wanted[option] === actual) return
-    messages.push(`option ${option} is ${wanted[option]}, but the existing queue ${name} has ${actual}, which applies`)
+    if (requested[option] === undefined || requested[option] === actual) return
+    messages.push(
+      `option ${option} is ${requested[option]}, but the existing queue ${name} has ${actual}, which applies`,
+    )
   }
-  // Newer brokers apply the requested settings or warn about them. The request cannot express `order: 'put'` or
-  // `priorities: false`, so those are always checked here.
+  // Brokers that report a feature level apply the requested settings or warn about them. The request cannot express
+  // `order: 'put'` (enqueue order) or `priorities: false`, so those two values are always checked here.
   const isOldBroker = featureLevel === 0
-  if (isOldBroker || wanted.order === 'put') warnIfDifferent('order', configs['queue.order'] ?? 'put')
-  if (isOldBroker || wanted.priorities === false) warnIfDifferent('priorities', configs['queue.priorities'] === 'yes')
+  if (isOldBroker || requested.order === 'put') warnIfDifferent('order', configs['queue.order'] ?? 'put')
+  if (isOldBroker || requested.priorities === false)
+    warnIfDifferent('priorities', configs['queue.priorities'] === 'yes')
   if (isOldBroker) warnIfDifferent('partitionCount', partitions.length)
   if (isOldBroker && configs['retention.ms'] === undefined) {
     messages.push(`the topic of queue ${name} has the default retention, which also deletes jobs that are not done`)

@@ -8,11 +8,12 @@ import { QueueCalls } from './queue-calls.ts'
 export interface QueueSummary {
   readonly name: string
   readonly partitionCount: number
+  /** `key` if the queue is ordered by key; `put` if jobs are delivered in the order in which they were enqueued. */
   readonly order: 'put' | 'key'
   readonly priorities: boolean
-  /** Schedules, and delayed jobs that are not due; null while their coordinator is unavailable. */
+  /** The number of schedules and of delayed jobs that are not due; null while their coordinator is unavailable. */
   readonly scheduled: number | null
-  /** Dead letters; null if unknown, or if the queue has no topic for them. */
+  /** The number of dead letters; null if unknown, or if the queue has no topic for them. */
   readonly dead: number | null
   /** The groups that the user may describe, sorted by name. */
   readonly groups: readonly QueueGroupSummary[]
@@ -33,7 +34,7 @@ export interface QueueGroupSummary {
  * Lists the queues that the user may describe, sorted by name, excluding dead-letter topics. Warns
  * (`GROUPS_NOT_LISTED`) if groups may be missing because a coordinator is unavailable.
  *
- * @param source a client, or options for one that lives as long as the call.
+ * @param source a client, or the options for a temporary client that is closed when the call ends.
  */
 export async function listQueues(
   source: Client | ClientOptions,

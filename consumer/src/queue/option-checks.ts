@@ -12,7 +12,7 @@ export interface QueueCallOptions {
 
 export type JobHeaders = Readonly<Record<string, string | Uint8Array>>
 
-/** The largest delay or period that the protocol can carry, about 49 days. */
+/** The largest delay or period in ms that the protocol can carry, about 49 days. */
 export const UINT32_MAX: number = 2 ** 32 - 1
 
 const CALL_OPTION_NAMES: OptionNames<QueueCallOptions> = { signal: true }
@@ -58,7 +58,7 @@ export function checkedRetryDelay(name: string, delayMs: number): number {
   throw invalidValue(name, delayMs, `a number of 0..${UINT32_MAX}`)
 }
 
-/** Whether a value can be stored as it is. */
+/** Whether a value can be stored without serialization. */
 export function isBytes(value: unknown): value is string | Uint8Array | null {
   return typeof value === 'string' || value === null || types.isUint8Array(value)
 }

@@ -12,17 +12,17 @@ interface Result {
   readonly reject: (error: StratalogError) => void
 }
 
-/** Limits of one request; the broker accepts about twice as much. */
+/** The maximum size and number of the results in one request. The broker's own limits are about twice as high. */
 const REQUEST_MAX = { bytes: 2 * 1024 * 1024, count: 4000 }
 /** The estimated size of a result without its strings. */
-const RESULT_BYTES = 100
+const RESULT_OVERHEAD_BYTES = 100
 const UTF8_BYTES_PER_CHAR_MAX = 3
 
 export class PendingResults {
   #unsent: Result[] = []
   readonly #sent: Result[] = []
   /** The number of results in each request that is in flight. */
-  #requestSizes: number[] = []
+  #resultCountsPerRequest: number[] = []
 
   get size(): number {
     return this.#unsent.length + this.#sent.length
@@ -33,7 +33,7 @@ export class PendingResults {
   }
 
   get requestsInFlight(): number {
-    return this.#requestSizes.length
+    return this.#resultCountsPerRequest.length
   }
 
   /** Resolves when the broker has stored the result. */
@@ -54,16 +54,16 @@ export class PendingResults {
       this.#sent.push(result)
     }
     this.#unsent.splice(0, messages.length)
-    if (messages.length > 0) this.#requestSizes.push(messages.length)
+    if (messages.length > 0) this.#resultCountsPerRequest.push(messages.length)
     return messages
   }
 
   /** Resolves the oldest `count` sent results, except those that the broker has rejected, which fail with its error. */
   confirm(count: number, rejections: readonly stratalog.v1.JobRefusal.$Properties[]): void {
-    for (let remainingCount = count; remainingCount > 0 && this.#requestSizes.length > 0; ) {
-      const first = this.#requestSizes[0]!
-      if (first > remainingCount) this.#requestSizes[0] = first - remainingCount
-      else this.#requestSizes.shift()
+    for (let remainingCount = count; remainingCount > 0 && this.#resultCountsPerRequest.length > 0; ) {
+      const first = this.#resultCountsPerRequest[0]!
+      if (first > remainingCount) this.#resultCountsPerRequest[0] = first - remainingCount
+      else this.#resultCountsPerRequest.shift()
       remainingCount -= first
     }
     const errors = new Map(rejections.map(({ index, error }) => [index ?? 0, error]))
@@ -77,7 +77,7 @@ export class PendingResults {
   /** Queues the unconfirmed results for the next stream. Called when a stream has ended. */
   requeue(): void {
     this.#unsent = [...this.#sent.splice(0), ...this.#unsent]
-    this.#requestSizes = []
+    this.#resultCountsPerRequest = []
   }
 
   rejectAll(error: StratalogError): void {
@@ -88,5 +88,5 @@ export class PendingResults {
 
 function sizeOf({ fail, progress, error }: ResultMessage): number {
   const errorLength = error ? (error.name?.length ?? 0) + (error.message?.length ?? 0) + (error.stack?.length ?? 0) : 0
-  return RESULT_BYTES + UTF8_BYTES_PER_CHAR_MAX * ((fail?.length ?? 0) + (progress?.length ?? 0) + errorLength)
+  return RESULT_OVERHEAD_BYTES + UTF8_BYTES_PER_CHAR_MAX * ((fail?.length ?? 0) + (progress?.length ?? 0) + errorLength)
 }

@@ -1,6 +1,6 @@
 /**
- * The calls of `take` that wait for jobs. A long wait is sent as a series of requests, and continues on a new stream
- * after a reconnect.
+ * Tracks the calls of `queue.take()` ("takes") that are waiting for jobs. A long wait is sent as a series of requests,
+ * and continues on a new stream after a reconnect.
  */
 import { onAbort } from '@stratalog/client'
 import type { StratalogError, stratalog } from '@stratalog/proto'
@@ -97,12 +97,12 @@ export class PendingTakes {
   }
 
   /**
-   * Resolves expired takes with no jobs because the queue does not exist.
-   * @param checkedMs when the queue was found missing. Only takes whose wait had expired by then are resolved.
+   * Called when the queue does not exist. Resolves the takes whose wait has expired with an empty list.
+   * @param checkedAtMs when the queue was found missing. Only takes whose wait had expired by then are resolved.
    */
-  expire(checkedMs: number): void {
+  resolveExpired(checkedAtMs: number): void {
     for (const take of this.#unsent) {
-      if (Math.max(take.startMs, take.untilMs) > checkedMs) continue
+      if (Math.max(take.startMs, take.untilMs) > checkedAtMs) continue
       this.#unsent.delete(take)
       this.#takes.delete(take.id)
       take.resolve([])

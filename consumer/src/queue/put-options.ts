@@ -14,7 +14,7 @@ import {
 
 export type Priority = 'high' | 'normal' | 'low'
 
-/** The priorities by level. The level is also the job's partition, unless `jobPlacement` decides otherwise. */
+/** All priorities. A priority's index is also its jobs' partition, unless `jobPlacement` decides otherwise. */
 export const PRIORITIES: readonly Priority[] = ['normal', 'high', 'low']
 
 export interface JobBackoff {
@@ -28,12 +28,12 @@ export interface PutOptions {
   /** Jobs of a key are enqueued in the order of the calls, whatever their other options. */
   readonly key?: string
   /**
-   * The job's priority; default `normal`. Workers receive higher priorities first, but occasionally a job of the lowest
-   * priority so that those do not starve.
+   * The job's priority; default `normal`. Workers receive jobs of higher priority first. Occasionally they receive a
+   * job of the lowest priority instead, so that such jobs do not starve.
    */
   readonly priority?: Priority
   readonly headers?: JobHeaders
-  /** After this time the job goes to the dead letters instead of a worker, ms. */
+  /** Time to live, in ms. After this time the job goes to the dead letters instead of a worker. */
   readonly ttlMs?: number
   /** Replaces the queue's `queue.attempts` for this job; 1..1,000. Requires feature level 3. */
   readonly attempts?: number
@@ -45,7 +45,10 @@ export interface PutOptions {
   readonly at?: Date
   /** Enqueues the job repeatedly at this interval; 1,000 ms or more. */
   readonly everyMs?: number
-  /** Enqueues the job repeatedly: minute, hour, day of the month, month, day of the week, as in `0 8 * * 1-5`. */
+  /**
+   * Enqueues the job repeatedly on a cron schedule, such as `0 8 * * 1-5`. The fields are minute, hour, day of the
+   * month, month, and day of the week.
+   */
   readonly cron?: string
   /** The time zone of `cron`, as in `Europe/Berlin`; default UTC. */
   readonly timeZone?: string
@@ -67,18 +70,18 @@ export interface PutOptions {
 export interface ResolvedPutOptions {
   readonly key: string | null
   readonly priority: Priority | undefined
-  /** Includes the headers that carry options. */
+  /** The application's headers, plus the headers that encode `ttlMs`, `attempts` and `backoff`. */
   readonly headers: JobHeaders
   /** The name of an option that requires feature level 3; null if there is none. */
-  readonly gatedOption: string | null
+  readonly featureGatedOption: string | null
   /** Null for a job that is written directly to the topic. */
   readonly timing: JobTiming | null
   /** How long to wait while the queue is full; null = as long as a producer does. */
-  readonly fullTimeoutMs: number | null
+  readonly queueFullTimeoutMs: number | null
   readonly signal: AbortSignal | undefined
 }
 
-/** The options of a job that the queue's coordinator enqueues. */
+/** The options of a job with a delay, a schedule or an id. The queue's coordinator enqueues such jobs. */
 export interface JobTiming {
   readonly delayMs: number
   /** When to enqueue the job, in ms since 1970; 0 = after `delayMs`. */
@@ -138,7 +141,15 @@ export function resolvePutOptions(options: PutOptions, jobCount: number): Resolv
   if (jobCount > 1 && fullTimeoutMs !== null) throw invalidOption('timeoutMs', timeoutMs, 'given for one job')
   const gatedOption = attempts !== undefined ? 'option attempts' : backoff !== undefined ? 'option backoff' : null
   const signal = checkedSignal(options.signal)
-  return { key, priority, headers: allHeaders(options), gatedOption, timing, fullTimeoutMs, signal }
+  return {
+    key,
+    priority,
+    headers: allHeaders(options),
+    featureGatedOption: gatedOption,
+    timing,
+    queueFullTimeoutMs: fullTimeoutMs,
+    signal,
+  }
 }
 
 function allHeaders({ headers, ttlMs, attempts, backoff }: PutOptions): JobHeaders {

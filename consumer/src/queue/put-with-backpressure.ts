@@ -1,4 +1,4 @@
-/** Puts a job, retrying while the queue is full until the caller's timeout. */
+/** Enqueues a job. While the queue is full, the request is retried until the caller's timeout expires. */
 import type { Client, PlainAck } from '@stratalog/client'
 import type { StratalogError } from '@stratalog/proto'
 import { retrying } from '../retrying.ts'
@@ -25,7 +25,7 @@ export async function putWithBackpressure(
   return await retrying(timeoutMs, signal, putWhenReachable, ({ code }) => code === 'QUEUE_FULL')
 }
 
-/** Whether the error shows that the job reached no broker that could have stored it. */
+/** Whether the error proves that no broker has stored the job. */
 export function isUnsent({ code }: StratalogError): boolean {
   return code === 'BROKER_NOT_AVAILABLE' || code === 'LEADER_NOT_AVAILABLE' || code === 'OVERLOADED'
 }

@@ -1,4 +1,4 @@
-/** Inspects and removes the jobs of a queue. Creates nothing: a queue that does not exist is empty. */
+/** Inspects and removes the jobs of a queue. A queue that does not exist is treated as empty, and is not created. */
 import { checkedInteger, type Deserialize, delay, type NumberRange } from '@stratalog/client'
 import {
   checkOptions,
@@ -41,7 +41,7 @@ interface Page<Item> {
 const LIST_JOBS_OPTION_NAMES: OptionNames<ListJobsOptions> = { state: true, signal: true }
 /** The range of `peek`'s count; 0 selects the broker's default. */
 const PEEK_COUNT: NumberRange = { default: 10, min: 0, max: 1000 }
-const JOIN_POLL_MS = { first: 20, max: 1000 }
+const JOIN_POLL_INTERVAL_MS = { first: 20, max: 1000 }
 const EMPTY_STATS = { ready: 0, taken: 0, delayed: 0, scheduled: 0, oldestAt: null, waitingWorkers: 0 }
 
 export class QueueBacklog<T> {
@@ -87,6 +87,7 @@ export class QueueBacklog<T> {
     return response?.jobs.map((message) => this.#decoder.toPeekedJob(message)) ?? []
   }
 
+  /** Resolves when all jobs that are in the queue now are done or dead-lettered. */
   async join(options: QueueCallOptions): Promise<void> {
     const callerSignal = signalOf('join', options)
     this.#calls.checkOpen()
@@ -99,9 +100,9 @@ export class QueueBacklog<T> {
         index: number,
       ): boolean => (firstOpenOffset ?? 0) < Math.min(initialEndOffsets[index] ?? 0, endOffset ?? 0)
       for (
-        let pauseMs = JOIN_POLL_MS.first;
+        let pauseMs = JOIN_POLL_INTERVAL_MS.first;
         partitions.some(hasUnfinishedJobs);
-        pauseMs = Math.min(JOIN_POLL_MS.max, 2 * pauseMs)
+        pauseMs = Math.min(JOIN_POLL_INTERVAL_MS.max, 2 * pauseMs)
       ) {
         await delay(pauseMs, signal)
         partitions = (await this.describe(signal))?.partitions ?? []

@@ -22,7 +22,7 @@ export class QueueCalls {
     setMaxListeners(0, this.#abortController.signal)
   }
 
-  /** Aborts with CLIENT_CLOSED when the queue has stopped waiting for its calls. */
+  /** A signal that aborts with CLIENT_CLOSED when the closing queue cancels its remaining calls. */
   get ended(): AbortSignal {
     return this.#abortController.signal
   }
@@ -32,7 +32,7 @@ export class QueueCalls {
     if (!this.#isOpen) throw queueClosed()
   }
 
-  /** Runs an operation that `close` waits for. Errors: CLIENT_CLOSED. */
+  /** Runs an operation, and counts it as in flight so that {@link drain} waits for it. Errors: CLIENT_CLOSED. */
   async track<Result>(operation: () => Promise<Result>): Promise<Result> {
     this.checkOpen()
     this.#inFlightCount++
@@ -54,7 +54,7 @@ export class QueueCalls {
     try {
       return await work(combined.signal)
     } finally {
-      for (const stop of listenerRemovers) stop()
+      for (const removeListener of listenerRemovers) removeListener()
     }
   }
 
@@ -73,7 +73,7 @@ export class QueueCalls {
     return this.retry(signal, (combined) => this.client.call(method, request, { signal: combined }))
   }
 
-  /** As {@link call}. Creates nothing, and resolves with null if the queue does not exist. */
+  /** Like {@link call}, but resolves with null if the queue does not exist. It never creates the queue. */
   async callIfExists<RequestIn extends { readonly queue?: string | null }, RequestOut, ResponseIn, ResponseOut>(
     method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
     request: RequestIn,

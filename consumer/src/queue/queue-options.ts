@@ -5,7 +5,7 @@ import { type Binding, type ControlChange, controlChangeOf, type RateLimit } fro
 import { checkedBoolean, checkedName, checkedSignal, invalidValue } from './option-checks.ts'
 
 export interface QueueOptions<T> {
-  /** The group of workers; default: the queue's name. Each group receives all jobs that match its bindings. */
+  /** The group of workers; default: the queue's name. Each group receives all jobs that match its `bindings`. */
   readonly group?: string
   /** How long a job stays locked after its worker's last heartbeat, ms. Default 30,000; 1,000 to 12 h. */
   readonly lockMs?: number
@@ -13,16 +13,22 @@ export interface QueueOptions<T> {
   readonly serde?: Serde<T>
   /**
    * The number of partitions; default 1, which keeps all jobs in order. If the queue already exists, this option,
-   * `order` and `priorities` are applied where possible. Otherwise a warning reports the difference.
+   * `order` and `priorities` are applied to it where possible, and a warning reports any that cannot be applied.
    */
   readonly partitionCount?: number
-  /** With `key`, a job waits until the earlier jobs of its key are finished. Default `put`. */
+  /**
+   * With `put` (the default), jobs are delivered in the order in which they were put. With `key`, a job also waits
+   * until the earlier jobs with the same key are finished.
+   */
   readonly order?: 'put' | 'key'
-  /** Whether jobs may have priorities. By default, they may if the job that creates the queue has a priority. */
+  /** Whether jobs may have priorities. Default: true if the queue is created by putting a job that has a priority. */
   readonly priorities?: boolean
-  /** The group's rate limit, set when this object first takes jobs; null removes it. Default: unchanged. */
+  /** The group's rate limit, set when this `Queue` first takes jobs; null removes it. Default: unchanged. */
   readonly rateLimit?: RateLimit | null
-  /** The group's bindings, set when this object first takes jobs; an empty list removes them. Default: unchanged. */
+  /**
+   * The group's bindings: filters that select the jobs that it receives. They are set when this `Queue` first takes
+   * jobs; an empty list removes them. Default: unchanged.
+   */
   readonly bindings?: readonly Binding[]
   /** How long `close` waits unless the call specifies it; 0..3,600,000 ms. Default: the client's `closeTimeoutMs`. */
   readonly closeTimeoutMs?: number
@@ -48,6 +54,7 @@ export interface ResolvedQueueOptions<T> {
   readonly lockMs: number
   readonly serde: Serde<T>
   readonly layout: QueueLayout
+  /** The requested changes to the group's rate limit and bindings. */
   readonly controls: ControlChange
   readonly closeTimeoutMs: number | undefined
 }

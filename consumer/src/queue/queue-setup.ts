@@ -15,7 +15,7 @@ export interface SetupRequest {
   readonly signal: AbortSignal | undefined
   /** How long to retry; default: the client's `requestTimeoutMs`. */
   readonly retryTimeoutMs?: number
-  /** `required` requests priorities for an existing queue too; `preferred` only for a new one. */
+  /** `required` enables job priorities even if the queue already exists; `preferred` only if it is being created. */
   readonly priorities?: 'required' | 'preferred' | undefined
   /** Whether to query the broker even if the queue is known to exist. */
   readonly forceRefresh?: boolean
@@ -24,14 +24,14 @@ export interface SetupRequest {
 interface Waiter {
   readonly request: SetupRequest
   readonly deadlineMs: number
-  readonly settle: (error: StratalogError | null) => void
+  readonly complete: (error: StratalogError | null) => void
 }
 
 /** The feature level that the newer queue features, such as pausing and job progress, require. */
 const REQUIRED_FEATURE_LEVEL = 3
 /** A queue that is in use notices new partitions and settings after about this time. */
 const REFRESH_INTERVAL_MS = 1000
-/** Once a refresh is overdue by this long, a put with a high or low priority first queries the queue's settings. */
+/** If a refresh is overdue by this long, enqueuing a high- or low-priority job first queries the queue's settings. */
 const REFRESH_OVERDUE_MS_MAX = 4000
 const READY = Promise.resolve()
 
@@ -41,7 +41,7 @@ export class QueueSetup {
   readonly #layout: QueueLayout
   readonly #waiters = new Set<Waiter>()
   #isRunning = false
-  /** The topic for which the setup was done. */
+  /** The topic's metadata as of the last successful setup. */
   #topic: TopicMetadata | null = null
   #featureLevel = 0
   #nextRefreshMs = 0
@@ -65,7 +65,7 @@ export class QueueSetup {
     return this.#cachedTopic()?.configs['queue.priorities'] === 'yes'
   }
 
-  get isByKey(): boolean {
+  get isOrderedByKey(): boolean {
     return this.#cachedTopic()?.configs['queue.order'] === 'key'
   }
 
@@ -83,14 +83,14 @@ export class QueueSetup {
       return READY
     }
     return new Promise((resolve, reject) => {
-      const settle = (error: StratalogError | null): void => {
+      const complete = (error: StratalogError | null): void => {
         this.#waiters.delete(waiter)
         stopListening()
         if (error === null) resolve()
         else reject(error)
       }
-      const waiter = { request, deadlineMs: performance.now() + retryTimeoutMs, settle }
-      const stopListening = onAbort(signal, settle)
+      const waiter = { request, deadlineMs: performance.now() + retryTimeoutMs, complete }
+      const stopListening = onAbort(signal, complete)
       this.#waiters.add(waiter)
       if (!this.#isRunning) void this.#run()
     })
@@ -114,7 +114,7 @@ export class QueueSetup {
     this.assertFeature(feature)
   }
 
-  /** Errors: INVALID_REQUEST. */
+  /** Throws INVALID_REQUEST if the last known feature level is too low for `feature`. */
   assertFeature(feature: string): void {
     if (this.hasRequiredFeatureLevel) return
     const actual = this.#featureLevel === 0 ? 'has brokers of an earlier release' : `is at level ${this.#featureLevel}`
@@ -165,17 +165,17 @@ export class QueueSetup {
     for (let failureCount = 0; this.#waiters.size > 0; ) {
       try {
         if (failureCount > 0) await delay(backoffDelayMs(failureCount, RETRY_BACKOFF, Math.random), this.#calls.ended)
-        const served = await this.#attempt(this.#calls.ended)
+        const includedWaiters = await this.#attempt(this.#calls.ended)
         failureCount = 0
         for (const waiter of this.#waiters) {
-          if (!served.has(waiter) && !this.#isSatisfied(waiter.request)) break
-          waiter.settle(null)
+          if (!includedWaiters.has(waiter) && !this.#isSatisfied(waiter.request)) break
+          waiter.complete(null)
         }
       } catch (thrown) {
         failureCount++
         const error = asStratalogError(thrown)
         const nowMs = performance.now()
-        for (const waiter of this.#waiters) if (!error.retriable || nowMs >= waiter.deadlineMs) waiter.settle(error)
+        for (const waiter of this.#waiters) if (!error.retriable || nowMs >= waiter.deadlineMs) waiter.complete(error)
       }
     }
     this.#isRunning = false
@@ -189,12 +189,12 @@ export class QueueSetup {
     const { client } = this.#calls
     const queue = this.#name
     const isNew = (await this.lookUp(signal)) === null
-    const served = new Set(this.#waiters)
-    if (served.size === 0) return served
-    const { partitionCount = 0, order, priorities: declared } = this.#layout
+    const includedWaiters = new Set(this.#waiters)
+    if (includedWaiters.size === 0) return includedWaiters
+    const { partitionCount = 0, order, priorities: declaresPriorities } = this.#layout
     const wantsPriorities = ({ request }: Waiter): boolean =>
       request.priorities === 'required' || (isNew && request.priorities === 'preferred')
-    const priorities = declared || [...served].some(wantsPriorities)
+    const priorities = declaresPriorities || [...includedWaiters].some(wantsPriorities)
     const request = { queue, partitionCount, byKey: order === 'key', priorities }
     const response = await client.call(QueuesService.createQueue, request, { signal })
     const topic = await this.lookUp(signal)
@@ -207,6 +207,6 @@ export class QueueSetup {
     client.followBrokers(queue)
     for (const notice of layoutWarnings(this.#layout, response, topic))
       client.notices.reportOnce(notice.message, notice)
-    return served
+    return includedWaiters
   }
 }

@@ -1,7 +1,7 @@
 /** The workers of one Queue object. Each call of `run` has its own stream, and all calls of `take` share one stream. */
 import { isStratalogError, MetadataService } from '@stratalog/proto'
 import { GroupControls } from './group-controls.ts'
-import { Job, type JobOrigin } from './job.ts'
+import { Job, type JobStreamContext } from './job.ts'
 import { JobRunner } from './job-runner.ts'
 import { type QueueCalls, queueClosed } from './queue-calls.ts'
 import { type ResolvedQueueOptions, resolveTakeOptions, type TakeOptions } from './queue-options.ts'
@@ -16,8 +16,8 @@ export class QueueWorkers<T> {
   readonly #queue: string
   readonly #options: ResolvedQueueOptions<T>
   readonly #runners = new Set<JobRunner<T>>()
-  /** The stream that all calls of `take` share, with the context of its jobs; null while none is open. */
-  #takeOrigin: JobOrigin<T> | null = null
+  /** The stream that all calls of `take` share, with the settings that its jobs need; null while none is open. */
+  #takeStreamContext: JobStreamContext<T> | null = null
   #isStopped = false
 
   constructor(calls: QueueCalls, setup: QueueSetup, queue: string, options: ResolvedQueueOptions<T>) {
@@ -43,14 +43,14 @@ export class QueueWorkers<T> {
     if (this.#isStopped) throw queueClosed()
     await this.#setup.ensure({ signal, retryTimeoutMs: Math.max(waitMs, this.#calls.client.options.requestTimeoutMs) })
     if (this.#isStopped) throw queueClosed()
-    this.#takeOrigin ??= this.#openStream(false, {
+    this.#takeStreamContext ??= this.#openStream(false, {
       exclusive: false,
       onJobs: () => undefined,
       onEnded: () => {
-        this.#takeOrigin = null
+        this.#takeStreamContext = null
       },
     })
-    const origin = this.#takeOrigin
+    const origin = this.#takeStreamContext
     return (await origin.stream.take({ count, untilMs, signal })).map((message) => new Job(origin, message))
   }
 
@@ -64,7 +64,7 @@ export class QueueWorkers<T> {
       queue: this.#queue,
       group: this.#options.group,
       scope: this,
-      probe: (signal) => this.probe(signal),
+      probe: (signal) => this.probeCluster(signal),
       closeTimeoutMs: this.#options.closeTimeoutMs ?? client.options.closeTimeoutMs,
       createQueue: (signal) =>
         this.#setup.ensure({ signal, retryTimeoutMs: Number.POSITIVE_INFINITY, forceRefresh: true }),
@@ -81,7 +81,7 @@ export class QueueWorkers<T> {
   /** Takes no more jobs. Resolves when all handlers have finished and their results are stored. */
   async stop(): Promise<void> {
     this.#isStopped = true
-    this.#takeOrigin?.stream.stop()
+    this.#takeStreamContext?.stream.stop()
     await Promise.all(Array.from(this.#runners, (runner) => runner.stop()))
   }
 
@@ -90,16 +90,16 @@ export class QueueWorkers<T> {
    * {@link stop}.
    */
   async drained(): Promise<void> {
-    await this.#takeOrigin?.stream.drained()
+    await this.#takeStreamContext?.stream.drained()
   }
 
   /**
    * Resolves if the cluster responds. The group's coordinator is queried only if this object has workers, because a
-   * user that only puts jobs may lack permission on the group.
+   * principal that only puts jobs may lack permission on the group.
    */
-  probe(signal: AbortSignal): Promise<unknown> {
+  probeCluster(signal: AbortSignal): Promise<unknown> {
     const { client } = this.#calls
-    if (this.isRunning || this.#takeOrigin !== null)
+    if (this.isRunning || this.#takeStreamContext !== null)
       return client.groups.findCoordinator(this.#options.group, { signal })
     return client.call(MetadataService.describeTopics, { topics: [this.#queue] }, { signal })
   }
@@ -107,13 +107,13 @@ export class QueueWorkers<T> {
   /** Ends all workers immediately. The jobs that they still hold are redelivered. */
   abort(): void {
     for (const runner of this.#runners) runner.abort()
-    this.#takeOrigin?.stream.close()
+    this.#takeStreamContext?.stream.close()
   }
 
   #openStream(
     isTransactional: boolean,
     options: Pick<WorkStreamOptions, 'exclusive' | 'onJobs' | 'onEnded'>,
-  ): JobOrigin<T> {
+  ): JobStreamContext<T> {
     const { group, lockMs, serde } = this.#options
     const queue = this.#queue
     const prepare = (signal: AbortSignal): Promise<string | null> => this.#prepare(signal)
@@ -126,7 +126,10 @@ export class QueueWorkers<T> {
     }
   }
 
-  /** Like QueueSetup.requireFeature, but also emits a warning, because progress reports are often not awaited. */
+  /**
+   * Rejects if the cluster's feature level is too low for `feature`. Also emits a warning, because applications often
+   * do not await the calls that need this check, such as a job's progress reports.
+   */
   async #requireFeature(feature: string): Promise<void> {
     try {
       await this.#setup.requireFeature(feature, undefined)
@@ -162,7 +165,7 @@ export class QueueWorkers<T> {
     notices.settle(`queue ${queue}`, 'the queue exists again', { queue })
     const topicId = topic.topicId.toString('hex')
     await this.#setup.ensure({ signal })
-    await this.controls.applyDeclared(topicId, signal)
+    await this.controls.applyInitialControls(topicId, signal)
     return topicId
   }
 }

@@ -1,5 +1,5 @@
 /**
- * A work queue: jobs are put, and each is processed by one of the workers that share the queue.
+ * A work queue: clients enqueue jobs with `put`, and each job is processed by one of the workers that share the queue.
  *
  * A queue consists of a topic and a group. The topic stores the jobs, which are as durable as any records. The group's
  * coordinator delivers them. The first put or take creates the queue, along with a second topic for dead letters.
@@ -92,8 +92,8 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
 
   /**
    * Puts a job. Resolves with its id when a majority of the replicas has it on disk.
-   * Errors: QUEUE_FULL, after which the job is not enqueued; any error of Producer.send, such as DELIVERY_TIMED_OUT,
-   * after which the job may have been enqueued.
+   * Errors: QUEUE_FULL, which means that the job was not enqueued; any error of Producer.send, such as
+   * DELIVERY_TIMED_OUT, in which case the job may have been enqueued.
    */
   async put(value: T, options?: PutOptions): Promise<string> {
     try {
@@ -183,12 +183,12 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
     return this.#backlog.jobs(options)
   }
 
-  /** The schedules (`everyMs`, `cron`), by id. */
+  /** Lists the schedules (recurring jobs, put with `everyMs` or `cron`), ordered by id. */
   schedules(options: QueueCallOptions = {}): AsyncGenerator<ScheduledJob<T>> {
     return this.#backlog.scheduled('schedules', options)
   }
 
-  /** The delayed jobs (`delayMs`, `at`) that are not due, by id. */
+  /** Lists the delayed jobs (put with `delayMs` or `at`) that are not due yet, ordered by id. */
   delayedJobs(options: QueueCallOptions = {}): AsyncGenerator<ScheduledJob<T>> {
     return this.#backlog.scheduled('delayedJobs', options)
   }
@@ -212,7 +212,7 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
     return this.#calls.track(() => this.#backlog.removeJob(id, options))
   }
 
-  /** Resolves when all jobs that are in the queue now are done or dead. Errors: CANCELLED, CLIENT_CLOSED. */
+  /** Resolves when all jobs that are in the queue now are done or dead-lettered. Errors: CANCELLED, CLIENT_CLOSED. */
   join(options: QueueCallOptions = {}): Promise<void> {
     return this.#backlog.join(options)
   }
@@ -227,26 +227,27 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
    * do `resume`, `setRateLimit` and `setBindings`.
    */
   pause(options: QueueCallOptions = {}): Promise<QueueControls> {
-    return this.#alter('pause', { paused: true }, options)
+    return this.#changeControls('pause', { paused: true }, options)
   }
 
   resume(options: QueueCallOptions = {}): Promise<QueueControls> {
-    return this.#alter('resume', { paused: false }, options)
+    return this.#changeControls('resume', { paused: false }, options)
   }
 
   /** Limits the deliveries to all workers of the group together; null removes the limit. */
   async setRateLimit(limit: RateLimit | null, options: QueueCallOptions = {}): Promise<QueueControls> {
-    return await this.#alter('setRateLimit', rateLimitChange(limit), options)
+    return await this.#changeControls('setRateLimit', rateLimitChange(limit), options)
   }
 
   /**
-   * Sets the group's bindings. The group receives only jobs that match at least one; an empty list matches all jobs.
+   * Sets the group's bindings (job filters). The group receives only jobs that match at least one binding; an empty
+   * list matches all jobs.
    */
   async setBindings(bindings: readonly Binding[], options: QueueCallOptions = {}): Promise<QueueControls> {
-    return await this.#alter('setBindings', bindingsChange(bindings), options)
+    return await this.#changeControls('setBindings', bindingsChange(bindings), options)
   }
 
-  /** Whether the group is paused, its rate limit and its bindings. */
+  /** Returns the group's controls: whether it is paused, its rate limit and its bindings. */
   controls(options: QueueCallOptions = {}): Promise<QueueControls> {
     return this.#calls.track(async () =>
       controlsOf((await this.#backlog.describe(signalOf('controls', options)))?.controls),
@@ -274,13 +275,13 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
     return this.close()
   }
 
-  #alter(method: string, change: ControlChange, options: QueueCallOptions): Promise<QueueControls> {
+  #changeControls(method: string, change: ControlChange, options: QueueCallOptions): Promise<QueueControls> {
     return this.#calls.track(() => this.#workers.controls.change(method, change, signalOf(method, options)))
   }
 
   async #close(timeoutMs: number | undefined): Promise<void> {
-    this.#closeDeadline = new CloseDeadline(timeoutMs, (signal) => this.#workers.probe(signal))
-    await this.#closeDeadline.limit(this.#drain())
+    this.#closeDeadline = new CloseDeadline(timeoutMs, (signal) => this.#workers.probeCluster(signal))
+    await this.#closeDeadline.waitFor(this.#drain())
     this.#workers.abort()
     this.#calls.end()
     await this.#writer.close()

@@ -1,5 +1,5 @@
 /**
- * Request and response over a queue. The broker that the caller is connected to relays the response; see
+ * Request-reply over a queue. The broker that the caller is connected to relays the worker's response; see the RPC
  * Queues.RequestJob.
  */
 import { type Client, checkedInteger, jsonSerde, type NumberRange } from '@stratalog/client'
@@ -33,10 +33,10 @@ const REQUEST_OPTION_NAMES: OptionNames<RequestOptions> = {
   signal: true,
   timeoutMs: true,
 }
-const TIMEOUT_MS: NumberRange = { default: 30_000, min: 1, max: 3_600_000 }
+const TIMEOUT_RANGE_MS: NumberRange = { default: 30_000, min: 1, max: 3_600_000 }
 /** Added to the call's timeout, so that the broker reports the timeout first. */
 const TIMEOUT_GRACE_MS = 2000
-/** How long a worker retries its response while brokers fail. */
+/** How long a worker keeps retrying to send its response. */
 const RESPONSE_RETRY_MS = 10_000
 /** The largest response that the Queues.AnswerJob RPC accepts. */
 const RESPONSE_BYTES_MAX = 1024 * 1024
@@ -49,7 +49,7 @@ export function resolveRequestOptions(options: RequestOptions): {
 } {
   checkOptions('request', options, REQUEST_OPTION_NAMES)
   const { timeoutMs, ...put } = options
-  return { put: resolvePutOptions(put, 1), timeoutMs: checkedInteger('timeoutMs', timeoutMs, TIMEOUT_MS) }
+  return { put: resolvePutOptions(put, 1), timeoutMs: checkedInteger('timeoutMs', timeoutMs, TIMEOUT_RANGE_MS) }
 }
 
 /**
@@ -84,7 +84,7 @@ export async function respondTo(client: Client, queue: string, job: Job<unknown>
   const replyTo = headerText(job.headers, 'reply-to')
   const correlationId = headerText(job.headers, 'correlation-id')
   if (!replyTo || !correlationId) return
-  const response = { queue, replyTo, correlationId, ...contentOf(result, queue) }
+  const response = { queue, replyTo, correlationId, ...encodeResult(result, queue) }
   try {
     // Retrying is safe, because only the first response that arrives counts.
     await retrying(RESPONSE_RETRY_MS, undefined, () => client.call(QueuesService.answerJob, response))
@@ -93,7 +93,7 @@ export async function respondTo(client: Client, queue: string, job: Job<unknown>
   }
 }
 
-function contentOf(result: unknown, queue: string): { readonly value?: Uint8Array; readonly failure?: string } {
+function encodeResult(result: unknown, queue: string): { readonly value?: Uint8Array; readonly failure?: string } {
   if (result === undefined) return {}
   try {
     const value = bytesOf(RESPONSE_SERDE.serialize(result, queue)) ?? Buffer.from('null')

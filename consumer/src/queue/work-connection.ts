@@ -1,4 +1,7 @@
-/** Keeps a Work stream open to a group's coordinator, across restarts, failovers and re-creation of the queue. */
+/**
+ * Keeps a queue worker's gRPC stream (`Work`) to its group's coordinator open, across restarts, failovers and
+ * re-creation of the queue.
+ */
 import {
   type BrokerAddress,
   type BrokerStream,
@@ -24,9 +27,9 @@ export interface WorkConnectionOptions {
   readonly onOpen: (topicId: string) => void
   readonly onResponse: (response: stratalog.v1.WorkResponse) => void
   /** Called when an open stream has ended. */
-  readonly onLost: () => void
+  readonly onStreamLost: () => void
   /** Called if the queue did not exist at `checkedMs`, a `performance.now()` value. */
-  readonly onMissing: (checkedMs: number) => void
+  readonly onQueueMissing: (checkedMs: number) => void
   /** Called after a failed attempt, before the retry. All attempts since `sinceMs` have failed. */
   readonly onOutage: (error: StratalogError, sinceMs: number) => void
   /** Called on a permanent failure, after which no further attempt is made. */
@@ -39,7 +42,7 @@ export class WorkConnection {
   readonly #options: WorkConnectionOptions
   readonly #closing = new AbortController()
   #stream: BrokerStream<WorkRequest, stratalog.v1.WorkResponse> | null = null
-  #timer: NodeJS.Timeout | undefined
+  #coordinatorCheckTimer: NodeJS.Timeout | undefined
   #isConnecting = false
   #failureCount = 0
   #outageSinceMs: number | null = null
@@ -75,13 +78,13 @@ export class WorkConnection {
 
   close(): void {
     this.#closing.abort()
-    clearInterval(this.#timer)
+    clearInterval(this.#coordinatorCheckTimer)
     this.#stream?.close()
     this.#stream = null
   }
 
   async #connect(): Promise<void> {
-    const { client, group, prepare, onOpen, onMissing } = this.#options
+    const { client, group, prepare, onOpen, onQueueMissing } = this.#options
     const { signal } = this.#closing
     await delay(leaderBackoffDelayMs(this.#failureCount, Math.random), signal)
     const broker = await client.groups.findCoordinator(group, { signal })
@@ -91,7 +94,7 @@ export class WorkConnection {
     if (topicId === null) {
       this.#failureCount++
       this.#outageSinceMs = null
-      onMissing(checkedMs)
+      onQueueMissing(checkedMs)
       return
     }
     this.#stream = client.openStream(QueuesService.work, broker, 'fetch', {
@@ -101,7 +104,10 @@ export class WorkConnection {
       },
       onEnd: (error) => this.#onEnd(error ?? new StratalogError('NETWORK_EXCEPTION', 'the broker ended the stream')),
     })
-    this.#timer = setInterval(() => void this.#checkCoordinator(broker), COORDINATOR_CHECK_INTERVAL_MS).unref()
+    this.#coordinatorCheckTimer = setInterval(
+      () => void this.#checkCoordinator(broker),
+      COORDINATOR_CHECK_INTERVAL_MS,
+    ).unref()
     onOpen(topicId)
   }
 
@@ -112,11 +118,12 @@ export class WorkConnection {
 
   #onEnd(error: StratalogError): void {
     this.#stream = null
-    clearInterval(this.#timer)
+    clearInterval(this.#coordinatorCheckTimer)
     if (this.#closing.signal.aborted) return
-    this.#options.onLost()
-    // Pass the time 0 so that no waiting `take` expires yet, because the queue may already have been re-created.
-    if (isQueueMissing(error)) this.#options.onMissing(0)
+    this.#options.onStreamLost()
+    // Report the queue as missing at time 0, so that no waiting `take` call expires yet. The queue may already have
+    // been re-created.
+    if (isQueueMissing(error)) this.#options.onQueueMissing(0)
     this.#onError(error)
   }
 

@@ -1,4 +1,4 @@
-/** Options of `run`. */
+/** The options of `queue.run`, which processes jobs with a handler, and their validation. */
 import { checkedInteger, type NumberRange } from '@stratalog/client'
 import type { Bytes } from '@stratalog/producer'
 import { checkOptions, type OptionNames } from '@stratalog/proto'
@@ -17,15 +17,15 @@ export type FailureHook<T> = (error: unknown, job: Job<T>) => HookResult | Promi
 export interface WorkOptions<T> {
   /**
    * Processes a job. When the handler returns or resolves, the job is acknowledged, unless the handler has already
-   * ended it. The return value is the response to `request`.
+   * ended the job itself. If the job was sent with `queue.request`, the return value is the response.
    * @param context `signal` aborts when the job's lock is lost, `timeoutMs` is exceeded, or `close` stops waiting.
    */
   readonly handler: (job: Job<T>, context: { readonly signal: AbortSignal }) => unknown
   /** See {@link TransactionalWorkOptions}. */
   readonly transactions?: undefined
-  /** Jobs that are processed concurrently; default 1. */
+  /** The number of jobs that are processed concurrently; default 1. */
   readonly concurrency?: number
-  /** Only one of the group's exclusive workers receives jobs; the others are on standby. */
+  /** Whether the worker is exclusive. Only one exclusive worker of a group receives jobs; the others are on standby. */
   readonly exclusive?: boolean
   /**
    * The handler's time limit; 1 ms to 24 days, default none. A slower handler fails its attempt with HANDLER_TIMED_OUT.
@@ -42,7 +42,7 @@ export interface WorkOptions<T> {
   readonly signal?: AbortSignal
 }
 
-/** Options of a run whose handler writes with `tx`. */
+/** Options of `run` for a handler that produces records in a transaction (`tx`). */
 export interface TransactionalWorkOptions<T, OutKey = Bytes, OutValue = Bytes>
   extends Omit<WorkOptions<T>, 'handler' | 'transactions'> {
   /**
@@ -53,7 +53,7 @@ export interface TransactionalWorkOptions<T, OutKey = Bytes, OutValue = Bytes>
     job: Job<T>,
     context: { readonly signal: AbortSignal; readonly tx: RecordTransaction<OutKey, OutValue> },
   ) => unknown
-  /** The producer that writes what handlers send. */
+  /** The producer that runs the handlers' transactions. */
   readonly transactions: TransactionSource<OutKey, OutValue>
 }
 

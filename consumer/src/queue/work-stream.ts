@@ -6,6 +6,7 @@
  *                              ▲                                        │
  *                              └───── all that is unconfirmed ◄── lost ─┘
  * ```
+ * `want` asks the broker to push jobs as they become available. A *take* is a single request for jobs with a timeout.
  * When a stream ends, the broker redelivers its jobs, so the worker treats their locks as lost.
  */
 import { StratalogError, type stratalog } from '@stratalog/proto'
@@ -29,7 +30,7 @@ export interface WorkStreamOptions extends Pick<WorkConnectionOptions, 'client' 
 
 /** The estimated size of a request, and of each result or take in it. */
 const ITEM_BYTES = 100
-/** Maximum requests with results in flight: one that the broker is storing, and the next. */
+/** The limit of in-flight requests that carry job results: one that the broker is storing, and the next. */
 const REQUESTS_IN_FLIGHT_MAX = 2
 const ZERO_COUNTS = { now: 0, ahead: 0 }
 
@@ -61,16 +62,16 @@ export class WorkStream {
       isNeeded: () => this.#wanted.now + this.#takes.size + this.#results.size > 0,
       onOpen: (topicId) => this.#onOpen(topicId),
       onResponse: (response) => this.#onResponse(response),
-      onLost: () => this.#onLost('the connection to the coordinator was lost: the job is redelivered'),
-      onMissing: (checkedMs) => {
+      onStreamLost: () => this.#onLost('the connection to the coordinator was lost: the job is redelivered'),
+      onQueueMissing: (checkedMs) => {
         this.#setTopic(null)
-        this.#takes.expire(checkedMs)
+        this.#takes.resolveExpired(checkedMs)
       },
       onOutage: (error, sinceMs) => {
         const startedBeforeMs = performance.now() - client.options.requestTimeoutMs
         if (sinceMs <= startedBeforeMs) this.#takes.failExpired(startedBeforeMs, error)
       },
-      onFailed: (error) => this.#end(error),
+      onFailed: (error) => this.#closeWithError(error),
     })
   }
 
@@ -116,7 +117,7 @@ export class WorkStream {
   }
 
   /**
-   * Takes jobs; resolves with none if none arrives in time.
+   * Requests jobs once. Resolves with an empty list if no job arrives in time.
    * Errors: CANCELLED, CLIENT_CLOSED; permanent errors; the connection error after a long outage.
    */
   take(request: TakeRequest): Promise<readonly JobMessage[]> {
@@ -130,7 +131,10 @@ export class WorkStream {
     return this.#results.add({ ...outcome, delivery })
   }
 
-  /** Hands an unstarted job back to the broker, without using an attempt. Never rejects; at worst the lock expires. */
+  /**
+   * Returns an unstarted job to the broker. The delivery does not count as an attempt. Never rejects, because at worst
+   * the job's lock expires.
+   */
   giveBack({ delivery }: JobMessage): Promise<void> {
     return this.settle(delivery ?? {}, { giveBack: true }).catch(() => undefined)
   }
@@ -151,7 +155,7 @@ export class WorkStream {
 
   /** Closes the stream. The broker redelivers the jobs that this worker still holds. */
   close(): void {
-    if (this.#failure === null) this.#end(queueClosed())
+    if (this.#failure === null) this.#closeWithError(queueClosed())
   }
 
   #flushSoon(): void {
@@ -190,8 +194,8 @@ export class WorkStream {
   }
 
   /**
-   * Rejects the pending results when the topic changes, because their offsets would refer to other jobs in the
-   * re-created topic.
+   * Sets the topic id. If it changes, rejects the pending results, because their offsets would refer to other jobs in
+   * the re-created topic.
    */
   #setTopic(topicId: string | null): void {
     if (topicId === this.#topicId) return
@@ -226,7 +230,7 @@ export class WorkStream {
     this.#changed.notify()
   }
 
-  #end(error: StratalogError): void {
+  #closeWithError(error: StratalogError): void {
     this.#failure = error
     this.#connection.close()
     this.#results.rejectAll(error)

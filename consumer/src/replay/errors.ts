@@ -1,4 +1,8 @@
-/** The errors of a replay. Each names the partition and, where known, the range, file and position. */
+/**
+ * The errors of a replay. Each names the partition and, where known, the range, file and position.
+ *
+ * A replay first makes a *plan* of the offsets to read, divided into *splits*: offset ranges of one partition each.
+ */
 import { type ErrorName, StratalogError, type StratalogErrorOptions, type TopicPartition } from '@stratalog/proto'
 import type { OffsetRange } from './gap.ts'
 import type { ReplaySplit } from './manifest.ts'
@@ -24,7 +28,7 @@ export function partitionError(
 export function rangeDeleted(split: ReplaySplit, fromOffset: number, logStartOffset: number): StratalogError {
   const { topic, partition, startOffset, endOffset } = split
   const deletedEnd = Math.min(logStartOffset, endOffset)
-  const remainderText = deletedEnd < endOffset ? `${deletedEnd} to ${endOffset} are left` : 'nothing of it is left'
+  const remainderText = deletedEnd < endOffset ? `${deletedEnd} to ${endOffset} are left` : 'no records of it remain'
   const message =
     `offsets ${fromOffset} to ${deletedEnd} of ${topic}-${partition} were deleted since the replay was planned ` +
     `(the log begins at ${logStartOffset}); of the split ${startOffset} to ${endOffset}, ${remainderText}`
@@ -39,13 +43,13 @@ export function rangeDeleted(split: ReplaySplit, fromOffset: number, logStartOff
   })
 }
 
-/** UNKNOWN_TOPIC_ID: the topic was deleted and created again since the plan. */
+/** UNKNOWN_TOPIC_ID: the topic was deleted and created again after the replay was planned. */
 export function topicRecreated(
   planned: TopicPartition & { readonly topicId: string },
   foundId: string,
 ): StratalogError {
   const { topic, topicId } = planned
-  const message = `topic ${topic} was deleted and created again: it has id ${foundId}, the plan is of id ${topicId}`
+  const message = `topic ${topic} was deleted and created again: it has id ${foundId}, but the plan is for id ${topicId}`
   return partitionError('UNKNOWN_TOPIC_ID', planned, message, {
     hint: 'Offsets of the old topic mean nothing in the new one: plan again.',
     metadata: { plannedTopicId: topicId, foundTopicId: foundId },
@@ -98,7 +102,7 @@ export function filesMissing(
   })
 }
 
-/** OFFSET_OUT_OF_RANGE: the source ends before the end of the plan. */
+/** OFFSET_OUT_OF_RANGE: the log that is being read ends before the planned end offset. */
 export function sourceEndsEarly(
   topicPartition: TopicPartition,
   wantedEnd: number,

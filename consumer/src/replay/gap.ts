@@ -1,4 +1,7 @@
-/** Gaps: ranges of offsets in a split for which the reader receives no record, each with its cause. */
+/**
+ * Describes and collects gaps: offset ranges for which a replay finds no record, each with its cause. Gaps are reported
+ * per split, which is the offset range of one partition that a replay reads as a unit.
+ */
 import type { ReplaySplit } from './manifest.ts'
 
 /** `[startOffset, endOffset)`. */
@@ -9,9 +12,9 @@ export interface OffsetRange {
 
 /**
  * The reason why offsets have no record:
- * - `control`: the log's own entries, such as a new leader or a change of voters, and records of aborted transactions;
+ * - `control`: the log's internal entries, such as for a leader or voter change, and records of aborted transactions;
  * - `compacted`: removed by compaction, because a later record has the same key;
- * - `deleted`: removed by retention or an administrator since the plan was created;
+ * - `deleted`: removed by retention or an administrator since the replay was planned;
  * - `corrupt`: corrupt batches that `skipCorrupt` skipped.
  */
 export type GapCause = 'control' | 'compacted' | 'deleted' | 'corrupt'
@@ -59,7 +62,7 @@ export class GapCollector {
     this.#pending = { topic, partition, splitId: id, startOffset, endOffset, missingCount, cause, detail }
   }
 
-  /** Reports the last gap. */
+  /** Reports the gap that is still pending, if any. */
   flush(): void {
     const gap = this.#pending
     this.#pending = null

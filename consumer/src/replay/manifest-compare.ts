@@ -1,4 +1,7 @@
-/** Compares two plans to find out whether they read different records. */
+/**
+ * Compares two replay plans (manifests) to find out whether they read different records. A plan lists an offset range
+ * per partition, and divides these ranges into *splits* that can be read independently.
+ */
 import type { ReplayManifest, ReplayPartition, ReplayTopic } from './manifest.ts'
 
 export type ManifestDifference =

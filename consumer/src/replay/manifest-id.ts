@@ -1,8 +1,8 @@
-/** Identifies a plan by its content. */
+/** Derives the id of a replay manifest (the plan of which offsets a replay reads) from the manifest's content. */
 import { createHash } from 'node:crypto'
 import type { ReplayManifest } from './manifest.ts'
 
-/** Hashes the plan's ranges and splits to 32 hexadecimal digits; see `ReplayManifest.id`. */
+/** Hashes the manifest's offset ranges and splits (units of work) to 32 hexadecimal digits; see `ReplayManifest.id`. */
 export function manifestId({ topics, splits }: Pick<ReplayManifest, 'topics' | 'splits'>): string {
   const ranges = topics.map(({ topic, topicId, partitions }) => [
     topic,

@@ -1,4 +1,4 @@
-/** Checks a manifest that was saved as JSON. */
+/** Validates a manifest (the plan of a replay) that was saved as JSON. */
 
 import { StratalogError } from '@stratalog/proto'
 import {
@@ -49,7 +49,7 @@ function checkTopic(
   ranges: Map<string, { readonly range: ReplayPartition; readonly topicId: string }>,
 ): void {
   const { topic, topicId, partitions } = fieldsOf(value, field)
-  checkNames(topic, topicId, field)
+  checkTopicNameAndId(topic, topicId, field)
   for (const [index, entry] of listOf(partitions, `${field}.partitions`).entries()) {
     const name = `${field}.partitions[${index}]`
     const range = fieldsOf(entry, name)
@@ -70,12 +70,12 @@ function checkTopic(
   }
 }
 
-/** The splits of each partition must cover its range from start to end. */
+/** Checks that each partition's splits (sub-ranges for parallel readers) cover its whole range. */
 function checkSplits(
   splits: readonly unknown[],
   ranges: ReadonlyMap<string, { readonly range: ReplayPartition; readonly topicId: string }>,
 ): void {
-  const ends = new Map<string, number>()
+  const coveredEnds = new Map<string, number>()
   for (const [index, value] of splits.entries()) {
     const field = `splits[${index}]`
     const split = checkedSplit(value, field)
@@ -83,14 +83,14 @@ function checkSplits(
     const found = ranges.get(key)
     if (found === undefined) throw invalidManifest(field, split.id, 'of a partition in topics')
     if (split.topicId !== found.topicId) throw invalidManifest(`${field}.topicId`, split.topicId, found.topicId)
-    const expected = ends.get(key) ?? found.range.startOffset
+    const expected = coveredEnds.get(key) ?? found.range.startOffset
     if (split.startOffset !== expected) {
       throw invalidManifest(`${field}.startOffset`, split.startOffset, `${expected}, where the split before it ends`)
     }
-    ends.set(key, split.endOffset)
+    coveredEnds.set(key, split.endOffset)
   }
   for (const [key, { range }] of ranges) {
-    const end = ends.get(key) ?? range.startOffset
+    const end = coveredEnds.get(key) ?? range.startOffset
     if (end !== range.endOffset)
       throw invalidManifest('splits', `${end} as the end of ${key}`, `${range.endOffset}, its range's end`)
   }
@@ -104,7 +104,7 @@ export function parseSplit(json: unknown): ReplaySplit {
 function checkedSplit(value: unknown, field: string): ReplaySplit {
   const split = fieldsOf(value, field)
   const { topic, topicId } = split
-  checkNames(topic, topicId, field)
+  checkTopicNameAndId(topic, topicId, field)
   const partition = integerOf(split['partition'], `${field}.partition`, INT32_MAX)
   const startOffset = integerOf(split['startOffset'], `${field}.startOffset`)
   const endOffset = integerOf(split['endOffset'], `${field}.endOffset`)
@@ -123,7 +123,7 @@ function checkedSplit(value: unknown, field: string): ReplaySplit {
   return value as ReplaySplit
 }
 
-function checkNames(topic: unknown, topicId: unknown, field: string): asserts topic is string {
+function checkTopicNameAndId(topic: unknown, topicId: unknown, field: string): asserts topic is string {
   if (typeof topic !== 'string' || !TOPIC_NAME.test(topic))
     throw invalidManifest(`${field}.topic`, topic, 'the name of a topic')
   if (typeof topicId === 'string' && TOPIC_ID.test(topicId)) return

@@ -24,7 +24,7 @@ export interface ReplayManifest {
   readonly clusterId: string | null
   /** ms since 1970. */
   readonly createdAtMs: number
-  /** A description of the requested bounds. */
+  /** The requested start in words, such as `earliest` or `7d ago`. `to` is the requested end. */
   readonly from: string
   readonly to: string
   /** Sorted by name. */
@@ -36,7 +36,7 @@ export interface ReplayManifest {
 export interface ReplayTopic {
   readonly topic: string
   readonly topicId: string
-  /** Sorted by number. */
+  /** Sorted by partition number. */
   readonly partitions: readonly ReplayPartition[]
 }
 

@@ -1,11 +1,14 @@
-/** Opens a source from its description, in a worker thread or on another host. */
+/**
+ * Opens a replay source (a cluster or a directory) from its serializable description, its *spec*. This lets a worker
+ * thread or another host read from the same source.
+ */
 import { type ClientOptions, createClient } from '@stratalog/client'
-import { owningClusterSource } from './cluster/cluster-source.ts'
+import { clusterSourceOwningClient } from './cluster/cluster-source.ts'
 import { folderSource } from './folder/folder-source.ts'
 import type { ReplaySource, ReplaySourceSpec } from './source.ts'
 
 /**
- * The caller disposes of the source. Nothing is connected or read before it is used.
+ * Opens the source, which the caller must dispose of. Nothing is connected or read until the source is used.
  *
  * @param access the secrets for a secured cluster, which a spec does not contain, or the transport of an in-process
  * broker.
@@ -17,7 +20,7 @@ export function openReplaySource(
   if (spec.kind === 'folder') return folderSource(spec.dir, { unsafeToLogEnd: spec.unsafeToLogEnd })
   const { kind: _, readFrom, isolation, retryTimeoutMs, stallTimeoutMs, bootstrap, ...options } = spec
   const address = access.transport === undefined ? { bootstrap } : {}
-  return owningClusterSource(createClient({ ...options, ...address, ...access }), {
+  return clusterSourceOwningClient(createClient({ ...options, ...address, ...access }), {
     readFrom,
     isolation,
     retryTimeoutMs,

@@ -54,7 +54,7 @@ export function boundText(bound: ReplayBound): string {
   return `group ${bound.group}`
 }
 
-/** Errors: INVALID_REQUEST if `from` is after `to` regardless of the log's content. */
+/** Throws INVALID_REQUEST if `from` is after `to`, in the cases where that is evident without reading the log. */
 export function checkOrder(from: CheckedBound, to: CheckedBound, topicPartitions: readonly TopicPartition[]): void {
   if (from.kind === 'timestamp' && to.kind === 'timestamp' && from.timestampMs > to.timestampMs) {
     throw invalidField('from', `from (${iso(from.timestampMs)}) is after to (${iso(to.timestampMs)})`)
@@ -80,14 +80,14 @@ export async function resolveBound(
   source: ReplaySource,
   bound: CheckedBound,
   topicPartitions: readonly TopicPartition[],
-  bounds: readonly SourceBounds[],
+  logBounds: readonly SourceBounds[],
   options: SourceCallOptions,
 ): Promise<(number | null)[]> {
   switch (bound.kind) {
     case 'earliest':
-      return bounds.map(({ logStartOffset }) => logStartOffset)
+      return logBounds.map(({ logStartOffset }) => logStartOffset)
     case 'latest':
-      return bounds.map(({ visibleEnd }) => visibleEnd)
+      return logBounds.map(({ visibleEnd }) => visibleEnd)
     case 'offset':
       return topicPartitions.map((topicPartition) => bound.offsetOf(topicPartition))
     case 'timestamp': {
@@ -95,12 +95,13 @@ export async function resolveBound(
       const queries = topicPartitions.map(({ topic, partition }) => ({ topic, partition, timestampMs }))
       const found = await source.offsetsForTime(queries, options)
       // Ignore records that arrived after the bounds were read, so that all partitions are planned as of one moment.
-      return found.map((offset, index) => Math.min(offset ?? Number.MAX_SAFE_INTEGER, bounds[index]!.visibleEnd))
+      return found.map((offset, index) => Math.min(offset ?? Number.MAX_SAFE_INTEGER, logBounds[index]!.visibleEnd))
     }
     case 'group': {
       const committed = await source.committedOffsets(bound.groupId, topicPartitions, options)
-      // A group that has read everything may have committed an offset after the control batches at the end.
-      return committed.map((offset, index) => (offset === null ? null : Math.min(offset, bounds[index]!.visibleEnd)))
+      // Limit the offset to the visible end. A group that has read everything may have committed a later offset,
+      // after the control batches at the end of the log.
+      return committed.map((offset, index) => (offset === null ? null : Math.min(offset, logBounds[index]!.visibleEnd)))
     }
   }
 }

@@ -29,7 +29,10 @@ export interface PlanReplayOptions {
   readonly from?: ReplayBound | undefined
   /** Exclusive; default 'latest': the end of the log as of now. */
   readonly to?: ReplayBound | undefined
-  /** Approximate size of a split, 1..2^53-1 bytes, default 64 MiB. Cannot be combined with `splits`. */
+  /**
+   * Approximate size of a split: an offset range of one partition that is read as one unit of work. 1..2^53-1 bytes,
+   * default 64 MiB. Cannot be combined with `splits`.
+   */
   readonly splitBytes?: number | undefined
   /** Approximate total number of splits, 1..1,000,000. */
   readonly splits?: number | undefined
@@ -46,6 +49,7 @@ export interface PlanReplayOptions {
   readonly signal?: AbortSignal | undefined
 }
 
+/** The valid option names. `'list'` marks an option that takes an array. */
 export const PLAN_OPTIONS: OptionNames<PlanReplayOptions> = {
   topics: 'list',
   partitions: 'list',

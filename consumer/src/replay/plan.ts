@@ -1,6 +1,6 @@
 /**
- * Plans a replay: resolves the bounds to current offsets, and divides the ranges into splits. The plan specifies exact
- * offsets, so it reads the same records whenever and wherever it runs.
+ * Plans a replay: resolves `from` and `to` to an offset range in each partition, and divides these ranges into smaller
+ * ones, called splits. The plan specifies exact offsets, so it reads the same records whenever and wherever it runs.
  */
 
 import { throwIfAborted } from '@stratalog/client'
@@ -20,7 +20,7 @@ import { manifestId } from './manifest-id.ts'
 import { boundText, checkBound, checkedOffsetInLog, checkOrder, resolveBound } from './plan-bounds.ts'
 import { PLAN_OPTIONS, type PlanReplayOptions } from './plan-options.ts'
 import type { RangeOfPartition, ReplaySource, SourceBounds, SourceTopic } from './source.ts'
-import { type CutRange, cutRange } from './split-cuts.ts'
+import { divideIntoSplits, type SplitRange } from './split-cuts.ts'
 
 const DEFAULT_SPLIT_BYTES = 64 * 1024 * 1024
 const SPLITS_MAX = 1_000_000
@@ -37,7 +37,7 @@ const CONCURRENCY = 32
 export async function planReplay(source: ReplaySource, options: PlanReplayOptions): Promise<ReplayManifest> {
   const { from = 'earliest', to = 'latest', signal } = options
   checkOptions('planReplay', options, PLAN_OPTIONS)
-  checkPlan(options)
+  checkPlanOptions(options)
   const createdAtMs = Date.now()
   const checkedFrom = checkBound(from, 'from', createdAtMs)
   const checkedTo = checkBound(to, 'to', createdAtMs)
@@ -88,7 +88,7 @@ export async function planReplay(source: ReplaySource, options: PlanReplayOption
   }
 }
 
-function checkPlan({ topics, splits, splitBytes, partitions, onOutOfRange }: PlanReplayOptions): void {
+function checkPlanOptions({ topics, splits, splitBytes, partitions, onOutOfRange }: PlanReplayOptions): void {
   if (!Array.isArray(topics) || topics.length === 0) throw invalidField('topics', 'topics is empty: name at least one')
   const duplicate = topics.find((topic, index) => topics.indexOf(topic) !== index)
   if (duplicate !== undefined) throw invalidField('topics', `topics names ${duplicate} twice`)
@@ -101,8 +101,8 @@ function checkPlan({ topics, splits, splitBytes, partitions, onOutOfRange }: Pla
   if (splitBytes !== undefined && !isBetween(splitBytes, 1, Number.MAX_SAFE_INTEGER)) {
     throw invalidField('splitBytes', `splitBytes is ${splitBytes}; it must be an integer of 1..2^53-1`)
   }
-  const wrong = partitions?.find((partition) => !isBetween(partition, 0, 0x7fff_ffff))
-  if (wrong !== undefined || partitions?.length === 0) {
+  const invalidPartition = partitions?.find((partition) => !isBetween(partition, 0, 0x7fff_ffff))
+  if (invalidPartition !== undefined || partitions?.length === 0) {
     throw invalidField('partitions', `partitions is [${partitions}]; it must name partitions by number`)
   }
   if (onOutOfRange !== undefined && onOutOfRange !== 'fail' && onOutOfRange !== 'clamp') {
@@ -164,21 +164,21 @@ async function planRanges(
   return await mapConcurrently(ranges, async (range) => {
     throwIfAborted(signal)
     const { topic, topicId, partition, startOffset, endOffset } = range
-    const found = await source.range(range, pointSpacingBytes, { signal })
-    const pieces = cutRange(startOffset, endOffset, found.points, targetBytes)
+    const rangeInfo = await source.range(range, pointSpacingBytes, { signal })
+    const pieces = divideIntoSplits(startOffset, endOffset, rangeInfo.points, targetBytes)
     return {
       range,
       partition: { partition, startOffset, endOffset, leaderEpochs: epochsOf(pieces), bytes: bytesOf(pieces) },
       splits: pieces.map(({ startOffset, endOffset, bytes, leaderEpoch }) => {
         const id = splitId(topic, partition, startOffset, endOffset)
-        return { id, topic, topicId, partition, startOffset, endOffset, bytes, leaderEpoch, hosts: found.hosts }
+        return { id, topic, topicId, partition, startOffset, endOffset, bytes, leaderEpoch, hosts: rangeInfo.hosts }
       }),
-      missing: found.missing ?? [],
+      missing: rangeInfo.missing ?? [],
     }
   })
 }
 
-function epochsOf(pieces: readonly CutRange[]): ReplayPartition['leaderEpochs'] {
+function epochsOf(pieces: readonly SplitRange[]): ReplayPartition['leaderEpochs'] {
   const epochs: { leaderEpoch: number; startOffset: number }[] = []
   for (const { leaderEpoch, startOffset } of pieces) {
     if (leaderEpoch !== null && leaderEpoch !== epochs.at(-1)?.leaderEpoch) epochs.push({ leaderEpoch, startOffset })

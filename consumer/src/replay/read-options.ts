@@ -1,4 +1,4 @@
-/** The options and statistics of `readSplit`. */
+/** The options and statistics of `readSplit`, which reads one split (an offset range of a partition) of a replay. */
 import type { NumberRange } from '@stratalog/client'
 import type { OptionNames } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
@@ -16,7 +16,7 @@ export interface ReadSplitOptions {
    * not decompressed.
    */
   readonly filter?: ReplayFilter | undefined
-  /** Called for every range without records, in order. */
+  /** Called for every gap (a range of offsets without records), in order. */
   readonly onGap?: ((gap: ReplayGap) => void) | undefined
   /** Skips corrupt batches and reports each as a gap. By default they fail with CORRUPT_MESSAGE. */
   readonly skipCorrupt?: boolean | undefined
@@ -64,7 +64,7 @@ export interface ReadStats {
   readonly batchCount: number
   /** Bytes of the batches as stored. */
   readonly bytes: number
-  /** Offsets without a record, in all gaps. */
+  /** The total number of offsets in gaps. */
   readonly missingCount: number
   /** The next offset to be read. */
   readonly position: number

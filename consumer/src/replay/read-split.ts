@@ -1,12 +1,14 @@
 /**
- * Reads one split. Yields its batches in order, covering each planned offset exactly once.
+ * Reads one split: an offset range of one partition, planned as a unit of work of a replay. Yields the split's batches
+ * in order, covering each offset exactly once.
  *
  * ```
  *  split    start |·······························| end
  *  batches     [ . . . ][ctrl][ . _ . ][      ][ . . . ]      the first and last may extend beyond the split
  *  gaps                 [    ]    ^    [      ]               offsets without a record are reported with their cause
  * ```
- * Invariant: `position` never goes back, and the reader ends only when it has reached the split's end.
+ * Invariant: `stats.position`, the next offset to read, never goes back, and the reader ends only when it has reached
+ * the split's end.
  */
 import { checkOptions, isStratalogError, type StratalogError } from '@stratalog/proto'
 import { type BatchHeader, CorruptMessageError, decodeBatchSync } from '@stratalog/proto/records'
@@ -29,7 +31,8 @@ import type { ReplaySource, SourceChunk } from './source.ts'
  *
  * Errors: INVALID_REQUEST immediately for options out of range. While iterating: UNKNOWN_TOPIC_ID if the topic was
  * re-created; UNKNOWN_TOPIC_OR_PARTITION if it is gone; OFFSET_OUT_OF_RANGE if part of the range was deleted (metadata
- * `reason: deleted`) or the log is not the planned one (`rewritten`); CORRUPT_MESSAGE with offset, file and position.
+ * `reason: deleted`) or the log has been rewritten since the split was planned (`reason: rewritten`); CORRUPT_MESSAGE
+ * with offset, file and position.
  * Transient errors have already been retried, so every error is final for the split, even if it is `retriable`.
  */
 export function readSplit(source: ReplaySource, split: ReplaySplit, options: ReadSplitOptions = {}): SplitReader {
@@ -126,7 +129,7 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
     this.#skipTo('control', chunk.nextOffset)
   }
 
-  /** Moves to `offset` and reports what lies before it as a gap. */
+  /** Advances to `offset`, and reports the skipped offsets as a gap. */
   #skipTo(cause: 'control' | 'corrupt' | 'deleted', offset: number, detail = ''): void {
     const stats = this.#stats
     const end = Math.min(offset, this.split.endOffset)
@@ -135,8 +138,8 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
     stats.position = end
   }
 
-  /** Returns the batch, or null if none of its records can match. Advances to its end in either case. */
-  #takeBatch(chunk: SourceChunk, position: number, header: BatchHeader): ReplayBatch | null {
+  /** Advances past a batch and returns it. Returns null instead if none of its records can match the filter. */
+  #takeBatch(chunk: SourceChunk, bytePosition: number, header: BatchHeader): ReplayBatch | null {
     const stats = this.#stats
     const fromOffset = stats.position
     const endOffset = Math.min(header.lastOffset + 1, this.split.endOffset)
@@ -144,10 +147,10 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
       this.#skipTo('control', endOffset)
       return null
     }
-    const spanCount = endOffset - fromOffset
-    const presentCount = this.#presentCount(chunk, position, header, fromOffset, endOffset)
+    const offsetCount = endOffset - fromOffset
+    const presentCount = this.#presentCount(chunk, bytePosition, header, fromOffset, endOffset)
     stats.position = endOffset
-    this.#gaps.add('compacted', fromOffset, endOffset, spanCount - presentCount)
+    this.#gaps.add('compacted', fromOffset, endOffset, offsetCount - presentCount)
     if (presentCount === 0) return null
     if (isOutsideTime(header, this.#filter)) {
       stats.filteredCount += presentCount
@@ -157,30 +160,31 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
       split: this.split,
       header,
       bytes: chunk.bytes,
-      position,
+      position: bytePosition,
       fromOffset,
       filter: this.#filter,
       onCounted: (recordCount, filteredCount) => {
         stats.recordCount += recordCount
         stats.filteredCount += filteredCount
       },
-      onDamage: (cause, corruptFrom, readCount, isFirst) => {
-        const error = this.#corruptionError(chunk, position, cause, corruptFrom)
+      onDamage: (cause, firstCorruptOffset, readCount, isFirstPass) => {
+        const error = this.#corruptionError(chunk, bytePosition, cause, firstCorruptOffset)
         if (this.#options.skipCorrupt !== true) return error
-        if (isFirst) this.#gaps.add('corrupt', corruptFrom, endOffset, presentCount - readCount, error.message)
+        if (isFirstPass)
+          this.#gaps.add('corrupt', firstCorruptOffset, endOffset, presentCount - readCount, error.message)
         return null
       },
     })
   }
 
   /** Counts the records of the batch in [from, end): from the header, or one by one where compaction left gaps. */
-  #presentCount(chunk: SourceChunk, position: number, header: BatchHeader, from: number, end: number): number {
+  #presentCount(chunk: SourceChunk, bytePosition: number, header: BatchHeader, from: number, end: number): number {
     const { recordCount, lastOffsetDelta, baseOffset, lastOffset } = header
     if (recordCount === lastOffsetDelta + 1) return end - from
     if (recordCount === 0 || (from === baseOffset && end === lastOffset + 1)) return recordCount
     let count = 0
     try {
-      decodeBatchSync(chunk.bytes, position).forEach(({ offset }) => {
+      decodeBatchSync(chunk.bytes, bytePosition).forEach(({ offset }) => {
         if (offset >= from && offset < end) count++
       })
     } catch (error) {
@@ -192,9 +196,9 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
   }
 
   /** Reports corruption in a batch whose CRC matches, which means that its producer wrote invalid records. */
-  #corruptionError(chunk: SourceChunk, position: number, cause: StratalogError, offset: number): StratalogError {
+  #corruptionError(chunk: SourceChunk, bytePosition: number, cause: StratalogError, offset: number): StratalogError {
     const reason = cause instanceof CorruptMessageError ? cause.reason : cause.message
-    const file = chunk.file === null ? null : { path: chunk.file.path, position: chunk.file.position + position }
+    const file = chunk.file === null ? null : { path: chunk.file.path, position: chunk.file.position + bytePosition }
     return batchCorrupt(this.split, offset, reason, file, cause)
   }
 
@@ -205,8 +209,8 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
   }
 
   /**
-   * Skips deleted offsets if that is what the error reports and `onDeleted` allows it.
-   * @returns whether it did.
+   * Advances to the log start if the error reports deleted offsets and `onDeleted` allows skipping them.
+   * @returns whether offsets were skipped.
    */
   #skipDeleted(error: unknown): boolean {
     if (this.#options.onDeleted !== 'skip' || !isStratalogError(error, 'OFFSET_OUT_OF_RANGE')) return false

@@ -1,5 +1,6 @@
 /**
- * A batch of a split. Its records are decompressed and decoded during iteration, in the iterating thread.
+ * A record batch that a replay has read from a split (an offset range of a partition). Its records are decompressed and
+ * decoded during iteration, in the iterating thread.
  *
  * Invariant: iteration yields only records within the split, in offset order.
  * A record is a view of the batch's bytes, so retaining a record retains the whole batch in memory.
@@ -54,7 +55,7 @@ export class ReplayBatch implements Iterable<LogRecord> {
   readonly sizeBytes: number
   readonly codec: CompressionName
   readonly #parts: ReplayBatchParts
-  #isCounted = false
+  #hasReportedCounts = false
 
   constructor(parts: ReplayBatchParts) {
     const { split, header, fromOffset } = parts
@@ -74,7 +75,7 @@ export class ReplayBatch implements Iterable<LogRecord> {
     return bytes.subarray(position, position + header.sizeBytes)
   }
 
-  /** The fastest way to read the records. Errors: CORRUPT_MESSAGE naming offset and file. */
+  /** The fastest way to read the records. Errors: CORRUPT_MESSAGE, whose message names the offset and the file. */
   forEach(visit: (record: LogRecord) => void): void {
     const { header, filter } = this.#parts
     const { baseOffset, lastOffset } = this
@@ -87,7 +88,7 @@ export class ReplayBatch implements Iterable<LogRecord> {
       for (let record = reader.next(); record !== null; record = reader.next()) {
         if (!needsAllRecords && (record.offset < baseOffset || record.offset > lastOffset)) continue
         nextOffset = record.offset
-        if (filter === null || isWanted(record, filter)) {
+        if (filter === null || matchesFilter(record, filter)) {
           visit(record)
           recordCount++
         } else filteredCount++
@@ -96,7 +97,7 @@ export class ReplayBatch implements Iterable<LogRecord> {
     } catch (error) {
       this.#onError(error, nextOffset, recordCount + filteredCount)
     }
-    this.#count(recordCount, filteredCount)
+    this.#reportCounts(recordCount, filteredCount)
   }
 
   *[Symbol.iterator](): Generator<LogRecord, void, undefined> {
@@ -110,7 +111,7 @@ export class ReplayBatch implements Iterable<LogRecord> {
       for (let record = reader.next(); record !== null; record = reader.next()) {
         if (record.offset < baseOffset || record.offset > lastOffset) continue
         nextOffset = record.offset
-        if (filter === null || isWanted(record, filter)) {
+        if (filter === null || matchesFilter(record, filter)) {
           yield record
           recordCount++
         } else filteredCount++
@@ -119,12 +120,12 @@ export class ReplayBatch implements Iterable<LogRecord> {
     } catch (error) {
       this.#onError(error, nextOffset, recordCount + filteredCount)
     }
-    this.#count(recordCount, filteredCount)
+    this.#reportCounts(recordCount, filteredCount)
   }
 
-  #count(recordCount: number, filteredCount: number): void {
-    if (this.#isCounted) return
-    this.#isCounted = true
+  #reportCounts(recordCount: number, filteredCount: number): void {
+    if (this.#hasReportedCounts) return
+    this.#hasReportedCounts = true
     this.#parts.onCounted(recordCount, filteredCount)
   }
 
@@ -133,12 +134,12 @@ export class ReplayBatch implements Iterable<LogRecord> {
    */
   #onError(error: unknown, nextOffset: number, readCount: number): void {
     const isCorruption = error instanceof CorruptMessageError || error instanceof UnsupportedCompressionError
-    const reported = isCorruption ? this.#parts.onDamage(error, nextOffset, readCount, !this.#isCounted) : error
+    const reported = isCorruption ? this.#parts.onDamage(error, nextOffset, readCount, !this.#hasReportedCounts) : error
     if (reported !== null) throw reported
   }
 }
 
-function isWanted(record: LogRecord, filter: ReplayFilter): boolean {
+function matchesFilter(record: LogRecord, filter: ReplayFilter): boolean {
   const { fromTimestampMs, toTimestampMs, where } = filter
   if (fromTimestampMs !== undefined && record.timestamp < fromTimestampMs) return false
   if (toTimestampMs !== undefined && record.timestamp >= toTimestampMs) return false

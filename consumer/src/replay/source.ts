@@ -1,4 +1,7 @@
-/** The interface of a replay's sources: a cluster, or a directory of segment files. */
+/**
+ * The interface of a replay's sources: a cluster, or a directory of segment files. A replay divides each partition into
+ * splits, which are offset ranges that can be read independently.
+ */
 import type { StratalogError, TopicPartition } from '@stratalog/proto'
 import type { BatchView } from '@stratalog/proto/records'
 import type { Isolation } from '../isolation.ts'
@@ -22,6 +25,7 @@ export type ReplaySourceSpec =
       readonly retryTimeoutMs: number
       readonly stallTimeoutMs: number
     }
+  /** `unsafeToLogEnd` also reads the batches that the broker has not recorded as committed. */
   | { readonly kind: 'folder'; readonly dir: string; readonly unsafeToLogEnd: boolean }
 
 export interface SourceTopic {
@@ -51,6 +55,7 @@ export interface SplitPoint {
 export interface SourceRange {
   /** Ascending; the first is the start of the range. Empty only when all files of the range are missing. */
   readonly points: readonly SplitPoint[]
+  /** The brokers that hold the range; empty for a directory source. */
   readonly hosts: readonly ReplayHost[]
   /** Parts of the range whose files are missing, ascending. */
   readonly missing?: readonly OffsetRange[] | undefined
@@ -74,7 +79,7 @@ export interface SourceChunk {
   readonly batches: readonly BatchView[]
   /** End offset of the chunk, including omitted batches. It never decreases from one chunk to the next. */
   readonly nextOffset: number
-  /** The segment file that `bytes` came from, and their position in it; `null` for a cluster. */
+  /** The segment file that `bytes` was read from, and the byte position in that file; `null` for a cluster. */
   readonly file: { readonly path: string; readonly position: number } | null
   /** Set if corruption from `startOffset` to `nextOffset` was skipped; `batches` is then empty. */
   readonly corrupt: { readonly startOffset: number; readonly error: StratalogError } | null

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
-import { cutRange } from './split-cuts.ts'
+import { divideIntoSplits } from './split-cuts.ts'
 
 test('splits cover the range, begin at split points, and are about equal in size', () => {
   const points = fc.array(fc.tuple(fc.integer({ min: 1, max: 50 }), fc.integer({ min: 1, max: 100 })), {
@@ -16,7 +16,7 @@ test('splits cover the range, begin at split points, and are about equal in size
         offset += count
         return point
       })
-      const pieces = cutRange(startOffset, offset, all, targetBytes)
+      const pieces = divideIntoSplits(startOffset, offset, all, targetBytes)
       const total = all.reduce((sum, { bytes }) => sum + bytes, 0)
       assert.equal(
         pieces.reduce((sum, { bytes }) => sum + bytes, 0),
@@ -40,6 +40,6 @@ test('splits cover the range, begin at split points, and are about equal in size
 })
 
 test('an empty range has no splits; a range without points has one', () => {
-  assert.deepEqual(cutRange(5, 5, [], 10), [])
-  assert.deepEqual(cutRange(5, 9, [], 10), [{ startOffset: 5, endOffset: 9, bytes: 0, leaderEpoch: null }])
+  assert.deepEqual(divideIntoSplits(5, 5, [], 10), [])
+  assert.deepEqual(divideIntoSplits(5, 9, [], 10), [{ startOffset: 5, endOffset: 9, bytes: 0, leaderEpoch: null }])
 })

@@ -1,10 +1,13 @@
-/** Divides the range of a partition into splits of about equal size, at points that the source offers. */
+/**
+ * Divides a partition's offset range into splits of about equal size, which a replay reads independently. A split can
+ * start only at one of the split points that the data source provides.
+ */
 import { invariant } from '@stratalog/proto'
 import type { ReplaySplit } from './manifest.ts'
 import type { SplitPoint } from './source.ts'
 
 /** The offsets `[startOffset, endOffset)` of one split, with their size and the leader epoch at the start. */
-export interface CutRange {
+export interface SplitRange {
   readonly startOffset: number
   readonly endOffset: number
   readonly bytes: number
@@ -17,34 +20,35 @@ export interface CutRange {
  *
  * @param points ascending, each at or after `startOffset` and before `endOffset`.
  */
-export function cutRange(
+export function divideIntoSplits(
   startOffset: number,
   endOffset: number,
   points: readonly SplitPoint[],
   targetBytes: number,
-): CutRange[] {
+): SplitRange[] {
   if (startOffset >= endOffset) return []
   const totalBytes = points.reduce((sum, { bytes }) => sum + bytes, 0)
-  const pieceCount = Math.max(1, Math.round(totalBytes / targetBytes))
-  const pieceBytes = totalBytes / pieceCount
-  const cuts: { startOffset: number; bytes: number; leaderEpoch: number | null }[] = [
+  const splitCount = Math.max(1, Math.round(totalBytes / targetBytes))
+  const idealSplitBytes = totalBytes / splitCount
+  const splits: { startOffset: number; bytes: number; leaderEpoch: number | null }[] = [
     { startOffset, bytes: 0, leaderEpoch: null },
   ]
   let bytesBefore = 0
   for (const [index, point] of points.entries()) {
     invariant(point.offset >= startOffset && point.offset < endOffset, () => `a split point at ${point.offset}`)
-    const last = cuts.at(-1)!
+    const last = splits.at(-1)!
     // A split begins at the point nearest to its ideal start.
-    const isDue = cuts.length < pieceCount && bytesBefore + point.bytes / 2 >= cuts.length * pieceBytes
-    if (index > 0 && isDue && point.offset > last.startOffset) {
-      cuts.push({ startOffset: point.offset, bytes: point.bytes, leaderEpoch: point.leaderEpoch })
+    const reachesNextSplit =
+      splits.length < splitCount && bytesBefore + point.bytes / 2 >= splits.length * idealSplitBytes
+    if (index > 0 && reachesNextSplit && point.offset > last.startOffset) {
+      splits.push({ startOffset: point.offset, bytes: point.bytes, leaderEpoch: point.leaderEpoch })
     } else {
       if (index === 0) last.leaderEpoch = point.leaderEpoch
       last.bytes += point.bytes
     }
     bytesBefore += point.bytes
   }
-  return cuts.map((cut, index) => ({ ...cut, endOffset: cuts[index + 1]?.startOffset ?? endOffset }))
+  return splits.map((split, index) => ({ ...split, endOffset: splits[index + 1]?.startOffset ?? endOffset }))
 }
 
 /**

@@ -24,7 +24,7 @@ export function addPartition(
   return state.add({ topic: 't', partition, topicId: TOPIC_ID, offset, endOffset, bounds })
 }
 
-/** Lets the leader serve a handle once. */
+/** Delivers the leader's next response, if any, for the partition that `handle` identifies in the fetch stream. */
 export function deliver(state: SubscriptionState, leader: ModelLeader, handle: number, batchesMax = 100): void {
   const data = leader.serve(handle, batchesMax)
   if (data !== null) state.receive(data, data.recordBatches as Buffer)

@@ -1,4 +1,4 @@
-/** A SubscriptionState and a Delivery without streams, for tests of the path from buffered bytes to records. */
+/** Connects a SubscriptionState to a Delivery without network streams, to test how buffered bytes become records. */
 import { type CompressionName, RecordBatchBuilder, stampBatch } from '@stratalog/proto/records'
 import { Delivery, type DeliveryOptions } from '../delivery.ts'
 import type { PartitionState } from '../partition-state.ts'
@@ -41,7 +41,7 @@ export class DeliveryHarness<K = Buffer, V = Buffer> {
     this.source = { delivery, signal: delivery.signal, acquire: () => delivery.acquire() }
   }
 
-  /** Adds partition number `partition` and attaches it. */
+  /** Adds a partition and attaches it to a simulated fetch stream. */
   add(partition: number, endOffset: number | null = null, offset = 0): PartitionState {
     const bounds = { logStartOffset: 0, highWatermark: 0, visibleEnd: 0 }
     const state = this.core.add({ topic: 't', partition, topicId: Buffer.alloc(16), offset, endOffset, bounds })
@@ -54,7 +54,7 @@ export class DeliveryHarness<K = Buffer, V = Buffer> {
     this.core.receive({ handle: state.handle ?? 0, nextOffset }, bytes)
   }
 
-  /** Seeks and attaches again. */
+  /** Moves the partition to `offset` and attaches it again. */
   seek(state: PartitionState, offset: number): void {
     this.core.beginSeek(state)
     this.core.endSeek(state, offset)

@@ -6,7 +6,7 @@ import { startTestBroker, type TestBroker, type TestBrokerOptions } from '@strat
 import { type Client, createClient, isStratalogError } from '@stratalog/client'
 import { until } from '@stratalog/test-support'
 import { createConsumer, type ResetEvent, type Subscription } from '../index.ts'
-import { numbered, produceRaw } from './raw-produce.ts'
+import { numberedRecords, produceRaw } from './raw-produce.ts'
 import { nextEvent } from './scripted-broker.ts'
 
 const MIB = 1024 * 1024
@@ -30,7 +30,7 @@ class World implements AsyncDisposable {
   }
 
   async write(from: number, count: number, batchCount = 1): Promise<void> {
-    const batches = range(0, batchCount).map((index) => numbered(from + index * count, count))
+    const batches = range(0, batchCount).map((index) => numberedRecords(from + index * count, count))
     await produceRaw(this.client, { topic: 't', batches })
   }
 

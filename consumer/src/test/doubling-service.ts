@@ -1,6 +1,6 @@
 /**
- * A process that doubles each number of a topic and writes it to another, until it is killed. Arguments: bootstrap,
- * input topic, output topic.
+ * A test process that reads numbers from one topic and writes each number, doubled, to another topic in a transaction.
+ * It runs until it is killed. Arguments: bootstrap address, input topic, output topic.
  */
 import { createClient, createProducer } from '@stratalog/producer'
 import { createConsumer } from '../index.ts'

@@ -15,10 +15,11 @@ export interface ModelBatch {
   readonly bytes: Buffer
 }
 
-/** The parts of a log: data batches with a record count, control batches, and gaps with an offset count. */
+/** One part of a log: a batch of `data` records, a gap of `gap` offsets, or a control batch. */
 export type LogStep = { readonly data: number; readonly valueBytes?: number } | { readonly gap: number } | 'control'
 
-interface Handle {
+/** The leader's state for one fetch handle, which reads one partition. */
+interface HandleState {
   readonly partition: number
   position: number
   credit: number
@@ -44,7 +45,7 @@ export function buildLog(steps: readonly LogStep[]): ModelBatch[] {
   return log
 }
 
-/** One past the last data record. */
+/** The offset after the last data record. */
 export function visibleEndOf(log: readonly ModelBatch[]): number {
   const last = log.findLast((batch) => !batch.isControl)
   return last === undefined ? 0 : last.lastOffset + 1
@@ -68,10 +69,10 @@ function dataBatch(step: { readonly data: number; readonly valueBytes?: number }
   return builder.buildSync()
 }
 
-/** The leader's end of one stream. */
+/** The leader's side of one fetch stream. */
 export class ModelLeader {
   readonly #logs: readonly (readonly ModelBatch[])[]
-  readonly #handles = new Map<number, Handle>()
+  readonly #handles = new Map<number, HandleState>()
   readonly #usedHandles = new Set<number>()
 
   /** @param logs one for each partition. */
@@ -95,8 +96,8 @@ export class ModelLeader {
     }
     for (const { handle, bytes } of commands.credits) {
       invariant((bytes ?? 0) > 0, 'a credit of nothing')
-      const open = this.#handles.get(handle ?? 0)
-      if (open !== undefined) open.credit += bytes ?? 0
+      const handleState = this.#handles.get(handle ?? 0)
+      if (handleState !== undefined) handleState.credit += bytes ?? 0
     }
     for (const { handle } of commands.stops) this.#handles.delete(handle ?? 0)
   }
@@ -108,31 +109,31 @@ export class ModelLeader {
 
   /** Returns the next response for a handle, limited by `batchesMax` and its credit; null if nothing is to be sent. */
   serve(handle: number, batchesMax: number): stratalog.v1.FetchData.$Properties | null {
-    const open = this.#handles.get(handle)
-    if (open === undefined) return null
-    const log = this.#logs[open.partition] ?? []
+    const handleState = this.#handles.get(handle)
+    if (handleState === undefined) return null
+    const log = this.#logs[handleState.partition] ?? []
     const logEnd = (log.at(-1)?.lastOffset ?? -1) + 1
     const sent: Buffer[] = []
-    const before = open.position
+    const startPosition = handleState.position
     for (const batch of log) {
-      if (batch.lastOffset < open.position) continue
-      if (open.endOffset > 0 && open.position >= open.endOffset) break
+      if (batch.lastOffset < handleState.position) continue
+      if (handleState.endOffset > 0 && handleState.position >= handleState.endOffset) break
       if (batch.isControl) {
         if (sent.length > 0) break
       } else {
-        if (open.credit <= 0 || sent.length >= batchesMax) break
+        if (handleState.credit <= 0 || sent.length >= batchesMax) break
         sent.push(batch.bytes)
-        open.credit -= batch.bytes.length
+        handleState.credit -= batch.bytes.length
       }
-      open.position = batch.lastOffset + 1
+      handleState.position = batch.lastOffset + 1
     }
-    const endReached = open.endOffset > 0 && open.position >= open.endOffset
-    if (open.position === before && !endReached) return null
+    const endReached = handleState.endOffset > 0 && handleState.position >= handleState.endOffset
+    if (handleState.position === startPosition && !endReached) return null
     if (endReached) this.#handles.delete(handle)
     return {
       handle,
       recordBatches: Buffer.concat(sent),
-      nextOffset: open.position,
+      nextOffset: handleState.position,
       highWatermark: logEnd,
       visibleEnd: visibleEndOf(log),
       logStartOffset: 0,

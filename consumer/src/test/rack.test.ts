@@ -6,7 +6,7 @@ import { startTestCluster } from '@stratalog/broker/testing'
 import { type Client, createClient } from '@stratalog/client'
 import type { stratalog } from '@stratalog/proto'
 import { type ConsumerRecord, createConsumer } from '../index.ts'
-import { numbered, produceRaw } from './raw-produce.ts'
+import { numberedRecords, produceRaw } from './raw-produce.ts'
 
 async function countOf(records: AsyncIterable<ConsumerRecord>): Promise<number> {
   let count = 0
@@ -42,7 +42,7 @@ test('a consumer with a rack', { timeout: 180_000 }, async (t) => {
   const follower = (leader % 3) + 1
   const rack = String(follower)
   let producedCount = 0
-  const produce = () => produceRaw(client, { topic: 't', batches: [numbered(producedCount++, 1)] })
+  const produce = () => produceRaw(client, { topic: 't', batches: [numberedRecords(producedCount++, 1)] })
   const source = watchSource(t, client)
   /** Checks that each record arrives once and in order. */
   const readerOf = (records: AsyncIterable<ConsumerRecord>) => {

@@ -14,8 +14,8 @@ export interface RawProduce {
   readonly batches: Iterable<readonly RecordInput[]>
 }
 
-/** Returns `count` records numbered from `from`. The number is a record's value, and its timestamp in seconds. */
-export function numbered(from: number, count: number): RecordInput[] {
+/** Returns `count` records numbered from `from`. Record n has the value n and a timestamp of n seconds. */
+export function numberedRecords(from: number, count: number): RecordInput[] {
   return Array.from({ length: count }, (_, index) => ({
     value: String(from + index),
     timestamp: (from + index) * 1_000,

@@ -12,7 +12,7 @@ import {
   type Subscription,
   stringDeserializer,
 } from '../index.ts'
-import { numbered, produceRaw } from './raw-produce.ts'
+import { numberedRecords, produceRaw } from './raw-produce.ts'
 
 const range = (from: number, to: number): number[] => Array.from({ length: to - from }, (_, index) => from + index)
 
@@ -24,7 +24,10 @@ describe('reading from a broker', () => {
     broker = await startTestBroker()
     client = createClient({ bootstrap: broker.bootstrap })
     await client.admin.createTopic({ name: 'numbers', partitionCount: 2, replicationFactor: 1 })
-    await produceRaw(client, { topic: 'numbers', batches: range(0, 10).map((index) => numbered(index * 10, 10)) })
+    await produceRaw(client, {
+      topic: 'numbers',
+      batches: range(0, 10).map((index) => numberedRecords(index * 10, 10)),
+    })
   })
 
   after(async () => {
@@ -73,7 +76,7 @@ describe('reading from a broker', () => {
     const subscription = await reader.assign({ topics: ['followed'], from: 'latest' })
     const iterator = subscription.records({ signal: AbortSignal.timeout(60_000) })
     const first = iterator.next()
-    await produceRaw(client, { topic: 'followed', batches: [numbered(0, 2)] })
+    await produceRaw(client, { topic: 'followed', batches: [numberedRecords(0, 2)] })
     assert.equal((await first).value?.value?.toString(), '0')
     assert.equal((await iterator.next()).value?.offset, 1)
     assert.equal(subscription.lag(), 0)
@@ -136,7 +139,7 @@ describe('reading from a broker', () => {
   it('has a stream for each partition, a Node stream, and typed values', async () => {
     await client.admin.createTopic({ name: 'split', partitionCount: 3 })
     for (const partition of range(0, 3)) {
-      await produceRaw(client, { topic: 'split', partition, batches: [numbered(partition * 100, 5)] })
+      await produceRaw(client, { topic: 'split', partition, batches: [numberedRecords(partition * 100, 5)] })
     }
     await using reader = createConsumer(client, { valueSerde: stringDeserializer })
     const subscription = await reader.assign({ topics: ['split'], from: 'earliest', until: 'end' })

@@ -1,6 +1,6 @@
 /**
- * A scripted broker for fault injection: it can go silent, reject requests, drop streams and send invalid data. Logs
- * and credit come from log-model.ts; the calls are real gRPC on loopback.
+ * A scripted broker for fault injection: it can go silent, reject requests, drop streams and send invalid data. It
+ * serves real gRPC on loopback, and uses log-model.ts to simulate the logs and credit-based flow control.
  */
 import { once } from 'node:events'
 import {
@@ -26,7 +26,7 @@ import { type ModelBatch, ModelLeader, visibleEndOf } from './log-model.ts'
 
 type FetchCall = ServerDuplexStream<stratalog.v1.FetchRequest, stratalog.v1.FetchResponse.$Properties>
 
-/** Returns the error with which to reject a fetch start, or null to serve it normally. */
+/** Returns the error with which to reject a request to start fetching a partition, or null to serve it normally. */
 export type StartFault = (start: stratalog.v1.FetchStart.$Properties) => StratalogError | null
 
 /** Serves topic `t` with one partition for each log. */
@@ -41,12 +41,12 @@ export class ScriptedBroker implements AsyncDisposable {
   /** Whether metadata knows the topic. */
   topicExists = true
   startFault: StartFault = () => null
-  /** Accepts all requests and never responds. */
+  /** If true, fetch streams accept requests and never respond. */
   isSilent = false
   port = 0
   streamsOpened = 0
   describeCalls = 0
-  /** Every start seen, in order. */
+  /** All received requests to start fetching a partition, in order. */
   readonly starts: stratalog.v1.FetchStart.$Properties[] = []
 
   constructor(logs: ModelBatch[][]) {

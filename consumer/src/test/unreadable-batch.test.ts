@@ -6,12 +6,12 @@ import { type Client, createClient, isStratalogError, type StratalogError } from
 import { ProduceService, stratalog } from '@stratalog/proto'
 import { crc32c, RecordBatchBuilder } from '@stratalog/proto/records'
 import { createConsumer } from '../index.ts'
-import { numbered, produceRaw } from './raw-produce.ts'
+import { numberedRecords, produceRaw } from './raw-produce.ts'
 
 /** The broker trusts this encoder, so it takes the batch as an older broker does. */
 async function produceUnreadable(client: Client): Promise<void> {
   const builder = new RecordBatchBuilder()
-  for (const record of numbered(0, 2)) builder.append(record)
+  for (const record of numberedRecords(0, 2)) builder.append(record)
   const recordBatch = builder.buildSync()
   recordBatch[61] = 0x7e
   recordBatch.writeUInt32BE(crc32c(recordBatch, 21, recordBatch.length), 17)
@@ -34,9 +34,9 @@ test('is an error that names topic, partition and offset, and the offset to resu
   await using broker = await startTestBroker({})
   await using client = createClient({ bootstrap: broker.bootstrap })
   await client.admin.createTopic({ name: 't', partitionCount: 1 })
-  await produceRaw(client, { topic: 't', batches: [numbered(0, 3)] })
+  await produceRaw(client, { topic: 't', batches: [numberedRecords(0, 3)] })
   await produceUnreadable(client)
-  await produceRaw(client, { topic: 't', batches: [numbered(5, 2)] })
+  await produceRaw(client, { topic: 't', batches: [numberedRecords(5, 2)] })
 
   await using consumer = createConsumer(client)
   const subscription = await consumer.assign({ topics: ['t'], from: 'earliest', until: 'end' })

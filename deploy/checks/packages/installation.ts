@@ -1,4 +1,4 @@
-/** An application outside the checkout, with the packages installed as `npm publish` would pack them. */
+/** Sets up a test application outside the checkout, and installs the packages as `npm publish` would pack them. */
 import { execFile } from 'node:child_process'
 import { mkdtempSync, readFileSync } from 'node:fs'
 import { cp, mkdir, readdir, rm, writeFile } from 'node:fs/promises'
@@ -12,7 +12,7 @@ const { engines } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
 export const OLDEST_NODE: string = `${engines.node.replace('>=', '')}.0`
 
 /** Errors of npm when it cannot reach its registry. */
-const UNREACHABLE =
+const REGISTRY_UNREACHABLE_PATTERN =
   /\b(ENOTFOUND|ECONNREFUSED|ECONNRESET|ETIMEDOUT|EAI_AGAIN|ENETUNREACH|ERR_SOCKET_TIMEOUT|ENOTCACHED)\b/
 const NPM_INSTALL_ARGS = ['install', '--prefer-offline', '--no-audit', '--no-fund']
 /** A generous timeout, meant only to detect a hang. */
@@ -23,7 +23,7 @@ export interface ProgramOutput {
   readonly stderr: string
 }
 
-/** Rejects unless the program exits with status 0. It does not inherit the Node options of the test run. */
+/** Runs a program without the test run's NODE_OPTIONS. Rejects unless the program exits with status 0. */
 export function run(command: string, args: readonly string[], cwd: string): Promise<ProgramOutput> {
   const shell = process.platform === 'win32' && command === 'npm'
   const env = { ...process.env, NODE_OPTIONS: '' }
@@ -50,7 +50,7 @@ export class Installation {
       await run('npm', [...NPM_INSTALL_ARGS, ...packed.map((name) => join(this.#directory, name))], this.app)
       return false
     } catch (error) {
-      const code = UNREACHABLE.exec(String(error))?.[0]
+      const code = REGISTRY_UNREACHABLE_PATTERN.exec(String(error))?.[0]
       if (code === undefined) throw error
       return missingTool(`the npm registry (${code})`)
     }

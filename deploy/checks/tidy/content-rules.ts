@@ -1,4 +1,4 @@
-/** Rules on the content of files. */
+/** Lint rules for the content of the repository's files. Each function returns one message per violation. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Layers } from './layers.ts'
@@ -6,7 +6,8 @@ import { isTestFile, ROOT, type SourceFile } from './source-tree.ts'
 import { importSpecifiers, readSyntax } from './syntax.ts'
 
 /**
- * Reports files that layers.json lists as deterministic but that use a clock, randomness, timers, the process or I/O.
+ * Reports cores that use a clock, randomness, timers, the process or I/O. A core is a file or directory that
+ * layers.json lists as deterministic.
  */
 export function impureCores(files: readonly SourceFile[], cores: Layers['cores']): string[] {
   const problems: string[] = []
@@ -29,7 +30,7 @@ export function missingCores(cores: Layers['cores']): string[] {
     .map((path) => `layers.json: ${path} does not exist`)
 }
 
-/** Matches names of secrets. These must not be compared by `===` or `equals`, whose timing reveals how much matches. */
+/** Matches names of secrets. These must not be compared by `===` or `equals`, whose timing leaks their content. */
 const SECRET = String.raw`\b\w*(?:[pP]assword|[sS]ecret|[sS]toredKey|[sS]erverKey|[cC]lientKey|[pP]roof|[sS]ignature)`
 const UNSAFE_COMPARISONS: readonly RegExp[] = [
   new RegExp(String.raw`${SECRET}\s*[!=]==(?!\s*(?:''|null\b|undefined\b))`),
@@ -49,6 +50,7 @@ export function unsafeSecretComparisons(files: readonly SourceFile[]): string[] 
     )
 }
 
+/** Patterns of unseeded randomness, each with the replacement to use. */
 const UNSEEDED: readonly (readonly [RegExp, string])[] = [
   [/^import .* from 'fast-check'/, "import * as fc from '@stratalog/test-support/fast-check'"],
   [/^(?!\s*(\/\/|\/?\*)).*(?<!delete )\bMath\.random\b/, 'testRandom'],
@@ -111,19 +113,21 @@ export function longFiles(files: readonly SourceFile[], sizes: Layers['sizes']):
 /** Reports functions that are longer than allowed, and exceptions in layers.json that could be lowered or removed. */
 export function longFunctions(files: readonly SourceFile[], sizes: Layers['sizes']): string[] {
   const problems: string[] = []
-  const unseen = new Map(Object.entries(sizes.longFunctions))
+  const unusedExceptions = new Map(Object.entries(sizes.longFunctions))
   for (const file of files) {
     // A short file has no long function, and reading its syntax takes time.
     if (isTestFile(file.path) || file.text.split('\n').length <= sizes.functionLinesMax) continue
     for (const { name, line, lineCount } of readSyntax(file).functions) {
       if (lineCount <= sizes.functionLinesMax) continue
       const id = `${file.path}#${name}`
-      const allowed = unseen.get(id) ?? sizes.functionLinesMax
-      unseen.delete(id)
-      if (lineCount > allowed) problems.push(`${file.path}:${line} ${name} has ${lineCount} lines, at most ${allowed}`)
-      if (lineCount < allowed) problems.push(`layers.json: lower longFunctions["${id}"] to ${lineCount}`)
+      const allowedLineCount = unusedExceptions.get(id) ?? sizes.functionLinesMax
+      unusedExceptions.delete(id)
+      if (lineCount > allowedLineCount)
+        problems.push(`${file.path}:${line} ${name} has ${lineCount} lines, at most ${allowedLineCount}`)
+      if (lineCount < allowedLineCount) problems.push(`layers.json: lower longFunctions["${id}"] to ${lineCount}`)
     }
   }
-  for (const id of unseen.keys()) problems.push(`layers.json: longFunctions["${id}"] is no longer long: remove the row`)
+  for (const id of unusedExceptions.keys())
+    problems.push(`layers.json: longFunctions["${id}"] is no longer long: remove the row`)
   return problems
 }

@@ -53,8 +53,10 @@ export function packageViolations(
       }
       if (target.directory === TEST_SUPPORT && (isTestFile(path) || /\/testing\/|^deploy\/checks\//.test(path)))
         continue
-      const row = layers.packages[importingPackage.directory]
-      const allowed = isTestFile(path) ? [...(row?.imports ?? []), ...(row?.testOnly ?? [])] : (row?.imports ?? [])
+      const packageRules = layers.packages[importingPackage.directory]
+      const allowed = isTestFile(path)
+        ? [...(packageRules?.imports ?? []), ...(packageRules?.testOnly ?? [])]
+        : (packageRules?.imports ?? [])
       if (!allowed.includes(target.directory))
         problems.push(`${path} imports ${module}: ${importingPackage.directory} may not`)
     }
@@ -62,13 +64,16 @@ export function packageViolations(
   return problems
 }
 
-/** Reports imports from a higher layer. Tests may import anything in their package. */
-export function layerViolations(imports: readonly FileImports[], columns: Layers['columns']): string[] {
-  return Object.entries(columns).flatMap(([base, layerOrder]) =>
+/**
+ * Reports imports from a higher layer. Tests may import anything in their package.
+ * @param layersBySourceRoot the directories of each `src`, from the top layer to the bottom.
+ */
+export function layerViolations(imports: readonly FileImports[], layersBySourceRoot: Layers['columns']): string[] {
+  return Object.entries(layersBySourceRoot).flatMap(([base, layerOrder]) =>
     imports
       .filter(({ path }) => path.startsWith(`${base}/`) && !isTestFile(path))
       .flatMap(({ path, files }) => {
-        const importingDirectory = directoryWithin(path, base)
+        const importingDirectory = topDirectoryWithin(path, base)
         if (importingDirectory === 'testing') return []
         if (!layerOrder.includes(importingDirectory))
           return [`${path}: the directory ${importingDirectory} is not in layers.json`]
@@ -76,16 +81,16 @@ export function layerViolations(imports: readonly FileImports[], columns: Layers
           .filter(
             (file) =>
               file.startsWith(`${base}/`) &&
-              layerOrder.indexOf(directoryWithin(file, base)) < layerOrder.indexOf(importingDirectory),
+              layerOrder.indexOf(topDirectoryWithin(file, base)) < layerOrder.indexOf(importingDirectory),
           )
-          .map((file) => `${path} imports ${file}: ${directoryWithin(file, base)} is above ${importingDirectory}`)
+          .map((file) => `${path} imports ${file}: ${topDirectoryWithin(file, base)} is above ${importingDirectory}`)
       }),
   )
 }
 
 /** Reports imports outside a directory's allowlist. */
-export function allowlistViolations(imports: readonly FileImports[], reaches: Layers['reaches']): string[] {
-  return Object.entries(reaches).flatMap(([folder, allowed]) =>
+export function allowlistViolations(imports: readonly FileImports[], allowlists: Layers['reaches']): string[] {
+  return Object.entries(allowlists).flatMap(([folder, allowed]) =>
     imports
       .filter(({ path }) => path.startsWith(`${folder}/`) && !isTestFile(path))
       .flatMap(({ path, files }) =>
@@ -116,12 +121,12 @@ export function protobufViolations(files: readonly SourceFile[], allowedPaths: L
 
 /** Reports every file in an import cycle, type imports included, with its shortest cycle: `a -> b -> a`. */
 export function importCycles(imports: readonly FileImports[]): string[] {
-  const filesOf = new Map(imports.map(({ path, files }) => [path, files]))
+  const importsByFile = new Map(imports.map(({ path, files }) => [path, files]))
   return imports.flatMap(({ path: start }) => {
     const chains = [[start]]
     const seen = new Set<string>()
     for (const chain of chains) {
-      for (const next of filesOf.get(chain.at(-1)!) ?? []) {
+      for (const next of importsByFile.get(chain.at(-1)!) ?? []) {
         if (next === start) return [[...chain, start].join(' -> ')]
         if (!seen.has(next)) chains.push([...chain, next])
         seen.add(next)
@@ -131,7 +136,7 @@ export function importCycles(imports: readonly FileImports[]): string[] {
   })
 }
 
-function directoryWithin(path: string, base: string): string {
+function topDirectoryWithin(path: string, base: string): string {
   const relativePath = path.slice(base.length + 1)
   return relativePath.includes('/') ? relativePath.slice(0, relativePath.indexOf('/')) : '.'
 }

@@ -8,7 +8,7 @@ export interface Layers {
   readonly packages: Readonly<
     Record<string, { readonly imports: readonly string[]; readonly testOnly: readonly string[] }>
   >
-  /** The directories of each `src`, from the top layer to the bottom. */
+  /** The layer order: maps each `src` directory to its subdirectories, from the top layer to the bottom. */
   readonly columns: Readonly<Record<string, readonly string[]>>
   /** Import allowlists: maps a directory to the only directories from which it may import. */
   readonly reaches: Readonly<Record<string, readonly string[]>>
@@ -32,7 +32,7 @@ export interface WorkspacePackage {
   /** Path from the root, such as `broker/raft-ts`. */
   readonly directory: string
   readonly name: string
-  /** Names that others may import, such as `@stratalog/proto/records`; `*` stands for any text. */
+  /** The specifiers that other packages may import, such as `@stratalog/proto/records`; `*` stands for any text. */
   readonly entries: readonly string[]
 }
 

@@ -22,6 +22,7 @@ const MUTATION_HARNESS = 'broker/raft-ts/src/testing/harness/'
 const ALLOWED_LIBS: ReadonlySet<string> = new Set(['ES2023', 'ESNext.Disposable', 'DOM', 'DOM.Iterable'])
 const IMPORT = /^import (?!type )([^']+?) from '([^']+)'/gm
 
+/** Reports each use of an API that the oldest supported Node lacks. */
 export function newerApis(files: readonly SourceFile[]): string[] {
   const newer = new Set(readFileSync(NEWER_APIS_PATH, 'utf8').split('\n'))
   return files

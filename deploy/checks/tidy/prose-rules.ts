@@ -17,13 +17,13 @@ const TERMS: readonly (readonly [RegExp, string])[] = [
 ]
 
 /**
- * Reports the phrases in TERMS. In source files it checks only comments, as strings may quote an earlier release.
+ * Reports the phrases in TERMS. In source files it checks only comments, as strings may quote older releases.
  */
 export function nonstandardTerms(files: readonly SourceFile[]): string[] {
   return files.flatMap(({ path, text }) => {
-    const isProgram = /\.(tsx?|mjs)$/.test(path)
+    const isSourceCode = /\.(tsx?|mjs)$/.test(path)
     return text.split('\n').flatMap((line, index) => {
-      if (isProgram && !COMMENT_LINE.test(line)) return []
+      if (isSourceCode && !COMMENT_LINE.test(line)) return []
       return TERMS.flatMap(([pattern, replacement]) => {
         const [phrase] = pattern.exec(line) ?? []
         return phrase === undefined ? [] : [`${path}:${index + 1} has "${phrase}": write ${replacement}`]
@@ -40,9 +40,11 @@ export function brokenLinks(files: readonly SourceFile[]): string[] {
       if (/^[a-z]+:/.test(target)) return []
       const [file = '', anchor] = target.split('#')
       const targetPath = file === '' ? path : posix.join(posix.dirname(path), file)
-      const known = anchors.get(targetPath)
+      const targetAnchors = anchors.get(targetPath)
       const exists =
-        known === undefined ? existsSync(join(ROOT, targetPath)) : anchor === undefined || known.has(anchor)
+        targetAnchors === undefined
+          ? existsSync(join(ROOT, targetPath))
+          : anchor === undefined || targetAnchors.has(anchor)
       return exists ? [] : [`${path} links to ${target}, which does not exist`]
     }),
   )

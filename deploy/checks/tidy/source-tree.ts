@@ -1,4 +1,4 @@
-/** The files of the repository, by path relative to its root, with `/`. */
+/** Reads the files of the repository. Paths are relative to its root and use `/` as the separator. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -26,14 +26,14 @@ export function isTestFile(path: string): boolean {
 }
 
 /** Reads all files with one of these endings, sorted by path. Walks the disk, so untracked files are included. */
-export function readTree(endings: readonly string[], root: string = ROOT): SourceFile[] {
+export function readTree(suffixes: readonly string[], root: string = ROOT): SourceFile[] {
   const files: SourceFile[] = []
   const walk = (directory: string): void => {
     for (const entry of readdirSync(join(root, directory), { withFileTypes: true })) {
       const path = directory === '' ? entry.name : `${directory}/${entry.name}`
       if (entry.isDirectory()) {
         if (!SKIPPED_NAMES.has(entry.name) && !SKIPPED_PATHS.has(path)) walk(path)
-      } else if (endings.some((ending) => entry.name.endsWith(ending))) {
+      } else if (suffixes.some((suffix) => entry.name.endsWith(suffix))) {
         files.push({ path, text: readFileSync(join(root, path), 'utf8') })
       }
     }

@@ -16,7 +16,7 @@ export interface FunctionSpan {
   readonly lineCount: number
 }
 
-/** A name or `object.property` that is read. */
+/** A place where the code reads an identifier or an `object.property` expression. */
 export interface NameUse {
   readonly name: string
   readonly line: number
@@ -27,24 +27,24 @@ export interface FileSyntax {
   readonly names: readonly NameUse[]
 }
 
-/** Modules that a file imports or re-exports, types included, as written. */
+/** Returns the module specifiers of a file's imports and re-exports, including type-only ones. */
 export function importSpecifiers(text: string): string[] {
   const code = text.replace(/\/\*[\s\S]*?\*\//g, '').replace(/^\s*\/\/.*$/gm, '')
   const statement = /^\s*(?:import|export)\b[^'"`;]*?\bfrom\s+'([^']+)'|^\s*import\s+'([^']+)'|\bimport\(\s*'([^']+)'/gm
   return [...code.matchAll(statement)].map((match) => match[1] ?? match[2] ?? match[3] ?? '')
 }
 
-const parsed = new WeakMap<SourceFile, FileSyntax>()
+const syntaxCache = new WeakMap<SourceFile, FileSyntax>()
 
 export function readSyntax(file: SourceFile): FileSyntax {
-  let syntax = parsed.get(file)
+  let syntax = syntaxCache.get(file)
   if (syntax === undefined) {
     try {
       syntax = parseFile(file)
     } catch (cause) {
       throw new Error(`${file.path} cannot be parsed`, { cause })
     }
-    parsed.set(file, syntax)
+    syntaxCache.set(file, syntax)
   }
   return syntax
 }
@@ -57,13 +57,13 @@ interface Compiler {
   ): { readonly code: string; readonly map: string }
 }
 
-interface PlainCode {
+interface JavaScriptCode {
   readonly code: string
   /** Maps a line and column of `code` to the line in the original file. */
   readonly lineOf: (line: number, column: number) => number
 }
 
-function readCode({ path, text }: SourceFile): PlainCode {
+function toJavaScript({ path, text }: SourceFile): JavaScriptCode {
   if (path.endsWith('.tsx')) {
     const { transformSync } = createRequire(join(ROOT, 'deploy/console/package.json'))('esbuild') as Compiler
     const { code, map } = transformSync(text, { loader: 'tsx', jsx: 'automatic', sourcemap: true })
@@ -79,7 +79,7 @@ function readCode({ path, text }: SourceFile): PlainCode {
 }
 
 function parseFile(file: SourceFile): FileSyntax {
-  const { code, lineOf } = readCode(file)
+  const { code, lineOf } = toJavaScript(file)
   const tree = parse(code, { ecmaVersion: 'latest', sourceType: 'module', locations: true, allowHashBang: true })
   const functions: FunctionSpan[] = []
   const names: NameUse[] = []

@@ -1,5 +1,5 @@
 /**
- * The JSX element factory for the build. It produces a smaller bundle than Preact's automatic JSX runtime, which is
- * used only for type checking.
+ * The JSX element factory for the build. It gives a smaller bundle than Preact's automatic JSX runtime would. The
+ * automatic runtime is used only for type checking.
  */
 export { Fragment, h } from 'preact'

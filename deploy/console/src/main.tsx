@@ -19,6 +19,7 @@ async function readSession(): Promise<void> {
 
 startRouter()
 listenToKeys()
+// While the broker is unreachable, this request is repeated to detect when it is back.
 setProbe(readSession)
 effect(() => {
   if (outage.value === null) void refreshAll()

@@ -11,7 +11,10 @@ import { rootSeenBy, spawnOnSmallDisk } from '@stratalog/broker/testing'
 const MAIN = join(import.meta.dirname, '..', '..', 'src', 'main.ts')
 const HOST = '127.0.0.1'
 const DISK_BYTES = 256 * 1024 * 1024
-/** Fraction of a disk left free when it is filled: less than the broker's reserve, but enough for its own store. */
+/**
+ * The fraction of a disk that `fillDisk` leaves free. It is below the free space that the broker reserves, but enough
+ * for the broker's key-value store.
+ */
 const FREE_FRACTION_WHEN_FILLED = 0.03
 
 interface BrokerProcess {
@@ -31,8 +34,8 @@ export class BrokerProcesses implements AsyncDisposable {
   readonly #directory: string
   readonly #brokers: readonly BrokerProcess[]
 
-  private constructor(folder: string, brokers: readonly BrokerProcess[]) {
-    this.#directory = folder
+  private constructor(directory: string, brokers: readonly BrokerProcess[]) {
+    this.#directory = directory
     this.#brokers = brokers
   }
 
@@ -89,7 +92,7 @@ export class BrokerProcesses implements AsyncDisposable {
 
 /**
  * Resolves when the broker is ready, and rejects with its log if it exits first.
- * @param disk directory for a small disk, or null.
+ * @param disk the directory at which to mount a small disk; null for none.
  */
 async function startBroker(settings: Readonly<Record<string, string>>, disk: string | null): Promise<BrokerProcess> {
   const flags = Object.entries(settings).flatMap(([name, value]) => ['--set', `${name}=${value}`])

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { CertificateFolder, newAuthority, newServerCertificate } from '@stratalog/broker/testing'
 
-const PAGE = join(import.meta.dirname, '..', '..', '..', 'docs', 'console.md')
+const CONSOLE_DOC_PATH = join(import.meta.dirname, '..', '..', '..', 'docs', 'console.md')
 const TEMPORARY_PATHS = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
 
 export function hasNginx(): boolean {
@@ -19,7 +19,7 @@ export async function startNginx(port: number, brokers: readonly string[]): Prom
   const files = new CertificateFolder()
   const { certificate: cert, key } = newServerCertificate(newAuthority())
   files.write({ cert, key })
-  const [, documentedConfig = ''] = /^```nginx\n(.*?)^```/ms.exec(readFileSync(PAGE, 'utf8')) ?? []
+  const [, documentedConfig = ''] = /^```nginx\n(.*?)^```/ms.exec(readFileSync(CONSOLE_DOC_PATH, 'utf8')) ?? []
   const configuration = [
     'daemon off; master_process off; pid nginx.pid; events {}',
     'http { access_log off;',

@@ -36,20 +36,20 @@ export class PageVisitor implements AsyncDisposable {
   readonly page: Page
   readonly #browser: Browser
   readonly #origin: string
-  readonly #faults: string[] = []
+  readonly #pageErrors: string[] = []
 
   private constructor(browser: Browser, page: Page, origin: string) {
     this.#browser = browser
     this.page = page
     this.#origin = origin
     page.setDefaultTimeout(TIMEOUT_MS)
-    page.on('pageerror', (error) => this.#faults.push(error.stack ?? error.message))
+    page.on('pageerror', (error) => this.#pageErrors.push(error.stack ?? error.message))
     page.on('console', (message) => {
       if (message.type() === 'error' || message.type() === 'warning')
-        this.#faults.push(`${message.text()} ${message.location().url}`)
+        this.#pageErrors.push(`${message.text()} ${message.location().url}`)
     })
     page.on('request', (request) => {
-      if (!request.url().startsWith(`${origin}/`)) this.#faults.push(`asks ${request.url()}`)
+      if (!request.url().startsWith(`${origin}/`)) this.#pageErrors.push(`asks ${request.url()}`)
     })
   }
 
@@ -77,9 +77,9 @@ export class PageVisitor implements AsyncDisposable {
 
   /**
    * Checks the current page.
-   * @param expected console errors to ignore.
+   * @param ignoredErrors console errors to ignore.
    */
-  async check(name: string, expected?: RegExp): Promise<void> {
+  async check(name: string, ignoredErrors?: RegExp): Promise<void> {
     const { page } = this
     mkdirSync(SCREENSHOT_DIRECTORY, { recursive: true })
     await page.evaluate(axe.source)
@@ -94,12 +94,16 @@ export class PageVisitor implements AsyncDisposable {
       assert.ok(overflowPx <= 0, `${where}: ${overflowPx} px wider than the page`)
       assert.deepEqual(await this.#violations(), [], where)
     }
-    this.assertNoFaults(name, expected)
+    this.assertNoFaults(name, ignoredErrors)
   }
 
-  assertNoFaults(name: string, expected?: RegExp): void {
-    const faults = this.#faults.splice(0)
-    assert.deepEqual(expected === undefined ? faults : faults.filter((fault) => !expected.test(fault)), [], name)
+  assertNoFaults(name: string, ignoredErrors?: RegExp): void {
+    const faults = this.#pageErrors.splice(0)
+    assert.deepEqual(
+      ignoredErrors === undefined ? faults : faults.filter((fault) => !ignoredErrors.test(fault)),
+      [],
+      name,
+    )
   }
 
   async #violations(): Promise<string[]> {

@@ -48,13 +48,13 @@ export class CommandError extends Error {
   }
 }
 
-/** An invalid option or argument; exit status 2. */
+/** Creates the error for an invalid option or argument; exit status 2. */
 export function usageError(message: string, hint: string): CommandError {
   return new CommandError('USAGE', message, hint, EXIT_STATUS.usage)
 }
 
 /**
- * The user has stopped the command.
+ * Creates the error for a command that the user has interrupted.
  * @param hint how to continue.
  */
 export function interruptedError(message: string, hint: string): CommandError {
@@ -62,7 +62,7 @@ export function interruptedError(message: string, hint: string): CommandError {
 }
 
 /**
- * A file that the user named and that cannot be opened or read.
+ * Creates the error for a user-specified file that cannot be opened or read.
  * @param cause Node's error.
  */
 export function fileError(path: string, cause: unknown): CommandError {
@@ -74,7 +74,7 @@ export function fileError(path: string, cause: unknown): CommandError {
 }
 
 /**
- * Standard output cannot be written.
+ * Creates the error for a failed write to standard output.
  * @param cause Node's error.
  */
 export function outputError(cause: NodeJS.ErrnoException): CommandError {

@@ -10,9 +10,9 @@ import { createProgram } from './program.ts'
 export class CommandRun {
   readonly #args: readonly string[]
   /** The exit status of the first failure. Later failures are consequences of it, and are not printed. */
-  #failure: Promise<number> | null = null
+  #failureStatus: Promise<number> | null = null
 
-  /** @param args without the program's name. */
+  /** @param args the command-line arguments, without the program's name. */
   constructor(args: readonly string[]) {
     this.#args = args
   }
@@ -21,7 +21,7 @@ export class CommandRun {
   async start(): Promise<number> {
     try {
       await createProgram().parseAsync(this.#args, { from: 'user' })
-      return (await this.#failure) ?? 0
+      return (await this.#failureStatus) ?? 0
     } catch (thrown) {
       if (!(thrown instanceof CommanderError)) return await this.fail(thrown)
       return thrown.exitCode === 0 ? 0 : await this.fail(fromCommander(thrown))
@@ -33,8 +33,8 @@ export class CommandRun {
    * @returns the exit status of the first failure.
    */
   fail(thrown: unknown): Promise<number> {
-    this.#failure ??= this.#print(thrown)
-    return this.#failure
+    this.#failureStatus ??= this.#print(thrown)
+    return this.#failureStatus
   }
 
   async #print(thrown: unknown): Promise<number> {

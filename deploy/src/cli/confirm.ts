@@ -1,4 +1,7 @@
-/** Confirms an irreversible action: on a terminal the user types its name; otherwise `--yes` is required. */
+/**
+ * Asks the user to confirm an irreversible action by typing the name of the affected resource. Without a terminal,
+ * `--yes` is required.
+ */
 
 import { createInterface } from 'node:readline/promises'
 import { escapeControls } from '@stratalog/proto/terminal-text'

@@ -3,11 +3,11 @@
  *
  * The first SIGINT or SIGTERM starts a graceful shutdown; a second Ctrl-C exits immediately. One Ctrl-C arrives several
  * times (from the terminal, npm and the parent process), so signals within SAME_PRESS_MS count as one. Repeated
- * SIGTERMs are ignored, because service managers send one to every process and each forwards it.
+ * SIGTERMs are ignored, because service managers send one to every process and each process forwards it.
  *
- * SIGHUP means that the terminal was closed, and counts only if a terminal is attached. This keeps `nohup` working,
- * since it detaches all three standard streams from the terminal. `nohup` also sets SIGHUP to be ignored, but that has
- * no effect here, because Node resets ignored signals at startup.
+ * SIGHUP means that the terminal was closed. It stops the command only if a standard stream is a terminal, so a command
+ * under `nohup`, which detaches all three streams, keeps running. `nohup` also sets SIGHUP to be ignored, but that is
+ * not enough, because Node resets ignored signals at startup.
  */
 import { constants } from 'node:os'
 import { isatty } from 'node:tty'
@@ -27,8 +27,8 @@ export class ShutdownSignal {
     const hasTerminal = [0, 1, 2].some((descriptor) => isatty(descriptor))
     let firstAtMs: number | null = null
     let resolve: (signal: StopSignal) => void = () => {}
-    this.received = new Promise((settle) => {
-      resolve = settle
+    this.received = new Promise((resolveReceived) => {
+      resolve = resolveReceived
     })
     this.#listener = (signal) => {
       if (signal === 'SIGHUP' && !hasTerminal) return

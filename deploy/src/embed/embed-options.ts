@@ -49,10 +49,10 @@ const PORT = { default: 0, min: 0, max: 65_535 }
 /** Segment size as a fraction of the memory limit. Retention frees memory in whole segments. */
 const SEGMENT_FRACTION = 1 / 64
 const SEGMENT_BYTES_MIN = MIB
-/** The tail cache size for in-memory storage. It is small, because the log itself is already in memory. */
+/** The size of the cache of recent batches for in-memory storage. It is small, because the log is already in memory. */
 const MEMORY_CACHE_BYTES = 4 * MIB
 
-/** Errors: INVALID_CONFIG naming the option; ConfigError for settings. */
+/** Validates the options and applies defaults. Errors: INVALID_CONFIG for an option; ConfigError for a setting. */
 export function resolveEmbedOptions(options: EmbedOptions): ResolvedEmbedOptions {
   checkOptions('embed', options, OPTIONS, UNKNOWN_OPTION_HINTS)
   const { folder, port, settings = {} } = options

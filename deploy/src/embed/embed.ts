@@ -5,7 +5,7 @@
 import { Broker } from '@stratalog/broker'
 import { type CloseOptions, closeTimeoutOf, formatAddress } from '@stratalog/client'
 import { type EmbedOptions, resolveEmbedOptions } from './embed-options.ts'
-import { ProgramTransport } from './program-transport.ts'
+import { InProcessTransport } from './program-transport.ts'
 
 /**
  * An embedded broker. Pass it as the client options of `createClient`, `createProducer`, `createConsumer` or
@@ -14,13 +14,13 @@ import { ProgramTransport } from './program-transport.ts'
  * Invariant: `transport` is the only enumerable property, so spreading the object yields just that client option.
  */
 export class EmbeddedBroker implements AsyncDisposable {
-  readonly transport: ProgramTransport
+  readonly transport: InProcessTransport
 
-  constructor(transport: ProgramTransport) {
+  constructor(transport: InProcessTransport) {
     this.transport = transport
   }
 
-  /** `HOST:PORT` for other programs; null without a port. */
+  /** The `HOST:PORT` at which other programs can connect; null if the broker does not listen on a port. */
   get address(): string | null {
     const { address, isListening } = this.transport
     return isListening ? formatAddress(address) : null
@@ -49,14 +49,14 @@ export class EmbeddedBroker implements AsyncDisposable {
  */
 export async function embed(options: EmbedOptions = {}): Promise<EmbeddedBroker> {
   const { config, embedding, topics } = resolveEmbedOptions(options)
-  let transport: ProgramTransport | null = null
+  let transport: InProcessTransport | null = null
   let failure: unknown = null
   const fail = (error: unknown): void => {
     failure ??= error
     transport?.fail(error)
   }
   const broker = await Broker.start(config, { embedding, failStop: fail, onFatal: fail })
-  transport = new ProgramTransport(broker, embedding.isListening)
+  transport = new InProcessTransport(broker, embedding.isListening)
   if (failure !== null) transport.fail(failure)
   try {
     await broker.createTopics(topics)

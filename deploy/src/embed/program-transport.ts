@@ -5,11 +5,12 @@ import { messageOf, StratalogError } from '@stratalog/proto'
 
 type CloseClient = (options: CloseOptions) => Promise<void>
 
-export class ProgramTransport implements LocalTransport {
+export class InProcessTransport implements LocalTransport {
   readonly address: BrokerAddress
+  /** Whether the broker also accepts network connections. */
   readonly isListening: boolean
   readonly #broker: Broker
-  readonly #clients = new Set<CloseClient>()
+  readonly #clientClosers = new Set<CloseClient>()
   #failure: unknown = null
   /** Set once the clients are closed and the broker is stopping. Until then, clients may open channels to flush. */
   #isStopping = false
@@ -30,9 +31,10 @@ export class ProgramTransport implements LocalTransport {
     return this.#broker.openLocalChannel(clientId)
   }
 
+  /** Registers a client to be closed before the broker stops, and returns a function that unregisters it. */
   closeFirst(close: CloseClient): () => void {
-    this.#clients.add(close)
-    return () => this.#clients.delete(close)
+    this.#clientClosers.add(close)
+    return () => this.#clientClosers.delete(close)
   }
 
   /**
@@ -57,7 +59,7 @@ export class ProgramTransport implements LocalTransport {
 
   async #close(timeoutMs: number | undefined): Promise<void> {
     const options = timeoutMs === undefined ? {} : { timeoutMs }
-    await Promise.all(Array.from(this.#clients, (close) => close(options)))
+    await Promise.all(Array.from(this.#clientClosers, (close) => close(options)))
     this.#isStopping = true
     await this.#broker.stop(timeoutMs === undefined ? {} : { graceMs: timeoutMs })
   }

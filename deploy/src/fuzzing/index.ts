@@ -15,7 +15,7 @@ const INPUT_RULES: readonly InputRules[] = [
 ]
 const LINE_BYTES_MAX = 1_000
 
-const isRefusal = (error: unknown): boolean => error instanceof CommandError
+const isInputError = (error: unknown): boolean => error instanceof CommandError
 
 /** Fuzzes the input of `produce`. The first byte selects the rules for converting lines to records. */
 const records: FuzzTarget = {
@@ -25,31 +25,31 @@ const records: FuzzTarget = {
     const object = '{"id":1,"text":"a"}\n{"id":"x"}\n'
     const record = '{"key":"k","value":{"id":5},"headers":{"h":"v"},"timestamp":5,"partition":0}\n'
     const inputs = [text, text, object, `${record}{"valueBase64":"AAEC"}\n`, record]
-    return inputs.map((input, shape) => Buffer.concat([Buffer.of(shape), Buffer.from(input)]))
+    return inputs.map((input, rulesIndex) => Buffer.concat([Buffer.of(rulesIndex), Buffer.from(input)]))
   },
   parse: (input) => {
-    const shape = INPUT_RULES[(input[0] ?? 0) % INPUT_RULES.length]!
+    const rules = INPUT_RULES[(input[0] ?? 0) % INPUT_RULES.length]!
     const lines = new InputLines({
       source: null,
       encoding: 'auto',
-      isText: isJsonInput(shape),
+      isText: isJsonInput(rules),
       lineBytesMax: LINE_BYTES_MAX,
       onWarning: () => {},
     })
     const middle = input.length >> 1
     for (const chunk of [input.subarray(1, middle), input.subarray(Math.max(1, middle))]) {
-      for (const line of lines.push(chunk)) readInputRecord(line, lines, shape)
+      for (const line of lines.push(chunk)) readInputRecord(line, lines, rules)
     }
-    for (const line of lines.end()) readInputRecord(line, lines, shape)
+    for (const line of lines.end()) readInputRecord(line, lines, rules)
   },
-  isRefusal,
+  isRefusal: isInputError,
 }
 
 const positions: FuzzTarget = {
   name: 'command/record-position',
   samples: () => ['earliest', '1500', '@2026-01-31T12:00:00Z', '@1769860800000'].map((text) => Buffer.from(text)),
   parse: (input) => parseRecordPosition('--from', input.toString()),
-  isRefusal,
+  isRefusal: isInputError,
 }
 
 /** Parsers of this package. */

@@ -265,7 +265,7 @@ test('segment dump and verify read what the broker wrote, and detect corruption'
   assert.match(dumped, /"key":"k","value":"second"/)
   const lines = (await output(['segment', 'dump', folder, '--records', '--output', 'jsonl'])).trimEnd().split('\n')
   assert.ok(lines.map((line) => JSON.parse(line)).some(({ kind, value }) => kind === 'record' && value === 'first'))
-  assert.match(await output(['segment', 'verify', folder]), /0\.\.2 .* sound/)
+  assert.match(await output(['segment', 'verify', folder]), /0\.\.2 .* intact/)
 
   using copy = new TemporaryDirectory()
   const file = copy.join('00000000000000000000.log')

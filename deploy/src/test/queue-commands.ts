@@ -6,6 +6,7 @@ import { type CommandResult, runCommand } from './run-command.ts'
 /** The JSON fields of a job, a schedule or a dead letter that the tests read. */
 export interface JobData {
   readonly id: string
+  /** The id that the producer gave to the job. */
   readonly putId?: string | null
   readonly state?: string
   readonly key: string | null
@@ -44,7 +45,7 @@ export class QueueCommands {
   }
 
   /** Waits until `queue jobs ARGS` lists `count` jobs. A queue that does not exist yet counts as empty. */
-  async untilJobs(args: string, count: number): Promise<JobData[]> {
+  async waitForJobs(args: string, count: number): Promise<JobData[]> {
     for (;;) {
       const { status, stdout, stderr } = await this.run(`jobs ${args} --output json`)
       assert.ok(status === 0 || status === 3, stderr)

@@ -38,9 +38,9 @@ test('put follows an open pipe, and reports the last line after Ctrl-C', LIMITED
     stderr += chunk.toString()
   })
   child.stdin!.write('a\nb\nincomp')
-  await cli.untilJobs('followed', 2)
+  await cli.waitForJobs('followed', 2)
   child.stdin!.write('lete\n')
-  assert.equal((await cli.untilJobs('followed', 3))[2]!.value, 'incomplete')
+  assert.equal((await cli.waitForJobs('followed', 3))[2]!.value, 'incomplete')
   assert.equal(await stop(child), 130)
   assert.match(stderr, /stopped after line 3/)
 })
@@ -50,7 +50,7 @@ test(
   LIMITED,
   async (t) => {
     await cli.text('put work --id order-7 --attempts 2 --backoff 1ms', Buffer.of(0xff, 0, 0xfe))
-    await cli.untilJobs('work --state ready', 1)
+    await cli.waitForJobs('work --state ready', 1)
     await cli.text('put work fine --key fine')
     const script = `
     [ "$STRATALOG_JOB_KEY" = fine ] && exit 0
@@ -59,10 +59,10 @@ test(
     exit 3`
     const worker = start(t, ['run', 'work', '--', 'sh', '-c', script])
     worker.stderr!.resume()
-    const failed = (await cli.untilJobs('work --state dead', 1))[0]!
+    const failed = (await cli.waitForJobs('work --state dead', 1))[0]!
     assert.deepEqual([failed.putId, failed.attempts, failed.error!.name], ['order-7', 2, 'ProgramError'])
     assert.match(failed.error!.message, /^sh exited with status 3: x{2000,3000}order-7 0@0 2 ff 00 fe$/)
-    await cli.untilJobs('work', 0)
+    await cli.waitForJobs('work', 0)
     assert.equal(await stop(worker), 0)
   },
 )
@@ -70,7 +70,7 @@ test(
 test('--job-timeout terminates a program and the processes that it started', LIMITED, async (t) => {
   await cli.text('put hanging job --attempts 1')
   const worker = start(t, ['run', 'hanging', '--job-timeout', '200ms', '--', 'sh', '-c', 'sleep 1000; true'])
-  const [letter] = await cli.untilJobs('hanging --state dead', 1)
+  const [letter] = await cli.waitForJobs('hanging --state dead', 1)
   assert.match(letter!.error!.message, /^sh timed out after 200 ms/)
   assert.equal(await stop(worker), 0)
 })
@@ -87,8 +87,8 @@ test('a stopped worker lets programs finish, and kills those that exceed --stop-
   const options = ['--concurrency', '2', '--stop-timeout', '2s']
   const worker = start(t, ['run', 'stopping', ...options, '--', 'sh', '-c', script, folder.join('started')])
   assert.equal(await closed(worker), 0)
-  await cli.untilJobs('stopping', 0)
-  const [letter] = await cli.untilJobs('stopping --state dead', 1)
+  await cli.waitForJobs('stopping', 0)
+  const [letter] = await cli.waitForJobs('stopping --state dead', 1)
   assert.equal(letter!.value, 'stubborn')
   assert.match(letter!.error!.message, /still running 2.0 s after its worker was stopped/)
 })

@@ -66,7 +66,7 @@ test('contradictory options are usage errors', LIMITED, async () => {
     'run usage --job-timeout 0s -- true',
   ]
   for (const command of commands) assert.equal((await cli.run(command, 'a\nb\n')).status, 2, command)
-  assert.deepEqual(await cli.untilJobs('usage', 0), [])
+  assert.deepEqual(await cli.waitForJobs('usage', 0), [])
 })
 
 test('commands that do not put or take jobs report a missing queue and create nothing', LIMITED, async () => {
@@ -107,14 +107,14 @@ test('jobs show their state, progress and error; dead letters are redriven or re
   await (await queue.take()).progress({ page: 3 })
   assert.match(await cli.text('jobs states --state delayed'), /^0@3 +delayed .* not yet$/m)
   assert.match(await cli.text('get states 0@4'), /state: +taken\n.*progress: +\{"page":3\}/s)
-  await cli.untilJobs('states --state dead', 3)
+  await cli.waitForJobs('states --state dead', 3)
   assert.match(await cli.text('jobs states --state dead'), /^0@0 +states +1 .* RangeError: too far$/m)
   assert.match(await cli.text('get states 0@0 --dead'), /error:\n {2}RangeError: too far\nstack:\n.*queue\.test/s)
   assert.equal(await cli.text('redrive states 0@1'), 'put 1 dead letter back into states\n')
   assert.equal((await cli.run('redrive states 0@1')).status, 3)
   assert.equal(await cli.text('remove states 0@0 --dead'), 'removed 1 dead letter from states\n')
   assert.equal(await cli.text('retry-dead states'), 'put 1 dead letter back into states\n')
-  const ready = await cli.untilJobs('states --state ready', 2)
+  const ready = await cli.waitForJobs('states --state ready', 2)
   assert.deepEqual(
     ready.map(({ value }) => value),
     ['2', '3'],
@@ -147,5 +147,5 @@ test('a group is bound, paused and rate-limited, and stats shows it', LIMITED, a
   const narrowing = await cli.run('bind orders --key orders.eu.# --key orders.us.#')
   assert.deepEqual([narrowing.status, /has 3 waiting jobs/.test(narrowing.stderr)], [2, true])
   await cli.text('bind orders --key orders.eu.# --key orders.us.# --yes')
-  await cli.untilJobs('orders', 2)
+  await cli.waitForJobs('orders', 2)
 })

@@ -1,8 +1,8 @@
 /**
  * Runs the CLI inside the test process, which takes a tenth of the time of a child process.
  *
- * Each run has its own standard streams and environment, even concurrently. Use command-process.ts for signals, closed
- * pipes and exit.
+ * Each run has its own standard streams and environment, even if runs are concurrent. To test signals, closed pipes or
+ * the exit of the process, use command-process.ts instead.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { Readable, Writable } from 'node:stream'
@@ -27,8 +27,11 @@ type ProcessContext = Pick<NodeJS.Process, 'stdin' | 'stdout' | 'stderr' | 'env'
 const currentContext = new AsyncLocalStorage<ProcessContext>()
 for (const name of ['stdin', 'stdout', 'stderr', 'env'] as const) {
   const { get, value } = Object.getOwnPropertyDescriptor(process, name)!
-  const real = (): unknown => (get === undefined ? value : get.call(process))
-  Object.defineProperty(process, name, { configurable: true, get: () => currentContext.getStore()?.[name] ?? real() })
+  const originalValue = (): unknown => (get === undefined ? value : get.call(process))
+  Object.defineProperty(process, name, {
+    configurable: true,
+    get: () => currentContext.getStore()?.[name] ?? originalValue(),
+  })
 }
 
 /** Runs the command to its end. */

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 export class TemporaryDirectory implements Disposable {
   readonly path: string = mkdtempSync(join(tmpdir(), 'stratalog-command-'))
 
-  /** A path inside it. */
+  /** Returns a path inside the directory. */
   join(...names: string[]): string {
     return join(this.path, ...names)
   }

@@ -82,7 +82,7 @@ test('a usage error gives status 2 and a hint', async () => {
     [['group', 'list', '--state', 'asleep'], /one of empty, assigning, reconciling, stable/],
     [['group', 'describ', 'g'], /unknown command 'describ' \(Did you mean describe\?\)/],
     [['group', 'lag', 'g', '--max-time', '5'], /must be a duration/],
-    [['group', 'seek', 'g'], /required option '--to <place>'/],
+    [['group', 'seek', 'g'], /required option '--to <position>'/],
     [['group', 'seek', 'g', '--to', 'yesterday'], /invalid value "yesterday" for --to/],
     [['group', 'seek', 'g', '--to', 'earliest', '--topic', 'x:3-1'], /invalid value "x:3-1" for --topic/],
     [['group', 'delete', 'g'], /group g was not deleted/],

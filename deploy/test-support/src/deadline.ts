@@ -5,7 +5,7 @@
 
 /** Longer than any test waits, and within the range of every timeout option. */
 export const NEVER_MS = 600_000
-/** Only detects a hang. No correct run comes close, even on a busy machine. */
+/** An operation that takes this long is considered hung. No correct run comes close, even on a busy machine. */
 const DEADLINE_MS = 120_000
 
 /** Settles like `operation`, or rejects with `what` in the message if it hangs. */

@@ -1,10 +1,13 @@
-/** fast-check with the seed and depth of the test run: `import * as fc from '@stratalog/test-support/fast-check'`. */
+/**
+ * A wrapper of fast-check that uses the test run's seed (`TEST_SEED`) and run count multiplier (`TEST_DEPTH`).
+ * Usage: `import * as fc from '@stratalog/test-support/fast-check'`.
+ */
 import * as fc from 'fast-check'
 import { scaled, TEST_SEED } from './seeds.ts'
 
 export * from 'fast-check'
 
-/** The default of fast-check. */
+/** fast-check's default number of runs per property. */
 const RUN_COUNT = 100
 
 /**

@@ -1,20 +1,25 @@
 /** Waits for conditions that a test can only observe by polling. */
 import { setTimeout as delay } from 'node:timers/promises'
 
-/** Only detects a hang. */
-const DEADLINE_MS = 60_000
+/** The default timeout. It is generous, because it only serves to detect a hang. */
+const DEFAULT_TIMEOUT_MS = 60_000
 const POLL_MS = 10
 
-/** Resolves once `condition` holds. `what` describes it in the error; a function is called only on a timeout. */
+/**
+ * Resolves once `condition` holds.
+ * @param description describes the condition in the timeout error. If it is a function, it is called only on a timeout.
+ */
 export async function until(
   condition: () => boolean | Promise<boolean>,
-  what: string | (() => string) = condition.toString(),
-  timeoutMs: number = DEADLINE_MS,
+  description: string | (() => string) = condition.toString(),
+  timeoutMs: number = DEFAULT_TIMEOUT_MS,
 ): Promise<void> {
   const deadlineMs = performance.now() + timeoutMs
   while (!(await condition())) {
     if (performance.now() > deadlineMs) {
-      throw new Error(`timed out after ${timeoutMs} ms waiting for: ${typeof what === 'string' ? what : what()}`)
+      throw new Error(
+        `timed out after ${timeoutMs} ms waiting for: ${typeof description === 'string' ? description : description()}`,
+      )
     }
     await delay(POLL_MS)
   }

@@ -13,8 +13,8 @@ export interface TestRandom {
 }
 
 /**
- * A random stream that depends only on `name` and the seed. Each test file creates its own, so its values do not depend on the
- * other files that share the process.
+ * Returns a random stream that depends only on `name` and the seed. Each test file creates its own stream, so that its
+ * values do not depend on the other files that share the process.
  */
 export function testRandom(name: string, seed: number = TEST_SEED): TestRandom {
   const key = createHash('sha256').update(`${seed} ${name}`).digest()

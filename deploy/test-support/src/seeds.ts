@@ -1,4 +1,7 @@
-/** The seed and the depth of this test run. The same commit, seed and depth always test the same inputs. */
+/**
+ * The random seed of this test run, and its depth: a multiplier for the number of random cases. The same commit, seed
+ * and depth always test the same inputs.
+ */
 import { fileURLToPath } from 'node:url'
 import { readDepth, readSeed } from './settings.ts'
 
@@ -16,14 +19,17 @@ export function scaled(count: number): number {
   return count * TEST_DEPTH
 }
 
-/** `scaled(count)` consecutive seeds from `TEST_SEED`, so `TEST_SEED=n` reproduces a failure of seed n first. */
+/**
+ * Returns `scaled(count)` consecutive seeds, starting at `TEST_SEED`. To reproduce a failure of seed n, set
+ * `TEST_SEED=n`, which makes it the first seed.
+ */
 export function testSeedRange(count: number): number[] {
   return range(TEST_SEED, scaled(count))
 }
 
 /**
- * The seeds 1 to `count`, for tests that also assert what their seeds cover. A deep run adds seeds from `TEST_SEED`,
- * to a total of `scaled(count)`.
+ * Returns the seeds 1 to `count`, for tests that assert that their seeds reach certain cases and so need the same seeds
+ * in every run. With a depth above 1, it adds seeds starting at `TEST_SEED`, up to a total of `scaled(count)`.
  */
 export function fixedSeeds(count: number): number[] {
   return [...range(1, count), ...range(Math.max(TEST_SEED, count + 1), scaled(count) - count)]

@@ -17,10 +17,12 @@ export function readSeed(env: Environment, root: string): number {
   return readInteger(env, 'TEST_SEED', 0, SEED_MAX) ?? commitSeed(root) ?? FALLBACK_SEED
 }
 
+/** `TEST_DEPTH`: the factor by which randomized tests multiply their number of runs. */
 export function readDepth(env: Environment): number {
   return readInteger(env, 'TEST_DEPTH', 1, DEPTH_MAX) ?? 1
 }
 
+/** `TEST_STRICT`: whether a missing tool makes a test fail instead of being skipped. */
 export function readStrict(env: Environment): boolean {
   return readInteger(env, 'TEST_STRICT', 0, 1) === 1
 }

@@ -18,7 +18,7 @@ export interface FaultRates {
   readonly dropBefore: number
   /** The connection breaks after the message was written, before the response. */
   readonly dropAfter: number
-  /** The leader moves. */
+  /** The partition's leadership moves to the other broker. */
   readonly move: number
   /** A broker crashes: its streams break, it is unreachable for a while, and the other broker takes over as leader. */
   readonly crash: number
@@ -67,36 +67,36 @@ export class ModelPartition {
   readonly log: number[] = []
   readonly producers: Map<number, ProducerEntry> = new Map()
   /** The offsets of records whose transaction is still open in this partition, each with its producer identity. */
-  readonly open: Map<number, ProducerIdentity> = new Map()
-  readonly aborted: Set<number> = new Set()
+  readonly openRecords: Map<number, ProducerIdentity> = new Map()
+  readonly abortedOffsets: Set<number> = new Set()
 
   /** The values that read-committed consumers receive. */
   get committed(): number[] {
-    return this.log.filter((_, offset) => !this.open.has(offset) && !this.aborted.has(offset))
+    return this.log.filter((_, offset) => !this.openRecords.has(offset) && !this.abortedOffsets.has(offset))
   }
 
   /**
-   * Writes a marker.
+   * Writes a transaction marker, which commits or aborts the producer's open records.
    * @param producerEpoch the marker's epoch, which is the transaction's epoch + 1.
    */
   endTransaction(producerId: number, producerEpoch: number, commits: boolean): void {
     const known = this.producers.get(producerId)
     if (known !== undefined && known.epoch >= producerEpoch) return
     this.producers.set(producerId, { epoch: producerEpoch, batches: [] })
-    for (const [offset, identity] of this.open) {
+    for (const [offset, identity] of this.openRecords) {
       if (identity.producerId !== producerId) continue
-      this.open.delete(offset)
-      if (!commits || identity.producerEpoch !== producerEpoch - 1) this.aborted.add(offset)
+      this.openRecords.delete(offset)
+      if (!commits || identity.producerEpoch !== producerEpoch - 1) this.abortedOffsets.add(offset)
     }
   }
 }
 
 const TOPIC_ID = Buffer.alloc(16, 7)
-const BATCHES_REMEMBERED = 5
+const RETAINED_BATCHES_PER_PRODUCER = 5
 const BROKER_COUNT = 2
 /** Time from a leader's crash or freeze to the next leader. */
 export const ELECTION_MS = 1_500
-/** How long a crashed or frozen broker stays away. */
+/** How long a crashed or frozen broker is unavailable. */
 const OUTAGE_MS = 4_000
 /** A connection is closed after this time without a ping response. */
 const KEEPALIVE_MS = 3_000
@@ -108,13 +108,13 @@ export class ModelCluster {
   readonly #rates: FaultRates
   /** A batch with more records is rejected with MESSAGE_TOO_LARGE. */
   recordsPerBatchMax: number
-  /** The leader of each partition as last looked up, or as an error named it. */
+  /** The leader of each partition as the producer knows it, from its last lookup or from an error response. */
   readonly #cachedLeaders: { leader: number; leaderEpoch: number }[]
   readonly #brokers = Array.from({ length: BROKER_COUNT }, () => new ModelBroker())
   /** The virtual time at which faults stop being injected. */
   readonly #faultsEndMs: number
   /** Called when a partition gets a batch of a transaction. */
-  onOpen: (partition: ModelPartition, identity: ProducerIdentity) => void = () => {}
+  onTransactionalBatch: (partition: ModelPartition, identity: ProducerIdentity) => void = () => {}
   #nextProducerId = 1
 
   constructor(options: {
@@ -122,14 +122,14 @@ export class ModelCluster {
     readonly random: () => number
     readonly partitionCount: number
     readonly rates: FaultRates
-    readonly faultsForMs: number
+    readonly faultDurationMs: number
     readonly recordsPerBatchMax: number
   }) {
     this.#time = options.time
     this.#random = options.random
     this.#rates = options.rates
     this.recordsPerBatchMax = options.recordsPerBatchMax
-    this.#faultsEndMs = options.time.nowMs + options.faultsForMs
+    this.#faultsEndMs = options.time.nowMs + options.faultDurationMs
     this.partitions = Array.from({ length: options.partitionCount }, () => new ModelPartition())
     this.#cachedLeaders = this.partitions.map(() => ({ leader: -1, leaderEpoch: 0 }))
   }
@@ -148,7 +148,7 @@ export class ModelCluster {
         return { kind: 'leader', broker: address(leader), leaderEpoch, topicId: TOPIC_ID }
       },
       refresh: () => this.#refresh(),
-      nextLeader: (_topic, partition, maxMs) => this.#nextLeader(partition, maxMs),
+      waitForNewLeader: (_topic, partition, maxMs) => this.#nextLeader(partition, maxMs),
       markSuspect: () => {},
       applyLeader: ({ partition, leader }) => {
         const known = this.#cachedLeaders[partition ?? 0]!
@@ -156,7 +156,7 @@ export class ModelCluster {
         this.#cachedLeaders[partition ?? 0] = { leader: leader.leaderId, leaderEpoch: leader.leaderEpoch }
         return true
       },
-      prepare: () => {},
+      preconnect: () => {},
       openStream: (broker, handlers) => this.#openStream(broker.brokerId ?? -1, handlers),
     }
   }
@@ -195,22 +195,22 @@ export class ModelCluster {
     }
   }
 
-  /** Kills a broker: see FaultRates. */
+  /** Crashes a broker; see `FaultRates.crash`. */
   crash(brokerId: number): void {
     const broker = this.#brokers[brokerId]!
     broker.downUntilMs = this.#time.nowMs + OUTAGE_MS
     for (const stream of [...broker.streams]) stream.breakConnection()
-    this.#elect(brokerId)
+    this.#scheduleFailover(brokerId)
   }
 
-  /** Stops a broker: see FaultRates. */
+  /** Makes a broker hang; see `FaultRates.freeze`. */
   freeze(brokerId: number): void {
     const broker = this.#brokers[brokerId]!
     broker.frozenUntilMs = this.#time.nowMs + OUTAGE_MS
     this.#time.after(KEEPALIVE_MS, () => {
       if (this.#isFrozen(brokerId)) for (const stream of [...broker.streams]) stream.abandon()
     })
-    this.#elect(brokerId)
+    this.#scheduleFailover(brokerId)
   }
 
   #isDown(brokerId: number): boolean {
@@ -222,7 +222,7 @@ export class ModelCluster {
   }
 
   /** After an election delay, moves this broker's partitions to the other broker, if that one is available. */
-  #elect(brokerId: number): void {
+  #scheduleFailover(brokerId: number): void {
     const other = 1 - brokerId
     this.#time.after(ELECTION_MS, () => {
       if (this.#isDown(other) || this.#isFrozen(other)) return
@@ -254,7 +254,7 @@ export class ModelCluster {
       readable = false
       this.#time.after(this.#latencyMs(), () => end(new StratalogError('BROKER_NOT_AVAILABLE')))
     }
-    /** Data that a frozen broker's kernel has received is read when it resumes, even if the client no longer waits. */
+    /** Processes the messages that arrived while the broker was frozen, even if the client no longer waits. */
     const processBacklog = (): void => {
       for (;;) {
         const message = backlog[0]
@@ -312,10 +312,11 @@ export class ModelCluster {
     const tooLarge = recordCount > this.recordsPerBatchMax
     const error = tooLarge ? new StratalogError('MESSAGE_TOO_LARGE') : this.#rejectionFor(partition, brokerId)
     if (error !== null) return { correlationId, error: toErrorDetail(error) }
-    const openCount = partition.open.size
+    const openCount = partition.openRecords.size
     const ack = append(partition, bytes)
     if (ack instanceof StratalogError) return { correlationId, error: toErrorDetail(ack) }
-    if (partition.open.size > openCount) this.onOpen(partition, [...partition.open.values()].at(-1)!)
+    if (partition.openRecords.size > openCount)
+      this.onTransactionalBatch(partition, [...partition.openRecords.values()].at(-1)!)
     if (this.#shouldInject(this.#rates.doubt)) {
       const code = this.#random() < 0.5 ? 'REQUEST_TIMED_OUT' : 'NOT_LEADER_OR_FOLLOWER'
       return { correlationId, error: toErrorDetail(new StratalogError(code)) }
@@ -366,16 +367,16 @@ function append(partition: ModelPartition, bytes: Buffer): stratalog.v1.ProduceA
     if (verdict !== null) return { ...fsyncedAck(verdict.baseOffset, leaderEpoch), duplicate: true }
     const isOlder = (open: ProducerIdentity): boolean =>
       open.producerId === producerId && open.producerEpoch < producerEpoch
-    if ([...partition.open.values()].some(isOlder)) return new StratalogError('CONCURRENT_TRANSACTIONS')
+    if ([...partition.openRecords.values()].some(isOlder)) return new StratalogError('CONCURRENT_TRANSACTIONS')
     const written = { firstSequence: baseSequence, endSequence: addSequence(baseSequence, recordCount), baseOffset }
     const earlier = entry === undefined || entry.epoch !== producerEpoch ? [] : entry.batches
-    const batches = [...earlier, written].slice(-BATCHES_REMEMBERED)
+    const batches = [...earlier, written].slice(-RETAINED_BATCHES_PER_PRODUCER)
     partition.producers.set(producerId, { epoch: producerEpoch, batches })
   }
   const reader = decodeBatchSync(bytes, 0)
   for (let record = reader.next(); record !== null; record = reader.next()) {
     const offset = partition.log.push(Number(record.value)) - 1
-    if (transactional) partition.open.set(offset, { producerId: producerId!, producerEpoch: producerEpoch! })
+    if (transactional) partition.openRecords.set(offset, { producerId: producerId!, producerEpoch: producerEpoch! })
   }
   return fsyncedAck(baseOffset, leaderEpoch)
 }
@@ -399,10 +400,10 @@ function checkSequence(
   if (epoch > entry.epoch || entry.batches.length === 0) {
     return firstSequence === 0 ? null : new StratalogError('OUT_OF_ORDER_SEQUENCE_NUMBER')
   }
-  const written = entry.batches.find(
+  const duplicate = entry.batches.find(
     (batch) => batch.firstSequence === firstSequence && batch.endSequence === endSequence,
   )
-  if (written !== undefined) return written
+  if (duplicate !== undefined) return duplicate
   if (firstSequence === entry.batches.at(-1)!.endSequence) return null
   if (endSequence <= entry.batches[0]!.firstSequence) return new StratalogError('DUPLICATE_SEQUENCE_NUMBER')
   return new StratalogError('OUT_OF_ORDER_SEQUENCE_NUMBER')

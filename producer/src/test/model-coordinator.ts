@@ -12,6 +12,7 @@ import type { VirtualTime } from './virtual-time.ts'
 interface ProducerState {
   /** The epoch of the next transaction. */
   epoch: number
+  /** The epoch of the last committed transaction. */
   committedEpoch: number
   /** The epoch of the last transaction that was aborted without a request from its client. */
   abandonedEpoch: number
@@ -42,7 +43,7 @@ export class ModelCoordinator implements CoordinatorCalls {
     this.#random = random
     this.#cluster = cluster
     this.#faults = faults
-    cluster.onOpen = (partition, identity) => {
+    cluster.onTransactionalBatch = (partition, identity) => {
       const queryDelayMs = this.#shouldInject(faults.impatience) ? Math.floor(random() * 30) : TIMEOUT_MS
       time.after(queryDelayMs, () => this.#onOpenTransactionQuery(partition, identity))
     }
@@ -89,22 +90,22 @@ export class ModelCoordinator implements CoordinatorCalls {
     return { error: null, next: { ...identity, producerEpoch: producer.epoch } }
   }
 
-  #decide(producerId: number, producer: ProducerState, commits: boolean, partitions: readonly ModelPartition[]): void {
-    if (commits) producer.committedEpoch = producer.epoch
+  #decide(producerId: number, producer: ProducerState, isCommit: boolean, partitions: readonly ModelPartition[]): void {
+    if (isCommit) producer.committedEpoch = producer.epoch
     producer.epoch++
     const { epoch } = producer
     for (const partition of partitions) {
-      if (commits) producer.awaitingMarker.add(partition)
+      if (isCommit) producer.awaitingMarker.add(partition)
       this.#time.after(Math.floor(this.#random() * 50), () => {
-        partition.endTransaction(producerId, epoch, commits)
-        if (commits) producer.awaitingMarker.delete(partition)
+        partition.endTransaction(producerId, epoch, isCommit)
+        if (isCommit) producer.awaitingMarker.delete(partition)
       })
     }
   }
 
   /** Handles a partition's query about a transaction that has stayed open. Aborts it unless it was committed. */
   #onOpenTransactionQuery(partition: ModelPartition, { producerId, producerEpoch }: ProducerIdentity): void {
-    const isOpen = [...partition.open.values()].some((open) => {
+    const isOpen = [...partition.openRecords.values()].some((open) => {
       return open.producerId === producerId && open.producerEpoch === producerEpoch
     })
     if (!isOpen) return

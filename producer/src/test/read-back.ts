@@ -1,4 +1,4 @@
-/** Reads a partition from its start to its visible end over the API, for tests that compare what was written. */
+/** Reads all of a partition's records with a raw fetch stream, so that tests can check what a producer wrote. */
 import type { Client } from '@stratalog/client'
 import { FetchService, fromErrorDetail } from '@stratalog/proto'
 import { copyRecord, decodeBatch, iterateBatches, type LogRecord } from '@stratalog/proto/records'

@@ -1,6 +1,6 @@
 /**
  * Property tests that run the producer's core against a model of a cluster with random faults. Every record must be
- * settled exactly once, and the logs must be in sending order.
+ * settled (acknowledged or failed) exactly once, and the logs must be in sending order.
  */
 import assert from 'node:assert/strict'
 import { SILENT_LOGGER } from '@stratalog/client'
@@ -28,16 +28,17 @@ interface Scenario {
 
 interface SentRecord {
   readonly partition: number
-  settledMs: number
+  settledAtMs: number
   outcome: RecordAck | StratalogError | null
 }
 
 const TOPIC = 'model'
 const BATCH_BYTES_MAX = 400
 
+/** Schedules additional events, such as a fault, before the simulation starts. */
 type Script = (cluster: ModelCluster, time: VirtualTime) => void
 
-/** Sends records at random times through the real core into the model, until all are settled. */
+/** Sends records at random times through the producer's real core to the model cluster, until all are settled. */
 async function simulate(
   scenario: Scenario,
   idempotent: boolean,
@@ -46,7 +47,7 @@ async function simulate(
   const time = new VirtualTime()
   const random = seededRandom(scenario.seed)
   const { partitionCount, rates, lingerMs, maxInFlight, deliveryTimeoutMs, recordsPerBatchMax } = scenario
-  const cluster = new ModelCluster({ time, random, partitionCount, rates, faultsForMs: 3_000, recordsPerBatchMax })
+  const cluster = new ModelCluster({ time, random, partitionCount, rates, faultDurationMs: 3_000, recordsPerBatchMax })
   const environment = cluster.createEnvironment()
   const pool = new BuilderPool('none', undefined)
   const accumulator = new RecordAccumulator(
@@ -59,7 +60,7 @@ async function simulate(
     },
   )
   const idempotence = new Idempotence({
-    init: (previous) => cluster.initProducerId(previous),
+    initProducerId: (previous) => cluster.initProducerId(previous),
     after: environment.after,
     random,
     onIdentity: () => sender.wake(),
@@ -75,18 +76,18 @@ async function simulate(
     config: { acks: 'all', requestTimeoutMs: 500 },
     waiting: () => null,
     logger: SILENT_LOGGER,
-    undelivered: () => {},
+    onUndelivered: () => {},
   })
   const sent: SentRecord[] = []
   const sendNext = (): void => {
-    const entry: SentRecord = { partition: Math.floor(random() * partitionCount), settledMs: 0, outcome: null }
+    const entry: SentRecord = { partition: Math.floor(random() * partitionCount), settledAtMs: 0, outcome: null }
     const value = sent.push(entry) - 1
     const text = String(value)
     const record = { key: null, value: text, keyLength: -1, valueLength: text.length, timestamp: time.nowMs }
     const queue = accumulator.queue(TOPIC, entry.partition)
     const settle = (outcome: RecordAck | StratalogError): void => {
       assert.equal(entry.outcome, null, `record ${value} is settled once`)
-      entry.settledMs = time.nowMs
+      entry.settledAtMs = time.nowMs
       entry.outcome = outcome
     }
     accumulator.append(queue, record, 40, BATCH_BYTES_MAX, time.nowMs).registerCallbacks(time.nowMs, settle, settle)
@@ -177,8 +178,8 @@ export const withoutFatalErrors: Property = async (numRuns) => {
 export const withoutIdempotence: Property = async (numRuns) => {
   await fc.assert(
     fc.asyncProperty(scenarios, async ({ rates, ...scenario }) => {
-      // Freezes are disabled. A frozen broker may write a batch long after it has failed, and only sequence numbers
-      // prevent that from breaking the order.
+      // Freezes are disabled. A frozen broker may write a batch long after the producer has failed that batch. Only
+      // sequence numbers prevent such a write from breaking the order.
       const { sent, cluster } = await simulate({ ...scenario, maxInFlight: 1, rates: { ...rates, freeze: 0 } }, false)
       checkLogs(sent, cluster)
     }),
@@ -213,17 +214,17 @@ async function afterFault(fault: 'crash' | 'freeze', numRuns: number): Promise<v
         deliveryTimeoutMs: 60_000,
         recordsPerBatchMax: 1_000,
       }
-      let faultMs = 0
+      let faultAtMs = 0
       const { sent, cluster } = await simulate(scenario, true, (model, time) => {
         time.after(500, () => {
-          faultMs = time.nowMs
+          faultAtMs = time.nowMs
           model[fault](0)
         })
       })
       checkLogs(sent, cluster)
       assert.ok(sent.every(({ outcome }) => outcome !== null && !(outcome instanceof StratalogError)))
-      const after = sent.filter(({ settledMs }) => settledMs >= faultMs + ELECTION_MS)
-      const gapMs = Math.min(...after.map(({ settledMs }) => settledMs)) - faultMs - ELECTION_MS
+      const settledAfterElection = sent.filter(({ settledAtMs }) => settledAtMs >= faultAtMs + ELECTION_MS)
+      const gapMs = Math.min(...settledAfterElection.map(({ settledAtMs }) => settledAtMs)) - faultAtMs - ELECTION_MS
       assert.ok(gapMs <= GAP_AFTER_ELECTION_MS, `${gapMs} ms after the election`)
     }),
     { numRuns },

@@ -259,7 +259,7 @@ async function simulate(scenario: Scenario): Promise<void> {
     while (group.committed.some((offset) => offset < scenario.inputCount)) await world.pause(100)
     for (const reading of group.readings) reading!.isOver = true
     for (const { series } of members) await (await series).end(60_000)
-    await world.transactions.idle()
+    await world.transactions.waitUntilIdle()
   }
   await world.runUntilSettled(all())
   assert.equal(world.memory.usedBytes + world.memory.heldBytes, 0, 'all memory comes back')

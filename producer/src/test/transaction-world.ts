@@ -1,4 +1,4 @@
-/** The transactions of a producer on virtual time, with models of the brokers. */
+/** A test fixture that runs a producer's transactions in virtual time, against simulated brokers. */
 import assert from 'node:assert/strict'
 import { setImmediate as turn } from 'node:timers/promises'
 import { SILENT_LOGGER, type TopicMetadata } from '@stratalog/client'
@@ -13,6 +13,7 @@ import { type FaultRates, ModelCluster } from './model-cluster.ts'
 import { ModelCoordinator } from './model-coordinator.ts'
 import { seededRandom, VirtualTime } from './virtual-time.ts'
 
+/** Sets the probability of every broker fault to 0. {@link FaultRates} describes the faults. */
 export const NO_FAULTS: FaultRates = {
   refuse: 0,
   doubt: 0,
@@ -33,8 +34,9 @@ export interface WorldOptions {
   readonly faultsForMs?: number
   readonly deliveryTimeoutMs?: number
   readonly recordsPerBatchMax?: number
-  /** See CoordinatorFaults. */
+  /** The probability that a call to the coordinator is lost, before or after it has taken effect. */
   readonly loss?: number
+  /** The probability that a transaction times out soon after its first batch. */
   readonly impatience?: number
   readonly memoryBytes?: number
   /** Returns replacements for some of the model coordinator's calls. */
@@ -62,7 +64,7 @@ export class TransactionWorld {
       rates,
       recordsPerBatchMax,
       partitionCount,
-      faultsForMs,
+      faultDurationMs: faultsForMs,
     })
     const faults = { loss, impatience, endMs: time.nowMs + faultsForMs }
     const model = new ModelCoordinator(time, random, this.cluster, faults)

@@ -79,7 +79,7 @@ async function simulate(scenario: Scenario): Promise<{ attempted: Attempted[]; c
         })
       }
     }
-    await transactions.idle()
+    await transactions.waitUntilIdle()
   })()
   await world.runUntilSettled(all)
   assert.equal(memory.usedBytes, 0, 'all memory comes back')
@@ -90,8 +90,8 @@ async function simulate(scenario: Scenario): Promise<{ attempted: Attempted[]; c
 
 function checkOutcomes(attempted: readonly Attempted[], cluster: ModelCluster): void {
   const seen = new Map<number, number>()
-  for (const { committed, open } of cluster.partitions) {
-    assert.equal(open.size, 0, 'no transaction stays open')
+  for (const { committed, openRecords } of cluster.partitions) {
+    assert.equal(openRecords.size, 0, 'no transaction stays open')
     for (const value of committed) seen.set(value, (seen.get(value) ?? 0) + 1)
     // Values of one transaction are in the order of their sends.
     for (const { values } of attempted) {

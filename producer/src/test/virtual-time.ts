@@ -15,7 +15,7 @@ export class VirtualTime {
     return this.#nowMs
   }
 
-  /** Calls back once after `ms`. Returns a function that cancels. */
+  /** Calls back once after `ms`. Returns a function that cancels the timer. */
   after(ms: number, callback: () => void): () => void {
     const timer = { atMs: this.#nowMs + ms, order: this.#order++, callback }
     this.#timers.push(timer)
@@ -24,7 +24,7 @@ export class VirtualTime {
     }
   }
 
-  /** Advances to the next timer, and runs it and the promise callbacks it triggers. Returns false if none is left. */
+  /** Advances to the next timer and runs it, then the promise callbacks it triggers. Returns false without timers. */
   async step(): Promise<boolean> {
     if (this.#timers.length === 0) return false
     const next = this.#timers.reduce((a, b) => (b.atMs < a.atMs || (b.atMs === a.atMs && b.order < a.order) ? b : a))

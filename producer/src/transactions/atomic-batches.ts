@@ -22,11 +22,12 @@ interface ProducerIdSlot {
   readonly sequences: Map<string, number>
 }
 
-interface Attempt {
+interface AttemptResult {
   /** `null` = the batch is written. */
   readonly failure: StratalogError | null
   /** Whether the batch may have been written despite the failure. */
   readonly isUncertain: boolean
+  /** Where the written records end in the partition; empty after a failure. */
   readonly ends: readonly WrittenEnd[]
 }
 
@@ -85,13 +86,13 @@ export class AtomicBatches {
     slot: ProducerIdSlot,
     batch: EncodedBatch,
     startedMs: number,
-    mayBeWritten: boolean,
-  ): Promise<Attempt> {
+    mayAlreadyBeWritten: boolean,
+  ): Promise<AttemptResult> {
     const { identity, sequences } = slot
     const key = topicPartitionKey(batch.topic, batch.partition)
     const firstSequence = sequences.get(key) ?? 0
     const writer = new BatchWriter(this.#options.writers, { identity, firstSequence, keepsBatchesWhole: true })
-    writer.write([batch], startedMs, mayBeWritten)
+    writer.write([batch], startedMs, mayAlreadyBeWritten)
     try {
       await writer.flush()
     } catch (thrown) {
@@ -104,7 +105,7 @@ export class AtomicBatches {
     writer.end()
     sequences.set(key, addSequence(firstSequence, batch.recordCount))
     // If the batch's outcome was unknown, do not reuse its id, because the application may query the outcome again.
-    if (!mayBeWritten && sequences.size <= PARTITIONS_MAX) this.#idle.push(slot)
+    if (!mayAlreadyBeWritten && sequences.size <= PARTITIONS_MAX) this.#idle.push(slot)
     return { failure: null, isUncertain: false, ends: writer.ends }
   }
 
@@ -114,7 +115,7 @@ export class AtomicBatches {
     return new Promise((resolve, reject) => {
       let removeAbortListener = (): void => {}
       const idempotence = new Idempotence({
-        init: () => calls.initProducerId(),
+        initProducerId: () => calls.initProducerId(),
         after: (ms, callback) => void writers.environment.after(ms, callback),
         random: writers.environment.random,
         onIdentity: () => {

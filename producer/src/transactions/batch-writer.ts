@@ -1,5 +1,5 @@
 /**
- * Writes the batches of one transaction under one identity.
+ * Writes the batches of one transaction under one identity (producer id and epoch).
  *
  * Invariant: a batch that fails permanently fails the writer, because the transaction is incomplete without it. The
  * owner then stops the writer.
@@ -26,7 +26,7 @@ export interface WriterContext {
   readonly sender: Pick<Sender, 'wake' | 'compress' | 'removeQueue'>
   readonly queues: TransactionQueues
   readonly pool: BuilderPool
-  readonly drainRate: Pick<DrainRate, 'failed'>
+  readonly drainRate: Pick<DrainRate, 'recordFailed'>
   readonly config: Pick<ProducerConfig, 'maxInFlight' | 'deliveryTimeoutMs'>
 }
 
@@ -36,7 +36,7 @@ export interface WriterOptions {
   readonly firstSequence?: number
   /** Whether a batch that is too large fails instead of being split. Default false. */
   readonly keepsBatchesWhole?: boolean
-  /** Releases the memory of a batch that is settled. Default: it is released elsewhere. */
+  /** Releases the memory of a batch that was acknowledged or has failed. Default: it is released elsewhere. */
   readonly release?: (bytes: number) => void
 }
 
@@ -61,16 +61,16 @@ export class BatchWriter {
   readonly #ends = new Map<string, WrittenEnd>()
   #failure: StratalogError | null = null
   #isUncertain = false
-  readonly #failed: Promise<void>
-  #wakeFailed: () => void = () => {}
+  readonly #whenFailed: Promise<void>
+  #resolveFailed: () => void = () => {}
 
   constructor(context: WriterContext, options: WriterOptions) {
     const { environment, pool, queues, config } = context
     const { identity, firstSequence = 0, keepsBatchesWhole = false, release = () => {} } = options
     this.#context = context
     this.#release = release
-    this.#failed = new Promise((resolve) => {
-      this.#wakeFailed = resolve
+    this.#whenFailed = new Promise((resolve) => {
+      this.#resolveFailed = resolve
     })
     const identities = {
       current: identity,
@@ -85,7 +85,7 @@ export class BatchWriter {
         lingerMs: 0,
         maxInFlight: Math.min(config.maxInFlight, IDEMPOTENT_IN_FLIGHT_MAX),
         deliveryTimeoutMs: config.deliveryTimeoutMs,
-        compresses: pool.compresses,
+        compresses: pool.usesCompression,
         random: environment.random,
         identities,
         firstSequence,
@@ -131,7 +131,7 @@ export class BatchWriter {
   write(batches: readonly EncodedBatch[], startedMs: number, isUncertain = false): void {
     for (const encoded of batches) {
       const batch = this.#accumulator.appendEncoded(encoded, startedMs)
-      batch.uncertain = isUncertain
+      batch.mayBeWritten = isUncertain
     }
     this.#context.sender.wake()
   }
@@ -147,7 +147,7 @@ export class BatchWriter {
   async flush(): Promise<void> {
     for (const queue of this.#accumulator.queues()) queue.seal()
     this.#context.sender.wake()
-    await Promise.race([this.#accumulator.settled(), this.#failed])
+    await Promise.race([this.#accumulator.whenSettled(), this.#whenFailed])
     if (this.#failure !== null) throw this.#failure
   }
 
@@ -168,7 +168,7 @@ export class BatchWriter {
 
   #fail(error: StratalogError): void {
     this.#failure ??= error
-    this.#wakeFailed()
+    this.#resolveFailed()
   }
 
   #onAcknowledged(batch: ProducerBatch, ack: BatchAck): void {
@@ -182,14 +182,15 @@ export class BatchWriter {
 
   #onFailed(batch: ProducerBatch, error: StratalogError): void {
     this.#trackPartition(batch)
-    if (batch.uncertain) this.#isUncertain = true
-    this.#context.drainRate.failed(batch)
+    if (batch.mayBeWritten) this.#isUncertain = true
+    this.#context.drainRate.recordFailed(batch)
     batch.fail(error)
     this.#release(batch.reservedBytes)
     this.#fail(error)
   }
 
-  #trackPartition({ topic, partition, attemptCount, uncertain }: ProducerBatch): void {
-    if (attemptCount > 0 || uncertain) this.#partitions.set(topicPartitionKey(topic, partition), { topic, partition })
+  #trackPartition({ topic, partition, attemptCount, mayBeWritten }: ProducerBatch): void {
+    if (attemptCount > 0 || mayBeWritten)
+      this.#partitions.set(topicPartitionKey(topic, partition), { topic, partition })
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Keeps the records of a transaction callback in call order. A record that must wait, for example for topic metadata,
- * blocks later ones.
+ * Ensures that the producer accepts the records of a transaction in the order in which the application sent them. A
+ * record that must wait, for example for topic metadata, blocks later ones.
  */
 import { asStratalogError } from '@stratalog/proto'
 
@@ -23,7 +23,7 @@ export class CallOrder {
   }
 
   /** Records a failed call and returns its error. */
-  fail(thrown: unknown): Error {
+  recordFailure(thrown: unknown): Error {
     const error = errorOf(thrown)
     this.#failure ??= error
     return error
@@ -39,14 +39,14 @@ export class CallOrder {
       },
       (error: unknown) => {
         this.#waitingCount--
-        this.fail(error)
+        this.recordFailure(error)
       },
     )
     return accepted
   }
 
   /** Resolves when no record waits. Never rejects. */
-  async allAccepted(): Promise<void> {
+  async whenNoneWaiting(): Promise<void> {
     while (this.#waitingCount > 0) await this.#lastAccepted
   }
 }

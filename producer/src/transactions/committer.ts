@@ -8,6 +8,8 @@
  *     │                                   └─ no response ─> TransactionOutcomeError
  *     └─ one has failed ───> End(abort), in the background
  * ```
+ * An identity is the producer id and epoch under which a transaction is written.
+ *
  * Invariant: a transaction is retried only when it is certain that its last attempt can never commit.
  * Invariant: an identity whose outcome is unknown is not reused.
  */
@@ -51,24 +53,24 @@ export interface Commit {
 interface AbortedAttempt {
   readonly error: StratalogError
   /** The identity for the next attempt; `null` if another one must be acquired. */
-  readonly next: TransactionIdentity | null
+  readonly nextIdentity: TransactionIdentity | null
 }
 
 /** Maximum attempts for a transaction that the cluster aborts. */
 const ATTEMPTS_MAX = 10
-/** Added to the delivery timeout, so that the batches' more specific errors come first. */
+/** Added to the delivery timeout, so that a batch fails with its more specific error before the deadline does. */
 const DEADLINE_GRACE_MS = 1_000
 /** Minimum time to wait for the outcome, however long the batches took. */
 const END_TIMEOUT_MS_MIN = 5_000
 /** How long an abort is retried. The cluster aborts the transaction anyway after its timeout. */
 const ABORT_TIMEOUT_MS = 10_000
-/** Maximum aborts in flight. Further ones are left to the cluster. */
+/** Maximum abort requests in flight. Further transactions are aborted by the cluster when they time out. */
 const ABORTS_MAX = 1_000
 /**
  * How long the client relies on a coordinator to remember an outcome. Coordinators keep it for an hour after the
  * producer id's last transaction; this is half of that.
  */
-const OUTCOME_KEPT_MS = 1_800_000
+const OUTCOME_RETENTION_MS = 1_800_000
 
 export class Committer {
   readonly #options: CommitterOptions
@@ -103,12 +105,12 @@ export class Committer {
       for (let attempt = 1; ; attempt++) {
         const writer = new BatchWriter(writers, { identity })
         writer.write(attempt === 1 ? batches : batches.map(copyOf), startedMs)
-        const aborted = await this.#finish(writer, identity, { ...commit, signal }, startedMs)
+        const aborted = await this.#tryCommit(writer, identity, { ...commit, signal }, startedMs)
         if (aborted === null) return writer.ends
         const isLast = attempt === ATTEMPTS_MAX || writers.environment.now() - startedMs >= config.deliveryTimeoutMs
-        if (isLast && aborted.next !== null) identities.put(aborted.next)
+        if (isLast && aborted.nextIdentity !== null) identities.put(aborted.nextIdentity)
         if (isLast) throw aborted.error
-        identity = aborted.next ?? (await identities.take(timeoutMs, signal))
+        identity = aborted.nextIdentity ?? (await identities.take(timeoutMs, signal))
       }
     } finally {
       stop()
@@ -123,14 +125,14 @@ export class Committer {
   ): Promise<readonly WrittenEnd[]> {
     const { signal, stop } = this.#withDeadline(commit.signal)
     try {
-      const aborted = await this.#finish(
+      const aborted = await this.#tryCommit(
         writer,
         identity,
         { ...commit, signal },
         this.#options.writers.environment.now(),
       )
       if (aborted === null) return writer.ends
-      if (aborted.next !== null) this.#options.identities.put(aborted.next)
+      if (aborted.nextIdentity !== null) this.#options.identities.put(aborted.nextIdentity)
       throw aborted.error
     } finally {
       stop()
@@ -163,7 +165,7 @@ export class Committer {
    * Waits for the writes, stages the offsets and commits.
    * @returns `null` if the transaction was committed.
    */
-  async #finish(
+  async #tryCommit(
     writer: BatchWriter,
     identity: TransactionIdentity,
     { offsets, signal }: Commit,
@@ -178,7 +180,7 @@ export class Committer {
     } catch (thrown) {
       const failure = asStratalogError(thrown)
       this.abort(writer, identity, groupIds, failure)
-      if (STALE_IDENTITY_ERRORS.has(failure.code)) return { error: abortedByClusterError(failure), next: null }
+      if (STALE_IDENTITY_ERRORS.has(failure.code)) return { error: abortedByClusterError(failure), nextIdentity: null }
       throw notCommittedError(failure)
     }
     writer.end()
@@ -192,7 +194,7 @@ export class Committer {
       return null
     }
     if (error.code === 'UNKNOWN_PRODUCER_ID') identities.forgetIdle()
-    if (this.#isAborted(error, requestedMs)) return { error: abortedByClusterError(error), next }
+    if (this.#isAborted(error, requestedMs)) return { error: abortedByClusterError(error), nextIdentity: next }
     if (isUncertain)
       throw new TransactionOutcomeError(error, () => this.#queryOutcome(endRequest, offsets, requestedMs))
     if (error.code === 'PRODUCER_FENCED') throw fencedError('a newer writer has taken over', error)
@@ -240,7 +242,7 @@ export class Committer {
    * @param requestedMs time of the first request, in ms since 1970.
    */
   #isAborted({ code }: StratalogError, requestedMs: number): boolean {
-    const isRemembered = this.#options.writers.environment.now() - requestedMs < OUTCOME_KEPT_MS
+    const isRemembered = this.#options.writers.environment.now() - requestedMs < OUTCOME_RETENTION_MS
     return code === 'TRANSACTION_ABORTED' || (code === 'UNKNOWN_PRODUCER_ID' && isRemembered)
   }
 

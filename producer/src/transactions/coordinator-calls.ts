@@ -15,17 +15,17 @@ export interface TransactionIdentity extends ProducerIdentity {
   readonly transactional: true
   /** How long the transaction may stay open after its first batch. */
   readonly timeoutMs: number
-  /** The last known coordinator; `null` if unknown. Any other broker forwards the end request to it. */
+  /** The last known coordinator; `null` if unknown. Any other broker would forward the end request to it. */
   readonly coordinatorId: number | null
 }
 
 export interface EndRequest {
   readonly identity: TransactionIdentity
-  /** False = abort. */
+  /** True to commit the transaction, false to abort it. */
   readonly commit: boolean
   /** All partitions that may have received a batch. */
   readonly partitions: readonly TopicPartition[]
-  /** All groups in which offsets may be staged. */
+  /** All consumer groups for which the transaction may have sent offsets. */
   readonly groupIds: readonly string[]
 }
 
@@ -63,7 +63,7 @@ export function coordinatorCalls(client: Client): CoordinatorCalls {
     end: async (endings, coordinatorId, timeoutMs) => {
       throwIfAborted(client.closing)
       const broker = client.metadata.brokers.find(({ brokerId }) => brokerId !== null && brokerId === coordinatorId)
-      const request = { endings: endings.map((ending) => toEndingMessage(client, ending)) }
+      const request = { endings: endings.map((ending) => toEndRequestMessage(client, ending)) }
       const response = await client.call(TransactionsService.end, request, { timeoutMs, broker })
       if (response.ended.length !== endings.length) {
         const text = `the broker returned results for ${response.ended.length} of ${endings.length} transactions`
@@ -95,7 +95,7 @@ function toIdentity(
   }
 }
 
-function toEndingMessage(
+function toEndRequestMessage(
   client: Client,
   { identity, commit, partitions, groupIds }: EndRequest,
 ): stratalog.v1.TransactionEnding.$Properties {

@@ -3,8 +3,8 @@
  * outcome, which every response reports.
  *
  * There is one queue of requests per coordinator. The requests of one event loop turn are sent in a single End call,
- * and each gets its own result. While CALLS_MAX calls are in flight, new requests wait for the next call. A request
- * without a definite result is queued again after a backoff.
+ * and each gets its own result. While `CALLS_IN_FLIGHT_MAX` calls are in flight, new requests wait for the next
+ * call. A request without a definite result is queued again after a backoff.
  */
 import { type BackoffOptions, backoffDelayMs } from '@stratalog/client'
 import { asStratalogError, type ErrorName, type StratalogError } from '@stratalog/proto'
@@ -18,6 +18,7 @@ export interface EndOutcome extends EndResult {
 
 interface PendingEnd {
   readonly request: EndRequest
+  /** The time at which `end` was called. */
   readonly sinceMs: number
   readonly deadlineMs: number
   failureCount: number
@@ -35,7 +36,7 @@ interface CoordinatorQueue {
   isFlushScheduled: boolean
 }
 
-const CALLS_MAX = 4
+const CALLS_IN_FLIGHT_MAX = 4
 const REQUESTS_PER_CALL_MAX = 1_000
 /** Maximum partitions per call, to bound the message size. */
 const PARTITIONS_MAX = 10_000
@@ -47,8 +48,8 @@ const ANY_BROKER_TIMEOUT_MS = 10_000
  */
 const BACKOFF: BackoffOptions = { initialMs: 5, maxMs: 1_000 }
 
-/** Errors from the correct coordinator that mean it has not acted yet. */
-const WAITING_ERRORS: ReadonlySet<ErrorName> = new Set([
+/** Errors that mean that the request reached the correct coordinator, but was not applied. */
+const NOT_APPLIED_ERRORS: ReadonlySet<ErrorName> = new Set([
   'CONCURRENT_TRANSACTIONS',
   'COORDINATOR_LOAD_IN_PROGRESS',
   'OVERLOADED',
@@ -72,7 +73,7 @@ export class EndRequests {
     this.#options = options
   }
 
-  /** Time without a response, in ms; 0 if no request is outstanding. */
+  /** How long pending requests have been waiting without any response from a broker, in ms; 0 if none is pending. */
   unresponsiveMs(): number {
     const [oldest] = this.#pending
     return oldest === undefined ? 0 : this.#options.environment.now() - Math.max(oldest.sinceMs, this.#lastResponseMs)
@@ -101,7 +102,7 @@ export class EndRequests {
         },
       }
       this.#pending.add(pending)
-      this.#add(pending, request.identity.coordinatorId)
+      this.#enqueue(pending, request.identity.coordinatorId)
     })
   }
 
@@ -111,7 +112,7 @@ export class EndRequests {
     for (const { settle } of [...this.#pending]) settle({ error, next: null, isUncertain: true })
   }
 
-  #add(pending: PendingEnd, coordinatorId: number | null): void {
+  #enqueue(pending: PendingEnd, coordinatorId: number | null): void {
     if (!this.#pending.has(pending)) return
     let queue = this.#queues.get(coordinatorId)
     if (queue === undefined) {
@@ -123,7 +124,7 @@ export class EndRequests {
   }
 
   #scheduleFlush(queue: CoordinatorQueue): void {
-    if (queue.isFlushScheduled || queue.inFlightCallCount >= CALLS_MAX) return
+    if (queue.isFlushScheduled || queue.inFlightCallCount >= CALLS_IN_FLIGHT_MAX) return
     if (queue.waiting.length === 0) {
       if (queue.inFlightCallCount === 0) this.#queues.delete(queue.coordinatorId)
       return
@@ -132,25 +133,25 @@ export class EndRequests {
     this.#options.environment.soon(() => {
       queue.isFlushScheduled = false
       queue.waiting = queue.waiting.filter((each) => this.#pending.has(each))
-      const due = takeNextRequests(queue)
-      if (due.length > 0) void this.#send(queue, due)
+      const requestsInCall = takeNextRequests(queue)
+      if (requestsInCall.length > 0) void this.#send(queue, requestsInCall)
       this.#scheduleFlush(queue)
     })
   }
 
-  async #send(queue: CoordinatorQueue, due: readonly PendingEnd[]): Promise<void> {
+  async #send(queue: CoordinatorQueue, requestsInCall: readonly PendingEnd[]): Promise<void> {
     const { calls, environment } = this.#options
     const { coordinatorId } = queue
-    const remainingMs = Math.max(...due.map(({ deadlineMs }) => deadlineMs)) - environment.now()
+    const remainingMs = Math.max(...requestsInCall.map(({ deadlineMs }) => deadlineMs)) - environment.now()
     const timeoutMs = Math.min(coordinatorId === null ? ANY_BROKER_TIMEOUT_MS : COORDINATOR_TIMEOUT_MS, remainingMs)
-    const requests = due.map(({ request }) => request)
+    const requests = requestsInCall.map(({ request }) => request)
     queue.inFlightCallCount++
     try {
       const results = await calls.end(requests, coordinatorId, Math.max(1, Math.ceil(timeoutMs)))
       this.#lastResponseMs = environment.now()
-      for (const [index, pending] of due.entries()) this.#onResult(pending, results[index]!, coordinatorId)
+      for (const [index, pending] of requestsInCall.entries()) this.#onResult(pending, results[index]!, coordinatorId)
     } catch (thrown) {
-      this.#onCallFailed(due, asStratalogError(thrown))
+      this.#onCallFailed(requestsInCall, asStratalogError(thrown))
     } finally {
       queue.inFlightCallCount--
       this.#scheduleFlush(queue)
@@ -159,30 +160,31 @@ export class EndRequests {
 
   #onResult(pending: PendingEnd, { error, next }: EndResult, coordinatorId: number | null): void {
     if (error !== null && isTransient(error)) {
-      const isWaiting = WAITING_ERRORS.has(error.code)
-      if (!isWaiting) pending.isUncertain = true
-      this.#retry(pending, error, isWaiting ? coordinatorId : null)
+      const wasNotApplied = NOT_APPLIED_ERRORS.has(error.code)
+      if (!wasNotApplied) pending.isUncertain = true
+      this.#retry(pending, error, wasNotApplied ? coordinatorId : null)
       return
     }
-    const isKnown = error === null || FINAL_OUTCOME_ERRORS.has(error.code)
-    pending.settle({ error, next, isUncertain: !isKnown && pending.isUncertain })
+    const isOutcomeKnown = error === null || FINAL_OUTCOME_ERRORS.has(error.code)
+    pending.settle({ error, next, isUncertain: !isOutcomeKnown && pending.isUncertain })
   }
 
-  #onCallFailed(due: readonly PendingEnd[], error: StratalogError): void {
+  #onCallFailed(requestsInCall: readonly PendingEnd[], error: StratalogError): void {
     if (isTransient(error)) {
-      for (const pending of due) {
+      for (const pending of requestsInCall) {
         // Uncertain even if the last broker was unreachable, because another one may have received an earlier attempt.
         pending.isUncertain = true
         this.#retry(pending, error, null)
       }
-    } else if (due.length > 1 && error.code !== 'CLIENT_CLOSED') {
-      for (const pending of due) {
+    } else if (requestsInCall.length > 1 && error.code !== 'CLIENT_CLOSED') {
+      for (const pending of requestsInCall) {
         pending.needsOwnCall = true
-        this.#add(pending, null)
+        this.#enqueue(pending, null)
       }
     } else {
       const isUncertain = error.code === 'CLIENT_CLOSED'
-      for (const each of due) each.settle({ error, next: null, isUncertain: isUncertain || each.isUncertain })
+      for (const each of requestsInCall)
+        each.settle({ error, next: null, isUncertain: isUncertain || each.isUncertain })
     }
   }
 
@@ -192,7 +194,7 @@ export class EndRequests {
     const waitMs = backoffDelayMs(pending.failureCount, BACKOFF, environment.random)
     if (environment.now() + waitMs >= pending.deadlineMs) {
       pending.settle({ error, next: null, isUncertain: pending.isUncertain })
-    } else environment.after(waitMs, () => this.#add(pending, coordinatorId))
+    } else environment.after(waitMs, () => this.#enqueue(pending, coordinatorId))
   }
 }
 

@@ -14,14 +14,14 @@ export class HeldRecords {
   readonly #pool: BuilderPool
   /** In order of creation. */
   #batches: HeldBatch[] = []
-  /** The last batch of each partition. */
+  /** For each partition, the batch to which new records are appended. */
   readonly #open = new Map<string, HeldBatch>()
 
   constructor(pool: BuilderPool) {
     this.#pool = pool
   }
 
-  /** Copies the record. A batch never grows beyond `batchBytesMax`, unless its first record alone does. */
+  /** Copies the record into a batch. A batch exceeds `batchBytesMax` only if its first record alone is too large. */
   append({ topic, partition }: TopicPartition, record: PreparedRecord, batchBytesMax: number): void {
     const key = topicPartitionKey(topic, partition)
     let batch = this.#open.get(key)
@@ -37,7 +37,7 @@ export class HeldRecords {
   /** Removes and returns all batches, in order within each partition. Errors: SERIALIZATION_FAILED. */
   async takeEncoded(): Promise<EncodedBatch[]> {
     const batches = this.#takeAll()
-    if (!this.#pool.compresses) return batches.map((batch) => this.#finish(batch, batch.builder.buildSync()))
+    if (!this.#pool.usesCompression) return batches.map((batch) => this.#finish(batch, batch.builder.buildSync()))
     try {
       return await Promise.all(batches.map(async (batch) => this.#finish(batch, await batch.builder.build())))
     } catch (cause) {

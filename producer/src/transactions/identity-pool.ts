@@ -1,6 +1,6 @@
 /**
  * Pool of transaction identities (producer id and epoch). Each transaction in progress has its own identity. When the
- * transaction ends, the identity's successor returns to the pool.
+ * transaction ends, the identity to use for the next transaction (its successor) is put into the pool.
  *
  * The identity that has been idle longest is taken first. That gives the cluster the most time to finish the identity's
  * previous transaction in all partitions. Transactions with different timeouts use different identities.
@@ -12,7 +12,7 @@ import { asStratalogError, type StratalogError } from '@stratalog/proto'
 import type { SenderEnvironment } from '../sender-environment.ts'
 import type { CoordinatorCalls, TransactionIdentity } from './coordinator-calls.ts'
 
-/** Maximum identities per request. */
+/** Maximum number of identities to request from the coordinator in one `init` call. */
 const INIT_COUNT_MAX = 100
 /** Idle identities older than this are discarded, because coordinators expire them after an hour. */
 const IDLE_MS_MAX = 1_800_000
@@ -26,7 +26,7 @@ const BUCKETS_MAX = 16
 
 interface IdleIdentity {
   readonly identity: TransactionIdentity
-  readonly sinceMs: number
+  readonly idleSinceMs: number
 }
 
 interface Waiter {
@@ -61,9 +61,9 @@ export class IdentityPool {
   /** Acquires an identity. Errors: non-retriable broker errors; the signal's reason. */
   take(timeoutMs: number, signal: AbortSignal): Promise<TransactionIdentity> {
     const bucket = this.#bucket(timeoutMs)
-    const oldestMs = this.#options.environment.now() - IDLE_MS_MAX
+    const cutoffMs = this.#options.environment.now() - IDLE_MS_MAX
     for (let idle = bucket.idle.shift(); idle !== undefined; idle = bucket.idle.shift()) {
-      if (idle.sinceMs > oldestMs) return Promise.resolve(idle.identity)
+      if (idle.idleSinceMs > cutoffMs) return Promise.resolve(idle.identity)
     }
     return new Promise((resolve, reject) => {
       let removeAbortListener = (): void => {}
@@ -91,7 +91,7 @@ export class IdentityPool {
     const waiter = bucket.waiters.shift()
     if (waiter !== undefined) waiter.grant(identity)
     else if (bucket.idle.length < IDLE_COUNT_MAX)
-      bucket.idle.push({ identity, sinceMs: this.#options.environment.now() })
+      bucket.idle.push({ identity, idleSinceMs: this.#options.environment.now() })
   }
 
   /**

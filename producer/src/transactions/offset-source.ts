@@ -1,7 +1,7 @@
 /** The interfaces through which a transaction commits a subscription's offsets or acknowledges a queue's job. */
 import type { TransactionId } from '@stratalog/client'
 
-/** A subscription of `consumer.subscribe`. `Items` are the records, batches and offsets that it can commit. */
+/** A subscription from `consumer.subscribe`. `Items` are the records, batches and offsets that it can commit. */
 export interface OffsetSource<Items = never> {
   /**
    * Returns the offsets that the subscription's `commit` would commit now; `null` if there are none.
@@ -20,8 +20,8 @@ export interface JobSource {
 export interface TransactionOffsets {
   readonly groupId: string
   /**
-   * Whether these offsets are staged in addition to the group's other staged offsets. Default false: later offsets
-   * replace earlier ones.
+   * Whether these offsets only add to the group's other offsets in the transaction, so that they can be staged
+   * concurrently. By default, offsets are staged in order, because later offsets replace earlier ones.
    */
   readonly isIndependent?: boolean
   /**

@@ -1,6 +1,7 @@
 /**
- * One lane of a transaction series. A lane is a sequence of inputs that must be committed in order, such as the records
- * of a partition. This class determines which inputs can be committed next.
+ * Determines which inputs a series of consecutive transactions can commit next. An *input* is an item that the
+ * application processes, such as a consumed record. A *lane* is a sequence of inputs that must be committed in order,
+ * such as the records of one partition.
  *
  * An input is *open* while its handler runs, and then *finished*. It is *ready* once all earlier inputs are finished
  * too, and *taken* while it is in the transaction in progress.
@@ -13,8 +14,8 @@
  * number of `endNumber` or higher.
  */
 export interface LaneInput {
-  /** Ascending in the order of `add`. */
-  readonly number: number
+  /** A sequence number, which increases in the order in which inputs are added. */
+  readonly sequence: number
   readonly isFinished: boolean
 }
 
@@ -23,6 +24,7 @@ export class SeriesLane<Input extends LaneInput> {
   /** Length of the contiguous prefix of finished inputs, including the taken ones. */
   #finishedCount = 0
   #takenCount = 0
+  /** Inputs with this sequence number or a higher one are excluded from commits. */
   #endNumber = Number.POSITIVE_INFINITY
 
   get isEmpty(): boolean {
@@ -30,7 +32,7 @@ export class SeriesLane<Input extends LaneInput> {
   }
 
   /** Whether no further input of the lane can be committed. */
-  get isLost(): boolean {
+  get isFullyExcluded(): boolean {
     return this.#endNumber === 0
   }
 
@@ -38,8 +40,8 @@ export class SeriesLane<Input extends LaneInput> {
     return this.#finishedCount - this.#takenCount
   }
 
-  accepts({ number }: Input): boolean {
-    return number < this.#endNumber
+  accepts({ sequence }: Input): boolean {
+    return sequence < this.#endNumber
   }
 
   add(input: Input): void {
@@ -47,7 +49,7 @@ export class SeriesLane<Input extends LaneInput> {
   }
 
   /**
-   * Called when an input has finished.
+   * Extends the range of ready inputs. Must be called when an input has finished.
    * @returns the number of inputs that became ready.
    */
   advance(): number {
@@ -67,12 +69,12 @@ export class SeriesLane<Input extends LaneInput> {
   }
 
   /**
-   * Excludes the inputs from this number on, so that they are never committed. Taken inputs are not excluded.
+   * Excludes all inputs with this sequence number or higher, so that they are never committed. Taken inputs are kept.
    * @returns the excluded inputs that are finished.
    */
-  excludeFrom(number: number): Input[] {
-    if (number >= this.#endNumber) return []
-    this.#endNumber = number
+  excludeFrom(sequence: number): Input[] {
+    if (sequence >= this.#endNumber) return []
+    this.#endNumber = sequence
     return this.#removeExcluded()
   }
 

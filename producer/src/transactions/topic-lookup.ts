@@ -4,14 +4,21 @@ import { asStratalogError } from '@stratalog/proto'
 import type { ProducerConfig } from '../config.ts'
 import type { SenderEnvironment } from '../sender-environment.ts'
 
-export interface TopicLookup {
+export interface TopicLookupContext {
   readonly topics: Pick<MetadataCache, 'peek' | 'topic'>
   readonly config: Pick<ProducerConfig, 'deliveryTimeoutMs'>
   readonly environment: Pick<SenderEnvironment, 'now' | 'after' | 'random'>
 }
 
-/** Fetches a topic's metadata, retrying until the delivery timeout. Errors: the last error; the signal's reason. */
-export async function lookUpTopic(lookup: TopicLookup, name: string, signal: AbortSignal): Promise<TopicMetadata> {
+/**
+ * Fetches a topic's metadata, retrying until the delivery timeout. Rejects with the last attempt's error, or with the
+ * signal's reason if it is aborted.
+ */
+export async function lookUpTopic(
+  lookup: TopicLookupContext,
+  name: string,
+  signal: AbortSignal,
+): Promise<TopicMetadata> {
   const { topics, config, environment } = lookup
   const deadlineMs = environment.now() + config.deliveryTimeoutMs
   for (let failureCount = 1; ; failureCount++) {

@@ -34,7 +34,7 @@ const NOT_OWNED_ERRORS: ReadonlySet<ErrorName> = new Set([
   'UNKNOWN_MEMBER_ID',
 ] as const)
 
-/** The error of a transaction that could not be written, and so is not committed. */
+/** Converts the error that prevented a transaction's writes, and so its commit, into the error that the user sees. */
 export function notCommittedError(cause: StratalogError): StratalogError {
   const { code, message } = cause
   if (code === 'LOCK_LOST') return fencedError('another worker may hold one of its jobs', cause)

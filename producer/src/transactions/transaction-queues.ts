@@ -1,9 +1,10 @@
-/** Combines the partition queues of all transactions that are being written, so that one sender can serve them. */
+/** Combines the per-partition send queues of all transactions in progress, so that one sender can serve them. */
 import type { PartitionQueue } from '../partition-queue.ts'
 import type { RecordAccumulator } from '../record-accumulator.ts'
 import type { SenderQueues } from '../sender-environment.ts'
 
 export class TransactionQueues implements SenderQueues {
+  /** The queues that have a batch waiting to be sent. */
   readonly active: Set<PartitionQueue> = new Set()
   readonly #accumulators = new Set<RecordAccumulator>()
 
@@ -13,7 +14,7 @@ export class TransactionQueues implements SenderQueues {
     return count
   }
 
-  /** @param accumulator must use this object's `active` set. */
+  /** Adds the queues of a transaction's accumulator. The accumulator must share this object's `active` set. */
   add(accumulator: RecordAccumulator): void {
     this.#accumulators.add(accumulator)
   }

@@ -3,17 +3,20 @@
  * consumer's processing loop. An input is a record or job, and its outputs are the records that its handler sends. A
  * lane is a sequence of inputs that must be committed in order.
  *
+ * An input is *open* until its handler completes, and then *finished*. It is *ready* once it and all earlier inputs of
+ * its lane are finished, and *settled* once it is committed or dropped.
+ *
  * ```
  *   a lane, such as a partition:   finished | finished | open | finished | open ...
  *                                  '- next transaction -'      '- waits for the one before it
  * ```
  * Invariant: the inputs of a lane are committed in order, without gaps. Inputs after a dropped one are dropped too.
  * Invariant: one transaction is in progress at a time. Its inputs are settled or retried once its outcome is certain.
- * Memory: outputs are limited by `isFull`; one entry per unsettled input.
+ * Memory: one entry per unsettled input, plus the outputs, which `isFull` limits.
  */
 import { type BackoffOptions, backoffDelayMs } from '@stratalog/client'
 import { asStratalogError, type ErrorName, StratalogError } from '@stratalog/proto'
-import { InputOutputs, type OutputRecord, type Outputs, type OutputsContext } from './input-outputs.ts'
+import { HandlerOutputs, type OutputRecord, type Outputs, type OutputsContext } from './handler-outputs.ts'
 import type { TransactionOffsets } from './offset-source.ts'
 import { SeriesLane } from './series-lane.ts'
 import { TransactionOutcomeError } from './transaction-errors.ts'
@@ -29,8 +32,8 @@ export interface TransactionSeries<K, V, Item> {
    */
   add(lane: object, item: Item): SeriesInput<K, V>
   /**
-   * Marks the lane as lost, for example after a rebalance. Only the transaction in progress can still commit its
-   * inputs.
+   * Marks the lane as lost, for example after a rebalance. The lane's inputs are dropped, except those that the
+   * transaction in progress is committing.
    */
   lose(lane: object): void
   /**
@@ -62,8 +65,8 @@ export interface SeriesOptions<Item> {
   /** Called for an input that will not be committed. */
   readonly onDropped: (item: Item) => void
   /**
-   * Called when the cluster permanently rejects an input's outputs. The input is open again, and must be finished
-   * differently or dropped.
+   * Called when the cluster permanently rejects an input's outputs. The input is open again. The caller must finish it
+   * with different outputs, or drop it.
    */
   readonly onRefused: (item: Item, error: StratalogError) => void
   /**
@@ -71,11 +74,11 @@ export interface SeriesOptions<Item> {
    * committed.
    */
   readonly onFailed: (error: StratalogError) => void
-  /** Aborts the handlers' waits. */
+  /** Aborts the calls in which handlers wait while sending their outputs. */
   readonly signal: AbortSignal
 }
 
-export interface SeriesContext<K, V> extends Omit<OutputsContext<K, V>, 'signal' | 'account'> {
+export interface SeriesContext<K, V> extends Omit<OutputsContext<K, V>, 'signal' | 'onBytesChanged'> {
   /** Commits the records and offsets in one transaction. Errors: the same as for `producer.transaction`. */
   readonly commit: (
     records: readonly OutputRecord[],
@@ -107,18 +110,23 @@ const TRANSIENT_ERRORS: ReadonlySet<ErrorName> = new Set([
 class Input<K, V, Item> implements SeriesInput<K, V> {
   readonly item: Item
   readonly lane: SeriesLane<Input<K, V, Item>>
-  readonly number: number
+  readonly sequence: number
   state: 'open' | 'finished' | 'settled' = 'open'
   attemptCount = 0
-  outputs: InputOutputs<K, V> | null = null
-  readonly #series: OpenSeries<K, V, Item>
-  readonly #whenSettled: (() => void)[] = []
+  outputs: HandlerOutputs<K, V> | null = null
+  readonly #series: TransactionSeriesImpl<K, V, Item>
+  readonly #settleWaiters: (() => void)[] = []
 
-  constructor(series: OpenSeries<K, V, Item>, item: Item, lane: SeriesLane<Input<K, V, Item>>, number: number) {
+  constructor(
+    series: TransactionSeriesImpl<K, V, Item>,
+    item: Item,
+    lane: SeriesLane<Input<K, V, Item>>,
+    sequence: number,
+  ) {
     this.#series = series
     this.item = item
     this.lane = lane
-    this.number = number
+    this.sequence = sequence
   }
 
   get isFinished(): boolean {
@@ -143,23 +151,23 @@ class Input<K, V, Item> implements SeriesInput<K, V> {
   settled(): Promise<void> {
     if (this.state === 'settled') return Promise.resolve()
     this.#series.expedite()
-    return new Promise((resolve) => this.#whenSettled.push(resolve))
+    return new Promise((resolve) => this.#settleWaiters.push(resolve))
   }
 
   settle(): void {
     this.state = 'settled'
     this.outputs?.drop()
     this.outputs = null
-    for (const resolve of this.#whenSettled) resolve()
+    for (const resolve of this.#settleWaiters) resolve()
   }
 }
 
-export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
+export class TransactionSeriesImpl<K, V, Item> implements TransactionSeries<K, V, Item> {
   readonly #context: SeriesContext<K, V>
   readonly #options: SeriesOptions<Item>
   readonly #outputsContext: OutputsContext<K, V>
-  readonly #laneOf = new WeakMap<object, SeriesLane<Input<K, V, Item>>>()
-  /** The lanes that have inputs. The next transaction starts with the first. */
+  readonly #lanesByKey = new WeakMap<object, SeriesLane<Input<K, V, Item>>>()
+  /** The lanes that have inputs, in the order in which the next transaction takes inputs from them. */
   readonly #lanes = new Set<SeriesLane<Input<K, V, Item>>>()
   readonly #waitingBytesMax: number
   #waitingBytes = 0
@@ -187,7 +195,7 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
     const account = (bytes: number): void => {
       this.#waitingBytes += bytes
     }
-    this.#outputsContext = { ...context, signal: options.signal, account }
+    this.#outputsContext = { ...context, signal: options.signal, onBytesChanged: account }
   }
 
   get isFull(): boolean {
@@ -201,10 +209,10 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
   }
 
   add(lane: object, item: Item): SeriesInput<K, V> {
-    let inputs = this.#laneOf.get(lane)
+    let inputs = this.#lanesByKey.get(lane)
     if (inputs === undefined) {
       inputs = new SeriesLane()
-      this.#laneOf.set(lane, inputs)
+      this.#lanesByKey.set(lane, inputs)
     }
     const input = new Input(this, item, inputs, this.#nextNumber++)
     inputs.add(input)
@@ -214,7 +222,7 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
   }
 
   lose(lane: object): void {
-    const inputs = this.#laneOf.get(lane)
+    const inputs = this.#lanesByKey.get(lane)
     if (inputs !== undefined) this.#drop(inputs.excludeAll())
   }
 
@@ -230,8 +238,8 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
   }
 
   /** Creates the output buffer for one handler attempt. Called by Input. */
-  newOutputs(): InputOutputs<K, V> {
-    return new InputOutputs(this.#outputsContext)
+  newOutputs(): HandlerOutputs<K, V> {
+    return new HandlerOutputs(this.#outputsContext)
   }
 
   /** Starts the next transaction without waiting for the interval. Called by Input. */
@@ -254,7 +262,7 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
 
   /** Drops an input and the later inputs of its lane. Called by Input. */
   abandon(input: Input<K, V, Item>): void {
-    this.#drop([input, ...input.lane.excludeFrom(input.number)])
+    this.#drop([input, ...input.lane.excludeFrom(input.sequence)])
   }
 
   #drop(inputs: readonly Input<K, V, Item>[]): void {
@@ -352,8 +360,8 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
       error = asStratalogError(thrown)
     }
     for (let failureCount = 1; error instanceof TransactionOutcomeError; failureCount++) {
-      // Stop querying if all lanes are lost. Their new owner waits for the outcome before it resumes.
-      if (inputs.every(({ lane }) => lane.isLost)) return new StratalogError('TRANSACTION_FENCED')
+      // Stop querying the outcome if all lanes are lost. Their new owner waits for the outcome before it resumes.
+      if (inputs.every(({ lane }) => lane.isFullyExcluded)) return new StratalogError('TRANSACTION_FENCED')
       try {
         return (await error.outcome()) === 'committed' ? null : new StratalogError('TRANSACTION_ABORTED')
       } catch (thrown) {

@@ -5,6 +5,8 @@
  *   callback runs, records are buffered ─────────────────── returns ─> Committer.commit
  *        └─ more than HELD_BYTES_MAX ─> they are streamed ── returns ─> Committer.commitWritten
  * ```
+ * Buffered records are called "held". A record is "accepted" once it is held or has been passed to the batch writer.
+ *
  * Invariant: records are accepted in call order; a record that must wait blocks later ones.
  * Invariant: once a call has failed, the transaction is not committed, even if the callback caught the error.
  */
@@ -29,14 +31,14 @@ import { BatchWriter, STALE_IDENTITY_ERRORS, type WriterContext } from './batch-
 import { ACCEPTED, CallOrder, errorOf } from './call-order.ts'
 import type { Committer } from './committer.ts'
 import type { TransactionIdentity } from './coordinator-calls.ts'
+import type { OutputRecord } from './handler-outputs.ts'
 import { HeldRecords } from './held-records.ts'
 import type { IdentityPool } from './identity-pool.ts'
-import type { OutputRecord } from './input-outputs.ts'
 import type { JobSource, OffsetSource, TransactionOffsets } from './offset-source.ts'
-import { lookUpTopic, type TopicLookup } from './topic-lookup.ts'
+import { lookUpTopic, type TopicLookupContext } from './topic-lookup.ts'
 import { abortedByClusterError, notCommittedError } from './transaction-errors.ts'
 import type { SeriesOptions, TransactionSeries } from './transaction-series.ts'
-import { untilVisible, type VisibleEnds, type WrittenEnd } from './visibility.ts'
+import { type VisibleEnds, type WrittenEnd, waitUntilVisible } from './visibility.ts'
 
 /** The argument of the `producer.transaction` callback. Every call must start before the callback returns. */
 export interface Transaction<K = Bytes, V = Bytes> {
@@ -61,8 +63,8 @@ export interface Transaction<K = Bytes, V = Bytes> {
    */
   done(job: JobSource): Promise<void>
   /**
-   * Opens a series of transactions for `run` of a subscription or queue, which commits each record's outputs. The
-   * series is independent of this transaction and outlives it.
+   * Opens a series of transactions. The `run` method of a subscription or queue uses a series to commit the outputs of
+   * each input record. The series is independent of this transaction and outlives it.
    */
   series<Item>(options: SeriesOptions<Item>): TransactionSeries<K, V, Item>
 }
@@ -107,6 +109,7 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
   #streaming: Streaming | null = null
   /** Whether the callback has returned or thrown. */
   #hasReturned = false
+  /** Keeps the calls of this transaction's methods in order, and records the first failure. */
   readonly #calls = new CallOrder()
 
   constructor(context: TransactionContext<K, V>, timeoutMs: number) {
@@ -127,13 +130,13 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
     const stopListening = onAbort(signal, (error) => this.cancel(error))
     try {
       const result = await withAbort(this.#runCallback(work), this.#abortController.signal)
-      await this.#calls.allAccepted()
+      await this.#calls.whenNoneWaiting()
       throwIfAborted(this.#abortController.signal)
       if (this.#calls.failure !== null) throw this.#calls.failure
       const ends = await this.#commit()
       const { visibleEnds, writers } = this.#context
       if (waitsForVisibility)
-        await untilVisible(ends, {
+        await waitUntilVisible(ends, {
           visibleEnds,
           environment: writers.environment,
           signal: this.#abortController.signal,
@@ -142,7 +145,7 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
     } catch (error) {
       if (!this.#abortController.signal.aborted)
         this.#abortController.abort(calledTooLateError('a method of the transaction'))
-      await this.#calls.allAccepted()
+      await this.#calls.whenNoneWaiting()
       this.#abortStreaming(error)
       throw error
     } finally {
@@ -237,17 +240,17 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
     }
   }
 
-  /** @param record is copied if it must wait, because it may be overwritten for later records. */
+  /** Adds a record to the transaction. A record that must wait is copied, because the preparer reuses the object. */
   #append(topicName: string, record: PreparedRecord): Promise<void> {
     const mustWait = this.#calls.isWaiting || this.#streaming !== null
     const topic = mustWait ? undefined : this.#context.topics.peek(topicName)
-    if (topic !== undefined && this.#hold(topic, record)) return ACCEPTED
+    if (topic !== undefined && this.#tryHold(topic, record)) return ACCEPTED
     const copy = { ...record }
     return this.#calls.acceptLater(() => this.#accept(topicName, copy))
   }
 
   #rejectCall(thrown: unknown): Promise<never> {
-    return Promise.reject(this.#hasReturned ? errorOf(thrown) : this.#calls.fail(thrown))
+    return Promise.reject(this.#hasReturned ? errorOf(thrown) : this.#calls.recordFailure(thrown))
   }
 
   #checkOpen(method: string): void {
@@ -257,7 +260,7 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
   }
 
   /** Buffers a record in the client. Returns false if there is no space. Errors: UNKNOWN_TOPIC_OR_PARTITION. */
-  #hold(topic: TopicMetadata, record: PreparedRecord): boolean {
+  #tryHold(topic: TopicMetadata, record: PreparedRecord): boolean {
     const { recordBytes } = record
     if (this.#heldBytes + recordBytes > HELD_BYTES_MAX) return false
     const partition = this.#partitionFor(topic, record)
@@ -272,10 +275,10 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
     const { signal } = this.#abortController
     throwIfAborted(signal)
     if (this.#calls.failure !== null) throw this.#calls.failure
-    const lookup: TopicLookup = { topics, config, environment: writers.environment }
+    const lookup: TopicLookupContext = { topics, config, environment: writers.environment }
     const topic = topics.peek(topicName) ?? (await lookUpTopic(lookup, topicName, signal))
     checkUnchanged(record, topicName)
-    if (this.#streaming === null && this.#hold(topic, record)) return
+    if (this.#streaming === null && this.#tryHold(topic, record)) return
     const { writer } = this.#streaming ?? (await this.#startStreaming())
     await memory.reserve(record.recordBytes, signal)
     try {
@@ -294,7 +297,7 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
     const { identities, writers, memory, drainRate } = this.#context
     const identity = await identities.take(this.#timeoutMs, this.#abortController.signal)
     const release = (bytes: number): void => {
-      memory.boundBytes = drainRate.bufferedBytesMax
+      memory.limitBytes = drainRate.bufferedBytesMax
       memory.release(bytes)
     }
     const streaming = { identity, writer: new BatchWriter(writers, { identity, release }) }
@@ -354,7 +357,7 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
 }
 
 function calledTooLateError(method: string): StratalogError {
-  return new StratalogError('INVALID_REQUEST', `${method} was called after the function of the transaction had ended`, {
+  return new StratalogError('INVALID_REQUEST', `${method} was called after the transaction's callback had returned`, {
     hint: 'Await every call inside the callback that is passed to `transaction`.',
   })
 }

@@ -124,9 +124,9 @@ describe('a transaction', () => {
       throw new Error('on purpose')
     }, {})
     await assert.rejects(world.runUntilSettled(run), /on purpose/)
-    await world.runUntilSettled(world.transactions.idle())
+    await world.runUntilSettled(world.transactions.waitUntilIdle())
     await world.runUntilIdle()
-    assert.ok(world.cluster.partitions.some(({ aborted }) => aborted.size > 0))
+    assert.ok(world.cluster.partitions.some(({ abortedOffsets }) => abortedOffsets.size > 0))
     assert.deepEqual(world.committed, [[], [], []])
     assert.deepEqual(
       endings.flat().map(({ commit }) => commit),
@@ -256,7 +256,7 @@ describe('offsets in a transaction', () => {
       await everywhere(1)(tx)
     }, {})
     await assert.rejects(world.runUntilSettled(run), { code: 'TRANSACTION_FENCED' })
-    await world.runUntilSettled(world.transactions.idle())
+    await world.runUntilSettled(world.transactions.waitUntilIdle())
     assert.deepEqual(log, ['staged all with epoch 0'])
     assert.deepEqual(
       endings.flat().map(({ commit }) => commit),

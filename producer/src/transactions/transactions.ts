@@ -21,12 +21,17 @@ import type { WriterContext } from './batch-writer.ts'
 import { Committer } from './committer.ts'
 import { type CoordinatorCalls, coordinatorCalls } from './coordinator-calls.ts'
 import { EndRequests } from './end-transaction.ts'
+import type { OutputRecord } from './handler-outputs.ts'
 import { IdentityPool } from './identity-pool.ts'
-import type { OutputRecord } from './input-outputs.ts'
 import type { TransactionOffsets } from './offset-source.ts'
 import { OpenTransaction, type Transaction, type TransactionContext } from './transaction.ts'
 import { TransactionQueues } from './transaction-queues.ts'
-import { OpenSeries, type SeriesContext, type SeriesOptions, type TransactionSeries } from './transaction-series.ts'
+import {
+  type SeriesContext,
+  type SeriesOptions,
+  type TransactionSeries,
+  TransactionSeriesImpl,
+} from './transaction-series.ts'
 import { type VisibleEnds, visibleEndsOf } from './visibility.ts'
 
 export interface TransactionOptions {
@@ -59,7 +64,7 @@ export interface TransactionsOptions<K, V> {
   readonly drainRate: DrainRate
   readonly pool: BuilderPool
   readonly logger: Logger
-  /** Queries the visible end offsets. By default no broker is queried, and all records count as visible. */
+  /** Queries how far read-committed consumers can read. By default all records count as visible, without a query. */
   readonly visibleEnds?: VisibleEnds
 }
 
@@ -85,7 +90,7 @@ export class Transactions<K, V> {
       config: { acks: 'all', requestTimeoutMs: config.requestTimeoutMs },
       waiting: () => 'for-all',
       logger,
-      undelivered: () => {},
+      onUndelivered: () => {},
     })
     const writers: WriterContext = { environment, sender: this.#sender, queues, pool, drainRate, config }
     const identities = new IdentityPool({ calls, environment, logger })
@@ -129,7 +134,7 @@ export class Transactions<K, V> {
         logger[failureCount === 1 ? 'warn' : 'debug']({ err: error, failureCount }, text)
       },
     }
-    return new OpenSeries(context, series)
+    return new TransactionSeriesImpl(context, series)
   }
 
   async #commitOutputs(
@@ -155,7 +160,7 @@ export class Transactions<K, V> {
   }
 
   /** Resolves when no transaction is running or being aborted. Never rejects. */
-  async idle(): Promise<void> {
+  async waitUntilIdle(): Promise<void> {
     await Promise.allSettled(this.#running.values())
     await this.#context.committer.idle()
   }

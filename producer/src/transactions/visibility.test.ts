@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
 import { seededRandom, VirtualTime } from '../test/virtual-time.ts'
-import { untilVisible, type VisibleEnds } from './visibility.ts'
+import { type VisibleEnds, waitUntilVisible } from './visibility.ts'
 
 const ENDS = [0, 1, 2].map((partition) => ({ topic: 't', partition, endOffset: 10 }))
 
@@ -20,7 +20,7 @@ async function wait(
   }
   const environment = { after: (ms: number, callback: () => void) => time.after(ms, callback), random: seededRandom(1) }
   let isOver = false
-  const waiting = untilVisible(ENDS, { visibleEnds, environment, signal }).then(() => {
+  const waiting = waitUntilVisible(ENDS, { visibleEnds, environment, signal }).then(() => {
     isOver = true
   })
   for (let step = 0; step < 100 && !isOver; step++) {

@@ -9,7 +9,10 @@ export interface WrittenEnd extends TopicPartition {
   readonly endOffset: number
 }
 
-/** Returns the visible end offset of each partition, in order; Infinity for a partition that no longer exists. */
+/**
+ * Returns each partition's visible end, the offset up to which read-committed consumers can read. The results are in
+ * the order of `partitions`, with Infinity for a partition that no longer exists.
+ */
 export type VisibleEnds = (partitions: readonly TopicPartition[]) => Promise<readonly number[]>
 
 export interface VisibilityOptions {
@@ -20,14 +23,14 @@ export interface VisibilityOptions {
 }
 
 /**
- * The first delay is short, because writing the markers takes about a millisecond. Later delays grow, because an older
- * open transaction may block visibility for a long time.
+ * The delay between queries. It starts short, because writing the transaction markers takes about a millisecond. It
+ * grows, because an older open transaction may block visibility for a long time.
  */
 const BACKOFF: BackoffOptions = { initialMs: 2, maxMs: 250 }
 const UNKNOWN_OFFSET = -1
 
 /** Resolves when all the records are visible, or when the signal is aborted. Never rejects. */
-export async function untilVisible(ends: readonly WrittenEnd[], options: VisibilityOptions): Promise<void> {
+export async function waitUntilVisible(ends: readonly WrittenEnd[], options: VisibilityOptions): Promise<void> {
   const { visibleEnds, environment, signal } = options
   let pendingEnds = ends
   for (let attemptCount = 1; pendingEnds.length > 0 && !signal.aborted; attemptCount++) {

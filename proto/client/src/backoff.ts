@@ -3,9 +3,9 @@
  */
 
 export interface BackoffOptions {
-  /** Longest wait after the first failure, ms > 0. */
+  /** The maximum delay after the first failure, in ms. Must be above 0. */
   readonly initialMs: number
-  /** Longest wait ever, ms >= initialMs. */
+  /** The maximum delay after any number of failures, in ms. Must be at least `initialMs`. */
   readonly maxMs: number
 }
 

@@ -32,7 +32,7 @@ import type { ClientCallOptions, RpcCaller } from './calls/rpc-caller.ts'
 import { type CallFailure, callOnce } from './calls/unary-call.ts'
 import { type CloseOptions, closeTimeoutOf } from './closing-time.ts'
 import { type BrokerAddress, formatAddress, fromEndpoint } from './connection/address.ts'
-import { BrokerList } from './connection/broker-list.ts'
+import { BrokerListRefresher } from './connection/broker-list.ts'
 import type { Purpose } from './connection/connection.ts'
 import { ConnectionPool } from './connection/connection-pool.ts'
 import { connectData, DataConnection, type DataHandlers } from './connection/data-connection.ts'
@@ -89,7 +89,7 @@ const IDEMPOTENT_CALLS: ReadonlySet<string> = new Set([
   TransactionsService.init.path,
 ])
 
-/** Errors of a call that was not sent because the broker could not be connected to. */
+/** The errors with which a call fails, unsent, when no connection to the broker can be established. */
 const CONNECT_ERRORS: ReadonlySet<ErrorName> = new Set(['BROKER_NOT_AVAILABLE', 'REQUEST_TIMED_OUT'] as const)
 
 /** Creates a client, which connects when first used. Errors: INVALID_CONFIG naming the option. */
@@ -108,7 +108,7 @@ export class Client implements AsyncDisposable, RpcCaller {
   /** Warnings about problems that no call reports. */
   readonly notices: Notices
   readonly #outages: OutageReporter
-  readonly #brokerList: BrokerList
+  readonly #brokerList: BrokerListRefresher
   readonly #pool: ConnectionPool
   readonly #closing = new AbortController()
   /** The close functions of the producers that share this client. */
@@ -133,7 +133,7 @@ export class Client implements AsyncDisposable, RpcCaller {
     this.#outages = new OutageReporter(this.notices)
     warnOfUnencryptedCredentials(options, this.notices)
     this.metadata = new MetadataCache((topics, signal, options) => this.#describeTopics(topics, signal, options))
-    this.#brokerList = new BrokerList(this.metadata)
+    this.#brokerList = new BrokerListRefresher(this.metadata)
     this.groups = new GroupCaller(this)
     this.admin = new AdminClient(this)
     this.#unregisterFromTransport = options.transport?.closeFirst((closing) => this.close(closing)) ?? (() => undefined)
@@ -149,6 +149,7 @@ export class Client implements AsyncDisposable, RpcCaller {
     return VERSION
   }
 
+  /** A signal that is aborted when this client is closed. */
   get closing(): AbortSignal {
     return this.#closing.signal
   }
@@ -213,7 +214,7 @@ export class Client implements AsyncDisposable, RpcCaller {
     return new DataConnection(broker, ticket, this.options, handlers)
   }
 
-  /** Like {@link openData}, but for a produce stream. Returns the socket, to which the stream's owner writes. */
+  /** Like {@link openData}, but for a produce stream. Returns the raw socket, to which the caller writes. */
   openDataSocket(broker: BrokerAddress, ticket: Uint8Array): Socket {
     return connectData(broker, ticket, this.options)
   }
@@ -237,6 +238,7 @@ export class Client implements AsyncDisposable, RpcCaller {
     this.#silentBrokers.add(formatAddress(broker))
   }
 
+  /** Returns how long ago the broker last sent anything to this client, in ms; 0 if there is no connection to it. */
   silentMs(broker: BrokerAddress): number {
     return this.#pool.silentMs(broker)
   }
@@ -264,8 +266,8 @@ export class Client implements AsyncDisposable, RpcCaller {
   }
 
   /**
-   * Registers an object to be closed before this client; `close` must not reject. Returns a function that unregisters
-   * it.
+   * Registers a function that is called and awaited before this client closes. That function must not reject.
+   * @returns a function that unregisters it.
    */
   closeFirst(close: (options: CloseOptions) => Promise<void>): () => void {
     this.#dependentClosers.add(close)
@@ -283,8 +285,8 @@ export class Client implements AsyncDisposable, RpcCaller {
   ): Promise<ResponseOut> {
     const { broker: targetBroker, signal, timeoutMs = this.options.requestTimeoutMs } = options
     const abortController = new AbortController()
-    const stopClosing = onAbort(this.#closing.signal, (error) => abortController.abort(error))
-    const stopSignal = onAbort(signal, (error) => abortController.abort(error))
+    const removeCloseListener = onAbort(this.#closing.signal, (error) => abortController.abort(error))
+    const removeAbortListener = onAbort(signal, (error) => abortController.abort(error))
     try {
       if (abortController.signal.aborted) throw abortController.signal.reason
       const startedMs = performance.now()
@@ -317,8 +319,8 @@ export class Client implements AsyncDisposable, RpcCaller {
       }
       return outcome.response
     } finally {
-      stopClosing()
-      stopSignal()
+      removeCloseListener()
+      removeAbortListener()
     }
   }
 

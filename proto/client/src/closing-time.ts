@@ -2,8 +2,8 @@
  * The time limit of `close`, shared by producers, consumers and clients.
  *
  * An explicit `timeoutMs`, from the call or the constructor, applies as given. Otherwise the limit is 30 s, but closing
- * ends early once no broker has responded for 3 s. That is longer than an election, yet short enough for a process that
- * is being stopped. Closing never ends early within its first second.
+ * ends early once no broker has responded for 3 s. Three seconds is longer than a leader election, but does not hold up
+ * a process that is being stopped. Closing never ends early within its first second.
  */
 import { checkOptions, type OptionNames } from '@stratalog/proto'
 import { afterReading } from './deadline.ts'
@@ -50,13 +50,14 @@ export function closeTimeoutOf(options: CloseOptions): number | undefined {
   return checkCloseTimeout(options.timeoutMs)
 }
 
+/** The timer of one `close` call. It calls `onOver` when the time limit expires. */
 export class ClosingTime {
   readonly #callbacks: ClosingTimeCallbacks
   readonly #startedMs = performance.now()
   readonly #endsEarlyOnOutage: boolean
   readonly #timer: NodeJS.Timeout
   #endMs: number
-  #isEnded = false
+  #isStopped = false
 
   constructor(timeoutMs: number | undefined, callbacks: ClosingTimeCallbacks) {
     this.#callbacks = callbacks
@@ -74,12 +75,12 @@ export class ClosingTime {
   }
 
   end(): void {
-    this.#isEnded = true
+    this.#isStopped = true
     clearInterval(this.#timer)
   }
 
   #check(): void {
-    if (this.#isEnded || !this.#isDue()) return
+    if (this.#isStopped || !this.#isDue()) return
     this.end()
     this.#callbacks.onOver()
   }

@@ -9,7 +9,7 @@
 /** The number of event loop iterations needed to read and decode a response from a socket. */
 const READING_TURNS = 3
 /** A timer that fires this late indicates a process pause. */
-const PAUSE_MS = 100
+const PAUSE_THRESHOLD_MS = 100
 /** A deadline that fires late is extended once, by at most this long. */
 const GRACE_MS_MAX = 1_000
 
@@ -31,15 +31,15 @@ export function afterReading(callback: () => void): () => void {
  */
 export function startDeadline(ms: number, onExpired: () => void): () => void {
   let cancelReading = (): void => {}
-  const read = (): void => {
+  const expireAfterReading = (): void => {
     cancelReading = afterReading(onExpired)
   }
   const dueMs = performance.now() + ms
   let timer = setTimeout(
     () => {
       const lateMs = performance.now() - dueMs
-      if (lateMs < PAUSE_MS) read()
-      else timer = setTimeout(read, Math.min(lateMs, GRACE_MS_MAX))
+      if (lateMs < PAUSE_THRESHOLD_MS) expireAfterReading()
+      else timer = setTimeout(expireAfterReading, Math.min(lateMs, GRACE_MS_MAX))
     },
     Math.max(0, ms),
   )

@@ -1,4 +1,7 @@
-/** Conversions between the plain values of group-types.ts and the messages of the API. */
+/**
+ * Converts between the client's consumer group types (group-types.ts) and the protobuf messages of the gRPC API. `toX`
+ * converts a message to a client type, and `fromX` converts a client type to a message.
+ */
 import { fromErrorDetail, stratalog, type TopicPartition } from '@stratalog/proto'
 import { fromEndpoint, nullIfNegative } from './connection/address.ts'
 import type {
@@ -135,6 +138,7 @@ export function fromOffset(toCommit: OffsetToCommit): stratalog.v1.CommittedOffs
   return { topic, partition, offset, leaderEpoch, metadata, topicId, interruption: message ?? null }
 }
 
+/** An interruption records how often processing at an offset was cut short, which marks a possible poison record. */
 function toInterruption({ count, endOffset, underWay }: stratalog.v1.Interruption.$Properties): Interruption | null {
   if (!count) return null
   return { count, endOffset: endOffset || null, underWay: underWay ?? false }

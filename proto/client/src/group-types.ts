@@ -13,8 +13,8 @@ export interface GroupListing {
   /** Broker id. */
   readonly coordinatorId: number
   /**
-   * `consumer`; `queue`, whose members are workers; or the type of a group that reads no topics, such as Kafka's
-   * `connect`.
+   * The kind of group: `consumer` for a consumer group, or `queue` for a queue's workers. A group that reads no topics
+   * has its own type, such as Kafka's `connect`.
    */
   readonly protocolType: string
   /** Whether the members assign the partitions themselves, as in Kafka's classic protocol. */
@@ -35,7 +35,7 @@ export interface GroupTopicLag {
 export interface GroupStall extends TopicPartition {
   readonly memberId: string
   readonly offset: number
-  /** ms since 1970. */
+  /** When the member began to process the record, in ms since 1970. */
   readonly sinceAtMs: number
 }
 
@@ -86,15 +86,15 @@ export interface GroupMemberDescription {
   /** The epoch of the member's target assignment. */
   readonly targetEpoch: number
   readonly subscription: GroupMemberSubscription
-  /** Partitions that it owns. */
+  /** Partitions that the member owns. */
   readonly assigned: readonly TopicPartition[]
-  /** Partitions that it should own. */
+  /** Partitions that the member should own. */
   readonly target: readonly TopicPartition[]
-  /** Partitions that it must release. */
+  /** Partitions that the member must release. */
   readonly revoking: readonly TopicPartition[]
-  /** Time since its last heartbeat, ms. */
+  /** Time since the member's last heartbeat, in ms. */
   readonly silentMs: number
-  /** Whether it speaks Kafka's classic protocol. */
+  /** Whether the member uses Kafka's classic protocol. */
   readonly isClassic: boolean
 }
 
@@ -135,7 +135,7 @@ export interface GroupDescription {
    * is the offset of the partition's first unfinished job, and its lag is the number of unfinished jobs.
    */
   readonly workerCount?: number
-  /** Every partition with an owner or a committed offset; by topic, then number. */
+  /** Every partition with an owner or a committed offset, sorted by topic and then by partition number. */
   readonly partitions: readonly GroupPartitionDescription[]
   /** Reasons why the group makes no progress; empty if it does. */
   readonly reasons: readonly string[]
@@ -166,7 +166,7 @@ export interface OffsetToCommit extends TopicPartition {
   readonly leaderEpoch?: number | undefined
   /** Free text, at most 4,096 characters. */
   readonly metadata?: string | undefined
-  /** 16 bytes; default: the topic that currently has that name. */
+  /** The topic's 16-byte id. Default: the id of the topic that currently has the name `topic`. */
   readonly topicId?: Uint8Array | undefined
   /**
    * Marks records that a member was processing when it died. Only members set it, and they include it in every commit
@@ -193,14 +193,14 @@ export interface CommittedOffset extends TopicPartition {
 export interface TopicPartitionsSelection {
   readonly topic: string
   readonly partitions: readonly number[]
-  /** 16 bytes; default: the topic that currently has that name. */
+  /** The topic's 16-byte id. Default: the id of the topic that currently has the name `topic`. */
   readonly topicId?: Uint8Array | undefined
 }
 
 /** Identifies the caller as a member of the group. The call fails if the member was fenced. */
 export interface GroupMemberIdentity {
   readonly memberId: string
-  /** Epoch of its last heartbeat. */
+  /** The epoch from the member's last heartbeat. */
   readonly memberEpoch: number
 }
 
@@ -217,9 +217,9 @@ export type ResetTarget =
   | { readonly offset: number }
   /** The first record at or after this time, ms since 1970. */
   | { readonly timestamp: number }
-  /** The committed offsets of that group. */
+  /** The committed offsets of the named group. */
   | { readonly group: string }
-  /** Number of records to move forward, or back when negative; limited to the log. */
+  /** Number of records to move forward, or back when negative. The result is clamped to the log's bounds. */
   | { readonly shift: number }
 
 export interface OffsetReset {

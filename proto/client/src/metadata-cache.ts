@@ -2,8 +2,8 @@
  * Cache of topics and partition leaders, shared by all producers and consumers of one client.
  *
  * Invariant: at most one describe call is in flight, apart from long polls for a leader. A refresh requested meanwhile
- * joins the next call, because the response in flight may predate the reason for the refresh. Any number of requests
- * therefore cost at most two calls.
+ * joins the next call, because the response in flight may predate the reason for the refresh. Any number of
+ * concurrent refreshes therefore cost at most two calls.
  * Invariant: after consecutive failures, the next call waits for a capped, jittered backoff.
  * Invariant: a leader with an epoch is never replaced by one with a lower epoch, unless the topic was re-created (its
  * id has changed).
@@ -43,7 +43,7 @@ type DescribeTopics = (
 /** The partitions to request in the next call, by topic; null = all of them. */
 type RequestedPartitions = Map<string, Set<number> | null>
 
-/** The leader of a partition, as named by the error of a broker that does not lead it. */
+/** A partition's leader, as reported in an error response from another broker. */
 export interface LeaderUpdate {
   readonly leader: BrokerAddress
   readonly leaderEpoch: number
@@ -128,7 +128,7 @@ export class MetadataCache {
    */
   refresh(topics: readonly string[], options: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
     if (this.#closing.signal.aborted) return Promise.reject(new StratalogError('CLIENT_CLOSED'))
-    this.#nextRefresh ??= this.#enqueue()
+    this.#nextRefresh ??= this.#enqueueRefresh()
     for (const topic of topics) this.#nextRefresh.wanted.set(topic, null)
     return withAbort(this.#nextRefresh.done, options.signal)
   }
@@ -139,7 +139,7 @@ export class MetadataCache {
    */
   refreshPartitions(topic: string, partitions: readonly number[]): Promise<void> {
     if (this.#closing.signal.aborted || !this.#topics.has(topic)) return this.refresh([topic])
-    this.#nextRefresh ??= this.#enqueue()
+    this.#nextRefresh ??= this.#enqueueRefresh()
     const { wanted, done } = this.#nextRefresh
     const alreadyRequested = wanted.get(topic)
     if (alreadyRequested !== null) wanted.set(topic, new Set([...(alreadyRequested ?? []), ...partitions]))
@@ -148,9 +148,9 @@ export class MetadataCache {
 
   /**
    * Long-polls until the partition has a newer leader than the known one. Never rejects.
-   * @param partitions further partitions whose leaders are updated.
-   * @returns whether there is a newer leader; false after `maxMs`, if no broker responds, and immediately with brokers
-   * of release 0.1.0.
+   * @param partitions other partitions of the topic whose cached leaders are also updated from the response.
+   * @returns whether there is a newer leader. False if `maxMs` passes first or no broker responds. With brokers of
+   * release 0.1.0, the call returns false immediately.
    */
   async nextLeader(
     topic: string,
@@ -168,7 +168,7 @@ export class MetadataCache {
       const response = (await this.#describe([topic], this.#closing.signal, options)).topics.get(topic)
       const known = this.#topics.get(topic)
       if (known === undefined || response === undefined || response instanceof StratalogError) return false
-      const updated = withLaterLeaders(known, response)
+      const updated = withNewerLeaders(known, response)
       this.#topics.set(topic, updated)
       this.#notify(topic)
       const next = updated.partitions[partition]
@@ -178,7 +178,7 @@ export class MetadataCache {
     }
   }
 
-  /** Adopts a leader that an error named. Returns false if it is not newer than the known one. */
+  /** Caches a leader that an error response reported. Returns false if it is not newer than the cached leader. */
   applyLeader(topic: string, partition: number, { leader, leaderEpoch }: LeaderUpdate): boolean {
     const known = this.#topics.get(topic)
     const entry = known?.partitions[partition]
@@ -190,7 +190,7 @@ export class MetadataCache {
     return true
   }
 
-  /** Like {@link applyLeader}, for the leader that an error names; false when it names none. */
+  /** Like {@link applyLeader}, but takes an error's leader hint. Returns false if the hint names no leader. */
   applyLeaderHint(topic: string, partition: number, hint: LeaderHint | null): boolean {
     const leader = fromLeaderHint(hint)
     return leader !== null && this.applyLeader(topic, partition, { leader, leaderEpoch: hint!.leaderEpoch })
@@ -204,7 +204,7 @@ export class MetadataCache {
     this.#notify(topic.name)
   }
 
-  /** Calls `listener` when a topic or its error may have changed. Returns a function that stops this. */
+  /** Calls `listener` when a topic or its error may have changed. Returns a function that unsubscribes. */
   onChange(listener: (topic: string) => void): () => void {
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
@@ -216,7 +216,7 @@ export class MetadataCache {
     this.#listeners.clear()
   }
 
-  #enqueue(): { readonly wanted: RequestedPartitions; readonly done: Promise<void> } {
+  #enqueueRefresh(): { readonly wanted: RequestedPartitions; readonly done: Promise<void> } {
     const wanted: RequestedPartitions = new Map()
     const describe = (): Promise<void> => this.#describeNext(wanted)
     const done = (this.#inFlightRefresh ?? Promise.resolve()).then(describe, describe)
@@ -270,7 +270,7 @@ export class MetadataCache {
 }
 
 /** Returns the known metadata, updated with any newer leaders from the response. */
-function withLaterLeaders(known: TopicMetadata, response: TopicMetadata): TopicMetadata {
+function withNewerLeaders(known: TopicMetadata, response: TopicMetadata): TopicMetadata {
   if (!known.topicId.equals(response.topicId)) return known
   const found = partitionsByNumber(response)
   const partitions = known.partitions.map((entry) => {

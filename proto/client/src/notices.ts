@@ -1,10 +1,13 @@
 /**
- * Warnings about problems that are not returned as the error of any call. They go to the client's logger, or are
- * emitted as process warnings if there is no logger. `reportOnce` suppresses repeats of the same message.
+ * Notices are warnings about background problems, which no call returns as an error. They go to the client's logger,
+ * or are emitted as process warnings if there is no logger.
+ *
+ * `reportOnce` suppresses repeats of the same message about the same subject. A subject is a key that identifies one
+ * ongoing problem.
  */
 import { type Logger, SILENT_LOGGER } from './logger.ts'
 
-/** The `code` of Node's `warning` event. */
+/** Identifies the kind of a notice. It becomes the `code` of Node's `warning` event. */
 export type NoticeCode =
   | 'BROKERS_UNREACHABLE'
   | 'RECORDS_NOT_DELIVERED'
@@ -73,7 +76,7 @@ export class Notices {
 
 /** A likely mistake in the application; reported once. */
 export interface ClientWarning {
-  /** `TIMESTAMP_UNIT`: timestamps are probably not in milliseconds, as their dates show. */
+  /** `TIMESTAMP_UNIT`: timestamps give implausible dates, so they are probably not in milliseconds. */
   readonly code: 'TIMESTAMP_UNIT'
   readonly message: string
   /** The suggested action. */

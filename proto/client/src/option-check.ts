@@ -1,4 +1,4 @@
-/** Validation of single options. An invalid one fails at construction, with its name, its value and what is allowed. */
+/** Validates individual client options. The error for an invalid option gives its name, value and allowed values. */
 import { StratalogError } from '@stratalog/proto'
 
 /** An option's default and the range that it must be in, both ends included. */
@@ -17,7 +17,7 @@ export function checkedInteger(name: string, value: number | undefined, range: N
   return value
 }
 
-/** {@link checkedInteger} for each option of the table. */
+/** Applies {@link checkedInteger} to each option in `ranges`. */
 export function checkedIntegers<Name extends string>(
   options: { readonly [Key in NoInfer<Name>]?: number | undefined },
   ranges: Readonly<Record<Name, NumberRange>>,
@@ -39,7 +39,7 @@ export function checkedChoice<T extends string>(
   return value
 }
 
-/** Validates a string argument that JavaScript callers may mistake for an options object. Errors: INVALID_CONFIG. */
+/** Validates a string argument, where JavaScript callers may wrongly pass an options object. Errors: INVALID_CONFIG. */
 export function checkedText(name: string, value: string): string {
   if (typeof value !== 'string') throw invalidOption(name, value, 'a string')
   return value

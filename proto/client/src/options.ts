@@ -26,29 +26,30 @@ export interface ClientOptions {
   readonly requestTimeoutMs?: number
   /**
    * The default timeout of `close`, also for producers and consumers; 0..3,600,000 ms.
-   * Default: 30,000, ending early once no broker has responded for 3,000.
+   * Default: 30,000 ms, but `close` gives up earlier once no broker has responded for 3,000 ms.
    */
   readonly closeTimeoutMs?: number
   /** Largest message from a broker; 1 MiB..1 GiB, default 64 MiB. */
   readonly receiveMessageBytesMax?: number
   /**
    * Enables TLS. Broker certificates must come from a trusted CA; `true` uses Node's default CAs.
-   * Default: without `bootstrap`, the environment variables `STRATALOG_TLS_CA`, `_CERT`, `_KEY` and `_SERVER_NAME`;
-   * otherwise no TLS.
+   * Default: no TLS. If `bootstrap` is omitted, the default comes from the environment variables `STRATALOG_TLS_CA`,
+   * `_CERT`, `_KEY` and `_SERVER_NAME`.
    */
   readonly tls?: boolean | TlsOptions
   /**
    * The credentials for authentication: `{ user, password }`, `{ token }`, or a function, possibly async, that returns
    * one of them and is called again when a token expires.
-   * Default: without `bootstrap`, the environment variables `STRATALOG_USER` and `STRATALOG_PASSWORD_FILE`, or
-   * `STRATALOG_TOKEN_FILE`. Without credentials the client is anonymous, or is identified by `tls.cert` (mTLS).
+   * If `bootstrap` is omitted, the default comes from the environment variables `STRATALOG_USER` and
+   * `STRATALOG_PASSWORD_FILE`, or `STRATALOG_TOKEN_FILE`. Without credentials the client is anonymous, or is identified
+   * by `tls.cert` (mTLS).
    */
   readonly auth?: Credentials | CredentialsProvider
   /** Default: none. */
   readonly logger?: Logger
   /**
-   * Connects to an in-process broker instead of `bootstrap`. The options from `embed()` of `stratalog/embed` include
-   * it.
+   * Connects to an in-process broker instead of `bootstrap`. The object that `embed()` of `stratalog/embed` returns
+   * has this option set.
    */
   readonly transport?: LocalTransport
 }
@@ -127,14 +128,14 @@ export function resolveClientOptions(
   const { bootstrap, clientId = 'stratalog-client', closeTimeoutMs, tls, auth, logger, transport } = options
   if (transport !== undefined) checkLocalTransport(transport, { bootstrap, tls })
   const hasExplicitCluster = bootstrap !== undefined || transport !== undefined
-  const access = hasExplicitCluster ? {} : accessFromEnvironment(environment)
-  const login = auth ?? access.auth
+  const fromEnvironment = hasExplicitCluster ? {} : accessFromEnvironment(environment)
+  const login = auth ?? fromEnvironment.auth
   return {
-    bootstrap: transport === undefined ? bootstrapOf(bootstrap, access.bootstrap) : [transport.address],
+    bootstrap: transport === undefined ? bootstrapOf(bootstrap, fromEnvironment.bootstrap) : [transport.address],
     clientId,
     ...checkedIntegers(options, RANGES),
     closeTimeoutMs: checkCloseTimeout(closeTimeoutMs, 'closeTimeoutMs'),
-    tls: resolveTls(tls ?? access.tls),
+    tls: resolveTls(tls ?? fromEnvironment.tls),
     login: login === undefined ? null : new ClientLogin(login),
     logger: logger === undefined ? SILENT_LOGGER : guardLogger(logger),
     transport: transport ?? null,

@@ -1,4 +1,4 @@
-/** Detects timestamps that are probably not in milliseconds. Timestamps from 2001 to 2099 are always accepted. */
+/** Detects timestamps that are probably not in milliseconds. Timestamps from 2001 to 2099 never cause a warning. */
 import type { ClientWarning } from './notices.ts'
 
 const USUAL_START_MS = Date.UTC(2001, 0, 1)

@@ -1,2 +1,2 @@
-/** Messages that Kafka stores in records: the consumer protocol, control records, and the coordinators' topics. */
+/** Kafka's embedded formats: the consumer protocol, control records, and the records of the coordinators' topics. */
 export * from './generated/records.ts'

@@ -4,7 +4,7 @@
 export interface FuzzTarget {
   /** A unique name by which the target is selected, such as `records/batch`. */
   readonly name: string
-  /** Valid inputs, which mutations begin from. Called once in each process. */
+  /** Returns valid inputs, which the fuzzer mutates. Called once in each process. */
   readonly samples: () => readonly Buffer[] | Promise<readonly Buffer[]>
   /** Parses the input as real callers do, and accesses all of the result. Must not retain the input. */
   readonly parse: (input: Buffer) => unknown
@@ -12,7 +12,7 @@ export interface FuzzTarget {
   readonly isRefusal: (error: unknown) => boolean
   /** Fixes the lengths and checksums of a mutated input, so that it passes those checks. May work in place. */
   readonly repair?: (input: Buffer) => Buffer
-  /** The target's relative cost: with 10, it gets a tenth of the inputs. Default 1. */
+  /** The relative cost of parsing one input. A target with weight 10 gets a tenth as many inputs. Default 1. */
   readonly weight?: number
   /** Releases the resources that `parse` has created. */
   readonly close?: () => Promise<void>

@@ -33,5 +33,5 @@ const statusDetails: FuzzTarget = {
   isRefusal: () => false,
 }
 
-/** Parsers of this package. */
+/** The fuzz targets for this package's parsers. */
 export const protoFuzzTargets: readonly FuzzTarget[] = [...recordTargets, committedOffsets, statusDetails]

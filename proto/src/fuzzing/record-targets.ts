@@ -23,8 +23,8 @@ import { validateBatch } from '../record-batch/validate.ts'
 import { StratalogError } from '../stratalog-error.ts'
 import type { FuzzTarget } from './fuzz-target.ts'
 
-const EXPANDED_BYTES_MAX = 1024 * 1024
-const LIMITS = { maxBatchBytes: EXPANDED_BYTES_MAX, maxDecompressedBytes: EXPANDED_BYTES_MAX } as const
+const DECOMPRESSED_BYTES_MAX = 1024 * 1024
+const LIMITS = { maxBatchBytes: DECOMPRESSED_BYTES_MAX, maxDecompressedBytes: DECOMPRESSED_BYTES_MAX } as const
 const EXPECTED_ERROR_CODES: ReadonlySet<string> = new Set([
   'CORRUPT_MESSAGE',
   'UNSUPPORTED_COMPRESSION_TYPE',
@@ -33,7 +33,7 @@ const EXPECTED_ERROR_CODES: ReadonlySet<string> = new Set([
 
 const isRefusal = (error: unknown): boolean => error instanceof StratalogError && EXPECTED_ERROR_CODES.has(error.code)
 
-/** A batch of every codec, and control batches. */
+/** Returns one sample batch for each compression codec, and sample control batches. */
 export function sampleBatches(): Buffer[] {
   const codecs = Object.keys(Compression) as CompressionName[]
   return [
@@ -52,7 +52,7 @@ export function sampleBatches(): Buffer[] {
   ]
 }
 
-/** Fixes the magic, length and CRC of a batch. */
+/** Corrects the magic byte, length and CRC of a mutated batch, so that it passes the first checks of the parser. */
 export function repairBatch(input: Buffer): Buffer {
   if (input.length < RECORD_BATCH_OVERHEAD_BYTES) return input
   input[16] = 2
@@ -93,9 +93,9 @@ function sampleBatch(codec: CompressionName): Buffer {
   return builder.buildSync({ producerId: 77, producerEpoch: 1, baseSequence: 5 })
 }
 
-function decompressesTo(codec: BlockCodec | null, input: Buffer, expanded: Buffer): boolean {
+function decompressesTo(codec: BlockCodec | null, input: Buffer, decompressed: Buffer): boolean {
   try {
-    return codec === null || codec.decompressSync(input, EXPANDED_BYTES_MAX).equals(expanded)
+    return codec === null || codec.decompressSync(input, DECOMPRESSED_BYTES_MAX).equals(decompressed)
   } catch {
     return false
   }
@@ -112,9 +112,10 @@ function codecTarget(name: string, codec: () => BlockCodec, other: () => BlockCo
     name: `records/${name}`,
     samples: () => texts.map((text) => codec().compressSync(Buffer.from(text), undefined)),
     parse: (input) => {
-      const expanded = Buffer.from(codec().decompressSync(input, EXPANDED_BYTES_MAX))
-      if (expanded.length > EXPANDED_BYTES_MAX) throw new Error(`${expanded.length} bytes are beyond the limit`)
-      if (!decompressesTo(other(), input, expanded))
+      const decompressed = Buffer.from(codec().decompressSync(input, DECOMPRESSED_BYTES_MAX))
+      if (decompressed.length > DECOMPRESSED_BYTES_MAX)
+        throw new Error(`${decompressed.length} bytes are beyond the limit`)
+      if (!decompressesTo(other(), input, decompressed))
         throw new Error('the other implementation decompresses it differently')
     },
     isRefusal,

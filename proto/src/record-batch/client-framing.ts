@@ -1,5 +1,5 @@
 /**
- * Rejects compressed records that Stratalog can decompress, but other Kafka clients would misread or fail to read.
+ * Rejects compressed records that Stratalog can decompress but that some Kafka clients would misread or fail to read.
  *
  * Only new batches from producers are checked. Readers stay lenient, because earlier releases stored such batches.
  *
@@ -45,34 +45,38 @@ const gunzipWithInfo = promisify(gunzip) as unknown as Inflate
 /**
  * Checks that other Kafka clients can read a batch's compressed records. Errors: CORRUPT_MESSAGE.
  * @param section the compressed records. They must already have decompressed without an error.
- * @param expandedBytes their size after decompression.
+ * @param uncompressedBytes their size after decompression.
  */
 export async function checkClientFraming(
   codec: CompressionName,
   section: Buffer,
-  expandedBytes: number,
+  uncompressedBytes: number,
 ): Promise<void> {
-  if (codec === 'gzip') await checkGzip(section, expandedBytes)
+  if (codec === 'gzip') await checkGzip(section, uncompressedBytes)
   else if (codec === 'zstd') checkZstd(section)
   else if (codec === 'lz4') checkLz4(section)
 }
 
-async function checkGzip(section: Buffer, expandedBytes: number): Promise<void> {
-  // Fast path without inflating again: if the uncompressed size occurs only in the final trailer, there is one member.
+async function checkGzip(section: Buffer, uncompressedBytes: number): Promise<void> {
+  // Fast path that avoids inflating again. Each gzip member ends with its uncompressed size. If the bytes of the total
+  // size occur only at the very end, and no second member header occurs, then there is only one member.
   const size = Buffer.alloc(4)
-  size.writeUInt32LE(expandedBytes)
+  size.writeUInt32LE(uncompressedBytes)
   const start = gzipHeaderEnd(section)
   if (section.indexOf(size, start) === section.length - size.length && !section.includes(GZIP_MEMBER_START, 1)) return
   const first = await inflateWithInfo(section.subarray(start), { info: true })
   const end = start + first.engine.bytesWritten + GZIP_TRAILER_BYTES
-  if (first.buffer.length !== expandedBytes) {
+  if (first.buffer.length !== uncompressedBytes) {
     throw new CorruptMessageError('gzip records continue after the first member, where some clients stop reading', end)
   }
-  const rest = section.subarray(end)
-  const restBytes =
-    rest[0] === GZIP_MEMBER_START[0] ? (await gunzipWithInfo(rest, { info: true })).engine.bytesWritten : 0
-  if (restBytes < rest.length) {
-    throw new CorruptMessageError(`${rest.length - restBytes} bytes follow the last gzip member`, end + restBytes)
+  const trailing = section.subarray(end)
+  const trailingMemberBytes =
+    trailing[0] === GZIP_MEMBER_START[0] ? (await gunzipWithInfo(trailing, { info: true })).engine.bytesWritten : 0
+  if (trailingMemberBytes < trailing.length) {
+    throw new CorruptMessageError(
+      `${trailing.length - trailingMemberBytes} bytes follow the last gzip member`,
+      end + trailingMemberBytes,
+    )
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * Raft's own control batches in the partition log, which readers never see. Transaction markers are in
- * transaction-marker.ts.
+ * Encodes and decodes the control batches that Raft writes to a partition's log. Consumers never see them. Transaction
+ * markers are in transaction-marker.ts.
  *
  * A control batch holds one record, with its type in the key. Stratalog writes Kafka's LEADER_CHANGE and KRAFT_VOTERS,
  * which Kafka's DumpLogSegments prints. The extra data for Raft's joint consensus is in tagged fields, which other
@@ -16,14 +16,14 @@ import { RecordBatchBuilder } from './record-batch-builder.ts'
 
 /** The first entry of a leader's term. */
 export interface LeaderChange {
-  /** int32 >= 0. */
+  /** The leader's broker id: a non-negative int32. */
   readonly leaderId: number
   readonly voterIds: readonly number[]
   /** The voters that granted their vote to the leader; may be empty. */
   readonly grantingVoterIds?: readonly number[]
 }
 
-/** A voter set, valid from this entry on (in joint consensus together with `outgoingVoterIds`). */
+/** The voter set that applies from this entry on. During joint consensus, `outgoingVoterIds` applies as well. */
 export interface Voters {
   readonly voterIds: readonly number[]
   /** The previous voters; not empty only in joint consensus. */
@@ -37,7 +37,7 @@ export interface Voters {
   readonly context?: Uint8Array | null
 }
 
-/** Deletes the oldest records of a partition, once committed. */
+/** A control record that, once it is committed, deletes the oldest records of the partition. */
 export interface RecordsDeleted {
   /** First remaining offset. */
   readonly beforeOffset: number

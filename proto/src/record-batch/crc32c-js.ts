@@ -1,4 +1,4 @@
-/** CRC-32C (polynomial 0x82F63B78) in JavaScript, eight bytes a step ("slice by 8"). Source: RFC 3720 appendix B.4. */
+/** CRC-32C (polynomial 0x82F63B78) in JavaScript, eight bytes per step ("slice by 8"). See RFC 3720 appendix B.4. */
 
 const POLYNOMIAL = 0x82f6_3b78
 const TABLES = buildTables()

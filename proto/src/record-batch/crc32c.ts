@@ -1,7 +1,7 @@
 /**
  * Computes CRC-32C with the native package, if it is installed. Short ranges use JavaScript, which is faster for them.
  *
- * Do not upgrade @node-rs/crc32 to 1.10.8. That build calls a function for every eight bytes and takes twice as long.
+ * Do not upgrade @node-rs/crc32 to 1.10.8. That version makes a function call per eight bytes and is half as fast.
  */
 import { crc32cJs } from './crc32c-js.ts'
 import { loadNative } from './native-module.ts'

@@ -7,7 +7,7 @@ import { RECORD_BATCH_OVERHEAD_BYTES } from './layout.ts'
 import { RecordReader } from './record-reader.ts'
 
 export interface DecodeOptions {
-  /** Limit on the decompressed size of the records (inclusive); more is CORRUPT_MESSAGE. Default 256 MiB. */
+  /** Maximum decompressed size of the records. Exceeding it throws CORRUPT_MESSAGE. Default 256 MiB. */
   readonly maxDecompressedBytes?: number
 }
 
@@ -20,18 +20,18 @@ export function decodeBatchSync(buffer: Buffer, position = 0, options: DecodeOpt
   const { start, end } = recordsRange(buffer, position, header)
   if (isUncompressed(header, start, end)) return new RecordReader(header, buffer, start, end)
   const limit = options.maxDecompressedBytes ?? DECOMPRESSED_BYTES_MAX
-  const section = decompressSync(header.codec, buffer.subarray(start, end), limit)
-  return new RecordReader(header, section, 0, section.length)
+  const recordBytes = decompressSync(header.codec, buffer.subarray(start, end), limit)
+  return new RecordReader(header, recordBytes, 0, recordBytes.length)
 }
 
-/** Like {@link decodeBatchSync}, in the thread pool; the bytes must not change until the promise settles. */
+/** Like {@link decodeBatchSync}, but decompresses in the thread pool. The bytes must not change until it settles. */
 export async function decodeBatch(buffer: Buffer, position = 0, options: DecodeOptions = {}): Promise<RecordReader> {
   const header = readBatchHeader(buffer, position)
   const { start, end } = recordsRange(buffer, position, header)
   if (isUncompressed(header, start, end)) return new RecordReader(header, buffer, start, end)
   const limit = options.maxDecompressedBytes ?? DECOMPRESSED_BYTES_MAX
-  const section = await decompress(header.codec, buffer.subarray(start, end), limit)
-  return new RecordReader(header, section, 0, section.length)
+  const recordBytes = await decompress(header.codec, buffer.subarray(start, end), limit)
+  return new RecordReader(header, recordBytes, 0, recordBytes.length)
 }
 
 /**
@@ -42,9 +42,9 @@ export async function decodeClientBatch(batch: Buffer): Promise<RecordReader> {
   const header = readBatchHeader(batch, 0)
   const { start, end } = recordsRange(batch, 0, header)
   const compressed = batch.subarray(start, end)
-  const section = await decompress(header.codec, compressed)
-  await checkClientFraming(header.codec, compressed, section.length)
-  return new RecordReader(header, section, 0, section.length)
+  const recordBytes = await decompress(header.codec, compressed)
+  await checkClientFraming(header.codec, compressed, recordBytes.length)
+  return new RecordReader(header, recordBytes, 0, recordBytes.length)
 }
 
 /** Whether there is nothing to decompress. A batch that compaction has emptied is only a header, whatever its codec. */

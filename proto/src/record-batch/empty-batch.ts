@@ -12,15 +12,16 @@ export const BATCH_OFFSETS_MAX: number = 2 ** 31
 
 /**
  * @param offsetCount 1 to {@link BATCH_OFFSETS_MAX}. The log assigns base offset and leader epoch.
- * @param lacksTombstones whether to flag that compaction has removed tombstones that no later record replaces.
+ * @param hasRemovedTombstones whether to set the "tombstones removed" flag. It means that compaction has removed
+ *   tombstones from this range, and that no later record replaces them.
  */
-export function encodeEmptyBatch(offsetCount: number, lacksTombstones = false): Buffer {
+export function encodeEmptyBatch(offsetCount: number, hasRemovedTombstones = false): Buffer {
   invariant(offsetCount >= 1 && offsetCount <= BATCH_OFFSETS_MAX, () => `an empty batch of ${offsetCount} offsets`)
   const batch = Buffer.alloc(layout.RECORD_BATCH_OVERHEAD_BYTES)
   batch.writeInt32BE(batch.length - layout.LOG_OVERHEAD_BYTES, layout.BATCH_LENGTH_POSITION)
   batch.writeInt32BE(layout.NO_LEADER_EPOCH, layout.LEADER_EPOCH_POSITION)
   batch.writeInt8(layout.RECORD_BATCH_MAGIC, layout.MAGIC_POSITION)
-  batch[layout.ATTRIBUTES_POSITION + 1] = lacksTombstones ? layout.TOMBSTONES_REMOVED_BIT : 0
+  batch[layout.ATTRIBUTES_POSITION + 1] = hasRemovedTombstones ? layout.TOMBSTONES_REMOVED_BIT : 0
   batch.writeInt32BE(offsetCount - 1, layout.LAST_OFFSET_DELTA_POSITION)
   writeInt64(batch, layout.BASE_TIMESTAMP_POSITION, layout.NO_TIMESTAMP)
   writeInt64(batch, layout.MAX_TIMESTAMP_POSITION, layout.NO_TIMESTAMP)

@@ -1,5 +1,5 @@
 /**
- * Removes records from a batch for compaction. The result is still the same Raft log entry.
+ * Removes records from a batch for compaction. The result keeps its offsets and epoch, so Raft sees the same log entry.
  *
  * Invariant: base offset, last offset, leader epoch, producer, sequence, codec, base timestamp and every byte of the
  * remaining records are unchanged, so their deltas still hold. Only sizes, the count, the largest timestamp and the CRC
@@ -17,7 +17,10 @@ import type { RecordView } from './record.ts'
 import { stampCrc } from './stamp.ts'
 
 export interface FilterOptions extends DecodeOptions {
-  /** Called after the last record: whether tombstones were removed that no later record replaces. Default false. */
+  /**
+   * Returns whether `keep` rejected a tombstone that no later record replaces. If so, the batch is flagged in its
+   * header. Called after the last record. Default false.
+   */
   readonly hasRemovedTombstones?: () => boolean
 }
 
@@ -33,7 +36,7 @@ interface RetainedRecords {
 /**
  * Returns the batch at `position` without the records that `keep` rejects; null if it rejects none.
  *
- * @param keep called once with every record, in order; the view is valid during the call.
+ * @param keep called once for each record, in order. The record view is valid only during the call.
  * Errors: CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE. Decompresses and compresses on the calling thread.
  */
 export function filterBatch(

@@ -59,10 +59,10 @@ export class FlexibleWriter {
 
 /** Reads fields in order. Its methods throw CORRUPT_MESSAGE for a field that runs past the end of the buffer. */
 export class FlexibleReader {
-  readonly #varints: VarintReader
+  readonly #reader: VarintReader
 
   constructor(buffer: Buffer) {
-    this.#varints = new VarintReader(buffer, 0, buffer.length)
+    this.#reader = new VarintReader(buffer, 0, buffer.length)
   }
 
   int16(): number {
@@ -73,27 +73,27 @@ export class FlexibleReader {
     return this.bytes(4).readInt32BE()
   }
 
-  int64(field: string): number {
-    return readInt64(this.bytes(8), 0, field)
+  int64(fieldName: string): number {
+    return readInt64(this.bytes(8), 0, fieldName)
   }
 
-  /** A view, not a copy. */
+  /** Reads `length` bytes, and returns a view of the buffer instead of a copy. */
   bytes(length: number): Buffer {
-    const { buffer, position, end } = this.#varints
+    const { buffer, position, end } = this.#reader
     if (length > end - position) throw new CorruptMessageError('control record is cut short', position)
-    this.#varints.position = position + length
+    this.#reader.position = position + length
     return buffer.subarray(position, position + length)
   }
 
   compactString(): string {
-    const length = this.#varints.readUnsignedVarint() - 1
-    if (length < 0) throw new CorruptMessageError('string is null', this.#varints.position)
+    const length = this.#reader.readUnsignedVarint() - 1
+    if (length < 0) throw new CorruptMessageError('string is null', this.#reader.position)
     return this.bytes(length).toString('utf8')
   }
 
   /** Reads an array. Rejects a count above the remaining bytes, because every element takes at least one byte. */
   array<Element>(readElement: () => Element): Element[] {
-    const count = this.#varints.readUnsignedVarint() - 1
+    const count = this.#reader.readUnsignedVarint() - 1
     this.#checkCount(count)
     const elements: Element[] = []
     for (let index = 0; index < count; index++) elements.push(readElement())
@@ -101,23 +101,23 @@ export class FlexibleReader {
   }
 
   taggedFields(): TaggedField[] {
-    const count = this.#varints.readUnsignedVarint()
+    const count = this.#reader.readUnsignedVarint()
     this.#checkCount(count)
     const fields: TaggedField[] = []
     for (let index = 0; index < count; index++) {
-      const tag = this.#varints.readUnsignedVarint()
-      fields.push({ tag, bytes: this.bytes(this.#varints.readUnsignedVarint()) })
+      const tag = this.#reader.readUnsignedVarint()
+      fields.push({ tag, bytes: this.bytes(this.#reader.readUnsignedVarint()) })
     }
     return fields
   }
 
   expectEnd(): void {
-    const { position, end } = this.#varints
+    const { position, end } = this.#reader
     if (position !== end) throw new CorruptMessageError(`${end - position} bytes after the control record`, position)
   }
 
   #checkCount(count: number): void {
-    const { position, end } = this.#varints
+    const { position, end } = this.#reader
     if (count < 0 || count > end - position) throw new CorruptMessageError(`${count} elements`, position)
   }
 }

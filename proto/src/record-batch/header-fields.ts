@@ -1,4 +1,4 @@
-/** Single header fields of a validated batch, read without making an object. `position` is the batch's first byte. */
+/** Reads single header fields of a validated batch without allocating. `position` is the batch's first byte. */
 import { readInt64 } from './int64.ts'
 import * as layout from './layout.ts'
 
@@ -39,7 +39,7 @@ export function isTransactional(buffer: Buffer, position: number): boolean {
   return (buffer[position + layout.ATTRIBUTES_POSITION + 1]! & layout.TRANSACTIONAL_BIT) !== 0
 }
 
-/** Whether compaction has removed tombstones that no later record replaces (filter.ts). */
+/** Whether compaction has removed a tombstone from the batch although its key has no later record (see filter.ts). */
 export function lacksTombstones(buffer: Buffer, position: number): boolean {
   return (buffer[position + layout.ATTRIBUTES_POSITION + 1]! & layout.TOMBSTONES_REMOVED_BIT) !== 0
 }

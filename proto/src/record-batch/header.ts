@@ -1,8 +1,8 @@
 /**
  * The 61-byte header of a batch as an object.
  *
- * Reading a header checks its sizes, magic, codec and signs. `validateBatch` checks the CRC, and `decodeBatch` the
- * records. Hot paths that need one field use header-fields.ts.
+ * Reading a header checks its sizes, magic byte and codec, and rejects invalid negative values. `validateBatch` checks
+ * the CRC, and `decodeBatch` checks the records. Hot paths that need one field use header-fields.ts.
  */
 import { type CompressionName, codecName } from './codec.ts'
 import { CorruptMessageError } from './corrupt-message-error.ts'
@@ -10,11 +10,11 @@ import { readInt64 } from './int64.ts'
 import * as layout from './layout.ts'
 
 export interface BatchHeader {
-  /** 0 until a leader stamps the batch. */
+  /** 0 until a leader assigns the batch its offsets. */
   readonly baseOffset: number
   /** Size of the whole batch, including the 12 bytes that batchLength does not count. */
   readonly sizeBytes: number
-  /** -1 until stamped. */
+  /** -1 until a leader appends the batch. */
   readonly leaderEpoch: number
   readonly magic: number
   /** The stored CRC-32C, uint32; not verified. */
@@ -35,7 +35,7 @@ export interface BatchHeader {
   readonly producerId: number | null
   readonly producerEpoch: number | null
   readonly baseSequence: number | null
-  /** Fewer than lastOffsetDelta + 1 after compaction. */
+  /** The number of records. After compaction it can be less than lastOffsetDelta + 1. */
   readonly recordCount: number
 }
 
@@ -85,7 +85,8 @@ export function readBatchHeader(buffer: Buffer, position: number): BatchHeader {
 }
 
 /**
- * The size of the whole batch from its first 12 bytes, for scanning a file or a stream; null when they are incomplete.
+ * Reads the size of a whole batch from its first 12 bytes, for scanning a file or a stream. Returns null if fewer than
+ * 12 bytes are available.
  *
  * @param availableBytes the number of valid bytes from `position` on; the result may be larger.
  * Errors: CORRUPT_MESSAGE for a size below that of a header or above `maxBatchBytes`.

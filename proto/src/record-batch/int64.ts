@@ -8,7 +8,8 @@ const HIGH_WORD_END = 0x20_0000
 export function readInt64(buffer: Buffer, position: number, field: string): number {
   const high = buffer.readInt32BE(position)
   const low = buffer.readInt32BE(position + 4)
-  // Fast path: V8 would store the sum below as a heap number, which costs an allocation in every field that holds it.
+  // Fast path for values that fit 32 bits. V8 would store the sum below as a heap number, which costs an allocation in
+  // every field that holds it.
   if (high === low >> 31) return low
   const value = high * TWO_32 + (low >>> 0)
   if (high >= HIGH_WORD_END || value < Number.MIN_SAFE_INTEGER) {

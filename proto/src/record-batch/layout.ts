@@ -17,7 +17,7 @@ export const RECORD_BATCH_OVERHEAD_BYTES = 61
 /** The size of the fields baseOffset and batchLength. The value of batchLength excludes these bytes. */
 export const LOG_OVERHEAD_BYTES = 12
 export const RECORD_BATCH_MAGIC = 2
-/** Upper bound of every configured limit; a larger size on the wire or on disk is corruption. */
+/** The maximum size of a batch, which no setting can raise. A larger size on the wire or on disk is corruption. */
 export const BATCH_BYTES_MAX: number = 256 * 1024 * 1024
 /** Marks a missing timestamp, as in batches from other clients. Decoders keep it as -1 instead of null. */
 export const NO_TIMESTAMP = -1
@@ -46,5 +46,8 @@ export const APPEND_TIME_BIT = 0x08
 export const TRANSACTIONAL_BIT = 0x10
 /** attributes bit 5: control batch. */
 export const CONTROL_BIT = 0x20
-/** attributes bit 7, Stratalog's own: compaction has removed tombstones that no later record replaces. */
+/**
+ * attributes bit 7 (a Stratalog extension): compaction has removed tombstones that were not superseded by a later
+ * record.
+ */
 export const TOMBSTONES_REMOVED_BIT = 0x80

@@ -5,7 +5,7 @@ import { StratalogError } from '../stratalog-error.ts'
 export class MessageTooLargeError extends StratalogError {
   override readonly name = 'MessageTooLargeError'
   readonly sizeBytes: number
-  /** Inclusive. */
+  /** The largest allowed size. */
   readonly maxBatchBytes: number
 
   constructor(sizeBytes: number, maxBatchBytes: number) {

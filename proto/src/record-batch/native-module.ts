@@ -5,7 +5,7 @@ import nodeModule from 'node:module'
 /** A CommonJS bundle has no `import.meta.url`, so the file name is used there. */
 const load = nodeModule.createRequire(import.meta.url ?? __filename)
 
-/** Null when the package is not installed or has no binary for this platform. */
+/** Loads a package. Returns null if it is not installed or has no binary for this platform. */
 export function loadNative<Module>(packageName: string): Module | null {
   try {
     return load(packageName) as Module
@@ -14,7 +14,7 @@ export function loadNative<Module>(packageName: string): Module | null {
   }
 }
 
-/** Memoizes `create`, which runs on first use. This defers loading a compression package, which takes 2 MB. */
+/** Memoizes `create`, which runs on first use. This defers loading a compression package, which uses 2 MB of memory. */
 export function onFirstCall<Value>(create: () => Value): () => Value {
   let cached: { readonly value: Value } | null = null
   return () => {

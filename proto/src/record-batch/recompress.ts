@@ -1,4 +1,7 @@
-/** Changes the codec of a batch. The records keep their bytes. In the header, only length, codec and CRC change. */
+/**
+ * Changes the compression codec of a batch. The uncompressed records stay identical. In the header, only the length,
+ * codec and CRC change.
+ */
 import { Compression, type CompressionName } from './codec.ts'
 import { compress } from './compression.ts'
 import * as layout from './layout.ts'
@@ -9,7 +12,7 @@ export interface RecompressOptions {
   readonly codec: CompressionName
   /** See {@link compress}. */
   readonly level: number | undefined
-  /** Limit of the new batch, header included (inclusive). */
+  /** The maximum size of the new batch, including its header. */
   readonly maxBatchBytes: number
 }
 

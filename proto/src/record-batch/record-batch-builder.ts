@@ -1,9 +1,9 @@
 /**
  * Builds batches. Records are encoded in one pass into a growing buffer, the "slab", with room for the header in front.
  *
- * Invariant: slab[61, size) holds the records appended so far. A finished batch belongs to the caller: the builder
- * never touches its bytes again. After `build` the counters still describe that batch, and `append` throws until
- * `reset`.
+ * Invariant: the slab from byte 61 (the end of the header) up to `sizeBytes` holds the records appended so far.
+ * A finished batch belongs to the caller: the builder never touches its bytes again. After `build`, `sizeBytes` and
+ * `recordCount` still describe that batch, and `append` throws until `reset` is called.
  * Source: Kafka MemoryRecordsBuilder (baseTimestamp is the first record's, maxTimestamp the largest).
  */
 import { invariant } from '../invariant.ts'
@@ -24,7 +24,10 @@ export interface BuilderOptions {
   readonly compressionLevel?: number | undefined
   /** Initial size of the slab, which is doubled as needed. Default 16 KiB. */
   readonly initialBytes?: number | undefined
-  /** Supplies a slab that the builder then owns, or null to have one allocated. For callers that pool batch memory. */
+  /**
+   * For callers that pool batch memory. Returns a slab that the builder then owns, or null to let the builder allocate
+   * one.
+   */
   readonly takeSlab?: ((bytesMin: number) => Buffer | null) | undefined
 }
 
@@ -74,6 +77,7 @@ export class RecordBatchBuilder {
     return this.#append(record, fieldLength(record.key ?? null), fieldLength(record.value))
   }
 
+  /** Like {@link append}, for a record whose key and value lengths are already known. */
   appendMeasured(record: MeasuredRecord): number {
     return this.#append(record, record.keyLength, record.valueLength)
   }

@@ -5,7 +5,7 @@ import type { RecordView } from './record.ts'
 import type { RecordReader } from './record-reader.ts'
 import { varintSizeBytes } from './varint.ts'
 
-/** An invalid record. The check ends at an `unreadable` one, because the start of the next record is unknown. */
+/** Why a record is invalid. The check ends at an `unreadable` record, because the start of the next one is unknown. */
 export interface RecordFault {
   readonly kind: 'unreadable' | 'keyless' | 'timestamp' | 'oversized'
   /** Index of the record; the number of records when the fault is after the last one. */

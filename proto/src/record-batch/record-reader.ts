@@ -10,15 +10,15 @@ import type { BatchHeader } from './header.ts'
 import { RecordView } from './record.ts'
 import { VarintReader } from './varint.ts'
 
-/** Made by `decodeBatch` and `decodeBatchSync`. */
+/** Created by `decodeBatch` and `decodeBatchSync`. */
 export class RecordReader implements Iterable<RecordView> {
   readonly header: BatchHeader
   readonly #section: Buffer
   readonly #varints: VarintReader
-  /** The leader's timestamp for all records, or -1. */
+  /** The LogAppendTime that applies to all records; -1 if the batch uses CreateTime. */
   readonly #appendTimestamp: number
-  #remaining: number
-  #previousDelta = -1
+  #remainingCount: number
+  #previousOffsetDelta = -1
 
   /** @param section holds the uncompressed records in `[start, end)`. */
   constructor(header: BatchHeader, section: Buffer, start: number, end: number) {
@@ -26,7 +26,7 @@ export class RecordReader implements Iterable<RecordView> {
     this.#section = section
     this.#varints = new VarintReader(section, start, end)
     this.#appendTimestamp = header.timestampType === 'append' ? header.maxTimestamp : -1
-    this.#remaining = header.recordCount
+    this.#remainingCount = header.recordCount
     // A record takes at least seven bytes, so a larger count is rejected before any work is done for it.
     if (header.recordCount > (end - start) / 7) {
       throw new CorruptMessageError(`${header.recordCount} records in ${end - start} bytes`, start)
@@ -46,7 +46,7 @@ export class RecordReader implements Iterable<RecordView> {
   /** Returns the next record, or null after the last one. Errors: CORRUPT_MESSAGE. */
   next(): RecordView | null {
     const varints = this.#varints
-    if (this.#remaining === 0) {
+    if (this.#remainingCount === 0) {
       if (varints.position !== varints.end) this.#fail('bytes after the last record')
       return null
     }
@@ -66,11 +66,11 @@ export class RecordReader implements Iterable<RecordView> {
     const headersStart = valueBytes > 0 ? valueStart + valueBytes : valueStart
     if (valueBytes < -1 || headersStart >= end) this.#fail(`value length is ${valueBytes}`)
     varints.position = end
-    this.#remaining--
+    this.#remainingCount--
     return new RecordView(
       this.#section,
-      this.#offset(offsetDelta),
-      this.#timestamp(timestampDelta),
+      this.#checkedOffset(offsetDelta),
+      this.#checkedTimestamp(timestampDelta),
       keyStart,
       keyBytes,
       valueStart,
@@ -94,13 +94,14 @@ export class RecordReader implements Iterable<RecordView> {
     for (let record = this.next(); record !== null; record = this.next()) record.verifyHeaders()
   }
 
-  #offset(delta: number): number {
-    if (delta <= this.#previousDelta || delta > this.header.lastOffsetDelta) this.#fail(`offset delta is ${delta}`)
-    this.#previousDelta = delta
+  #checkedOffset(delta: number): number {
+    if (delta <= this.#previousOffsetDelta || delta > this.header.lastOffsetDelta)
+      this.#fail(`offset delta is ${delta}`)
+    this.#previousOffsetDelta = delta
     return this.header.baseOffset + delta
   }
 
-  #timestamp(delta: number): number {
+  #checkedTimestamp(delta: number): number {
     if (this.#appendTimestamp >= 0) return this.#appendTimestamp
     const timestamp = this.header.baseTimestamp + delta
     if (timestamp < -1 || timestamp > Number.MAX_SAFE_INTEGER) this.#fail(`timestamp is ${timestamp}`)

@@ -4,7 +4,7 @@
  */
 import type { RecordBytes, RecordHeaderInput } from './record.ts'
 
-/** Length varint, attributes, timestamp varlong, offset varint, and the lengths of key, value and header count. */
+/** Maximum sizes of the record length, attributes, timestamp, offset, key length, value length and header count. */
 const RECORD_OVERHEAD_BYTES_MAX = 5 + 1 + 10 + 5 + 5 + 5 + 5
 /** Key and value lengths of a header. */
 const HEADER_OVERHEAD_BYTES_MAX = 5 + 5
@@ -29,7 +29,7 @@ export function estimateRecordBytes(
   return estimateMeasuredBytes(fieldLength(key), fieldLength(value), headers)
 }
 
-/** Like {@link estimateRecordBytes}, with the results of {@link fieldLength}. */
+/** Like {@link estimateRecordBytes}, but takes key and value lengths that {@link fieldLength} has already measured. */
 export function estimateMeasuredBytes(
   keyLength: number,
   valueLength: number,

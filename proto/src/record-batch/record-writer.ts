@@ -1,5 +1,5 @@
 /**
- * Encodes the body of a record. The builder writes the length prefix.
+ * Encodes the body of a record. RecordBatchBuilder writes the length prefix.
  *
  * This is the producer's hot path, so it allocates nothing and reuses the key and value lengths from `fieldLength`.
  * Short fields are copied in JavaScript, because a native call would cost more than the copy.
@@ -10,7 +10,7 @@ import { fieldLength } from './record-size.ts'
 import { varintSizeBytes, varlongSizeBytes, writeVarint, writeVarlong } from './varint.ts'
 
 /** Up to this size a loop is faster than a native copy (measured on x64). */
-const LOOP_BYTES_MAX = 32
+const LOOP_COPY_BYTES_MAX = 32
 
 /** Returns the size of a record's body: everything after its length prefix. */
 export function recordBodyBytes(
@@ -28,7 +28,7 @@ export function recordBodyBytes(
   return total
 }
 
-/** `target` must have space for {@link recordBodyBytes}. Returns the position after the body. */
+/** Writes a record's body, and returns the position after it. `target` must have space for {@link recordBodyBytes}. */
 export function writeRecordBody(
   target: Buffer,
   position: number,
@@ -63,7 +63,7 @@ function writeField(target: Buffer, position: number, bytes: RecordBytes, length
   if (typeof bytes === 'string') return writeString(target, start, bytes, length)
   // If the array's memory was detached since it was measured, old contents of `target` would be sent in its place.
   invariant(bytes.length === length, 'a key or value changed its length after it was measured')
-  if (length > LOOP_BYTES_MAX) {
+  if (length > LOOP_COPY_BYTES_MAX) {
     target.set(bytes, start)
   } else {
     for (let index = 0; index < length; index++) target[start + index] = bytes[index]!
@@ -72,10 +72,10 @@ function writeField(target: Buffer, position: number, bytes: RecordBytes, length
 }
 
 function writeString(target: Buffer, start: number, text: string, length: number): number {
-  const ascii = length === text.length
-  if (ascii && length <= LOOP_BYTES_MAX) {
+  const isAscii = length === text.length
+  if (isAscii && length <= LOOP_COPY_BYTES_MAX) {
     for (let index = 0; index < length; index++) target[start + index] = text.charCodeAt(index)
     return start + length
   }
-  return start + target.write(text, start, length, ascii ? 'latin1' : 'utf8')
+  return start + target.write(text, start, length, isAscii ? 'latin1' : 'utf8')
 }

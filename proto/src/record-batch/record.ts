@@ -1,5 +1,5 @@
 /**
- * Records to be written, and records read from a batch.
+ * The types of records that are written to a batch or read from one, and the parsing of record headers.
  *
  * A decoded record is a view: key and value are slices of the batch's bytes, or of its records section after
  * decompression. Headers are parsed on demand.
@@ -41,7 +41,7 @@ export interface RecordInput {
   readonly timestamp?: number | undefined
 }
 
-/** A record with the precomputed `fieldLength` of its key and value. */
+/** A record with the precomputed byte lengths of its key and value, as returned by `fieldLength`. */
 export interface MeasuredRecord extends RecordInput {
   readonly keyLength: number
   readonly valueLength: number
@@ -49,16 +49,17 @@ export interface MeasuredRecord extends RecordInput {
 
 const NO_HEADERS: readonly RecordHeader[] = []
 
-/** Made by RecordReader only, which has checked the bounds. */
+/** A record that refers to its batch's bytes. Only RecordReader creates views, after it has checked their bounds. */
 export class RecordView implements LogRecord {
   readonly offset: number
   readonly timestamp: number
+  /** The uncompressed records section of the batch. */
   readonly #section: Buffer
   readonly #keyStart: number
-  /** -1 for a null key. */
+  /** The key's length; -1 for a null key. */
   readonly #keyBytes: number
   readonly #valueStart: number
-  /** -1 for a null value. */
+  /** The value's length; -1 for a null value. */
   readonly #valueBytes: number
   readonly #headersStart: number
   readonly #end: number
@@ -127,14 +128,14 @@ export function copyRecord(record: LogRecord): LogRecord {
   }
 }
 
-/** Headers must fill `section[start, end)`. Errors: CORRUPT_MESSAGE. */
+/** Parses a record's headers, which must fill `section[start, end)` exactly. Errors: CORRUPT_MESSAGE. */
 export function readHeaders(section: Buffer, start: number, end: number): RecordHeader[] {
   const headers: RecordHeader[] = []
   walkHeaders(section, start, end, headers)
   return headers
 }
 
-/** @param headers receives the headers; null to check them only. */
+/** Validates a record's headers, and appends them to `headers` unless that is null. */
 function walkHeaders(section: Buffer, start: number, end: number, headers: RecordHeader[] | null): void {
   const reader = new VarintReader(section, start, end)
   const count = reader.readVarint()
@@ -153,7 +154,7 @@ function walkHeaders(section: Buffer, start: number, end: number, headers: Recor
 }
 
 /**
- * Skips a field.
+ * Skips a length-prefixed field.
  * @returns its length, -1 for null.
  */
 function skipField(reader: VarintReader): number {

@@ -1,8 +1,8 @@
 /**
- * Changes to a finished batch, in place.
+ * Functions that overwrite ("stamp") header fields of an encoded batch, in place.
  *
- * `stampBatch` sets baseOffset and leaderEpoch, which the CRC does not cover. The other changes recompute the CRC and
- * would hide corruption. Apply them only to a batch whose CRC was verified, or that this process built.
+ * `stampBatch` sets baseOffset and leaderEpoch, which the CRC does not cover. The other changes recompute the CRC, so
+ * they could hide existing corruption. Apply them only to a batch whose CRC was verified, or that this process built.
  */
 import { invariant } from '../invariant.ts'
 import { crc32c } from './crc32c.ts'
@@ -65,8 +65,8 @@ export function patchProducer(buffer: Buffer, stamp: ProducerStamp): void {
 }
 
 /**
- * Removes the producer id, for a batch that enters a cluster that did not assign it. The batch becomes
- * non-transactional.
+ * Removes the producer id and makes the batch non-transactional. Use it when a batch is copied to another cluster,
+ * which did not assign that id.
  */
 export function removeProducer(buffer: Buffer, position: number): void {
   const flagsPosition = position + layout.ATTRIBUTES_POSITION + 1

@@ -39,7 +39,7 @@ export interface AbortedTransaction {
   readonly lastOffset: number
 }
 
-/** The highest producer epoch of a transaction. Its marker carries the epoch plus one, which must fit an int16. */
+/** The highest producer epoch that a transaction may use. Its marker stores that epoch plus one as an int16. */
 export const TRANSACTION_EPOCH_MAX = 32_766
 
 const KEY_BYTES = 4
@@ -48,7 +48,10 @@ const VALUE_BYTES = 14
 const INITIAL_BYTES = 128
 const NO_OFFSET = -1
 
-/** @param marker.timestamp ms since the epoch. The log assigns base offset and leader epoch. */
+/**
+ * Encodes a marker as a control batch. The log assigns the batch's base offset and leader epoch later.
+ * @param marker.timestamp in ms since 1970.
+ */
 export function encodeTransactionMarker(marker: TransactionMarker & { readonly timestamp: number }): Buffer {
   const { producerId, producerEpoch, isCommit, coordinatorEpoch, firstOffset, timestamp } = marker
   const key = Buffer.alloc(KEY_BYTES)

@@ -8,14 +8,14 @@
  */
 import { CorruptMessageError } from './corrupt-message-error.ts'
 
-const TWO_28 = 0x1000_0000
+const TWO_POW_28 = 0x1000_0000
 
 export function varintSizeBytes(value: number): number {
   const zigzag = ((value << 1) ^ (value >> 31)) >>> 0
   if (zigzag < 0x80) return 1
   if (zigzag < 0x4000) return 2
   if (zigzag < 0x20_0000) return 3
-  return zigzag < TWO_28 ? 4 : 5
+  return zigzag < TWO_POW_28 ? 4 : 5
 }
 
 export function varlongSizeBytes(value: number): number {
@@ -34,13 +34,13 @@ export function writeVarint(buffer: Buffer, position: number, value: number): nu
 }
 
 export function writeUnsignedVarint(buffer: Buffer, position: number, value: number): number {
-  let rest = value
+  let remainingBits = value
   let at = position
-  while (rest > 0x7f) {
-    buffer[at++] = (rest & 0x7f) | 0x80
-    rest >>>= 7
+  while (remainingBits > 0x7f) {
+    buffer[at++] = (remainingBits & 0x7f) | 0x80
+    remainingBits >>>= 7
   }
-  buffer[at++] = rest
+  buffer[at++] = remainingBits
   return at
 }
 
@@ -49,13 +49,13 @@ export function writeVarlong(buffer: Buffer, position: number, value: number): n
   // zigzag(value) = 2 * magnitude + sign needs 54 bits, too many for a double, so it is split at bit 28.
   const sign = value < 0 ? 1 : 0
   const magnitude = value < 0 ? -(value + 1) : value
-  let low = ((magnitude % (TWO_28 / 2)) << 1) | sign
-  const high = Math.floor(magnitude / (TWO_28 / 2))
+  let low = ((magnitude % (TWO_POW_28 / 2)) << 1) | sign
+  const high = Math.floor(magnitude / (TWO_POW_28 / 2))
   let at = position
   for (let index = 0; index < 4; index++) {
-    const more = high > 0 || low > 0x7f
-    buffer[at++] = (low & 0x7f) | (more ? 0x80 : 0)
-    if (!more) return at
+    const hasMore = high > 0 || low > 0x7f
+    buffer[at++] = (low & 0x7f) | (hasMore ? 0x80 : 0)
+    if (!hasMore) return at
     low >>>= 7
   }
   return writeUnsignedVarint(buffer, at, high)
@@ -85,7 +85,7 @@ export class VarintReader {
     return (zigzag >>> 1) ^ -(zigzag & 1)
   }
 
-  /** 0..2^32-1. */
+  /** Reads a value of 0..2^32-1. */
   readUnsignedVarint(): number {
     const first = this.readByte()
     if (first < 0x80) return first
@@ -100,7 +100,7 @@ export class VarintReader {
     return (value | (last << 28)) >>> 0
   }
 
-  /** A safe integer. */
+  /** Reads a value, which must be a safe integer. */
   readVarlong(): number {
     let low = 0
     for (let shift = 0; shift < 28; shift += 7) {
@@ -117,7 +117,7 @@ export class VarintReader {
       if (index === 5) throw new CorruptMessageError('varlong is longer than 64 bits', this.position)
       scale *= 0x80
     }
-    const magnitude = high * (TWO_28 / 2) + (low >>> 1)
+    const magnitude = high * (TWO_POW_28 / 2) + (low >>> 1)
     const sign = low & 1
     if (magnitude > Number.MAX_SAFE_INTEGER - sign)
       throw new CorruptMessageError('varlong is beyond 2^53', this.position)

@@ -2,11 +2,12 @@
  * The framing of a data connection, which carries the bulk data of one fetch or produce stream outside gRPC.
  *
  * For a fetch stream, the client sends credit and the broker sends responses, each followed by its record batches. For
- * a produce stream, the client sends requests. The ticket identifies the stream that the connection belongs to.
+ * a produce stream, the client sends requests. Each connection begins with a 16-byte ticket, which identifies the
+ * stream that the connection belongs to.
  *
  * ```
  *  `data/1\n` ticket | length (4 bytes) | FetchRequest | length | FetchRequest | ... ─►
- *                   ◄─ length (4 bytes) | FetchResponse | batches of its first data | of its second | ...
+ *                   ◄─ length (4 bytes) | FetchResponse | batches of data[0] | batches of data[1] | ...
  *  `data/1\n` ticket | length (4 bytes) | ProduceRequest | length | ProduceRequest | ... ─►
  * ```
  * Batches are never copied or concatenated. The sender writes them from their own buffers, and the receiver reads them
@@ -31,12 +32,12 @@ const MESSAGE_BYTES_MAX = 64 * 1024 * 1024
 /** Encodes a fetch response as a list of byte arrays. The batches are not copied. */
 export function dataFrame({ data }: FetchResponse): Uint8Array[] {
   const batches: Uint8Array[] = []
-  const heads = (data ?? []).map(({ recordBatches, ...head }): FetchData => {
-    if (!recordBatches?.length) return head
+  const entriesWithoutBatches = (data ?? []).map(({ recordBatches, ...fields }): FetchData => {
+    if (!recordBatches?.length) return fields
     batches.push(recordBatches)
-    return { ...head, recordBytes: recordBatches.length }
+    return { ...fields, recordBytes: recordBatches.length }
   })
-  return [withLength(stratalog.v1.FetchResponse.encode({ data: heads }).finish()), ...batches]
+  return [withLength(stratalog.v1.FetchResponse.encode({ data: entriesWithoutBatches }).finish()), ...batches]
 }
 
 export function creditFrame(credits: stratalog.v1.FetchCredit.$Properties[]): Uint8Array {
@@ -53,9 +54,9 @@ function withLength(message: Uint8Array): Buffer {
 /** Encodes a produce request as a list of byte arrays. The batches are not copied. */
 export function produceFrame(request: stratalog.v1.ProduceRequest.$Properties): Uint8Array[] {
   const { pieces, length } = gatherProduceRequest(request)
-  const head = Buffer.allocUnsafe(DATA_LENGTH_BYTES)
-  head.writeUInt32BE(length)
-  return [head, ...pieces]
+  const lengthPrefix = Buffer.allocUnsafe(DATA_LENGTH_BYTES)
+  lengthPrefix.writeUInt32BE(length)
+  return [lengthPrefix, ...pieces]
 }
 
 /**
@@ -91,7 +92,7 @@ export class DataFrameReader {
   /** The response whose batches are being read; null until its message is read. */
   #response: { readonly data: FetchData[] } | null = null
   #expectsLength = true
-  /** The index in the response's `data`. */
+  /** The index of the entry in the response's `data` whose batches are read next. */
   #dataIndex = 0
 
   /** @param batchBytesMax the limit for the batches of one partition in one response. */

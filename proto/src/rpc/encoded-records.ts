@@ -13,16 +13,16 @@ export interface EncodedRecords {
   readonly records: readonly Uint8Array[]
 }
 
-/** Encodes from pieces, decodes to the generated message. */
+/** The codec of the response. It encodes from pre-encoded records, and decodes to the generated message type. */
 export const encodedRecordsCodec = {
   encode: ({ partitions }: { readonly partitions: readonly EncodedRecords[] }): { finish(): Uint8Array } => ({
-    finish: () => Buffer.concat(partitions.flatMap(({ head, records }) => encodePart(head, records))),
+    finish: () => Buffer.concat(partitions.flatMap(({ head, records }) => encodePartition(head, records))),
   }),
   decode: (bytes: Uint8Array): stratalog.v1.FetchRecordsResponse => FetchRecordsResponse.decode(bytes),
 }
 
-/** An element of the field `partitions`: its tag and length, then the fields. */
-function encodePart(
+/** Encodes one element of the field `partitions`: its tag and length, then the fields. */
+function encodePartition(
   head: stratalog.v1.PartitionRecords.$Properties,
   records: readonly Uint8Array[],
 ): readonly Uint8Array[] {

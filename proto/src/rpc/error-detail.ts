@@ -31,13 +31,13 @@ export const GRPC_STATUS: Readonly<Record<GrpcStatusName, number>> = {
 
 export type ErrorDetailProperties = stratalog.v1.ErrorDetail.$Properties
 
-/** Longest text of an error on the wire, in characters. */
+/** The maximum length of an error's message or hint on the wire, in characters. */
 export const ERROR_TEXT_LENGTH_MAX = 2_000
 /** The maximum length of a metadata value. Valid resource names are shorter, so they are not truncated. */
 const METADATA_LENGTH_MAX = 500
 
 /**
- * Converts an error to its wire form. Long texts, which may quote user input, are truncated, and the cut is marked.
+ * Converts an error to its wire form. Long texts, which may quote user input, are visibly truncated.
  * @param textLengthMax the limit for each text.
  */
 export function toErrorDetail(
@@ -64,11 +64,11 @@ export function toErrorDetail(
 /** Decodes an error. An error name that this release does not know becomes UNKNOWN_SERVER_ERROR, with its text kept. */
 export function fromErrorDetail(detail: ErrorDetailProperties, options: StratalogErrorOptions = {}): StratalogError {
   const reason = detail.reason ?? ''
-  const known = Object.hasOwn(ERRORS, reason)
+  const isKnownError = Object.hasOwn(ERRORS, reason)
   const { topic, partition, ...metadata } = detail.metadata ?? {}
   return new StratalogError(
-    known ? (reason as ErrorName) : 'UNKNOWN_SERVER_ERROR',
-    known ? (detail.message ?? undefined) : `${reason} (${detail.code}): ${detail.message}`,
+    isKnownError ? (reason as ErrorName) : 'UNKNOWN_SERVER_ERROR',
+    isKnownError ? (detail.message ?? undefined) : `${reason} (${detail.code}): ${detail.message}`,
     {
       metadata,
       ...(topic === undefined ? {} : { topic }),
@@ -80,7 +80,7 @@ export function fromErrorDetail(detail: ErrorDetailProperties, options: Stratalo
   )
 }
 
-/** Bytes of the trailer for a call that fails with this error. */
+/** Encodes the trailer `grpc-status-details-bin` for a call that fails with this error. */
 export function encodeStatusDetails(error: StratalogError, textLengthMax: number = ERROR_TEXT_LENGTH_MAX): Buffer {
   const detail = toErrorDetail(error, textLengthMax)
   const status = google.rpc.Status.encode({

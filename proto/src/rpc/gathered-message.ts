@@ -2,7 +2,7 @@
  * A serialised message that stays in several pieces until grpc-js frames it.
  *
  * grpc-js allocates the frame (a 5-byte prefix plus the message) and copies the message into it. It uses only `length`,
- * `byteLength` and `copy(target, start)` of the serialiser's result, so this class can stand in for a Buffer. A large
+ * `byteLength` and `copy(target, start)` of the serializer's result, so this class can stand in for a Buffer. A large
  * batch is then copied once instead of three times. Because this relies on grpc-js internals, its exact version is
  * pinned, and a test sends such a message over a real connection.
  */

@@ -25,7 +25,7 @@ interface MessageType<In, Out> {
 interface RpcMethodOptions<RequestIn, ResponseIn> {
   readonly requestStream?: boolean
   readonly responseStream?: boolean
-  /** Replaces the generated encoder. */
+  /** Replaces the generated encoder with one that returns the message as a list of pieces, which avoids copies. */
   readonly gatherRequest?: (message: RequestIn) => GatheredMessage
   readonly gatherResponse?: (message: ResponseIn) => GatheredMessage
 }
@@ -54,7 +54,7 @@ function encoder<In>(type: MessageType<In, unknown>): (message: In) => Buffer {
   }
 }
 
-/** grpc-js expects a Buffer, but uses only what GatheredMessage has. */
+/** Casts an encoder's result to Buffer. This is safe because grpc-js uses only members that GatheredMessage has. */
 function asBuffer<In>(gather: (message: In) => GatheredMessage): (message: In) => Buffer {
   return gather as unknown as (message: In) => Buffer
 }

@@ -1,9 +1,9 @@
 /**
- * Reads a data connection in parts of known size, each into its own buffer. Large parts are read directly into their
- * buffer. Small parts are read into a shared buffer and then copied.
+ * Splits the byte stream of a socket into parts whose sizes are known in advance. Each part gets its own buffer. Large
+ * parts are read directly into their buffer. Small parts are read into a shared buffer and then copied.
  */
 
-/** The minimum remaining size of a part for it to be read directly. */
+/** A part is read directly into its buffer if at least this many of its bytes are still missing. */
 const DIRECT_BYTES_MIN = 16 * 1024
 const SHARED_BYTES = 64 * 1024
 
@@ -20,9 +20,9 @@ export class PartReader {
    * @param onPart receives each complete part and may keep it. It returns the size of the next part (at least 1), or
    * null to discard all further bytes.
    */
-  constructor(firstBytes: number, onPart: (part: Buffer) => number | null) {
+  constructor(firstPartBytes: number, onPart: (part: Buffer) => number | null) {
     this.#onPart = onPart
-    this.#part = allocatePart(firstBytes)
+    this.#part = allocatePart(firstPartBytes)
   }
 
   /** Returns the buffer into which to read the next bytes. */
@@ -51,7 +51,7 @@ export class PartReader {
   #onBytesFilled(part: Buffer, count: number): void {
     this.#filledBytes += count
     if (this.#filledBytes < part.length) return
-    // Stays null if the listener throws.
+    // Cleared first, so that all further bytes are discarded if `onPart` throws.
     this.#part = null
     this.#filledBytes = 0
     const nextBytes = this.#onPart(part)

@@ -5,15 +5,15 @@ import { defineMethod } from './method.ts'
 import { gatherFetchResponse, gatherProduceRequest } from './payload-codec.ts'
 
 const v1 = stratalog.v1
-const produce = methodsOf('Produce')
-const fetch = methodsOf('Fetch')
-const metadata = methodsOf('Metadata')
-const admin = methodsOf('Admin')
-const groups = methodsOf('Groups')
-const queues = methodsOf('Queues')
-const queueAdmin = methodsOf('QueueAdmin')
-const transactions = methodsOf('Transactions')
-const backup = methodsOf('Backup')
+const produce = methodDefinerFor('Produce')
+const fetch = methodDefinerFor('Fetch')
+const metadata = methodDefinerFor('Metadata')
+const admin = methodDefinerFor('Admin')
+const groups = methodDefinerFor('Groups')
+const queues = methodDefinerFor('Queues')
+const queueAdmin = methodDefinerFor('QueueAdmin')
+const transactions = methodDefinerFor('Transactions')
+const backup = methodDefinerFor('Backup')
 
 /** schema/stratalog/v1/produce.proto */
 export const ProduceService = {
@@ -147,6 +147,7 @@ export const HealthService = {
   }),
 } as const
 
-function methodsOf(service: string): typeof defineMethod {
+/** Returns a `defineMethod` that prefixes each method name with the service's gRPC path. */
+function methodDefinerFor(service: string): typeof defineMethod {
   return (name, ...definition) => defineMethod(`/stratalog.v1.${service}/${name}`, ...definition)
 }

@@ -9,7 +9,7 @@ import { isStratalogError } from '../stratalog-error.ts'
 const MAGIC_POSITION = 16
 
 /**
- * The header of the batch at `at`, if the file has all of the batch. The buffer may end before the batch does.
+ * Returns the header of the batch at `at`, if the file has all of the batch. The buffer may end before the batch does.
  *
  * @param remainingFileBytes the number of bytes in the file from `at` on.
  * @returns null if the buffer ends within the header; a reason string if there is no complete batch.
@@ -31,7 +31,7 @@ export function nextBatch(buffer: Buffer, at: number, remainingFileBytes: number
  * Returns the reason why the complete batch at `at` is not a valid batch for `expectedBaseOffset`; null if it is valid.
  *
  * The CRC does not cover base offset, size or leader epoch. The base offset must therefore continue the previous batch,
- * and the epoch must not decrease. A wrong size makes the CRC check fail.
+ * and the epoch must not decrease. A wrong size is detected indirectly, because the CRC check then fails.
  */
 export function batchFault(
   buffer: Buffer,
@@ -45,7 +45,10 @@ export function batchFault(
   return verifyBatchCrc(buffer, at, sizeBytes) ? null : 'CRC-32C does not match'
 }
 
-/** Like {@link batchFault}, but without the CRC: only the header of the batch must be in the buffer. */
+/**
+ * Returns the reason why the header at `at` does not continue the log; null if it does. It checks the magic byte,
+ * offsets and leader epoch. Unlike {@link batchFault} it skips the CRC, so only the header must be in the buffer.
+ */
 export function placeFault(
   buffer: Buffer,
   at: number,

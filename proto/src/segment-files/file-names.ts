@@ -1,11 +1,11 @@
 /** Names of the files in a partition's directory. Segment file names are Kafka's; docs/log-format.md lists them all. */
 import { type Offset, toOffset } from '../ids.ts'
 
-/** Epochs and their start offsets, in Kafka's text form. */
+/** Stores the leader epochs and their start offsets, in Kafka's text format. */
 export const LEADER_EPOCH_CHECKPOINT_FILE = 'leader-epoch-checkpoint'
 export const LOG_CHECKPOINT_FILE = 'log-checkpoint'
 export const RECOVERY_POINT_FILE = 'recovery-point'
-/** The topic's id, in Kafka's text form. */
+/** Stores the topic's id, in Kafka's text format. */
 export const PARTITION_METADATA_FILE = 'partition.metadata'
 
 export type SegmentFileKind = 'log' | 'index' | 'timeindex' | 'txnindex' | 'snapshot'

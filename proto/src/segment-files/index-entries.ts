@@ -7,7 +7,8 @@
  *   batch with that timestamp (int32).
  * - `.txnindex`, 34 bytes, one for each transaction that a marker in the segment aborts: version 0 (int16), then the
  *   producer id, the offset of the first batch, the offset of the marker, and the last stable offset after the marker
- *   (int64 each). Stratalog does not use the last field and writes 0. That is valid, as readers accept a lower bound.
+ *   (int64 each). Stratalog does not use the last field and writes 0, which is valid because readers only need a lower
+ *   bound of the last stable offset.
  */
 import { writeInt64 } from '../record-batch/int64.ts'
 import type { AbortedTransaction } from '../record-batch/transaction-marker.ts'
@@ -15,7 +16,7 @@ import type { AbortedTransaction } from '../record-batch/transaction-marker.ts'
 export const OFFSET_INDEX_ENTRY_BYTES = 8
 export const TIME_INDEX_ENTRY_BYTES = 12
 export const ABORTED_INDEX_ENTRY_BYTES = 34
-const TWO_32 = 0x1_0000_0000
+const TWO_POW_32 = 0x1_0000_0000
 
 /** The batch that ends at `lastOffset` (inclusive) begins at byte `position`. */
 export interface OffsetIndexEntry {
@@ -50,8 +51,8 @@ export function indexedTimestampAt(bytes: Buffer, at: number): number {
 }
 
 export function writeTimeIndexEntry(bytes: Buffer, at: number, baseOffset: number, entry: TimeIndexEntry): void {
-  bytes.writeInt32BE(Math.floor(entry.timestamp / TWO_32), at)
-  bytes.writeUInt32BE(entry.timestamp % TWO_32, at + 4)
+  bytes.writeInt32BE(Math.floor(entry.timestamp / TWO_POW_32), at)
+  bytes.writeUInt32BE(entry.timestamp % TWO_POW_32, at + 4)
   bytes.writeInt32BE(entry.lastOffset - baseOffset, at + 8)
 }
 
@@ -78,5 +79,5 @@ export function writeAbortedIndexEntry(bytes: Buffer, at: number, entry: Aborted
 
 /** Reads an int64. Values beyond 2^53, which only corrupt entries contain, are rounded. */
 function int64At(bytes: Buffer, at: number): number {
-  return bytes.readInt32BE(at) * TWO_32 + bytes.readUInt32BE(at + 4)
+  return bytes.readInt32BE(at) * TWO_POW_32 + bytes.readUInt32BE(at + 4)
 }

@@ -33,8 +33,8 @@ export {
   findCorruption,
   findValidBatch,
   headerOrNull,
-  isContinued,
-  isLastIn,
+  isFollowedByNextBatch,
+  isLastBatchIn,
   type SegmentBytes,
 } from './invalid-tail.ts'
 export { decodeEpochCheckpoint, type EpochEntry, encodeEpochCheckpoint } from './leader-epochs.ts'

@@ -44,24 +44,29 @@ export interface Corruption {
 export async function findCorruption(file: SegmentBytes, position: number, offset: number): Promise<Corruption | null> {
   const header = await readAt(file, position, HEADER_BYTES)
   if (header.length < HEADER_BYTES) return null
-  const claimedEnd = offset + header.readInt32BE(layout.LAST_OFFSET_DELTA_POSITION) + 1
+  const claimedEndOffset = offset + header.readInt32BE(layout.LAST_OFFSET_DELTA_POSITION) + 1
   const remainingBytes = file.sizeBytes - position
   const parsed = headerOrNull(header, 0)
   const looksTorn = parsed?.baseOffset === offset && parsed.sizeBytes > remainingBytes
-  // A record value may itself contain an encoded batch. To rule that out, a candidate must have the expected next
-  // offset, or be followed by its own successor, or end a file that does not look torn.
+  // A record value may itself contain an encoded batch, which must not be mistaken for a batch of the log. So a
+  // candidate counts only if it starts at the expected next offset, if the batch for its next offset follows it, or if
+  // it is the last batch of a file that does not look torn.
   const next = await findValidBatch(file, position + 1, async (found) => {
     const { baseOffset } = found.header
     if (baseOffset <= offset) return false
-    if (baseOffset === claimedEnd) return true
-    return isLastIn(file, found) ? !looksTorn : await isContinued(file, found)
+    if (baseOffset === claimedEndOffset) return true
+    return isLastBatchIn(file, found) ? !looksTorn : await isFollowedByNextBatch(file, found)
   })
   if (next !== null) {
     const evidence = `a valid batch with offset ${next.header.baseOffset} follows at byte ${next.position}`
     return { evidence, next, endOffset: next.header.lastOffset + 1 }
   }
   if (await crcMatches(file, position, remainingBytes)) {
-    return { evidence: `the last ${remainingBytes} bytes are a complete batch`, next: null, endOffset: claimedEnd }
+    return {
+      evidence: `the last ${remainingBytes} bytes are a complete batch`,
+      next: null,
+      endOffset: claimedEndOffset,
+    }
   }
   const claimedBytes = header.readInt32BE(layout.BATCH_LENGTH_POSITION) + layout.LOG_OVERHEAD_BYTES
   if (claimedBytes < HEADER_BYTES || claimedBytes > remainingBytes) return null
@@ -87,13 +92,13 @@ export async function findValidBatch(
   return null
 }
 
-/** Whether too few bytes for another header follow the batch. */
-export function isLastIn(file: SegmentBytes, { position, header }: FoundBatch): boolean {
+/** Whether the batch is the last in the file, because the bytes after it are too few for another header. */
+export function isLastBatchIn(file: SegmentBytes, { position, header }: FoundBatch): boolean {
   return position + header.sizeBytes + HEADER_BYTES > file.sizeBytes
 }
 
-/** Whether the batch is followed by the header of the next offset. */
-export async function isContinued(file: SegmentBytes, { position, header }: FoundBatch): Promise<boolean> {
+/** Whether the batch is followed by a batch header that starts at the next offset. */
+export async function isFollowedByNextBatch(file: SegmentBytes, { position, header }: FoundBatch): Promise<boolean> {
   const next = await readAt(file, position + header.sizeBytes, HEADER_BYTES)
   return headerOrNull(next, 0)?.baseOffset === header.lastOffset + 1
 }

@@ -5,7 +5,10 @@
  *  log  [ sealed ... | sealed | active:  trusted | scanned at start after a crash ]
  *                                                ^ scan.offset, scan.position
  * ```
- * Format: CRC-32C of the rest as 8 hexadecimal digits, a newline, JSON.
+ * The file consists of a CRC-32C as 8 hexadecimal digits, a newline, and JSON. The CRC covers everything after it.
+ *
+ * A record's *effective write time* is the time that retention and compaction use: the later of its timestamp and its
+ * arrival time. A timestamp far in the future is ignored.
  */
 import { crc32c } from '../record-batch/crc32c.ts'
 
@@ -24,15 +27,15 @@ export interface SealedSegment {
   readonly sealedAtMs: number
   /** The effective write time of its newest record, ms; missing in checkpoints of the first releases. */
   readonly newestMs?: number
-  /** When its first record arrived, ms; missing once it is compacted, and in checkpoints before release 0.3.0. */
+  /** When its first record arrived, ms; missing once the segment is compacted, and in checkpoints before 0.3.0. */
   readonly oldestMs?: number
   /** Missing until compaction has processed the whole segment. */
   readonly cleaned?: CleanedSegment
   /** Set while the file is being replaced by a compacted one. After a crash, either version may be on disk. */
   readonly replacement?: SegmentReplacement
   /**
-   * The lowest first offset of the transactions that this segment's markers abort. Missing if there are none, in which
-   * case the segment has no `.txnindex`.
+   * The lowest start offset among the transactions whose abort markers are in this segment. Missing if there are no
+   * such transactions, in which case the segment has no `.txnindex`.
    */
   readonly abortedFrom?: number
 }
@@ -55,7 +58,10 @@ export interface CleanedSegment {
 export interface StoredDeletionRequests {
   /** End of the deletions that have taken effect (exclusive). */
   readonly deletedEnd: number
-  /** `[endOffset, beforeOffset, batchOffset]` of requests below the scan offset that have not taken effect. */
+  /**
+   * The requests below the scan offset that have not taken effect, as `[endOffset, beforeOffset, batchOffset]`: the end
+   * of the request's control batch, the first offset to keep, and the base offset of the batch containing that offset.
+   */
   readonly requests: readonly (readonly [number, number, number])[]
 }
 
@@ -66,6 +72,7 @@ export interface ScanStart {
   readonly offset: number
   /** Byte position in that segment's file. */
   readonly position: number
+  /** The numbers of trusted entries in that segment's offset index and time index. */
   readonly offsetIndexCount: number
   readonly timeIndexCount: number
   /**
@@ -106,7 +113,7 @@ export type RedoOperation =
 
 export interface LogCheckpoint {
   readonly version: number
-  /** Increases with every checkpoint. A recovery point is valid only for the generation that it names. */
+  /** Increases with every checkpoint. A separately stored recovery point is valid only for its own generation. */
   readonly generation: number
   readonly logStartOffset: number
   /** The end of the fsynced data. It is never below the scan offset. */
@@ -114,7 +121,7 @@ export interface LogCheckpoint {
   /** The sealed segments, oldest first. They are contiguous and end at the segment where the scan starts. */
   readonly sealed: readonly SealedSegment[]
   readonly scan: ScanStart
-  /** `[epoch, startOffset]` of epochs that begin before the scan offset. */
+  /** `[epoch, startOffset]` of the leader epochs that begin before the scan offset. */
   readonly epochs: readonly (readonly [number, number])[]
   /** `[start, end)` of the newest ranges of control batches below the scan offset. */
   readonly controlRuns: readonly (readonly [number, number])[]

@@ -1,6 +1,6 @@
 /**
- * `partition.metadata`: the id of the topic that a partition's directory belongs to. Kafka's two lines, with the id in
- * URL-safe base64.
+ * Encodes and decodes the file `partition.metadata`, which holds the id of the topic that a partition's directory
+ * belongs to. The format is Kafka's: a version line, and a line with the id in URL-safe base64.
  */
 
 /** @param topicId 32 hexadecimal digits. */

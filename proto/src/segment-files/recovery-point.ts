@@ -1,11 +1,11 @@
 /**
- * `recovery-point`: how far the log was flushed since its last checkpoint. Two slots in separate sectors are written
- * alternately, so that a torn write leaves the other slot intact.
+ * The file `recovery-point`, which records how far the log was flushed since its last checkpoint. Two slots in separate
+ * sectors are written alternately, so that a torn write leaves the other slot intact.
  *
  * The slots start at bytes 0 and 512. Each begins with 40 bytes, big endian: magic "SLRP", version int32, generation
  * int64, sequence int64, flushedEndOffset int64, epoch digest uint32, and a CRC-32C of the preceding bytes. The digest
- * covers the epochs that began between the scan start and the flushed end. It is needed because a batch's CRC does not
- * cover its leader epoch.
+ * covers the leader epochs that began between the scan start (where recovery begins to verify the log) and the flushed
+ * end. It is needed because a batch's CRC does not cover its leader epoch.
  *
  * Another 20 bytes follow, which the first releases neither read nor write. They hold the arrival times of the active
  * segment's first and newest batch (int64 each), and a second CRC-32C. That CRC covers the slot from its first byte, so
@@ -25,8 +25,8 @@ const CRC_POSITION = 36
 const EPOCH_BYTES = 12
 /** A scratch buffer, reused for each epoch because the digest is needed after every flush. */
 const EPOCH_SCRATCH = Buffer.alloc(EPOCH_BYTES)
-const FIRST_APPEND_POSITION = SLOT_BYTES
-const NEWEST_POSITION = SLOT_BYTES + 8
+const FIRST_APPEND_MS_POSITION = SLOT_BYTES
+const NEWEST_MS_POSITION = SLOT_BYTES + 8
 const TIMES_CRC_POSITION = SLOT_BYTES + 16
 /** Size of a slot with its times. */
 export const RECOVERY_SLOT_BYTES: number = SLOT_BYTES + 20
@@ -45,6 +45,7 @@ export interface RecoveryPoint {
 /** When the batches of a segment arrived, ms by the broker's clock. */
 export interface SegmentTimes {
   readonly firstAppendMs: number
+  /** Upper bound on the newest record's effective time: the later of its timestamp and its arrival time. */
   readonly newestMs: number | null
 }
 
@@ -66,7 +67,7 @@ export function digestEpochs(entries: readonly EpochEntry[], from: number, end: 
  * Fills `slot`, of {@link RECOVERY_SLOT_BYTES}.
  *
  * @param sequence the sequence number of the previously written slot, plus 1.
- * @returns the position in the file that the slot belongs to.
+ * @returns the file position at which the slot must be written.
  */
 export function encodeRecoveryPoint(slot: Buffer, sequence: number, point: RecoveryPoint): number {
   slot.writeInt32BE(MAGIC, 0)
@@ -77,8 +78,8 @@ export function encodeRecoveryPoint(slot: Buffer, sequence: number, point: Recov
   slot.writeUInt32BE(point.epochDigest, DIGEST_POSITION)
   const crc = crc32c(slot, 0, CRC_POSITION)
   slot.writeUInt32BE(crc, CRC_POSITION)
-  writeInt64(slot, FIRST_APPEND_POSITION, point.times?.firstAppendMs ?? NO_TIME)
-  writeInt64(slot, NEWEST_POSITION, point.times?.newestMs ?? NO_TIME)
+  writeInt64(slot, FIRST_APPEND_MS_POSITION, point.times?.firstAppendMs ?? NO_TIME)
+  writeInt64(slot, NEWEST_MS_POSITION, point.times?.newestMs ?? NO_TIME)
   slot.writeUInt32BE(crc32c(slot, CRC_POSITION, TIMES_CRC_POSITION, crc), TIMES_CRC_POSITION)
   return (sequence % SLOT_COUNT) * SLOT_STRIDE_BYTES
 }
@@ -105,7 +106,7 @@ export function decodeRecoveryPoints(bytes: Buffer): { points: RecoveryPoint[]; 
 function timesIn(slot: Buffer): SegmentTimes | null {
   if (slot.length < RECOVERY_SLOT_BYTES) return null
   if (slot.readUInt32BE(TIMES_CRC_POSITION) !== crc32c(slot, 0, TIMES_CRC_POSITION)) return null
-  const firstAppendMs = Number(slot.readBigInt64BE(FIRST_APPEND_POSITION))
-  const newestMs = Number(slot.readBigInt64BE(NEWEST_POSITION))
+  const firstAppendMs = Number(slot.readBigInt64BE(FIRST_APPEND_MS_POSITION))
+  const newestMs = Number(slot.readBigInt64BE(NEWEST_MS_POSITION))
   return firstAppendMs === NO_TIME ? null : { firstAppendMs, newestMs: newestMs === NO_TIME ? null : newestMs }
 }

@@ -1,9 +1,9 @@
-/** A Beanstalkd client with one tube and one connection per partition. The protocol has no batches. */
+/** A Beanstalkd client with one tube (queue) and one connection per partition. The protocol has no batches. */
 import { BeanstalkdConnection } from './beanstalkd-connection.ts'
 import type { Client, ClientTarget } from './client.ts'
 import { WindowWriter } from './window-writer.ts'
 
-/** Maximum number of `put` commands in flight per tube (Beanstalkd's term for a queue). */
+/** Maximum number of `put` commands in flight per tube. */
 const WINDOW_MAX = 500
 /** Pending `reserve` commands per tube. */
 const READ_AHEAD = 100
@@ -17,7 +17,7 @@ export const beanstalkdClient: Client = {
     })
     return new WindowWriter({
       partitionCount: target.partitionCount,
-      windowMax: WINDOW_MAX * target.partitionCount,
+      inFlightRecordsMax: WINDOW_MAX * target.partitionCount,
       sendRecord: (partition, value) =>
         connections[partition]!.call(`put 0 0 ${TIME_TO_RUN_S} ${value.length}`, 'INSERTED', value),
       close: async () => closeAll(connections),

@@ -1,5 +1,6 @@
 /**
- * Beanstalkd's protocol (doc/protocol.txt of its distribution). Commands may be pipelined; responses arrive in order.
+ * A minimal client for Beanstalkd's protocol (doc/protocol.txt of its distribution). Commands may be pipelined;
+ * responses arrive in order.
  */
 import { once } from 'node:events'
 import { createConnection, type Socket } from 'node:net'
@@ -71,7 +72,7 @@ export class BeanstalkdConnection {
     return new BeanstalkdConnection(socket)
   }
 
-  /** Sends a command, with a job's bytes if it takes them. Rejects when the response does not begin with `expected`. */
+  /** Sends a command, followed by the job body if given. Rejects if the response does not begin with `expected`. */
   async call(command: string, expected: string, job: Buffer | null = null): Promise<BeanstalkdReply> {
     this.#corkForThisTick()
     this.#socket.write(command + LINE_END)

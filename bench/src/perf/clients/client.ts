@@ -1,5 +1,5 @@
 /**
- * The interface through which a load process writes and reads numbered records with any client library.
+ * The interface through which a benchmark's load generator writes and reads numbered records with any client library.
  */
 
 /** Batching settings; the same for every system in a comparison. */
@@ -45,20 +45,23 @@ export type ValueHandler = (partition: number, value: Buffer) => boolean
 
 export interface Reader extends AsyncDisposable {
   /** Delivers every record from the beginning of each partition, in order. */
-  read(take: ValueHandler): Promise<void>
+  read(onValue: ValueHandler): Promise<void>
 }
 
 /**
  * Reads through a library that calls back for each record.
  *
  * @param start starts reading, and must call `deliver` for each record
- * @returns resolves when `take` has returned false; rejects with the first failure of `take` or `start`
+ * @returns resolves when `onValue` has returned false; rejects with the first failure of `onValue` or `start`
  */
-export function readByCallback(take: ValueHandler, start: (deliver: ValueHandler) => Promise<unknown>): Promise<void> {
+export function readByCallback(
+  onValue: ValueHandler,
+  start: (deliver: ValueHandler) => Promise<unknown>,
+): Promise<void> {
   return new Promise((resolve, reject) => {
     const deliver: ValueHandler = (partition, value) => {
       try {
-        if (take(partition, value)) return true
+        if (onValue(partition, value)) return true
         resolve()
       } catch (error) {
         reject(error)

@@ -1,4 +1,4 @@
-/** Benchmark client for `kafkajs`, a Kafka library that is loaded from the competitors' install directory. */
+/** Benchmark client for the Kafka library `kafkajs`, loaded from the directory of installed third-party systems. */
 import { randomUUID } from 'node:crypto'
 import { partitionForKey } from '@stratalog/proto'
 import { importCompetitorPackage } from '../competitors/install-directory.ts'
@@ -57,7 +57,7 @@ interface Batch {
 const FETCH_PARTITION_BYTES_MAX = 1024 * 1024
 /**
  * Maximum fetch wait. It is short because a fetch omits the partitions that are being processed, and those partitions
- * are not fetched again until it returns.
+ * are not fetched again until that fetch returns.
  */
 const FETCH_WAIT_MS = 5
 /** The retry times of Kafka's own producer, which retries indefinitely when it is idempotent. */
@@ -100,8 +100,8 @@ export const kafkajsClient: Client = {
     await run({ autoCommit: false, eachBatch: async ({ batch }) => (await batchHandler)(batch) })
     await joined
     return {
-      read: (take) =>
-        readByCallback(take, async (deliver) => {
+      read: (onValue) =>
+        readByCallback(onValue, async (deliver) => {
           setBatchHandler(({ partition, messages }) => {
             messages.every(({ value }) => deliver(partition, value))
           })

@@ -1,4 +1,4 @@
-/** Client libraries by name, loaded when a load process asks for one. */
+/** The client libraries that a load generator can use, by name. Each is imported on demand. */
 import type { Client } from './client.ts'
 
 const CLIENTS = {

@@ -27,12 +27,12 @@ interface ConsumeOptions {
 }
 
 /**
- * Publishes in flight per stream, as in the defaults of `nats bench js pub async`. A larger window is somewhat faster,
- * but a load then takes half a minute to finish if each record is synced.
+ * Maximum number of publishes in flight per stream, as in the defaults of `nats bench js pub async`. A larger window is
+ * somewhat faster, but a benchmark run then takes half a minute to finish if each record is synced.
  */
 export const WINDOW_MAX = 500
 /**
- * A publish that is not acknowledged within this time fails the load. The timeout is long because a publish may wait
+ * A publish that is not acknowledged within this time fails the run. The timeout is long because a publish may wait
  * behind a whole window of records that are synced one by one.
  */
 const WINDOW_TIMEOUT_MS = 60_000
@@ -46,7 +46,7 @@ const CONNECTION_OPTIONS = {
   noAsyncTraces: true,
 }
 /** Number of records that a consumer prefetches. */
-const READ_AHEAD = 10_000
+const PREFETCH_RECORDS = 10_000
 
 export function streamOf(topic: string, partition: number): string {
   return `${topic}-${partition}`
@@ -63,7 +63,7 @@ export const natsClient: Client = {
       jetStream.publish(subjectOf(target.topic, partition), value, { timeout })
     return new WindowWriter({
       partitionCount: target.partitionCount,
-      windowMax: WINDOW_MAX * target.partitionCount,
+      inFlightRecordsMax: WINDOW_MAX * target.partitionCount,
       sendRecord: publisherWithTimeout(WINDOW_TIMEOUT_MS),
       sendSingle: publisherWithTimeout(SINGLE_TIMEOUT_MS),
       close: () => connection.close(),
@@ -77,7 +77,7 @@ export const natsClient: Client = {
       const callback = ({ data }: { readonly data: Uint8Array }): void => {
         deliver(partition, Buffer.from(data.buffer, data.byteOffset, data.length))
       }
-      await consumer.consume({ max_messages: READ_AHEAD, callback })
+      await consumer.consume({ max_messages: PREFETCH_RECORDS, callback })
     }
     return {
       read: (take) =>

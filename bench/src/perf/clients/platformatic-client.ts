@@ -1,4 +1,4 @@
-/** Benchmark client for `@platformatic/kafka`, a library that is loaded from the competitors' install directory. */
+/** Benchmark client for `@platformatic/kafka`, which is loaded from the directory of installed third-party systems. */
 import { randomUUID } from 'node:crypto'
 import { partitionForKey } from '@stratalog/proto'
 import { withRetries } from '../../retried.ts'
@@ -29,7 +29,7 @@ interface MessageStream {
   on(event: 'error', listener: (error: Error) => void): void
 }
 
-/** The default of Kafka's own clients: a request that takes longer is sent again. */
+/** A request that takes longer than this is sent again. The value is the default of Kafka's own clients. */
 const REQUEST_TIMEOUT_MS = 30_000
 /** The default of Kafka's own clients. This library's default of one second would be added to every failover. */
 const RETRY_DELAY_MS = 100
@@ -66,9 +66,9 @@ async function openGroupReader(address: string, topic: string): Promise<Reader> 
   try {
     const stream = await consumer.consume({ topics: [topic], mode: 'earliest', ...options })
     return {
-      read: (take) =>
+      read: (onValue) =>
         readByCallback(
-          take,
+          onValue,
           (deliver) =>
             new Promise((_, reject) => {
               stream.on('error', reject)

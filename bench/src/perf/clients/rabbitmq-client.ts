@@ -58,7 +58,7 @@ function clientOf(kind: QueueKind): Client {
       }))
       return new WindowWriter({
         partitionCount: target.partitionCount,
-        windowMax: WINDOW_MAX * target.partitionCount,
+        inFlightRecordsMax: WINDOW_MAX * target.partitionCount,
         sendRecord: (partition, value) => channels[partition]!.basicPublish(envelopes[partition]!, value),
         close,
       })

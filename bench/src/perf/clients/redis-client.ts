@@ -2,8 +2,9 @@
  * Benchmark client for `ioredis`, which is loaded from the competitors' install directory. Each partition is a Redis
  * stream, and each record is a stream entry.
  *
- * Each batch is added by one script call, which measured 3 to 7 times as fast as a pipeline of `XADD` commands. The
- * server processes a pipeline 16 KiB at a time and, with `appendfsync always`, syncs after each piece.
+ * Each batch is added by one script call, which measured 3 to 7 times as fast as a pipeline of `XADD` commands. A
+ * pipeline is slow because the server processes it 16 KiB at a time and, with `appendfsync always`, syncs after each
+ * piece.
  */
 import { partitionForKey } from '@stratalog/proto'
 import { importCompetitorPackage } from '../competitors/install-directory.ts'
@@ -22,7 +23,7 @@ type StreamReply = readonly [name: Buffer, entries: readonly (readonly [id: Buff
 const ADD_BATCH_SCRIPT = "for _, value in ipairs(ARGV) do redis.call('XADD', KEYS[1], '*', 'v', value) end"
 const STREAM_START_ID = '0'
 const READ_COUNT = 1000
-const FOREVER_MS = 0
+const NO_TIMEOUT = 0
 
 export const redisClient: Client = {
   openWriter: async (target) => {
@@ -33,7 +34,7 @@ export const redisClient: Client = {
       batching,
       // A script call writes to one stream. Giving each partition a different "leader" keeps their requests separate.
       leaders: streams.map((_, partition) => partition),
-      requestsMax: batching.inFlightMax,
+      inFlightRequestsMax: batching.inFlightMax,
       partitionOfKey: (key) => partitionForKey(key ?? Buffer.alloc(0), partitionCount),
       sendRequest: async (records) => {
         await redis.call('EVAL', [
@@ -67,7 +68,7 @@ function streamsOf({ topic, partitionCount }: ClientTarget): string[] {
 
 async function readStreams(redis: Redis, streams: readonly string[], take: ValueHandler): Promise<void> {
   const lastIds = streams.map(() => STREAM_START_ID)
-  const readNext = () => redis.xreadBuffer('COUNT', READ_COUNT, 'BLOCK', FOREVER_MS, 'STREAMS', ...streams, ...lastIds)
+  const readNext = () => redis.xreadBuffer('COUNT', READ_COUNT, 'BLOCK', NO_TIMEOUT, 'STREAMS', ...streams, ...lastIds)
   let next = readNext()
   for (;;) {
     const reply = (await next) ?? []

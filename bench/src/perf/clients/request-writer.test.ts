@@ -18,7 +18,7 @@ function makeWriter(requestsMax = 1) {
   const writer = new RequestWriter({
     batching: BATCHING,
     leaders: LEADERS,
-    requestsMax,
+    inFlightRequestsMax: requestsMax,
     partitionOfKey: () => 2,
     close: async () => {},
     sendRequest: (records) => {

@@ -15,7 +15,7 @@ export interface RequestWriterOptions {
   /** The leader of each partition. After a change of leader the library finds the new one by itself. */
   readonly leaders: readonly number[]
   /** Requests in flight per broker. Defaults to 1, the limit of the idempotent producers in Node's Kafka libraries. */
-  readonly requestsMax?: number
+  readonly inFlightRequestsMax?: number
   readonly partitionOfKey: (key: Buffer | null) => number
   readonly sendRequest: (records: readonly PartitionedRecord[]) => Promise<void>
   readonly close: () => Promise<void>
@@ -42,14 +42,14 @@ interface BrokerQueue {
 
 export class RequestWriter implements Writer {
   readonly #options: RequestWriterOptions
-  readonly #requestsMax: number
+  readonly #inFlightRequestsMax: number
   readonly #brokerQueues = new Map<number, BrokerQueue>()
   readonly #unacknowledged = new UnacknowledgedBytes()
   #isFlushing = false
 
   constructor(options: RequestWriterOptions) {
     this.#options = options
-    this.#requestsMax = options.requestsMax ?? 1
+    this.#inFlightRequestsMax = options.inFlightRequestsMax ?? 1
     for (const leader of options.leaders) {
       this.#brokerQueues.set(leader, { queues: new Map(), inFlightCount: 0, timer: null, isSendScheduled: false })
     }
@@ -109,7 +109,7 @@ export class RequestWriter implements Writer {
 
   /** Schedules a send for the end of the current tick, so that the records added in this tick share a request. */
   #scheduleSend(brokerQueue: BrokerQueue): void {
-    if (brokerQueue.isSendScheduled || brokerQueue.inFlightCount >= this.#requestsMax) return
+    if (brokerQueue.isSendScheduled || brokerQueue.inFlightCount >= this.#inFlightRequestsMax) return
     brokerQueue.isSendScheduled = true
     queueMicrotask(() => {
       brokerQueue.isSendScheduled = false
@@ -123,7 +123,7 @@ export class RequestWriter implements Writer {
   }
 
   #sendNext(brokerQueue: BrokerQueue): void {
-    while (brokerQueue.inFlightCount < this.#requestsMax) {
+    while (brokerQueue.inFlightCount < this.#inFlightRequestsMax) {
       const batches = this.#takeReady(brokerQueue)
       if (batches.length === 0) {
         this.#startLingerTimer(brokerQueue)

@@ -1,4 +1,4 @@
-/** Stratalog's own producer and consumer. */
+/** Adapts Stratalog's own producer and consumer to the benchmark's client interface. */
 import { type Consumer, createConsumer } from '@stratalog/consumer'
 import { createProducer, type Producer } from '@stratalog/producer'
 import type { Client, ClientTarget, LoadRecord, ValueHandler, Writer } from './client.ts'
@@ -7,7 +7,7 @@ export const stratalogClient: Client = {
   openWriter: async (target) => new StratalogWriter(target),
   openReader: async ({ address, topic }) => {
     const consumer = createConsumer({ bootstrap: address })
-    return { read: (take) => read(consumer, topic, take), [Symbol.asyncDispose]: () => consumer.close() }
+    return { read: (onValue) => read(consumer, topic, onValue), [Symbol.asyncDispose]: () => consumer.close() }
   },
 }
 
@@ -35,7 +35,7 @@ class StratalogWriter implements Writer {
 
   enqueue(record: LoadRecord): Promise<void> | undefined {
     if (this.#failure !== null) throw this.#failure
-    return this.#producer.enqueue(this.#recordOf(record)) ? undefined : this.#enqueueLater(record)
+    return this.#producer.enqueue(this.#recordOf(record)) ? undefined : this.#enqueueWhenReady(record)
   }
 
   async flush(): Promise<void> {
@@ -55,17 +55,17 @@ class StratalogWriter implements Writer {
     return partition === null ? { topic: this.#topic, key, value } : { topic: this.#topic, partition, key, value }
   }
 
-  async #enqueueLater(record: LoadRecord): Promise<void> {
+  async #enqueueWhenReady(record: LoadRecord): Promise<void> {
     do await this.#producer.ready()
     while (!this.#producer.enqueue(this.#recordOf(record)))
   }
 }
 
-async function read(consumer: Consumer, topic: string, take: ValueHandler): Promise<void> {
+async function read(consumer: Consumer, topic: string, onValue: ValueHandler): Promise<void> {
   const subscription = await consumer.assign({ topics: [topic], from: 'earliest' })
   for await (const { partition, records } of subscription.batches()) {
     for (const { value } of records) {
-      if (value === null || !take(partition, value)) return
+      if (value === null || !onValue(partition, value)) return
     }
   }
 }

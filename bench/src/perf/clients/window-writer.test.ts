@@ -13,7 +13,7 @@ function makeWriter() {
   const responses: { resolve: () => void; reject: (error: Error) => void }[] = []
   const writer = new WindowWriter({
     partitionCount: 1,
-    windowMax: 2,
+    inFlightRecordsMax: 2,
     close: async () => {},
     sendRecord: (_partition, value) => {
       sent.push(value)
@@ -46,7 +46,12 @@ test('a record that is refused fails the flush', async () => {
 
 test('a record that is waited for goes by a call of its own where the client has one', async () => {
   const calls: string[] = []
-  const options = { partitionCount: 1, windowMax: 2, close: async () => {}, sendRecord: async () => calls.push('any') }
+  const options = {
+    partitionCount: 1,
+    inFlightRecordsMax: 2,
+    close: async () => {},
+    sendRecord: async () => calls.push('any'),
+  }
   await new WindowWriter(options).send(record(1))
   await new WindowWriter({ ...options, sendSingle: async () => calls.push('single') }).send(record(1))
   deepEqual(calls, ['any', 'single'])

@@ -6,7 +6,7 @@ import { UnacknowledgedBytes } from './unacknowledged-bytes.ts'
 export interface WindowWriterOptions {
   readonly partitionCount: number
   /** Maximum number of records in flight, across all partitions. */
-  readonly windowMax: number
+  readonly inFlightRecordsMax: number
   /** Sends a record immediately and resolves when it is acknowledged. A partition's records arrive in call order. */
   readonly sendRecord: (partition: number, value: Buffer) => Promise<unknown>
   /** Sends a record that the caller awaits individually. Defaults to `sendRecord`. */
@@ -16,7 +16,7 @@ export interface WindowWriterOptions {
 
 export class WindowWriter implements Writer {
   readonly #options: WindowWriterOptions
-  /** Limits the bytes in flight. With large records, this limit is reached before `windowMax`. */
+  /** Limits the bytes in flight. With large records, this limit is reached before `inFlightRecordsMax`. */
   readonly #unacknowledged = new UnacknowledgedBytes()
   #inFlightCount = 0
 
@@ -30,8 +30,8 @@ export class WindowWriter implements Writer {
     this.#inFlightCount++
     this.#unacknowledged.add(length)
     this.#options.sendRecord(this.#partitionOf(record), Buffer.from(record.value)).then(
-      () => this.#onAcknowledged(length, null),
-      (error: Error) => this.#onAcknowledged(length, error),
+      () => this.#onSendSettled(length, null),
+      (error: Error) => this.#onSendSettled(length, error),
     )
     return this.#hasCapacity ? undefined : this.#unacknowledged.waitUntil(() => this.#hasCapacity)
   }
@@ -50,14 +50,14 @@ export class WindowWriter implements Writer {
   }
 
   get #hasCapacity(): boolean {
-    return this.#inFlightCount < this.#options.windowMax && this.#unacknowledged.hasCapacity
+    return this.#inFlightCount < this.#options.inFlightRecordsMax && this.#unacknowledged.hasCapacity
   }
 
   #partitionOf({ partition, key }: LoadRecord): number {
     return partition ?? partitionForKey(key ?? Buffer.alloc(0), this.#options.partitionCount)
   }
 
-  #onAcknowledged(length: number, error: Error | null): void {
+  #onSendSettled(length: number, error: Error | null): void {
     this.#inFlightCount--
     this.#unacknowledged.release(length, error)
   }

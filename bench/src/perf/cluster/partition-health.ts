@@ -9,8 +9,8 @@ const CALL_TIMEOUT_MS = 5_000
 const PAUSE_MS = 50
 
 /**
- * Resolves when every partition has a leader and all its replicas are live and caught up. Rejects after three minutes
- * with the remaining problems. Requests to brokers that do not respond yet are retried.
+ * Resolves when every partition has a leader and all its replicas are live and caught up. After three minutes, rejects
+ * with an error that describes the remaining problem. Requests to brokers that do not respond yet are retried.
  */
 export async function waitForPartitions(bootstrap: string, topic: string, partitionCount: number): Promise<void> {
   await using client = createClient({ bootstrap, requestTimeoutMs: CALL_TIMEOUT_MS })

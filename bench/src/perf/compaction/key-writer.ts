@@ -32,7 +32,7 @@ const BATCH_RECORD_COUNT = 2_000
 
 export class KeyWriter {
   /** The last acknowledged update of each key. */
-  readonly last: Map<string, KeyUpdate> = new Map()
+  readonly lastUpdates: Map<string, KeyUpdate> = new Map()
   writtenCount = 0
   readonly #options: KeyWriterOptions
   #batchInFlight = Promise.resolve()
@@ -50,8 +50,8 @@ export class KeyWriter {
     }
   }
 
-  /** Resolves when every record sent so far is acknowledged and in {@link last}. Rejects if a send failed. */
-  acknowledged(): Promise<void> {
+  /** Resolves when every record sent so far is acknowledged and in {@link lastUpdates}. Rejects if a send failed. */
+  whenAcknowledged(): Promise<void> {
     return this.#batchInFlight
   }
 
@@ -66,7 +66,7 @@ export class KeyWriter {
     })
     const acks = await producer.sendBatch(records)
     for (const [index, { key, value }] of records.entries()) {
-      this.last.set(key, { sequence: first + index, value, offset: acks[index]!.offset })
+      this.lastUpdates.set(key, { sequence: first + index, value, offset: acks[index]!.offset })
     }
     this.writtenCount = end
   }

@@ -15,11 +15,11 @@ export interface LiveReads {
 export class LiveReader {
   readonly #bootstrap: string
   readonly #topic: string
-  readonly #writer: Pick<KeyWriter, 'last' | 'acknowledged'>
+  readonly #writer: Pick<KeyWriter, 'lastUpdates' | 'whenAcknowledged'>
   #stopped = false
 
   /** @param topic a topic with one partition */
-  constructor(bootstrap: string, topic: string, writer: Pick<KeyWriter, 'last' | 'acknowledged'>) {
+  constructor(bootstrap: string, topic: string, writer: Pick<KeyWriter, 'lastUpdates' | 'whenAcknowledged'>) {
     this.#bootstrap = bootstrap
     this.#topic = topic
     this.#writer = writer
@@ -41,7 +41,8 @@ export class LiveReader {
   }
 
   async #readAndCheckPass(): Promise<number> {
-    const acknowledged = new Map(this.#writer.last)
+    // The last acknowledged update of each key, at the start of the pass.
+    const acknowledged = new Map(this.#writer.lastUpdates)
     const check = new PassCheck()
     await using consumer = createConsumer({ bootstrap: this.#bootstrap })
     const wholeTopic = { topics: [this.#topic], from: 'earliest', until: 'end' } as const
@@ -49,11 +50,11 @@ export class LiveReader {
     const subscription = await withRetries(() => consumer.assign(wholeTopic))
     const endOffset = subscription.assignment[0]?.endOffset ?? 0
     for await (const record of subscription) check.checkRecord(record)
-    const unseen = check.unseen(acknowledged)
+    const unseen = check.unseenUpdates(acknowledged)
     if (unseen.size > 0) {
       // The updates that superseded the unseen ones may be in the log but not yet acknowledged.
-      await this.#writer.acknowledged()
-      assertSuperseded(unseen, this.#writer.last, endOffset)
+      await this.#writer.whenAcknowledged()
+      assertSuperseded(unseen, this.#writer.lastUpdates, endOffset)
     }
     return check.recordCount
   }

@@ -25,11 +25,11 @@ test('offsets must grow, and the numbers of a key with them, whatever ended it i
 })
 
 test('an update is seen when it or a later record of its key is, though that has no number', () => {
-  deepEqual(passOver(record(20, 7)).unseen(update(20)), new Map())
-  deepEqual(passOver(record(31, null)).unseen(update(20)), new Map())
-  deepEqual(passOver(record(19, 6)).unseen(update(20)), update(20))
-  deepEqual(passOver().unseen(update(20)), update(20))
-  deepEqual(passOver().unseen(update(20, null)), new Map())
+  deepEqual(passOver(record(20, 7)).unseenUpdates(update(20)), new Map())
+  deepEqual(passOver(record(31, null)).unseenUpdates(update(20)), new Map())
+  deepEqual(passOver(record(19, 6)).unseenUpdates(update(20)), update(20))
+  deepEqual(passOver().unseenUpdates(update(20)), update(20))
+  deepEqual(passOver().unseenUpdates(update(20, null)), new Map())
 })
 
 test('only a later update beyond the end of the pass, or the end of the key, explains one that was not seen', () => {

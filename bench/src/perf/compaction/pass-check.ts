@@ -1,6 +1,6 @@
 /**
- * Checks one pass over a compacted topic, from its beginning to a fixed end offset. Offsets must increase, the updates
- * of a key must arrive in order, and no acknowledged update may be missing.
+ * Checks one pass, in which a consumer reads a compacted topic from its beginning to a fixed end offset. Offsets must
+ * increase, the updates of a key must arrive in order, and no acknowledged update may be missing.
  *
  * An update is unseen if the pass read no record of its key at or after its offset. That is valid only if a later
  * update superseded it. The later update must be beyond the end of the pass, or be a tombstone that was also removed.
@@ -40,7 +40,7 @@ export class PassCheck {
    * excluded, because they may have been removed. Updates with an unknown offset (-1) are checked in the segment
    * files at the end of the run.
    */
-  unseen(acknowledged: UpdatesByKey): UpdatesByKey {
+  unseenUpdates(acknowledged: UpdatesByKey): UpdatesByKey {
     const isUnseen = ([key, { offset, value }]: [string, KeyUpdate]): boolean =>
       value !== null && (this.#lastOffsetByKey.get(key) ?? -1) < offset
     return new Map([...acknowledged].filter(isUnseen))
@@ -50,7 +50,7 @@ export class PassCheck {
 /**
  * Throws when compaction does not explain why a pass has not seen an update.
  *
- * @param newest the last update of each key among those sent before the pass ended
+ * @param newest for each key, the last update that was sent before the pass ended
  * @param endOffset exclusive end offset of the pass
  */
 export function assertSuperseded(unseen: UpdatesByKey, newest: UpdatesByKey, endOffset: number): void {

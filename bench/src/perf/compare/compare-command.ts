@@ -4,10 +4,13 @@ import { renderTable } from '../../terminal/text-table.ts'
 import { FIGURES } from '../results/figures.ts'
 import { numberCell } from '../results/statistics.ts'
 import { readRun } from '../results/stored-runs.ts'
-import { BAND_MIN, type Change, compareSamples, ROUNDS_MIN } from './compare.ts'
+import { type Change, compareSamples, NOISE_BAND_MIN, ROUNDS_MIN } from './compare.ts'
 
 interface CompareFlags {
-  /** The baseline contender. If set, ratios to this contender are compared instead of absolute values. */
+  /**
+   * The contender (benchmarked system) that serves as the baseline. If set, ratios to this contender are compared
+   * instead of absolute values.
+   */
   readonly beside?: string
   readonly failOnWorse: boolean
 }
@@ -37,15 +40,15 @@ export function compareCommand(): Command {
 function renderChanges(changes: readonly Change[], baseline?: string): string {
   const title = baseline === undefined ? 'Medians' : `Medians of the ratios to ${baseline}`
   const head = ['case', 'contender', 'figure', 'before', 'after', 'change', 'noise', 'verdict']
-  const rows = changes.map(({ cell, durabilityClass, contender, figure, ...change }) => {
+  const rows = changes.map(({ cell: caseName, durabilityClass, contender, figure, ...change }) => {
     const digits = baseline === undefined ? FIGURES[figure].digits : RATIO_DIGITS
     return [
-      ...[cell, `${contender} ${durabilityClass}`, FIGURES[figure].title],
+      ...[caseName, `${contender} ${durabilityClass}`, FIGURES[figure].title],
       ...[numberCell(change.before, digits), numberCell(change.after, digits), formatSignedPercent(change.change)],
       ...[change.band === null ? '' : `± ${numberCell(change.band * PERCENT, 1)} %`, change.verdict],
     ]
   })
-  const noiseNote = `Noise: the mean of both runs' ranges from the lowest to the highest round, at least ${BAND_MIN * PERCENT} %.`
+  const noiseNote = `Noise: the mean of both runs' ranges from the lowest to the highest round, at least ${NOISE_BAND_MIN * PERCENT} %.`
   return `${renderTable({ title, head, rows })}\n${noiseNote} It takes ${ROUNDS_MIN} rounds on both sides.`
 }
 

@@ -2,8 +2,8 @@
  * Compares two runs of a workload, and finds the figures that changed by more than the variation between rounds.
  *
  * A figure's range in a run is its maximum minus its minimum, as a fraction of the median. Its noise band is the mean
- * of the two runs' ranges, but at least {@link BAND_MIN}. If a change exceeds the band, the ranges of the two runs
- * barely overlap, if at all.
+ * of the two runs' ranges, but at least {@link NOISE_BAND_MIN}. If a change exceeds the band, the ranges of the two
+ * runs barely overlap, if at all.
  */
 import { keysOf } from '../results/figure-tables.ts'
 import { FIGURES, type FigureName } from '../results/figures.ts'
@@ -11,7 +11,7 @@ import { ratiosOf, type Sample, type SampleKey, valuesOf } from '../results/samp
 import { spreadOf } from '../results/statistics.ts'
 
 /** Smaller changes always count as noise. */
-export const BAND_MIN = 0.03
+export const NOISE_BAND_MIN = 0.03
 
 /** Minimum number of rounds that each run needs for a noise band. */
 export const ROUNDS_MIN = 3
@@ -28,8 +28,8 @@ export interface Change extends SampleKey {
 }
 
 /**
- * @param baseline the name of a contender. The figures of all other contenders are divided by its figures, round by
- * round, which cancels out drift in the machine's speed.
+ * @param baseline the name of a contender (a system under test). The figures of all other contenders are divided by its
+ * figures, round by round, which cancels out drift in the machine's speed.
  */
 export function compareSamples(before: readonly Sample[], after: readonly Sample[], baseline?: string): Change[] {
   const valuesIn = (samples: readonly Sample[], key: SampleKey, figure: FigureName): number[] =>
@@ -56,7 +56,7 @@ function changeOf(
   if (Math.min(before.length, after.length) < ROUNDS_MIN) {
     return { ...medians, change, band: null, verdict: 'too few rounds' }
   }
-  const band = Math.max(BAND_MIN, (relativeRange(before) + relativeRange(after)) / 2)
+  const band = Math.max(NOISE_BAND_MIN, (relativeRange(before) + relativeRange(after)) / 2)
   if (Math.abs(change) <= band) return { ...medians, change, band, verdict: 'same' }
   const isBetter = change > 0 === (FIGURES[figure].better === 'higher')
   return { ...medians, change, band, verdict: isBetter ? 'better' : 'worse' }

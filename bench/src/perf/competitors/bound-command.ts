@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs'
 
 /**
- * A util-linux tool that asks the kernel to signal the process when its parent exits. It then executes the command in
- * its own place, so the pid stays the same.
+ * A util-linux tool that asks the kernel to signal the process when its parent exits. It then replaces itself with the
+ * command (exec), so the pid stays the same.
  */
 const SETPRIV = '/usr/bin/setpriv'
 

@@ -1,5 +1,6 @@
 /**
- * A competing system whose servers run on this machine. Its loads run in load processes or in separate client programs.
+ * Starts a competing system, such as Kafka, on this machine for a benchmark. A "load" is one client workload. It runs
+ * either in a child process of this harness or in one of the system's own client programs.
  */
 import type { ClientName } from '../clients/load-client.ts'
 import type { LoadResult } from '../load/job.ts'

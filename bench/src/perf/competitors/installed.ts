@@ -6,7 +6,7 @@ import { installedPackageVersion } from './install-directory.ts'
 
 export type NpmPackages = Readonly<Record<string, string>>
 
-/** Returns the recipe command that installs the packages without running their install scripts. */
+/** Returns the shell command that installs the packages without running their install scripts. */
 export function npmInstallCommand(packages: NpmPackages): string {
   const specifiers = Object.entries(packages).map(([name, version]) => `${name}@${version}`)
   return `npm install --prefix . --ignore-scripts --no-audit --no-fund --loglevel=error ${specifiers.join(' ')}`

@@ -5,12 +5,12 @@ import { KNOWN_SYSTEMS } from '../systems/known-systems.ts'
 import { install, type Recipe } from './install.ts'
 import { COMPETITORS_DIRECTORY } from './install-directory.ts'
 
-export function peersCommand(): Command {
+export function competitorsCommand(): Command {
   const command = new Command('peers').description('show which other systems are installed for comparison, and where')
-  command.command('list', { isDefault: true }).description('name them').action(listCompetitors)
+  command.command('list', { isDefault: true }).description('list the competitors').action(listCompetitors)
   command
     .command('install')
-    .description(`install them into ${COMPETITORS_DIRECTORY}, or the directory in STRATALOG_PEERS`)
+    .description(`install the competitors into ${COMPETITORS_DIRECTORY}, or the directory in STRATALOG_PEERS`)
     .argument('[names...]', 'default: all that are missing')
     .action(installCompetitors)
   return command

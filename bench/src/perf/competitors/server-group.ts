@@ -1,7 +1,7 @@
 /**
- * The server processes of one system on this machine, by name. They are killed together, at the latest when this
- * process exits. A graceful shutdown is not needed because their data is discarded, and it would spend time
- * transferring leadership.
+ * Manages the named server processes of one benchmarked system on this machine. They are killed together, at the latest
+ * when this process exits. Their data is discarded, so a graceful shutdown would only waste time on transferring
+ * leadership.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'

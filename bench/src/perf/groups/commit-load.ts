@@ -1,4 +1,4 @@
-/** An offset commit load, in which each group commits its next offset as soon as the previous one is acknowledged. */
+/** A benchmark load in which each consumer group commits its next offset as soon as the last one is acknowledged. */
 import { type Client, createClient } from '@stratalog/client'
 import { runClosedLoop } from '../load/closed-loop.ts'
 import type { LoadJob, LoadResult } from '../load/job.ts'

@@ -18,7 +18,7 @@ export class GroupMember {
   readonly #options: GroupMemberOptions
   #epoch = 0
   #assignment: Assignment = { partitions: [] }
-  #offset = 0
+  #lastCommitOffset = 0
   #timer: NodeJS.Timeout | null = null
   #stopped = false
   /** Heartbeats that got a response. */
@@ -40,7 +40,7 @@ export class GroupMember {
   /** Commits the next offset for each assigned partition, and returns the number of partitions. */
   async commit(): Promise<number> {
     const { client, groupId, memberId, topic } = this.#options
-    const offset = ++this.#offset
+    const offset = ++this.#lastCommitOffset
     const partitions = this.#partitions()
     const response = await client.call(GroupsService.commitOffsets, {
       groupId,

@@ -19,7 +19,7 @@ export interface MachineNoise {
 
 const IO_WAIT_FIELD = 4
 const STEAL_FIELD = 7
-/** Later fields hold guest time, which the user time already includes. */
+/** The number of fields to sum. Later fields hold guest time, which the user time already includes. */
 const FIELD_COUNT = 8
 
 /** Null where the system has no /proc/stat. */

@@ -10,6 +10,7 @@ export interface ProcessStats {
 }
 
 const CLOCK_TICKS_PER_SECOND = 100
+// Indexes of fields in /proc/PID/stat, counted from the first field after the command name.
 const STATE_FIELD = 0
 const UTIME_FIELD = 11
 const STIME_FIELD = 12

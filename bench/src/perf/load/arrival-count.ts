@@ -6,23 +6,23 @@ export interface Audit {
 }
 
 export class ArrivalCount {
-  readonly #seen: Uint8Array
+  readonly #arrivalsBySequence: Uint8Array
   /** Number of records that arrived, including duplicates. */
   count = 0
 
   constructor(recordCount: number) {
-    this.#seen = new Uint8Array(recordCount)
+    this.#arrivalsBySequence = new Uint8Array(recordCount)
   }
 
   recordArrival(sequence: number): void {
-    if (sequence >= this.#seen.length) throw new Error(`record ${sequence} was never written`)
+    if (sequence >= this.#arrivalsBySequence.length) throw new Error(`record ${sequence} was never written`)
     this.count++
-    if (this.#seen[sequence]! < 2) this.#seen[sequence]!++
+    if (this.#arrivalsBySequence[sequence]! < 2) this.#arrivalsBySequence[sequence]!++
   }
 
   audit(): Audit {
     let [lostCount, repeatedCount] = [0, 0]
-    for (const arrivalCount of this.#seen) {
+    for (const arrivalCount of this.#arrivalsBySequence) {
       if (arrivalCount === 0) lostCount++
       if (arrivalCount > 1) repeatedCount++
     }

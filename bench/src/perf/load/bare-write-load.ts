@@ -1,5 +1,5 @@
 /**
- * Writes a load's bytes to plain files, as the baseline for other figures.
+ * Writes the bytes of a benchmark load directly to plain files, to measure the disk as a baseline for other results.
  *
  * Groups of at most GROUP_BYTES are written with one `writev` and one `fdatasync`, one after another. There is no
  * network transfer, validation or indexing.
@@ -14,7 +14,8 @@ import { makePayloadPool } from './payload.ts'
 
 const BATCH_BYTES = 128 * 1024
 /**
- * Less than 1 MiB, because aligned writes of exactly 1 MiB were measured to take 6 times as long (ext4, Linux 6.18).
+ * The size of one write. It is less than 1 MiB, because aligned writes of exactly 1 MiB were measured to take 6 times
+ * as long (ext4, Linux 6.18).
  */
 const GROUP_BYTES = 7 * BATCH_BYTES
 

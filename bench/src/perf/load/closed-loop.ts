@@ -1,15 +1,17 @@
 /** A closed loop: concurrent workers that each start their next step as soon as the previous one finishes. */
 import { LatencyHistogram, type LatencySummary } from './latency-histogram.ts'
-import type { Measured, Meter } from './meter.ts'
+import type { Measurement, Meter } from './meter.ts'
 
-export interface ClosedLoopTimes {
+export interface ClosedLoopDurations {
   /** How long the same workers run before the measurement starts. */
   readonly warmUpSeconds: number
   readonly measuredSeconds: number
 }
 
-export interface MeasuredSteps {
-  readonly measured: Measured
+export interface ClosedLoopResult {
+  /** The elapsed time and CPU time of the measurement. */
+  readonly measured: Measurement
+  /** The latencies of the measured steps. */
   readonly summary: LatencySummary
 }
 
@@ -19,9 +21,9 @@ const NS_PER_MS = 1e6
 export async function runClosedLoop<Worker>(
   workers: readonly Worker[],
   step: (worker: Worker) => Promise<void>,
-  { warmUpSeconds, measuredSeconds }: ClosedLoopTimes,
+  { warmUpSeconds, measuredSeconds }: ClosedLoopDurations,
   meter: Meter,
-): Promise<MeasuredSteps> {
+): Promise<ClosedLoopResult> {
   const runFor = async (seconds: number): Promise<LatencyHistogram> => {
     const histogram = new LatencyHistogram()
     const endMs = performance.now() + seconds * MS_PER_SECOND

@@ -1,4 +1,4 @@
-/** Loads that read a topic from its beginning: to measure throughput or latency, or to audit it after crashes. */
+/** Workloads that read a topic from its beginning, to measure throughput or latency, or to audit it after crashes. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Client, ClientTarget, Reader, ValueHandler } from '../clients/client.ts'
 import { ArrivalCount, type Audit } from './arrival-count.ts'
@@ -13,8 +13,8 @@ import { SequenceCheck } from './sequence-check.ts'
 const STALL_MS = 60_000
 
 /**
- * Reads the whole topic, after any warm-up passes. Throws if a record is missing, repeated, out of order or has the
- * wrong size.
+ * Reads the whole topic, after `job.uncountedReadings` warm-up passes. Throws if a record is missing, repeated, out of
+ * order or has the wrong size.
  */
 export async function consumeLoad(job: LoadJob, client: Client, target: ClientTarget, meter: Meter): Promise<void> {
   for (let remainingWarmUps = job.uncountedReadings ?? 0; remainingWarmUps >= 0; remainingWarmUps--) {
@@ -53,18 +53,18 @@ export async function timedConsumeLoad(
 }
 
 /**
- * Counts the lost and repeated records of a topic that was written while servers failed. The last records written must
- * be one per partition. Reading ends when all of those have arrived, or after a minute without a record.
+ * Counts the lost and repeated records of a topic that was written while servers failed. The writer must finish with
+ * one record per partition. Reading ends when all those final records have arrived, or after a minute without a record.
  */
 export async function auditLoad(job: LoadJob, client: Client, target: ClientTarget): Promise<Audit> {
   const arrivals = new ArrivalCount(job.recordCount)
-  const firstEndMarker = job.recordCount - job.partitionCount
+  const firstFinalSequence = job.recordCount - job.partitionCount
   const completePartitions = new Set<number>()
   await using reader = await client.openReader(target)
   await read(reader, arrivals, (partition, value) => {
     const sequence = sequenceOf(value)
     arrivals.recordArrival(sequence)
-    if (sequence >= firstEndMarker) completePartitions.add(partition)
+    if (sequence >= firstFinalSequence) completePartitions.add(partition)
     return completePartitions.size < job.partitionCount
   })
   return arrivals.audit()

@@ -2,7 +2,7 @@
  * Measures the lowest latency that this machine allows, one record at a time.
  *
  * Each record makes a round trip to another thread over loopback TCP. It is then appended to a file, with `fdatasync`
- * if the durability class requires it. With several replicas, a second round trip stands for the one between leader and
+ * if the durability class requires it. With several replicas, a second round trip simulates the one between leader and
  * follower. Only one sync is included, because leader and follower sync concurrently.
  */
 import { once } from 'node:events'
@@ -18,7 +18,7 @@ import { nowNs } from './pacer.ts'
 const WARM_UP_COUNT = 200
 const EXTENSION = import.meta.filename.slice(-3)
 
-export async function floorLoad(job: LoadJob, meter: Meter): Promise<Record<string, LatencySummary>> {
+export async function measureLatencyFloor(job: LoadJob, meter: Meter): Promise<Record<string, LatencySummary>> {
   const produce = new LatencyHistogram()
   const value = Buffer.alloc(job.valueBytes, 'x')
   const isSynced = job.isSynced ?? true

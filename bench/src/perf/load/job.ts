@@ -13,6 +13,11 @@ import type { Outage } from './outage-watch.ts'
 import type { ValueKind } from './payload.ts'
 
 export interface LoadJob {
+  /**
+   * The kind of load. Among the less obvious ones, `probe` measures write outages while servers fail, `sweep` writes
+   * one record to every partition, and `audit` checks which records arrived. `bare-write` (plain file writes) and
+   * `floor` (the machine's lowest latency) are baselines that use no server.
+   */
   readonly kind:
     | 'produce'
     | 'consume'
@@ -48,8 +53,8 @@ export interface LoadJob {
   /** Produce: number of the first record; default 0. */
   readonly firstRecord?: number
   /**
-   * Produce: number of clients in this process, each with its own connections. They take turns. Consume: number of
-   * clients that wrote the topic. Default 1.
+   * Produce: number of clients in this process, each with its own connections. They write in rotation.
+   * Consume: number of clients that wrote the topic. Default 1.
    */
   readonly writerCount?: number
   /** Consume: number of warm-up passes over the whole topic before the measured pass; default 0. */
@@ -71,7 +76,8 @@ export interface LoadJob {
    */
   readonly readyPath?: string
   /**
-   * Sweep: a file that the load waits for after its first pass. It holds a JSON list of the partitions to write first.
+   * Sweep: a file that the load waits for between its two passes. The file holds a JSON list of the partitions that the
+   * second pass writes first.
    */
   readonly orderPath?: string
   /** Settings of work queue loads. */
@@ -133,7 +139,7 @@ export interface SweepTimes {
   /** Time until every partition had acknowledged its first record. */
   readonly firstPassSeconds: number
   /** When the partitions listed in the `orderPath` file had acknowledged their second record. */
-  readonly namedAtNs: number
+  readonly listedAckedAtNs: number
   /** When all partitions had acknowledged their second record. */
-  readonly allAtNs: number
+  readonly allAckedAtNs: number
 }

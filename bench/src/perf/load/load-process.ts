@@ -1,4 +1,4 @@
-/** Runs one load job in a process of its own, so that client, broker and bench do not share an event loop. */
+/** Runs one benchmark load in a separate process, so that client, broker and harness do not share an event loop. */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
@@ -11,7 +11,7 @@ const EXTENSION = import.meta.filename.slice(-3)
 const OVERTIME_SECONDS = 120
 
 /**
- * Rejects if the load fails, so a run that lost a record reports no figures.
+ * Runs the load and returns its measurements. Rejects if the load fails, so a run that lost a record reports none.
  *
  * @param nodeFlags Node flags for the load process, such as `--cpu-prof`
  * @param signal kills the process, which fails the run

@@ -1,10 +1,13 @@
-/** Entry of a load process: one job comes in over the IPC channel, one result or a failure goes back. */
+/**
+ * The entry point of a load process, a child process that runs one benchmark workload. It receives the job over the IPC
+ * channel, and sends back the result or exits with status 1.
+ */
 import { tuneHeapForPayloads } from '@stratalog/client'
 import { loadClient } from '../clients/load-client.ts'
 import { commitLoad } from '../groups/commit-load.ts'
 import { bareWriteLoad } from './bare-write-load.ts'
 import { auditLoad, consumeLoad, timedConsumeLoad } from './consume-load.ts'
-import { floorLoad } from './floor-load.ts'
+import { measureLatencyFloor } from './floor-load.ts'
 import { DEFAULT_BATCHING, type LoadJob, type LoadResult } from './job.ts'
 import { Meter } from './meter.ts'
 import { pacedProduceLoad } from './paced-produce-load.ts'
@@ -32,7 +35,7 @@ process.once('message', (job: LoadJob) => {
 
 async function run(job: LoadJob): Promise<LoadResult> {
   const meter = new Meter(job.serverPids)
-  const findings = await runLoadOfKind(job, meter)
+  const specificResults = await runLoadOfKind(job, meter)
   const records = job.recordCount - (job.kind === 'consume' ? 0 : (job.warmUpCount ?? 0))
   return {
     ...meter.read(),
@@ -40,14 +43,14 @@ async function run(job: LoadJob): Promise<LoadResult> {
     valueBytes: records * job.valueBytes,
     peakRssBytes: process.resourceUsage().maxRSS * 1024,
     latencies: {},
-    ...findings,
+    ...specificResults,
   }
 }
 
-/** The results of this kind of load in addition to time and CPU time. */
-type Findings = Partial<LoadResult>
+/** The results that are specific to one kind of load. Elapsed time and CPU time are measured for all kinds. */
+type KindSpecificResults = Partial<LoadResult>
 
-async function runLoadOfKind(job: LoadJob, meter: Meter): Promise<Findings> {
+async function runLoadOfKind(job: LoadJob, meter: Meter): Promise<KindSpecificResults> {
   const { address, topic, partitionCount, batching = DEFAULT_BATCHING } = job
   const target = { address, topic, partitionCount, batching }
   const client = () => loadClient(job.client ?? 'stratalog')
@@ -81,6 +84,6 @@ async function runLoadOfKind(job: LoadJob, meter: Meter): Promise<Findings> {
     case 'transactions':
       return await transactionLoad(job, meter)
     case 'floor':
-      return { latencies: await floorLoad(job, meter) }
+      return { latencies: await measureLatencyFloor(job, meter) }
   }
 }

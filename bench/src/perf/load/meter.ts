@@ -1,7 +1,7 @@
 /** Measures elapsed and CPU time since the last call of `start`, so that connecting and warming up do not count. */
 import { readProcessStats } from '../host-usage/process-stats.ts'
 
-export interface Measured {
+export interface Measurement {
   readonly seconds: number
   /** User and system time of this process with all its threads. */
   readonly cpuSeconds: number
@@ -28,7 +28,7 @@ export class Meter {
     this.#serverCpuAtStart = this.#readServerCpuSeconds()
   }
 
-  read(): Measured {
+  read(): Measurement {
     const { user, system } = process.cpuUsage(this.#cpuAtStart)
     const serverCpuNow = this.#readServerCpuSeconds()
     const sinceStart = Object.entries(serverCpuNow).map(([name, seconds]) => [

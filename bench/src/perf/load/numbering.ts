@@ -39,6 +39,6 @@ export function keysOf({ keyCount = 0 }: Numbering): readonly Buffer[] {
 
 export function keyOf(sequence: number, keys: readonly Buffer[]): Buffer | null {
   if (keys.length === 0) return null
-  // Multiplicative hashing (Knuth): neighbours get keys far apart.
+  // Multiplicative hashing (Knuth): consecutive sequence numbers get keys that are far apart.
   return keys[(Math.imul(sequence, 2654435761) >>> 0) % keys.length] ?? null
 }

@@ -1,4 +1,7 @@
-/** The longest time without an acknowledged write on each partition. Times are ns of the machine's monotonic clock. */
+/**
+ * Measures write outages: the longest time without an acknowledged write on each partition. Times are in nanoseconds on
+ * the machine's monotonic clock.
+ */
 
 export interface Outage {
   /** Longest time between two acknowledgements of a partition. */

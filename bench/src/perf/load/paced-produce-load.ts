@@ -1,6 +1,7 @@
 /**
- * An open loop: sends each record when it is due, without waiting for earlier acknowledgements. Latency is measured
- * from the due time to the acknowledgement. The value carries the due time, so that the reader can measure latency too.
+ * An open-loop load generator: it sends each record at its scheduled (due) time, without waiting for earlier
+ * acknowledgements. Latency is measured from the due time to the acknowledgement. The record's value contains the due
+ * time, so that the consumer can measure latency too.
  */
 import type { Client, ClientTarget, Writer } from '../clients/client.ts'
 import type { LoadJob } from './job.ts'
@@ -11,7 +12,7 @@ import { nowNs, pace } from './pacer.ts'
 import { makePayloadPool, type PayloadPool, stampDueTime } from './payload.ts'
 import { Schedule } from './schedule.ts'
 
-/** Time between the connection and the beginning of the schedule. */
+/** Delay between connecting and the due time of the first record. */
 const START_DELAY_NS = 200e6
 /**
  * Limit on unacknowledged records, which bounds the memory of the process. At the limit, further records are sent late.
@@ -46,8 +47,8 @@ class PacedSender {
   readonly #finished = new Promise<void>((resolve) => {
     this.#resolveFinished = resolve
   })
-  /** Number of the next record, counted from the job's first. */
-  #next = 0
+  /** The index of the next record to send; 0 for the first record of this load job. */
+  #nextIndex = 0
   #outstandingCount = 0
   #startNs = 0
   #failure: Error | null = null
@@ -65,8 +66,8 @@ class PacedSender {
     const { recordCount } = this.#job
     const startNs = nowNs() + START_DELAY_NS
     this.#startNs = startNs
-    const turnCount = Math.ceil(this.#schedule.dueNs(recordCount - 1) / this.#schedule.groupIntervalNs) + 1
-    await pace({ startNs, intervalNs: this.#schedule.groupIntervalNs, count: turnCount }, () => {
+    const tickCount = Math.ceil(this.#schedule.dueNs(recordCount - 1) / this.#schedule.groupIntervalNs) + 1
+    await pace({ startNs, intervalNs: this.#schedule.groupIntervalNs, count: tickCount }, () => {
       if (this.#failure !== null) throw this.#failure
       this.#sendDue()
     })
@@ -78,16 +79,16 @@ class PacedSender {
   #sendDue(): void {
     const now = nowNs()
     while (
-      this.#next < this.#job.recordCount &&
+      this.#nextIndex < this.#job.recordCount &&
       this.#outstandingCount < OUTSTANDING_MAX &&
-      this.#startNs + this.#schedule.dueNs(this.#next) <= now
+      this.#startNs + this.#schedule.dueNs(this.#nextIndex) <= now
     ) {
       this.#sendNext()
     }
   }
 
   #sendNext(): void {
-    const index = this.#next++
+    const index = this.#nextIndex++
     const sequence = index + (this.#job.firstRecord ?? 0)
     const warmUpCount = this.#job.warmUpCount ?? 0
     if (index === warmUpCount) this.#meter.start()
@@ -113,7 +114,7 @@ class PacedSender {
   #onSendFinished(): void {
     const wasFull = this.#outstandingCount-- === OUTSTANDING_MAX
     if (wasFull && this.#failure === null) this.#sendDue()
-    const isDoneSending = this.#next === this.#job.recordCount || this.#failure !== null
+    const isDoneSending = this.#nextIndex === this.#job.recordCount || this.#failure !== null
     if (this.#outstandingCount === 0 && isDoneSending) this.#resolveFinished()
   }
 }

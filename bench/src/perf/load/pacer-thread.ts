@@ -1,4 +1,4 @@
-/** The worker thread of `pace`. It sleeps until each due time and then posts a message. */
+/** The timer thread of `pace` in pacer.ts. It posts `count` messages, one every `intervalNs`, starting at `startNs`. */
 import { parentPort, workerData } from 'node:worker_threads'
 import { nowNs, type PacerPlan } from './pacer.ts'
 
@@ -6,11 +6,11 @@ const NS_PER_MS = 1e6
 
 const { startNs, intervalNs, count } = workerData as PacerPlan
 const neverNotified = new Int32Array(new SharedArrayBuffer(4))
-for (let turn = 0; turn < count; turn++) {
+for (let tick = 0; tick < count; tick++) {
   for (
-    let remainingNs = startNs + turn * intervalNs - nowNs();
+    let remainingNs = startNs + tick * intervalNs - nowNs();
     remainingNs > 0;
-    remainingNs = startNs + turn * intervalNs - nowNs()
+    remainingNs = startNs + tick * intervalNs - nowNs()
   ) {
     Atomics.wait(neverNotified, 0, 0, remainingNs / NS_PER_MS)
   }

@@ -5,7 +5,7 @@
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
 
-const EXTENSION = import.meta.filename.slice(-3)
+const MODULE_EXTENSION = import.meta.filename.slice(-3)
 
 export interface PacerPlan {
   /** When the first call is due, by the clock of `nowNs`. */
@@ -19,13 +19,13 @@ export function nowNs(): number {
   return Number(process.hrtime.bigint())
 }
 
-/** Calls `onTurn` at each due time, and resolves after the last call. Rejects if it throws or the thread fails. */
-export async function pace(plan: PacerPlan, onTurn: () => void): Promise<void> {
-  const worker = new Worker(new URL(`./pacer-thread${EXTENSION}`, import.meta.url), { workerData: plan })
+/** Calls `onDue` at each due time, and resolves after the last call. Rejects if a call or the thread fails. */
+export async function pace(plan: PacerPlan, onDue: () => void): Promise<void> {
+  const worker = new Worker(new URL(`./pacer-thread${MODULE_EXTENSION}`, import.meta.url), { workerData: plan })
   const failed = new Promise<never>((_, reject) => {
     worker.on('message', () => {
       try {
-        onTurn()
+        onDue()
       } catch (error) {
         reject(error)
       }

@@ -1,6 +1,6 @@
 /**
- * Values for loads. Each begins with a sequence number, by which a reader proves that every record came once and in
- * order.
+ * Generates the record values for benchmarks. Each value begins with a sequence number, with which a reader verifies
+ * that every record arrived once and in order.
  *
  * So that they compress like real data, values are either half random bytes and half repeated text, or real flight
  * records as JSON.
@@ -18,7 +18,7 @@ export async function makePayloadPool(valueBytes: number, kind: ValueKind = 'hal
   return new PayloadPool(kind === 'flights' ? await flightValues(valueBytes) : halfRandomValues(valueBytes))
 }
 
-/** Repeats a fixed set of values, each time with the next number. */
+/** Cycles through a fixed set of values, and writes the record's sequence number into each value that it returns. */
 export class PayloadPool {
   readonly #values: readonly Buffer[]
 
@@ -31,7 +31,7 @@ export class PayloadPool {
     return Buffer.concat(this.#values)
   }
 
-  /** Returns a pooled buffer, which is overwritten for sequence number `sequence + POOL_SIZE`. */
+  /** Returns the value for a sequence number. The buffer is reused, and overwritten, for `sequence + POOL_SIZE`. */
   value(sequence: number): Buffer {
     const value = this.#values[sequence % POOL_SIZE]
     if (value === undefined) throw new RangeError(`sequence ${sequence}`)
@@ -68,7 +68,7 @@ export function sequenceOf(value: Buffer): number {
   return value.readUInt32LE(0)
 }
 
-/** Size of the smallest value that has room for a due time. */
+/** Size of the smallest value that can hold both a sequence number and a due time; see {@link stampDueTime}. */
 export const STAMPED_VALUE_BYTES_MIN = DUE_TIME_POSITION + 8
 
 /** Writes the due time (the scheduled send time, in ns of the machine's monotonic clock) into the value. */

@@ -2,8 +2,8 @@
  * Writes records at a fixed rate while servers fail, and measures for how long no write was acknowledged.
  *
  * First, one record is written to each partition, so that the client connects and finds the leaders. A failed write is
- * retried until it is acknowledged, as an application would do. The audit load counts the duplicates that these retries
- * cause.
+ * retried until it is acknowledged, as an application would do. The duplicates that these retries cause are counted
+ * later, by `auditLoad`.
  */
 import { writeFile } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -14,12 +14,12 @@ import { nowNs, pace } from './pacer.ts'
 import { makePayloadPool } from './payload.ts'
 import { Schedule } from './schedule.ts'
 
-const RETRY_MS = 10
+const RETRY_INTERVAL_MS = 10
 /** A system that takes longer to recover counts as broken. */
 const DEADLINE_MS = 180_000
 const START_DELAY_NS = 100e6
 
-/** Throws when a record is not acknowledged within three minutes. */
+/** Runs the load and returns the measured outage. Throws if a record is not acknowledged within three minutes. */
 export async function probeLoad(job: LoadJob, client: Client, target: ClientTarget): Promise<Outage> {
   const { partitionCount, recordCount, firstRecord = 0 } = job
   const schedule = new Schedule(job.ratePerSecond ?? 1)
@@ -40,8 +40,8 @@ export async function probeLoad(job: LoadJob, client: Client, target: ClientTarg
   if (job.readyPath !== undefined) await writeFile(job.readyPath, '')
   const startNs = nowNs() + START_DELAY_NS
   const dueNs = (index: number): number => startNs + schedule.dueNs(index - partitionCount)
-  const count = Math.ceil((dueNs(recordCount - 1) - startNs) / schedule.groupIntervalNs) + 1
-  await pace({ startNs, intervalNs: schedule.groupIntervalNs, count }, () => {
+  const tickCount = Math.ceil((dueNs(recordCount - 1) - startNs) / schedule.groupIntervalNs) + 1
+  await pace({ startNs, intervalNs: schedule.groupIntervalNs, count: tickCount }, () => {
     while (writes.length < recordCount && dueNs(writes.length) <= nowNs()) write()
   })
   await Promise.all(writes)
@@ -57,7 +57,7 @@ export async function sendWithRetries(writer: Writer, record: Parameters<Writer[
       return
     } catch (error) {
       if (performance.now() > deadlineMs) throw error
-      await sleep(RETRY_MS)
+      await sleep(RETRY_INTERVAL_MS)
     }
   }
 }

@@ -8,12 +8,19 @@ import type { Meter } from './meter.ts'
 import { keyOf, keysOf, partitionOf, writerOf } from './numbering.ts'
 import { makePayloadPool } from './payload.ts'
 
-export interface Produced {
+export interface ProduceLoadResult {
+  /** The number of records written during the measurement. */
   readonly records: number
+  /** The number of records written in total, including the warm-up. */
   readonly writtenCount: number
 }
 
-export async function produceLoad(job: LoadJob, client: Client, target: ClientTarget, meter: Meter): Promise<Produced> {
+export async function produceLoad(
+  job: LoadJob,
+  client: Client,
+  target: ClientTarget,
+  meter: Meter,
+): Promise<ProduceLoadResult> {
   await using stack = new AsyncDisposableStack()
   const opening = Array.from({ length: job.writerCount ?? 1 }, () => client.openWriter(target))
   const writers = (await Promise.all(opening)).map((writer) => stack.use(new WarmStartWriter(writer)))
@@ -25,7 +32,10 @@ export async function produceLoad(job: LoadJob, client: Client, target: ClientTa
   return { records: end - measuredFrom, writtenCount: end - first }
 }
 
-/** @returns the sequence number after the last record written: `end`, or less if the time limit was reached */
+/**
+ * Writes the records with sequence numbers in [first, end).
+ * @returns the sequence number after the last record written: `end`, or less if the time limit was reached
+ */
 async function writeRange(
   job: LoadJob,
   writers: readonly WarmStartWriter[],
@@ -55,20 +65,20 @@ const RECORDS_PER_DEADLINE_CHECK = 256
  */
 class WarmStartWriter implements AsyncDisposable {
   readonly #writer: Writer
-  #hasBegun = false
+  #hasSentFirstRecord = false
 
   constructor(writer: Writer) {
     this.#writer = writer
   }
 
   enqueue(record: LoadRecord): Promise<void> | undefined {
-    if (this.#hasBegun) return this.#writer.enqueue(record)
-    this.#hasBegun = true
+    if (this.#hasSentFirstRecord) return this.#writer.enqueue(record)
+    this.#hasSentFirstRecord = true
     return this.#writer.send(record)
   }
 
   async flush(): Promise<void> {
-    if (this.#hasBegun) await this.#writer.flush()
+    if (this.#hasSentFirstRecord) await this.#writer.flush()
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -1,4 +1,7 @@
-/** Work queue loads: putting jobs, taking and acknowledging them one by one, and delivering them to a no-op handler. */
+/**
+ * Generates benchmark load on a work queue. `queue-put` enqueues jobs, `queue-take` takes and acknowledges them one by
+ * one, and `queue-work` delivers them to a no-op handler.
+ */
 import { loadWorkQueue } from '../work-queues/known-queues.ts'
 import type { LoadJob, LoadResult } from './job.ts'
 import type { Meter } from './meter.ts'
@@ -7,14 +10,18 @@ import { makePayloadPool, sequenceOf } from './payload.ts'
 /** The warm-up ends after this fraction of the jobs, even if its time has not passed. */
 const WARM_UP_FRACTION = 1 / 3
 
-/** Runs for `recordCount` jobs or `secondsMax` after the warm-up. Throws if a job is delivered twice. */
-export async function queueLoad(job: LoadJob, meter: Meter): Promise<Partial<LoadResult>> {
-  const { kind, address, topic, recordCount, firstRecord = 0, workQueue, secondsMax = Number.POSITIVE_INFINITY } = job
+/**
+ * Runs the load until `recordCount` jobs have been started, or until `secondsMax` have passed since the warm-up. Throws
+ * if a job is delivered twice.
+ */
+export async function queueLoad(load: LoadJob, meter: Meter): Promise<Partial<LoadResult>> {
+  const { kind, address, topic, recordCount, firstRecord = 0, workQueue, secondsMax = Number.POSITIVE_INFINITY } = load
   if (!workQueue?.name) throw new RangeError('the client has no work queues')
+  // `lanes` is the number of concurrent calls, or of concurrently processed jobs.
   const { name, lanes, warmUpSeconds } = workQueue
   const open = await loadWorkQueue(name)
   await using queue = await open({ address, queue: topic, concurrency: lanes })
-  const pool = await makePayloadPool(job.valueBytes)
+  const pool = await makePayloadPool(load.valueBytes)
   const seen = new Set<number>()
   let startedCount = 0
   let finishedCount = 0
@@ -60,5 +67,5 @@ export async function queueLoad(job: LoadJob, meter: Meter): Promise<Partial<Loa
     })
   } else await Promise.all(Array.from({ length: lanes }, runWorker))
   const records = finishedCount - warmUpCount
-  return { ...meter.read(), records, writtenCount: startedCount, valueBytes: records * job.valueBytes }
+  return { ...meter.read(), records, writtenCount: startedCount, valueBytes: records * load.valueBytes }
 }

@@ -1,5 +1,5 @@
 /**
- * Schedules the records of an open loop at a fixed rate, whether or not earlier records have been acknowledged.
+ * Schedules records for an open-loop load: at a fixed rate, whether or not earlier records have been acknowledged.
  *
  * Records are due in groups, at most GROUPS_PER_SECOND_MAX times per second, because more frequent wakeups would occupy
  * a whole core. For example, at 6,000 records per second a group has three records. Latency counts from the moment a
@@ -10,7 +10,7 @@
 export const GROUPS_PER_SECOND_MAX = 2000
 const NS_PER_SECOND = 1e9
 
-/** Times are ns from the schedule's start. */
+/** Computes when each record is due, in ns from the schedule's start. */
 export class Schedule {
   readonly #ratePerSecond: number
   readonly #groupsPerSecond: number

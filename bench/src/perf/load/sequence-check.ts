@@ -14,7 +14,7 @@ export interface SequenceCheckOptions extends Numbering {
 export class SequenceCheck {
   readonly #options: SequenceCheckOptions
   readonly #seen: Uint8Array
-  /** Last number that arrived, by partition and writer; -1 before the first. */
+  /** The last sequence number that arrived, by partition and writer; -1 before the first. */
   readonly #lastSequences: Float64Array
   readonly #writerCount: number
   #count = 0
@@ -41,7 +41,7 @@ export class SequenceCheck {
     const last = this.#lastSequences[slot] ?? Number.NaN
     if (!(sequence > last)) throw new Error(`record ${sequence} of partition ${partition} came after ${last}`)
     this.#lastSequences[slot] = sequence
-    this.#mark(sequence)
+    this.#markSeen(sequence)
     return sequence
   }
 
@@ -57,16 +57,16 @@ export class SequenceCheck {
     const { recordCount } = this.#options
     if (this.#count === recordCount) return
     let missing = 0
-    while (this.#has(missing)) missing++
+    while (this.#wasSeen(missing)) missing++
     throw new Error(`read ${this.#count} of ${recordCount} records; the first that is missing is ${missing}`)
   }
 
-  #has(sequence: number): boolean {
+  #wasSeen(sequence: number): boolean {
     return ((this.#seen[sequence >>> 3] ?? 0) & (1 << (sequence & 7))) !== 0
   }
 
-  #mark(sequence: number): void {
-    if (this.#has(sequence)) throw new Error(`record ${sequence} came twice`)
+  #markSeen(sequence: number): void {
+    if (this.#wasSeen(sequence)) throw new Error(`record ${sequence} came twice`)
     this.#seen[sequence >>> 3]! |= 1 << (sequence & 7)
     this.#count++
   }

@@ -1,7 +1,7 @@
 /**
  * Writes one record to every partition, in two passes. The first pass connects and finds the leaders. The second starts
- * when the order file appears, and writes the partitions listed in that file first. A failed write is retried until it
- * is acknowledged.
+ * when a file appears at `job.orderPath`, and begins with the partitions listed in that file. A failed write is retried
+ * until it is acknowledged.
  */
 import { existsSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
@@ -22,11 +22,11 @@ export async function sweepLoad(job: LoadJob, client: Client, target: ClientTarg
   const pool = await makePayloadPool(job.valueBytes)
   await using writer = await client.openWriter(target)
   /** Writes one record to each of the partitions, and returns the time of the last acknowledgement in ns. */
-  const write = async (partitions: readonly number[], first: number): Promise<number> => {
+  const write = async (partitions: readonly number[], firstRecordIndex: number): Promise<number> => {
     const recordOf = (partition: number) => ({
       partition,
       key: null,
-      value: Buffer.from(pool.value(first + partition)),
+      value: Buffer.from(pool.value(firstRecordIndex + partition)),
     })
     await Promise.all(partitions.map((partition) => sendWithRetries(writer, recordOf(partition))))
     return nowNs()
@@ -37,7 +37,7 @@ export async function sweepLoad(job: LoadJob, client: Client, target: ClientTarg
   await writeFile(readyPath, '')
   while (!existsSync(orderPath)) await sleep(POLL_MS)
   const listedPartitions = new Set(JSON.parse(await readFile(orderPath, 'utf8')) as readonly number[])
-  const namedAtNs = await write([...listedPartitions], firstRecord + partitionCount)
+  const listedAckedAtNs = await write([...listedPartitions], firstRecord + partitionCount)
   const others = all.filter((partition) => !listedPartitions.has(partition))
-  return { firstPassSeconds, namedAtNs, allAtNs: await write(others, firstRecord + partitionCount) }
+  return { firstPassSeconds, listedAckedAtNs, allAckedAtNs: await write(others, firstRecord + partitionCount) }
 }

@@ -14,10 +14,10 @@ export async function transactionLoad(job: LoadJob, meter: Meter): Promise<Parti
   const { producerCount, recordsEach, warmUpSeconds } = transactions
   const payloads = new PayloadPool(halfRandomValues(valueBytes))
   const producers = Array.from({ length: producerCount }, () => createProducer({ bootstrap: address }))
-  let written = 0
+  let writtenCount = 0
   const commit = async (producer: Producer, recordCount: number): Promise<void> => {
-    const first = written
-    written += recordCount
+    const first = writtenCount
+    writtenCount += recordCount
     await producer.transaction(async (tx) => {
       for (let sequence = first; sequence < first + recordCount; sequence++) {
         await tx.send({ topic, partition: sequence % partitionCount, value: payloads.value(sequence) })
@@ -30,9 +30,10 @@ export async function transactionLoad(job: LoadJob, meter: Meter): Promise<Parti
   // Write a final record to each partition, so that the audit can detect the end.
   await commit(producers[0]!, partitionCount)
   await Promise.all(producers.map((producer) => producer.close()))
-  const auditJob = { ...job, recordCount: written }
+  const auditJob = { ...job, recordCount: writtenCount }
   const target = { address, topic, partitionCount, batching: DEFAULT_BATCHING }
   const { lostCount, repeatedCount } = await auditLoad(auditJob, stratalogClient, target)
-  if (lostCount + repeatedCount > 0) throw new Error(`${lostCount} records are lost, and ${repeatedCount} came again`)
+  if (lostCount + repeatedCount > 0)
+    throw new Error(`${lostCount} records are lost, and ${repeatedCount} are duplicated`)
   return { ...measured, records: summary.count, valueBytes: 0, latencies: { transaction: summary } }
 }

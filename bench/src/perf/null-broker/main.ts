@@ -1,4 +1,7 @@
-/** Entry of the null broker's process: gets the number of partitions as an argument, sends its address by IPC. */
+/**
+ * Entry point of the null broker, a benchmark stub that stores nothing. It takes the number of partitions as an
+ * argument, and sends its address to the parent process by IPC.
+ */
 import { tuneHeapForBroker } from 'stratalog'
 import { serveNullBroker } from './null-service.ts'
 

@@ -16,7 +16,7 @@ export interface NullBroker {
 }
 
 /**
- * Starts the null broker, which exits with this process at the latest.
+ * Starts the null broker. It runs until `stop` is called or this process exits.
  *
  * @param partitionCount the number of partitions in every topic. Any topic that a client requests exists.
  */

@@ -1,6 +1,6 @@
 /**
- * The null broker's request handlers. Every topic exists, and this broker leads all partitions. A batch is acknowledged
- * as soon as it is received.
+ * The request handlers of the null broker, a benchmark stub that stores nothing. Every topic exists, and this broker
+ * leads all partitions. A batch is acknowledged as soon as it is received.
  *
  * It uses the real broker's gRPC server, including the flow control windows and limits. Only the record count of each
  * batch is read, to assign offsets.
@@ -62,6 +62,7 @@ export async function serveNullBroker(partitionCount: number): Promise<string> {
     },
     PRODUCE_DECODE_LIMITS,
   )
+  // Starts serving connections.
   clientPort.admit()
   return `${host}:${port}`
 }

@@ -83,6 +83,7 @@ async function measureMethod(
   for (const file of files) await file.close()
   const { p50, p99 } = histogram.summary()
   return {
+    // `cell` is the name of the benchmark case.
     cell: `100 files, 4 KiB, ${method.name}, ${parallelism} at once`,
     figures: {
       operationsPerSecond: count / seconds,

@@ -1,4 +1,4 @@
-/** A probe measures one limit of the machine, as a baseline for other figures. */
+/** A probe measures one physical limit of the machine, such as disk throughput, as a baseline for the benchmarks. */
 import { Meter } from '../load/meter.ts'
 import type { Sample } from '../results/samples.ts'
 

@@ -1,4 +1,4 @@
-/** Throughput over loopback TCP to another thread, by the size of each write. CPU time includes both ends. */
+/** Measures throughput over loopback TCP to another thread, for several write sizes. CPU time includes both ends. */
 import { once } from 'node:events'
 import { createConnection, type Socket } from 'node:net'
 import { Worker } from 'node:worker_threads'

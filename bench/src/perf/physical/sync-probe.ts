@@ -12,7 +12,7 @@ const NS_PER_SECOND = 1e9
  * The benchmark cases; `cell` is a case's name in the results. The largest size is under 1 MiB, because aligned writes
  * of exactly 1 MiB take 6 times as long (ext4, Linux 6.18).
  */
-const STEPS: readonly { readonly cell: string; readonly bytes: number; readonly count: number }[] = [
+const CASES: readonly { readonly cell: string; readonly bytes: number; readonly count: number }[] = [
   { cell: 'append 4 KiB, fdatasync', bytes: 4 * KIBIBYTE, count: 2000 },
   { cell: 'append 64 KiB, fdatasync', bytes: 64 * KIBIBYTE, count: 2000 },
   { cell: 'append 896 KiB, fdatasync', bytes: 896 * KIBIBYTE, count: 1200 },
@@ -20,13 +20,13 @@ const STEPS: readonly { readonly cell: string; readonly bytes: number; readonly 
 
 export const syncProbe: Probe = async (context) => {
   const samples: ProbeSample[] = []
-  for (const step of STEPS) samples.push(await measureStep(context, step))
+  for (const benchmarkCase of CASES) samples.push(await measureCase(context, benchmarkCase))
   return samples
 }
 
-async function measureStep(
+async function measureCase(
   { directory, scale }: ProbeContext,
-  { cell, bytes, count }: (typeof STEPS)[number],
+  { cell, bytes, count }: (typeof CASES)[number],
 ): Promise<ProbeSample> {
   const histogram = new LatencyHistogram()
   const chunk = Buffer.alloc(bytes, 'x')

@@ -1,7 +1,7 @@
 /**
- * Preloaded into a profiled process. Samples its allocations, and writes them next to the CPU profile at exit. Unlike
- * Node's `--heap-prof`, it includes objects that have been garbage collected, because those are the ones that cost
- * time.
+ * Samples the allocations of a profiled process, into which this file is preloaded. At exit, it writes the samples next
+ * to the CPU profile. Unlike Node's `--heap-prof`, it includes objects that have been garbage collected, because those
+ * are the ones that cost time.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { type HeapProfiler, Session } from 'node:inspector'

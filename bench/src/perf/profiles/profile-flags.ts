@@ -1,6 +1,7 @@
 /**
  * Node flags that make a process write its CPU profile and allocation samples to a directory. The directory's path
- * identifies the process: it has one level each for the workload, the contender and the process.
+ * identifies the process: it has one level each for the workload, the contender (the system under test) and the
+ * process.
  */
 import { join } from 'node:path'
 

@@ -1,16 +1,17 @@
-/** Summarises the profiles of a run for its result file and its report. */
+/** Summarises the CPU and heap profiles of a benchmark run for its result file and its report. */
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type AllocationNode, type CpuProfile, type TopFrames, topByBytes, topByTime } from './top-frames.ts'
 
-const FRAME_COUNT = 10
+const TOP_FRAME_COUNT = 10
 
-/** The profile of one of a contender's processes. Successive processes with the same name are combined. */
+/** The profile of one process of a benchmarked system. Successive processes with the same name are combined. */
 export interface ProcessProfile {
   /** Such as `broker-1` or `client-produce`. */
   readonly process: string
+  /** The functions that used the most CPU time. */
   readonly time: TopFrames
-  /** Bytes, including objects that were collected since. */
+  /** The functions that allocated the most bytes, including objects that were garbage-collected since. */
   readonly allocations: TopFrames
 }
 
@@ -21,7 +22,11 @@ export async function summarizeProfiles(directory: string): Promise<ProcessProfi
     const cpuProfiles = await readAll<CpuProfile>(join(directory, process), '.cpuprofile')
     const samples = await readAll<{ readonly head: AllocationNode }>(join(directory, process), '.heapprofile')
     const heads = samples.map(({ head }) => head)
-    profiles.push({ process, time: topByTime(cpuProfiles, FRAME_COUNT), allocations: topByBytes(heads, FRAME_COUNT) })
+    profiles.push({
+      process,
+      time: topByTime(cpuProfiles, TOP_FRAME_COUNT),
+      allocations: topByBytes(heads, TOP_FRAME_COUNT),
+    })
   }
   return profiles
 }

@@ -1,10 +1,10 @@
 /**
- * The functions that took the most time in V8's profiles, and those that allocated the most, excluding their callees.
+ * Finds the functions with the most self time in V8 CPU profiles, and the most self allocation in heap profiles.
  */
 
 export interface Frame {
   readonly name: string
-  /** File and line, relative to the repository or the package; empty for the engine's own work. */
+  /** The source location as `file:line`, relative to the repository or the package; empty for V8's own work. */
   readonly place: string
   /** This function's fraction of the total, from 0 to 1. */
   readonly share: number
@@ -38,7 +38,7 @@ export interface TopFrames {
 
 const MICROSECONDS_PER_SECOND = 1e6
 
-/** Combines profiles of the same process or kind of process. Idle time is excluded. */
+/** Returns the functions with the most self time, summed over `profiles`. Idle time is excluded. */
 export function topByTime(profiles: readonly CpuProfile[], frameCount: number): TopFrames {
   const sums = new FrameSums()
   for (const { nodes, samples, timeDeltas } of profiles) {
@@ -53,9 +53,9 @@ export function topByTime(profiles: readonly CpuProfile[], frameCount: number): 
   return sums.top(frameCount)
 }
 
-export function topByBytes(heads: readonly AllocationNode[], frameCount: number): TopFrames {
+export function topByBytes(rootNodes: readonly AllocationNode[], frameCount: number): TopFrames {
   const sums = new FrameSums()
-  const pendingNodes = [...heads]
+  const pendingNodes = [...rootNodes]
   for (let node = pendingNodes.pop(); node !== undefined; node = pendingNodes.pop()) {
     sums.add(node.callFrame, node.selfSize)
     for (const child of node.children) pendingNodes.push(child)

@@ -1,7 +1,8 @@
 /**
  * Shows a workload's progress on standard error: the current turn, contender and case, the elapsed time and the
- * estimated time left. A turn is one contender's run in one round. On a terminal, a single line is updated in place.
- * Otherwise each step is printed on a new line.
+ * estimated time left. A contender is a system being benchmarked, and a turn is one contender's run in one round.
+ *
+ * On a terminal, a single line is updated in place. Otherwise each step is printed on a new line.
  */
 import ora, { type Ora } from 'ora'
 import type { TurnName, TurnRecord } from '../results/turn-record.ts'
@@ -15,8 +16,8 @@ const MS_PER_SECOND = 1000
 export class RunProgress implements Disposable {
   readonly #workload: string
   readonly #startedAtMs = performance.now()
-  readonly #finished: TurnRecord[] = []
-  #planned: readonly string[] = []
+  readonly #finishedTurns: TurnRecord[] = []
+  #plannedContenders: readonly string[] = []
   #turnStartedAtMs = 0
   #turnLabel = ''
   #spinner: Ora | null = null
@@ -27,7 +28,7 @@ export class RunProgress implements Disposable {
 
   /** @param planned the contender's name for each planned turn, in order */
   begin(planned: readonly string[]): void {
-    this.#planned = planned
+    this.#plannedContenders = planned
     if (!process.stderr.isTTY) return
     const spinner = { interval: REDRAW_INTERVAL_MS, frames: FRAMES }
     this.#spinner = ora({ spinner, discardStdin: false, suffixText: () => this.#formatTimes() }).start(this.#workload)
@@ -35,7 +36,7 @@ export class RunProgress implements Disposable {
 
   startTurn({ contender, durabilityClass, round }: TurnName): void {
     this.#turnStartedAtMs = performance.now()
-    const position = `turn ${this.#finished.length + 1} of ${this.#planned.length}`
+    const position = `turn ${this.#finishedTurns.length + 1} of ${this.#plannedContenders.length}`
     this.#turnLabel = `${this.#workload}, ${position}: ${contender} ${durabilityClass}, round ${round}`
     if (this.#spinner === null) console.error(`${this.#turnLabel} ${this.#formatTimes()}`)
     else this.#spinner.text = this.#turnLabel
@@ -47,7 +48,7 @@ export class RunProgress implements Disposable {
   }
 
   endTurn(turn: TurnRecord): void {
-    this.#finished.push(turn)
+    this.#finishedTurns.push(turn)
   }
 
   [Symbol.dispose](): void {
@@ -57,8 +58,8 @@ export class RunProgress implements Disposable {
   #formatTimes(): string {
     const now = performance.now()
     const elapsed = minutesAndSeconds((now - this.#startedAtMs) / MS_PER_SECOND)
-    const remaining = this.#planned.slice(this.#finished.length)
-    const left = secondsLeft(this.#finished, remaining, (now - this.#turnStartedAtMs) / MS_PER_SECOND)
+    const remaining = this.#plannedContenders.slice(this.#finishedTurns.length)
+    const left = secondsLeft(this.#finishedTurns, remaining, (now - this.#turnStartedAtMs) / MS_PER_SECOND)
     return left === null ? `(${elapsed})` : `(${elapsed}, about ${minutesAndSeconds(left)} left)`
   }
 }

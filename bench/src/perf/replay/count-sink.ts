@@ -1,7 +1,7 @@
-/** A sink for the replay engine's workers. It accesses every record's key and value, and stores nothing. */
+/** A replay sink for benchmarks, run by the engine's workers. It reads every key and value, and stores nothing. */
 import type { ReplaySplit, SplitHandler } from '@stratalog/consumer'
 
-/** Called by the engine for each split. */
+/** Creates the handler for one split (an offset range of a partition). The replay engine calls this for each split. */
 export function openSplit(_split: ReplaySplit): SplitHandler {
   let bytes = 0
   return {
@@ -11,6 +11,7 @@ export function openSplit(_split: ReplaySplit): SplitHandler {
       })
     },
     close() {
+      // Never true. The check only gives the sum a use.
       if (bytes < 0) throw new Error('a sum of lengths is negative')
     },
   }

@@ -1,4 +1,4 @@
-/** Reads an already filled topic in full: by a replay from its files or from the cluster, or with `cat`. */
+/** Reads a whole, already filled topic for benchmarks: by a replay from its files or the cluster, or with `cat`. */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync } from 'node:fs'
@@ -28,8 +28,8 @@ const run = promisify(execFile)
 
 const VISIBILITY_TIMEOUT_MS = 30_000
 const VISIBILITY_POLL_MS = 100
-/** Number of splits: enough to keep four threads busy until the end. */
-const SPLITS = 16
+/** The number of offset ranges into which a replay is split: enough to keep four threads busy until the end. */
+const SPLIT_COUNT = 16
 
 export class ReplayedTopic {
   readonly #options: ReplayedTopicOptions
@@ -94,6 +94,6 @@ export class ReplayedTopic {
     const { bootstrap, dataDir, topic } = this.#options
     await using client = createClient({ bootstrap })
     await using source = from === 'files' ? folderSource(dataDir) : clusterSource(client)
-    return await use(source, await planReplay(source, { topics: [topic], splits: SPLITS }))
+    return await use(source, await planReplay(source, { topics: [topic], splits: SPLIT_COUNT }))
   }
 }

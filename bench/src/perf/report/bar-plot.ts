@@ -1,4 +1,7 @@
-/** Horizontal bars, grouped by case. Each bar shows the median, with a label and a whisker from minimum to maximum. */
+/**
+ * Draws an SVG bar chart with one horizontal bar per contender (system under test), grouped by benchmark case. Each bar
+ * shows the median, with a label and a whisker from minimum to maximum.
+ */
 import { FIGURES } from '../results/figures.ts'
 import { numberCell } from '../results/statistics.ts'
 import { type Markup, markup } from './markup.ts'
@@ -8,28 +11,28 @@ import { linearScale, linearTicks, type Scale, tickText } from './scales.ts'
 
 const WIDTH = 560
 /** X coordinate at which the bars begin, with and without contender names. */
-const LABEL_END = 132
-const NO_LABEL_END = 4
+const BARS_START_WITH_LABELS = 132
+const BARS_START_WITHOUT_LABELS = 4
 const BARS_END = 478
 const TOP = 4
 const ROW_HEIGHT = 19
 const BAR_HEIGHT = 13
-const CASE_HEIGHT = 24
+const CASE_HEADING_HEIGHT = 24
 const AXIS_HEIGHT = 20
 const TICK_COUNT = 7
 
 export function barPlot({ figure, title, points }: PlotData, palette: Palette): Markup {
   const max = Math.max(...points.map((point) => point.max)) || 1
   const hasLabels = new Set(points.map(({ contender }) => contender)).size > 1
-  const start = hasLabels ? LABEL_END : NO_LABEL_END
+  const start = hasLabels ? BARS_START_WITH_LABELS : BARS_START_WITHOUT_LABELS
   const x = linearScale([0, max], [start, BARS_END])
   const cases = [...new Set(points.map((point) => point.case))]
   const parts: Markup[] = []
   let y = TOP
   for (const name of cases) {
     if (cases.length > 1) {
-      parts.push(markup`<text class="case" x="0" y="${y + CASE_HEIGHT - 8}">${name}</text>`)
-      y += CASE_HEIGHT
+      parts.push(markup`<text class="case" x="0" y="${y + CASE_HEADING_HEIGHT - 8}">${name}</text>`)
+      y += CASE_HEADING_HEIGHT
     }
     for (const point of points.filter((each) => each.case === name)) {
       const label = hasLabels ? point.contender : ''
@@ -46,7 +49,7 @@ export function barPlot({ figure, title, points }: PlotData, palette: Palette): 
 ${grid}${parts}</svg>`
 }
 
-interface BarPosition {
+interface BarOptions {
   readonly x: Scale
   readonly label: string
   readonly y: number
@@ -54,7 +57,7 @@ interface BarPosition {
   readonly digits: number
 }
 
-function bar({ min, median, max }: PlotPoint, { x, label, y, color, digits }: BarPosition): Markup {
+function bar({ min, median, max }: PlotPoint, { x, label, y, color, digits }: BarOptions): Markup {
   const origin = x(0)
   const middle = y + ROW_HEIGHT / 2
   const width = round(Math.max(x(median) - origin, 1))

@@ -1,4 +1,6 @@
-/** HTML and SVG as template strings: text is escaped, markup is not, and lists are joined. */
+/**
+ * Builds HTML and SVG from tagged templates. Interpolated strings are escaped, `Markup` is not, and arrays are joined.
+ */
 
 export class Markup {
   readonly text: string
@@ -14,7 +16,7 @@ export class Markup {
 
 export type Content = string | number | Markup | readonly Content[]
 
-/** The tag of all templates: markup`<b>${text}</b>`. */
+/** The template tag. Example: markup`<b>${text}</b>`. */
 export function markup(strings: TemplateStringsArray, ...contents: readonly Content[]): Markup {
   return new Markup(strings.reduce((before, after, index) => before + render(contents[index - 1] ?? '') + after))
 }

@@ -1,6 +1,6 @@
 /**
- * The report as one self-contained page: targets, then each workload with plots, tables, settings and profiles. Figures
- * of different durability classes never share a plot.
+ * Renders the benchmark report as one self-contained HTML page. The performance targets come first, then each workload
+ * with its plots, tables, settings and profiles. Results of different durability classes never share a plot.
  */
 import { type FigureTable, figureTables, KEY_COLUMN_COUNT } from '../results/figure-tables.ts'
 import { machineText, reducedRunText, settingsTable } from '../results/run-notes.ts'
@@ -83,7 +83,7 @@ function profileSection({ contenders }: StoredRun): Markup | string {
   return tables.length === 0 ? '' : markup`<details><summary>Profiles</summary>${tables.map(tableOf)}</details>`
 }
 
-const VERDICT_CLASSES: readonly (readonly [RegExp, string])[] = [
+const VERDICT_CSS_CLASSES: readonly (readonly [RegExp, string])[] = [
   [/^met/, 'met'],
   [/^missed$/, 'missed'],
 ]
@@ -91,7 +91,7 @@ const VERDICT_CLASSES: readonly (readonly [RegExp, string])[] = [
 function tableOf({ title, head, rows }: FigureTable): Markup {
   const kind = (column: number): string => (column < KEY_COLUMN_COUNT ? 'text' : 'number')
   const cell = (text: string, column: number): Markup => {
-    const verdict = VERDICT_CLASSES.find(([pattern]) => pattern.test(text))?.[1]
+    const verdict = VERDICT_CSS_CLASSES.find(([pattern]) => pattern.test(text))?.[1]
     return markup`<td class="${verdict === undefined ? kind(column) : `${kind(column)} ${verdict}`}">${text}</td>`
   }
   return markup`<div class="wide"><table>${title === '' ? '' : markup`<caption>${title}</caption>`}
@@ -116,5 +116,5 @@ function profileTables({ name, durabilityClass, profiles }: ContenderInfo): Figu
 
 function framesTable(title: string, frames: ContenderInfo['profiles'][number]['time']['frames']): FigureTable {
   const rows = frames.map((frame) => [frame.name, frame.place, `${(frame.share * PERCENT).toFixed(1)} %`])
-  return { title, head: ['function', 'where', 'itself'], rows }
+  return { title, head: ['function', 'location', 'self'], rows }
 }

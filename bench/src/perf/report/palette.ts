@@ -1,5 +1,6 @@
 /**
- * Colours of contenders. A contender keeps its colour in all plots of a report. All are readable on white and black.
+ * Plot colours for the contenders (the systems being compared). A contender has the same colour in all plots of a
+ * report. All colours are readable on white and on black.
  */
 import { STRATALOG_CONTENDER } from '../results/figure-tables.ts'
 
@@ -20,7 +21,7 @@ const COMPETITOR_COLORS = [
 
 export type Palette = ReadonlyMap<string, string>
 
-/** Stratalog and the `bare` baseline have fixed colours. The others get one of ten colours, in order of name. */
+/** Stratalog and `bare` (the raw disk baseline) have fixed colours. The others get one of ten, in order of name. */
 export function paletteOf(contenders: Iterable<string>): Palette {
   const others = [...new Set(contenders)].filter((name) => name !== STRATALOG_CONTENDER && name !== 'bare').sort()
   return new Map([

@@ -1,4 +1,7 @@
-/** The data of a plot: one figure (metric) of one workload in one durability class, by case and contender. */
+/**
+ * Prepares the data of the report's plots. A plot shows one metric ("figure") of one workload in one durability class.
+ * It has a point for each combination of a workload case ("cell") and a compared system ("contender").
+ */
 import { keysOf, measuredFigures } from '../results/figure-tables.ts'
 import { FIGURE_GROUPS, FIGURES, type FigureName, figuresOf } from '../results/figures.ts'
 import { type Sample, valuesOf } from '../results/samples.ts'

@@ -1,4 +1,4 @@
-/** Draws a line plot if the cases are record sizes, and a bar plot otherwise. */
+/** Plots benchmark results: as a line plot if the benchmark's cases are record sizes, and as a bar plot otherwise. */
 import { barPlot } from './bar-plot.ts'
 import type { Markup } from './markup.ts'
 import type { Palette } from './palette.ts'

@@ -1,7 +1,7 @@
-/** The files in bench/results/latest: for each published run, its samples, its full tables and its plots. */
+/** Renders the files in bench/results/latest: the samples, full tables and plots of each published benchmark run. */
 import { renderRun } from '../../terminal/run-text.ts'
 import { machineText } from '../results/run-notes.ts'
-import { publishedText, type StoredRun } from '../results/stored-runs.ts'
+import { type StoredRun, serializeForPublishing } from '../results/stored-runs.ts'
 import type { Target } from '../targets/target.ts'
 import { readmePlots } from './readme-plots.ts'
 
@@ -9,7 +9,7 @@ import { readmePlots } from './readme-plots.ts'
 export function publishedFiles(runs: readonly StoredRun[], targets: readonly Target[]): Map<string, string> {
   const files = new Map<string, string>()
   for (const run of runs) {
-    files.set(`${run.workload.name}.json`, publishedText(run))
+    files.set(`${run.workload.name}.json`, serializeForPublishing(run))
     files.set(tablesFileOf(run), `${renderRun(run, targets)}\n${machineText(run)}\n`)
     for (const { file, svg } of readmePlots(run)) files.set(file, svg)
   }

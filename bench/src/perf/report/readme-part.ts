@@ -12,14 +12,14 @@ import { readmePlots } from './readme-plots.ts'
 const BEGIN = '<!-- figures: written by `npm run bench -- report`, never by hand -->'
 const END = '<!-- end of figures -->'
 
-/** Replaces the text between the markers. Throws when there are none. */
-export function replacePart(readme: string, part: string): string {
+/** Replaces the text between the `BEGIN` and `END` lines. Throws if they are missing. */
+export function replaceReadmeFigures(readme: string, part: string): string {
   const [begin, end] = [readme.indexOf(BEGIN), readme.indexOf(END)]
   if (begin === -1 || end < begin) throw new RangeError(`the text must have the lines ${BEGIN} and ${END}`)
   return `${readme.slice(0, begin)}${BEGIN}\n\n${part}\n${readme.slice(end)}`
 }
 
-export function readmePart(runs: readonly StoredRun[], targets: readonly Target[]): string {
+export function renderReadmeFigures(runs: readonly StoredRun[], targets: readonly Target[]): string {
   const verdicts = runs.flatMap(({ workload, samples }) => {
     return targets.filter((target) => target.workload === workload.name).map((target) => judge(target, samples))
   })
@@ -27,10 +27,10 @@ export function readmePart(runs: readonly StoredRun[], targets: readonly Target[
     const names = runs.filter((run) => machineText(run) === text).map(({ workload }) => `\`${workload.name}\``)
     return `${names.join(', ')}: ${text}\n`
   })
-  return [...machines, `### Results by target\n\n${tableOf(targetTable(verdicts))}`, ...runs.map(runPart)].join('\n')
+  return [...machines, `### Results by target\n\n${tableOf(targetTable(verdicts))}`, ...runs.map(runSection)].join('\n')
 }
 
-function runPart(run: StoredRun): string {
+function runSection(run: StoredRun): string {
   const { workload, samples, turns } = run
   const warnings = [reducedRunText(run), noiseNotes(turns).warning].filter((each) => each !== null)
   return [
@@ -46,6 +46,6 @@ function runPart(run: StoredRun): string {
 
 function tableOf({ head, rows }: FigureTable): string {
   const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |\n`
-  const rule = head.map((_, column) => (column < KEY_COLUMN_COUNT ? '---' : '---:'))
-  return [head, rule, ...rows].map(line).join('')
+  const alignmentRow = head.map((_, column) => (column < KEY_COLUMN_COUNT ? '---' : '---:'))
+  return [head, alignmentRow, ...rows].map(line).join('')
 }

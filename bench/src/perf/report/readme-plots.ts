@@ -1,4 +1,7 @@
-/** Plots for bench/README.md: a run's first figure, for each durability class that has several contenders. */
+/**
+ * Draws the plots for bench/README.md. A benchmark run gets one plot of its first metric for each durability class
+ * (write guarantee) in which several systems were measured.
+ */
 import type { StoredRun } from '../results/stored-runs.ts'
 import { DURABILITY_CLASSES } from '../systems/system.ts'
 import { paletteOf } from './palette.ts'

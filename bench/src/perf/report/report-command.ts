@@ -2,11 +2,11 @@
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { Command } from 'commander'
-import { publishedText, readNewestRuns, type StoredRun } from '../results/stored-runs.ts'
+import { readNewestRuns, type StoredRun, serializeForPublishing } from '../results/stored-runs.ts'
 import { readTargets } from '../targets/target.ts'
 import { reportPage } from './page.ts'
 import { publishedFiles } from './published-files.ts'
-import { readmePart, replacePart } from './readme-part.ts'
+import { renderReadmeFigures, replaceReadmeFigures } from './readme-part.ts'
 
 const BENCH_DIRECTORY = join(import.meta.dirname, '../../..')
 
@@ -44,10 +44,10 @@ export function reportCommand(): Command {
 
 /** Replaces all published results, so that none of an earlier release remains. */
 async function publishRuns(measured: readonly StoredRun[]): Promise<void> {
-  // Tables and plots are rendered from the rounded samples that are stored.
-  const runs = measured.map((run) => JSON.parse(publishedText(run)) as StoredRun)
+  // Round the samples as they will be stored, so that tables and plots are rendered from the stored values.
+  const runs = measured.map((run) => JSON.parse(serializeForPublishing(run)) as StoredRun)
   const targets = await readTargets()
-  const readme = replacePart(await readFile(README_PATH, 'utf8'), readmePart(runs, targets))
+  const readme = replaceReadmeFigures(await readFile(README_PATH, 'utf8'), renderReadmeFigures(runs, targets))
   const files = publishedFiles(runs, targets)
   await rm(PUBLISHED_DIRECTORY, { recursive: true, force: true })
   await mkdir(PUBLISHED_DIRECTORY, { recursive: true })

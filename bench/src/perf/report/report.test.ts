@@ -8,7 +8,7 @@ import { readTargets } from '../targets/target.ts'
 import { markup } from './markup.ts'
 import { reportPage } from './page.ts'
 import { publishedFiles } from './published-files.ts'
-import { readmePart, replacePart } from './readme-part.ts'
+import { renderReadmeFigures, replaceReadmeFigures } from './readme-part.ts'
 import { PUBLISHED_DIRECTORY, README_PATH } from './report-command.ts'
 import { linearTicks, logTicks, sizeOf, tickText } from './scales.ts'
 import { spreadApart } from './size-plot.ts'
@@ -18,7 +18,11 @@ const AGAIN = 'npm run bench -- report'
 test('bench/README.md and the published tables and plots match the published runs', async () => {
   const runs = await readNewestRuns(PUBLISHED_DIRECTORY)
   const readme = await readFile(README_PATH, 'utf8')
-  equal(readme, replacePart(readme, readmePart(runs, await readTargets())), `write it again: ${AGAIN}`)
+  equal(
+    readme,
+    replaceReadmeFigures(readme, renderReadmeFigures(runs, await readTargets())),
+    `write it again: ${AGAIN}`,
+  )
   const files = publishedFiles(runs, await readTargets())
   for (const [file, text] of files) equal(await readFile(join(PUBLISHED_DIRECTORY, file), 'utf8'), text, AGAIN)
   deepEqual((await readdir(PUBLISHED_DIRECTORY)).sort(), [...files.keys()].sort())
@@ -66,7 +70,7 @@ test('a page has each figure, escapes names, and marks a reduced run', () => {
 })
 
 test('the part between the markers is replaced, and only that', () => {
-  throws(() => replacePart('no markers', 'x'), RangeError)
+  throws(() => replaceReadmeFigures('no markers', 'x'), RangeError)
 })
 
 test('templates escape text, and join lists of markup', () => {

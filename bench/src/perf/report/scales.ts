@@ -1,4 +1,4 @@
-/** Scales that map values to plot coordinates, and axis ticks. */
+/** Chart helpers: scales that map values to plot coordinates, and the positions and labels of axis ticks. */
 
 export type Scale = (value: number) => number
 
@@ -14,14 +14,14 @@ export function logScale([from, to]: readonly [number, number], range: readonly 
 
 const STEPS = [1, 2, 5, 10]
 
-/** Round numbers from 0 to `max`, about `count` of them. */
+/** Returns about `count` evenly spaced round numbers from 0 to `max`. */
 export function linearTicks(max: number, count: number): number[] {
   const power = 10 ** Math.floor(Math.log10(max / count))
   const step = power * (STEPS.find((each) => each * power * count >= max) ?? 10)
   return Array.from({ length: Math.floor(max / step + 1e-9) + 1 }, (_, index) => index * step)
 }
 
-/** Returns the powers of ten from `min` to `max`. If there are fewer than three, adds their multiples by 2 and 5. */
+/** Returns the powers of ten from `min` to `max`. If there are fewer than three, adds 2 and 5 times each power. */
 export function logTicks(min: number, max: number): number[] {
   const first = Math.floor(Math.log10(min))
   const powers = Array.from({ length: Math.ceil(Math.log10(max)) - first + 1 }, (_, index) => 10 ** (first + index))
@@ -45,7 +45,7 @@ export function tickText(value: number): string {
 const SIZE = /^(\d+(?:\.\d+)?) (B|KiB|MiB)$/
 const UNITS: Readonly<Record<string, number>> = { B: 1, KiB: 1024, MiB: 1024 * 1024 }
 
-/** The size in a case name such as `1 KiB`, in bytes; null for other names. */
+/** Parses a benchmark case's name such as `1 KiB` as a size in bytes; null for other names. */
 export function sizeOf(name: string): number | null {
   const match = SIZE.exec(name)
   return match === null ? null : Number(match[1]) * (UNITS[match[2] ?? ''] ?? 1)

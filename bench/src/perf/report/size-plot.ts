@@ -6,15 +6,17 @@ import { logScale, logTicks, type Scale, sizeOf, tickText } from './scales.ts'
 
 const WIDTH = 560
 const HEIGHT = 300
+// The edges of the plot area, in SVG coordinates.
 const LEFT = 44
 const RIGHT = 430
 const TOP = 10
 const BOTTOM = 272
 const LABEL_HEIGHT = 14
 /** Margin above the highest and below the lowest value, as a factor. */
-const MARGIN = 1.25
+const Y_MARGIN_FACTOR = 1.25
 
 interface Line {
+  /** The benchmarked system. */
   readonly contender: string
   readonly color: string
   readonly points: readonly { readonly x: number; readonly point: PlotPoint }[]
@@ -29,9 +31,9 @@ export function suitsSizePlot({ points }: PlotData): boolean {
 export function sizePlot({ title, points }: PlotData, palette: Palette): Markup {
   const sizes = points.map((point) => sizeOf(point.case) ?? 1)
   const x = logScale([Math.min(...sizes), Math.max(...sizes)], [LEFT + 14, RIGHT - 10])
-  const from = Math.min(...points.map(({ min }) => min)) / MARGIN
-  const to = Math.max(...points.map(({ max }) => max)) * MARGIN
-  const y = logScale([from, to], [BOTTOM, TOP])
+  const yMin = Math.min(...points.map(({ min }) => min)) / Y_MARGIN_FACTOR
+  const yMax = Math.max(...points.map(({ max }) => max)) * Y_MARGIN_FACTOR
+  const y = logScale([yMin, yMax], [BOTTOM, TOP])
   const lines = [...new Set(points.map(({ contender }) => contender))].map((contender) => ({
     contender,
     color: palette.get(contender) ?? '',
@@ -40,7 +42,7 @@ export function sizePlot({ title, points }: PlotData, palette: Palette): Markup 
       .map((point) => ({ x: round(x(sizeOf(point.case) ?? 1)), point }))
       .sort((a, b) => a.x - b.x),
   }))
-  const grid = logTicks(from, to).map(
+  const grid = logTicks(yMin, yMax).map(
     (tick) => markup`<path class="grid" d="M${LEFT} ${round(y(tick))}H${RIGHT}"/>
 <text class="tick" text-anchor="end" x="${LEFT - 6}" y="${round(y(tick)) + 4}">${tickText(tick)}</text>
 `,
@@ -51,10 +53,10 @@ export function sizePlot({ title, points }: PlotData, palette: Palette): Markup 
 `,
   )
   return markup`<svg xmlns="http://www.w3.org/2000/svg" role="img" aria-label="${title}" viewBox="0 0 ${WIDTH} ${HEIGHT}">
-${grid}${cases}${lines.map((line) => lineOf(line, y))}${labels(lines, y)}</svg>`
+${grid}${cases}${lines.map((line) => drawLine(line, y))}${drawLabels(lines, y)}</svg>`
 }
 
-function lineOf({ color, points }: Line, y: Scale): Markup {
+function drawLine({ color, points }: Line, y: Scale): Markup {
   const path = points.map(({ x, point }) => `${x} ${round(y(point.median))}`).join('L')
   const marks = points.map(
     ({
@@ -69,7 +71,7 @@ ${marks}`
 }
 
 /** Draws the contenders' names at the ends of their lines, moved apart where they would overlap. */
-function labels(lines: readonly Line[], y: Scale): Markup[] {
+function drawLabels(lines: readonly Line[], y: Scale): Markup[] {
   const preferredLabels = lines
     .map(({ contender, color, points }) => ({ contender, color, y: y(points.at(-1)?.point.median ?? 1) }))
     .sort((a, b) => a.y - b.y)

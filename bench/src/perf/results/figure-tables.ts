@@ -1,7 +1,9 @@
 /**
- * Formats samples as text tables for the terminal, the report and bench/README.md. Each group of figures gets one table
- * of medians over the rounds. For the first figure, the table also shows the ratio of Stratalog to each contender of
- * the same durability class.
+ * Formats benchmark samples as text tables for the terminal, the report and bench/README.md.
+ *
+ * A figure is a measured quantity, and a contender is a system under test. Each group of figures gets one table, which
+ * shows the medians of all benchmark rounds. For the first figure, the table also shows the ratio of Stratalog to each
+ * contender with the same durability guarantee (durability class). A sample's `cell` field names its benchmark case.
  */
 import { FIGURE_GROUPS, FIGURES, type FigureName, figuresOf } from './figures.ts'
 import { ratiosOf, type Sample, type SampleKey, valuesOf } from './samples.ts'
@@ -10,7 +12,7 @@ import { numberCell, spreadCell, spreadOf } from './statistics.ts'
 /** Stratalog's contender name. By default, all other contenders are compared with it. */
 export const STRATALOG_CONTENDER = 'stratalog'
 
-/** Columns before the first figure; they are aligned left. */
+/** The number of columns before the first figure. They are aligned left. */
 export const KEY_COLUMN_COUNT = 3
 
 /** A table of formatted text. Every row has as many cells as the header row, `head`. */
@@ -25,9 +27,12 @@ const RATIO_DIGITS = 2
 /** With `brief`, only the main figures of each group are included. */
 export function figureTables(samples: readonly Sample[], detail: 'full' | 'brief' = 'full'): FigureTable[] {
   return FIGURE_GROUPS.flatMap((group) => {
-    const names = measuredFigures(samples, figuresOf(group)).slice(0, detail === 'brief' ? group.briefCount : undefined)
-    const main = names[0]
-    if (main === undefined) return []
+    const names = measuredFigures(samples, figuresOf(group)).slice(
+      0,
+      detail === 'brief' ? group.readmeCount : undefined,
+    )
+    const mainFigure = names[0]
+    if (mainFigure === undefined) return []
     const keys = keysOf(samples)
     const rows = keys
       .map((key) => ({ key, figures: names.map((name) => medianCell(valuesOf(samples, key, name), name)) }))
@@ -37,13 +42,13 @@ export function figureTables(samples: readonly Sample[], detail: 'full' | 'brief
         key.durabilityClass,
         key.contender,
         ...figures,
-        ratioCell(samples, main, key, stratalogKeyFor(keys, key)),
+        ratioCell(samples, mainFigure, key, stratalogKeyFor(keys, key)),
       ])
     const titles = names.map((name) => FIGURES[name].title)
     const hasRatios = rows.some((row) => row.at(-1) !== '')
     return [
       hasRatios
-        ? { title: group.title, head: ['case', 'class', 'contender', ...titles, ratioTitle(main)], rows }
+        ? { title: group.title, head: ['case', 'class', 'contender', ...titles, ratioTitle(mainFigure)], rows }
         : {
             title: group.title,
             head: ['case', 'class', 'contender', ...titles],
@@ -82,13 +87,13 @@ function medianCell(values: readonly number[], figure: FigureName): string {
  * Returns the Stratalog row to compare with `over`: the nearest one before it, or else the first. Null if `over` is
  * itself Stratalog.
  */
-function stratalogKeyFor(keys: readonly SampleKey[], over: SampleKey): SampleKey | null {
-  if (isStratalog(over)) return null
+function stratalogKeyFor(keys: readonly SampleKey[], competitor: SampleKey): SampleKey | null {
+  if (isStratalog(competitor)) return null
   const matchingStratalogKeys = (candidates: readonly SampleKey[]): SampleKey[] =>
     candidates.filter(
-      (key) => isStratalog(key) && key.cell === over.cell && key.durabilityClass === over.durabilityClass,
+      (key) => isStratalog(key) && key.cell === competitor.cell && key.durabilityClass === competitor.durabilityClass,
     )
-  return matchingStratalogKeys(keys.slice(0, keys.indexOf(over))).at(-1) ?? matchingStratalogKeys(keys)[0] ?? null
+  return matchingStratalogKeys(keys.slice(0, keys.indexOf(competitor))).at(-1) ?? matchingStratalogKeys(keys)[0] ?? null
 }
 
 /** Whether the contender is Stratalog, through its own client or another one, such as `stratalog/java`. */
@@ -96,8 +101,13 @@ function isStratalog({ contender }: SampleKey): boolean {
   return contender === STRATALOG_CONTENDER || contender.startsWith(`${STRATALOG_CONTENDER}/`)
 }
 
-function ratioCell(samples: readonly Sample[], figure: FigureName, over: SampleKey, ours: SampleKey | null): string {
-  if (ours === null) return ''
-  const ratios = ratiosOf(samples, figure, { of: ours, over })
+function ratioCell(
+  samples: readonly Sample[],
+  figure: FigureName,
+  competitor: SampleKey,
+  stratalogKey: SampleKey | null,
+): string {
+  if (stratalogKey === null) return ''
+  const ratios = ratiosOf(samples, figure, { of: stratalogKey, over: competitor })
   return ratios.length === 0 ? '' : spreadCell(ratios, RATIO_DIGITS)
 }

@@ -85,21 +85,21 @@ export interface FigureGroup {
   readonly prefixes: readonly string[]
   /** Only the first `plotCount` measured figures of the group are plotted. */
   readonly plotCount: number
-  /** Only the first `briefCount` measured figures of the group are shown in bench/README.md. */
-  readonly briefCount: number
+  /** Only the first `readmeCount` measured figures of the group are shown in bench/README.md. */
+  readonly readmeCount: number
 }
 
 /** Each figure belongs to the first group with a matching prefix. The last group matches every name. */
 export const FIGURE_GROUPS: readonly FigureGroup[] = [
-  { title: 'Writing', prefixes: ['write'], plotCount: 2, briefCount: 1 },
-  { title: 'Reading', prefixes: ['read'], plotCount: 2, briefCount: 1 },
-  { title: 'Write latency', prefixes: ['produce', 'sendDelay'], plotCount: 2, briefCount: 2 },
-  { title: 'End-to-end latency', prefixes: ['endToEnd'], plotCount: 2, briefCount: 2 },
-  { title: 'Availability', prefixes: ['unavailable', 'lost', 'repeated'], plotCount: 1, briefCount: 3 },
-  { title: 'Jobs', prefixes: ['jobs'], plotCount: 3, briefCount: 3 },
-  { title: 'Commits', prefixes: ['commit'], plotCount: 2, briefCount: 1 },
-  { title: 'Operations', prefixes: ['operations', 'megabytes', 'cpu', 'p50', 'p99'], plotCount: 2, briefCount: 0 },
-  { title: 'Other figures', prefixes: [''], plotCount: 1, briefCount: 0 },
+  { title: 'Writing', prefixes: ['write'], plotCount: 2, readmeCount: 1 },
+  { title: 'Reading', prefixes: ['read'], plotCount: 2, readmeCount: 1 },
+  { title: 'Write latency', prefixes: ['produce', 'sendDelay'], plotCount: 2, readmeCount: 2 },
+  { title: 'End-to-end latency', prefixes: ['endToEnd'], plotCount: 2, readmeCount: 2 },
+  { title: 'Availability', prefixes: ['unavailable', 'lost', 'repeated'], plotCount: 1, readmeCount: 3 },
+  { title: 'Jobs', prefixes: ['jobs'], plotCount: 3, readmeCount: 3 },
+  { title: 'Commits', prefixes: ['commit'], plotCount: 2, readmeCount: 1 },
+  { title: 'Operations', prefixes: ['operations', 'megabytes', 'cpu', 'p50', 'p99'], plotCount: 2, readmeCount: 0 },
+  { title: 'Other figures', prefixes: [''], plotCount: 1, readmeCount: 0 },
 ]
 
 export function figuresOf(group: FigureGroup): FigureName[] {

@@ -1,5 +1,7 @@
 /**
- * The JSON result file of a run, kept for later comparison: machine, versions, settings and the figures of every round.
+ * Writes the JSON result file of a benchmark run, which is kept for later comparison. The file records the machine, the
+ * versions, the settings and the figures of every round.
+ *
  * Absolute figures are not comparable across machines or times of day. Ratios within a run are comparable.
  */
 import { execFile } from 'node:child_process'
@@ -9,7 +11,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 
 /** Version of the file format. Increment it when the format changes. */
-export const RUN_SCHEMA = 3
+export const RUN_SCHEMA_VERSION = 3
 
 export interface Machine {
   readonly platform: string
@@ -40,7 +42,7 @@ export async function writeRun(directory: string, name: string, content: object)
   await mkdir(directory, { recursive: true })
   const at = new Date().toISOString()
   const path = join(directory, `${name}-${at.replaceAll(':', '')}.json`)
-  const header: RunHeader = { schema: RUN_SCHEMA, at, machine: machine(), versions: await versions() }
+  const header: RunHeader = { schema: RUN_SCHEMA_VERSION, at, machine: machine(), versions: await versions() }
   await writeFile(path, `${JSON.stringify({ ...header, ...content }, null, 2)}\n`)
   return path
 }

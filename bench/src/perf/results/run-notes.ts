@@ -1,4 +1,4 @@
-/** Notes on a run: machine, versions, settings. */
+/** Describes the conditions of a benchmark run: the machine, and the versions and settings of the compared systems. */
 import type { FigureTable } from './figure-tables.ts'
 import type { StoredRun } from './stored-runs.ts'
 import type { ContenderInfo } from './workload-run.ts'
@@ -21,8 +21,8 @@ export function reducedRunText({ scale, samples }: StoredRun): string | null {
 
 export function settingsTable(contenders: readonly ContenderInfo[]): FigureTable {
   const rows = contenders.map(({ name, durabilityClass, title, version, settings }) => {
-    const set = Object.entries(settings).map(([setting, value]) => `${setting}=${value}`)
-    return [`${name} ${durabilityClass}`, `${title} ${version}`, set.join(', ')]
+    const settingTexts = Object.entries(settings).map(([setting, value]) => `${setting}=${value}`)
+    return [`${name} ${durabilityClass}`, `${title} ${version}`, settingTexts.join(', ')]
   })
   return { title: '', head: ['contender', 'version', 'settings'], rows }
 }

@@ -6,8 +6,8 @@ import type { DurabilityClass } from '../systems/system.ts'
 import type { FigureName } from './figures.ts'
 
 /**
- * The figures of one contender for one case of a workload in one round. Ratios are computed only between samples with
- * the same round, case and durability class.
+ * The figures (measured values) of one contender for one case of a workload in one round. Ratios are computed only
+ * between samples with the same round, case and durability class.
  */
 export interface Sample {
   /** Name in the workload file, without the durability class: `stratalog`, `kafka/java`. */
@@ -25,7 +25,10 @@ export function valuesOf(samples: readonly Sample[], key: SampleKey, figure: Fig
   return samples.filter((sample) => matchesKey(sample, key)).flatMap(({ figures }) => figures[figure] ?? [])
 }
 
-/** Returns the figure of `of` divided by that of `over`, per round. Skips rounds that lack one or divide by 0. */
+/**
+ * For each round, divides the figure in the sample `of` (the numerator) by the figure in the sample `over` (the
+ * denominator). Skips rounds in which either figure is missing or the denominator is 0.
+ */
 export function ratiosOf(
   samples: readonly Sample[],
   figure: FigureName,

@@ -19,7 +19,7 @@ export function percentile(values: readonly number[], fraction: number): number 
   return sorted[Math.max(0, Math.ceil(fraction * sorted.length) - 1)] ?? Number.NaN
 }
 
-/** Like `12,345.6`. */
+/** Formats a number with `digits` decimal places, like `12,345.6`. */
 export function numberCell(value: number, digits: number): string {
   return value.toLocaleString('en', { minimumFractionDigits: digits, maximumFractionDigits: digits })
 }

@@ -3,12 +3,12 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { RUN_SCHEMA } from './run-file.ts'
-import { publishedText, readNewestRuns, readRun, type StoredRun } from './stored-runs.ts'
+import { RUN_SCHEMA_VERSION } from './run-file.ts'
+import { readNewestRuns, readRun, type StoredRun, serializeForPublishing } from './stored-runs.ts'
 
 const run = (name: string, at: string) =>
   ({
-    schema: RUN_SCHEMA,
+    schema: RUN_SCHEMA_VERSION,
     at,
     workload: { name },
     samples: [{ round: 1, figures: { a: 1.23456789 } }],
@@ -21,7 +21,7 @@ test('the newest run of each workload is taken, other files are left out', async
     await keep('1.json', run('b', '2026-02'))
     await keep('2.json', run('b', '2026-01'))
     await keep('3.json', run('a', '2026-01'))
-    await keep('4.json', { schema: RUN_SCHEMA, scenario: 'idle', rounds: [] })
+    await keep('4.json', { schema: RUN_SCHEMA_VERSION, scenario: 'idle', rounds: [] })
     const found = (await readNewestRuns(directory)).map(({ workload, at }) => [workload.name, at])
     deepEqual(found, [
       ['a', '2026-01'],
@@ -34,7 +34,7 @@ test('the newest run of each workload is taken, other files are left out', async
 })
 
 test('published runs have a line for each sample and no digits that mean nothing', () => {
-  const text = publishedText(run('a', '2026'))
+  const text = serializeForPublishing(run('a', '2026'))
   deepEqual(text.split('\n').slice(4, 6), ['  "samples": [', '    {"round":1,"figures":{"a":1.2346}}'])
   deepEqual(JSON.parse(text).workload, { name: 'a' })
 })

@@ -1,8 +1,8 @@
-/** The result files of runs. */
+/** Reads and serializes the JSON files that store the results of benchmark runs. */
 import { readdir, readFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { z } from 'zod'
-import { RUN_SCHEMA, type RunHeader } from './run-file.ts'
+import { RUN_SCHEMA_VERSION, type RunHeader } from './run-file.ts'
 import type { WorkloadRun } from './workload-run.ts'
 
 export interface StoredRun extends RunHeader, WorkloadRun {}
@@ -11,7 +11,7 @@ const SIGNIFICANT_DIGITS = 5
 
 /** Recognizes the result file of a workload. Other fields are not validated, because the schema version matches. */
 const envelopeSchema = z.looseObject({
-  schema: z.literal(RUN_SCHEMA),
+  schema: z.literal(RUN_SCHEMA_VERSION),
   at: z.string(),
   workload: z.looseObject({ name: z.string() }),
   samples: z.array(z.looseObject({})),
@@ -21,7 +21,7 @@ const envelopeSchema = z.looseObject({
 export async function readRun(path: string): Promise<StoredRun> {
   const run = asRun(await readFile(path, 'utf8'))
   if (run === null)
-    throw new RangeError(`${basename(path)} is not a workload run in schema ${RUN_SCHEMA}: run it again`)
+    throw new RangeError(`${basename(path)} is not a workload run in schema ${RUN_SCHEMA_VERSION}: run it again`)
   return run
 }
 
@@ -44,7 +44,7 @@ function asRun(text: string): StoredRun | null {
 }
 
 /** Serializes a run for the repository, with rounded numbers and one line per sample, turn and contender. */
-export function publishedText(run: StoredRun): string {
+export function serializeForPublishing(run: StoredRun): string {
   const parts = Object.entries(run).map(([name, value]) => {
     const items = Array.isArray(value) ? value.map((item) => `\n    ${toRoundedJson(item)}`) : null
     return `  ${JSON.stringify(name)}: ${items === null ? toRoundedJson(value) : `[${items.join(',')}\n  ]`}`

@@ -1,4 +1,7 @@
-/** The metadata of a turn (one contender's run in one round): its duration, CPU steal and I/O wait. */
+/**
+ * The metadata of a turn: its duration, CPU steal and I/O wait. A turn is the run of one contender (benchmarked system)
+ * in one round of a benchmark.
+ */
 import type { MachineNoise } from '../host-usage/cpu-times.ts'
 import type { DurabilityClass } from '../systems/system.ts'
 

@@ -1,4 +1,4 @@
-/** The content of a result file: the workload, the settings of every contender, and every sample. */
+/** The content of a benchmark result file: the workload, the contenders (systems under test), and every sample. */
 import type { ProcessProfile } from '../profiles/profile-summary.ts'
 import type { DurabilityClass } from '../systems/system.ts'
 import type { Workload } from '../workload/workload.ts'
@@ -20,6 +20,7 @@ export interface WorkloadRun {
   /** Fraction of the workload's data that was used; below 1 for a reduced run. */
   readonly scale: number
   readonly contenders: readonly ContenderInfo[]
+  /** A turn is one contender's run in one round of the benchmark. */
   readonly turns: readonly TurnRecord[]
   readonly samples: readonly Sample[]
 }

@@ -6,15 +6,15 @@
 import { z } from 'zod'
 import { runLoad } from '../load/load-process.ts'
 import type { SystemLoad } from '../systems/system.ts'
-import { count, defineScenario, GIGABYTE } from './scenario.ts'
+import { defineScenario, GIGABYTE, positiveInteger } from './scenario.ts'
 import { loadFigures } from './throughput.ts'
 import { runInTurns, type Turn, type TurnSample } from './turns.ts'
 
 const parametersSchema = z.strictObject({
   /** Total size of the values, in 10^9 bytes. */
   gigabytes: z.number().positive(),
-  valueBytes: count.default(10_240),
-  partitionCount: count.default(1),
+  valueBytes: positiveInteger.default(10_240),
+  partitionCount: positiveInteger.default(1),
 })
 
 type StepFigures = TurnSample['figures']
@@ -36,7 +36,7 @@ export const appendScenario = defineScenario(parametersSchema, ({ gigabytes, ...
     await turn.system.createTopic({ name: load.topic, partitionCount: topic.partitionCount })
     const recordCount = recordsIn((gigabytes * GIGABYTE) / STEPS)
     for (let step = 0; step < STEPS; step++) {
-      // The log's size at the end of the step.
+      // The sample's label in the result table: `empty` for the first step, otherwise the log's size after the step.
       const cell = step === 0 ? 'empty' : `${(gigabytes * (step + 1)) / STEPS} GB`
       context.onProgress(`  ${cell}`)
       samples.push({ cell, figures: await writeStep(turn, { ...load, firstRecord: step * recordCount }, recordCount) })
@@ -51,7 +51,7 @@ export const appendScenario = defineScenario(parametersSchema, ({ gigabytes, ...
 async function writeStep({ system }: Turn, load: Load, recordCount: number): Promise<StepFigures> {
   const written = await system.load({ ...load, kind: 'produce', recordCount })
   if (written === null) return {}
-  const bare = await runLoad({
+  const plainFileWrite = await runLoad({
     ...load,
     kind: 'bare-write',
     address: '',
@@ -59,7 +59,10 @@ async function writeStep({ system }: Turn, load: Load, recordCount: number): Pro
     recordCount: Math.ceil(recordCount * PLAIN_FILE_FRACTION),
   })
   const secondsPerByte = written.seconds / written.valueBytes
-  return { ...loadFigures('write', written), writeTimeToBare: secondsPerByte / (bare.seconds / bare.valueBytes) }
+  return {
+    ...loadFigures('write', written),
+    writeTimeToBare: secondsPerByte / (plainFileWrite.seconds / plainFileWrite.valueBytes),
+  }
 }
 
 function costRatios(first: StepFigures, last: StepFigures): StepFigures {

@@ -3,7 +3,7 @@
  * rate. Measures how fast they read, and the effect on the producer.
  */
 import { z } from 'zod'
-import { count, defineScenario, GIGABYTE } from './scenario.ts'
+import { defineScenario, GIGABYTE, positiveInteger } from './scenario.ts'
 import { loadFigures } from './throughput.ts'
 import { runInTurns, type TurnSample } from './turns.ts'
 import { measureWriterEffect } from './writer-effect.ts'
@@ -11,8 +11,8 @@ import { measureWriterEffect } from './writer-effect.ts'
 const parametersSchema = z.strictObject({
   /** Total size of the values in the backlog, in 10^9 bytes. */
   gigabytes: z.number().positive(),
-  valueBytes: count.default(1024),
-  partitionCount: count.default(6),
+  valueBytes: positiveInteger.default(1024),
+  partitionCount: positiveInteger.default(6),
   ratePerSecond: z.number().positive(),
   /** How long the producer is measured, alone and while consumers read. */
   measuredSeconds: z.number().positive().default(20),
@@ -28,6 +28,7 @@ export const backlogScenario = defineScenario(parametersSchema, (parameters, con
     await turn.system.createTopic({ name: TOPIC, partitionCount })
     await turn.system.load({ ...load, kind: 'produce' })
     const writer = { valueBytes, ratePerSecond, seconds: measuredSeconds * context.scale }
+    // `alone` and `during` are the producer's figures without and with readers; `first` is the first read's result.
     const { alone, during, first } = await measureWriterEffect(turn, writer, (signal) =>
       turn.system.load({ ...load, kind: 'consume' }, signal),
     )

@@ -1,9 +1,10 @@
 /**
- * The scenario `commits`: groups without members commit offsets, each as soon as its previous commit is acknowledged.
+ * The scenario `commits` measures offset commits. Each group has no members, and sends its next commit as soon as the
+ * previous one is acknowledged.
  */
 import { z } from 'zod'
 import { requestFigures } from './load-figures.ts'
-import { count, defineScenario } from './scenario.ts'
+import { defineScenario, positiveInteger } from './scenario.ts'
 import { runInTurns, type TurnSample } from './turns.ts'
 
 const parametersSchema = z.strictObject({
@@ -12,14 +13,14 @@ const parametersSchema = z.strictObject({
     .array(
       z.strictObject({
         name: z.string().min(1),
-        groups: count,
-        /** Clients that the groups share, each with connections of its own. */
-        clients: count.default(1),
+        groups: positiveInteger,
+        /** The number of clients that the groups share. Each client has its own connections. */
+        clients: positiveInteger.default(1),
       }),
     )
     .min(1),
   measuredSeconds: z.number().positive().default(8),
-  /** Warm-up before each measurement, in the same process. */
+  /** The duration of the warm-up that the load process runs before each measurement. */
   warmUpSeconds: z.number().positive().default(8),
 })
 

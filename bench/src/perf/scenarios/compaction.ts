@@ -17,13 +17,13 @@ import { type CompactedReplica, readCompactedReplica } from '../compaction/compa
 import { type KeyUpdate, KeyWriter } from '../compaction/key-writer.ts'
 import { LiveReader } from '../compaction/live-reader.ts'
 import { stratalogCluster } from '../systems/stratalog-system.ts'
-import { count, defineScenario, MEBIBYTE, MS_PER_SECOND } from './scenario.ts'
+import { defineScenario, MEBIBYTE, MS_PER_SECOND, positiveInteger } from './scenario.ts'
 import { runInTurns, type TurnSample } from './turns.ts'
 
 const parametersSchema = z.strictObject({
-  updateCount: count,
-  keyCount: count,
-  valueBytes: count.default(100),
+  updateCount: positiveInteger,
+  keyCount: positiveInteger,
+  valueBytes: positiveInteger.default(100),
   /** Number of times that a broker is killed with SIGKILL, at even intervals during the writes. */
   killCount: z.int().min(0).default(0),
   segmentMebibytes: z.number().positive().default(4),
@@ -40,10 +40,10 @@ const TOPIC_CONFIGS = {
   'min.cleanable.dirty.ratio': '0.3',
   'delete.retention.ms': '1000',
 }
-const SETTLE_POLL_MS = 500
+const SIZE_POLL_INTERVAL_MS = 500
 /** Compaction is finished when sizes stay the same for this many checks. */
-const SETTLED_POLL_COUNT = 8
-const SETTLE_DEADLINE_MS = 120_000
+const UNCHANGED_POLLS_REQUIRED = 8
+const COMPACTION_TIMEOUT_MS = 120_000
 
 export const compactionScenario = defineScenario(parametersSchema, (parameters, context) =>
   runInTurns(
@@ -96,12 +96,12 @@ class CompactionRun {
     const { passCount } = await reading
     this.#onProgress(`  all updates are acknowledged, and were read ${passCount} times meanwhile`)
     await waitForPartitions(bootstrap, TOPIC, 1)
-    const settledMs = await this.#waitForCompaction()
+    const compactionMs = await this.#waitForCompaction()
     await this.#cluster.stop()
-    const replicas = await this.#verifyReplicas(writer.last)
+    const replicas = await this.#verifyReplicas(writer.lastUpdates)
     return {
       writeRecordsPerSecond: updateCount / writtenSeconds,
-      compactSeconds: settledMs / MS_PER_SECOND,
+      compactSeconds: compactionMs / MS_PER_SECOND,
       recordsLeftShare: Math.max(...replicas.map(({ recordCount }) => recordCount)) / updateCount,
     }
   }
@@ -113,9 +113,9 @@ class CompactionRun {
   async #killBrokers(writer: KeyWriter): Promise<void> {
     const { killCount, updateCount } = this.#parameters
     for (let kill = 1; kill <= killCount; kill++) {
-      const due = Math.floor((updateCount * kill) / (killCount + 1))
-      while (writer.writtenCount < due) await sleep(20)
-      const leaderId = await this.#leader()
+      const killAtWrittenCount = Math.floor((updateCount * kill) / (killCount + 1))
+      while (writer.writtenCount < killAtWrittenCount) await sleep(20)
+      const leaderId = await this.#waitForLeader()
       const ids = this.#brokerIds
       const brokerId = kill % 2 === 1 ? leaderId : ids[(ids.indexOf(leaderId) + 1) % ids.length]!
       await this.#cluster.broker(brokerId).kill()
@@ -126,7 +126,7 @@ class CompactionRun {
     }
   }
 
-  #leader(): Promise<number> {
+  #waitForLeader(): Promise<number> {
     return this.#waitForOtherLeader(null)
   }
 
@@ -149,18 +149,19 @@ class CompactionRun {
   async #waitForCompaction(): Promise<number> {
     const startedMs = performance.now()
     let [lastSizes, unchangedPollCount, changedMs] = ['', 0, startedMs]
-    while (unchangedPollCount < SETTLED_POLL_COUNT) {
-      if (performance.now() - startedMs > SETTLE_DEADLINE_MS) throw new Error('compaction does not come to an end')
+    while (unchangedPollCount < UNCHANGED_POLLS_REQUIRED) {
+      if (performance.now() - startedMs > COMPACTION_TIMEOUT_MS) throw new Error('compaction does not come to an end')
       const replicaSizes = await Promise.all(this.#brokerIds.map((id) => this.#sizeOf(id)))
       const sizes = replicaSizes.join(' ')
       unchangedPollCount = sizes === lastSizes ? unchangedPollCount + 1 : 0
       if (unchangedPollCount === 0) changedMs = performance.now()
       lastSizes = sizes
-      await sleep(SETTLE_POLL_MS)
+      await sleep(SIZE_POLL_INTERVAL_MS)
     }
     return changedMs - startedMs
   }
 
+  /** The size of the broker's replica in bytes; -1 if it cannot be read. */
   async #sizeOf(brokerId: number): Promise<number> {
     try {
       return (await readCompactedReplica(this.#directoryOf(brokerId))).sizeBytes
@@ -181,10 +182,14 @@ class CompactionRun {
       const problems = [...replica.problems, ...differences(replica, lastUpdates)]
       const referenceBatches = replicas[0]?.batches ?? replica.batches
       // Compare only the common prefix. Any later batches are control batches from elections during the shutdown.
-      const common = Math.min(replica.batches.length, referenceBatches.length)
-      const differing = replica.batches.findIndex((batch, index) => index < common && batch !== referenceBatches[index])
-      if (differing !== -1) {
-        problems.push(`batch ${differing} is ${replica.batches[differing]}, elsewhere ${referenceBatches[differing]}`)
+      const commonBatchCount = Math.min(replica.batches.length, referenceBatches.length)
+      const firstMismatchIndex = replica.batches.findIndex(
+        (batch, index) => index < commonBatchCount && batch !== referenceBatches[index],
+      )
+      if (firstMismatchIndex !== -1) {
+        problems.push(
+          `batch ${firstMismatchIndex} is ${replica.batches[firstMismatchIndex]}, elsewhere ${referenceBatches[firstMismatchIndex]}`,
+        )
       }
       if (problems.length > 0) throw new Error(`broker ${brokerId}: ${problems.slice(0, 5).join('; ')}`)
       replicas.push(replica)

@@ -16,7 +16,7 @@ import {
 
 /** Time to wait after a restart, for systems that do not report when a server has caught up. */
 const CATCH_UP_MS = 10_000
-/** How long the probe writes before the crash, so that client and servers are busy. */
+/** How long the probe (a load that measures the outage) writes before the crash, to make client and servers busy. */
 const BEFORE_CRASH_MS = 1000
 /** How long the probe keeps sending after the crash. It then waits for the outstanding acknowledgements. */
 const AFTER_CRASH_MS = 1500
@@ -81,16 +81,17 @@ export class CrashTestTopic {
   /**
    * Runs a sweep load, which writes one record to every partition, twice. Throws if the client does not support sweeps.
    *
-   * @param between called when every partition has a record; returns the partitions to write first in the second pass.
+   * @param betweenPasses called when every partition has a record; returns the partitions to write first in the second
+   * pass.
    */
-  async sweep(between: () => Promise<readonly number[]>): Promise<SweepTimes> {
+  async sweep(betweenPasses: () => Promise<readonly number[]>): Promise<SweepTimes> {
     const { partitionCount, directory } = this.#load
     const orderPath = join(directory, 'sweep-order')
     await rm(orderPath, { force: true })
     const [result] = await this.#runDuringLoad(
       { kind: 'sweep', recordCount: 2 * partitionCount, orderPath },
       async () => {
-        await writeFile(`${orderPath}.new`, JSON.stringify(await between()))
+        await writeFile(`${orderPath}.new`, JSON.stringify(await betweenPasses()))
         await rename(`${orderPath}.new`, orderPath)
       },
     )
@@ -112,14 +113,14 @@ export class CrashTestTopic {
   ): Promise<[LoadResult | null, Result]> {
     const readyPath = join(this.#load.directory, 'load-is-ready')
     await rm(readyPath, { force: true })
-    let isOver = false
+    let hasLoadEnded = false
     const fullLoad = { ...this.#load, ...load, firstRecord: this.#reserveSequences(load.recordCount), readyPath }
     const loading = this.system.load(fullLoad).finally(() => {
-      isOver = true
+      hasLoadEnded = true
     })
     const runActionWhenReady = async (): Promise<Result> => {
       while (!existsSync(readyPath)) {
-        if (isOver) throw new RangeError('this scenario needs clients that can write record by record')
+        if (hasLoadEnded) throw new RangeError('this scenario needs clients that can write record by record')
         await sleep(POLL_MS)
       }
       return await action()

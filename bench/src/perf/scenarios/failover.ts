@@ -2,8 +2,8 @@
  * The scenario `failover`: a partition's leader fails repeatedly while a probe writes one record per millisecond. The
  * leader is either killed (SIGKILL) or paused with its connections open (SIGSTOP).
  *
- * Measures the longest time without an acknowledged write around each failure. The server returns and all replicas
- * catch up before the next failure. At the end, the topic is read back to count lost and repeated records.
+ * Measures the longest time without an acknowledged write around each failure. Before the next failure, the failed
+ * server rejoins and all replicas catch up. At the end, the topic is read back to count lost and duplicate records.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
@@ -51,7 +51,7 @@ export const failoverScenario = defineScenario(parametersSchema, ({ trials, loss
 )
 
 /**
- * The ways in which a leader fails. Each returns the outage in ms. The leader is looked up just before each fault,
+ * The ways in which a leader fails. `inject` returns the outage in ms. The leader is looked up just before each fault,
  * because leadership moves back to the previously failed server.
  */
 const FAULTS = {

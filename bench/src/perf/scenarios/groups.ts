@@ -2,8 +2,8 @@
  * The scenario `groups`: many consumer groups on one coordinator. For Stratalog only.
  *
  * Members join and keep sending heartbeats, and commits are measured in a closed loop. Then the coordinator is killed.
- * The scenario measures the time until the new coordinator accepts a commit, and until it has responded for every
- * group. No acknowledged offset may be lost.
+ * The scenario measures the time until the new coordinator accepts a commit, and until it has returned the offsets of
+ * every group. No acknowledged offset may be lost.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { GroupsClient } from '@stratalog/broker/testing'
@@ -15,15 +15,17 @@ import { LatencyHistogram } from '../load/latency-histogram.ts'
 import { stratalogCluster } from '../systems/stratalog-system.ts'
 import type { RunningSystem } from '../systems/system.ts'
 import { measureServerUsage } from './idle-servers.ts'
-import { count, defineScenario, NS_PER_MS } from './scenario.ts'
+import { defineScenario, NS_PER_MS, positiveInteger } from './scenario.ts'
 import { runInTurns, type TurnSample } from './turns.ts'
 
 const parametersSchema = z.strictObject({
-  groupCount: count.default(1000),
-  memberCount: count.default(4),
+  groupCount: positiveInteger.default(1000),
+  /** Members per group. */
+  memberCount: positiveInteger.default(4),
   /** Partitions of the topic that all groups subscribe to; a multiple of `memberCount`. */
-  partitionCount: count.default(16),
-  committerCount: count.default(64),
+  partitionCount: positiveInteger.default(16),
+  /** Number of concurrent commit loops. */
+  committerCount: positiveInteger.default(64),
   /** Duration of each measurement: first heartbeats alone, then commits. */
   measuredSeconds: z.number().positive().default(15),
 })
@@ -50,13 +52,13 @@ export const groupsScenario = defineScenario(parametersSchema, (parameters, cont
       return new GroupMember({ client, groupId: `group-${i % groupCount}`, memberId: `member-${i}`, topic: TOPIC })
     })
     try {
-      const joined = { joinSeconds: await joinAll(members, partitionCount / memberCount) }
+      const joinFigures = { joinSeconds: await joinAll(members, partitionCount / memberCount) }
       context.onProgress(`  ${members.length} members joined`)
       const heartbeatFigures = await watchHeartbeats(system, members, seconds)
       context.onProgress('  commits')
       const commits = await measureCommits(system, members, committerCount, seconds)
       const samples: TurnSample[] = [
-        { cell: `${members.length} members`, figures: { ...joined, ...heartbeatFigures } },
+        { cell: `${members.length} members`, figures: { ...joinFigures, ...heartbeatFigures } },
         { cell: 'commits', figures: commits },
       ]
       if (cluster.brokers.length === 1) return samples
@@ -120,8 +122,8 @@ async function measureCommits(
 }
 
 /**
- * Measures the time until the next coordinator accepts a commit, and until it has responded for every group. Throws
- * when an offset is lost.
+ * Measures the time until the next coordinator accepts a commit, and until it has returned the offsets of every
+ * group. Throws when an offset is lost.
  */
 async function measureFailover(
   cluster: DevCluster,
@@ -136,10 +138,11 @@ async function measureFailover(
   const groupIds = [...new Set(members.map(({ groupId }) => groupId))]
   await forEachConcurrently(groupIds, async (groupId) => {
     const { offsets } = await client.call(GroupsService.fetchOffsets, { groupId })
-    const found = new Map(offsets.map(({ partition, offset }) => [partition!, offset!]))
+    const fetchedOffsets = new Map(offsets.map(({ partition, offset }) => [partition!, offset!]))
     const groupMembers = members.filter((member) => member.groupId === groupId)
     for (const [partition, offset] of groupMembers.flatMap(({ acknowledgedOffsets }) => [...acknowledgedOffsets])) {
-      if ((found.get(partition) ?? -1) < offset) throw new Error(`${groupId} has lost offset ${offset} of ${partition}`)
+      if ((fetchedOffsets.get(partition) ?? -1) < offset)
+        throw new Error(`${groupId} has lost offset ${offset} of ${partition}`)
     }
   })
   return { unavailableMillisecondsMax, allGroupsMilliseconds: performance.now() - killedAtMs }

@@ -11,7 +11,7 @@ export function memoryMebibytes(system: RunningSystem): number {
   return pids.reduce((sum, pid) => sum + readProcessStats(pid).rssBytes, 0) / MEBIBYTE
 }
 
-/** Measures cores, memory, and frames per second between servers. */
+/** Measures CPU usage in cores, memory, and the TCP segments ("frames") per second that the servers send each other. */
 export async function measureServerUsage(system: RunningSystem, seconds: number): Promise<TurnSample['figures']> {
   const pids = Object.values(system.pids())
   const read = async () => ({

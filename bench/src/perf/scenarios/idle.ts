@@ -1,6 +1,6 @@
 /**
- * The scenario `idle`: many partitions without load. Servers are left alone for a while, then measured. In the end
- * records are written to every partition and read back, to check that all of them work.
+ * The scenario `idle` measures the resource usage of servers that have many partitions and no load. After each
+ * measurement, records are written to every new partition and read back, to check that all of them work.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
@@ -33,6 +33,7 @@ export const idleScenario = defineScenario(parametersSchema, (parameters, contex
       context.onProgress(`  ${total} partitions, created in ${createSeconds.toFixed(1)} s`)
       await sleep(parameters.settleSeconds * context.scale * MS_PER_SECOND)
       const idle = await measureServerUsage(system, parameters.measuredSeconds * context.scale)
+      // `cell` is the name of the measured case in the report.
       samples.push({ cell: `${targetCount} partitions`, figures: { createSeconds, ...idle } })
       const recordCount = partitionCount * RECORDS_PER_PARTITION
       const load = { topic, partitionCount, directory, valueBytes: VALUE_BYTES, recordCount }

@@ -1,8 +1,8 @@
 /**
- * The scenario `latency`: records are due at a fixed rate that is the same for every contender, and are sent without
- * waiting for acknowledgements (an open loop). The writer process measures from a record's due time to its
- * acknowledgement. The reader process measures from the due time to delivery. The `bare` contender gives the lowest
- * possible latency: see perf/systems/bare-system.ts.
+ * The benchmark scenario `latency`. Records are scheduled at a fixed rate that is the same for every contender (a
+ * system under test), and are sent without waiting for acknowledgements (an open loop). The writer process measures
+ * from a record's scheduled send time to its acknowledgement. The reader process measures from the same time to its
+ * delivery. The `bare` contender is a baseline with the lowest possible latency; see perf/systems/bare-system.ts.
  */
 import { z } from 'zod'
 import type { LoadResult } from '../load/job.ts'
@@ -33,7 +33,7 @@ const parametersSchema = z.strictObject({
    * paused server leads no partition.
    */
   slowFollower: z.strictObject({ stoppedMs: z.number().positive(), runningMs: z.number().positive() }).optional(),
-  /** The cases to measure. */
+  /** The cases to measure. Results call each case a cell. */
   cells: z.array(caseSchema).min(1),
 })
 

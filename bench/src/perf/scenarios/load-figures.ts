@@ -1,4 +1,4 @@
-/** Figures that several scenarios derive from a load's result. */
+/** Metrics ("figures") that several benchmark scenarios derive from the result of a load generator run. */
 import type { LoadResult } from '../load/job.ts'
 import { MILLION } from './scenario.ts'
 

@@ -9,12 +9,12 @@ import { z } from 'zod'
 import { nowNs } from '../load/pacer.ts'
 import { CrashTestTopic, requireCrashable, requirePartitionAdmin } from './crashes.ts'
 import { measureServerUsage } from './idle-servers.ts'
-import { count, defineScenario, MS_PER_SECOND, NS_PER_MS } from './scenario.ts'
+import { defineScenario, MS_PER_SECOND, NS_PER_MS, positiveInteger } from './scenario.ts'
 import { runInTurns, type TurnSample } from './turns.ts'
 
 const parametersSchema = z.strictObject({
-  partitionCount: count,
-  /** Idle time before servers are measured. */
+  partitionCount: positiveInteger,
+  /** How long the servers are left idle before their resource usage is measured. */
   settleSeconds: z.number().min(0).default(20),
   measuredSeconds: z.number().positive().default(15),
 })
@@ -22,13 +22,13 @@ const parametersSchema = z.strictObject({
 const TOPIC = 'many'
 const VALUE_BYTES = 100
 /** Number of partitions in use, and their total records per second. */
-const USED_COUNT = 100
-const USED_RECORDS_PER_SECOND = 2000
+const ACTIVE_PARTITION_COUNT = 100
+const ACTIVE_RECORDS_PER_SECOND = 2000
 
 export const partitionsScenario = defineScenario(parametersSchema, (parameters, context) =>
   runInTurns(context, async ({ system: running, directory }): Promise<TurnSample[]> => {
     const system = requireCrashable(running)
-    const partitions = requirePartitionAdmin(system)
+    const partitionAdmin = requirePartitionAdmin(system)
     const partitionCount = Math.max(1, Math.round(parameters.partitionCount * context.scale))
     const measureIdleUsage = async (): Promise<TurnSample['figures']> => {
       await sleep(parameters.settleSeconds * context.scale * MS_PER_SECOND)
@@ -42,22 +42,22 @@ export const partitionsScenario = defineScenario(parametersSchema, (parameters, 
       return tookMs
     }
     const usageWithoutTopic = await measureIdleUsage()
-    const createMs = await timed('made', () => system.createTopic({ name: TOPIC, partitionCount }))
+    const createMs = await timed('created', () => system.createTopic({ name: TOPIC, partitionCount }))
     const usageWithTopic = await measureIdleUsage()
 
-    const usedCount = Math.min(USED_COUNT, partitionCount)
+    const activePartitionCount = Math.min(ACTIVE_PARTITION_COUNT, partitionCount)
     const activeTopic = new CrashTestTopic(system, {
       topic: TOPIC,
-      partitionCount: usedCount,
+      partitionCount: activePartitionCount,
       directory,
       valueBytes: VALUE_BYTES,
     })
-    await activeTopic.write(usedCount)
+    await activeTopic.write(activePartitionCount)
     /** @returns ms from the timestamp returned by `crash` until every partition in use has acknowledged a write */
     const measureRecoveryMs = async (description: string, crash: () => Promise<number>): Promise<number> => {
-      const { outage, crashResult: atNs } = await activeTopic.probe(USED_RECORDS_PER_SECOND, crash)
+      const { outage, crashResult: atNs } = await activeTopic.probe(ACTIVE_RECORDS_PER_SECOND, crash)
       const tookMs = (outage.endedAtNs - atNs) / NS_PER_MS
-      context.onProgress(`  ${usedCount} partitions in use written ${Math.round(tookMs)} ms after ${description}`)
+      context.onProgress(`  ${activePartitionCount} partitions writable ${Math.round(tookMs)} ms after ${description}`)
       return tookMs
     }
     const killedServer = await system.leaderOf(TOPIC)
@@ -78,8 +78,9 @@ export const partitionsScenario = defineScenario(parametersSchema, (parameters, 
 
     const audit = await activeTopic.audit()
     if (audit && audit.lostCount > 0) throw new Error(`${audit.lostCount} records are lost`)
-    const deleteMs = await timed('deleted', () => partitions.deleteTopic(TOPIC))
+    const deleteMs = await timed('deleted', () => partitionAdmin.deleteTopic(TOPIC))
     return [
+      // `cell` is the name of the measured case.
       { cell: 'none', figures: usageWithoutTopic },
       {
         cell: `${parameters.partitionCount.toLocaleString('en')} partitions`,

@@ -1,4 +1,7 @@
-/** The scenario `physical`: the limits of the machine itself, to which all other figures are compared. */
+/**
+ * The benchmark scenario `physical`. It measures the limits of the machine's disk, sockets and memory, which are the
+ * baseline for all other results.
+ */
 import { z } from 'zod'
 import { groupCommitProbe } from '../physical/group-commit-probe.ts'
 import { memoryProbe } from '../physical/memory-probe.ts'
@@ -14,7 +17,7 @@ const parametersSchema = z.strictObject({
   probes: z.array(z.enum(Object.keys(PROBES) as (keyof typeof PROBES)[])).min(1),
 })
 
-/** The only contender is `bare`: the benchmark's own process. */
+/** Runs the selected probes in the benchmark's own process. No broker runs, so the only system measured is `bare`. */
 export const physicalScenario = defineScenario(parametersSchema, ({ probes }, context) =>
   runInTurns(context, async ({ directory }) => {
     const samples: TurnSample[] = []

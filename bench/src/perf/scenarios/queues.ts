@@ -6,26 +6,27 @@ import { z } from 'zod'
 import type { LoadResult } from '../load/job.ts'
 import { isQueueName } from '../work-queues/known-queues.ts'
 import { totalServerCpuSeconds } from './load-figures.ts'
-import { count, defineScenario, MILLION } from './scenario.ts'
+import { defineScenario, MILLION, positiveInteger } from './scenario.ts'
 import { runInTurns, type TurnSample } from './turns.ts'
 
 const parametersSchema = z.strictObject({
   /** The cases to measure. */
-  cells: z.array(z.strictObject({ name: z.string().min(1), valueBytes: count })).min(1),
-  /** Concurrent calls, or jobs in flight. */
-  lanes: count,
+  cells: z.array(z.strictObject({ name: z.string().min(1), valueBytes: positiveInteger })).min(1),
+  /** The concurrency: the number of concurrent calls, or of jobs in flight. */
+  lanes: positiveInteger,
   /** Time limit for each of the three phases: putting jobs, taking them, and delivering them to a handler. */
   secondsMax: z.number().positive(),
   /** Unmeasured warm-up before each phase, in the same process. */
   warmUpSeconds: z.number().positive(),
   /** The initial backlog, limited to the jobs that can be put in `secondsMax`. */
-  backlog: z.strictObject({ jobs: count, secondsMax: z.number().positive(), lanes: count }),
+  backlog: z.strictObject({ jobs: positiveInteger, secondsMax: z.number().positive(), lanes: positiveInteger }),
 })
 
 /** More jobs than any system can process within the time limit. */
 const JOBS_MAX = 10_000_000
 /**
- * Fraction of the jobs that may be taken one by one. The handler gets only half of the rest, so that no worker waits.
+ * The fraction of the jobs that may be taken one by one. The handler phase then processes only half of the remaining
+ * jobs, so that no worker waits on an empty queue.
  */
 const TAKEN_FRACTION = 0.3
 
@@ -39,7 +40,10 @@ export const queuesScenario = defineScenario(parametersSchema, (parameters, cont
       const topic = `jobs-${index}`
       await system.createTopic({ name: topic, partitionCount: 1 })
       const common = { topic, partitionCount: 1, directory, valueBytes }
-      const measured = { secondsMax: secondsMax * context.scale, workQueue: { name: client, lanes, warmUpSeconds } }
+      const measuredLoadOptions = {
+        secondsMax: secondsMax * context.scale,
+        workQueue: { name: client, lanes, warmUpSeconds },
+      }
       const backlogResult = await system.load({
         ...common,
         kind: 'queue-put',
@@ -48,30 +52,35 @@ export const queuesScenario = defineScenario(parametersSchema, (parameters, cont
         workQueue: { name: client, lanes: backlog.lanes, warmUpSeconds: 0 },
       })
       const backlogCount = backlogResult?.writtenCount ?? 0
-      const put = await system.load({
+      const putResult = await system.load({
         ...common,
-        ...measured,
+        ...measuredLoadOptions,
         kind: 'queue-put',
         recordCount: JOBS_MAX,
         firstRecord: backlogCount,
       })
-      const putCount = backlogCount + (put?.writtenCount ?? 0)
+      const putCount = backlogCount + (putResult?.writtenCount ?? 0)
       const takenMax = Math.floor(putCount * TAKEN_FRACTION)
-      const taken = await system.load({ ...common, ...measured, kind: 'queue-take', recordCount: takenMax })
-      const remainingCount = putCount - (taken?.writtenCount ?? 0)
-      const worked = await system.load({
+      const takeResult = await system.load({
         ...common,
-        ...measured,
+        ...measuredLoadOptions,
+        kind: 'queue-take',
+        recordCount: takenMax,
+      })
+      const remainingCount = putCount - (takeResult?.writtenCount ?? 0)
+      const handlerResult = await system.load({
+        ...common,
+        ...measuredLoadOptions,
         kind: 'queue-work',
         recordCount: Math.floor(remainingCount / 2),
       })
       const figures = {
-        jobsPutPerSecond: perSecond(put),
-        jobsTakenPerSecond: perSecond(taken),
-        jobsWorkedPerSecond: perSecond(worked),
-        jobPutCpuMicroseconds: cpuMicroseconds(put),
-        jobTakenCpuMicroseconds: cpuMicroseconds(taken),
-        jobWorkedCpuMicroseconds: cpuMicroseconds(worked),
+        jobsPutPerSecond: perSecond(putResult),
+        jobsTakenPerSecond: perSecond(takeResult),
+        jobsWorkedPerSecond: perSecond(handlerResult),
+        jobPutCpuMicroseconds: cpuMicroseconds(putResult),
+        jobTakenCpuMicroseconds: cpuMicroseconds(takeResult),
+        jobWorkedCpuMicroseconds: cpuMicroseconds(handlerResult),
       }
       samples.push({ cell: name, figures })
     }
@@ -86,6 +95,6 @@ function perSecond(load: LoadResult | null): number {
 /** CPU time of client and servers per job. */
 function cpuMicroseconds(load: LoadResult | null): number {
   if (load === null) return 0
-  const servers = totalServerCpuSeconds(load)
-  return ((load.cpuSeconds + servers) * MILLION) / load.records
+  const serverCpuSeconds = totalServerCpuSeconds(load)
+  return ((load.cpuSeconds + serverCpuSeconds) * MILLION) / load.records
 }

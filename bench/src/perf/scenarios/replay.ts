@@ -12,18 +12,19 @@ import { Meter } from '../load/meter.ts'
 import { decodeBare } from '../replay/bare-decoder.ts'
 import { ReplayedTopic } from '../replay/replayed-topic.ts'
 import { stratalogCluster } from '../systems/stratalog-system.ts'
-import { count, defineScenario, MEBIBYTE, MEGABYTE, MILLION, type ScenarioContext } from './scenario.ts'
+import { defineScenario, MEBIBYTE, MEGABYTE, MILLION, positiveInteger, type ScenarioContext } from './scenario.ts'
 import { runInTurns, type Turn, type TurnSample } from './turns.ts'
 import { measureWriterEffect } from './writer-effect.ts'
 
 const parametersSchema = z.strictObject({
-  valueBytes: count.default(100),
-  partitionCount: count.default(4),
+  valueBytes: positiveInteger.default(100),
+  partitionCount: positiveInteger.default(4),
   /** Total size of the values to write, in MiB. */
   mebibytes: z.number().positive(),
-  /** Whether the files are dropped from the page cache before each reading. */
+  /** Whether the files are dropped from the page cache before each measured read. */
   isCold: z.boolean().default(false),
-  threads: z.array(count).default([1, 2]),
+  /** The thread counts with which to replay. */
+  threads: z.array(positiveInteger).default([1, 2]),
   /** The file formats to export to, each with one thread. */
   formats: z.array(z.enum(['ndjson', 'csv', 'parquet', 'arrow'])).default([]),
   /** A writer whose latency is measured during a replay. */
@@ -33,6 +34,7 @@ const parametersSchema = z.strictObject({
 type Parameters = z.infer<typeof parametersSchema>
 
 const TOPIC = 'replay'
+/** `.ts` when run from source, `.js` when built. */
 const EXTENSION = import.meta.filename.slice(-3)
 const COUNT_SINK: ReplaySink = {
   kind: 'module',
@@ -75,8 +77,8 @@ async function measureReadMethods(
   ]
   const fileBytes = topic.segmentPaths.reduce((sum, path) => sum + statSync(path).size, 0)
   const samples: TurnSample[] = []
-  for (const [cell, read] of readMethods) {
-    context.onProgress(`  ${cell}`)
+  for (const [caseName, read] of readMethods) {
+    context.onProgress(`  ${caseName}`)
     if (isCold) await topic.dropFromCache()
     const meter = new Meter()
     await read()
@@ -87,7 +89,7 @@ async function measureReadMethods(
       readRecordsPerSecond: recordCount / seconds,
       readCpuSecondsPerMillion: cpuSeconds / (recordCount / MILLION),
     }
-    samples.push({ cell, figures: { readMegabytesPerSecond, ...(cell === 'cat' ? {} : recordFigures) } })
+    samples.push({ cell: caseName, figures: { readMegabytesPerSecond, ...(caseName === 'cat' ? {} : recordFigures) } })
   }
   return samples
 }

@@ -1,7 +1,7 @@
 /**
- * The scenario `restart`: all servers are killed (SIGKILL) right after a load and restarted on their data. An already
- * connected probe measures the time from the restart until every partition has acknowledged a write. The scenario also
- * measures the memory of idle servers before and after the data is written.
+ * The scenario `restart`: all servers are killed (SIGKILL) right after a burst of writes, and restarted with their
+ * data. A producer that was already connected (the probe) measures the time from the restart until every partition has
+ * acknowledged a write. The scenario also measures the memory of idle servers before and after the data is written.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
@@ -9,25 +9,25 @@ import { nowNs } from '../load/pacer.ts'
 import { percentile } from '../results/statistics.ts'
 import { CrashTestTopic, requireCrashable } from './crashes.ts'
 import { memoryMebibytes } from './idle-servers.ts'
-import { count, defineScenario, GIGABYTE, MS_PER_SECOND, NS_PER_MS } from './scenario.ts'
+import { defineScenario, GIGABYTE, MS_PER_SECOND, NS_PER_MS, positiveInteger } from './scenario.ts'
 import { runInTurns, type TurnSample } from './turns.ts'
 
 const parametersSchema = z.strictObject({
-  partitionCount: count,
+  partitionCount: positiveInteger,
   /** Total size of the values written before the first kill, in 10^9 bytes. */
   gigabytes: z.number().positive(),
-  valueBytes: count.default(1024),
+  valueBytes: positiveInteger.default(1024),
   /** How many times all servers are killed. The median restart time is reported. */
-  trials: count.default(3),
+  trials: positiveInteger.default(3),
   /** Idle time before memory is measured. */
   settleSeconds: z.number().min(0).default(10),
 })
 
 const TOPIC = 'restart'
-/** Written right before each kill. */
+/** The amount of data that is written right before each kill. */
 const PRE_KILL_WRITE_BYTES = 16e6
-const RATE_PER_SECOND = 500
-const RATE_PER_PARTITION_PER_SECOND = 2
+const PROBE_RATE_PER_SECOND_MIN = 500
+const PROBE_RATE_PER_PARTITION = 2
 
 export const restartScenario = defineScenario(parametersSchema, (parameters, context) =>
   runInTurns(context, async ({ system, directory }): Promise<TurnSample[]> => {
@@ -37,7 +37,7 @@ export const restartScenario = defineScenario(parametersSchema, (parameters, con
       return { idleRssMebibytes: memoryMebibytes(system) }
     }
     const topic = new CrashTestTopic(requireCrashable(system), { topic: TOPIC, partitionCount, directory, valueBytes })
-    // The same number of records for each partition.
+    // Round up, so that each partition gets the same number of records.
     const write = (bytes: number) => topic.write(Math.ceil(bytes / valueBytes / partitionCount) * partitionCount)
     const memoryBefore = await measureIdleMemory()
     await system.createTopic({ name: TOPIC, partitionCount })
@@ -60,11 +60,11 @@ export const restartScenario = defineScenario(parametersSchema, (parameters, con
   }),
 )
 
-/** @returns ms from the start of the processes until every partition was written */
+/** @returns ms from the start of the processes until every partition has acknowledged a write */
 async function restartAll(topic: CrashTestTopic, partitionCount: number): Promise<number> {
   const { system } = topic
   // The rate is high enough that every partition has a pending record before any server is back.
-  const ratePerSecond = Math.max(RATE_PER_SECOND, partitionCount * RATE_PER_PARTITION_PER_SECOND)
+  const ratePerSecond = Math.max(PROBE_RATE_PER_SECOND_MIN, partitionCount * PROBE_RATE_PER_PARTITION)
   const { outage, crashResult: startedAtNs } = await topic.probe(ratePerSecond, async () => {
     const processes = Object.keys(system.pids())
     await Promise.all(processes.map((process) => system.kill(process)))

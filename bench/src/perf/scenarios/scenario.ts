@@ -8,7 +8,7 @@ import type { TurnName, TurnRecord } from '../results/turn-record.ts'
 import type { Contender } from '../systems/contender.ts'
 
 /** The schema of a positive integer parameter. */
-export const count = z.int().min(1)
+export const positiveInteger = z.int().min(1)
 export const MS_PER_SECOND = 1000
 export const GIGABYTE = 1e9
 export const MEGABYTE = 1e6

@@ -10,7 +10,7 @@ export interface PauseCycle {
   readonly runningMs: number
 }
 
-/** Runs `work` while one process that does not lead partition 0 of the topic is slow. */
+/** Runs `work` while slowing down one server that does not lead partition 0 of the topic. */
 export async function withSlowFollower<Result>(
   system: CrashableSystem,
   topic: string,

@@ -1,19 +1,19 @@
 /**
- * The scenario `soak`: a steady load for a long time, in at least four slices of a minute or less. Measures changes:
- * the latency of the last quarter compared with the first, and the growth of the servers' memory. In the end everything
- * is read back.
+ * The scenario `soak`: a steady load for a long time, measured in at least four time slices of about a minute or less.
+ * It reports drift: the latency of the last quarter of the run compared with the first, and the growth of the servers'
+ * memory. At the end, all records are read back.
  */
 import { z } from 'zod'
 import { percentile } from '../results/statistics.ts'
 import { memoryMebibytes } from './idle-servers.ts'
 import { latencyFigures } from './latency.ts'
-import { count, defineScenario } from './scenario.ts'
+import { defineScenario, positiveInteger } from './scenario.ts'
 import { runInTurns, type TurnSample } from './turns.ts'
 
 const parametersSchema = z.strictObject({
   minutes: z.number().positive(),
-  valueBytes: count.default(100),
-  partitionCount: count.default(6),
+  valueBytes: positiveInteger.default(100),
+  partitionCount: positiveInteger.default(6),
   ratePerSecond: z.number().positive(),
 })
 
@@ -48,11 +48,11 @@ export const soakScenario = defineScenario(parametersSchema, ({ minutes, ...para
   }),
 )
 
-/** Medians of the first and the last quarter, and their differences. */
+/** Returns three samples, each labelled by `cell`: the medians of the first and last quarter, and the drift. */
 export function soakSamples(slices: readonly Slice[], secondsPerSlice: number): TurnSample[] {
-  const quarter = Math.floor(slices.length / SLICES_MIN)
-  const [first, last] = [medians(slices.slice(0, quarter)), medians(slices.slice(-quarter))]
-  const hours = ((slices.length - quarter) * secondsPerSlice) / SECONDS_PER_HOUR
+  const slicesPerQuarter = Math.floor(slices.length / SLICES_MIN)
+  const [first, last] = [medians(slices.slice(0, slicesPerQuarter)), medians(slices.slice(-slicesPerQuarter))]
+  const hours = ((slices.length - slicesPerQuarter) * secondsPerSlice) / SECONDS_PER_HOUR
   const drift: Figures = {
     latencyDriftRatio: last.produceP99Microseconds! / first.produceP99Microseconds!,
     memoryMebibytesPerHour: (last.idleRssMebibytes! - first.idleRssMebibytes!) / hours,

@@ -8,11 +8,11 @@ import { z } from 'zod'
 import { firstLeader } from '../../first-leader.ts'
 import { nowNs } from '../load/pacer.ts'
 import { CrashTestTopic, requireCrashable, requirePartitionAdmin } from './crashes.ts'
-import { count, defineScenario, MS_PER_SECOND, NS_PER_MS } from './scenario.ts'
+import { defineScenario, MS_PER_SECOND, NS_PER_MS, positiveInteger } from './scenario.ts'
 import { runInTurns, type TurnSample } from './turns.ts'
 
 const parametersSchema = z.strictObject({
-  partitionCount: count,
+  partitionCount: positiveInteger,
   /** Idle time before the measured writes. */
   settleSeconds: z.number().min(0).default(20),
 })
@@ -23,30 +23,30 @@ const VALUE_BYTES = 100
 export const takeOverScenario = defineScenario(parametersSchema, (parameters, context) =>
   runInTurns(context, async ({ system: running, directory }): Promise<TurnSample[]> => {
     const system = requireCrashable(running)
-    const partitions = requirePartitionAdmin(system)
+    const partitionAdmin = requirePartitionAdmin(system)
     const partitionCount = Math.max(1, Math.round(parameters.partitionCount * context.scale))
     await system.createTopic({ name: TOPIC, partitionCount })
     const topic = new CrashTestTopic(system, { topic: TOPIC, partitionCount, directory, valueBytes: VALUE_BYTES })
-    const measure = async (cell: string, fault: (server: string) => Promise<void>) => {
-      let atNs = 0
-      const { firstPassSeconds, namedAtNs, allAtNs } = await topic.sweep(async () => {
+    const measure = async (caseName: string, injectFault: (server: string) => Promise<void>) => {
+      let faultAtNs = 0
+      const { firstPassSeconds, listedAckedAtNs, allAckedAtNs } = await topic.sweep(async () => {
         let leaders: readonly (string | null)[] = []
         const server = await firstLeader(TOPIC, async () => {
-          leaders = await partitions.leadersOf(TOPIC)
+          leaders = await partitionAdmin.leadersOf(TOPIC)
           return leaders
         })
         const ledPartitions = leaders.flatMap((leader, partition) => (leader === server ? [partition] : []))
         await sleep(parameters.settleSeconds * context.scale * MS_PER_SECOND)
-        context.onProgress(`  ${cell}: ${server} leads ${ledPartitions.length} of ${partitionCount} partitions`)
-        atNs = nowNs()
-        await fault(server)
+        context.onProgress(`  ${caseName}: ${server} leads ${ledPartitions.length} of ${partitionCount} partitions`)
+        faultAtNs = nowNs()
+        await injectFault(server)
         return ledPartitions
       })
       const figures = {
-        ledWrittenMilliseconds: (namedAtNs - atNs) / NS_PER_MS,
-        allWrittenMilliseconds: (allAtNs - atNs) / NS_PER_MS,
+        ledWrittenMilliseconds: (listedAckedAtNs - faultAtNs) / NS_PER_MS,
+        allWrittenMilliseconds: (allAckedAtNs - faultAtNs) / NS_PER_MS,
       }
-      return { cell, figures, firstPassSeconds }
+      return { cell: caseName, figures, firstPassSeconds }
     }
     const baseline = await measure('no fault', async () => {})
     const killed = await measure('kill -9', (server) => system.kill(server))

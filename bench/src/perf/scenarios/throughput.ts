@@ -7,37 +7,38 @@ import type { LoadResult } from '../load/job.ts'
 import type { SystemLoad } from '../systems/system.ts'
 import { batchingSchema } from '../workload/batching-schema.ts'
 import { totalServerCpuSeconds } from './load-figures.ts'
-import { count, defineScenario, GIGABYTE, MEBIBYTE, MEGABYTE, MILLION } from './scenario.ts'
+import { defineScenario, GIGABYTE, MEBIBYTE, MEGABYTE, MILLION, positiveInteger } from './scenario.ts'
 import { runInTurns, type Turn, type TurnSample } from './turns.ts'
 
 const caseSchema = z.strictObject({
-  /** Such as `1 KiB`. */
+  /** The name of the case, such as `1 KiB`. */
   name: z.string().min(1),
-  valueBytes: count,
+  valueBytes: positiveInteger,
   valueKind: z.enum(['half-random', 'flights']).default('half-random'),
-  partitionCount: count,
+  partitionCount: positiveInteger,
   /** Producers in the load process, each with its own connections. */
-  writerCount: count.default(1),
-  /** 0 = no keys. */
+  writerCount: positiveInteger.default(1),
+  /** The number of distinct keys; 0 for records without keys. */
   keyCount: z.int().min(0).default(0),
-  /** Placement of records without keys: round robin, which gives the smallest batches, or chosen by the client. */
+  /** How keyless records are partitioned: round robin (`in-turn`), which gives the smallest batches, or `by-client`. */
   placement: z.enum(['in-turn', 'by-client']).default('in-turn'),
   /** Total size of the values written during the measurement. */
   mebibytes: z.number().positive(),
   /** Total size of the values written during the warm-up, over the same connections. */
   warmUpMebibytes: z.number().min(0).default(64),
   /**
-   * Number of warm-up passes over the whole topic before the measured pass. A newly started JVM needs them, because it
+   * How often the whole topic is read as a warm-up before the measured read. A newly started JVM needs this, because it
    * reads far more slowly at first.
    */
   uncountedReadings: z.int().min(0).default(0),
   /**
-   * Time limit for the warm-up and, separately, for the measurement. It is needed because contenders differ widely in
-   * speed.
+   * Time limit for the warm-up and, separately, for the measurement. It is needed because the compared systems differ
+   * widely in speed.
    */
   secondsMax: z.number().positive().default(60),
 })
 
+/** `cells` are the cases to measure. */
 const parametersSchema = z.strictObject({ batching: batchingSchema, cells: z.array(caseSchema).min(1) })
 
 type BenchmarkCase = z.infer<typeof caseSchema>
@@ -57,12 +58,12 @@ export const throughputScenario = defineScenario(parametersSchema, ({ cells, bat
 type Figures = TurnSample['figures']
 type CaseLoad = Omit<SystemLoad, 'kind' | 'directory'>
 
-function loadOf(cell: BenchmarkCase, scale: number): Omit<CaseLoad, 'topic'> {
+function loadOf(benchmarkCase: BenchmarkCase, scale: number): Omit<CaseLoad, 'topic'> {
   const { valueBytes, valueKind, partitionCount, writerCount, keyCount, placement, secondsMax, uncountedReadings } =
-    cell
+    benchmarkCase
   const recordsOf = (mebibytes: number) => Math.ceil((mebibytes * scale * MEBIBYTE) / valueBytes)
-  const warmUpCount = recordsOf(cell.warmUpMebibytes)
-  const recordCount = warmUpCount + recordsOf(cell.mebibytes)
+  const warmUpCount = recordsOf(benchmarkCase.warmUpMebibytes)
+  const recordCount = warmUpCount + recordsOf(benchmarkCase.mebibytes)
   return {
     valueBytes,
     valueKind,

@@ -1,16 +1,16 @@
 /** The scenario `transactions`: producers commit transactions back to back, each with records in several partitions. */
 import { z } from 'zod'
 import { requestFigures } from './load-figures.ts'
-import { count, defineScenario } from './scenario.ts'
+import { defineScenario, positiveInteger } from './scenario.ts'
 import { runInTurns, type TurnSample } from './turns.ts'
 
 const parametersSchema = z.strictObject({
-  /** The cases to measure. */
-  cells: z.array(z.strictObject({ name: z.string().min(1), producers: count })).min(1),
+  /** The cases ("cells") to measure, each with its number of concurrent producers. */
+  cells: z.array(z.strictObject({ name: z.string().min(1), producers: positiveInteger })).min(1),
   /** Records per transaction, spread round robin over the partitions. */
-  recordsEach: count.default(100),
-  partitionCount: count.default(3),
-  valueBytes: count.default(128),
+  recordsEach: positiveInteger.default(100),
+  partitionCount: positiveInteger.default(3),
+  valueBytes: positiveInteger.default(128),
   measuredSeconds: z.number().positive().default(8),
   /** Warm-up before each measurement, in the same process. */
   warmUpSeconds: z.number().positive().default(8),

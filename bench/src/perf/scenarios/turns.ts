@@ -1,5 +1,6 @@
 /**
- * Runs the contenders round by round. A turn is one contender's run in one round, with new servers and an idle disk.
+ * Runs the contenders (the systems that a benchmark compares) round by round. A turn is one contender's run in one
+ * round, with new servers and an idle disk.
  * The order alternates (A B, then B A), so that drift in the machine's speed affects all contenders alike.
  */
 import { execFile } from 'node:child_process'
@@ -22,6 +23,7 @@ export interface Turn {
   readonly directory: string
 }
 
+/** A measurement of one turn. `cell` is the name of the benchmark case, and `figures` are the measured values. */
 export type TurnSample = Pick<Sample, 'cell' | 'figures'>
 
 export async function runInTurns(
@@ -60,7 +62,7 @@ function runTurn(
     const { durabilityClass, client } = contender
     const brokerCount = isReplicated(durabilityClass) ? BROKER_COUNT : 1
     const { brokerSettings } = context
-    const nodeFlags = withProfileSubdirectory(context.nodeFlags, turnDirectory(contender))
+    const nodeFlags = withProfileSubdirectory(context.nodeFlags, profileDirectoryName(contender))
     const options = { durabilityClass, client, brokerCount, directory, brokerSettings, nodeFlags }
     await using system = await contender.kind.start(options)
     context.onSettings(contender, system.settings)
@@ -69,7 +71,7 @@ function runTurn(
 }
 
 /** Directory for the profiles of all turns of a contender. */
-export function turnDirectory({ name, durabilityClass }: Pick<Contender, 'name' | 'durabilityClass'>): string {
+export function profileDirectoryName({ name, durabilityClass }: Pick<Contender, 'name' | 'durabilityClass'>): string {
   return `${name}@${durabilityClass}`
 }
 

@@ -1,4 +1,4 @@
-/** Runs a writer and a reader at the same time, each a load of its own. */
+/** Runs a write load and a read load against a system at the same time. */
 import type { LoadResult } from '../load/job.ts'
 import type { RunningSystem, SystemLoad } from '../systems/system.ts'
 

@@ -10,8 +10,9 @@ export interface LiveWriter {
 }
 
 export interface WriterEffect<Result> {
-  /** Figures of the writer by itself, and during the other work. */
+  /** The writer's latencies when it runs by itself. */
   readonly alone: TurnSample['figures']
+  /** The writer's latencies during the other work. */
   readonly during: TurnSample['figures']
   /** The result of the first run of the other work. */
   readonly first: Result
@@ -43,9 +44,9 @@ export async function measureWriterEffect<Result>(
   const write = async (firstRecord: number): Promise<TurnSample['figures']> =>
     latencyFigures({ written: await system.load({ ...load, firstRecord }), read: null })
   const alone = await write(0)
-  const written = new AbortController()
-  const writing = write(recordCount).finally(() => written.abort())
-  const [during, first] = await Promise.all([writing, repeat(work, written.signal)])
+  const writerFinished = new AbortController()
+  const writing = write(recordCount).finally(() => writerFinished.abort())
+  const [during, first] = await Promise.all([writing, repeat(work, writerFinished.signal)])
   return { alone, during, first }
 }
 

@@ -15,6 +15,7 @@ export interface BrokerLinkResult {
   /** Median and maximum acknowledgement latency of records sent one at a time. */
   readonly ackMs: number
   readonly slowestAckMs: number
+  /** The write outage after the leader is killed. */
   readonly failoverMs: number
 }
 
@@ -39,7 +40,7 @@ export async function measureBrokers(
     await cluster.client.admin.createTopic({ name: TOPIC, partitionCount: 1, replicationFactor: 3 })
     await waitForHealth(cluster, [PARTITION], HEALTH_TIMEOUT_MS)
     await using producer = createProducer(cluster.client)
-    const acksMs = await measureSingleRecords(producer)
+    const acksMs = await measureAckLatencies(producer)
     const bytesPerSecond = await measureThroughput(producer, seconds)
     const failoverMs = await measureFailover(cluster, producer)
     return { bytesPerSecond, ackMs: percentile(acksMs, 0.5), slowestAckMs: Math.max(...acksMs), failoverMs }
@@ -48,7 +49,7 @@ export async function measureBrokers(
   }
 }
 
-async function measureSingleRecords(producer: Producer): Promise<number[]> {
+async function measureAckLatencies(producer: Producer): Promise<number[]> {
   const tookMs: number[] = []
   for (let count = 0; count < SINGLE_RECORD_COUNT; count++) {
     const startedMs = performance.now()
@@ -69,7 +70,7 @@ async function measureThroughput(producer: Producer, seconds: number): Promise<n
   return (count * VALUE.length * 1000) / (performance.now() - startedMs)
 }
 
-/** @returns ms from the leader's death to an acknowledgement by the next one */
+/** @returns ms from killing the leader to the first acknowledgement by the new leader */
 async function measureFailover(cluster: ChaosCluster, producer: Producer): Promise<number> {
   const leader = cluster.broker((await cluster.leaderOf(TOPIC, 0)) ?? 1)
   const startedMs = performance.now()

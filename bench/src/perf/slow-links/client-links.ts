@@ -28,7 +28,7 @@ const VALUE_BYTES = 1_000
  */
 const WARM_UP_MS = 3_000
 const WARM_UP_ROUND_TRIPS = 10
-/** Random, so that they do not compress. */
+/** The record values. They are random, so that they do not compress. */
 const VALUES: readonly Buffer[] = Array.from({ length: 64 }, () => randomBytes(VALUE_BYTES))
 
 export async function measureClient(link: LinkProperties, seconds: number): Promise<ClientLinkResult> {
@@ -50,14 +50,14 @@ interface WriteResult {
   readonly ackMs: number
 }
 
-/** Writes bulk data at the highest rate, and single records that are awaited. */
+/** Writes bulk data as fast as possible. Meanwhile, it sends single records and measures their latency. */
 async function write(client: Client, warmUpMs: number, seconds: number): Promise<WriteResult> {
   await using producer = createProducer(client)
-  const acksMs: number[] = []
+  const ackLatenciesMs: number[] = []
   const probe = async (): Promise<void> => {
     const sentMs = performance.now()
     await producer.send({ topic: TOPIC, value: VALUES[0]! })
-    acksMs.push(performance.now() - sentMs)
+    ackLatenciesMs.push(performance.now() - sentMs)
   }
   const send = async (untilMs: number): Promise<void> => {
     const probing = probe()
@@ -69,17 +69,17 @@ async function write(client: Client, warmUpMs: number, seconds: number): Promise
     await probing
   }
   await send(performance.now() + warmUpMs)
-  acksMs.length = 0
+  ackLatenciesMs.length = 0
   const countBefore = producer.stats().recordsAcknowledged
   const startedMs = performance.now()
   while (performance.now() < startedMs + seconds * 1000) await send(performance.now() + 1000)
   const tookMs = performance.now() - startedMs
   const count = producer.stats().recordsAcknowledged - countBefore
   await producer.flush()
-  return { bytesPerSecond: (count * VALUE_BYTES * 1000) / tookMs, ackMs: percentile(acksMs, 0.5) }
+  return { bytesPerSecond: (count * VALUE_BYTES * 1000) / tookMs, ackMs: percentile(ackLatenciesMs, 0.5) }
 }
 
-/** @returns bytes per second, from the moment of the connection */
+/** Reads the whole topic. Returns the throughput in bytes per second, measured from when the consumer connected. */
 async function read(client: Client): Promise<number> {
   await using consumer = createConsumer(client)
   const subscription = await consumer.assign({ topics: [TOPIC], from: 'earliest', until: 'end' })

@@ -2,8 +2,8 @@
  * `npm run bench -- lines`: throughput over slow and distant links, for clients and between brokers, as Markdown
  * tables.
  *
- * Client measurements run the client, the relay and the broker in this process. Measurements between brokers run each
- * broker as a separate process.
+ * Client measurements run the client, the broker, and the TCP relay that emulates the link in this process.
+ * Measurements between brokers run each broker as a separate process.
  */
 import { join } from 'node:path'
 import { Command, InvalidArgumentError } from 'commander'
@@ -20,7 +20,7 @@ interface Flags {
 
 /** The command exits with status 1 if a client's link utilization is below this fraction. */
 const UTILIZATION_MIN = 0.7
-const BROKER_HEAD = [
+const BROKER_TABLE_HEADER = [
   'between brokers, round trip',
   'written',
   'one record: median',
@@ -28,7 +28,7 @@ const BROKER_HEAD = [
   'leader killed: no writes',
 ]
 
-export function linesCommand(): Command {
+export function slowLinksCommand(): Command {
   return new Command('lines')
     .description(
       'measure throughput over links of different rates and delays; exit with status 1 below 70 % utilization',
@@ -55,15 +55,12 @@ async function run({ rates, delays, brokerDelays, seconds, out }: Flags): Promis
   }
   if (brokerDelays.length > 0) {
     console.log('')
-    printRow(BROKER_HEAD)
-    printRow(BROKER_HEAD.map(() => '---'))
+    printRow(BROKER_TABLE_HEADER)
+    printRow(BROKER_TABLE_HEADER.map(() => '---'))
   }
   for (const roundTripMs of brokerDelays) {
     const { bytesPerSecond, ackMs, slowestAckMs, failoverMs } = await measureBrokers(roundTripMs, seconds, out)
-    const figures = [
-      `${(bytesPerSecond / 1e6).toFixed(1)} MB/s`,
-      ...[ackMs, slowestAckMs, failoverMs].map(milliseconds),
-    ]
+    const figures = [`${(bytesPerSecond / 1e6).toFixed(1)} MB/s`, ...[ackMs, slowestAckMs, failoverMs].map(formatMs)]
     printRow([`${roundTripMs} ms`, ...figures])
   }
   if (
@@ -79,14 +76,14 @@ function printRow(cells: readonly string[]): void {
 }
 
 function clientCell({ writeUtilization, readUtilization, ackMs }: ClientLinkResult): string {
-  return `${percent(writeUtilization)} / ${percent(readUtilization)}, ${(ackMs / 1000).toFixed(1)} s`
+  return `${formatPercent(writeUtilization)} / ${formatPercent(readUtilization)}, ${(ackMs / 1000).toFixed(1)} s`
 }
 
-function percent(share: number): string {
+function formatPercent(share: number): string {
   return `${(share * 100).toFixed(0)} %`
 }
 
-function milliseconds(ms: number): string {
+function formatMs(ms: number): string {
   return `${ms.toFixed(0)} ms`
 }
 

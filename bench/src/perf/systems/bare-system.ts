@@ -3,8 +3,8 @@
  * replica, with the syncs that the durability class requires (perf/load/bare-write-load.ts). There is no network
  * transfer, validation or indexing, and nothing can be read back.
  *
- * Latency loads measure the lowest possible latency (perf/load/floor-load.ts). They send one record at a time and
- * ignore the requested rate.
+ * For a latency workload (`paced-produce`), it measures the lowest possible latency (perf/load/floor-load.ts) by
+ * sending one record at a time. The requested rate is ignored.
  */
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -18,6 +18,7 @@ const LATENCY_SAMPLES_MAX = 2000
 export const bareSystem: SystemKind = {
   name: 'bare',
   title: 'bare limit',
+  // The durability classes that it supports; see CLASS_MEANINGS in system.ts.
   classes: ['D1', 'D2', 'D3', 'D4'],
   clients: ['files'],
   recipe: null,

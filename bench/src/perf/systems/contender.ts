@@ -1,4 +1,7 @@
-/** A contender: a system, the client library that drives it, and its durability class. */
+/**
+ * A contender in a benchmark: the system under test, the client library that drives it, and its durability class (`D0`
+ * to `D4`), which defines what an acknowledgement guarantees.
+ */
 import { KNOWN_SYSTEMS } from './known-systems.ts'
 import { DURABILITY_CLASSES, type DurabilityClass, type SystemKind } from './system.ts'
 

@@ -1,6 +1,6 @@
 /**
- * Makes the brokers of a checkout start from bundles, as those of the installed package do. Bundled modules load in a
- * third of the CPU time.
+ * Bundles this checkout's CLI, so that the benchmark's brokers start from bundled JavaScript as they do in the
+ * installed package. Bundled modules load in a third of the CPU time.
  */
 import { execFile } from 'node:child_process'
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
@@ -9,9 +9,9 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 
 const ROOT = fileURLToPath(new URL('../../../..', import.meta.url))
-const COMMAND = join(ROOT, 'deploy', 'dist', 'main.js')
-/** Makes processes start from bundled programs, as in `npm test`. */
-const HOOK = join(ROOT, 'deploy', 'checks', 'quick-imports.mjs')
+const CLI_PATH = join(ROOT, 'deploy', 'dist', 'main.js')
+/** A Node module hook that makes a process load the bundle of its program. `npm test` uses it too. */
+const MODULE_HOOK_PATH = join(ROOT, 'deploy', 'checks', 'quick-imports.mjs')
 const BUNDLE_SCRIPT = join(ROOT, 'deploy', 'packaging', 'join-command.mjs')
 /** Parent of the bundle directories, one per benchmark process. */
 const BUNDLES_DIRECTORY = join(ROOT, 'node_modules', '.cache', 'installed-command')
@@ -34,10 +34,10 @@ async function bundleCommand(): Promise<readonly string[]> {
   }
   await promisify(execFile)(process.execPath, [BUNDLE_SCRIPT, outdir])
   const programs = join(outdir, 'programs.json')
-  await writeFile(programs, JSON.stringify({ [urlOf(COMMAND)]: urlOf(join(outdir, 'main.js')) }))
+  await writeFile(programs, JSON.stringify({ [urlOf(CLI_PATH)]: urlOf(join(outdir, 'main.js')) }))
   // Read by the module hook in each child process.
   process.env['TEST_PROGRAMS'] = programs
-  return ['--import', urlOf(HOOK)]
+  return ['--import', urlOf(MODULE_HOOK_PATH)]
 }
 
 function urlOf(path: string): string {

@@ -1,6 +1,6 @@
 /**
- * The null broker as a system: it acknowledges batches and keeps none, so that only the client is measured. Nothing can
- * be read back.
+ * Adapts the null broker to the benchmark's system interface. The null broker acknowledges batches without storing
+ * them, so that only the client is measured. Nothing can be read back.
  */
 import { runLoad } from '../load/load-process.ts'
 import { startNullBroker } from '../null-broker/null-broker.ts'

@@ -1,4 +1,4 @@
-/** Stratalog as one of the systems: a cluster of broker processes on this machine. */
+/** Runs Stratalog as a system under test in benchmarks: a cluster of broker processes on this machine. */
 import { createClient } from '@stratalog/client'
 import { DevCluster } from 'stratalog'
 import { firstLeader } from '../../first-leader.ts'
@@ -27,6 +27,7 @@ import {
 export const stratalogSystem: SystemKind = {
   name: 'stratalog',
   title: 'Stratalog',
+  // The durability classes that it supports; see system.ts.
   classes: ['D1', 'D2', 'D3', 'D4'],
   clients: ['stratalog', ...KAFKA_CLIENTS],
   recipe: null,
@@ -40,7 +41,7 @@ export const stratalogSystem: SystemKind = {
       dataDir: directory,
       basePort: 0,
       settings: { 'log.level': 'warn', ...tlsSettings, ...brokerSettings },
-      nodeFlags: (brokerId) => [...commandFlags, ...withProfileSubdirectory(nodeFlags, nameOf(brokerId))],
+      nodeFlags: (brokerId) => [...commandFlags, ...withProfileSubdirectory(nodeFlags, processNameOf(brokerId))],
     })
     return new StratalogSystem(cluster, options)
   },
@@ -70,13 +71,13 @@ class StratalogSystem implements CrashableSystem {
     this.#options = options
     const tls = usesTls(options.client) ? TLS_MODES : {}
     this.settings = { 'flush.policy': flushPolicyOf(options), ...tls, ...options.brokerSettings }
-    // Kill the brokers before any other exit listener runs. Removing their directory never finishes while they write to
-    // it.
+    // Kill the brokers before any other exit listener runs, because removing their directory would never finish while
+    // they still write to it.
     process.prependOnceListener('exit', this.#killAtExit)
   }
 
   pids(): Record<string, number> {
-    return Object.fromEntries(this.cluster.brokers.map(({ brokerId, pid }) => [nameOf(brokerId), pid]))
+    return Object.fromEntries(this.cluster.brokers.map(({ brokerId, pid }) => [processNameOf(brokerId), pid]))
   }
 
   async createTopic({ name, partitionCount }: SystemTopic): Promise<void> {
@@ -100,15 +101,15 @@ class StratalogSystem implements CrashableSystem {
   async #leadersOf(topic: string): Promise<readonly (string | null)[]> {
     await using client = createClient({ bootstrap: this.cluster.bootstrap })
     const [described] = await client.admin.describeTopics([topic])
-    return (described?.partitions ?? []).map(({ leaderId }) => (leaderId === null ? null : nameOf(leaderId)))
+    return (described?.partitions ?? []).map(({ leaderId }) => (leaderId === null ? null : processNameOf(leaderId)))
   }
 
   kill(process: string): Promise<void> {
-    return this.cluster.broker(idOf(process)).kill()
+    return this.cluster.broker(brokerIdOf(process)).kill()
   }
 
   restart(process: string): Promise<void> {
-    return this.cluster.restart(idOf(process))
+    return this.cluster.restart(brokerIdOf(process))
   }
 
   async untilReplicated(topic: string): Promise<void> {
@@ -121,7 +122,7 @@ class StratalogSystem implements CrashableSystem {
   }
 }
 
-/** TLS is optional for clients, because loads use it but topics are created without it. */
+/** TLS is optional for clients, because load generators use it but topics are created without it. */
 const TLS_MODES = { tls: 'optional', 'peer.tls': 'required' }
 
 async function setUpTls(directory: string): Promise<Record<string, string>> {
@@ -150,10 +151,10 @@ function flushPolicyOf({ durabilityClass }: StartOptions): 'fsync' | 'replicated
 
 const NAME_PREFIX = 'broker '
 
-function nameOf(brokerId: number): string {
+function processNameOf(brokerId: number): string {
   return `${NAME_PREFIX}${brokerId}`
 }
 
-function idOf(process: string): number {
+function brokerIdOf(process: string): number {
   return Number(process.slice(NAME_PREFIX.length))
 }

@@ -2,7 +2,8 @@
  * A system that can be measured: Stratalog, a competing system, or a baseline that shows the machine's own limit.
  *
  * A `SystemKind` knows whether it is installed and starts a `RunningSystem`: server processes with their data in one
- * directory. Loads run against it through one of the kind's client libraries or tools.
+ * directory. A *load* is a benchmark workload. It runs against the servers through one of the system's client libraries
+ * or tools.
  */
 
 import type { Recipe } from '../competitors/install.ts'
@@ -41,7 +42,7 @@ export interface StartOptions {
   readonly client: string
   /** Settings for Stratalog's brokers; see docs/config.md. */
   readonly brokerSettings: Readonly<Record<string, string>>
-  /** Flags of every Node process that is started: brokers and loads. */
+  /** Flags for every Node process that is started: brokers and load generators. */
   readonly nodeFlags: readonly string[]
 }
 
@@ -85,7 +86,7 @@ export interface CrashableSystem extends RunningSystem {
   /** Name of the server that leads partition 0 of the topic. */
   leaderOf(topic: string): Promise<string>
   kill(process: string): Promise<void>
-  /** Starts a killed server on its data. May resolve before the server responds. */
+  /** Restarts a killed server with its existing data. May resolve before the server responds. */
   restart(process: string): Promise<void>
   /** Partition operations. Absent if the system's topics have no partitions with leaders. */
   readonly partitions?: PartitionAdmin

@@ -20,11 +20,12 @@ export type Verdict =
     }
 
 export function judge(target: Target, samples: readonly Sample[]): Verdict {
-  const caseNames = target.case === undefined ? [...new Set(samples.map(({ cell }) => cell))] : [target.case]
+  const caseNames =
+    target.case === undefined ? [...new Set(samples.map(({ cell: caseName }) => caseName))] : [target.case]
   const measured = caseNames
-    .map((cell) => ({ cell, values: judgedValues(target, samples, cell) }))
+    .map((caseName) => ({ cell: caseName, values: judgedValues(target, samples, caseName) }))
     .filter(({ values }) => values.length > 0)
-    .map(({ cell, values }) => ({ cell, values, median: spreadOf(values).median }))
+    .map(({ cell: caseName, values }) => ({ cell: caseName, values, median: spreadOf(values).median }))
     .sort((a, b) => (target.direction === 'at least' ? a.median - b.median : b.median - a.median))
   const worst = measured[0]
   if (worst === undefined) return { target, status: 'not measured' }
@@ -35,15 +36,15 @@ export function judge(target: Target, samples: readonly Sample[]): Verdict {
   return { target, status, isAimReached, case: worst.cell, values: worst.values }
 }
 
-function judgedValues({ of, over, figure, ...target }: Target, samples: readonly Sample[], cell: string): number[] {
-  const key = { contender: of, durabilityClass: target.class, cell }
+function judgedValues({ of, over, figure, ...target }: Target, samples: readonly Sample[], caseName: string): number[] {
+  const key = { contender: of, durabilityClass: target.class, cell: caseName }
   if (over === undefined) return valuesOf(samples, key, figure)
   if (typeof over === 'number') return valuesOf(samples, key, figure).map((value) => value / over)
-  const rivals = (over.contenders ?? [of]).map((contender) => ({ ...key, contender, cell: over.case ?? cell }))
+  const divisorKeys = (over.contenders ?? [of]).map((contender) => ({ ...key, contender, cell: over.case ?? caseName }))
   return [...new Set(samples.map(({ round }) => round))].flatMap((round) => {
     const roundSamples = samples.filter((sample) => sample.round === round)
     const [value] = valuesOf(roundSamples, key, figure)
-    const best = bestOf(roundSamples, rivals, figure)
+    const best = bestOf(roundSamples, divisorKeys, figure)
     return value === undefined || best === null ? [] : [value / best]
   })
 }

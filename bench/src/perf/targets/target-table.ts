@@ -1,4 +1,7 @@
-/** Verdicts as a table of text. */
+/**
+ * Formats the verdicts on performance targets as a table. A target's `bar` is the threshold for meeting it, `aim` is
+ * its stretch goal, `says` is its description, and `over` is the divisor if the target is a ratio.
+ */
 import type { FigureTable } from '../results/figure-tables.ts'
 import { FIGURES } from '../results/figures.ts'
 import { spreadCell } from '../results/statistics.ts'
@@ -21,7 +24,7 @@ function targetRow(verdict: Verdict): string[] {
   const isRatio = target.over !== undefined
   const digits = isRatio ? RATIO_DIGITS : FIGURES[target.figure].digits
   const sign = target.direction === 'at least' ? '≥' : '≤'
-  const limit = (value: number | undefined): string =>
+  const formatLimit = (value: number | undefined): string =>
     value === undefined ? '' : `${sign} ${value.toLocaleString('en')}${isRatio ? 'x' : ''}`
   const isMeasured = verdict.status !== 'not measured'
   return [
@@ -29,8 +32,8 @@ function targetRow(verdict: Verdict): string[] {
     target.class,
     (isMeasured ? verdict.case : target.case) ?? 'all',
     isMeasured ? spreadCell(verdict.values, digits) : '',
-    limit(target.bar),
-    limit(target.aim),
+    formatLimit(target.bar),
+    formatLimit(target.aim),
     verdictText(verdict),
   ]
 }

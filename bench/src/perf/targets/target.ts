@@ -10,15 +10,18 @@ const targetSchema = z.strictObject({
   /** A description of the target. */
   says: z.string().min(1),
   workload: z.string().min(1),
-  /** The case to judge. Default: the worst case of the workload. */
+  /** The workload case to judge, such as `1 KiB`. Default: the case with the worst result. */
   case: z.string().optional(),
+  /** The durability class (acknowledgement guarantee) at which the target is judged. */
   class: z.enum(DURABILITY_CLASSES),
+  /** The measured quantity, such as a throughput or a latency. */
   figure: z.enum(Object.keys(FIGURES) as [FigureName, ...FigureName[]]),
-  /** The contender whose figure is judged. */
+  /** The contender (system under test) whose figure is judged. */
   of: z.string().default(STRATALOG_CONTENDER),
   /**
-   * What the figure is divided by, if anything. A number is a constant divisor. An object selects the same figure in
-   * the same round: the best value among `contenders` (default: `of`) in `case` (default: the case being judged).
+   * An optional divisor, which turns the figure into a ratio. A number is a constant divisor. With an object, the
+   * divisor is the best value of the same figure in the same round, among `contenders` (default: the contender being
+   * judged) in `case` (default: the case being judged).
    */
   over: z
     .union([

@@ -1,6 +1,6 @@
 /**
- * Puts jobs with due times spread evenly over some minutes into a queue of a running cluster and processes them.
- * Reports their lateness, duplicate deliveries and the brokers' memory use:
+ * Benchmarks delayed jobs on a running cluster. It enqueues jobs whose due times are spread evenly over several
+ * minutes, processes them, and reports their lateness, duplicate deliveries and the brokers' memory use:
  *
  *     npm run node -- bench/src/perf/work-queues/delays.ts --bootstrap 127.0.0.1:9400 --jobs 1000000 --minutes 10
  */
@@ -30,22 +30,22 @@ const { bootstrap, jobs, minutes, lead } = new Command('delays')
 
 await using client = createClient({ bootstrap, requestTimeoutMs: 60_000 })
 await using queue = createQueue<DueJob>(client, `delays-${Date.now()}`)
-const beginMs = Date.now() + lead * 1000
-const stepMs = (minutes * 60_000 * JOBS_PER_PUT) / jobs
+const firstDueMs = Date.now() + lead * 1000
+const dueIntervalMs = (minutes * 60_000 * JOBS_PER_PUT) / jobs
 
 await putAll()
-if (Date.now() > beginMs) throw new Error(`not all jobs were put after ${lead} s: give more time with --lead`)
-console.log(`${jobs} jobs are put; the first is due in ${Math.round((beginMs - Date.now()) / 1000)} s`)
+if (Date.now() > firstDueMs) throw new Error(`not all jobs were put after ${lead} s: give more time with --lead`)
+console.log(`${jobs} jobs are put; the first is due in ${Math.round((firstDueMs - Date.now()) / 1000)} s`)
 const stopMemoryWatch = new AbortController()
 const memoryWatch = watchMemory(stopMemoryWatch.signal)
 const cpuTimes = readCpuTimes()
-const { latenessMs, earlyCount, repeatedCount } = await work()
+const { latenessMs, earlyCount, repeatedCount } = await processAll()
 const noise = noiseBetween(cpuTimes, readCpuTimes())
 stopMemoryWatch.abort()
 await memoryWatch
-const at = (share: number): string => `${Math.round(percentile(latenessMs, share))} ms`
-console.log(`late by ${at(0.5)} (median), ${at(0.99)} (p99), ${at(1)} (at most)`)
-if (noise !== null) console.log(`other guests of the machine took ${Math.round(noise.stealShare * 100)} % of its time`)
+const latenessAt = (quantile: number): string => `${Math.round(percentile(latenessMs, quantile))} ms`
+console.log(`late by ${latenessAt(0.5)} (median), ${latenessAt(0.99)} (p99), ${latenessAt(1)} (at most)`)
+if (noise !== null) console.log(`CPU steal: ${Math.round(noise.stealShare * 100)} %`)
 console.log(`${earlyCount} early, ${repeatedCount} more than once`)
 process.exitCode = earlyCount + repeatedCount === 0 ? 0 : 1
 
@@ -55,7 +55,7 @@ async function putAll(): Promise<void> {
     while (next < jobs) {
       const first = next
       next += JOBS_PER_PUT
-      const dueMs = Math.round(beginMs + (first / JOBS_PER_PUT) * stepMs)
+      const dueMs = Math.round(firstDueMs + (first / JOBS_PER_PUT) * dueIntervalMs)
       const values = Array.from({ length: Math.min(JOBS_PER_PUT, jobs - first) }, (_, i) => ({
         number: first + i,
         dueMs,
@@ -66,7 +66,7 @@ async function putAll(): Promise<void> {
   await Promise.all(Array.from({ length: CONCURRENT_PUTS }, put))
 }
 
-async function work() {
+async function processAll() {
   const seen = new Uint8Array(jobs)
   const latenessMs: number[] = []
   const stop = new AbortController()
@@ -93,7 +93,7 @@ async function watchMemory(signal: AbortSignal): Promise<void> {
     const memory = hosts.map(
       ({ brokerId, processMemoryBytes }) => `${brokerId}: ${Math.round(processMemoryBytes / MIB)}`,
     )
-    console.log(`${new Date().toISOString()}  ${scheduled} to come; MiB of broker ${memory.join(', ')}`)
+    console.log(`${new Date().toISOString()}  ${scheduled} scheduled; broker memory in MiB: ${memory.join(', ')}`)
     await delay(MEMORY_REPORT_INTERVAL_MS, undefined, { signal }).catch(() => undefined)
   }
 }

@@ -1,7 +1,7 @@
 /**
- * RabbitMQ's quorum queues, with publisher confirms. Both `takeOne` and `work` consume with a prefetch limit, because
- * `basic.get` is slower and RabbitMQ's manual advises against it. RabbitMQ does not confirm consumer acknowledgements,
- * so the client cannot tell when they are stored.
+ * The benchmark's work queue client for RabbitMQ's quorum queues, with publisher confirms. Both `takeOne` and `work`
+ * consume with a prefetch limit, because `basic.get` is slower and RabbitMQ's manual advises against it. RabbitMQ does
+ * not confirm consumer acknowledgements, so the client cannot tell when they are stored.
  */
 
 import { withResolvers } from '@stratalog/proto'
@@ -66,7 +66,7 @@ export const openRabbitmqQueue: OpenWorkQueue = async ({ address, queue: topic, 
       const finished = withResolvers<void>()
       let isFinished = false
       await channel.basicConsume({ queue }, ({ deliveryTag, body }) => {
-        // Jobs that arrive after the end are requeued when the channel is closed.
+        // Ignore jobs that arrive after `handle` has returned false. RabbitMQ requeues them when the channel closes.
         if (isFinished) return
         channel.basicAck({ deliveryTag })
         isFinished = !handle(body)

@@ -56,9 +56,9 @@ export const openRedisStream: OpenWorkQueue = async ({ address, queue }) => {
       return values[0]!
     },
     work: async (prefetch, handle) => {
-      for (let isOver = false; !isOver; ) {
+      for (let shouldStop = false; !shouldStop; ) {
         const { ids, values } = await take(prefetch)
-        for (const value of values) if (!handle(value)) isOver = true
+        for (const value of values) if (!handle(value)) shouldStop = true
         await redis.callBuffer('XACK', queue, GROUP, ...ids)
       }
     },

@@ -1,4 +1,4 @@
-/** A work queue as a load process sees it: jobs go in, and each is taken and acknowledged once. */
+/** The interface through which the benchmark's load generator enqueues, takes and acknowledges jobs in any product. */
 export interface WorkQueue extends AsyncDisposable {
   /** Resolves when the job is stored. */
   put(value: Buffer): Promise<void>
@@ -29,9 +29,9 @@ export async function workByPolling(
   takeOne: () => Promise<Buffer>,
   handle: (value: Buffer) => boolean,
 ): Promise<void> {
-  let isOver = false
+  let isStopped = false
   const takeLoop = async (): Promise<void> => {
-    while (!isOver) if (!handle(await takeOne())) isOver = true
+    while (!isStopped) if (!handle(await takeOne())) isStopped = true
   }
   await Promise.all(Array.from({ length: count }, takeLoop))
 }

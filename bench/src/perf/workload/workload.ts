@@ -1,6 +1,6 @@
 /**
- * A workload: a file of bench/workloads with a scenario, its parameters, the contenders, and the sets that it belongs
- * to.
+ * Reads and selects benchmark workloads. A workload is a file in bench/workloads that specifies a scenario, its
+ * parameters, the contenders (the systems to compare), and the named sets that include the workload.
  */
 import { readdir, readFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
@@ -14,7 +14,7 @@ export const WORKLOAD_SETS = ['smoke', 'core', 'all'] as const
 export type WorkloadSet = (typeof WORKLOAD_SETS)[number]
 
 const workloadSchema = z.strictObject({
-  /** A heading that names what it measures. */
+  /** A heading that names what the workload measures. */
   title: z.string().min(1),
   /** A description of the workload in a sentence or two. */
   description: z.string().min(1),
@@ -23,7 +23,10 @@ const workloadSchema = z.strictObject({
   sets: z.array(z.enum(['smoke', 'core'])).default([]),
   isLong: z.boolean().default(false),
   rounds: z.int().min(1).default(5),
-  /** `system@class` or `system/client@class`, where `class` is a durability class. Uninstalled ones are skipped. */
+  /**
+   * Each is `system@class` or `system/client@class`, where `class` is a durability class. Systems that are not
+   * installed are skipped.
+   */
   contenders: z.array(z.string()).min(1),
   parameters: z.unknown(),
 })

@@ -24,7 +24,7 @@ const HEALTH_TIMEOUT_MS = 60_000
 /** How long writes are observed after a kill and after a transfer, ms. */
 const KILL_WINDOW_MS = 4000
 const TRANSFER_WINDOW_MS = 1000
-/** Highest allowed p99 of the write gap after a leader failure and after a planned transfer, ms. */
+/** Highest allowed p99 of the write outage ("gap") after a leader failure and after a planned transfer, ms. */
 const KILL_TARGET_MS = 300
 const TRANSFER_TARGET_MS = 50
 
@@ -47,7 +47,7 @@ export async function runFailover(options: FailoverOptions): Promise<number> {
     const transfers: ObservationWindow[] = []
     if (brokerCount > 1) {
       for (let round = 0; round < rounds; round++) {
-        transfers.push(await observeWindow(probe, TRANSFER_WINDOW_MS, () => transfer(cluster)))
+        transfers.push(await observeWindow(probe, TRANSFER_WINDOW_MS, () => transferLeadership(cluster)))
       }
     }
     const kills: ObservationWindow[] = []
@@ -78,7 +78,7 @@ async function observeWindow(probe: Probe, windowMs: number, event: () => Promis
 }
 
 /** Transfers leadership to the replica with the next broker id. */
-async function transfer(cluster: ChaosCluster): Promise<void> {
+async function transferLeadership(cluster: ChaosCluster): Promise<void> {
   const leader = (await cluster.leaderOf(TOPIC, 0)) ?? 1
   const followers = cluster.ids.filter((brokerId) => brokerId !== leader)
   const to = followers.find((brokerId) => brokerId > leader) ?? followers[0]!
@@ -98,14 +98,14 @@ function printSummary(
   log(
     `values: ${JSON.stringify(counts)}; failed in transfers ${transferErrors.length}, in leader failures ${killErrors.length}`,
   )
-  const isMet =
+  const areTargetsMet =
     percentile(gapsOf(kills), 0.99) <= KILL_TARGET_MS &&
     (transfers.length === 0 || percentile(gapsOf(transfers), 0.99) <= TRANSFER_TARGET_MS) &&
     transferErrors.length === 0
   log(
-    isMet
+    areTargetsMet
       ? 'the targets are met'
       : `MISSED a target: leader failures ${KILL_TARGET_MS} ms, transfers ${TRANSFER_TARGET_MS} ms and no error`,
   )
-  return isMet ? 0 : 1
+  return areTargetsMet ? 0 : 1
 }

@@ -1,5 +1,6 @@
 /**
- * The common part of all fault-injection runs: a directory, a cluster, client processes, and faults one after another.
+ * The common part of all fault-injection runs: starts a cluster and client processes, and injects faults one at a time.
+ * A "history" is the log of operations and faults that is checked after the run.
  *
  * ```
  *  start cluster and clients ─> fault, recovery, pause, fault, ... ─> heal ─> checks of the scenario
@@ -40,7 +41,7 @@ export interface FaultRunOptions {
 
 export interface FaultRunReport {
   readonly seed: number
-  /** The history is valid and there are no problems. */
+  /** Whether the history is valid and there are no problems. */
   readonly valid: boolean
   /** Problems outside the history: failed recovery, diverging replicas, unexpected process exits. */
   readonly problems: readonly string[]
@@ -56,13 +57,13 @@ export interface FaultPlan<Context> {
   /**
    * Waits until the cluster has recovered.
    *
-   * @param after name of the preceding fault
+   * @param precedingFault name of the preceding fault
    */
-  readonly waitForRecovery: (after: string) => Promise<unknown>
+  readonly waitForRecovery: (precedingFault: string) => Promise<unknown>
   /** Receives an event at the beginning and at the end of each fault. */
   readonly history: { append(event: Untimed<FaultEvent>): number; flush(): void }
   /** Minimum duration of the last fault, ms. */
-  readonly lastHoldMsMin?: number
+  readonly lastFaultDurationMsMin?: number
 }
 
 type NewJob<Job = ClientJob> = Job extends ClientJob ? Omit<Job, 'bootstrap' | 'historyPath'> : never
@@ -126,27 +127,33 @@ export class FaultRun implements AsyncDisposable {
       const destroysData = plan.kinds[fault.name]!.destroysData === true
       if (destroysData && !hasRecovered) await plan.waitForRecovery(`faults before ${fault.name}`)
       const isLast = id + 1 >= faultCount || performance.now() > endMs
-      await this.#inject(plan, id++, isLast ? Math.max(fault.holdMs, plan.lastHoldMsMin ?? 0) : fault.holdMs, fault)
+      await this.#inject(
+        plan,
+        id++,
+        isLast ? Math.max(fault.holdMs, plan.lastFaultDurationMsMin ?? 0) : fault.holdMs,
+        fault,
+      )
       if (isLast || this.problems.length > 0) return
       hasRecovered = destroysData || fault.waitsForHealth
       if (hasRecovered) await plan.waitForRecovery(fault.name)
-      await sleep(fault.restMs)
+      await sleep(fault.pauseAfterMs)
     }
   }
 
   /** Waits until every broker is running and every replica has caught up. Records a problem on timeout. */
-  async waitForClusterRecovery(after: string): Promise<Recovery> {
+  async waitForClusterRecovery(precedingFault: string): Promise<Recovery> {
     const { healthTimeoutMs } = this.#options
     const recovery = await pollUntilHealthy(this.cluster, this.#partitions, healthTimeoutMs)
     const { isHealthy, tookMs, problems } = recovery
     const summary = problems.slice(0, PROBLEMS_SHOWN_MAX).join('; ')
-    if (!isHealthy) this.problems.push(`the cluster has not recovered ${healthTimeoutMs} ms after ${after}: ${summary}`)
+    if (!isHealthy)
+      this.problems.push(`the cluster has not recovered ${healthTimeoutMs} ms after ${precedingFault}: ${summary}`)
     else if (tookMs > 1000) this.log(`  recovered after ${Math.round(tookMs)} ms; last: ${summary}`)
     return recovery
   }
 
   /** Runs `action`. If it throws, the error is logged and added to `problems` instead of being rethrown. */
-  async attempt(description: string, action: () => Promise<unknown>): Promise<void> {
+  async runRecordingFailure(description: string, action: () => Promise<unknown>): Promise<void> {
     try {
       await action()
     } catch (error) {
@@ -158,7 +165,7 @@ export class FaultRun implements AsyncDisposable {
 
   /** Stops the brokers gracefully. Earlier unexpected exits are reported as problems. */
   async stopCluster(): Promise<void> {
-    await this.attempt('stopping', () => this.cluster.stop())
+    await this.runRecordingFailure('stopping', () => this.cluster.stop())
     this.problems.push(...this.cluster.unexpectedExits)
   }
 
@@ -183,13 +190,13 @@ export class FaultRun implements AsyncDisposable {
     const { cluster } = this
     const scratch = join(this.#options.directory, 'scratch')
     await mkdir(scratch, { recursive: true })
-    const context = { cluster, partitions: this.#partitions, random: seededRandom(seed), scratch }
+    const context = { cluster, partitions: this.#partitions, random: seededRandom(seed), scratchDirectory: scratch }
     const beganMs = plan.history.append({ kind: 'fault', phase: 'begin', id, fault: name, detail: '' })
-    await this.attempt(name, async () => {
+    await this.runRecordingFailure(name, async () => {
       const { detail, end } = await plan.kinds[name]!.begin(plan.contextOf(context))
       this.log(`fault ${id + 1}: ${name}, ${detail}, for ${holdMs} ms`)
       await sleep(holdMs)
-      await this.attempt(`end of ${name}`, end)
+      await this.runRecordingFailure(`end of ${name}`, end)
       const endedMs = plan.history.append({ kind: 'fault', phase: 'end', id, fault: name, detail })
       this.log(`  ended after ${Math.round(endedMs - beganMs)} ms`)
     })

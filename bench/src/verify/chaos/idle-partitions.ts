@@ -15,8 +15,9 @@ export interface IdleReport {
   readonly createMs: number
   /** Records written during the faults. */
   readonly randomWriteCount: number
-  /** How long it took to write a record to each partition, and to read all records. */
+  /** How long the final write of one record to each partition took. */
   readonly writeMs: number
+  /** How long reading all records back took. */
   readonly readMs: number
 }
 
@@ -74,7 +75,7 @@ export class IdlePartitions implements AsyncDisposable {
     const startedMs = performance.now()
     await this.#writeEach(() => true)
     const writtenMs = performance.now()
-    this.#compare(await this.#readAll())
+    this.#assertMatchesSent(await this.#readAll())
     const readMs = performance.now() - writtenMs
     const partitionCount = this.#sent.length
     return { partitionCount, createMs: this.#createMs, randomWriteCount, writeMs: writtenMs - startedMs, readMs }
@@ -120,7 +121,7 @@ export class IdlePartitions implements AsyncDisposable {
     return read
   }
 
-  #compare(read: readonly string[][]): void {
+  #assertMatchesSent(read: readonly string[][]): void {
     const differing = [...this.#sent.keys()].filter((each) => String(read[each]) !== String(this.#sent[each]))
     if (differing.length === 0) return
     const shown = differing

@@ -13,7 +13,7 @@ import { groupFaults } from './groups/group-faults.ts'
 import { renderGroupReport } from './groups/groups-report.ts'
 import { runGroups } from './groups/run-groups.ts'
 import { LIBRARY_NAMES, type LibraryName } from './libraries/client-library.ts'
-import { FAULTS } from './nemesis/faults.ts'
+import { DEFAULT_FAULTS } from './nemesis/faults.ts'
 import { PROCESS_FAULTS } from './nemesis/process-faults.ts'
 import { queueFaults } from './queues/queue-faults.ts'
 import { renderQueueReport } from './queues/queues-report.ts'
@@ -59,7 +59,10 @@ const SCENARIOS = [
 ] as const
 /** Default number of idle partitions in the scenario `partitions`. */
 const IDLE_PARTITION_COUNT = 10_000
-/** The process faults except `power-loss`, which is the same as killing all brokers unless disks lose unsynced data. */
+/**
+ * The default faults of the scenario `partitions`. `power-loss` is left out, because the disks in that scenario keep
+ * unsynced data by default, which makes a power loss the same as killing all brokers.
+ */
 const DEFAULT_PARTITIONS_FAULTS = Object.keys(PROCESS_FAULTS).filter((name) => name !== 'power-loss')
 const POWER_LOSS_ROUNDS = 50
 const FAILOVER_ROUNDS = 30
@@ -68,25 +71,26 @@ const HEALTH_TIMEOUT_MS = 180_000
 const GROUPS_HEALTH_TIMEOUT_MS = 60_000
 const SESSION_TIMEOUT_MS = 6000
 /** Maximum time for a consumer group to become stable and make progress after the last fault. */
-const SETTLE_TARGET_MS = 5000
+const GROUP_STABLE_TARGET_MS = 5000
 const QUEUE_OPTIONS = { workerCount: 4, partitionCount: 2, lockMs: 3000, waitMsMax: 1000, rate: 40 }
 const TRANSACTION_OPTIONS = {
   writerCount: 2,
+  // The number of concurrent transactions per writer.
   laneCount: 4,
   pauseMs: 100,
   copierCount: 2,
   sessionTimeoutMs: SESSION_TIMEOUT_MS,
 }
-/** Three concurrent processes, so that rebalances move partitions between them. */
+/** The scenario `services` runs three processes concurrently, so that rebalances move partitions between them. */
 const SERVICE_OPTIONS = { serviceCount: 3, sessionTimeoutMs: 1000, rate: 200 }
 const SERVICE_KILLS = 200
-/** Approximate disk usage per value, including its share of batch header, index and history. */
+/** Approximate disk usage per written value, including its share of batch headers, indexes and history files. */
 const DISK_BYTES_PER_VALUE = 700
 const DISK_BYTES_MIN = 128 * 1024 * 1024
 /** Set in the environment of a process that may mount disks. */
 const MOUNT_NAMESPACE_VARIABLE = 'CHAOS_OWN_MOUNTS'
 /** How long the producer of the `groups` scenario keeps writing after the last fault. */
-const FEED_TAIL_MS = 20_000
+const WRITE_AFTER_FAULTS_MS = 20_000
 
 const program = new Command('chaos')
   .description('Runs a cluster of broker processes through faults under load, and checks its guarantees.')
@@ -94,7 +98,7 @@ const program = new Command('chaos')
   .option('--seed <n>', 'seed of the fault plan; random by default', parseNonNegativeInteger)
   .option(
     '--faults <list>',
-    `comma-separated, out of: ${joinNames(FAULTS)}; groups: ${joinNames(groupFaults(SESSION_TIMEOUT_MS))}; queues: ${joinNames(queueFaults(QUEUE_OPTIONS.lockMs))}; transactions: ${joinNames(transactionFaults(SESSION_TIMEOUT_MS))}`,
+    `comma-separated, out of: ${joinNames(DEFAULT_FAULTS)}; groups: ${joinNames(groupFaults(SESSION_TIMEOUT_MS))}; queues: ${joinNames(queueFaults(QUEUE_OPTIONS.lockMs))}; transactions: ${joinNames(transactionFaults(SESSION_TIMEOUT_MS))}`,
   )
   .option('--brokers <n>', 'number of brokers', parsePositiveNumber, 3)
   .option(
@@ -186,9 +190,9 @@ async function groups(flags: Flags, options: FaultRunOptions): Promise<FaultRunR
     libraries: clients,
     partitionCount: partitions,
     recordCount: records,
-    rate: (records * 1000) / (options.durationMs + FEED_TAIL_MS),
+    rate: (records * 1000) / (options.durationMs + WRITE_AFTER_FAULTS_MS),
     sessionTimeoutMs: sessionTimeout,
-    settleTargetMs: SETTLE_TARGET_MS,
+    settleTargetMs: GROUP_STABLE_TARGET_MS,
     input: input === undefined ? null : resolve(input),
   })
   console.log(renderGroupReport(report))

@@ -1,4 +1,4 @@
-/** The report of the scenario `chaos` as text. */
+/** Renders the report of the fault-injection scenario `chaos` as text. */
 
 import { plainTable } from '../../terminal/text-table.ts'
 import { ANOMALIES, type Verdict } from '../history/index.ts'
@@ -9,10 +9,12 @@ import { FAULTS_BY_NAME } from './nemesis/faults.ts'
 
 export interface ChaosReport extends FaultRunReport {
   readonly verdict: Verdict
+  /** The write outages of each injected fault. */
   readonly faults: readonly FaultGaps[]
   readonly recoveriesMs: readonly { readonly fault: string; readonly tookMs: number }[]
   /** The clients' counters, by name. */
   readonly notes: Readonly<Record<string, number>>
+  /** How many batches, and how many bytes, were compared between replicas. */
   readonly comparedBatches: number
   readonly comparedBytes: number
   /** Null if the run has no idle partitions or their check failed. */
@@ -56,6 +58,7 @@ export function faultsLine({ tookMs, seed }: FaultRunReport, faultCount: number,
   return `${faultCount} faults of ${kindCount} kinds in ${Math.round(tookMs / 1000)} s, seed ${seed}`
 }
 
+/** Returns a line for each problem, followed by the overall verdict. */
 export function findingLines({ problems, valid, directory }: FaultRunReport): string[] {
   const verdict = valid ? 'no violation' : `VIOLATED; everything is kept in ${directory}`
   return [...problems.map((problem) => `VIOLATION ${problem}`), verdict]

@@ -21,11 +21,11 @@ import type { ClientProcess } from './workload/client-process.ts'
 import { HistoryFile } from './workload/history-file.ts'
 
 export interface ChaosOptions extends FaultRunOptions {
-  /** Probability that a broker's disk loses unsynced data at a power cut, drawn at each start. */
+  /** Probability that a broker's disk loses unsynced data at a power cut. It is decided at each start of the broker. */
   readonly lossyChance: number
-  /** Size of each broker's own disk, if this process may mount disks; null = none. */
+  /** Size of a separate disk for each broker, used if this process may mount disks; null = no separate disks. */
   readonly diskBytes?: number | null
-  /** Values per second, over all producers. */
+  /** Values sent per second, by all producers together. */
   readonly rate: number
   /** Client libraries, assigned to the client processes in rotation; default: Stratalog's own. */
   readonly libraries?: readonly LibraryName[]
@@ -35,10 +35,10 @@ export interface ChaosOptions extends FaultRunOptions {
 
 const RECORD_BYTES_MAX = 64 * 1024
 /** The numbers that identify the consumers in the history. */
-const READERS = [1, 2, 3]
+const CONSUMER_NUMBERS = [1, 2, 3]
 /**
- * Settings for runs with faults that destroy data. They scrub segments continuously, because a flipped bit must be
- * found before the next fault.
+ * Broker settings for runs with faults that destroy data. The brokers scan their segments for corruption continuously,
+ * because a flipped bit must be found before the next fault.
  */
 const SCRUB_SETTINGS = { 'log.scrub.interval.ms': '2000', 'log.scrub.bytes.per.second': String(20 * 1024 * 1024) }
 const TOPICS = [
@@ -54,12 +54,12 @@ const PARTITIONS = TOPICS.flatMap(({ name, partitionCount }) => partitionsOf(nam
 export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
   const { brokerCount, lossyChance, seed, diskBytes = null } = options
   const random = seededRandom(seed ^ 0x5eed)
-  const isNextLossy = (): boolean => random() < lossyChance
+  const losesUnsyncedData = (): boolean => random() < lossyChance
   const hasDataFaults = chooseFaults(options.faults, brokerCount).some(
     (name) => FAULTS_BY_NAME[name]!.destroysData === true,
   )
   const settings = hasDataFaults ? SCRUB_SETTINGS : {}
-  const cluster = { hasProxy: brokerCount > 1, isNextLossy, settings, diskBytes }
+  const cluster = { hasProxy: brokerCount > 1, losesUnsyncedData, settings, diskBytes }
   await using run = await FaultRun.start(options, PARTITIONS, cluster)
   return await new ChaosRun(options, run).run()
 }
@@ -98,12 +98,12 @@ class ChaosRun {
     await this.#stopClients(writers)
     const idleReport = idle === null ? null : await this.#finishIdle(idle)
     run.log('final reads')
-    await run.attempt('final reads', async () => {
+    await run.runRecordingFailure('final reads', async () => {
       const job = { kind: 'final-read', partitions: PARTITIONS, consumer: 9, timeoutMs: healthTimeoutMs } as const
       await (await run.startClient('final', job)).done
     })
     const replicas = new Map<number, readonly number[]>()
-    await run.attempt('describing the partitions', () => this.#collectReplicas(replicas))
+    await run.runRecordingFailure('describing the partitions', () => this.#collectReplicas(replicas))
     await this.#stopClients(readers)
     await run.stopCluster()
     this.#history.close()
@@ -134,7 +134,7 @@ class ChaosRun {
   async #finishIdle(idle: IdlePartitions): Promise<IdleReport | null> {
     this.#run.log('a record for each idle partition')
     let report: IdleReport | null = null
-    await this.#run.attempt('idle partitions', async () => {
+    await this.#run.runRecordingFailure('idle partitions', async () => {
       report = await idle.finish()
     })
     return report
@@ -164,7 +164,7 @@ class ChaosRun {
       ),
     )
     const readers = libraries.map((library, index) => {
-      const consumers = READERS.filter((_, reader) => reader % libraries.length === index)
+      const consumers = CONSUMER_NUMBERS.filter((_, reader) => reader % libraries.length === index)
       return this.#run.startClient(`reader-${index + 1}`, {
         kind: 'consume',
         library,
@@ -192,7 +192,7 @@ class ChaosRun {
 
   async #stopClients(clients: readonly ClientProcess[]): Promise<void> {
     for (const client of clients) {
-      await this.#run.attempt(`stopping ${client.name}`, async () => {
+      await this.#run.runRecordingFailure(`stopping ${client.name}`, async () => {
         for (const [name, count] of Object.entries(await client.stop())) {
           this.#clientCounters[name] = (this.#clientCounters[name] ?? 0) + count
         }
@@ -217,7 +217,7 @@ class ChaosRun {
       comparedBytes += compared.comparedBytes
     }
     const report: FaultRunReport = this.#run.report(verdict.valid)
-    if (!report.valid) await cluster.keepDisks()
+    if (!report.valid) await cluster.preserveDiskContents()
     const found = { verdict, faults, recoveriesMs: this.#recoveriesMs, notes: this.#clientCounters }
     return { ...report, ...found, comparedBatches, comparedBytes }
   }

@@ -3,12 +3,13 @@ import { parseArgs } from 'node:util'
 
 export interface FuzzArguments {
   readonly seed: number
-  /** Total over all targets; Infinity if only time is limited. */
+  /** The number of inputs, summed over all targets (the parsers under test); Infinity if only time is limited. */
   readonly inputCount: number
+  /** The time limit; Infinity if only the number of inputs is limited. */
   readonly minutes: number
-  /** Name prefixes; none = all targets. */
+  /** Name prefixes that select the targets; empty selects all targets. */
   readonly targets: readonly string[]
-  /** Runs only this input of one target; null = run inputs until the limit. */
+  /** The index of a single input to replay on one target; null runs inputs until a limit is reached. */
   readonly inputIndex: number | null
 }
 

@@ -1,7 +1,8 @@
 /**
  * Runs parsers in a worker thread, so that a hang or a full heap terminates only the thread and not the run.
  *
- * The thread writes the number of each input to shared memory before it parses it, so that the input at fault is known.
+ * Before the thread parses an input, it writes the input's index to shared memory. If the thread hangs or dies, that
+ * index identifies the input that caused it.
  */
 import { parentPort, Worker, workerData } from 'node:worker_threads'
 import { type FuzzFinding, type FuzzRange, type FuzzTally, runInputs } from './run-inputs.ts'
@@ -21,7 +22,7 @@ export class FuzzThread {
     const endIndex = range.fromIndex + range.count
     const tallies: FuzzTally[] = []
     for (let fromIndex = range.fromIndex; fromIndex < endIndex; ) {
-      const part = await this.#run({ ...range, fromIndex, count: endIndex - fromIndex })
+      const part = await this.#runInWorker({ ...range, fromIndex, count: endIndex - fromIndex })
       tallies.push(part)
       fromIndex += part.inputCount
     }
@@ -41,7 +42,7 @@ export class FuzzThread {
     await ended
   }
 
-  #run(range: FuzzRange): Promise<FuzzTally> {
+  #runInWorker(range: FuzzRange): Promise<FuzzTally> {
     this.#currentInputIndex[0] = -1
     this.#worker ??= new Worker(new URL(import.meta.url), {
       workerData: this.#currentInputIndex,
@@ -97,7 +98,7 @@ export class FuzzThread {
 
 if (parentPort !== null && workerData instanceof Float64Array) {
   const port = parentPort
-  const current = workerData
+  const sharedInputIndex = workerData
   port.on('message', async (range: FuzzRange | null) => {
     if (range === null) {
       for (const { close } of FUZZ_TARGETS) await close?.()
@@ -105,9 +106,9 @@ if (parentPort !== null && workerData instanceof Float64Array) {
     }
     const target = FUZZ_TARGETS.find(({ name }) => name === range.target)!
     const tally = await runInputs(target, range, (inputIndex) => {
-      current[0] = inputIndex
+      sharedInputIndex[0] = inputIndex
     })
-    current[0] = -1
+    sharedInputIndex[0] = -1
     port.postMessage(tally)
   })
 }

@@ -5,7 +5,7 @@ import type { FuzzTarget } from '@stratalog/proto/fuzzing'
 import { scaled, TEST_SEED } from '@stratalog/test-support'
 import { parseArguments } from './arguments.ts'
 import { FuzzThread } from './fuzz-thread.ts'
-import { inputOf, runInputs } from './run-inputs.ts'
+import { generateInput, runInputs } from './run-inputs.ts'
 import { FUZZ_TARGETS } from './targets.ts'
 
 const SEED = 1
@@ -54,7 +54,7 @@ test('unexpected errors and large allocations are findings, and a seed reproduce
   const again = await runInputs(careless, { ...stretch, fromIndex: finding!.inputIndex, count: 1 }, () => {})
   assert.equal(again.findings.length, 1)
   const samples = await careless.samples()
-  assert.deepEqual(inputOf(careless, samples, SEED, 7), inputOf(careless, samples, SEED, 7))
+  assert.deepEqual(generateInput(careless, samples, SEED, 7), generateInput(careless, samples, SEED, 7))
 
   const greedy = await runInputs(
     faulty((input) => Buffer.allocUnsafe(100_000_000 + input.length)),

@@ -3,10 +3,11 @@ import { randomInt } from 'node:crypto'
 import type { FuzzTarget } from '@stratalog/proto/fuzzing'
 import { type FuzzArguments, parseArguments } from './arguments.ts'
 import { FuzzThread } from './fuzz-thread.ts'
-import { type FuzzFinding, inputOf, runInputs } from './run-inputs.ts'
+import { type FuzzFinding, generateInput, runInputs } from './run-inputs.ts'
 import { FUZZ_TARGETS } from './targets.ts'
 
-const INPUTS_PER_TARGET_PASS = 20_000
+/** The number of inputs that a target of weight 1 gets in each round over all targets. */
+const INPUTS_PER_ROUND = 20_000
 const PROGRESS_EVERY_MS = 30_000
 
 interface Totals {
@@ -23,18 +24,18 @@ function selectTargets(names: readonly string[]): readonly FuzzTarget[] {
   )
 }
 
-async function runMany(args: FuzzArguments, targets: readonly FuzzTarget[]): Promise<number> {
+async function fuzzTargets(args: FuzzArguments, targets: readonly FuzzTarget[]): Promise<number> {
   const totals = new Map(
     targets.map(({ name }) => [name, { inputCount: 0, parsedCount: 0, findings: new Map() } as Totals]),
   )
   const thread = new FuzzThread()
   const endMs = performance.now() + args.minutes * 60_000
-  let printedMs = performance.now()
+  let lastProgressAtMs = performance.now()
   let remainingInputs = args.inputCount
   console.log(`seed ${args.seed}, ${targets.length} parsers`)
   while (remainingInputs > 0 && performance.now() < endMs) {
     for (const { name, weight = 1 } of targets) {
-      const count = Math.min(remainingInputs, Math.ceil(INPUTS_PER_TARGET_PASS / weight))
+      const count = Math.min(remainingInputs, Math.ceil(INPUTS_PER_ROUND / weight))
       if (count === 0 || performance.now() >= endMs) break
       const total = totals.get(name)!
       const tally = await thread.run({ seed: args.seed, target: name, fromIndex: total.inputCount, count })
@@ -43,8 +44,8 @@ async function runMany(args: FuzzArguments, targets: readonly FuzzTarget[]): Pro
       total.parsedCount += tally.parsedCount
       for (const finding of tally.findings) recordFinding(total, finding, args.seed)
     }
-    if (performance.now() - printedMs > PROGRESS_EVERY_MS) {
-      printedMs = performance.now()
+    if (performance.now() - lastProgressAtMs > PROGRESS_EVERY_MS) {
+      lastProgressAtMs = performance.now()
       console.log(`... ${sum(totals, 'inputCount')} inputs`)
     }
   }
@@ -83,8 +84,8 @@ function sum(totals: ReadonlyMap<string, Totals>, field: 'inputCount' | 'parsedC
   return [...totals.values()].reduce((all, each) => all + each[field], 0)
 }
 
-async function runOne({ seed }: FuzzArguments, target: FuzzTarget, inputIndex: number): Promise<number> {
-  const input = inputOf(target, await target.samples(), seed, inputIndex)
+async function replayInput({ seed }: FuzzArguments, target: FuzzTarget, inputIndex: number): Promise<number> {
+  const input = generateInput(target, await target.samples(), seed, inputIndex)
   console.log(`${target.name}, ${input.length} bytes, as base64:\n${input.toString('base64')}`)
   const { findings } = await runInputs(target, { seed, target: target.name, fromIndex: inputIndex, count: 1 }, () => {})
   await target.close?.()
@@ -95,7 +96,7 @@ async function runOne({ seed }: FuzzArguments, target: FuzzTarget, inputIndex: n
 async function main(): Promise<number> {
   const args = parseArguments(process.argv.slice(2), () => randomInt(2 ** 40))
   const targets = selectTargets(args.targets)
-  return args.inputIndex === null ? runMany(args, targets) : runOne(args, targets[0]!, args.inputIndex)
+  return args.inputIndex === null ? fuzzTargets(args, targets) : replayInput(args, targets[0]!, args.inputIndex)
 }
 
 main().then(

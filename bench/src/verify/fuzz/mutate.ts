@@ -34,17 +34,17 @@ const MUTATIONS: readonly Mutation[] = [
 ]
 
 /** Returns a mutated sample or, occasionally, random bytes. */
-export function mutated(random: Random, samples: readonly Buffer[]): Buffer {
-  if (samples.length === 0 || random(20) === 0) return noise(random, random(RANDOM_BYTES_MAX))
+export function mutateSample(random: Random, samples: readonly Buffer[]): Buffer {
+  if (samples.length === 0 || random(20) === 0) return randomBytes(random, random(RANDOM_BYTES_MAX))
   let bytes: Buffer = Buffer.from(samples[random(samples.length)]!)
   for (let count = 1 + random(MUTATION_COUNT_MAX); count > 0; count--) {
-    if (bytes.length === 0) return noise(random, random(RANDOM_BYTES_MAX))
+    if (bytes.length === 0) return randomBytes(random, random(RANDOM_BYTES_MAX))
     bytes = MUTATIONS[random(MUTATIONS.length)]!(random, bytes, samples)
   }
   return bytes
 }
 
-function noise(random: Random, length: number): Buffer {
+function randomBytes(random: Random, length: number): Buffer {
   const bytes = Buffer.allocUnsafe(length)
   for (let at = 0; at < length; at++) bytes[at] = random(256)
   return bytes
@@ -67,11 +67,11 @@ function writeBoundaryValue(random: Random, bytes: Buffer): Buffer {
   if (bytes.length < width) return bytes
   const at = random(bytes.length - width + 1)
   const value = BOUNDARY_VALUES[random(BOUNDARY_VALUES.length)]!
-  const isLittle = random(2) === 0
+  const isLittleEndian = random(2) === 0
   const number = Buffer.alloc(8, value < 0 ? 0xff : 0)
   number.writeInt32BE(value | 0, 4)
   const low = number.subarray(8 - width)
-  ;(isLittle ? low.reverse() : low).copy(bytes, at)
+  ;(isLittleEndian ? low.reverse() : low).copy(bytes, at)
   return bytes
 }
 
@@ -90,7 +90,7 @@ function repeat(random: Random, bytes: Buffer): Buffer {
 
 function insertNoise(random: Random, bytes: Buffer): Buffer {
   const at = random(bytes.length + 1)
-  return Buffer.concat([bytes.subarray(0, at), noise(random, 1 + random(16)), bytes.subarray(at)])
+  return Buffer.concat([bytes.subarray(0, at), randomBytes(random, 1 + random(16)), bytes.subarray(at)])
 }
 
 function splice(random: Random, bytes: Buffer, samples: readonly Buffer[]): Buffer {

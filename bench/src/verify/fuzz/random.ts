@@ -1,10 +1,10 @@
-/** Seeded random numbers that are the same on every platform, and cheap to initialize for each input. */
+/** Seeded random numbers that are the same on every platform, and cheap to initialize for each fuzz input. */
 
 /** Returns an integer in [0, below). */
 export type Random = (below: number) => number
 
 /** Creates a Mulberry32 generator (by Tommy Ettinger), which has 32 bits of state. */
-export function randomFrom(seed: number): Random {
+export function seededRandom(seed: number): Random {
   let state = seed | 0
   return (below) => {
     state = (state + 0x6d2b_79f5) | 0
@@ -15,11 +15,11 @@ export function randomFrom(seed: number): Random {
 }
 
 /** Creates the generator for one input. It does not depend on earlier inputs, so that any input can be replayed. */
-export function randomOf(seed: number, target: string, inputIndex: number): Random {
+export function randomForInput(seed: number, target: string, inputIndex: number): Random {
   let hash = 0x811c_9dc5
   for (const text of [String(seed), target, String(inputIndex)]) {
     for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x0100_0193)
     hash = Math.imul(hash ^ 0xff, 0x0100_0193)
   }
-  return randomFrom(hash)
+  return seededRandom(hash)
 }

@@ -1,14 +1,14 @@
 /**
- * Runs a parser on its inputs, one after another, and separates expected rejections from findings.
+ * Fuzzes a parser: runs it on generated inputs, one after another, and separates expected rejections from findings.
  *
- * A finding is any outcome other than a successful parse or the parser's own typed error. Allocating more than {@link
- * BUFFER_BYTES_MAX} for one input is also a finding. Allocations are counted where Buffers are created, because memory
- * that is never written does not appear in the process's memory use. Hangs and a full heap end the thread: see
- * fuzz-thread.ts.
+ * A finding is any outcome other than a successful parse or the parser's own typed error. Allocating more than
+ * {@link BUFFER_BYTES_MAX} for one input is also a finding. Allocations are counted where Buffers are created, because
+ * memory that is never written does not appear in the process's memory use. Hangs and a full heap terminate the thread,
+ * and are handled in fuzz-thread.ts.
  */
 import type { FuzzTarget } from '@stratalog/proto/fuzzing'
-import { mutated } from './mutate.ts'
-import { randomOf } from './random.ts'
+import { mutateSample } from './mutate.ts'
+import { randomForInput } from './random.ts'
 
 /** Total Buffer memory that one input may allocate. */
 export const BUFFER_BYTES_MAX: number = 64 * 1024 * 1024
@@ -27,6 +27,7 @@ export interface FuzzTally {
   readonly findings: readonly FuzzFinding[]
 }
 
+/** A range of consecutive inputs for the parser named `target`. Each input is derived from the seed and its index. */
 export interface FuzzRange {
   readonly seed: number
   readonly target: string
@@ -34,9 +35,14 @@ export interface FuzzRange {
   readonly count: number
 }
 
-export function inputOf(target: FuzzTarget, samples: readonly Buffer[], seed: number, inputIndex: number): Buffer {
-  const random = randomOf(seed, target.name, inputIndex)
-  const input = mutated(random, samples)
+export function generateInput(
+  target: FuzzTarget,
+  samples: readonly Buffer[],
+  seed: number,
+  inputIndex: number,
+): Buffer {
+  const random = randomForInput(seed, target.name, inputIndex)
+  const input = mutateSample(random, samples)
   return target.repair !== undefined && random(2) === 0 ? target.repair(input) : input
 }
 
@@ -47,11 +53,11 @@ export async function runInputs(
   onInput: (inputIndex: number) => void,
 ): Promise<FuzzTally> {
   const samples = await target.samples()
-  const memory = countBuffers()
+  const memory = trackBufferAllocations()
   const findings: FuzzFinding[] = []
   let parsedCount = 0
   for (let inputIndex = fromIndex; inputIndex < fromIndex + count; inputIndex++) {
-    const input = inputOf(target, samples, seed, inputIndex)
+    const input = generateInput(target, samples, seed, inputIndex)
     onInput(inputIndex)
     memory.bytes = 0
     try {
@@ -74,7 +80,7 @@ const allocated = { bytes: 0 }
 let isCounting = false
 
 /** Counts the bytes of all Buffers that this thread creates from now on. */
-function countBuffers(): { bytes: number } {
+function trackBufferAllocations(): { bytes: number } {
   if (isCounting) return allocated
   isCounting = true
   for (const name of ['alloc', 'allocUnsafe', 'allocUnsafeSlow'] as const) {

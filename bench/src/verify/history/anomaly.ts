@@ -1,6 +1,6 @@
 /**
- * The anomalies that a history can contain. Names and definitions are those of Jepsen's Kafka workload where it has
- * them.
+ * The anomalies that the checker can find in the history (event log) of a fault-injection test. Anomalies that Jepsen's
+ * Kafka workload also defines have the same name and definition here. An `illegal` anomaly violates a guarantee.
  */
 
 export const ANOMALIES = {

@@ -1,4 +1,7 @@
-/** A sparse array of numbers in typed chunks: holds tens of millions, and stays small if few indexes are used. */
+/**
+ * A sparse array of numbers, stored in chunks of typed arrays. It can hold tens of millions of numbers, and stays small
+ * if few indexes are used.
+ */
 import { invariant } from '@stratalog/proto'
 
 const CHUNK_LENGTH = 1 << 16
@@ -27,20 +30,21 @@ export class ChunkedNumbers {
 
   set(index: number, value: number): void {
     invariant(index >>> 0 === index, () => `index ${index} is out of range`)
-    const known = this.#chunks[index >>> 16]
+    const existingChunk = this.#chunks[index >>> 16]
     const at = index & CHUNK_MASK
-    const chunk = known !== undefined && at < known.length ? known : this.#grow(index >>> 16, at + 1)
+    const chunk =
+      existingChunk !== undefined && at < existingChunk.length ? existingChunk : this.#grow(index >>> 16, at + 1)
     chunk[at] = value
     if (index >= this.#length) this.#length = index + 1
   }
 
   /** Grows a chunk to at least `lengthMin` numbers, and to at least twice its length. */
-  #grow(number: number, lengthMin: number): Uint32Array {
+  #grow(chunkIndex: number, lengthMin: number): Uint32Array {
     let length = CHUNK_LENGTH_MIN
     while (length < lengthMin) length *= 2
     const chunk = new Uint32Array(length).fill(this.#fill)
-    chunk.set(this.#chunks[number] ?? [])
-    this.#chunks[number] = chunk
+    chunk.set(this.#chunks[chunkIndex] ?? [])
+    this.#chunks[chunkIndex] = chunk
     return chunk
   }
 }

@@ -1,4 +1,4 @@
-/** The position of one consumer in one partition, and the offsets that it skipped. */
+/** Checks one consumer's reads of one partition in a test history: offsets must increase, and skip no record. */
 import type { AnomalyLedger } from './anomaly.ts'
 import type { PartitionLedger } from './partition-ledger.ts'
 
@@ -29,7 +29,7 @@ export class ConsumerTracker {
   }
 
   /** @param isWithinBatch whether the previous offset was in the same batch */
-  read(offset: number, isWithinBatch: boolean): void {
+  recordRead(offset: number, isWithinBatch: boolean): void {
     const last = this.#lastOffset
     if (last !== null && offset <= last) {
       this.#anomalies.add(
@@ -40,14 +40,14 @@ export class ConsumerTracker {
     this.#lastOffset = offset
   }
 
-  /** Reports the gaps that contain a value. Call this once all values are known. */
+  /** Reports an anomaly for each gap that contains a record. Call this once all the partition's records are known. */
   finish(): void {
     for (const { from, to, isWithinBatch } of this.#gaps) {
-      const skipped = this.#partition.valueBetween(from, to)
-      if (skipped === null) continue
+      const skippedOffset = this.#partition.firstValueOffsetBetween(from, to)
+      if (skippedOffset === null) continue
       this.#anomalies.add(
         isWithinBatch ? 'int-poll-skip' : 'poll-skip',
-        () => `${this.#name()} went from offset ${from} to ${to}, and ${skipped} holds a value`,
+        () => `${this.#name()} went from offset ${from} to ${to}, and ${skippedOffset} holds a value`,
       )
     }
   }

@@ -1,5 +1,6 @@
 /**
- * Checks a history with the applicable checks of Jepsen's Kafka workload and our own. anomaly.ts lists them all.
+ * Checks a history (the recorded writes and reads of a test run) for anomalies. The checks are our own and the
+ * applicable ones of Jepsen's Kafka workload. anomaly.ts lists them all.
  *
  * The events of all clients must be added in time order (see merge-events.ts). Checks that need the whole log run in
  * `finish`. Memory use is about 25 bytes per value.
@@ -41,7 +42,7 @@ export class HistoryChecker {
    * Keyed by client and partition.
    */
   readonly #endOffsetRequests = new Map<string, { readonly offset: number; readonly leader: number }>()
-  #lastAt = Number.NEGATIVE_INFINITY
+  #lastEventMs = Number.NEGATIVE_INFINITY
   #eventCount = 0
   #readCount = 0
 
@@ -52,9 +53,9 @@ export class HistoryChecker {
 
   /** Adds an event. Events must be in time order. Throws HistoryFormatError. */
   add(event: HistoryEvent): void {
-    if (event.at < this.#lastAt)
-      throw new HistoryFormatError(`event at ${event.at} ms follows one at ${this.#lastAt} ms`)
-    this.#lastAt = event.at
+    if (event.at < this.#lastEventMs)
+      throw new HistoryFormatError(`event at ${event.at} ms follows one at ${this.#lastEventMs} ms`)
+    this.#lastEventMs = event.at
     this.#eventCount++
     switch (event.kind) {
       case 'invoke': {
@@ -82,6 +83,7 @@ export class HistoryChecker {
       case 'poll':
         this.#onPoll(event)
         break
+      // `strange`: a record that no producer sent was read. `refused`: a read at a valid offset was rejected.
       case 'strange':
       case 'refused':
         this.#anomalies.add(
@@ -92,6 +94,7 @@ export class HistoryChecker {
       case 'place':
         this.#trackerOf(event.consumer, event.partition).seek(event.offset)
         break
+      // A client is about to request the partition's end offset. `bounds` is the response.
       case 'ask': {
         const { highestOffset, highestOffsetEpoch } = this.#partition(event.partition)
         this.#endOffsetRequests.set(`${event.asker}/${event.partition}`, {
@@ -144,7 +147,8 @@ export class HistoryChecker {
     const { producer, partition, first, count, offset, acks, durability } = event
     const writer = this.#writer(producer, partition)
     if (acks !== 'all') {
-      // A value acknowledged only by the leader may be lost, and another value may then get its offset.
+      // Record the outcome as unknown (`info`), because a value acknowledged only by the leader may be lost, and
+      // another value may then get its offset.
       for (let sequence = first; sequence < first + count; sequence++) writer.info(sequence)
       return
     }
@@ -176,9 +180,9 @@ export class HistoryChecker {
     for (const [offset, producer, first, count] of event.runs) {
       const writer = this.#writer(producer, event.partition)
       for (let index = 0; index < count; index++) {
-        tracker.read(offset + index, isWithinBatch)
+        tracker.recordRead(offset + index, isWithinBatch)
         isWithinBatch = true
-        writer.read(first + index, offset + index, event.leader ?? Number.POSITIVE_INFINITY, readerName)
+        writer.recordRead(first + index, offset + index, event.leader ?? Number.POSITIVE_INFINITY, readerName)
         partition.recordRead(offset + index, event.epoch)
       }
       this.#readCount += count

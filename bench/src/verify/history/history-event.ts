@@ -1,6 +1,6 @@
 /**
- * The history of a run records what clients did and saw, with one event per line (NDJSON). Each client's events are in
- * time order.
+ * The events of a test run's history, which is a log of what clients did and saw, with one event per line (NDJSON).
+ * Each client's events are in time order.
  *
  * A value is identified by (producer, partition, sequence). Producers number their values per partition from 0, so
  * consecutive sends, acknowledgements and reads can be one event with a count. `at` is in milliseconds of the host's
@@ -44,7 +44,10 @@ export interface OkEvent extends Values {
   readonly leader?: number
 }
 
-/** `fail`: rejected, so no value may ever be read. `info`: outcome unknown, so each is in the log at most once. */
+/**
+ * The values were not acknowledged. `fail`: they were rejected, so none of them may ever be read. `info`: the outcome
+ * is unknown, so each value is in the log at most once.
+ */
 export interface UnacknowledgedEvent extends Values {
   readonly kind: 'fail' | 'info'
   readonly error: string
@@ -67,8 +70,8 @@ export interface PollEvent extends ConsumerEvent {
 }
 
 /**
- * `strange`: a record that holds no value of any producer for this partition. `refused`: a consumer was refused an
- * offset that it had reached by reading, or by seeking to where it had been.
+ * A read that went wrong. `strange`: the consumer read a record that no producer sent to this partition. `refused`: the
+ * broker rejected a read at an offset that the consumer had already reached, by reading or by seeking back to it.
  */
 export interface FaultyReadEvent extends ConsumerEvent {
   readonly kind: 'strange' | 'refused'
@@ -107,7 +110,7 @@ export interface FinalEvent extends PartitionEvent {
   readonly highWatermark: number
 }
 
-/** A producer numbers its transactions from 0 and runs one after another. */
+/** An event of one transaction. A producer numbers its transactions from 0 and runs one after another. */
 interface TransactionEvent extends Timed {
   readonly producer: number
   readonly transaction: number
@@ -117,7 +120,7 @@ interface TransactionEvent extends Timed {
 export type OffsetRange = readonly [partition: number, first: number, end: number]
 
 /**
- * The transaction has sent everything and is about to be committed: if the producer's process exits before this event,
+ * The transaction has sent everything and is about to be committed. If the producer's process exits before this event,
  * no reader may ever see anything of the transaction.
  */
 export interface CommitEvent extends TransactionEvent {
@@ -128,7 +131,10 @@ export interface CommitEvent extends TransactionEvent {
   readonly group: string | null
 }
 
-/** `failed` means definitely not committed. A later event of the same transaction replaces an earlier one. */
+/**
+ * A transaction has ended. The outcome `failed` means that it definitely did not commit. A later `ended` event of the
+ * same transaction replaces an earlier one.
+ */
 export interface EndedEvent extends TransactionEvent {
   readonly kind: 'ended'
   readonly outcome: TransactionOutcome

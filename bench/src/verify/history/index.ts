@@ -1,4 +1,7 @@
-/** The history format of fault-injection runs and its checker, shared by the chaos suite and the broker simulation. */
+/**
+ * A history is the log of the writes, reads and faults of a fault-injection test. This module exports its format and
+ * the checker that finds anomalies in it. The chaos suite and the broker simulation both use them.
+ */
 export { ANOMALIES, type AnomalyCount, type AnomalyKind } from './anomaly.ts'
 export { HistoryChecker, type HistoryTotals, type Verdict } from './history-checker.ts'
 export {

@@ -1,5 +1,6 @@
 /**
- * The content of one partition according to the history: the value at each offset, from acknowledgements and reads.
+ * Reconstructs the content of one partition from a test's history of client operations. Acknowledgements and reads show
+ * which value is at each offset. A value is identified by its producer and its sequence number.
  *
  * Invariant: the first value seen at an offset is kept. A different one is reported as an anomaly.
  */
@@ -18,10 +19,10 @@ export class PartitionLedger {
   /** Highest offset that was read or acknowledged with `acks=all`; -1 if there is none. */
   #highestOffset = -1
   #highestOffsetEpoch = 0
-  #highestRead = -1
+  #highestReadOffset = -1
   /** When an offset above 0 was first acknowledged, in ms. */
   firstNonZeroAckMs: number = Number.POSITIVE_INFINITY
-  /** The visible end after all faults and writes have stopped; null if unknown. */
+  /** The end offset that consumers see after all faults and writes have stopped; null if unknown. */
   finalEnd: number | null = null
 
   constructor(partition: number, anomalies: AnomalyLedger) {
@@ -35,15 +36,15 @@ export class PartitionLedger {
 
   /**
    * Lowest epoch of a leader that reported {@link highestOffset}, or infinity if no leader reported its epoch. A leader
-   * with a lower epoch may not know that the offset is committed. That holds even if it wrote the batch, because a
-   * later leader may have committed it.
+   * with a lower epoch may not know that the offset is committed. That holds even if that leader wrote the batch,
+   * because a later leader may have committed the batch.
    */
   get highestOffsetEpoch(): number {
     return this.#highestOffsetEpoch
   }
 
-  get highestRead(): number {
-    return this.#highestRead
+  get highestReadOffset(): number {
+    return this.#highestReadOffset
   }
 
   get length(): number {
@@ -67,23 +68,23 @@ export class PartitionLedger {
       this.#highestOffsetEpoch = leaderEpoch
     } else if (offset === this.#highestOffset)
       this.#highestOffsetEpoch = Math.min(this.#highestOffsetEpoch, leaderEpoch)
-    const known = this.#producers.get(offset)
-    if (known === NO_PRODUCER) {
+    const knownProducer = this.#producers.get(offset)
+    if (knownProducer === NO_PRODUCER) {
       this.#producers.set(offset, producer)
       this.#sequences.set(offset, sequence)
-    } else if (known !== producer || this.#sequences.get(offset) !== sequence) {
-      const other = this.#sequences.get(offset)
+    } else if (knownProducer !== producer || this.#sequences.get(offset) !== sequence) {
+      const knownSequence = this.#sequences.get(offset)
       this.#anomalies.add(
         'inconsistent-offsets',
         () =>
-          `partition ${this.partition} offset ${offset}: value ${known}/${other}, and by ${source} value ${producer}/${sequence}`,
+          `partition ${this.partition} offset ${offset}: value ${knownProducer}/${knownSequence}, and by ${source} value ${producer}/${sequence}`,
       )
     }
   }
 
   /** Records that the offset was read in a batch of this epoch. */
   recordRead(offset: number, epoch: number): void {
-    if (offset > this.#highestRead) this.#highestRead = offset
+    if (offset > this.#highestReadOffset) this.#highestReadOffset = offset
     const known = this.#epochs.get(offset)
     if (known === 0) this.#epochs.set(offset, epoch + 1)
     else if (known !== epoch + 1) {
@@ -95,7 +96,7 @@ export class PartitionLedger {
   }
 
   /** The first offset in (from, to) that holds a value, or null. */
-  valueBetween(from: number, to: number): number | null {
+  firstValueOffsetBetween(from: number, to: number): number | null {
     const end = Math.min(to, this.length)
     for (let offset = from + 1; offset < end; offset++) if (this.hasValueAt(offset)) return offset
     return null
@@ -123,10 +124,11 @@ export class PartitionLedger {
         () => `partition ${partition}: offset ${this.#highestOffset} is known, and the partition ends at ${finalEnd}`,
       )
     }
-    if (this.#highestRead < finalEnd - 1) {
+    if (this.#highestReadOffset < finalEnd - 1) {
       this.#anomalies.add(
         'short-final-read',
-        () => `partition ${partition}: read up to offset ${this.#highestRead}, and the partition ends at ${finalEnd}`,
+        () =>
+          `partition ${partition}: read up to offset ${this.#highestReadOffset}, and the partition ends at ${finalEnd}`,
       )
     }
   }

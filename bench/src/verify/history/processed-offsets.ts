@@ -1,8 +1,8 @@
 /**
  * Checks that consumer groups process each value exactly once in their transactions.
  *
- * A group begins at offset 0. A value beyond the group's last processed value counts as skipped only if the group's
- * committed offset is known and has passed it.
+ * Every group starts reading at offset 0. A value after the last one that a group processed counts as skipped only if
+ * the group's committed offset is known and is higher than the value's offset.
  */
 import type { AnomalyLedger } from './anomaly.ts'
 import type { PartitionLedger } from './partition-ledger.ts'
@@ -14,6 +14,7 @@ export interface GroupOffset {
   readonly offset: number
 }
 
+/** The offsets from `first` up to `end` (exclusive) that one transaction processed. */
 interface Range {
   readonly transaction: number
   readonly first: number
@@ -24,13 +25,15 @@ interface Range {
 interface GroupPartition {
   readonly group: string
   readonly partition: number
+  /** Ranges whose transaction committed. */
   readonly committed: Range[]
   /** Ranges whose transaction has an unknown outcome. */
   readonly uncertain: Range[]
+  /** The group's committed offset; null if it is unknown. */
   groupOffset: number | null
 }
 
-export interface ProcessedContext {
+export interface CheckContext {
   readonly anomalies: AnomalyLedger
   partition(number: number): PartitionLedger
   nameOf(transaction: number): string
@@ -51,7 +54,7 @@ export class ProcessedOffsets {
     ranges.push(range)
   }
 
-  check(context: ProcessedContext): void {
+  check(context: CheckContext): void {
     for (const groupPartition of this.#groupPartitions.values()) checkGroupPartition(groupPartition, context)
   }
 
@@ -66,16 +69,16 @@ export class ProcessedOffsets {
   }
 }
 
-function checkGroupPartition(groupPartition: GroupPartition, { anomalies, partition, nameOf }: ProcessedContext): void {
+function checkGroupPartition(groupPartition: GroupPartition, { anomalies, partition, nameOf }: CheckContext): void {
   const { group, committed, uncertain, groupOffset } = groupPartition
-  const name = `group ${group}, partition ${groupPartition.partition}`
+  const label = `group ${group}, partition ${groupPartition.partition}`
   const log = partition(groupPartition.partition)
   const checkNoneSkipped = (from: number, to: number): void => {
-    const skippedOffset = log.valueBetween(from - 1, to)
+    const skippedOffset = log.firstValueOffsetBetween(from - 1, to)
     if (skippedOffset === null || uncertain.some(({ first, end }) => first < to && end > from)) return
     anomalies.add(
       'not-processed',
-      () => `${name}: it went from offset ${from} to ${to}, and ${skippedOffset} holds a value`,
+      () => `${label}: it went from offset ${from} to ${to}, and ${skippedOffset} holds a value`,
     )
   }
   committed.sort((a, b) => a.first - b.first)
@@ -84,13 +87,13 @@ function checkGroupPartition(groupPartition: GroupPartition, { anomalies, partit
     const { first, end, transaction } = range
     const before: Range | null = last
     if (before !== null && first < before.end) {
-      const both = `${nameOf(before.transaction)} and by ${nameOf(transaction)}`
-      anomalies.add('twice-processed', () => `${name}: offset ${first} was processed by ${both}`)
+      const bothTransactions = `${nameOf(before.transaction)} and by ${nameOf(transaction)}`
+      anomalies.add('twice-processed', () => `${label}: offset ${first} was processed by ${bothTransactions}`)
     } else checkNoneSkipped(before?.end ?? 0, first)
     if (before === null || end > before.end) last = range
   }
   if (groupOffset === null) return
-  if (last !== null && last.end > groupOffset && log.valueBetween(groupOffset - 1, last.end) !== null) {
+  if (last !== null && last.end > groupOffset && log.firstValueOffsetBetween(groupOffset - 1, last.end) !== null) {
     const { transaction, end } = last
     anomalies.add('torn-transaction', () => {
       return `${nameOf(transaction)} has processed partition ${groupPartition.partition} up to ${end}, and group ${group} has committed ${groupOffset}`

@@ -1,8 +1,9 @@
 /** A directed graph and its strongly connected components. */
 import { ChunkedNumbers } from './chunked-array.ts'
 
-/** Nodes are numbers from 0. Memory use is 8 bytes per node and 4 per edge. */
+/** A directed graph whose nodes are numbered from 0. Memory use is 8 bytes per node and 4 per edge. */
 export class Graph {
+  /** The edges of node `n` are stored in `#targets`, from index `#starts[n]` up to `#ends[n]`. */
   readonly #starts = new ChunkedNumbers(0)
   readonly #ends = new ChunkedNumbers(0)
   readonly #targets = new ChunkedNumbers(0)
@@ -37,11 +38,11 @@ export class Graph {
  */
 export function stronglyConnected(graph: Graph): number[][] {
   const { nodeCount } = graph
-  /** When a node was first visited, from 1; 0 = not yet. */
-  const visits = new Uint32Array(nodeCount)
+  /** Each node's number in the order of first visits, from 1; 0 = not yet visited. */
+  const visitNumbers = new Uint32Array(nodeCount)
   /** Tarjan's low link: the lowest visit number of a node that is known to be in the same component. */
   const lowLinks = new Uint32Array(nodeCount)
-  const nextTargets = new Uint32Array(nodeCount)
+  const nextEdgeIndexes = new Uint32Array(nodeCount)
   const components: number[][] = []
   /** Visited nodes that are not yet assigned to a component. */
   const pending: number[] = []
@@ -50,7 +51,7 @@ export function stronglyConnected(graph: Graph): number[][] {
   let visitCount = 0
   const visit = (node: number): void => {
     visitCount++
-    visits[node] = visitCount
+    visitNumbers[node] = visitCount
     lowLinks[node] = visitCount
     path.push(node)
     pending.push(node)
@@ -60,18 +61,18 @@ export function stronglyConnected(graph: Graph): number[][] {
     path.pop()
     const parent = path.at(-1)
     if (parent !== undefined) lowLinks[parent] = Math.min(lowLinks[parent]!, lowLinks[node]!)
-    if (lowLinks[node] !== visits[node]) return
+    if (lowLinks[node] !== visitNumbers[node]) return
     const component = pending.splice(pending.lastIndexOf(node))
     for (const each of component) isPending[each] = 0
     if (component.length > 1) components.push(component)
   }
-  for (let first = 0; first < nodeCount; first++) {
-    if (visits[first] === 0) visit(first)
+  for (let root = 0; root < nodeCount; root++) {
+    if (visitNumbers[root] === 0) visit(root)
     for (let node = path.at(-1); node !== undefined; node = path.at(-1)) {
-      const target = graph.target(node, nextTargets[node]!++)
+      const target = graph.target(node, nextEdgeIndexes[node]!++)
       if (target === null) leave(node)
-      else if (visits[target] === 0) visit(target)
-      else if (isPending[target] === 1) lowLinks[node] = Math.min(lowLinks[node]!, visits[target]!)
+      else if (visitNumbers[target] === 0) visit(target)
+      else if (isPending[target] === 1) lowLinks[node] = Math.min(lowLinks[node]!, visitNumbers[target]!)
     }
   }
   return components

@@ -59,12 +59,12 @@ export class TransactionChecker {
       if (outcome === 'unknown' && flags & READ) counts.unknownCommitted++
       if (flags === (READ | MISSING)) this.#anomalies.add('torn-transaction', () => this.#describeTorn(transaction))
     }
-    this.#checkReads()
-    this.#checkProcessed(groupOffsets)
+    this.#checkReadCycles()
+    this.#checkProcessedOffsets(groupOffsets)
     return counts
   }
 
-  /** Returns null if the outcome is unknown and the transaction has sent nothing. */
+  /** Whether the transaction counts as committed. Null if its outcome is unknown and it has sent nothing. */
   #isCommitted(transaction: number): boolean | null {
     const outcome = this.#transactions.outcomeOf(transaction)
     if (outcome !== 'unknown') return outcome === 'ok'
@@ -72,6 +72,7 @@ export class TransactionChecker {
     return flags === 0 ? null : (flags & READ) !== 0
   }
 
+  /** Describes a torn transaction: one with some values that were read, and others that were never read. */
   #describeTorn(torn: number): string {
     const values: Record<'read' | 'missing', string | null> = { read: null, missing: null }
     for (const writer of this.#log.writers) {
@@ -85,7 +86,7 @@ export class TransactionChecker {
   /**
    * Checks for read cycles. A transaction reads only committed values, so it cannot read from itself, even indirectly.
    */
-  #checkReads(): void {
+  #checkReadCycles(): void {
     const graph = new Graph()
     let reader: number | null = null
     let sources = new Set<number>()
@@ -146,7 +147,7 @@ export class TransactionChecker {
     return 'something'
   }
 
-  #checkProcessed(groupOffsets: readonly GroupOffset[]): void {
+  #checkProcessedOffsets(groupOffsets: readonly GroupOffset[]): void {
     const processed = new ProcessedOffsets(groupOffsets)
     for (const read of this.#transactions.reads()) {
       const isCommitted = this.#isCommitted(read.transaction)

@@ -1,5 +1,5 @@
 /**
- * The transactions of a history: their producers, reads and outcomes.
+ * Stores the producer, reads and outcome of each transaction in a history (the recorded events of a test run).
  *
  * Each transaction has an index that is unique across producers. Memory: 16 bytes per transaction, and 20 per offset
  * range that it read.
@@ -26,10 +26,10 @@ export interface TransactionRead {
 }
 
 export class TransactionLedger {
-  /** Each transaction's index plus 1 (0 = unknown), by producer and transaction number. */
+  /** Each transaction's index plus 1 (0 = unknown), by producer and the producer's own number for the transaction. */
   readonly #indexes = new Map<number, ChunkedNumbers>()
   readonly #producers = new ChunkedNumbers(0)
-  readonly #numbers = new ChunkedNumbers(0)
+  readonly #transactionNumbers = new ChunkedNumbers(0)
   readonly #states = new ChunkedNumbers(OPEN)
   /**
    * Five numbers per range read: transaction, partition, first offset, end, and index in `#groups` + 1 (0 = no group).
@@ -41,7 +41,7 @@ export class TransactionLedger {
     return this.#producers.length
   }
 
-  /** Index of a producer's transaction. */
+  /** Returns the index of a producer's transaction. Adds the transaction if it is new. */
   indexOf(producer: number, number: number): number {
     let indexes = this.#indexes.get(producer)
     if (indexes === undefined) {
@@ -52,7 +52,7 @@ export class TransactionLedger {
     if (known > 0) return known - 1
     const index = this.count
     this.#producers.set(index, producer)
-    this.#numbers.set(index, number)
+    this.#transactionNumbers.set(index, number)
     indexes.set(number, index + 1)
     return index
   }
@@ -82,11 +82,11 @@ export class TransactionLedger {
   }
 
   nameOf(index: number): string {
-    return `transaction ${this.#numbers.get(index)} of producer ${this.#producers.get(index)}`
+    return `transaction ${this.#transactionNumbers.get(index)} of producer ${this.#producers.get(index)}`
   }
 
   /** Describes why the transaction's values must not be read. */
-  failureOf(index: number): string {
+  describeFailure(index: number): string {
     const how = this.isOpen(index) ? 'was never committed, because its client exited first' : 'failed'
     return `${this.nameOf(index)} ${how}`
   }

@@ -1,9 +1,9 @@
 /**
  * Measures write unavailability per fault: the longest gap between two `acks=all` acknowledgements, both per partition
- * and overall. A committed transaction counts as an overall acknowledgement.
+ * and overall. A committed transaction counts as an acknowledgement only for the overall gap.
  *
- * A gap is attributed to the first fault that began within it. If none did, it is attributed to the last fault before
- * it, unless that fault ended at least `settleMs` before the gap began. Time before the first and after the last
+ * A gap is attributed to the first fault that began during the gap. If none did, it is attributed to the last earlier
+ * fault, unless that fault ended at least `settleMs` before the gap began. Time before the first and after the last
  * acknowledgement of the run does not count.
  */
 import type { HistoryEvent } from './history-event.ts'
@@ -27,8 +27,8 @@ type MutableFaultGaps = { -readonly [Field in keyof FaultGaps]: FaultGaps[Field]
 export class Unavailability {
   readonly #settleMs: number
   readonly #faults: MutableFaultGaps[] = []
-  readonly #lastOkMs = new Map<number, number>()
-  #lastOverallMs: number | null = null
+  readonly #lastAckMsByPartition = new Map<number, number>()
+  #lastOverallAckMs: number | null = null
 
   /** @param settleMs how long after a fault's end a gap may begin and still be attributed to it */
   constructor(settleMs: number) {
@@ -44,8 +44,8 @@ export class Unavailability {
       const { id, fault, detail, at } = event
       this.#faults.push({ id, fault, detail, beginMs: at, endMs: null, overallMs: 0, partitionMs: 0, partition: null })
     } else if (event.kind === 'fault') {
-      const window = this.#faults.findLast(({ id }) => id === event.id)
-      if (window !== undefined) Object.assign(window, { endMs: event.at, detail: event.detail })
+      const activeFault = this.#faults.findLast(({ id }) => id === event.id)
+      if (activeFault !== undefined) Object.assign(activeFault, { endMs: event.at, detail: event.detail })
     }
   }
 
@@ -54,23 +54,23 @@ export class Unavailability {
   }
 
   #recordOverallAck(at: number): void {
-    const sinceMs = this.#lastOverallMs ?? at
-    this.#lastOverallMs = at
-    const cause = this.#cause(sinceMs)
+    const sinceMs = this.#lastOverallAckMs ?? at
+    this.#lastOverallAckMs = at
+    const cause = this.#findCause(sinceMs)
     if (cause !== null) cause.overallMs = Math.max(cause.overallMs, at - sinceMs)
   }
 
   #recordPartitionAck(partition: number, at: number): void {
-    const sinceMs = this.#lastOkMs.get(partition) ?? at
-    this.#lastOkMs.set(partition, at)
-    const cause = this.#cause(sinceMs)
+    const sinceMs = this.#lastAckMsByPartition.get(partition) ?? at
+    this.#lastAckMsByPartition.set(partition, at)
+    const cause = this.#findCause(sinceMs)
     if (cause === null || at - sinceMs <= cause.partitionMs) return
     cause.partitionMs = at - sinceMs
     cause.partition = partition
   }
 
   /** The fault that caused a gap from `sinceMs` to now. */
-  #cause(sinceMs: number): MutableFaultGaps | null {
+  #findCause(sinceMs: number): MutableFaultGaps | null {
     const precedingIndex = this.#faults.findLastIndex(({ beginMs }) => beginMs <= sinceMs)
     const faultWithinGap = this.#faults[precedingIndex + 1]
     if (faultWithinGap !== undefined) return faultWithinGap

@@ -6,8 +6,8 @@
  *  0      4          8           12         20        24
  *  | 'SLV1' | producer | partition | sequence | length | filler ...
  * ```
- * Numbers are big endian. Every byte is fixed by name and length, so a reader recognises a changed byte, a record
- * of another partition and a record that no producer of the run has sent.
+ * Numbers are big endian. The name and the length determine every byte. A reader can therefore detect a changed byte, a
+ * record of another partition, and a record that no producer of the run has sent.
  */
 import { invariant } from '@stratalog/proto'
 
@@ -52,11 +52,11 @@ export function decodeValue(bytes: Uint8Array | null): ValueName | string {
   return name
 }
 
-/** The factors are odd, so names that differ in only one field have different seeds. */
+/** Hashes a name to the filler's seed. The multipliers are odd, so a change in any one field changes the seed. */
 function seedOf({ producer, partition, sequence }: ValueName): number {
   const high = Math.floor(sequence / 2 ** 32)
-  const names = Math.imul(producer + 1, 0x9e3779b1) ^ Math.imul(partition + 1, 0x85ebca6b)
-  return (names ^ Math.imul(sequence, 0xc2b2ae35) ^ Math.imul(high, 0x27d4eb2f)) >>> 0
+  const writerHash = Math.imul(producer + 1, 0x9e3779b1) ^ Math.imul(partition + 1, 0x85ebca6b)
+  return (writerHash ^ Math.imul(sequence, 0xc2b2ae35) ^ Math.imul(high, 0x27d4eb2f)) >>> 0
 }
 
 /** Fills the bytes after the header using xorshift32. */

@@ -2,7 +2,8 @@
  * The outcome and offset of each value that one producer sent to one partition. A value sent in a transaction takes the
  * outcome of that transaction.
  *
- * An invocation, as in Jepsen, is the start of a send. Invariant: values are invoked in sequence order without gaps.
+ * An invocation, as in Jepsen, is the start of a send of one or more values.
+ * Invariant: values are invoked in sequence order without gaps.
  * Memory use is 8 bytes per value, plus one entry for each pending invocation.
  */
 import { invariant } from '@stratalog/proto'
@@ -22,7 +23,7 @@ const INFO = 4
 const READ = 8
 const INVOKED = 16
 /** The value was read before its transaction's commit was requested. */
-const EARLY = 32
+const READ_BEFORE_COMMIT = 32
 /** Number of bits used by the flags above. The higher bits hold the value's transaction index plus 1, or 0 for none. */
 const STATE_BITS = 6
 const TRANSACTIONS_MAX = 2 ** (32 - STATE_BITS) - 1
@@ -48,7 +49,7 @@ interface Invocation {
   readonly end: number
   readonly atMs: number
   /** Highest known offset at the time of the invocation. The values must be written above it. */
-  readonly floor: number
+  readonly highestKnownOffset: number
 }
 
 export class WriterLedger {
@@ -61,11 +62,12 @@ export class WriterLedger {
   /** Invocations, sorted by `end`. Those before `#head` are settled: all their values have an outcome. */
   #invocations: Invocation[] = []
   #head = 0
+  /** The sequence number after the last invoked value. */
   #invokedEnd = 0
   /** The sequence number of the first value without an outcome. */
-  #settledEnd = 0
+  #firstPendingSequence = 0
   /** The highest sequence that was read. */
-  #lastRead = -1
+  #highestReadSequence = -1
 
   constructor(producer: number, partition: PartitionLedger, anomalies: AnomalyLedger, transactions: TransactionLedger) {
     this.producer = producer
@@ -83,21 +85,21 @@ export class WriterLedger {
     invariant(index <= TRANSACTIONS_MAX, 'the history has too many transactions')
     // Transactional values are never acknowledged individually, so nothing waits for them.
     const state = transaction === null ? INVOKED : index * 2 ** STATE_BITS + INVOKED + INFO
-    for (let sequence = first; sequence < this.#invokedEnd; sequence++) this.#mark(sequence, state)
+    for (let sequence = first; sequence < this.#invokedEnd; sequence++) this.#addFlags(sequence, state)
     if (transaction !== null) return
-    this.#invocations.push({ end: this.#invokedEnd, atMs, floor: this.#partition.highestOffset })
+    this.#invocations.push({ end: this.#invokedEnd, atMs, highestKnownOffset: this.#partition.highestOffset })
   }
 
   /** Records an `acks=all` acknowledgement. An offset of -1 means unknown. */
   ok(sequence: number, offset: number, leaderEpoch: number): void {
-    this.#mark(sequence, OK)
+    this.#addFlags(sequence, OK)
     if (offset < 0) return
     const invocation = this.#invocationOf(sequence)
-    if (invocation !== null && offset <= invocation.floor) {
+    if (invocation !== null && offset <= invocation.highestKnownOffset) {
       this.#anomalies.add(
         'realtime-order',
         () =>
-          `${this.nameOf(sequence)} is at offset ${offset}, and offset ${invocation.floor} was known before it was sent`,
+          `${this.nameOf(sequence)} is at offset ${offset}, and offset ${invocation.highestKnownOffset} was known before it was sent`,
       )
     }
     if (offset === 0 && invocation !== null && this.#partition.firstNonZeroAckMs < invocation.atMs) {
@@ -107,26 +109,28 @@ export class WriterLedger {
   }
 
   fail(sequence: number): void {
-    this.#mark(sequence, FAIL)
+    this.#addFlags(sequence, FAIL)
   }
 
   /** Records an unknown outcome, or an acknowledgement without a guarantee. */
   info(sequence: number): void {
-    this.#mark(sequence, INFO)
+    this.#addFlags(sequence, INFO)
   }
 
-  read(sequence: number, offset: number, leaderEpoch: number, readerName: string): void {
+  /** Records that a consumer has read the value at this offset. */
+  recordRead(sequence: number, offset: number, leaderEpoch: number, readerName: string): void {
     const transaction = this.transactionOf(sequence)
     const isEarly = transaction !== null && this.#transactions.isOpen(transaction)
-    this.#mark(sequence, isEarly ? READ | EARLY : READ)
-    this.#lastRead = Math.max(this.#lastRead, sequence)
+    this.#addFlags(sequence, isEarly ? READ | READ_BEFORE_COMMIT : READ)
+    this.#highestReadSequence = Math.max(this.#highestReadSequence, sequence)
     this.#recordOffset(sequence, offset, leaderEpoch, readerName)
   }
 
   /** Drops invocations whose outcomes are all known. Outcomes may arrive out of order when a value was retried. */
   dropCompleted(): void {
-    while (this.#states.get(this.#settledEnd) & (OK | FAIL | INFO)) this.#settledEnd++
-    while (this.#head < this.#invocations.length && this.#invocations[this.#head]!.end <= this.#settledEnd) this.#head++
+    while (this.#states.get(this.#firstPendingSequence) & (OK | FAIL | INFO)) this.#firstPendingSequence++
+    while (this.#head < this.#invocations.length && this.#invocations[this.#head]!.end <= this.#firstPendingSequence)
+      this.#head++
     if (this.#head > 1024 && this.#head * 2 > this.#invocations.length) {
       this.#invocations = this.#invocations.slice(this.#head)
       this.#head = 0
@@ -182,19 +186,19 @@ export class WriterLedger {
     if (isRead && state & FAIL) {
       this.#anomalies.add(
         'aborted-read',
-        () => `${this.nameOf(sequence)} was read at offset ${offset}, and ${this.#failureOf(sequence)}`,
+        () => `${this.nameOf(sequence)} was read at offset ${offset}, and ${this.#describeFailure(sequence)}`,
       )
-    } else if (state & EARLY) {
+    } else if (state & READ_BEFORE_COMMIT) {
       this.#anomalies.add('early-read', () => {
         const transaction = this.#transactions.nameOf(this.transactionOf(sequence)!)
         return `${this.nameOf(sequence)} was read at offset ${offset} while ${transaction} was still sending`
       })
     }
     if (state & OK && !isRead) {
-      const isLost = offset >= 0 ? offset < this.#partition.highestRead : sequence < this.#lastRead
+      const isLost = offset >= 0 ? offset < this.#partition.highestReadOffset : sequence < this.#highestReadSequence
       this.#anomalies.add(
         isLost ? 'lost-write' : 'unseen',
-        () => `${this.nameOf(sequence)} was ${this.#successOf(sequence, offset)}, and never read`,
+        () => `${this.nameOf(sequence)} was ${this.#describeSuccess(sequence, offset)}, and never read`,
       )
     }
   }
@@ -205,7 +209,7 @@ export class WriterLedger {
         'nonmonotonic-send',
         () => `${this.nameOf(sequence)} is at offset ${offset}, and an earlier one at ${previousOffset}`,
       )
-    } else if (previousOffset >= 0 && this.#partition.valueBetween(previousOffset, offset) !== null) {
+    } else if (previousOffset >= 0 && this.#partition.firstValueOffsetBetween(previousOffset, offset) !== null) {
       this.#anomalies.add(
         'send-skip',
         () => `${this.nameOf(sequence)} is at offset ${offset}, the one before at ${previousOffset}`,
@@ -213,18 +217,18 @@ export class WriterLedger {
     }
   }
 
-  #failureOf(sequence: number): string {
+  #describeFailure(sequence: number): string {
     const transaction = this.transactionOf(sequence)
-    return transaction === null ? 'had been refused' : this.#transactions.failureOf(transaction)
+    return transaction === null ? 'had been refused' : this.#transactions.describeFailure(transaction)
   }
 
-  #successOf(sequence: number, offset: number): string {
+  #describeSuccess(sequence: number, offset: number): string {
     const transaction = this.transactionOf(sequence)
     if (transaction !== null) return `committed with ${this.#transactions.nameOf(transaction)}`
     return offset < 0 ? 'acknowledged' : `acknowledged at offset ${offset}`
   }
 
-  #mark(sequence: number, state: number): void {
+  #addFlags(sequence: number, state: number): void {
     this.#states.set(sequence, this.#states.get(sequence) | state)
   }
 

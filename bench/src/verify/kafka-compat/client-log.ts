@@ -1,6 +1,6 @@
 /**
- * Writes a log with the cases that have broken Kafka clients on other brokers: an election in the middle, an offset
- * range emptied by compaction, and an election after the last record.
+ * Writes a test topic whose log has the features that have broken Kafka clients on other brokers: a leader election in
+ * the middle, an offset range emptied by compaction, and a leader election after the last record.
  */
 import { createClient } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
@@ -19,7 +19,7 @@ const KEYS = ['a', 'b', 'c', 'd']
 const ROUND_COUNT = 5
 const COMPACTION_CONFIGS = { 'cleanup.policy': 'compact', 'segment.ms': '300', 'min.cleanable.dirty.ratio': '0' }
 
-export async function writeClientLog(bootstrap: string, topic: string): Promise<ExpectedLog> {
+export async function writeTestLog(bootstrap: string, topic: string): Promise<ExpectedLog> {
   await using client = createClient({ bootstrap })
   await client.admin.createTopic({ name: topic, partitionCount: 1, replicationFactor: 3, configs: COMPACTION_CONFIGS })
   const transferLeadership = () => withRetries(() => client.admin.transferLeader(topic, 0, null).then(() => undefined))
@@ -34,9 +34,9 @@ export async function writeClientLog(bootstrap: string, topic: string): Promise<
   }
   await transferLeadership()
   // A segment rolls only when a record arrives after `segment.ms`, so keep sending. Unique keys survive compaction.
-  let number = 0
+  let fillerCount = 0
   await withRetries(async () => {
-    await send(`last-${++number}`, 'last')
+    await send(`last-${++fillerCount}`, 'last')
     const found = await readLines(bootstrap, topic)
     const isCompacted = found.filter((line) => /^\d+ [a-d]/.test(line)).length === KEYS.length
     if (!isCompacted) throw new Error(`${topic} is not compacted yet: ${found.join(', ')}`)

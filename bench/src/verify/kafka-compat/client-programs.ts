@@ -1,8 +1,8 @@
 /**
  * Pinned versions of Kafka clients, each wrapped by a program in `bench/programs/kafka`.
  *
- * Non-Node clients are installed once from their registries, into the competitors' install directory. A client is
- * skipped if its toolchain, such as Go, is missing.
+ * Non-Node clients are installed once from their registries, into the directory that also holds the competing systems
+ * of the benchmarks. A client is skipped if its toolchain, such as Go, is missing.
  */
 import { createHash } from 'node:crypto'
 import { cp, readdir, readFile } from 'node:fs/promises'
@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url'
 import { COMPETITORS_DIRECTORY } from '../../perf/competitors/install-directory.ts'
 import { installOnce } from './install-once.ts'
 import { installJars } from './kafka-jars.ts'
-import { installPython } from './python-packages.ts'
+import { installPythonPackage } from './python-packages.ts'
 import { outputOf } from './run-process.ts'
 
 export interface ClientProgram {
@@ -28,7 +28,7 @@ interface KnownClient {
   readonly prepare: (version: string) => Promise<Omit<ClientProgram, 'name'>>
 }
 
-const PROGRAMS = fileURLToPath(new URL('../../../programs/kafka', import.meta.url))
+const PROGRAMS_DIRECTORY = fileURLToPath(new URL('../../../programs/kafka', import.meta.url))
 const INSTALL_DIRECTORY = join(COMPETITORS_DIRECTORY, 'kafka-clients')
 const INSTALL_TIMEOUT_MS = 900_000
 export const GO_MODULES: Readonly<Record<string, string>> = {
@@ -40,7 +40,7 @@ export const GO_MODULES: Readonly<Record<string, string>> = {
 const CLIENTS: readonly KnownClient[] = [
   { name: 'kafkajs', version: '2.2.4', prepare: async () => nodeProgram('kafkajs.mjs') },
   { name: '@platformatic/kafka', version: '2.12.1', prepare: async () => nodeProgram('platformatic.mjs') },
-  { name: 'kcat', version: '1.7', prepare: kcat },
+  { name: 'kcat', version: '1.7', prepare: prepareKcat },
   {
     name: 'confluent-kafka',
     version: '2.16.0',
@@ -55,7 +55,7 @@ const CLIENTS: readonly KnownClient[] = [
   ...Object.entries(GO_MODULES).map(([name, module]) => ({
     name,
     version: module.slice(module.indexOf('@v') + 2),
-    prepare: async () => ({ command: [await goProgram(), name] }),
+    prepare: async () => ({ command: [await buildGoProgram(), name] }),
   })),
   ...['2.8.2', '3.9.2', '4.4.0'].map((version) => ({ name: 'kafka-clients', version, prepare: prepareJavaProgram })),
 ]
@@ -81,22 +81,22 @@ function nameOf({ name, version }: KnownClient): string {
 }
 
 function nodeProgram(program: string) {
-  return { command: [process.execPath, join(PROGRAMS, program)] }
+  return { command: [process.execPath, join(PROGRAMS_DIRECTORY, program)] }
 }
 
-async function kcat() {
+async function prepareKcat() {
   await outputOf(['kcat', '-V'])
-  return { command: ['sh', join(PROGRAMS, 'kcat.sh')] }
+  return { command: ['sh', join(PROGRAMS_DIRECTORY, 'kcat.sh')] }
 }
 
 async function preparePythonProgram(program: string, requirement: string) {
-  const env = { PYTHONPATH: await installPython(requirement), PYTHONDONTWRITEBYTECODE: '1' }
-  return { command: ['python3', join(PROGRAMS, program)], env }
+  const env = { PYTHONPATH: await installPythonPackage(requirement), PYTHONDONTWRITEBYTECODE: '1' }
+  return { command: ['python3', join(PROGRAMS_DIRECTORY, program)], env }
 }
 
 /** Builds one program with all three Go clients. The first build takes minutes. */
-async function goProgram(): Promise<string> {
-  const sources = join(PROGRAMS, 'go')
+async function buildGoProgram(): Promise<string> {
+  const sources = join(PROGRAMS_DIRECTORY, 'go')
   const files = (await readdir(sources)).sort().map((name) => join(sources, name))
   const directory = join(INSTALL_DIRECTORY, `go-${await hashOf(files, JSON.stringify(GO_MODULES))}`)
   await installOnce(directory, async (buildDirectory) => {
@@ -112,7 +112,7 @@ async function goProgram(): Promise<string> {
 
 async function prepareJavaProgram(version: string) {
   const jars = await installJars(`clients-${version}`, [`org.apache.kafka:kafka-clients:${version}`])
-  const source = join(PROGRAMS, 'KafkaClient.java')
+  const source = join(PROGRAMS_DIRECTORY, 'KafkaClient.java')
   const classes = join(INSTALL_DIRECTORY, `java-${version}-${await hashOf([source])}`)
   await installOnce(classes, async (buildDirectory) => {
     await outputOf(['javac', '-d', buildDirectory, '-cp', jars, source])

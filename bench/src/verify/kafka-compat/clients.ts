@@ -1,13 +1,13 @@
-/** Checks that every client can write, and can read a log with known edge cases until it has no lag. */
+/** Checks that each Kafka client can produce, and can consume a log with known edge cases until its lag is 0. */
 import { type ClientOptions, createClient } from '@stratalog/client'
 import { withRetries } from '../../retried.ts'
-import { type ExpectedLog, writeClientLog } from './client-log.ts'
+import { type ExpectedLog, writeTestLog } from './client-log.ts'
 import { type ClientProgram, clientNames, prepareClient } from './client-programs.ts'
 import type { Report } from './report.ts'
 import { outputOf } from './run-process.ts'
 import { startStratalog } from './servers.ts'
 
-/** Connection settings for Stratalog's own client, which verifies what the others did. */
+/** Connection settings for Stratalog's own client, which verifies the results of the Kafka clients. */
 export type ClientAccess = Pick<ClientOptions, 'tls' | 'auth'> & { readonly bootstrap: string }
 
 const WRITTEN_COUNT = 20
@@ -25,7 +25,7 @@ export async function checkClients(report: Report, isChosen: (name: string) => b
   }
   if (programs.length === 0) return
   await using server = await startStratalog(3)
-  const log = await writeClientLog(server.brokers, 'client-log')
+  const log = await writeTestLog(server.brokers, 'client-log')
   console.log(`the log has ${log.lines.length} records: ${log.lines.join(', ')}; its end is ${log.end}`)
   for (const program of programs) {
     await report.check(`${program.name} reads the log, commits its end and has no lag`, () =>

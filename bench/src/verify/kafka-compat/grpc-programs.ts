@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { COMPETITORS_DIRECTORY } from '../../perf/competitors/install-directory.ts'
 import type { ClientProgram } from './client-programs.ts'
 import { installOnce } from './install-once.ts'
-import { installPython } from './python-packages.ts'
+import { installPythonPackage } from './python-packages.ts'
 import { outputOf } from './run-process.ts'
 
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url))
@@ -21,9 +21,9 @@ const GO_PLUGINS = [
 const INSTALL_TIMEOUT_MS = 1_800_000
 
 export async function pythonGrpcProgram(): Promise<ClientProgram> {
-  const [program = '', connect = ''] = await sourcesOf('python', 'worker.py')
-  const text = program.replace(/^def connect\(.*\n(?: .*\n)+/m, () => connect)
-  const packages = await installPython(`grpcio-tools==${GRPC_VERSION}`)
+  const [program = '', securedConnect = ''] = await sourcesOf('python', 'worker.py')
+  const text = program.replace(/^def connect\(.*\n(?: .*\n)+/m, () => securedConnect)
+  const packages = await installPythonPackage(`grpcio-tools==${GRPC_VERSION}`)
   const directory = await cachedDirectory('python', text, async (buildDirectory) => {
     await writeFile(join(buildDirectory, 'worker.py'), text)
     await compileSchema([`--python_out=${buildDirectory}`, `--grpc_python_out=${buildDirectory}`], {
@@ -36,7 +36,7 @@ export async function pythonGrpcProgram(): Promise<ClientProgram> {
 
 export async function goGrpcProgram(): Promise<ClientProgram> {
   const blocks = await sourcesOf('go', 'main.go')
-  const packages = await installPython(`grpcio-tools==${GRPC_VERSION}`)
+  const packages = await installPythonPackage(`grpcio-tools==${GRPC_VERSION}`)
   const directory = await cachedDirectory('go', blocks.join(), async (buildDirectory) => {
     const options = { cwd: buildDirectory, timeoutMs: INSTALL_TIMEOUT_MS }
     const plugins = join(buildDirectory, 'plugins')
@@ -61,16 +61,16 @@ async function sourcesOf(language: string, fileName: string): Promise<string[]> 
   return [program, ...[...blocks].map(([, text = '']) => text)]
 }
 
-/** Returns a directory that is cached by a hash of `text` and the schema. Calls `fill` if it does not exist yet. */
+/** Returns a directory that is cached by a hash of `text` and the schema. Calls `build` if it does not exist yet. */
 async function cachedDirectory(
   language: string,
   text: string,
-  fill: (buildDirectory: string) => Promise<void>,
+  build: (buildDirectory: string) => Promise<void>,
 ): Promise<string> {
   const hash = createHash('sha256').update(text)
   for (const file of SCHEMA_FILES) hash.update(await readFile(file))
   const directory = join(COMPETITORS_DIRECTORY, 'grpc-clients', `${language}-${hash.digest('hex').slice(0, 16)}`)
-  await installOnce(directory, fill)
+  await installOnce(directory, build)
   return directory
 }
 

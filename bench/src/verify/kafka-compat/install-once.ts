@@ -1,4 +1,4 @@
-/** Directories that are populated once, from package registries. */
+/** Installs downloaded packages into a directory, unless an earlier run has already done so. */
 import { existsSync } from 'node:fs'
 import { mkdir, rename, rm } from 'node:fs/promises'
 

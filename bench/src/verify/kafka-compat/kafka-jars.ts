@@ -10,13 +10,16 @@ export const KAFKA_VERSION = '4.4.0'
 export const JVM_FLAGS: readonly string[] = ['-Xmx400m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1']
 const INSTALL_TIMEOUT_MS = 900_000
 /** Log4j, which is part of Kafka's distribution but not of its Maven artifacts. */
-const LOGGING = ['org.apache.logging.log4j:log4j-slf4j-impl:2.25.1', 'org.apache.logging.log4j:log4j-core:2.25.1']
+const LOG4J_ARTIFACTS = [
+  'org.apache.logging.log4j:log4j-slf4j-impl:2.25.1',
+  'org.apache.logging.log4j:log4j-core:2.25.1',
+]
 
 /** Installs the artifacts (`GROUP:NAME:VERSION`) and returns the class path. */
 export async function installJars(name: string, artifacts: readonly string[]): Promise<string> {
   const directory = join(COMPETITORS_DIRECTORY, 'kafka-jars', name)
   await installOnce(directory, async (buildDirectory) => {
-    const dependencies = [...artifacts, ...LOGGING].map((artifact) => {
+    const dependencies = [...artifacts, ...LOG4J_ARTIFACTS].map((artifact) => {
       const [group, id, version] = artifact.split(':')
       return `<dependency><groupId>${group}</groupId><artifactId>${id}</artifactId><version>${version}</version></dependency>`
     })
@@ -35,7 +38,7 @@ export async function installJars(name: string, artifacts: readonly string[]): P
   return join(directory, 'libs', '*')
 }
 
-/** Installs the broker and the tools of the reference version, and returns the class path. */
+/** Installs Kafka's broker and tools in version `KAFKA_VERSION`, and returns the class path. */
 export function installKafka(): Promise<string> {
   const artifacts = ['kafka_2.13', 'kafka-tools'].map((id) => `org.apache.kafka:${id}:${KAFKA_VERSION}`)
   return installJars(`kafka-${KAFKA_VERSION}`, artifacts)

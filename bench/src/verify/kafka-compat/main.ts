@@ -3,8 +3,9 @@
  * with those of Apache Kafka.
  *
  * Arguments select the parts: `clients`, `secured`, `sessions`, `suites`, `tools`, `requests`, `differential`,
- * `rights`, `engines`, optionally followed by substrings of check names. `record` writes the messages that the tests of
- * proto/kafka read.
+ * `rights` (authentication and ACLs) and `engines` (systems built on Kafka, such as Connect). Any other argument
+ * selects the checks whose names contain it. The argument `record` instead captures the Kafka messages that the tests
+ * of proto/kafka use as fixtures.
  */
 import { checkClients } from './clients.ts'
 import { compareRandomRequests } from './differential/compare.ts'
@@ -18,7 +19,7 @@ import { compareAuthentication } from './rights/compare-authentication.ts'
 import { comparePermissions } from './rights/compare-permissions.ts'
 import { checkSecured } from './secured/index.ts'
 import { checkSessions } from './secured/sessions.ts'
-import { startReference, startSecuredStratalog, startStratalog } from './servers.ts'
+import { startApacheKafka, startSecuredStratalog, startStratalog } from './servers.ts'
 import { runSuites } from './suites.ts'
 import { compareTools } from './tools.ts'
 
@@ -31,17 +32,17 @@ const PARTS: Readonly<Record<string, Part>> = {
   suites: runSuites,
   tools: compareTools,
   requests: async (report, isChosen) => {
-    await using reference = await startReference()
+    await using reference = await startApacheKafka()
     await using stratalog = await startStratalog(1)
     await compareRequests([reference.brokers, stratalog.brokers], report, isChosen)
   },
   differential: async (report, isChosen) => {
-    await using reference = await startReference()
+    await using reference = await startApacheKafka()
     await using stratalog = await startStratalog(1)
     await compareRandomRequests([reference.brokers, stratalog.brokers], report, isChosen)
   },
   rights: async (report, isChosen) => {
-    await using reference = await startReference({ users: USERS })
+    await using reference = await startApacheKafka({ users: USERS })
     await using stratalog = await startSecuredStratalog(USERS)
     const addresses = [reference.brokers, stratalog.bootstrap] as const
     await compareAuthentication(addresses, report, isChosen)
@@ -58,8 +59,8 @@ async function main(args: readonly string[]): Promise<number> {
     return report.finish()
   }
   const parts = Object.keys(PARTS).filter((name) => args.includes(name))
-  const names = args.filter((arg) => !(arg in PARTS))
-  const isChosen = (name: string) => names.length === 0 || names.some((part) => name.includes(part))
+  const nameFilters = args.filter((arg) => !(arg in PARTS))
+  const isChosen = (name: string) => nameFilters.length === 0 || nameFilters.some((part) => name.includes(part))
   for (const part of parts.length === 0 ? Object.keys(PARTS) : parts) await PARTS[part]?.(report, isChosen)
   return report.finish()
 }

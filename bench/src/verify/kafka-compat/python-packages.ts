@@ -9,9 +9,9 @@ const INSTALL_TIMEOUT_MS = 900_000
 /**
  * Installs `NAME==VERSION` and returns the directory for PYTHONPATH. Throws if Python or the package is unavailable.
  */
-export async function installPython(requirement: string): Promise<string> {
-  const version = (await outputOf(['python3', '-c', 'import sys; print(sys.implementation.cache_tag)'])).trim()
-  const directory = join(COMPETITORS_DIRECTORY, 'kafka-clients', `${requirement}-${version}`)
+export async function installPythonPackage(requirement: string): Promise<string> {
+  const interpreterTag = (await outputOf(['python3', '-c', 'import sys; print(sys.implementation.cache_tag)'])).trim()
+  const directory = join(COMPETITORS_DIRECTORY, 'kafka-clients', `${requirement}-${interpreterTag}`)
   await installOnce(directory, async (buildDirectory) => {
     const options = ['--quiet', '--disable-pip-version-check', '--target', buildDirectory]
     await outputOf(['python3', '-m', 'pip', 'install', ...options, requirement], { timeoutMs: INSTALL_TIMEOUT_MS })

@@ -12,7 +12,7 @@ import type { Report } from './report.ts'
 import { RawConnection } from './requests/raw-connection.ts'
 import { createTopic } from './requests/topics.ts'
 import { outputOf } from './run-process.ts'
-import { startReference } from './servers.ts'
+import { startApacheKafka } from './servers.ts'
 import { ToolProcess } from './tool-process.ts'
 import { TOOL_FILES, TOOL_STEPS } from './tool-steps.ts'
 
@@ -20,7 +20,7 @@ const OUTPUT = fileURLToPath(new URL('../../../../proto/kafka/testdata/messages.
 const FILE_HEADER = `# What Kafka clients send and what Apache Kafka ${KAFKA_VERSION} answers, as npm run kafka -- record has seen it.
 # KIND SENDER API VERSION FRAME: without its size, as base64. One for each sender and version; of responses one for each version.
 `
-/** Frames above this size are not preferred over shorter ones, because they add no test coverage. */
+/** Longer frames are preferred as samples, but only up to this size, beyond which they add no test coverage. */
 const FRAME_BYTES_MAX = 1500
 const RECORD_COUNT = 3
 
@@ -32,8 +32,8 @@ const apiNames = new Map(
 
 export async function recordMessages(report: Report): Promise<void> {
   const [port = 0] = await freePorts(1)
-  await using reference = await startReference({ advertisedPort: port })
-  await using proxy = await RecordingProxy.start(port, reference.port)
+  await using apacheKafka = await startApacheKafka({ advertisedPort: port })
+  await using proxy = await RecordingProxy.start(port, apacheKafka.port)
   const lines = new Map<string, string>()
   const saveMessages = async (sender: string) => {
     for (const message of proxy.messages) keepLongest(lines, sender, message)
@@ -44,14 +44,14 @@ export async function recordMessages(report: Report): Promise<void> {
   for (const name of clientNames()) {
     const topic = `recorded-${name.replace(/\W+/g, '-')}`
     await report.check(name, async () => {
-      await createTopicUnrecorded(`127.0.0.1:${reference.port}`, topic)
+      await createTopicUnrecorded(`127.0.0.1:${apacheKafka.port}`, topic)
       const { command, env = {} } = await prepareClient(name)
-      await outputOf([...command, 'write', reference.brokers, topic, String(RECORD_COUNT)], { env })
-      await outputOf([...command, 'read', reference.brokers, topic, topic, String(RECORD_COUNT)], { env })
+      await outputOf([...command, 'write', apacheKafka.brokers, topic, String(RECORD_COUNT)], { env })
+      await outputOf([...command, 'read', apacheKafka.brokers, topic, topic, String(RECORD_COUNT)], { env })
     })
     await saveMessages(name.replaceAll(' ', '-'))
   }
-  await runTools(reference.brokers, () => saveMessages(`kafka-tools-${KAFKA_VERSION}`))
+  await runTools(apacheKafka.brokers, () => saveMessages(`kafka-tools-${KAFKA_VERSION}`))
   console.log(`${lines.size} messages are in ${OUTPUT}`)
 }
 
@@ -63,7 +63,7 @@ async function createTopicUnrecorded(address: string, topic: string): Promise<vo
   await createTopic({ address, connection }, topic)
 }
 
-/** Keeps one frame for each sender, API and version: the first, unless a longer one fits in FRAME_BYTES_MAX. */
+/** Keeps one frame per sender, API and version. A longer frame replaces the kept one if it fits in FRAME_BYTES_MAX. */
 function keepLongest(
   lines: Map<string, string>,
   sender: string,
@@ -77,7 +77,7 @@ function keepLongest(
   if (known === '' || (text.length > known.length && frame.length <= FRAME_BYTES_MAX)) lines.set(head, text)
 }
 
-/** Runs all tool steps, and calls `afterStep` after each. */
+/** Runs Kafka's command-line tools as listed in TOOL_STEPS, and calls `afterStep` after each invocation. */
 async function runTools(brokers: string, afterStep: () => Promise<void>): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'stratalog-tools-'))
   for (const [name, content] of Object.entries(TOOL_FILES))

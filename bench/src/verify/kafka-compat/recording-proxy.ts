@@ -14,7 +14,7 @@ export interface RecordedMessage {
 export class RecordingProxy implements AsyncDisposable {
   readonly #server: Server
   readonly #sockets = new Set<Socket>()
-  /** The caller reads and clears this after each client. */
+  /** The recorded messages. The caller reads and clears this list after testing each client. */
   messages: RecordedMessage[] = []
 
   private constructor(server: Server) {
@@ -38,8 +38,8 @@ export class RecordingProxy implements AsyncDisposable {
 
   #forward(client: Socket, broker: Socket): void {
     /**
-     * Requests in flight, used to match responses. A Produce with acks=0 would break that, but no client here sends
-     * one.
+     * Requests in flight, matched to responses in order. A Produce with acks=0 gets no response and would break the
+     * matching, but no client here sends one.
      */
     const inFlight: { readonly apiKey: number; readonly version: number }[] = []
     const onRequest = (frame: Buffer) => {

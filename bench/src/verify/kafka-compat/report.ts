@@ -1,4 +1,4 @@
-/** The output of `npm run kafka` for each check, and its exit status. */
+/** Prints the result of each check of `npm run kafka`, and determines the command's exit status. */
 
 export class Report {
   #passedCount = 0

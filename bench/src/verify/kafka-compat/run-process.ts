@@ -43,6 +43,6 @@ export async function runProcess(command: readonly string[], options: ProcessOpt
 export async function outputOf(command: readonly string[], options: ProcessOptions = {}): Promise<string> {
   const { status, stdout, stderr } = await runProcess(command, options)
   if (status === 0) return stdout
-  const how = status === null ? 'timed out' : `exited with status ${status}`
-  throw new Error(`${command.slice(0, 2).join(' ')} ${how}: ${(stderr || stdout).slice(-1500)}`)
+  const reason = status === null ? 'timed out' : `exited with status ${status}`
+  throw new Error(`${command.slice(0, 2).join(' ')} ${reason}: ${(stderr || stdout).slice(-1500)}`)
 }

@@ -37,8 +37,8 @@ export interface ReferenceOptions {
   readonly users?: Readonly<Record<string, string>>
 }
 
-/** Starts one Apache Kafka node with its defaults, except those that need more nodes or delay the first consumer. */
-export async function startReference({ advertisedPort, users }: ReferenceOptions = {}): Promise<ReferenceServer> {
+/** Starts one Apache Kafka node. Overrides the default settings that need more nodes or delay the first consumer. */
+export async function startApacheKafka({ advertisedPort, users }: ReferenceOptions = {}): Promise<ReferenceServer> {
   const jars = await installKafka()
   const directory = await mkdtemp(join(tmpdir(), 'stratalog-kafka-'))
   const [port = 0, controllerPort = 0] = await freePorts(2)

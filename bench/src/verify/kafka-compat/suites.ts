@@ -11,9 +11,9 @@ import { startStratalog } from './servers.ts'
 
 const BROKER_COUNT = 3
 /** The timeout is long because Go compiles the test first. */
-const TIMEOUT_MS = 1_200_000
+const GO_TEST_TIMEOUT_MS = 1_200_000
 
-/** The broker's features, by the names of the test's options. */
+/** Options that tell ClientCompatibilityTest which features the broker supports. */
 const SUPPORTED_FEATURES: Readonly<Record<string, string>> = {
   'offsets-for-times-supported': 'True',
   'cluster-id-supported': 'True',
@@ -53,7 +53,7 @@ async function runCompatibilityTest(brokers: string): Promise<void> {
 
 async function runFranzTest(brokers: string, name: string): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'stratalog-franz-'))
-  const options = { cwd: directory, timeoutMs: TIMEOUT_MS }
+  const options = { cwd: directory, timeoutMs: GO_TEST_TIMEOUT_MS }
   try {
     await outputOf(['go', 'mod', 'init', 'suite'], options)
     await outputOf(

@@ -6,11 +6,12 @@ export interface ToolStep {
   readonly mainClass: string
   /** @param directory the directory that contains {@link TOOL_FILES} */
   readonly args: (brokers: string, directory: string) => readonly string[]
+  /** The tool's standard input. */
   readonly input?: string
   /** Patterns and replacements for output that differs between runs. They apply in addition to {@link MASKS}. */
   readonly masks?: readonly (readonly [RegExp, string])[]
-  /** Sorts the output lines before comparing, for lists in arbitrary order. */
-  readonly isSorted?: boolean
+  /** Whether to sort the output lines before they are compared, because the tool prints them in arbitrary order. */
+  readonly sortsOutput?: boolean
   /** The tool prints its last lines at process exit, so it needs its own process. */
   readonly needsOwnProcess?: boolean
   /** The reason why the output differs on Stratalog, if that is expected. */
@@ -39,12 +40,12 @@ const MEASUREMENT_MASKS: NonNullable<ToolStep['masks']> = [
   [/(?<=, )-?\d+(?=,|$)/gm, 'N'],
 ]
 
-function topics(action: string, args: readonly string[], overrides: Partial<ToolStep> = {}): ToolStep {
+function topicsStep(action: string, args: readonly string[], overrides: Partial<ToolStep> = {}): ToolStep {
   const argsFor = (brokers: string) => ['--bootstrap-server', brokers, ...args]
   return { name: `kafka-topics: ${action}`, mainClass: `${TOOLS_PACKAGE}.TopicCommand`, args: argsFor, ...overrides }
 }
 
-function groups(action: string, args: readonly string[], overrides: Partial<ToolStep> = {}): ToolStep {
+function groupsStep(action: string, args: readonly string[], overrides: Partial<ToolStep> = {}): ToolStep {
   const argsFor = (brokers: string) => ['--bootstrap-server', brokers, ...args]
   return {
     name: `kafka-consumer-groups: ${action}`,
@@ -54,7 +55,7 @@ function groups(action: string, args: readonly string[], overrides: Partial<Tool
   }
 }
 
-function configs(action: string, args: readonly string[], overrides: Partial<ToolStep> = {}): ToolStep {
+function topicConfigsStep(action: string, args: readonly string[], overrides: Partial<ToolStep> = {}): ToolStep {
   const argsFor = (brokers: string) => [
     '--bootstrap-server',
     brokers,
@@ -67,7 +68,7 @@ function configs(action: string, args: readonly string[], overrides: Partial<Too
   return { name: `kafka-configs: ${action}`, mainClass: `${TOOLS_PACKAGE}.ConfigCommand`, args: argsFor, ...overrides }
 }
 
-function brokerConfigs(action: string, args: readonly string[], overrides: Partial<ToolStep> = {}): ToolStep {
+function brokerConfigsStep(action: string, args: readonly string[], overrides: Partial<ToolStep> = {}): ToolStep {
   const entity = ['--entity-type', 'brokers', '--entity-default']
   const argsFor = (brokers: string) => ['--bootstrap-server', brokers, ...entity, ...args]
   return {
@@ -78,23 +79,28 @@ function brokerConfigs(action: string, args: readonly string[], overrides: Parti
   }
 }
 
-function users(action: string, args: readonly string[]): ToolStep {
+function userConfigsStep(action: string, args: readonly string[]): ToolStep {
   const entity = ['--entity-type', 'users', '--entity-name', 'alice']
   const argsFor = (brokers: string) => ['--bootstrap-server', brokers, ...entity, ...args]
   return {
     name: `kafka-configs of users: ${action}`,
     mainClass: `${TOOLS_PACKAGE}.ConfigCommand`,
     args: argsFor,
-    isSorted: true,
+    sortsOutput: true,
   }
 }
 
-function acls(action: string, args: readonly string[]): ToolStep {
+function aclsStep(action: string, args: readonly string[]): ToolStep {
   const argsFor = (brokers: string) => ['--bootstrap-server', brokers, ...args]
-  return { name: `kafka-acls: ${action}`, mainClass: `${TOOLS_PACKAGE}.AclCommand`, args: argsFor, isSorted: true }
+  return { name: `kafka-acls: ${action}`, mainClass: `${TOOLS_PACKAGE}.AclCommand`, args: argsFor, sortsOutput: true }
 }
 
-function tool(name: string, mainClass: string, args: ToolStep['args'], overrides: Partial<ToolStep> = {}): ToolStep {
+function toolStep(
+  name: string,
+  mainClass: string,
+  args: ToolStep['args'],
+  overrides: Partial<ToolStep> = {},
+): ToolStep {
   return { name, mainClass: `${TOOLS_PACKAGE}.${mainClass}`, args, ...overrides }
 }
 
@@ -105,7 +111,7 @@ const PRINT_KEY_AND_OFFSET_ARGS = [
   '--formatter-property',
   'print.offset=true',
 ]
-const NEW_PROTOCOL = ['--command-property', 'group.protocol=consumer']
+const CONSUMER_PROTOCOL_ARGS = ['--command-property', 'group.protocol=consumer']
 const LOG_DIR_MASKS: NonNullable<ToolStep['masks']> = [
   [/"(logDir|broker)":("[^"]*"|\d+)/g, '"$1":N'],
   [/"size":\d+/g, '"size":N'],
@@ -116,11 +122,11 @@ export const TOOL_FILES: Readonly<Record<string, object>> = {
   'records.json': { version: 1, partitions: [{ topic: 'verified', partition: 0, offset: 2 }] },
   'elections.json': { partitions: [{ topic: 'verified', partition: 0 }] },
 }
-const READ_ACCESS = ['--topic', TOPIC, '--group', '*']
+const TOPIC_AND_GROUP_ARGS = ['--topic', TOPIC, '--group', '*']
 const CONSUME_ARGS = ['--topic', TOPIC, '--from-beginning', '--timeout-ms', '90000']
 
 export const TOOL_STEPS: readonly ToolStep[] = [
-  topics('create', [
+  topicsStep('create', [
     '--create',
     '--topic',
     TOPIC,
@@ -131,11 +137,11 @@ export const TOOL_STEPS: readonly ToolStep[] = [
     '--config',
     'retention.ms=86400000',
   ]),
-  topics('create again', ['--create', '--topic', TOPIC], { difference: 'texts of errors are our own' }),
-  topics('describe', ['--describe', '--topic', TOPIC]),
-  topics('more partitions', ['--alter', '--topic', TOPIC, '--partitions', '3']),
-  topics('list', ['--list', '--exclude-internal'], { isSorted: true }),
-  tool(
+  topicsStep('create again', ['--create', '--topic', TOPIC], { difference: 'texts of errors are our own' }),
+  topicsStep('describe', ['--describe', '--topic', TOPIC]),
+  topicsStep('more partitions', ['--alter', '--topic', TOPIC, '--partitions', '3']),
+  topicsStep('list', ['--list', '--exclude-internal'], { sortsOutput: true }),
+  toolStep(
     'kafka-console-producer',
     'ConsoleProducer',
     (brokers) => ['--bootstrap-server', brokers, '--topic', TOPIC, ...PARSE_KEY_ARGS],
@@ -143,7 +149,7 @@ export const TOOL_STEPS: readonly ToolStep[] = [
       input: 'a:one\nb:two\nc:three\n',
     },
   ),
-  tool(
+  toolStep(
     'kafka-console-consumer',
     'consumer.ConsoleConsumer',
     (brokers) => [
@@ -156,9 +162,9 @@ export const TOOL_STEPS: readonly ToolStep[] = [
       ...PRINT_KEY_AND_OFFSET_ARGS,
       ...CONSUME_ARGS,
     ],
-    { isSorted: true },
+    { sortsOutput: true },
   ),
-  tool(
+  toolStep(
     'kafka-console-consumer with group.protocol=consumer',
     'consumer.ConsoleConsumer',
     (brokers) => [
@@ -168,12 +174,12 @@ export const TOOL_STEPS: readonly ToolStep[] = [
       'new-readers',
       '--max-messages',
       '3',
-      ...NEW_PROTOCOL,
+      ...CONSUMER_PROTOCOL_ARGS,
       ...CONSUME_ARGS,
     ],
-    { isSorted: true },
+    { sortsOutput: true },
   ),
-  tool(
+  toolStep(
     'kafka-producer-perf-test',
     'ProducerPerformance',
     (brokers) => [
@@ -182,7 +188,7 @@ export const TOOL_STEPS: readonly ToolStep[] = [
     ],
     { masks: MEASUREMENT_MASKS },
   ),
-  tool(
+  toolStep(
     'kafka-consumer-perf-test',
     'ConsumerPerformance',
     (brokers) => [
@@ -201,13 +207,13 @@ export const TOOL_STEPS: readonly ToolStep[] = [
     ],
     { masks: MEASUREMENT_MASKS },
   ),
-  tool(
+  toolStep(
     'kafka-verifiable-producer',
     'VerifiableProducer',
     (brokers) => [...['--bootstrap-server', brokers, '--topic', 'verified', '--max-messages', '5', '--acks', '-1']],
-    { masks: MEASUREMENT_MASKS, isSorted: true, needsOwnProcess: true },
+    { masks: MEASUREMENT_MASKS, sortsOutput: true, needsOwnProcess: true },
   ),
-  tool('kafka-verifiable-consumer', 'VerifiableConsumer', (brokers) => [
+  toolStep('kafka-verifiable-consumer', 'VerifiableConsumer', (brokers) => [
     ...[
       '--bootstrap-server',
       brokers,
@@ -221,29 +227,29 @@ export const TOOL_STEPS: readonly ToolStep[] = [
       'earliest',
     ],
   ]),
-  tool('kafka-get-offsets', 'GetOffsetShell', (brokers) => ['--bootstrap-server', brokers, '--topic', 'verified']),
-  groups('list', ['--list'], { isSorted: true }),
-  groups('list with states', ['--list', '--state'], { isSorted: true }),
-  groups('describe', ['--describe', '--group', 'verifiers']),
-  groups('describe the state', ['--describe', '--group', 'verifiers', '--state'], {
+  toolStep('kafka-get-offsets', 'GetOffsetShell', (brokers) => ['--bootstrap-server', brokers, '--topic', 'verified']),
+  groupsStep('list', ['--list'], { sortsOutput: true }),
+  groupsStep('list with states', ['--list', '--state'], { sortsOutput: true }),
+  groupsStep('describe', ['--describe', '--group', 'verifiers']),
+  groupsStep('describe the state', ['--describe', '--group', 'verifiers', '--state'], {
     masks: [[/\(\d+\)/g, '(COORDINATOR)']],
   }),
-  groups('describe the members', ['--describe', '--group', 'verifiers', '--members']),
-  groups('reset', ['--reset-offsets', '--group', 'verifiers', '--topic', 'verified', '--to-earliest', '--execute']),
-  groups('delete offsets', ['--delete-offsets', '--group', 'verifiers', '--topic', 'verified']),
-  groups('delete', ['--delete', '--group', 'verifiers']),
-  configs('add', ['--alter', '--add-config', 'max.message.bytes=200000']),
-  configs('describe', ['--describe'], { difference: "brokers' settings have names and values of their own" }),
-  configs('remove', ['--alter', '--delete-config', 'max.message.bytes']),
-  brokerConfigs('set for all brokers', ['--alter', '--add-config', 'log.retention.ms=7200000']),
-  brokerConfigs('describe what was set', ['--describe'], {
+  groupsStep('describe the members', ['--describe', '--group', 'verifiers', '--members']),
+  groupsStep('reset', ['--reset-offsets', '--group', 'verifiers', '--topic', 'verified', '--to-earliest', '--execute']),
+  groupsStep('delete offsets', ['--delete-offsets', '--group', 'verifiers', '--topic', 'verified']),
+  groupsStep('delete', ['--delete', '--group', 'verifiers']),
+  topicConfigsStep('add', ['--alter', '--add-config', 'max.message.bytes=200000']),
+  topicConfigsStep('describe', ['--describe'], { difference: "brokers' settings have names and values of their own" }),
+  topicConfigsStep('remove', ['--alter', '--delete-config', 'max.message.bytes']),
+  brokerConfigsStep('set for all brokers', ['--alter', '--add-config', 'log.retention.ms=7200000']),
+  brokerConfigsStep('describe what was set', ['--describe'], {
     difference: 'the setting is also listed under its own name',
   }),
-  brokerConfigs('remove', ['--alter', '--delete-config', 'log.retention.ms']),
-  tool('kafka-delete-records', 'DeleteRecordsCommand', (brokers, directory) => [
+  brokerConfigsStep('remove', ['--alter', '--delete-config', 'log.retention.ms']),
+  toolStep('kafka-delete-records', 'DeleteRecordsCommand', (brokers, directory) => [
     ...['--bootstrap-server', brokers, '--offset-json-file', `${directory}/records.json`],
   ]),
-  tool(
+  toolStep(
     'kafka-log-dirs',
     'LogDirsCommand',
     (brokers) => ['--bootstrap-server', brokers, '--describe', '--broker-list', '1', '--topic-list', 'verified'],
@@ -251,7 +257,7 @@ export const TOOL_STEPS: readonly ToolStep[] = [
       masks: LOG_DIR_MASKS,
     },
   ),
-  tool('kafka-leader-election', 'LeaderElectionCommand', (brokers, directory) => [
+  toolStep('kafka-leader-election', 'LeaderElectionCommand', (brokers, directory) => [
     ...[
       '--bootstrap-server',
       brokers,
@@ -261,21 +267,21 @@ export const TOOL_STEPS: readonly ToolStep[] = [
       `${directory}/elections.json`,
     ],
   ]),
-  acls('allow a producer', ['--add', '--allow-principal', 'User:alice', '--producer', '--topic', TOPIC]),
-  acls('allow a consumer', [...['--add', '--allow-principal', 'User:bob', '--consumer'], ...READ_ACCESS]),
-  acls('deny by a prefix', [
+  aclsStep('allow a producer', ['--add', '--allow-principal', 'User:alice', '--producer', '--topic', TOPIC]),
+  aclsStep('allow a consumer', [...['--add', '--allow-principal', 'User:bob', '--consumer'], ...TOPIC_AND_GROUP_ARGS]),
+  aclsStep('deny by a prefix', [
     ...['--add', '--deny-principal', 'User:*', '--deny-host', '10.0.0.1', '--operation', 'Delete'],
     ...['--topic', 'to', '--resource-pattern-type', 'prefixed'],
   ]),
-  acls('list the ACLs that match a topic', ['--list', '--topic', TOPIC, '--resource-pattern-type', 'match']),
-  acls('remove', ['--remove', '--force', '--allow-principal', 'User:alice', '--producer', '--topic', TOPIC]),
-  acls('list those of a user', ['--list', '--principal', 'User:bob']),
-  acls('list all', ['--list']),
-  users('set a password', ['--alter', '--add-config', 'SCRAM-SHA-256=[iterations=8192,password=a-secret]']),
-  users('set a quota', ['--alter', '--add-config', 'producer_byte_rate=1024']),
-  users('describe', ['--describe']),
-  users('remove the quota', ['--alter', '--delete-config', 'producer_byte_rate']),
-  users('remove the password', ['--alter', '--delete-config', 'SCRAM-SHA-256']),
-  users('describe without users', ['--describe']),
-  topics('delete', ['--delete', '--topic', TOPIC]),
+  aclsStep('list the ACLs that match a topic', ['--list', '--topic', TOPIC, '--resource-pattern-type', 'match']),
+  aclsStep('remove', ['--remove', '--force', '--allow-principal', 'User:alice', '--producer', '--topic', TOPIC]),
+  aclsStep('list those of a user', ['--list', '--principal', 'User:bob']),
+  aclsStep('list all', ['--list']),
+  userConfigsStep('set a password', ['--alter', '--add-config', 'SCRAM-SHA-256=[iterations=8192,password=a-secret]']),
+  userConfigsStep('set a quota', ['--alter', '--add-config', 'producer_byte_rate=1024']),
+  userConfigsStep('describe', ['--describe']),
+  userConfigsStep('remove the quota', ['--alter', '--delete-config', 'producer_byte_rate']),
+  userConfigsStep('remove the password', ['--alter', '--delete-config', 'SCRAM-SHA-256']),
+  userConfigsStep('describe without users', ['--describe']),
+  topicsStep('delete', ['--delete', '--topic', TOPIC]),
 ]

@@ -30,16 +30,16 @@ export async function startInProcess(dataDir: string): Promise<Brokers> {
   const started = plan.map(async ({ brokerId, settings }) => {
     const baseSettings = { 'broker.id': brokerId, ...settings }
     const options = { dataDir: join(dataDir, `broker-${brokerId}`), settings: baseSettings }
-    return [brokerId, { own: baseSettings, options, broker: await startTestBroker(options) }] as const
+    return [brokerId, { baseSettings, options, broker: await startTestBroker(options) }] as const
   })
   const brokers = new Map(await Promise.all(started))
   return {
     addresses: new Map(Array.from(brokers, ([brokerId, { broker }]) => [brokerId, broker.bootstrap])),
     restart: async (brokerId, changes) => {
-      const { own: baseSettings, options, broker } = brokers.get(brokerId)!
+      const { baseSettings, options, broker } = brokers.get(brokerId)!
       await broker.stop()
       const settings = { ...baseSettings, listen: broker.bootstrap, ...changes }
-      brokers.set(brokerId, { own: baseSettings, options, broker: await startTestBroker({ ...options, settings }) })
+      brokers.set(brokerId, { baseSettings, options, broker: await startTestBroker({ ...options, settings }) })
     },
     [Symbol.asyncDispose]: async () => {
       await Promise.all(Array.from(brokers.values(), ({ broker }) => broker.close()))

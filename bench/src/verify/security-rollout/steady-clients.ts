@@ -15,7 +15,7 @@ export interface ConnectionSettings {
 /** Sends a record, and resolves when a majority of its replicas have it. */
 type Send = (value: string) => Promise<void>
 type DisposableSend = Send & AsyncDisposable
-type OpenSender = (access: ConnectionSettings, topic: string) => Promise<DisposableSend>
+type OpenSender = (connectionSettings: ConnectionSettings, topic: string) => Promise<DisposableSend>
 
 /**
  * Retries for two minutes, like Kafka's Java client. By default kafkajs gives up after ten seconds without a leader.
@@ -31,8 +31,8 @@ export function openClient({ bootstrap, secured }: ConnectionSettings): Client {
 }
 
 /** Stratalog's own producer, with its defaults: idempotent, acknowledged by a majority. */
-export const openStratalogSender: OpenSender = async (access, topic) => {
-  const client = openClient(access)
+export const openStratalogSender: OpenSender = async (connectionSettings, topic) => {
+  const client = openClient(connectionSettings)
   const producer = createProducer(client)
   const send: Send = async (value) => void (await producer.send({ topic, value }))
   return Object.assign(send, {
@@ -66,7 +66,7 @@ export class SteadyWriter {
   readonly #open: OpenSender
   readonly #acknowledged: string[] = []
   #isStopping = false
-  #writing: Promise<void> = Promise.resolve()
+  #writeLoop: Promise<void> = Promise.resolve()
 
   constructor(name: string, topic: string, open: OpenSender) {
     this.#name = name
@@ -78,21 +78,21 @@ export class SteadyWriter {
     return this.#acknowledged
   }
 
-  start(access: ConnectionSettings): void {
+  start(connectionSettings: ConnectionSettings): void {
     this.#isStopping = false
-    this.#writing = this.#write(access)
+    this.#writeLoop = this.#write(connectionSettings)
     // `stop` rethrows the error.
-    this.#writing.catch(() => undefined)
+    this.#writeLoop.catch(() => undefined)
   }
 
   /** Stops writing. Throws the error of the first record that failed. */
   async stop(): Promise<void> {
     this.#isStopping = true
-    await this.#writing
+    await this.#writeLoop
   }
 
-  async #write(access: ConnectionSettings): Promise<void> {
-    await using send = await this.#open(access, this.#topic)
+  async #write(connectionSettings: ConnectionSettings): Promise<void> {
+    await using send = await this.#open(connectionSettings, this.#topic)
     while (!this.#isStopping) {
       const value = `${this.#name} ${this.#acknowledged.length}`
       await send(value)
@@ -108,7 +108,7 @@ export class SteadyReader {
   readonly #group: string
   readonly #values: string[] = []
   #stop: () => Promise<void> = async () => undefined
-  #reading: Promise<void> = Promise.resolve()
+  #readLoop: Promise<void> = Promise.resolve()
 
   constructor(topic: string, group: string) {
     this.#topic = topic
@@ -120,12 +120,12 @@ export class SteadyReader {
     return this.#values
   }
 
-  async start(access: ConnectionSettings): Promise<void> {
-    const client = openClient(access)
+  async start(connectionSettings: ConnectionSettings): Promise<void> {
+    const client = openClient(connectionSettings)
     const consumer = createConsumer(client)
     const subscription = await consumer.subscribe({ group: this.#group, topics: [this.#topic], from: 'earliest' })
-    this.#reading = subscription.run({ handler: ({ value }) => void this.#values.push(String(value)) })
-    this.#reading.catch(() => undefined)
+    this.#readLoop = subscription.run({ handler: ({ value }) => void this.#values.push(String(value)) })
+    this.#readLoop.catch(() => undefined)
     this.#stop = async () => {
       await consumer.close()
       await client.close()
@@ -135,6 +135,6 @@ export class SteadyReader {
   /** Commits what was read and stops. Throws if the reader had already failed. */
   async stop(): Promise<void> {
     await this.#stop()
-    await this.#reading
+    await this.#readLoop
   }
 }

@@ -50,11 +50,11 @@ const { values, rest: remainingArgs } = parse(process.argv.slice(2).filter((each
 const { partitions, transactions, 'power-losses': powerLosses, 'every-fault': everyFault } = values
 const withCommandLineOptions = (base: BrokerSimulator): BrokerSimulator => {
   const simulator = values['hanging-disks'] ? withHangingDisks(base) : base
-  const sized =
+  const withPartitionCount =
     partitions === undefined
       ? simulator
       : withPartitions(simulator, integerOption('partitions', partitions, DRAWN_PARTITIONS_MAX))
-  return transactions ? withTransactions(sized) : sized
+  return transactions ? withTransactions(withPartitionCount) : withPartitionCount
 }
 if (powerLosses === undefined)
   await runSimCommand(withCommandLineOptions(everyFault ? everyFaultSimulator : brokerSimulator), remainingArgs)

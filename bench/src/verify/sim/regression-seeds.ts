@@ -2,7 +2,7 @@
  * Seeds that once found a bug in the broker.
  *
  * A seed reproduces the same run only as long as the simulation draws the same numbers. Each bug is therefore described
- * here, and the mutants in `mutants` cover these classes of bugs permanently.
+ * here. Mutation testing (`npm run mutants`) covers these classes of bugs independently of the seeds.
  */
 export const REGRESSION_SEEDS: ReadonlyMap<number, string> = new Map([
   [1, 'after a failed sync and a restart, recovery did not rewrite batches that the page cache had marked clean'],

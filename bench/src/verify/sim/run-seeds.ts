@@ -8,6 +8,7 @@ import {
   withTransactions,
 } from './simulator.ts'
 
+/** The simulators, by the faults that they inject. With `drawn`, the seed selects the faults at random. */
 const SIMULATORS = {
   drawn: brokerSimulator,
   everyFault: everyFaultSimulator,

@@ -8,10 +8,10 @@ import { BROKER_FAULT_KINDS } from '@stratalog/broker/simulation'
 import { runInThread } from '@stratalog/broker/testing'
 import { fixedSeeds, testSeedRange } from '@stratalog/test-support'
 import type { runSeeds, SimOutcome, SimTask } from './run-seeds.ts'
-import { EVERY_FAULT_SEEDS } from './simulator.ts'
+import { EVERY_FAULT_SEED_COUNT } from './simulator.ts'
 
 /** Each kind of fault in two of them. */
-const EVERY_FAULT = Array.from({ length: 2 * EVERY_FAULT_SEEDS }, (_, seed) => seed)
+const EVERY_FAULT = Array.from({ length: 2 * EVERY_FAULT_SEED_COUNT }, (_, seed) => seed)
 const REPEATED_SEED = 1
 const RANDOM_COUNT = 1
 

@@ -1,4 +1,7 @@
-/** The whole-broker simulation. Its client history goes through the same checker as histories of real clusters. */
+/**
+ * Defines the variants of the deterministic whole-broker simulation. The recorded client operations (the history) are
+ * verified by the same checker as in tests of real clusters.
+ */
 import {
   BROKER_FAULT_KINDS,
   type BrokerSimOptions,
@@ -18,31 +21,31 @@ export interface BrokerSimulator extends Simulator<BrokerSimReport> {
 
 export const brokerSimulator: BrokerSimulator = simulatorOf('--broker', drawBrokerOptions)
 
-/** Injects only cluster-wide power losses, which lose any acknowledged record that is not on a majority's disks. */
+/** Injects only cluster-wide power losses, to expose records that were acknowledged before a majority synced them. */
 export const powerLossSimulator: BrokerSimulator = simulatorOf('--broker --power-losses 1', powerLossOptions)
 
 function powerLossOptions(seed: number): BrokerSimOptions {
-  const drawn = drawBrokerOptions(seed)
+  const randomOptions = drawBrokerOptions(seed)
   return {
-    ...drawn,
+    ...randomOptions,
     faults: ['power-loss-all'],
     // Usually enough time to elect leaders and be under load again.
     faultEveryMs: 4000,
     faultyMs: 60_000,
-    produceEveryMs: Math.min(drawn.produceEveryMs, 40),
+    produceEveryMs: Math.min(randomOptions.produceEveryMs, 40),
   }
 }
 
 /** Number of consecutive seeds of {@link everyFaultSimulator} that cover every kind of fault. */
-export const EVERY_FAULT_SEEDS = 4
+export const EVERY_FAULT_SEED_COUNT = 4
 
-/** Distributes the kinds of faults over seeds, and injects faults often enough that each run gets all of its kinds. */
+/** Assigns each seed a subset of the fault kinds, and injects faults often enough that each kind in it occurs. */
 export const everyFaultSimulator: BrokerSimulator = simulatorOf('--broker --every-fault', everyFaultOptions)
 
 function everyFaultOptions(seed: number): BrokerSimOptions {
   return {
     ...drawBrokerOptions(seed),
-    faults: BROKER_FAULT_KINDS.filter((_, index) => index % EVERY_FAULT_SEEDS === seed % EVERY_FAULT_SEEDS),
+    faults: BROKER_FAULT_KINDS.filter((_, index) => index % EVERY_FAULT_SEED_COUNT === seed % EVERY_FAULT_SEED_COUNT),
     faultEveryMs: 1000,
     faultyMs: 60_000,
   }
@@ -52,20 +55,20 @@ function everyFaultOptions(seed: number): BrokerSimOptions {
 export const DRAWN_PARTITIONS_MAX = 6
 
 /**
- * Limits on the length of the fault phase and on the mean time between faults, in virtual ms. They apply to runs with
+ * Limits on the length of the fault phase and on the mean time between faults, in virtual ms. They shorten runs with
  * extra partitions, which are slow to simulate.
  */
-const FAULTY_MS_MAX = 20_000
+const FAULT_PHASE_MS_MAX = 20_000
 const FAULT_EVERY_MS_MAX = 1500
 
 /**
- * Runs the same seeds with `partitionCount` partitions. Partitions in excess of the seed's own partition count are
- * mostly idle.
+ * Runs the same seeds with `partitionCount` partitions. The partitions that this adds to the seed's random
+ * configuration are mostly idle.
  */
 export function withPartitions(simulator: BrokerSimulator, partitionCount: number): BrokerSimulator {
   return withChangedOptions(simulator, `--partitions ${partitionCount}`, (options) => {
     const idlePartitionCount = partitionCount - options.topicCount * options.partitionsPerTopic
-    const faultyMs = Math.min(options.faultyMs, FAULTY_MS_MAX)
+    const faultyMs = Math.min(options.faultyMs, FAULT_PHASE_MS_MAX)
     const faultEveryMs = Math.min(options.faultEveryMs, FAULT_EVERY_MS_MAX)
     return { ...options, idlePartitionCount, faultyMs, faultEveryMs }
   })
@@ -82,8 +85,8 @@ export function withTransactions(simulator: BrokerSimulator): BrokerSimulator {
 }
 
 /**
- * Runs the same seeds, but a third of the faults are disks that hang and then fail. Topics have enough partitions for
- * syncs to be shared.
+ * Runs the same seeds, but a third of the faults are disks that hang and then fail. Each topic gets three partitions,
+ * so that several logs share a disk sync.
  */
 export function withHangingDisks(simulator: BrokerSimulator): BrokerSimulator {
   return withChangedOptions(simulator, '--hanging-disks', (options) => {

@@ -1,9 +1,9 @@
 /**
  * Data types for voter sets and their changes, as used in config entries, snapshots and storage.
  *
- * A change of one voter is applied directly (dissertation 4.1). A change of several voters, or one whose `transition`
- * is not `auto`, goes through a joint configuration. There, every decision needs a majority of both the old and the new
- * voters (dissertation 4.3).
+ * A change of one voter is applied directly (Raft dissertation, section 4.1). A change of several voters, or one whose
+ * `transition` is not `auto`, goes through a joint configuration, in which every decision needs a majority of both the
+ * old and the new voters (section 4.3).
  */
 import type { NodeId } from './ids.ts'
 
@@ -14,13 +14,13 @@ export interface ConfChangeStep {
 }
 
 /**
- * A change of membership.
+ * A change of membership. `transition` is one of:
  *
  * - `auto`: a single step is applied directly. Several steps enter a joint configuration, as with `implicit`.
  * - `implicit`: always enters a joint configuration, which the leader leaves automatically once it is applied.
  * - `explicit`: always enters a joint configuration, which is left only when a change without steps is proposed.
  *
- * A change with `auto` and no steps leaves a joint configuration.
+ * A change with `auto` and no steps exits the current joint configuration.
  */
 export interface ConfChange {
   readonly transition: 'auto' | 'implicit' | 'explicit'

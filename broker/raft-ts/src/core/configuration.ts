@@ -1,7 +1,7 @@
 /**
  * Applies membership changes at their position in the log.
  * Invariant: every node applies the same changes at the same positions, and applies each at most once. This holds even
- * if entries are replayed after a restart, or after a snapshot that contains only the log start.
+ * if entries are replayed after a restart, or after a snapshot that only moves the log start and has no state.
  */
 import type { ConfChange, ConfState } from './conf-change.ts'
 import { NO_NODE, type Position } from './ids.ts'
@@ -26,24 +26,25 @@ export function applyConfChange<D>(raft: Raft<D>, change: ConfChange, end: Posit
     if (raft.tracing) raft.trace({ kind: 'conf-change-ignored', detail: result.reason })
     return raft.confState
   }
-  switchTo(raft, result)
+  switchToConfiguration(raft, result)
   return raft.confState
 }
 
-function switchTo<D>(raft: Raft<D>, result: Extract<MembershipResult, { kind: 'changed' }>): void {
+function switchToConfiguration<D>(raft: Raft<D>, result: Extract<MembershipResult, { kind: 'changed' }>): void {
   invariant(result.confState.voters.length > 0, 'a configuration without voters')
   raft.tracker.configure(result.confState, result.fresh, raft.log.boundaryBelow(raft.log.lastEnd()))
   if (raft.tracing) raft.trace({ kind: 'configuration', confState: result.confState })
   if (raft.role !== 'leader') return
   raft.wake()
   // Treat new members as if they had just responded, so that they count as alive until they time out.
-  for (const peer of raft.tracker.members) peer.heardAt = Math.min(peer.heardAt, raft.ticks)
+  for (const peer of raft.tracker.members) peer.lastHeardTick = Math.min(peer.lastHeardTick, raft.ticks)
   const selfProgress = raft.tracker.get(raft.id)
   if (selfProgress === undefined || selfProgress.learner) {
     // This leader has committed its own removal or demotion, so another voter must take over.
     if (raft.options.stepDownOnRemoval) becomeFollower(raft, raft.term, NO_NODE)
     return
   }
+  // Send no snapshot yet, because it would still carry the old configuration.
   raft.snapshotsHeld = true
   if (maybeCommit(raft)) broadcastAppend(raft)
   else sendToAll(raft)

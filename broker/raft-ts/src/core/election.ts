@@ -44,7 +44,7 @@ function campaign<D>(raft: Raft<D>, kind: CampaignKind): void {
   const request = kind === 'pre-vote' ? 'pre-vote-request' : 'vote-request'
   // Hold the vote requests until the log is durable. Otherwise this node could crash, lose entries, and then be
   // elected by votes that were cast for its longer log.
-  const held = kind !== 'pre-vote' && (!raft.log.unstable.empty || raft.mayForget())
+  const mustWaitForPersist = kind !== 'pre-vote' && (!raft.log.unstable.empty || raft.mayForget())
   for (const id of raft.tracker.ids) {
     if (!isVoter(raft.confState, id)) continue
     if (id === raft.id) {
@@ -65,13 +65,14 @@ function campaign<D>(raft: Raft<D>, kind: CampaignKind): void {
       commit: raft.log.committed,
       commitTerm: commitTerm(raft),
     }
-    if (held) raft.sendAfterPersist(message)
+    if (mustWaitForPersist) raft.sendAfterPersist(message)
     else raft.send(message)
   }
 }
 
 function respond<D>(raft: Raft<D>, type: VoteResponseMessage['type'], to: NodeId, term: Term, granted: boolean): void {
   const { committed } = raft.log
+  // The vote of a recovering node is provisional: it counts only if every voter grants its vote (see recovery.ts).
   const isProvisional = granted && raft.recovery !== null
   const response: VoteResponseMessage = {
     type,
@@ -118,7 +119,7 @@ export function handleVoteRequest<D>(raft: Raft<D>, message: VoteRequestMessage)
   const mayVote = raft.vote === message.from || hasNoVoteOrLeader || (preVote && message.term > raft.term)
   // Learners vote too, because a learner may have been promoted without knowing it, and be needed for a majority.
   const granted = mayVote && raft.log.isUpToDate(message.lastEnd, message.lastTerm)
-  if (mayVote && !granted && isLeaderLost(raft)) campaignNext(raft)
+  if (mayVote && !granted && isLeaderLost(raft)) campaignAtNextTick(raft)
   if (raft.tracing) traceVote(raft, message, granted ? 'vote-cast' : 'vote-rejected')
   const type = preVote ? 'pre-vote-response' : 'vote-response'
   // A grant carries the requested term, which in a pre-vote is not this node's. A rejection carries this node's term.
@@ -135,10 +136,11 @@ export function isLeaderLost<D>(raft: Raft<D>): boolean {
 }
 
 /**
- * Moves this node's campaign forward to the next tick, plus any delay for its priority. Called when an earlier voter in
- * the order of succession (see succession.ts) has an outdated log, so that waiting for it is pointless.
+ * Makes this node campaign at the next tick, plus any delay for its priority. After a leader is lost, the voters
+ * campaign in a fixed order of succession (see succession.ts). This function is called when a voter that comes earlier
+ * in that order has an outdated log, so there is no point in waiting for it to win.
  */
-function campaignNext<D>(raft: Raft<D>): void {
+function campaignAtNextTick<D>(raft: Raft<D>): void {
   raft.electionTimeout = Math.min(raft.electionTimeout, raft.electionElapsed + 1 + raft.priorityTicks())
 }
 

@@ -17,7 +17,7 @@ export type EntryKind = 'data' | 'leader' | 'config'
 export interface Entry<D> {
   /** First offset covered, inclusive. */
   readonly base: Position
-  /** One past the last offset covered: the position this entry reaches. */
+  /** One past the last offset covered, which is the log position after this entry. */
   readonly end: Position
   /** Term of the leader that appended it. */
   readonly term: Term

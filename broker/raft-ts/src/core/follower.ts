@@ -57,9 +57,14 @@ export function handleAppend<D>(raft: Raft<D>, message: AppendMessage<D>): StepR
   recordRecoveryTarget(raft, message)
   if (prev < log.committed) {
     // Committed entries already match the leader's log, so only the rest of the entries can be new.
-    const rest = entries.filter(({ base }) => base >= log.committed)
-    if (rest.length > 0 && rest[0]!.base === log.committed) {
-      return handleAppend(raft, { ...message, prev: log.committed, prevTerm: log.termAt(log.committed), entries: rest })
+    const uncommitted = entries.filter(({ base }) => base >= log.committed)
+    if (uncommitted.length > 0 && uncommitted[0]!.base === log.committed) {
+      return handleAppend(raft, {
+        ...message,
+        prev: log.committed,
+        prevTerm: log.termAt(log.committed),
+        entries: uncommitted,
+      })
     }
     acceptAppend(raft, message.from, log.committed)
     return ACCEPTED
@@ -96,6 +101,7 @@ function commitToBoundary<D>({ log }: Raft<D>, position: Position): void {
   log.commitTo(isInsideEntry ? log.boundaryAtOrBelow(position) : position)
 }
 
+/** Returns the reason why entries cannot be appended at `base`, or null if they can. */
 function appendDefect<D>(raft: Raft<D>, base: Position, conflicting: boolean): string | null {
   const log = raft.log
   if (base < log.committed) {
@@ -117,7 +123,7 @@ function rejectAppend<D>(raft: Raft<D>, message: AppendMessage<D>, ownTerm: numb
     raft.trace({ kind: 'append-rejected', from, prev, prevTerm, ownTerm: Math.max(0, ownTerm) })
   }
   // Entries with a later term than the leader's term at `prev` cannot match its log, so the hint skips them all.
-  const hint = log.lastAtMostTerm(Math.min(message.prev, log.lastEnd()), message.prevTerm)
+  const hint = log.lastPositionWithTermAtMost(Math.min(message.prev, log.lastEnd()), message.prevTerm)
   raft.sendAfterPersist({
     ...raft.envelope(message.from),
     type: 'append-rejected',
@@ -154,19 +160,27 @@ function sendHeartbeatResponse<D>(raft: Raft<D>, to: number, readRound: number):
 export function handleQuiesce<D>(raft: Raft<D>, message: QuiesceMessage): void {
   const log = raft.log
   // A node without a configuration never counts as up to date, because it must still receive the configuration.
-  const same = raft.confState.voters.length > 0 && log.lastEnd() === message.end && log.lastTerm() === message.endTerm
+  const isSameLog =
+    raft.confState.voters.length > 0 && log.lastEnd() === message.end && log.lastTerm() === message.endTerm
   // A quiescent leader has committed all of its log.
-  if (same) log.commitTo(message.end)
+  if (isSameLog) log.commitTo(message.end)
   if (log.lastEnd() > message.end && message.endTerm < message.term) {
     reportLongerLog(raft, message)
     return
   }
-  // Stay awake if the leader is already reported lost, because nothing would wake this node again.
-  const isLost = raft.tracker.isLost(message.from)
-  if (!same || !log.unstable.empty || isLost || raft.recovery !== null || raft.options.quiesceAfterTicks === 0) {
+  // Stay awake if the leader is already reported unreachable, because nothing would wake this node again.
+  const isLeaderUnreachable = raft.tracker.isLost(message.from)
+  if (
+    !isSameLog ||
+    !log.unstable.empty ||
+    isLeaderUnreachable ||
+    raft.recovery !== null ||
+    raft.options.quiesceAfterTicks === 0
+  ) {
     sendHeartbeatResponse(raft, message.from, 0)
     return
   }
+  // `answer` means that the leader requests an acknowledgement.
   if (message.answer === true) acceptAppend(raft, message.from, message.end)
   raft.quiescent = true
   if (raft.tracing) raft.trace({ kind: 'quiesced' })
@@ -204,7 +218,7 @@ export function forgetLeader<D>(raft: Raft<D>): void {
 /** Restores the snapshot if it is needed, and acknowledges the resulting position. */
 export function handleSnapshot<D>(raft: Raft<D>, message: SnapshotMessage): void {
   const { snapshot } = message
-  if (restore(raft, snapshot)) {
+  if (restoreIfNeeded(raft, snapshot)) {
     traceSnapshot(raft, 'snapshot-restored', snapshot)
     acceptAppend(raft, message.from, raft.log.lastEnd())
   } else {
@@ -213,7 +227,7 @@ export function handleSnapshot<D>(raft: Raft<D>, message: SnapshotMessage): void
   }
 }
 
-function restore<D>(raft: Raft<D>, snapshot: Snapshot): boolean {
+function restoreIfNeeded<D>(raft: Raft<D>, snapshot: Snapshot): boolean {
   const { committed } = raft.log
   // A node that does not know the members accepts even an empty snapshot, to get its configuration.
   const configured = raft.confState.voters.length > 0

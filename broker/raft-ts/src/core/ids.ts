@@ -21,7 +21,7 @@ export type Term = number
 /** Stands for "no node" inside the core. Public types use `null` instead. */
 export const NO_NODE: NodeId = -1
 
-/** The largest term. Formats that embed Raft store terms as int32, such as Kafka's leader epoch. */
+/** The largest term. Terms must fit in an int32, because formats such as Kafka's leader epoch store them as one. */
 export const TERM_MAX: Term = 0x7fff_ffff
 
 /** True for an integer that can name a log position. */

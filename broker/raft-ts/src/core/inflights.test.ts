@@ -34,7 +34,7 @@ test('it knows the ends in flight, also after wrapping around', () => {
 
 test('after a setback the window reopens, growing by one with each message that arrives', () => {
   const window = new Inflights(4, Number.POSITIVE_INFINITY)
-  window.narrow()
+  window.resetWindowToOne()
   let end = 0
   const sent: number[] = []
   for (let round = 0; round < 5; round++) {
@@ -44,8 +44,8 @@ test('after a setback the window reopens, growing by one with each message that 
     window.freeUpTo(end)
   }
   assert.deepEqual(sent, [1, 2, 4, 4, 4])
-  window.narrow()
-  window.widen()
+  window.resetWindowToOne()
+  window.openFullWindow()
   window.add(++end, 1)
   assert.equal(window.full(), false)
 })

@@ -40,7 +40,7 @@ export class Inflights {
     return this.#count >= this.#countLimit || (this.#count > 0 && this.#bytes >= this.#bytesMax)
   }
 
-  /** @param end position that the message reaches. */
+  /** @param end the log position after the message's last entry. */
   add(end: Position, bytes: number): void {
     invariant(this.#count < this.#countMax, 'append sent past a full window')
     if (this.#count === this.#ends.length) this.#grow()
@@ -75,12 +75,12 @@ export class Inflights {
   }
 
   /** Restarts with a window of one message. Called when messages may have been lost. */
-  narrow(): void {
+  resetWindowToOne(): void {
     this.#countLimit = 1
   }
 
   /** Opens the whole window. */
-  widen(): void {
+  openFullWindow(): void {
     this.#countLimit = this.#countMax
   }
 

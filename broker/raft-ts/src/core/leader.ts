@@ -1,5 +1,8 @@
 /**
  * Handles messages at the leader: tracks each peer's progress, advances the commit position and sends further entries.
+ *
+ * Positions take the place of Raft's log indexes. An entry may span several positions, and a "boundary" is a position
+ * between two entries.
  */
 
 import { NO_NODE, type NodeId, type Position } from './ids.ts'
@@ -60,7 +63,7 @@ export function stepLeader<D>(raft: Raft<D>, message: Message<D>): StepResult {
 
 function markActive<D>(raft: Raft<D>, peer: Progress): void {
   peer.recentActive = true
-  peer.heardAt = raft.ticks
+  peer.lastHeardTick = raft.ticks
   raft.tracker.setLost(peer.id, false)
 }
 
@@ -139,32 +142,38 @@ function handleRejected<D>(raft: Raft<D>, peer: Progress, message: AppendRejecte
     return
   }
   if (hint > prev) {
-    replaceLongerLog(raft, peer)
+    overwriteLongerFollowerLog(raft, peer)
     return
   }
-  const bounded = Math.min(hint, log.lastEnd())
+  const clampedHint = Math.min(hint, log.lastEnd())
   // The logs cannot match where this log's term is later than the follower's term at `hint`. Skip those terms.
-  let probe = floorBoundary(raft, hintTerm > 0 ? log.lastAtMostTerm(bounded, hintTerm) : bounded)
+  let probePosition = floorBoundary(
+    raft,
+    hintTerm > 0 ? log.lastPositionWithTermAtMost(clampedHint, hintTerm) : clampedHint,
+  )
+  // The follower may have lost entries that it had acknowledged, so its replication progress starts over.
   if (message.recovery !== undefined) {
-    const from = probe < prev ? probe : log.boundaryBelow(Math.min(prev, log.lastEnd()))
+    const from = probePosition < prev ? probePosition : log.boundaryBelow(Math.min(prev, log.lastEnd()))
     if (peer.restart(prev, from, message.recovery, raft.ticks)) sendAppend(raft, peer, true)
     return
   }
-  // If storage does not know every boundary, `probe` may have been rounded down below the position known to match.
-  if (bounded >= peer.match) probe = Math.max(probe, peer.match)
-  if (probe >= prev) probe = log.boundaryBelow(Math.min(prev, log.lastEnd()))
-  if (!peer.maybeDecrease(prev, probe)) return
+  // If storage does not know every boundary, `probePosition` may have been rounded down below the position known to
+  // match.
+  if (clampedHint >= peer.match) probePosition = Math.max(probePosition, peer.match)
+  if (probePosition >= prev) probePosition = log.boundaryBelow(Math.min(prev, log.lastEnd()))
+  if (!peer.maybeDecrease(prev, probePosition)) return
   if (raft.tracing) raft.trace({ kind: 'progress-decreased', peer: peer.id, position: peer.next })
   if (peer.state === 'replicate') peer.becomeProbe()
   sendAppend(raft, peer, true)
 }
 
 /**
- * Handles a follower that has entries although this leader's log was empty when it sent `quiesce`. The follower's
- * entries cannot be committed, or this node would not have been elected. To replace them, the leader now appends the
- * entry that it skipped at its election.
+ * Handles a follower whose log is longer than the leader's. This happens if the leader's log was empty when it sent
+ * `quiesce`, the message that puts an idle group to sleep. The follower's entries are uncommitted, because otherwise
+ * this node would not have been elected. To overwrite them, the leader now appends the initial entry of its term, which
+ * it skipped at its election.
  */
-function replaceLongerLog<D>(raft: Raft<D>, peer: Progress): void {
+function overwriteLongerFollowerLog<D>(raft: Raft<D>, peer: Progress): void {
   // If the leader has appended entries in the meantime, those already replace the follower's.
   if (raft.log.lastEnd() > raft.termStart) return
   peer.flowPaused = false
@@ -180,8 +189,8 @@ function handleHeartbeatResponse<D>(raft: Raft<D>, peer: Progress, message: Hear
   markActive(raft, peer)
   let isProbeInFlight = peer.state === 'probe' && peer.flowPaused && !peer.mayRepeatProbe()
   peer.flowPaused = false
-  if (raft.ticks - peer.emptySnapshotSentAt >= raft.options.electionTicks) {
-    // The loss of a snapshot without data is not reported, so assume that it was lost after an election timeout.
+  if (raft.ticks - peer.emptySnapshotSentTick >= raft.options.electionTicks) {
+    // The transport does not report the loss of an empty snapshot, so treat it as lost after one election timeout.
     peer.pendingSnapshot = 0
     peer.becomeProbe()
     // The probe was lost or is still in transit on a slow link. Repeat it without entries.
@@ -196,7 +205,7 @@ function handleHeartbeatResponse<D>(raft: Raft<D>, peer: Progress, message: Hear
   }
 }
 
-/** Steps down if a majority has not responded within an election timeout (dissertation 6.2). */
+/** Steps down if a majority has not responded within an election timeout (Raft dissertation, section 6.2). */
 export function checkQuorum<D>(raft: Raft<D>): void {
   if (!raft.tracker.quorumActive()) {
     if (raft.tracing) raft.trace({ kind: 'quorum-lost' })
@@ -205,7 +214,7 @@ export function checkQuorum<D>(raft: Raft<D>): void {
   for (const peer of raft.tracker.members) if (peer.id !== raft.id) peer.recentActive = false
 }
 
-/** Transfers leadership: brings `to` up to date, then tells it to campaign (dissertation 3.10). */
+/** Transfers leadership: brings `to` up to date, then tells it to campaign (Raft dissertation, section 3.10). */
 export function transferLeadership<D>(raft: Raft<D>, to: NodeId): TransferResult {
   const peer = raft.tracker.get(to)
   if (peer === undefined) return { kind: 'refused', reason: 'unknown-peer' }

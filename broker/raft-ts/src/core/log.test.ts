@@ -46,14 +46,14 @@ test('terms, boundaries and slices are the same wherever the log is kept', () =>
   )
 })
 
-test('lastAtMostTerm agrees with a linear scan from the end', () => {
+test('lastPositionWithTermAtMost agrees with a linear scan from the end', () => {
   fc.assert(
     fc.property(spansArbitrary, fc.nat(30), fc.integer({ min: 1, max: 20 }), (spans, at, term) => {
       const log = logOf(spans, spans.length >> 1)
       const from = Math.min(at, log.lastEnd())
       let walked = log.boundaryAtOrBelow(from)
       while (walked > 0 && log.termAt(walked) > term) walked = log.boundaryAtOrBelow(walked - 1)
-      assert.equal(log.lastAtMostTerm(from, term), log.termAt(from) <= term ? from : walked)
+      assert.equal(log.lastPositionWithTermAtMost(from, term), log.termAt(from) <= term ? from : walked)
     }),
   )
 })

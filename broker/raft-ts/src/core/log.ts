@@ -1,5 +1,6 @@
 /**
  * The log as the core sees it: stored entries below `unstable.from`, and the unstable tail from there on.
+ * An entry covers the positions from its `base` to its `end`. A *boundary* is a position between two entries.
  * Invariant: start <= applied <= applying <= committed <= lastEnd. Committed entries never change.
  * Invariant: `configEntries` lists the config entries above `confPosition` in order, committed or not.
  * Only the core's step functions change the log.
@@ -41,6 +42,7 @@ export class RaftLog<D> {
   /** End of the stored log once all writes in flight are done. A new write below it must truncate first. */
   #submittedEnd: Position
   readonly #applyingBytesMax: number
+  /** The size of the entries that `ready()` has returned but that are not applied yet, in total and per call. */
   #applyingBytes = 0
   #applyingSizes: { end: Position; bytes: number }[] = []
 
@@ -91,19 +93,19 @@ export class RaftLog<D> {
     return this.termAt(position) === term
   }
 
-  /** The greatest boundary at or below `position`, which lies in [start, lastEnd]. */
+  /** The greatest boundary at or below `position`. `position` must lie in [start, lastEnd]. */
   boundaryAtOrBelow(position: Position): Position {
     if (position >= this.unstable.from) return this.unstable.boundaryAtOrBelow(position)
     return this.storage.boundaryAtOrBelow(position)
   }
 
-  /** True if `position`, which lies in [start, lastEnd], is known to fall inside an entry. */
+  /** Whether `position` is known to fall inside an entry. `position` must lie in [start, lastEnd]. */
   insideEntry(position: Position): boolean {
     if (position < this.unstable.from && this.storage.boundaries === 'some') return false
     return this.boundaryAtOrBelow(position) !== position
   }
 
-  /** The greatest boundary strictly below `position`; 0 at 0. */
+  /** The greatest boundary strictly below `position`; 0 if `position` is 0. */
   boundaryBelow(position: Position): Position {
     if (position <= this.start()) return Math.max(0, position - 1)
     return this.boundaryAtOrBelow(position - 1)
@@ -124,7 +126,7 @@ export class RaftLog<D> {
    * finds it. The result may lie inside an entry; senders round it down.
    * @returns a position below the start if every known entry has a later term.
    */
-  lastAtMostTerm(position: Position, term: Term): Position {
+  lastPositionWithTermAtMost(position: Position, term: Term): Position {
     const start = this.start()
     if (position < start) return position
     if (this.termAt(position) <= term) return position
@@ -152,7 +154,7 @@ export class RaftLog<D> {
     return { index: entries.length, ownTerm: TERM_UNAVAILABLE }
   }
 
-  /** Appends entries, replacing everything at and after their base. They begin at a boundary, not below `committed`. */
+  /** Appends entries, replacing everything from their base on. The base must be a boundary at or above `committed`. */
   append(entries: readonly Entry<D>[]): void {
     if (entries.length === 0) return
     const base = entries[0]!.base
@@ -176,7 +178,10 @@ export class RaftLog<D> {
     return true
   }
 
-  /** Returns the end of the committed entries that `ready()` may return for applying. */
+  /**
+   * Returns the end of the committed entries that `ready()` may return for applying.
+   * @param beforePersisted whether entries may be applied before this node has persisted them.
+   */
   applicableEnd(beforePersisted: boolean): Position {
     if (this.unstable.snapshot !== null || this.#loading) return this.applying
     const limit = beforePersisted ? this.committed : Math.min(this.committed, this.unstable.from)

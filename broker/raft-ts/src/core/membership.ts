@@ -4,10 +4,10 @@
  *
  * Invariants:
  * - No node is both a learner and a voter.
- * - `learnersNext` holds only outgoing voters.
+ * - `learnersNext` (the nodes that become learners when the joint configuration is left) holds only outgoing voters.
  * - Only a joint configuration has `votersOutgoing`, `learnersNext` or `autoLeave`.
  *
- * See chapter 4 of the dissertation, and Raft §6 for the safety of joint configurations.
+ * See chapter 4 of the Raft dissertation, and Raft §6 for the safety of joint configurations.
  */
 import { type ConfChange, type ConfChangeStep, type ConfState, entersJoint, isLeaveJoint } from './conf-change.ts'
 import { isNodeId, type NodeId } from './ids.ts'
@@ -173,6 +173,7 @@ function sorted(ids: ReadonlySet<NodeId>): NodeId[] {
   return [...ids].sort((a, b) => a - b)
 }
 
+/** The number of nodes that were added or removed. */
 function differenceCount(before: readonly NodeId[], after: ReadonlySet<NodeId>): number {
   let common = 0
   for (const id of before) if (after.has(id)) common++

@@ -3,6 +3,8 @@
  *
  * Each has its group, sender, receiver and the sender's term. Messages may be lost, duplicated, delayed and reordered,
  * but not altered.
+ *
+ * A `Position` is the exclusive end of a prefix of the log. If every entry covers one offset, it equals Raft's index.
  */
 import type { ConfChange } from './conf-change.ts'
 import type { Entry } from './entry.ts'
@@ -29,7 +31,10 @@ export interface AppendMessage<D> extends Envelope {
   readonly prevTerm: Term
   readonly entries: readonly Entry<D>[]
   readonly commit: Position
-  /** Set in the reply to a recovering follower: the follower's recovery round, and the end of the leader's log. */
+  /**
+   * Set in the reply to a recovering follower, which is one that may have lost acknowledged entries (see recovery.ts).
+   * Holds the follower's recovery round and the end of the leader's log.
+   */
   readonly recovery?: { readonly round: number; readonly end: Position }
 }
 
@@ -42,7 +47,8 @@ export interface AppendAcceptedMessage extends Envelope {
 /**
  * Follower to leader: the follower has no entry that ends at `prev` with the given term; the logs may match at `hint`.
  *
- * With `hint` > `prev` it is a response to `quiesce`: the leader's log ends at `prev`, but the follower's at `hint`.
+ * If `hint` > `prev`, the message instead rejects a `quiesce`, because the leader's log ends at `prev` but the
+ * follower's ends at `hint`.
  */
 export interface AppendRejectedMessage extends Envelope {
   readonly type: 'append-rejected'
@@ -50,11 +56,11 @@ export interface AppendRejectedMessage extends Envelope {
   readonly hint: Position
   /** Term of the sender's log at `hint`; 0 when not known. */
   readonly hintTerm: Term
-  /** The logs match, but the sender does not know the members and needs a snapshot with the configuration first. */
+  /** True if the logs match, but the sender does not know the members and first needs a snapshot that lists them. */
   readonly unconfigured: boolean
   /**
-   * The sender's recovery round (> 0). Set if the sender may have lost acknowledged entries, and asks how far it must
-   * catch up; see recovery.ts.
+   * The sender's recovery round (> 0). A sender that may have lost acknowledged entries sets it to ask the leader how
+   * far it must catch up; see recovery.ts.
    */
   readonly recovery?: number
 }
@@ -138,6 +144,7 @@ export interface TransferRequestMessage extends Envelope {
  */
 export interface ForwardProposalMessage<D> extends Envelope {
   readonly type: 'forward-proposal'
+  /** The number of offsets that the proposed entry covers. */
   readonly length: number
   readonly bytes: number
   readonly data: D | null

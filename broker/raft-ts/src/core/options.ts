@@ -31,8 +31,8 @@ export interface RaftOptions<D> {
   /** Maximum size of a proposal. A larger one is refused as `too-large`. Default unlimited. */
   maxProposalBytes?: number
   /**
-   * Maximum bytes of committed entries that were returned but not yet reported as applied. At least one entry is always
-   * returned. Default unlimited.
+   * Maximum bytes of committed entries that a Ready has returned but that are not yet reported as applied. At least one
+   * entry is always returned. Default unlimited.
    */
   maxApplyingBytes?: number
   /** Maximum number of reads waiting for confirmation. Further reads are refused as `overloaded`. Default 100,000. */
@@ -45,8 +45,8 @@ export interface RaftOptions<D> {
   priority?: number
   /**
    * Whether a new leader appends an empty entry for its term. With `unless-empty`, a leader whose log is empty skips
-   * the entry and may serve immediately. It appends the entry later only if a follower responds to `quiesce` with a
-   * longer log. Default `always`.
+   * the entry and may serve immediately. It appends the entry later only if, when the group is about to become
+   * quiescent (see `quiesceAfterTicks`), a follower reports a longer log. Default `always`.
    */
   leaderEntry?: 'always' | 'unless-empty'
   /**
@@ -109,14 +109,15 @@ export interface RaftOptions<D> {
    */
   mayStand?: () => boolean
   /**
-   * Returns whether a power loss now would lose entries that were reported as persisted. Only data entries may be
-   * reported before they are synced, never a hard state, a truncation, a snapshot or a membership change. Default:
-   * always false.
+   * For hosts that report entries as persisted before they are fsynced: returns whether a power loss now would lose
+   * such entries. Only data entries may be reported early, never a hard state, a truncation, a snapshot or a membership
+   * change. Default: always false.
    */
   mayForget?: () => boolean
   /**
-   * Ticks without a leader after which a recovering node ends its recovery and votes normally, based on its remaining
-   * log. 1..1e9. Default: 30 times `electionTicks`.
+   * A node that may have lost entries (see `mayForget`) is recovering, and its vote does not count. After this many
+   * ticks without a leader, it ends its recovery and votes normally, based on its remaining log. 1..1e9. Default: 30
+   * times `electionTicks`.
    */
   recoveryTicks?: number
   /** Position up to which the application has applied. Default: the start of the log. */

@@ -19,19 +19,19 @@ export class Progress {
   readonly id: NodeId
   /** The replica's log is known to match the leader's, durably, up to here. */
   match: Position = 0
-  /** The `prev` of the next append. It is always an entry boundary of the leader's log. */
+  /** The position at which the next append starts (its `prev`). It is always an entry boundary of the leader's log. */
   next: Position
   state: ProgressState = 'probe'
   learner: boolean
   /** Whether the replica has sent a message since the last quorum check. Always true for the leader itself. */
   recentActive: boolean
   /** The leader's tick count at the replica's last message. New members count as just heard from. */
-  heardAt: number
+  lastHeardTick: number
   /** Appends are paused until the next response, because a probe is in flight or the window is full. */
   flowPaused = false
   /** The replica has no disk space for entries: it gets only empty appends and snapshots. */
   entriesPaused = false
-  /** The replica is sent each new commit position immediately, even with `commitNews: 'carried'`. */
+  /** The replica is sent each new commit position immediately, even if commits normally wait for the next message. */
   wantsCommits = false
   /** End of the latest probe. */
   probeEnd: Position = 0
@@ -42,28 +42,28 @@ export class Progress {
   /** Position of the snapshot in flight; 0 if there is none. */
   pendingSnapshot: Position = 0
   /**
-   * The leader's tick count when it sent a snapshot without data, which can time out. Infinity otherwise: the caller
-   * reports the delivery of a snapshot with data.
+   * The leader's tick count when it sent a snapshot without data; otherwise Infinity. Only such a snapshot can time
+   * out, because for a snapshot with data the caller reports the delivery.
    */
-  emptySnapshotSentAt: number = Number.POSITIVE_INFINITY
+  emptySnapshotSentTick: number = Number.POSITIVE_INFINITY
   /** Leader's tick count at the last append or heartbeat that was sent. */
-  contactedAt: number = Number.NEGATIVE_INFINITY
+  lastContactedTick: number = Number.NEGATIVE_INFINITY
   /** Highest commit position sent. */
   sentCommit: Position = 0
-  /** Highest read round confirmed. */
+  /** The latest round of leadership confirmation for reads that the replica has acknowledged. */
   readRound = 0
   /** The entries to send next are being loaded from storage. */
   awaitsStorage = false
   /** The replica was sent `quiesce` and has not responded. */
   awaitsQuiesceAck = false
-  /** The recovery round for which the replica awaits a response; 0 if there is none. */
+  /** The round of the replica's recovery from data loss for which it awaits a response; 0 if there is none. */
   recoveryRound = 0
   /** The leader's tick count at the last `restart`. */
-  #restartedAt = -1
+  #lastRestartTick = -1
   readonly inflights: Inflights
 
   constructor(id: NodeId, next: Position, learner: boolean, inflights: Inflights) {
-    this.heardAt = Number.POSITIVE_INFINITY
+    this.lastHeardTick = Number.POSITIVE_INFINITY
     this.id = id
     this.next = next
     this.learner = learner
@@ -77,11 +77,11 @@ export class Progress {
     this.match = 0
     this.next = logEnd
     this.#enter('probe')
-    this.inflights.widen()
+    this.inflights.openFullWindow()
     this.probeEnd = 0
     this.recentActive = false
-    this.heardAt = Number.NEGATIVE_INFINITY
-    this.contactedAt = Number.NEGATIVE_INFINITY
+    this.lastHeardTick = Number.NEGATIVE_INFINITY
+    this.lastContactedTick = Number.NEGATIVE_INFINITY
     this.sentCommit = 0
     this.readRound = 0
     this.awaitsStorage = false
@@ -94,15 +94,16 @@ export class Progress {
 
   /**
    * Resets the progress of a replica that has lost entries, and probes it from `hint`. This happens at most once per
-   * tick, so that duplicate rejections do not each cause an append. A rejection of the latest probe is exempt.
+   * tick, so that duplicate rejections do not each cause an append. That limit does not apply to a rejection of the
+   * latest probe.
    * @returns whether an append must be sent now.
    */
   restart(rejected: Position, hint: Position, recoveryRound: number, tick: number): boolean {
     // The snapshot in flight replaces the replica's whole log. The replica then repeats its request.
     if (this.state === 'snapshot') return false
     const isProbeResponse = this.state === 'probe' && this.match === 0 && this.next === rejected
-    if (!isProbeResponse && this.#restartedAt === tick) return false
-    this.#restartedAt = tick
+    if (!isProbeResponse && this.#lastRestartTick === tick) return false
+    this.#lastRestartTick = tick
     this.match = 0
     this.#enter('probe')
     this.next = hint
@@ -116,7 +117,7 @@ export class Progress {
   /** Enters the probe state. Probing starts at the position of a delivered snapshot, or otherwise at `match`. */
   becomeProbe(): void {
     const from = this.state === 'snapshot' ? Math.max(this.match, this.pendingSnapshot) : this.match
-    if (this.state === 'replicate') this.inflights.narrow()
+    if (this.state === 'replicate') this.inflights.resetWindowToOne()
     this.#enter('probe')
     this.next = from
     this.sentCommit = Math.min(this.sentCommit, from)
@@ -138,7 +139,7 @@ export class Progress {
   #enter(state: ProgressState): void {
     this.flowPaused = false
     this.pendingSnapshot = 0
-    this.emptySnapshotSentAt = Number.POSITIVE_INFINITY
+    this.emptySnapshotSentTick = Number.POSITIVE_INFINITY
     this.state = state
     this.inflights.reset()
   }

@@ -1,6 +1,6 @@
 /**
  * Appends proposals at the leader: data and membership changes.
- * Invariant: the log has at most one unapplied membership change (dissertation 4.1), as far as this leader knows.
+ * Invariant: the log has at most one unapplied membership change (Raft dissertation, 4.1), as far as this leader knows.
  * Invariant: uncommitted bytes are limited, but a proposal is always accepted if no other is uncommitted.
  */
 import { type ConfChange, type ConfState, isLeaveJoint } from './conf-change.ts'
@@ -29,7 +29,7 @@ export function propose<D>(raft: Raft<D>, proposal: Proposal<D>): ProposeResult 
     return { kind: 'malformed', detail: `a proposal of ${length} offsets and ${bytes} bytes` }
   }
   if (raft.role !== 'leader') return forwardOrRefuse(raft, length, bytes, data, null)
-  const refused = leaderRefusal(raft) ?? sizeRefusal(raft, length, bytes)
+  const refused = checkLeaderCanPropose(raft) ?? checkProposalSize(raft, length, bytes)
   if (refused !== null) return refused
   return append(raft, length, bytes, 'data', data, null)
 }
@@ -39,27 +39,27 @@ export function proposeConfChange<D>(raft: Raft<D>, change: ConfChange): Propose
   const defect = changeDefect(change)
   if (defect !== null) return { kind: 'malformed', detail: defect }
   if (raft.role !== 'leader') return forwardOrRefuse(raft, 1, 0, null, change)
-  const refused = leaderRefusal(raft) ?? changeRefusal(raft, change)
+  const refused = checkLeaderCanPropose(raft) ?? checkConfChange(raft, change)
   if (refused !== null) return refused
   const result = append(raft, 1, 0, 'config', null, change)
   raft.pendingConfEnd = raft.log.lastEnd()
   return result
 }
 
-/** Leader: appends a forwarded proposal. A refused one is dropped silently, since forwarding is best-effort. */
+/** On the leader: appends a forwarded proposal. If refused, it is dropped silently, since forwarding is best-effort. */
 export function handleForwardedProposal<D>(raft: Raft<D>, message: ForwardProposalMessage<D>): void {
   if (message.change !== null) proposeConfChange(raft, message.change)
   else propose(raft, { length: message.length, bytes: message.bytes, data: message.data as D })
 }
 
-/** Leader: leaves a joint configuration with `autoLeave` once everything before it is applied. */
+/** On the leader: proposes to leave a joint configuration that has `autoLeave` set, once all changes are applied. */
 export function maybeAutoLeave<D>(raft: Raft<D>): void {
   if (raft.role !== 'leader' || !raft.confState.autoLeave || raft.log.applied < raft.pendingConfEnd) return
   const result = proposeConfChange(raft, { transition: 'auto', steps: [] })
   if (result.kind === 'accepted' && raft.tracing) raft.trace({ kind: 'auto-leave-started' })
 }
 
-/** Describes the defect of a change, or returns null. */
+/** Returns the reason why a membership change is malformed, or null if it is well-formed. */
 export function changeDefect(change: ConfChange): string | null {
   if (typeof change !== 'object' || change === null || !Array.isArray(change.steps)) return 'not a change of membership'
   if (!['auto', 'implicit', 'explicit'].includes(change.transition)) return `transition ${String(change.transition)}`
@@ -87,7 +87,7 @@ function forwardOrRefuse<D>(
   return { kind: 'forwarded', to }
 }
 
-function leaderRefusal<D>(raft: Raft<D>): ProposeRefusal | null {
+function checkLeaderCanPropose<D>(raft: Raft<D>): ProposeRefusal | null {
   if (raft.tracker.get(raft.id) === undefined) return { kind: 'removed' }
   if (raft.transferTarget !== NO_NODE) {
     if (raft.tracing) raft.trace({ kind: 'proposal-dropped', why: 'transferring' })
@@ -96,7 +96,7 @@ function leaderRefusal<D>(raft: Raft<D>): ProposeRefusal | null {
   return null
 }
 
-function sizeRefusal<D>(raft: Raft<D>, length: number, bytes: number): ProposeRefusal | null {
+function checkProposalSize<D>(raft: Raft<D>, length: number, bytes: number): ProposeRefusal | null {
   const { maxProposalBytes, maxUncommittedBytes } = raft.options
   if (bytes > maxProposalBytes) return { kind: 'too-large', limitBytes: maxProposalBytes }
   if (!Number.isSafeInteger(raft.log.lastEnd() + length)) {
@@ -110,7 +110,7 @@ function sizeRefusal<D>(raft: Raft<D>, length: number, bytes: number): ProposeRe
   return null
 }
 
-function changeRefusal<D>(raft: Raft<D>, change: ConfChange): ProposeRefusal | null {
+function checkConfChange<D>(raft: Raft<D>, change: ConfChange): ProposeRefusal | null {
   if (!raft.options.validateConfChanges) return null
   const detail = changeConflict(raft, change)
   if (detail === null) return null
@@ -132,7 +132,7 @@ function changeConflict<D>(raft: Raft<D>, change: ConfChange): string | null {
 
 /**
  * Whether a change removes voters and leaves no live majority, which could stop the group permanently. A voter counts
- * as live if it is new, or has responded within two election timeouts and is not reported lost.
+ * as live if it is new, or has responded within two election timeouts and is not reported as down.
  */
 function losesQuorum<D>(raft: Raft<D>, next: ConfState): boolean {
   const removesVoters = raft.confState.voters.some((id) => !next.voters.includes(id))
@@ -142,7 +142,7 @@ function losesQuorum<D>(raft: Raft<D>, next: ConfState): boolean {
   for (const id of next.voters) {
     const peer = raft.tracker.get(id)
     if (raft.tracker.isLost(id)) continue
-    if (id === raft.id || peer === undefined || peer.heardAt >= liveSinceTick) liveCount++
+    if (id === raft.id || peer === undefined || peer.lastHeardTick >= liveSinceTick) liveCount++
   }
   return liveCount < majorityOf(next.voters.length)
 }

@@ -4,7 +4,7 @@
  * When all logs are equal, everything is committed and nothing was requested for a while, the leader tells its
  * followers and all stop their timers. Any message, proposal or read wakes a node. Without heartbeats, a group cannot
  * detect failures. The caller must monitor the other hosts (once for all groups) and call `peerLost` and `peerFound`.
- * Safety never depends on timers.
+ * A member is *lost* between these two calls. Safety never depends on timers.
  *
  * A group that was woken unnecessarily is quiescent again after one round of heartbeats. A group with a reachable
  * majority becomes quiescent without waiting for lost members. Otherwise an outage would keep every group on a host
@@ -59,8 +59,8 @@ function sendQuiesce<D>(raft: Raft<D>, to: NodeId, answer?: true): void {
 
 /**
  * Sends `quiesce` to followers that are up to date. The leader becomes quiescent when all have responded. This exchange
- * takes two messages per follower instead of eight. The saving matters when thousands of groups elect a leader or
- * regain a follower.
+ * takes two messages per follower, instead of the eight that would otherwise be needed. The saving matters when
+ * thousands of groups elect a leader or regain a follower.
  * @returns false if quiescence is disabled.
  */
 export function requestQuiesce<D>(raft: Raft<D>, followers: readonly Progress[]): boolean {
@@ -112,8 +112,8 @@ function isIdle<D>(raft: Raft<D>): boolean {
   for (const peer of raft.tracker.members) {
     if (peer.id === raft.id || raft.tracker.isLost(peer.id)) continue
     // The peer must have responded since the wake-up; acknowledging a newer entry (checked below) proves that too.
-    if (peer.heardAt <= raft.wokenAt && end <= raft.wokenEnd) return false
-    if (raft.ticks - peer.heardAt > raft.options.electionTicks) return false
+    if (peer.lastHeardTick <= raft.wokenAt && end <= raft.wokenEnd) return false
+    if (raft.ticks - peer.lastHeardTick > raft.options.electionTicks) return false
     // The peer's commit position is not checked, because `quiesce` implies that the whole log is committed.
     if (peer.match !== end || peer.state !== 'replicate') return false
   }
@@ -153,8 +153,8 @@ export function peerFound<D>(raft: Raft<D>, id: NodeId): void {
 
 /**
  * Brings an election forward when no leader is known, for example after the whole cluster starts. Once a majority is
- * reachable, voters campaign in the order of succession instead of after a random timeout. If a leader does exist, it
- * has a few ticks to announce itself, and pre-votes do not disrupt it.
+ * reachable, voters campaign in a fixed order (succession.ts) instead of after a random timeout. If a leader does
+ * exist, it has a few ticks to announce itself, and pre-votes do not disrupt it.
  */
 function campaignSoon<D>(raft: Raft<D>): void {
   if (!raft.promotable() || !raft.tracker.quorumReachable()) return

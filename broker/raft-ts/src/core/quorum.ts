@@ -2,7 +2,7 @@
  * Majority calculations for simple and joint configurations.
  *
  * Invariant: any two majorities of one voter set share a voter. A joint decision needs a majority of both the incoming
- * and the outgoing set, so it shares a voter with every decision of either set. An empty set agrees with everything.
+ * and the outgoing set, so it shares a voter with every decision of either set. An empty set approves any decision.
  */
 import type { NodeId } from './ids.ts'
 
@@ -56,9 +56,9 @@ export function jointVoteResult(
   outgoing: readonly NodeId[],
   votes: ReadonlyMap<NodeId, boolean>,
 ): VoteResult {
-  const first = voteResult(incoming, votes)
-  const second = voteResult(outgoing, votes)
-  if (first === second) return first
-  if (first === 'lost' || second === 'lost') return 'lost'
+  const incomingResult = voteResult(incoming, votes)
+  const outgoingResult = voteResult(outgoing, votes)
+  if (incomingResult === outgoingResult) return incomingResult
+  if (incomingResult === 'lost' || outgoingResult === 'lost') return 'lost'
   return 'pending'
 }

@@ -19,7 +19,7 @@ import type { InitialState } from './storage.ts'
 import type { TraceDetail, TraceListener } from './trace.ts'
 import { Tracker } from './tracker.ts'
 
-/** A read that waits for a round of heartbeats or, with round 0, for the leader's first commit. */
+/** A ReadIndex request that waits for a round of heartbeats, or, if `round` is 0, for the leader's first commit. */
 export interface PendingRead {
   readonly context: ReadContext
   /** The requesting node; the leader itself for local reads. */
@@ -28,7 +28,7 @@ export interface PendingRead {
   readonly round: number
 }
 
-/** Bytes of one uncommitted proposal. */
+/** The end position and size of one uncommitted proposal. */
 interface UncommittedSpan {
   readonly end: Position
   readonly bytes: number
@@ -36,9 +36,9 @@ interface UncommittedSpan {
 
 /** The state of a node that is recovering lost entries; see recovery.ts. */
 export interface Recovery {
-  /** Identifies this incarnation of the node; > 0. */
+  /** A random number > 0 that identifies this start of the node, so that replies to an earlier start are ignored. */
   readonly round: number
-  /** The log end that it must reach, according to the leader of `term`; null until a leader has sent one. */
+  /** The log end that the node must reach, according to the leader of `term`; null until a leader has sent one. */
   target: { readonly term: Term; readonly end: Position } | null
   /** The position up to which the log matches that of the leader of `matchedTerm`. */
   matched: Position
@@ -63,7 +63,9 @@ export class Raft<D> {
   vote: NodeId = NO_NODE
   leaderId: NodeId = NO_NODE
 
+  /** Outgoing messages that may be sent immediately. */
   messages: Message<D>[] = []
+  /** Outgoing messages that may be sent only once the current state is durable. */
   afterPersist: Message<D>[] = []
   readStates: ReadState[] = []
 
@@ -75,7 +77,7 @@ export class Raft<D> {
    * Ticks without a message from the leader before this node campaigns. It is drawn at random when the role changes.
    */
   electionTimeout = 0
-  /** Pre-candidate: how many more times the pre-vote is resent, once per tick, after the leader was lost. */
+  /** Pre-candidate that has lost its leader: how many more times to resend the pre-vote, once per tick. */
   preVoteRepeats = 0
   priority: number
 
@@ -95,7 +97,7 @@ export class Raft<D> {
   uncommittedBytes = 0
   uncommittedSpans: UncommittedSpan[] = []
 
-  /** Leader: appends are due at the next Ready, combined into as few messages as possible. */
+  /** Leader: whether appends must be sent with the next Ready. Deferring them combines them into fewer messages. */
   sendsPending = false
   /**
    * Leader: set while a membership change is being applied, to postpone sending snapshots. Until the application has
@@ -103,8 +105,9 @@ export class Raft<D> {
    */
   snapshotsHeld = false
 
-  /** Leader: the latest read round. While `readRoundOpen`, its heartbeats are unsent and further reads can join it. */
+  /** Leader: the number of the latest round of heartbeats that confirms leadership for reads. */
   readRound = 0
+  /** Leader: whether the heartbeats of `readRound` are still unsent, so that further reads can join that round. */
   readRoundOpen = false
   pendingReads: PendingRead[] = []
 
@@ -116,7 +119,7 @@ export class Raft<D> {
   quiesceWaitTicks = 0
   /** Tick count at the last proposal, read or change of role. */
   activeAt = 0
-  /** Tick count when this node was last woken. A peer that has not been heard from since then may be down. */
+  /** Tick count when this node last left quiescence. A peer not heard from since then may be down. */
   wokenAt = -1
   /** End of the log at `wokenAt`. */
   wokenEnd: Position = 0

@@ -2,8 +2,9 @@
  * Linearizable reads without log entries (dissertation 6.4): the leader records its commit position, confirms that it
  * still leads, and returns the position. The requesting node serves the read once it has applied that far.
  *
- * Reads between two Readys share one round of heartbeats. A round that a majority acknowledges confirms its reads and
- * those of earlier rounds.
+ * Reads that arrive between two Ready batches share one round of heartbeats. A round that a majority acknowledges
+ * confirms its reads and the reads of earlier rounds. A pending read with round 0 is waiting for the leader's first
+ * commit.
  * Invariant: a leader serves no read before it has committed in its own term, because its commit position may be old.
  */
 import { NO_NODE, type NodeId } from './ids.ts'
@@ -50,10 +51,10 @@ export function addRead<D>(raft: Raft<D>, context: ReadContext, from: NodeId): R
 /** Leader: completes the reads that a majority has confirmed. */
 export function releaseReads<D>(raft: Raft<D>): void {
   if (raft.pendingReads.length === 0) return
-  const confirmed = raft.tracker.confirmedReadRound(raft.id)
+  const confirmedRound = raft.tracker.confirmedReadRound(raft.id)
   let count = 0
   for (const read of raft.pendingReads) {
-    if (read.round === 0 || read.round > confirmed) break
+    if (read.round === 0 || read.round > confirmedRound) break
     completeRead(raft, read)
     count++
   }

@@ -1,5 +1,6 @@
 /**
- * Builds the next Ready from a node's state, and applies finished writes to the state.
+ * Builds the next Ready from a node's state, and applies finished writes to the state. As in etcd/raft, a Ready is a
+ * batch of work for the application: state to persist, messages to send and committed entries to apply.
  * Invariant: persist requests finish in the order of their Readys; out-of-order reports are refused.
  * Invariant: a finished write confirms the log up to (term, end) only if this node's term has not changed since the
  * request. After a term change, another write in flight may truncate and replace those entries. Every term change
@@ -11,7 +12,7 @@ import type { Message } from './messages.ts'
 import { maybeAutoLeave } from './proposals.ts'
 import type { Raft } from './raft.ts'
 import type { Attestation, Committed, PersistRequest, Ready, Role, SoftState } from './ready.ts'
-import { maybeRecover } from './recovery.ts'
+import { maybeEndRecovery } from './recovery.ts'
 import { flushAppends } from './replication.ts'
 import { ACCEPTED, type ReportResult } from './results.ts'
 import { step } from './step.ts'
@@ -25,15 +26,18 @@ export class ReadyBuilder<D> {
   readonly #raft: Raft<D>
   #role: Role
   #leaderId: NodeId
-  /** The term of the last soft state in a Ready. `#term` is the term of the last hard state. */
+  /** The term of the last soft state in a Ready. */
   #softTerm: Term
+  /** The term of the last hard state in a Ready. */
   #term: Term
   #vote: NodeId
+  /** The commit position at the time of the last persist request, even if that request had no hard state. */
   #commit: Position
   /** The commit position of the last hard state in a Ready. */
   #storedCommit: Position
   /** Term in which `leaderReady` was announced. */
   #readyTerm: Term = 0
+  /** Persist requests that have not finished, oldest first. */
   #outstanding: PersistRequest<D>[] = []
 
   constructor(raft: Raft<D>) {
@@ -86,7 +90,7 @@ export class ReadyBuilder<D> {
     return { softState, persist, messages, committed, readStates, leaderReady }
   }
 
-  /** Handles a finished write: releases its messages and marks its entries as durable. */
+  /** Handles a finished write: sends the messages that waited for it, and marks its entries as durable. */
   persisted(request: PersistRequest<D>): ReportResult {
     const raft = this.#raft
     if (this.#outstanding[0] !== request) {
@@ -102,7 +106,7 @@ export class ReadyBuilder<D> {
     return ACCEPTED
   }
 
-  /** Removes the oldest request without releasing its messages: the caller delivers them. */
+  /** Removes the oldest persist request without sending its messages, because the caller delivers them itself. */
   release(): void {
     this.#outstanding.shift()
   }
@@ -220,18 +224,18 @@ export function markStored<D>(raft: Raft<D>, request: PersistRequest<D>): void {
     } else {
       const why = raft.log.unstable.stableTo(end, term)
       if (why !== 'stable' && raft.tracing) raft.trace({ kind: 'attestation-ignored', end, why })
-      if (raft.recovery !== null) maybeRecover(raft)
+      if (raft.recovery !== null) maybeEndRecovery(raft)
     }
   }
   if (request.snapshot !== null) {
     // A snapshot is committed state: it is valid in any term, and the application has it already.
     raft.log.unstable.stableSnapshotTo(request.snapshot.position)
-    applied(raft, request.snapshot.position)
+    markApplied(raft, request.snapshot.position)
   }
 }
 
 /** Records that the application has applied the log up to `position`. */
-export function applied<D>(raft: Raft<D>, position: Position): ReportResult {
+export function markApplied<D>(raft: Raft<D>, position: Position): ReportResult {
   if (position > raft.log.committed) {
     return { kind: 'refused', detail: `applied ${position}, but only ${raft.log.committed} is committed` }
   }

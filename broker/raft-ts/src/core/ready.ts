@@ -2,7 +2,7 @@
  * The result of `RawNode.ready()`: the work that the caller has to do for the node.
  *
  * Order for the caller: send `messages`, write `persist` (in the background), apply `committed`. Several persist
- * requests may be running; they complete in order.
+ * requests may be in flight; they complete in order.
  */
 import type { Entry } from './entry.ts'
 import type { NodeId, Position, Term } from './ids.ts'
@@ -18,15 +18,15 @@ export interface SoftState {
 }
 
 /**
- * The end of the log that becomes durable when a persist request completes. On completion, the node checks that its log
- * still has an entry with this end and term.
+ * Records how much of the log a persist request makes durable. When the request completes, the node checks that its log
+ * still has an entry that ends at `end` and has the term `term`.
  */
 export interface Attestation {
   /** The node's term when the request was created. If the term has changed since, the request confirms no entries. */
   readonly nodeTerm: Term
   /** End of the log that is then durable. */
   readonly end: Position
-  /** Term of the entry that ends there; 0 when the request attests no entries. */
+  /** Term of the entry that ends there; 0 when the request confirms no entries. */
   readonly term: Term
 }
 
@@ -49,7 +49,7 @@ export interface PersistRequest<D> {
   /** False when only the commit position changed: it may be written without a sync. */
   readonly mustSync: boolean
   readonly attestation: Attestation
-  /** Messages that must not leave before this request is durable. The core keeps and releases them. */
+  /** Messages that must not be sent before this request is durable. The Raft core holds them back until then. */
   readonly responses: readonly Message<D>[]
 }
 
@@ -58,7 +58,7 @@ export interface Committed<D> {
   /** Start of the range. It equals `to` of the previous Ready that had committed entries. */
   readonly from: Position
   readonly to: Position
-  /** All entries of [from, to), or only the config entries among them with `committed: 'positions'`. */
+  /** All entries of [from, to). With the node option `committed: 'positions'`, only the config entries. */
   readonly entries: readonly Entry<D>[]
 }
 

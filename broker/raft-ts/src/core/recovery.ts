@@ -5,13 +5,12 @@
  * ```
  *  recovering follower                             leader
  *    append-rejected {recovery: round} ──────────▶ resets the follower's match position
- *    ◀────── append {recovery: {round, end}}       its log end, after the follower's restart
- *    has the log up to there: recovered
+ *    ◀────── append {recovery: {round, end}}       sends its current log end
+ *    is recovered once its log reaches `end`
  * ```
  * Invariant: every vote of a recovering node is provisional, which means that it does not count towards a majority. It
- * counts only if every voter grants its vote, in which case the leader's log is at least as complete as every remaining
- * log. An acknowledged entry can therefore be lost only if a majority of the voters lose it before any of them has
- * recovered.
+ * counts only in a unanimous election, whose winner has a log at least as complete as every surviving log. An
+ * acknowledged entry can therefore be lost only if a majority of the voters lose it before any of them has recovered.
  *
  * The *recovery target* is the end of the leader's log, which covers everything that the node has acknowledged. Entries
  * acknowledged to this leader came from its log. Entries acknowledged to earlier leaders are in its log if they are or
@@ -20,8 +19,8 @@
  * The *round* is a random number that the node chooses at each start. A target sent for an earlier round is ignored,
  * because the leader's log may have been shorter then.
  *
- * A node that finds no leader for `recoveryTicks` ends its recovery with its remaining log. Otherwise a group that has
- * permanently lost a voter could never elect a leader again.
+ * A node that finds no leader for `recoveryTicks` ends its recovery with the log that it still has. Without this
+ * timeout, a group that has permanently lost a voter could never elect a leader again.
  */
 import type { NodeId, Position } from './ids.ts'
 import type { AppendMessage } from './messages.ts'
@@ -52,11 +51,11 @@ export function recordRecoveryMatch<D>(raft: Raft<D>, end: Position): void {
   if (recovery === null) return
   recovery.matched = recovery.matchedTerm === term ? Math.max(recovery.matched, end) : end
   recovery.matchedTerm = term
-  maybeRecover(raft)
+  maybeEndRecovery(raft)
 }
 
 /** Ends the recovery once the node has rewritten every entry that it may have acknowledged. */
-export function maybeRecover<D>(raft: Raft<D>): void {
+export function maybeEndRecovery<D>(raft: Raft<D>): void {
   const { recovery, term, log } = raft
   const target = recovery?.target
   if (!recovery || !target || target.term !== term || recovery.matchedTerm !== term) return
@@ -75,7 +74,7 @@ export function tickRecovery<D>(raft: Raft<D>): void {
   if (++recovery.ticks >= options.recoveryTicks) endRecovery(raft, 'no-leader')
 }
 
-/** Follower, on a heartbeat: requests the recovery target from the leader. */
+/** Requests the recovery target from the leader. A follower calls this when it receives a heartbeat. */
 export function requestRecoveryTarget<D>(raft: Raft<D>, to: NodeId): void {
   const { recovery, log } = raft
   if (recovery === null) return

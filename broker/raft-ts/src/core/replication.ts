@@ -1,6 +1,6 @@
 /**
- * The leader replicates its log: appends, heartbeats, snapshots, and the commit position.
- * Invariant: an append to a peer begins at `progress.next`, a boundary of the leader's log.
+ * The leader's side of log replication: sends appends, heartbeats and snapshots, and advances the commit position.
+ * Invariant: an append to a peer begins at `progress.next`, an entry boundary in the leader's log.
  * Invariant: only entries of the leader's own term are committed by counting replicas (Raft §5.4.2, figure 8).
  */
 import { type Entry, entrySizeBytes } from './entry.ts'
@@ -15,13 +15,13 @@ import type { Snapshot } from './storage.ts'
 export function appendAsLeader<D>(raft: Raft<D>, entry: Entry<D>): void {
   raft.log.append([entry])
   raft.activeAt = raft.ticks
-  const held = raft.afterPersist
-  const last = held.length > 0 ? held[held.length - 1]! : null
-  if (last !== null && last.type === 'append-accepted' && last.to === raft.id) held.pop()
+  const deferredMessages = raft.afterPersist
+  const last = deferredMessages.length > 0 ? deferredMessages[deferredMessages.length - 1]! : null
+  if (last !== null && last.type === 'append-accepted' && last.to === raft.id) deferredMessages.pop()
   acceptAppend(raft, raft.id, entry.end)
 }
 
-/** Confirms to the leader, once durable, that the logs match up to `end`. */
+/** Confirms to the leader that the logs match up to `end`. The message is sent once the entries are durable. */
 export function acceptAppend<D>(raft: Raft<D>, to: NodeId, end: Position): void {
   const { group } = raft
   if (raft.recovery !== null) recordRecoveryMatch(raft, end)
@@ -41,7 +41,7 @@ export function broadcastAppend<D>(raft: Raft<D>): void {
   }
 }
 
-/** Sends each peer as many entries as fit its window. If there are none, sends the commit position if it is new. */
+/** Sends each peer as many entries as fit its in-flight window. A peer that gets none may get the commit position. */
 export function flushAppends<D>(raft: Raft<D>): void {
   raft.sendsPending = false
   if (raft.role !== 'leader') return
@@ -54,7 +54,7 @@ export function flushAppends<D>(raft: Raft<D>): void {
   }
 }
 
-/** Whether to send a peer the commit position in an empty append. A committed membership change is always sent. */
+/** Whether to send a peer the commit position in an empty append. The commit of a membership change is always sent. */
 function needsCommitUpdate<D>(raft: Raft<D>, peer: Progress): boolean {
   const { committed, confChangedAt, configEntries } = raft.log
   if (!peer.canBumpCommit(committed)) return false
@@ -71,7 +71,7 @@ export function sendAppend<D>(raft: Raft<D>, peer: Progress, evenIfEmpty: boolea
   return buildAndSendAppend(raft, peer, evenIfEmpty, true)
 }
 
-/** Repeats a probe without its entries, which may still be in transit. */
+/** Repeats a probe, but without entries, because the entries of the first probe may still be in transit. */
 export function repeatProbe<D>(raft: Raft<D>, peer: Progress): void {
   buildAndSendAppend(raft, peer, true, false)
   peer.flowPaused = true
@@ -107,7 +107,7 @@ function buildAndSendAppend<D>(raft: Raft<D>, peer: Progress, evenIfEmpty: boole
     ...(peer.recoveryRound === 0 ? null : { recovery: { round: peer.recoveryRound, end: log.lastEnd() } }),
   })
   peer.recoveryRound = 0
-  peer.contactedAt = raft.ticks
+  peer.lastContactedTick = raft.ticks
   let bytes = 0
   for (let i = 0; i < entries.length; i++) bytes += entrySizeBytes(entries[i]!)
   peer.recordSent(entries.length === 0 ? prev : entries[entries.length - 1]!.end, bytes)
@@ -136,7 +136,7 @@ function sendSnapshot<D>(raft: Raft<D>, peer: Progress): boolean {
 function sendGivenSnapshot<D>(raft: Raft<D>, peer: Progress, snapshot: Snapshot | 'unavailable'): boolean {
   if (snapshot === 'unavailable') return false
   peer.becomeSnapshot(snapshot.position)
-  if (snapshot.data === null) peer.emptySnapshotSentAt = raft.ticks
+  if (snapshot.data === null) peer.emptySnapshotSentTick = raft.ticks
   if (raft.tracing) raft.trace({ kind: 'snapshot-sent', peer: peer.id, position: snapshot.position })
   raft.send({ type: 'snapshot', group: raft.group, from: raft.id, to: peer.id, term: raft.term, snapshot })
   return true
@@ -167,7 +167,7 @@ function logStartSnapshot<D>(raft: Raft<D>): Snapshot | 'unavailable' {
   return { position, term, confState: raft.confState, confPosition: raft.log.confPosition, data: null }
 }
 
-/** Sends every peer that needs one a heartbeat with the position it may commit. */
+/** Sends a heartbeat to every peer that needs one. The heartbeat carries the position that the peer may commit. */
 export function broadcastHeartbeat<D>(raft: Raft<D>): void {
   const round = raft.pendingReads.length > 0 ? raft.readRound : 0
   for (const peer of raft.tracker.members) {
@@ -177,7 +177,7 @@ export function broadcastHeartbeat<D>(raft: Raft<D>): void {
 
 /** Whether a peer was contacted recently and already has the commit position, so that it needs no heartbeat. */
 function wasRecentlyContacted<D>(raft: Raft<D>, peer: Progress): boolean {
-  if (raft.ticks - peer.contactedAt >= raft.options.contactTicks || peer.state !== 'replicate') return false
+  if (raft.ticks - peer.lastContactedTick >= raft.options.contactTicks || peer.state !== 'replicate') return false
   return peer.sentCommit >= Math.min(peer.match, raft.log.committed)
 }
 
@@ -187,15 +187,15 @@ function sendHeartbeat<D>(raft: Raft<D>, peer: Progress, readRound: number): voi
   const { group } = raft
   raft.send({ type: 'heartbeat', group, from: raft.id, to: peer.id, term: raft.term, commit, readRound })
   peer.sentCommit = Math.max(peer.sentCommit, commit)
-  peer.contactedAt = raft.ticks
+  peer.lastContactedTick = raft.ticks
 }
 
 /** Commits entries of the leader's own term that a majority has. Returns whether the commit position moved. */
 export function maybeCommit<D>(raft: Raft<D>): boolean {
-  const reached = raft.tracker.committed()
-  if (reached <= raft.termStart || reached === Number.POSITIVE_INFINITY) return false
-  if (!raft.log.commitTo(reached)) return false
-  releaseUncommitted(raft, reached)
+  const majorityPosition = raft.tracker.committed()
+  if (majorityPosition <= raft.termStart || majorityPosition === Number.POSITIVE_INFINITY) return false
+  if (!raft.log.commitTo(majorityPosition)) return false
+  releaseUncommitted(raft, majorityPosition)
   return true
 }
 

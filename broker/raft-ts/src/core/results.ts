@@ -1,7 +1,7 @@
 /** Results of calls on a RawNode. Expected outcomes are returned, never thrown. */
 import type { NodeId, Position, Term } from './ids.ts'
 
-/** Why a proposal was refused. */
+/** The reason why a proposal was refused. */
 export type ProposeRefusal =
   | { readonly kind: 'not-leader'; readonly leaderId: NodeId | null }
   /** The uncommitted part of the log is full: wait for commits. */
@@ -12,7 +12,7 @@ export type ProposeRefusal =
   /** This leader was removed from the group. */
   | { readonly kind: 'removed' }
   | { readonly kind: 'malformed'; readonly detail: string }
-  /** The change cannot follow the current configuration, or an earlier change is not applied yet. */
+  /** The change is not valid for the current configuration, or an earlier change is not applied yet. */
   | { readonly kind: 'conf-change-refused'; readonly detail: string }
 
 /**
@@ -24,6 +24,7 @@ export type ProposeResult =
   | { readonly kind: 'forwarded'; readonly to: NodeId }
   | ProposeRefusal
 
+/** Result of `step`, which handles a message from another node. */
 export type StepResult =
   | { readonly kind: 'accepted' }
   | {

@@ -77,7 +77,7 @@ export function becomeLeader<D>(raft: Raft<D>): void {
   endRecovery(raft, 'elected')
   const selfProgress = raft.tracker.get(raft.id)
   invariant(selfProgress !== undefined, 'elected without being a member')
-  // The leader's own match covers only durable entries. It acknowledges the rest to itself once they are written.
+  // The leader's own match position covers only durable entries. It advances as the other entries are written.
   selfProgress.match = raft.log.unstable.from
   selfProgress.becomeReplicate()
   selfProgress.next = raft.log.lastEnd()

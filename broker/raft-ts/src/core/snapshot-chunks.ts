@@ -1,8 +1,8 @@
 /**
  * Transfers a large snapshot in chunks.
  *
- * The sender splits the state and keeps a few chunks in flight. The receiver assembles them and responds with the next
- * offset that it needs. Chunks may be lost, duplicated and reordered, and both sides may restart. This module uses
+ * The sender splits the snapshot and keeps a few chunks in flight. The receiver assembles them and responds with the
+ * next offset that it needs. Chunks may be lost, duplicated and reordered, and both sides may restart. This module uses
  * nothing of Raft except the position and term that identify a snapshot.
  * Invariant: a receiver holds at most one snapshot, the newest that was offered. Its size is at most `bytesMax`.
  */
@@ -10,17 +10,17 @@ import { isPosition, isTerm, type Position, type Term } from './ids.ts'
 import { invariant } from './invariant.ts'
 
 export interface SnapshotChunk {
-  /** Identifies the snapshot, together with `term`. */
+  /** The snapshot's log position. Together with `term`, it identifies the snapshot. */
   readonly position: Position
   readonly term: Term
-  /** Position of `bytes` in the state, 0..totalBytes. */
+  /** The byte offset of this chunk in the snapshot, 0..totalBytes. */
   readonly offset: number
   readonly totalBytes: number
   readonly bytes: Uint8Array
 }
 
 /**
- * The receiver's response to a chunk. `nextOffset` is the number of bytes received so far, where the sender continues.
+ * The receiver's response to a chunk. `nextOffset` is the number of bytes received so far; the sender resumes there.
  */
 export type ChunkResult =
   | { readonly kind: 'more'; readonly nextOffset: number }
@@ -77,8 +77,8 @@ export class SnapshotSender {
   }
 
   /**
-   * Resends from the receiver's offset. Do not call it for every `gap`, because each out-of-order chunk causes one.
-   * Call it once per `nextOffset`, and again after a timeout.
+   * Resends from the receiver's offset. Call it once per `nextOffset`, and again after a timeout. Do not call it for
+   * every `gap` response, because each out-of-order chunk causes such a response.
    */
   resumeAt(nextOffset: number): void {
     if (!isPosition(nextOffset) || nextOffset > this.#data.length) return
@@ -94,16 +94,16 @@ export class SnapshotReceiver {
   #position: Position = 0
   #term: Term = 0
   #data: Uint8Array | null = null
-  #received = 0
+  #receivedBytes = 0
 
-  /** @param bytesMax largest accepted state. */
+  /** @param bytesMax the size of the largest snapshot to accept. */
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax
   }
 
   /** Adds a chunk. The first chunk of a newer snapshot replaces an unfinished older one. */
   accept(chunk: SnapshotChunk): ChunkResult {
-    if (!wellFormed(chunk)) return this.#refuse('malformed')
+    if (!isWellFormed(chunk)) return this.#refuse('malformed')
     if (chunk.totalBytes > this.#bytesMax) return this.#refuse('too-large')
     if (this.#isOlder(chunk)) return this.#refuse('older')
     if (this.#data === null || chunk.position !== this.#position || chunk.term !== this.#term) {
@@ -112,12 +112,12 @@ export class SnapshotReceiver {
     }
     const data = this.#data
     if (data === null || data.length !== chunk.totalBytes) return this.#refuse('malformed')
-    if (chunk.offset > this.#received) return this.#refuse('gap')
+    if (chunk.offset > this.#receivedBytes) return this.#refuse('gap')
     data.set(chunk.bytes, chunk.offset)
-    this.#received = Math.max(this.#received, chunk.offset + chunk.bytes.length)
-    if (this.#received < data.length) return { kind: 'more', nextOffset: this.#received }
+    this.#receivedBytes = Math.max(this.#receivedBytes, chunk.offset + chunk.bytes.length)
+    if (this.#receivedBytes < data.length) return { kind: 'more', nextOffset: this.#receivedBytes }
     this.#data = null
-    this.#received = 0
+    this.#receivedBytes = 0
     return { kind: 'complete', data }
   }
 
@@ -125,7 +125,7 @@ export class SnapshotReceiver {
     this.#position = chunk.position
     this.#term = chunk.term
     this.#data = new Uint8Array(chunk.totalBytes)
-    this.#received = 0
+    this.#receivedBytes = 0
   }
 
   #isOlder(chunk: SnapshotChunk): boolean {
@@ -134,11 +134,11 @@ export class SnapshotReceiver {
   }
 
   #refuse(reason: Extract<ChunkResult, { kind: 'refused' }>['reason']): ChunkResult {
-    return { kind: 'refused', reason, nextOffset: this.#received }
+    return { kind: 'refused', reason, nextOffset: this.#receivedBytes }
   }
 }
 
-function wellFormed(chunk: SnapshotChunk): boolean {
+function isWellFormed(chunk: SnapshotChunk): boolean {
   return (
     isPosition(chunk.position) &&
     isTerm(chunk.term) &&

@@ -1,4 +1,4 @@
-/** Creates a node from stored state, after checking it. */
+/** Validates the stored state and creates a Raft node from it. */
 
 import { NO_NODE } from './ids.ts'
 import { invariant } from './invariant.ts'
@@ -19,14 +19,15 @@ export function startRaft<D>(options: ResolvedOptions<D>): Raft<D> {
   if (raft.tracing) raft.trace({ kind: 'configuration', confState: raft.confState })
   if (hardState !== null) {
     const { term, vote, commit } = hardState
-    // The commit position is stored after the entries that it covers. If it is past the log end, synced entries are
-    // lost.
+    // The commit position is written to disk only after the entries that it covers. A commit position past the log end
+    // therefore means that synced entries were lost.
     invariant(commit <= log.lastEnd(), () => `stored commit ${commit} is past the end of the log at ${log.lastEnd()}`)
     log.committed = Math.max(log.committed, commit)
     raft.term = term
     raft.vote = vote ?? NO_NODE
   }
-  // Only committed membership changes are applied, so the commit position is at least `confPosition`.
+  // `confPosition` is the position of the last applied membership change. Only committed changes are applied, so the
+  // commit position is at least that high.
   if (log.confPosition <= log.lastEnd()) log.committed = Math.max(log.committed, log.confPosition)
   const lastTerm = log.lastTerm()
   invariant(

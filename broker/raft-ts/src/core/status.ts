@@ -42,9 +42,10 @@ export interface Status {
   readonly commit: Position
   readonly applied: Position
   readonly confState: ConfState
-  /** Target of a running transfer. */
+  /** The target of the leadership transfer in progress; null if there is none. */
   readonly transferTarget: NodeId | null
   readonly uncommittedBytes: number
+  /** Whether the node has stopped its heartbeats and timers because the group is idle. */
   readonly quiescent: boolean
   /** The node may have lost acknowledged entries, and its vote does not count towards a majority; see recovery.ts. */
   readonly recovering: boolean

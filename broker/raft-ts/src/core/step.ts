@@ -1,4 +1,4 @@
-/** The entry point of all messages: compares terms first (Raft §5.1), then calls the role's function. */
+/** Handles each message that a node receives: compares terms (Raft §5.1), then calls the handler of the node's role. */
 import {
   handleVoteRequest,
   handleVoteResponse,
@@ -16,7 +16,7 @@ import type { Raft } from './raft.ts'
 import { ACCEPTED, type StepResult } from './results.ts'
 import { becomeFollower } from './roles.ts'
 
-/** @param message validated, or sent by this node itself. */
+/** Processes one message, which must either have been validated or come from this node itself. */
 export function step<D>(raft: Raft<D>, message: Message<D>): StepResult {
   if (message.type !== 'quiesce' && !isLateVote(raft, message) && !isQuiesceAck(raft, message)) raft.wake()
   if (isVote(message)) learnCommit(raft, message)
@@ -72,7 +72,7 @@ function isVote<D>(message: Message<D>): message is VoteRequestMessage | VoteRes
   }
 }
 
-/** Whether the message is a vote that arrived after this node won the election. It must not wake the group. */
+/** Whether the message is a vote that arrived after this node won the election. It must not end quiescence. */
 function isLateVote<D>({ role, term }: Raft<D>, message: Message<D>): boolean {
   const isResponse = message.type === 'vote-response' || message.type === 'pre-vote-response'
   return isResponse && role === 'leader' && message.term <= term
@@ -111,8 +111,8 @@ function handleLowerTerm<D>(raft: Raft<D>, message: Message<D>): void {
   const { checkQuorum, preVote } = raft.options
   const { type } = message
   if ((checkQuorum || preVote) && (type === 'append' || type === 'heartbeat' || type === 'quiesce')) {
-    // The old leader would not otherwise learn this term, because its followers ignore vote requests and pre-votes do
-    // not raise terms.
+    // Tell the old leader about this term. It would not otherwise learn it, because its followers ignore vote requests,
+    // and pre-votes do not raise terms.
     raft.sendAfterPersist({ type: 'stale-term', group, from: raft.id, to: message.from, term: raft.term })
     return
   }

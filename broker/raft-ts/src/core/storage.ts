@@ -1,5 +1,9 @@
 /**
- * The interface through which the core reads stored state. Writes are persist requests in a Ready.
+ * The interface through which the Raft core reads stored state. The core never writes through it: it returns its writes
+ * as persist requests in a Ready.
+ *
+ * An entry can cover several offsets. A *position* is the exclusive end of a prefix of the log, and a *boundary* is a
+ * position at which an entry starts or ends.
  *
  * All methods are synchronous. They must reflect every write that the storage has *accepted*, including writes still in
  * its cache. The core reads only data that was reported with `persisted()`. The conformance suite in `raft-ts/testing`
@@ -43,8 +47,8 @@ export interface InitialState<D> {
    */
   readonly configEntries?: readonly Entry<D>[]
   /**
-   * The node may lack entries that were reported as persisted, but were in memory only when its host lost power; see
-   * recovery.ts. Default false.
+   * Whether the node may have lost entries in a power loss, because they were reported as persisted while they were
+   * still only in memory; see recovery.ts. Default false.
    */
   readonly isRecovering?: boolean
 }

@@ -4,8 +4,9 @@
  * All voters detect the loss at about the same time, so random timeouts would only prolong the time without a leader:
  * without this order, a quarter of the failovers took more than 0.7 s. The order is computed from the group's id and
  * the configuration, without messages. The first voter campaigns at its next tick, and each later one gives its
- * predecessors time to be elected. A voter that rejects a predecessor for its outdated log stops waiting. The hash of
- * the group's id varies the order, so that the groups of a lost node get different leaders.
+ * predecessors time to be elected. A voter stops waiting for its turn if it rejects a predecessor's vote request
+ * because the predecessor's log is outdated. The hash of the group's id varies the order, so that the groups which a
+ * lost node led get different leaders.
  *
  * Safety does not depend on this order: voters with different configurations may campaign at the same time. After a
  * split vote, the candidates campaign in this order again.
@@ -19,15 +20,17 @@ import { invariant } from './invariant.ts'
  */
 const STEP_TICKS = 3
 
-/** Returns the ticks until voter `id` campaigns to replace the leader `lost`. The first in the order waits 1 tick. */
+/**
+ * Returns the ticks until voter `id` campaigns to replace the leader `lostLeader`. The first in the order waits 1 tick.
+ */
 export function successionTicks(
   group: GroupId,
   { voters, votersOutgoing }: ConfState,
-  lost: NodeId,
+  lostLeader: NodeId,
   id: NodeId,
 ): number {
   const successors = [...new Set([...voters, ...votersOutgoing])]
-    .filter((voter) => voter !== lost)
+    .filter((voter) => voter !== lostLeader)
     .sort((a, b) => a - b)
   const rank = successors.indexOf(id)
   invariant(rank >= 0, () => `node ${id} is not a voter, or is the lost one`)

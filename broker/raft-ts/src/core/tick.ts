@@ -26,7 +26,7 @@ export function tick<D>(raft: Raft<D>): void {
 function tickElection<D>(raft: Raft<D>): void {
   if (raft.electionElapsed < raft.electionTimeout || raft.priority === 0 || !raft.promotable()) return
   if (!raft.mayStand()) {
-    // Tries again after a tick or two, with the same timeout.
+    // The host does not allow a campaign now. Try again after a tick or two, with the same timeout.
     const elapsedBeforeRetry = raft.electionTimeout - 1 - Math.floor(raft.options.random() * 2)
     raft.electionElapsed = Math.max(elapsedBeforeRetry, raft.options.electionTicks)
     return
@@ -35,8 +35,8 @@ function tickElection<D>(raft: Raft<D>): void {
 }
 
 /**
- * Starts an election that `mayStand` deferred.
- * @returns false if it is no longer needed, e.g. a leader is known.
+ * Starts an election that was deferred because `mayStand`, the host's permission to campaign, returned false.
+ * @returns false if the election is no longer needed, for example because a leader is known.
  */
 export function standAfterWait<D>(raft: Raft<D>): boolean {
   if (raft.quiescent || raft.role === 'leader' || raft.priority === 0 || !raft.promotable()) return false
@@ -62,7 +62,7 @@ function tickLeader<D>(raft: Raft<D>): void {
     if (raft.role !== 'leader') return
   }
   if (raft.transferTarget !== NO_NODE && ++raft.transferElapsed >= raft.options.electionTicks) {
-    // The transfer timed out: this leader takes proposals again.
+    // The transfer timed out: this leader accepts proposals again.
     if (raft.tracing) raft.trace({ kind: 'transfer-ended', peer: raft.transferTarget })
     raft.transferTarget = NO_NODE
   }

@@ -1,4 +1,4 @@
-/** Structured events for a logger; formatting is up to the listener. */
+/** The structured events that a Raft node emits for logging. Formatting is up to the listener. */
 import type { ConfState } from './conf-change.ts'
 import type { NodeId, Position, Term } from './ids.ts'
 import type { MessageType } from './messages.ts'
@@ -11,6 +11,7 @@ export type TraceEvent = TraceDetail & {
 export type TraceDetail =
   | { readonly kind: 'became-follower' | 'became-pre-candidate' | 'became-candidate' | 'became-leader' }
   | { readonly kind: 'election-started' }
+  /** A node that may have lost entries in a power loss has ended its recovery, and votes normally again. */
   | { readonly kind: 'recovered'; readonly why: 'caught-up' | 'elected' | 'no-leader' }
   | { readonly kind: 'election-refused'; readonly why: 'already-leader' | 'unpromotable' | 'pending-conf-change' }
   | {
@@ -84,6 +85,7 @@ export type TraceDetail =
     }
   | { readonly kind: 'quorum-lost' }
   | { readonly kind: 'leader-forgotten'; readonly leaderId: NodeId }
+  /** A request to forget the leader was ignored, because lease-based reads rely on this node not voting for another. */
   | { readonly kind: 'leader-kept' }
   | { readonly kind: 'configuration'; readonly confState: ConfState }
   | { readonly kind: 'conf-change-ignored'; readonly detail: string }
@@ -99,6 +101,7 @@ export type TraceDetail =
       readonly peer: NodeId
     }
   | {
+      /** Storage reported that a write up to `end` is durable, but the report is outdated and was ignored. */
       readonly kind: 'attestation-ignored'
       readonly end: Position
       readonly why: 'older-term' | 'already-stable' | 'replaced'

@@ -22,7 +22,7 @@ export class Tracker {
   /** The progress of each member, ordered by id; empty unless this node leads. */
   members: readonly Progress[] = NO_PROGRESS
   #votes: Map<NodeId, boolean> | null = null
-  /** Voters that have granted provisionally; see recovery.ts. */
+  /** Voters whose granted vote is provisional, because they may have lost log entries; see recovery.ts. */
   #provisional: Set<NodeId> | null = null
   readonly #inflightCountMax: number
   readonly #inflightBytesMax: number
@@ -30,7 +30,7 @@ export class Tracker {
   #incoming: readonly Progress[] = NO_PROGRESS
   #outgoing: readonly Progress[] = NO_PROGRESS
   /** Members that the application has reported as unreachable, with `peerLost`. */
-  #lost: readonly NodeId[] = NO_NODES
+  #unreachableIds: readonly NodeId[] = NO_NODES
 
   constructor(confState: ConfState, inflightCountMax: number, inflightBytesMax: number) {
     this.confState = confState
@@ -59,13 +59,15 @@ export class Tracker {
   }
 
   isLost(id: NodeId): boolean {
-    return this.#lost.includes(id)
+    return this.#unreachableIds.includes(id)
   }
 
   /** Marks a member as unreachable or reachable. Ignores nodes that are not members. */
   setLost(id: NodeId, isLost: boolean): void {
     if (this.isLost(id) === isLost || !this.has(id)) return
-    this.#lost = isLost ? this.#lost.concat(id) : this.#lost.filter((other) => other !== id)
+    this.#unreachableIds = isLost
+      ? this.#unreachableIds.concat(id)
+      : this.#unreachableIds.filter((other) => other !== id)
   }
 
   /** Creates the members' progress when this node becomes leader. It knows only its own log, which ends at `logEnd`. */
@@ -90,7 +92,8 @@ export class Tracker {
    */
   configure(confState: ConfState, resetIds: ReadonlySet<NodeId>, probeFrom: Position): void {
     this.confState = confState
-    if (this.#lost.length > 0) this.#lost = this.#lost.filter((id) => this.has(id) && !resetIds.has(id))
+    if (this.#unreachableIds.length > 0)
+      this.#unreachableIds = this.#unreachableIds.filter((id) => this.has(id) && !resetIds.has(id))
     if (this.#leading) this.#trackMembers(resetIds, probeFrom)
   }
 
@@ -113,12 +116,13 @@ export class Tracker {
   }
 
   /**
-   * The highest position that a majority matches (in a joint configuration, both majorities). Infinity without voters.
+   * The highest position that is replicated on a majority of the voters (in a joint configuration, of both voter sets).
+   * Infinity without voters.
    */
   committed(): Position {
-    const incoming = reachedByMajority(this.#matches(this.#incoming))
+    const incoming = reachedByMajority(this.#matchPositions(this.#incoming))
     if (this.#outgoing.length === 0) return incoming
-    return Math.min(incoming, reachedByMajority(this.#matches(this.#outgoing)))
+    return Math.min(incoming, reachedByMajority(this.#matchPositions(this.#outgoing)))
   }
 
   /** The highest read round that a quorum has confirmed. The leader `self` counts as confirming every round. */
@@ -144,7 +148,7 @@ export class Tracker {
     return this.confState.voters.length === 1 && this.confState.votersOutgoing.length === 0
   }
 
-  /** Only the first response of a voter counts. A provisional vote is recorded with `granted` false. */
+  /** Records a vote. Only a voter's first response counts. A provisional vote is recorded with `granted` false. */
   recordVote(id: NodeId, granted: boolean, provisional: boolean): void {
     if (this.votes.has(id)) return
     this.#votes ??= new Map()
@@ -168,13 +172,13 @@ export class Tracker {
     const result = jointVoteResult(voters, votersOutgoing, this.votes)
     const provisional = this.#provisional
     if (result !== 'lost' || provisional === null) return result
-    let isMissing = false
+    let isVoteMissing = false
     for (const id of voters.concat(votersOutgoing)) {
       const vote = this.votes.get(id)
-      if (vote === undefined) isMissing = true
+      if (vote === undefined) isVoteMissing = true
       else if (!vote && !provisional.has(id)) return 'lost'
     }
-    return isMissing ? 'pending' : 'won'
+    return isVoteMissing ? 'pending' : 'won'
   }
 
   /** Returns the number of voters that have granted their vote or, if `granted` is false, rejected the request. */
@@ -184,7 +188,7 @@ export class Tracker {
     return count
   }
 
-  #matches(voters: readonly Progress[]): number[] {
+  #matchPositions(voters: readonly Progress[]): number[] {
     SCRATCH.length = voters.length
     for (let i = 0; i < voters.length; i++) SCRATCH[i] = voters[i]!.match
     return SCRATCH

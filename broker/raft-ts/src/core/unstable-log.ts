@@ -5,7 +5,9 @@
  *                    ├────────── being written ──────────┤── new ────┤
  *                                             inProgressEnd
  *
- * Invariant: entries are contiguous from `from`; from <= inProgressEnd <= lastEnd.
+ * An entry covers the positions from its `base` to its `end`. A *boundary* is a position between two entries.
+ *
+ * Invariant: entries are contiguous, starting at `from`; from <= inProgressEnd <= lastEnd.
  * Invariant: these entries take precedence over stored entries at or after `from`, which a pending write will replace.
  */
 import type { Entry } from './entry.ts'
@@ -44,7 +46,7 @@ export class UnstableLog<D> {
     return this.snapshot === null ? -1 : this.snapshot.position
   }
 
-  /** Term at `position`, or TERM_UNKNOWN if it lies outside. */
+  /** Term at `position`, or TERM_UNKNOWN if it lies outside the unstable part. */
   termAt(position: Position): Term {
     if (position > this.from) {
       return position <= this.lastEnd() && !this.empty
@@ -56,7 +58,7 @@ export class UnstableLog<D> {
     return this.#fromTerm
   }
 
-  /** The greatest boundary at or below `position`, which lies in [from, lastEnd]. */
+  /** The greatest boundary at or below `position`. `position` must lie in [from, lastEnd]. */
   boundaryAtOrBelow(position: Position): Position {
     if (position === this.from) return position
     const entry = this.#entries[this.#indexCovering(position)]!
@@ -88,9 +90,12 @@ export class UnstableLog<D> {
       this.#inProgressEnd = base
     } else {
       invariant(base < end, () => `entries at ${base} leave a gap after ${end}`)
-      const keep = this.#indexCovering(base) + 1
-      invariant(this.#entries[keep - 1]!.end === base, () => `${base} is not an entry boundary of the unstable log`)
-      this.#entries = this.#entries.slice(this.#head, keep).concat(entries)
+      const keptEndIndex = this.#indexCovering(base) + 1
+      invariant(
+        this.#entries[keptEndIndex - 1]!.end === base,
+        () => `${base} is not an entry boundary of the unstable log`,
+      )
+      this.#entries = this.#entries.slice(this.#head, keptEndIndex).concat(entries)
       this.#head = 0
       this.#inProgressEnd = Math.min(this.#inProgressEnd, base)
     }
@@ -121,7 +126,8 @@ export class UnstableLog<D> {
   }
 
   /**
-   * Records that storage has the log up to the entry with this `end` and `term`. No write in flight may replace it.
+   * Records that storage has the log up to the entry with this `end` and `term`. The caller must ensure that no write
+   * in flight replaces that entry.
    * @returns `stable`, or why the confirmation no longer applies to this log.
    */
   stableTo(end: Position, term: Term): 'stable' | 'already-stable' | 'replaced' {

@@ -1,6 +1,6 @@
 /**
  * Validates that a message from another node is well-formed, is addressed to this node, and comes from an allowed
- * sender. The role that handles the message checks its contents against the log.
+ * sender. The message's contents are checked against the log later, by the leader, follower or candidate code.
  */
 
 import type { Entry } from './entry.ts'
@@ -50,6 +50,7 @@ function isResponse<D>(message: Message<D>): boolean {
   }
 }
 
+/** Describes what is malformed in a message; null if it is well-formed. The `*Defect` functions work the same way. */
 function defectOf<D>(message: Message<D>): string | null {
   switch (message.type) {
     case 'append':

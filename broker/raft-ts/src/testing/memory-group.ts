@@ -65,7 +65,7 @@ function seededRandom(seed: number): () => number {
   }
 }
 
-/** Nodes, and the messages between them. */
+/** Holds the nodes of a group, and the messages in flight between them. */
 export class MemoryGroup {
   readonly members: Map<NodeId, MemoryMember> = new Map()
   /** Messages in flight, oldest first. */
@@ -146,11 +146,11 @@ export class MemoryGroup {
     throw new Error('the group does not settle')
   }
 
-  /** Delivers the queued messages that `which` chooses; those to or from isolated nodes are lost. */
-  deliver(which: (message: Message<string>) => boolean = () => true): void {
+  /** Delivers the queued messages that `predicate` selects. Messages to or from isolated nodes are lost. */
+  deliver(predicate: (message: Message<string>) => boolean = () => true): void {
     const selected: Message<string>[] = []
     const remaining: Message<string>[] = []
-    for (const message of this.queue) (which(message) ? selected : remaining).push(message)
+    for (const message of this.queue) (predicate(message) ? selected : remaining).push(message)
     this.queue = remaining
     for (const message of selected) {
       if (this.#isolated.has(message.from) || this.#isolated.has(message.to)) continue
@@ -158,9 +158,9 @@ export class MemoryGroup {
     }
   }
 
-  /** Drops the queued messages that `which` selects. */
-  drop(which: (message: Message<string>) => boolean = () => true): void {
-    this.queue = this.queue.filter((message) => !which(message))
+  /** Drops the queued messages that `predicate` selects. */
+  drop(predicate: (message: Message<string>) => boolean = () => true): void {
+    this.queue = this.queue.filter((message) => !predicate(message))
   }
 
   /** Cuts nodes off from all others. */
@@ -191,7 +191,7 @@ export class MemoryGroup {
 
   /**
    * Simulates a crash and restarts the node from its storage.
-   * @param isRecovering see InitialState.
+   * @param isRecovering whether the node may have lost entries that it acknowledged; see InitialState.
    */
   restart(id: NodeId, { isRecovering = false }: { readonly isRecovering?: boolean } = {}): void {
     const member = this.at(id)

@@ -1,5 +1,6 @@
 /**
- * The conformance suite for a RaftStorage: what the core relies on, as named checks that any test runner can run.
+ * The conformance suite for a RaftStorage. It checks the behavior that the Raft core relies on, in the form of named
+ * checks that any test runner can run.
  *
  * A storage is tested through a {@link StorageDriver}, which also knows how to write to it and how to restart it.
  * Checks use only entries that a Raft core would write.
@@ -15,7 +16,7 @@ export interface StorageDriver<D> {
   readonly storage: RaftStorage<D>
   /** Applies a persist request; resolved once it is durable. */
   write(request: PersistRequest<D>): Promise<void> | void
-  /** Drops the log below a boundary; `null` for a storage that never does. */
+  /** Drops the log below an entry boundary; `null` for a storage that never compacts its log. */
   compactTo: ((position: Position) => Promise<void> | void) | null
   /** Stores the configuration after the config entry that ends at `end`. Omit it if members never change. */
   saveConfState?(confState: ConfState, end: Position): Promise<void> | void
@@ -26,9 +27,9 @@ export interface StorageDriver<D> {
 
 /** Makes storages and payloads for the suite. */
 export interface StorageHarness<D> {
-  /** A new, empty log that begins at 0, with voters 1, 2 and 3. */
+  /** Creates an empty log that begins at 0, with voters 1, 2 and 3. */
   create(): Promise<StorageDriver<D>> | StorageDriver<D>
-  /** A payload for offsets [base, end) of about `bytes` bytes, the same for the same arguments. */
+  /** Creates a payload of about `bytes` bytes for the offsets [base, end). Equal arguments give equal payloads. */
   payload(base: Position, end: Position, term: Term, bytes: number): D
   /** The size of a payload as the storage counts it, in bytes. Default: the `bytes` passed to {@link payload}. */
   sizeOf?(payload: D): number
@@ -44,7 +45,7 @@ export interface StorageCheck {
   run(): Promise<void>
 }
 
-/** Every check, for a loop over a test runner: `for (const c of storageConformance(h)) test(c.name, c.run)`. */
+/** Returns all checks. Register them with `for (const c of storageConformance(h)) test(c.name, c.run)`. */
 export function storageConformance<D>(harness: StorageHarness<D>): StorageCheck[] {
   const check = (name: string, body: (log: TestLog<D>) => Promise<void>): StorageCheck => ({
     name,
@@ -233,7 +234,7 @@ async function checkReadLimits<D>(log: TestLog<D>): Promise<void> {
   await log.append(...entries)
   expectEqual((await log.read(0, 3, 0)).length, 1, 'entries within 0 bytes')
   const { length } = await log.read(0, 3, entrySizeBytes(entries[0]!) * 2)
-  // Returning fewer than would fit is valid, for example only those in memory.
+  // A storage may return fewer entries than would fit, for example only those that it has in memory.
   expect(length === 1 || length === 2, `entries within the size of two are ${length}`)
   await log.expectLog(...entries)
 }

@@ -1,8 +1,8 @@
-/** Builds the balancer's view of the cluster from the latest reports of brokers and leaders. Pure. */
+/** Builds the balancer's view of the cluster from the latest reports of brokers and leaders. It does no I/O. */
 import type { BalancedBroker, BalancedDisk, BalancedPartition } from '../../controller/balance/balance-types.ts'
-import { takesReplicas } from '../../controller/placement.ts'
+import { acceptsNewReplicas } from '../../controller/placement.ts'
 import { partitionKey } from '../../metadata/balance-image.ts'
-import { type MetadataImage, type PartitionImage, replicaOn } from '../../metadata/metadata-image.ts'
+import { type MetadataImage, type PartitionImage, replicaOnBroker } from '../../metadata/metadata-image.ts'
 import { raftGroupKey } from '../../replication/raft-group-state-store.ts'
 import type { BrokerStatus, PartitionProblemKind, PartitionStatus } from '../cluster-types.ts'
 
@@ -49,14 +49,14 @@ export function surveyOf({ image, brokers, partitions, abandonedBrokerId }: Surv
       if (partition.target !== null) movingCount++
       for (const brokerId of incomingBrokers(partition))
         incomingBytes.set(brokerId, (incomingBytes.get(brokerId) ?? 0) + logBytes)
-      const isKept = image.balance.kept.has(partitionKey({ topicId, partition: partition.partition }))
+      const isExcluded = image.balance.kept.has(partitionKey({ topicId, partition: partition.partition }))
       balancedPartitions.push({
         topic: name,
         partition: partition.partition,
         brokerIds: (partition.target ?? partition.replicas).map(({ brokerId }) => brokerId),
         logBytes,
         writtenBytesPerSecond: status?.log?.writtenBytesPerSecond ?? 0,
-        isFixed: partition.target !== null || isKept || status === undefined || status.leaderId === null,
+        isImmovable: partition.target !== null || isExcluded || status === undefined || status.leaderId === null,
       })
     }
   }
@@ -69,7 +69,7 @@ export function surveyOf({ image, brokers, partitions, abandonedBrokerId }: Surv
 }
 
 function incomingBrokers({ replicas, target }: PartitionImage): number[] {
-  return (target ?? []).map(({ brokerId }) => brokerId).filter((id) => replicaOn(replicas, id) === undefined)
+  return (target ?? []).map(({ brokerId }) => brokerId).filter((id) => replicaOnBroker(replicas, id) === undefined)
 }
 
 function balancedBroker(
@@ -84,7 +84,7 @@ function balancedBroker(
     report?.disk === undefined
       ? null
       : { ...report.disk, freeBytes: report.disk.freeBytes - (incomingBytes.get(brokerId) ?? 0) }
-  const acceptsReplicas = isUp && report !== null && !report.isStopping && takesReplicas(broker)
+  const acceptsReplicas = isUp && report !== null && !report.isStopping && acceptsNewReplicas(broker)
   return {
     brokerId,
     rack: broker.rack,

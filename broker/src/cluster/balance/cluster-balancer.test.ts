@@ -60,7 +60,7 @@ test('a broker that joins gets its share, a few partitions at a time, and then n
   // A manual move is not undone.
   const { partition } = schedule.partitions().find(({ replicas }) => replicas.every(({ brokerId }) => brokerId !== 4))!
   for (const moved of [partition, (partition + 1) % PARTITION_COUNT]) {
-    schedule.command((controller) => controller.movePartition(schedule.topic, moved, [1, 2, 4]))
+    schedule.sendCommand((controller) => controller.movePartition(schedule.topic, moved, [1, 2, 4]))
   }
   await schedule.runFor(5000)
   await settled(schedule)
@@ -68,7 +68,7 @@ test('a broker that joins gets its share, a few partitions at a time, and then n
   await schedule.runFor(30_000)
   assert.equal(brokersOf(schedule), byHand)
   // Until balancing is requested.
-  schedule.command((controller) => controller.requestBalancing())
+  schedule.sendCommand((controller) => controller.requestBalancing())
   await schedule.until(() => imageOf(schedule).balance.isUnderWay, 'a round begins')
   await schedule.until(() => isBalanced(schedule), 'the cluster is balanced again')
   assert.deepEqual(placed(schedule).leaders, [3, 3, 3, 3])
@@ -78,16 +78,16 @@ test('nothing is moved while balancing is paused, a broker is drained, or one is
   const schedule = new Schedule(4)
   await withoutNewcomers(schedule)
   const before = brokersOf(schedule)
-  schedule.command((controller) => controller.pauseBalancing(true))
+  schedule.sendCommand((controller) => controller.pauseBalancing(true))
   await schedule.until(() => imageOf(schedule).balance.isPaused, 'balancing is paused')
   await schedule.startAll()
   await schedule.runFor(20_000)
-  schedule.command((controller) => controller.drainBroker(1, true))
+  schedule.sendCommand((controller) => controller.drainBroker(1, true))
   await schedule.until(() => imageOf(schedule).brokers.get(1)!.isDrained, 'broker 1 is drained')
-  schedule.command((controller) => controller.pauseBalancing(false))
+  schedule.sendCommand((controller) => controller.pauseBalancing(false))
   await schedule.runFor(20_000)
   schedule.broker(2).kill()
-  schedule.command((controller) => controller.drainBroker(1, false))
+  schedule.sendCommand((controller) => controller.drainBroker(1, false))
   await schedule.runFor(20_000)
   assert.equal(brokersOf(schedule), before)
   await schedule.startAll()
@@ -102,7 +102,7 @@ test('a partition that is moved by hand during a round stays where it was put', 
   await schedule.until(() => imageOf(schedule).balance.isUnderWay, 'a round begins')
   const wanted = [3, 1, 2]
   const { partition } = schedule.partitions().findLast(({ target }) => target === null)!
-  schedule.command((controller) => controller.movePartition(schedule.topic, partition, wanted))
+  schedule.sendCommand((controller) => controller.movePartition(schedule.topic, partition, wanted))
   await schedule.until(() => isBalanced(schedule), 'the cluster is balanced')
   assert.deepEqual(
     schedule.partitions()[partition]!.replicas.map(({ brokerId }) => brokerId),

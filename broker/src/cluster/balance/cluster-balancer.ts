@@ -6,6 +6,8 @@
  *                              ^                                                           │
  *                              └────────────── as soon as one move completes ──────────────┘
  * ```
+ * A *round* lasts from a request to balance the cluster until nothing is left to move.
+ *
  * The remaining work is derived from the metadata and the leaders' reports, so another controller can resume it. Each
  * plan uses fresh reports and treats moves in progress as complete.
  *
@@ -13,12 +15,13 @@
  *
  * A *lost* broker is one that is down and has replicas. It becomes *abandoned* after a long outage, provided that no
  * other broker is lost. Only then are its replicas re-created elsewhere. The delay is there because a broker usually
- * returns and then copies only what it missed. Several lost brokers indicate a problem larger than one host.
+ * returns and then copies only what it missed. If several brokers are lost, none is abandoned, because that indicates a
+ * problem larger than one host.
  */
 import { type BalanceStep, isStratalogError } from '@stratalog/proto'
 import { BalancePlanner } from '../../controller/balance/balance-planner.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
-import { replicaOn } from '../../metadata/metadata-image.ts'
+import { replicaOnBroker } from '../../metadata/metadata-image.ts'
 import type { BrokerContext } from '../broker-context.ts'
 import type { ClusterView } from '../cluster-view.ts'
 import { type BalanceSurvey, lostBrokers, surveyOf } from './balance-survey.ts'
@@ -42,8 +45,8 @@ export interface ClusterBalancerOptions {
 
 const INTERVAL_MS = 1000
 /**
- * A survey queries all brokers for their status. The pause after it is this multiple of its duration. Surveys are
- * expensive, because the leaders' responses total megabytes in a large cluster.
+ * The pause after a survey (a query of all brokers' status), as a multiple of the survey's duration. Surveys are spaced
+ * out because the leaders' responses total megabytes in a large cluster.
  */
 const SURVEY_PAUSE_FACTOR = 20
 /**
@@ -75,10 +78,10 @@ export class ClusterBalancer {
   readonly #lostSinceMs = new Map<number, number>()
   /** Why the last survey found balancing blocked; null if it did not. Kept so that a reason is logged only once. */
   #obstacle: string | null = null
-  /** How often each partition was copied in the current round, which `requestCount` identifies. */
-  #copyCounts: { readonly requestCount: number; readonly byName: Map<string, number> } = {
+  /** How often each partition was copied in the current round. `requestCount` is the number of that round. */
+  #copyCounts: { readonly requestCount: number; readonly byPartition: Map<string, number> } = {
     requestCount: 0,
-    byName: new Map(),
+    byPartition: new Map(),
   }
 
   constructor(context: Context, options: ClusterBalancerOptions) {
@@ -143,18 +146,18 @@ export class ClusterBalancer {
   /** Pins the partitions that have reached the copy limit to their current brokers. */
   #pinOverCopyLimit(survey: BalanceSurvey, abandonedBrokerId: number | null): BalanceSurvey {
     const { requestCount } = this.#context.image().balance
-    if (this.#copyCounts.requestCount !== requestCount) this.#copyCounts = { requestCount, byName: new Map() }
-    const { byName } = this.#copyCounts
-    if (abandonedBrokerId !== null || byName.size === 0) return survey
+    if (this.#copyCounts.requestCount !== requestCount) this.#copyCounts = { requestCount, byPartition: new Map() }
+    const { byPartition } = this.#copyCounts
+    if (abandonedBrokerId !== null || byPartition.size === 0) return survey
     const partitions = survey.partitions.map((each) =>
-      (byName.get(nameOf(each)) ?? 0) < COPIES_MAX ? each : { ...each, isFixed: true },
+      (byPartition.get(partitionKeyOf(each)) ?? 0) < COPIES_MAX ? each : { ...each, isImmovable: true },
     )
     return { ...survey, partitions }
   }
 
   #countCopy(step: BalanceStep): void {
-    const { byName } = this.#copyCounts
-    byName.set(nameOf(step), (byName.get(nameOf(step)) ?? 0) + 1)
+    const { byPartition } = this.#copyCounts
+    byPartition.set(partitionKeyOf(step), (byPartition.get(partitionKeyOf(step)) ?? 0) + 1)
   }
 
   /** Cancels moves to an abandoned broker, which would never complete. */
@@ -162,7 +165,7 @@ export class ClusterBalancer {
     for (const { name, partitions } of this.#context.image().topicsById.values()) {
       for (const { partition, replicas, target } of partitions) {
         const isIncoming =
-          replicaOn(target ?? [], brokerId) !== undefined && replicaOn(replicas, brokerId) === undefined
+          replicaOnBroker(target ?? [], brokerId) !== undefined && replicaOnBroker(replicas, brokerId) === undefined
         if (isIncoming) await this.#options.controller.cancelMove(name, partition)
       }
     }
@@ -170,12 +173,12 @@ export class ClusterBalancer {
 
   /**
    * Completes the round, but only once every registered broker is up. Keeping the round open lets a returning broker
-   * receive replicas again if its own were moved away while it was down.
+   * receive replicas again if its replicas were moved away while it was down.
    */
   async #completeRound(requestCount: number): Promise<void> {
     const { image, logger } = this.#context
-    const missing = [...image().brokers.keys()].filter((id) => !this.#options.isUp(id))
-    if (missing.length > 0) {
+    const downBrokerIds = [...image().brokers.keys()].filter((id) => !this.#options.isUp(id))
+    if (downBrokerIds.length > 0) {
       this.#nextSurveyAtMs = this.#nowMs + BLOCKED_SURVEY_INTERVAL_MS
       return
     }
@@ -230,7 +233,7 @@ export function nextSteps(survey: BalanceSurvey, movesMax: number): readonly Bal
   const seen = new Set<string>()
   let copyCount = survey.movingCount
   for (let step = planner.next(); step !== null; step = planner.next()) {
-    const name = nameOf(step)
+    const name = partitionKeyOf(step)
     if (seen.has(name) || steps.length >= LEADER_STEPS_MAX || (isCopy(step) && copyCount >= movesMax)) break
     if (isCopy(step)) copyCount++
     seen.add(name)
@@ -239,7 +242,7 @@ export function nextSteps(survey: BalanceSurvey, movesMax: number): readonly Bal
   return steps
 }
 
-function nameOf({ topic, partition }: Pick<BalanceStep, 'topic' | 'partition'>): string {
+function partitionKeyOf({ topic, partition }: Pick<BalanceStep, 'topic' | 'partition'>): string {
   return `${topic}/${partition}`
 }
 

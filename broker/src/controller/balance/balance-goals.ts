@@ -14,7 +14,7 @@ const GIB = 1024 * MIB
 interface Goal {
   /** The load that a partition puts on one broker. */
   readonly load: (partition: BalancedPartition) => number
-  /** Broker load below which differences are ignored. */
+  /** The smallest deviation from a broker's share that can count as off balance, in the unit of `load`. */
   readonly floor: number
   /** Allowed deviation, as a fraction of the broker's share. */
   readonly tolerance: number
@@ -31,7 +31,7 @@ const WRITES: Goal = {
   isProportionalToDisk: false,
 }
 
-/** A partition's load on a broker, by goal. */
+/** A partition's load on a broker: one number per goal, in the order of the goals. */
 export type Loads = readonly number[]
 
 /** Goals for replica placement. */
@@ -63,13 +63,13 @@ interface GoalState {
 export class GoalLoads {
   readonly #states: readonly GoalState[]
 
-  private constructor(goals: readonly Goal[], brokers: readonly BalancedBroker[], sums: readonly Loads[]) {
+  private constructor(goals: readonly Goal[], brokers: readonly BalancedBroker[], brokerLoads: readonly Loads[]) {
     const disks = diskShares(brokers)
     this.#states = goals.map((goal, g) => {
-      const total = sums.reduce((sum, loads) => sum + loads[g]!, 0)
+      const total = brokerLoads.reduce((sum, loads) => sum + loads[g]!, 0)
       const shares = brokers.map((_, i) => (goal.isProportionalToDisk ? disks[i]! : 1 / brokers.length))
       return {
-        excess: sums.map((loads, i) => loads[g]! - total * shares[i]!),
+        excess: brokerLoads.map((loads, i) => loads[g]! - total * shares[i]!),
         shares,
         toleratedExcess: shares.map((share) => Math.max(goal.floor, total * share * goal.tolerance)),
         scale: Math.max(goal.floor, total / brokers.length),
@@ -77,14 +77,16 @@ export class GoalLoads {
     })
   }
 
-  /** @param sums for each broker, the sum of {@link replicaLoads} over its replicas. */
-  static ofReplicas(brokers: readonly BalancedBroker[], sums: readonly Loads[]): GoalLoads {
-    return new GoalLoads(REPLICA_GOALS, brokers, sums)
+  /** @param brokerLoads for each broker, the sum of {@link replicaLoads} over its replicas. */
+  static ofReplicas(brokers: readonly BalancedBroker[], brokerLoads: readonly Loads[]): GoalLoads {
+    return new GoalLoads(REPLICA_GOALS, brokers, brokerLoads)
   }
 
-  /** @param sums for each broker, the sum of {@link leaderLoads} over the partitions that prefer it as leader. */
-  static ofLeaders(brokers: readonly BalancedBroker[], sums: readonly Loads[]): GoalLoads {
-    return new GoalLoads(LEADER_GOALS, brokers, sums)
+  /**
+   * @param brokerLoads for each broker, the sum of {@link leaderLoads} over the partitions that prefer it as leader.
+   */
+  static ofLeaders(brokers: readonly BalancedBroker[], brokerLoads: readonly Loads[]): GoalLoads {
+    return new GoalLoads(LEADER_GOALS, brokers, brokerLoads)
   }
 
   /** How overloaded a broker is. Brokers with higher values should shed load first. */
@@ -112,8 +114,9 @@ export class GoalLoads {
   }
 
   /**
-   * Returns the reduction in imbalance from moving one replica of a subset, such as a topic, considering only counts.
-   * @param difference how many more replicas of that subset the source has than the target.
+   * Like {@link gain}, but for the replica count of a subset of the partitions, such as those of one topic. Returns the
+   * reduction in imbalance from moving one replica of that subset.
+   * @param difference how many more replicas of that subset the source broker has than the destination broker.
    */
   gainOfCount(difference: number): number {
     return (2 * (difference - 1)) / this.#states[0]!.scale ** 2

@@ -15,7 +15,15 @@ function broker(brokerId: number, changes: Partial<BalancedBroker> = {}): Balanc
 
 function partition(number: number, brokerIds: readonly number[], changes: Partial<BalancedPartition> = {}) {
   const logBytes = 10 * GIB
-  return { topic: 't', partition: number, brokerIds, logBytes, writtenBytesPerSecond: 0, isFixed: false, ...changes }
+  return {
+    topic: 't',
+    partition: number,
+    brokerIds,
+    logBytes,
+    writtenBytesPerSecond: 0,
+    isImmovable: false,
+    ...changes,
+  }
 }
 
 /** Partitions with their leaders and replicas spread evenly over brokers 1 to `brokerCount`. */
@@ -111,7 +119,7 @@ test('replicas that share a rack are separated once there is another one', () =>
 
 test('fixed partitions, and brokers that take no replicas, stay as they are', () => {
   const brokers = [broker(1), broker(2), broker(3, { takesReplicas: false })]
-  assert.deepEqual(stepsOf(new BalancePlanner(brokers, spread(20, 1, 1, { isFixed: true }))), [])
+  assert.deepEqual(stepsOf(new BalancePlanner(brokers, spread(20, 1, 1, { isImmovable: true }))), [])
   const steps = stepsOf(new BalancePlanner(brokers, [...spread(20, 1, 1), partition(20, [3])]))
   assert.equal(steps.length, 10)
   assert.ok(steps.every(({ from, to }) => from[0] === 1 && to[0] === 2))
@@ -139,7 +147,7 @@ const cluster = fc
         replicaCount: fc.integer({ min: 1, max: 4 }),
         gibibytes: fc.nat(200),
         mebibytesPerSecond: fc.nat(20),
-        isFixed: fc.integer({ min: 0, max: 9 }).map((value) => value === 0),
+        isImmovable: fc.integer({ min: 0, max: 9 }).map((value) => value === 0),
       }),
       { maxLength: 80 },
     ),
@@ -152,11 +160,11 @@ const cluster = fc
         disk: { totalBytes: disks[i]! * 10 * TIB, freeBytes: disks[i]! * 8 * TIB },
       }),
     ),
-    partitions: partitions.map(({ seed, replicaCount, gibibytes, mebibytesPerSecond, isFixed }, i) => {
+    partitions: partitions.map(({ seed, replicaCount, gibibytes, mebibytesPerSecond, isImmovable }, i) => {
       const count = Math.min(replicaCount, racks.length)
       const brokerIds = Array.from({ length: count }, (_, replica) => 1 + ((seed + replica) % racks.length))
       const load = { logBytes: gibibytes * GIB, writtenBytesPerSecond: mebibytesPerSecond * 1024 ** 2 }
-      return partition(i, brokerIds, { ...load, isFixed })
+      return partition(i, brokerIds, { ...load, isImmovable })
     }),
   }))
 

@@ -2,8 +2,10 @@
  * Plans the steps that balance a cluster, one at a time, in this order:
  *
  * ```
- *  replicas of abandoned brokers ─> replicas that needlessly share a rack
- *    ─> replicas, by count, bytes and writes ─> preferred leaders (no data is copied)
+ *  1. re-create the replicas of abandoned brokers
+ *  2. separate replicas that needlessly share a rack
+ *  3. move replicas to even out replica count, bytes and write rate
+ *  4. change preferred leaders (no data is copied)
  * ```
  * Invariant: a partition keeps its number of replicas, on distinct brokers, and never has more rack sharing than
  * before.
@@ -21,11 +23,11 @@ import type { BalancedBroker, BalancedPartition, BrokerLoad } from './balance-ty
 /** Fraction of the disk that must stay free on the broker that receives a replica. */
 const FREE_DISK_FRACTION_MIN = 0.15
 /**
- * Each comparison of two brokers shortlists the best 1/SELECTION_DIVISOR of the source's partitions, and later steps
+ * Each comparison of two brokers shortlists the best 1/SHORTLIST_DIVISOR of the source's partitions, and later steps
  * reuse that list. A full plan for thousands of partitions then costs little more than its first steps. If the source
- * has at most SELECTION_DIVISOR partitions, the list has one entry, so each step is the best possible one.
+ * has at most SHORTLIST_DIVISOR partitions, the list has one entry, so each step is the best possible one.
  */
-const SELECTION_DIVISOR = 64
+const SHORTLIST_DIVISOR = 64
 /** Prevents steps that are caused only by rounding errors. */
 const GAIN_MIN = 1e-9
 
@@ -35,8 +37,8 @@ interface PlannedPartition {
   readonly loads: Loads
   readonly leaderLoads: Loads
   readonly copyCost: number
-  /** Replicas of its topic on each broker, by position. */
-  readonly topicCounts: number[]
+  /** The number of replicas of the partition's topic on each broker, indexed by broker position. */
+  readonly topicReplicaCounts: number[]
   /** The partition's brokers after the steps planned so far, the preferred leader first. */
   brokerIds: readonly number[]
 }
@@ -57,7 +59,7 @@ export class BalancePlanner {
   readonly #positions: ReadonlyMap<number, number>
   readonly #racks: ReadonlyMap<number, string>
   readonly #freeBytes: number[]
-  /** The partitions on each broker, by position, including fixed ones. */
+  /** The partitions on each broker, indexed by broker position. Includes those that cannot be moved (`isImmovable`). */
   readonly #partitionsByBroker: readonly Set<PlannedPartition>[]
   readonly #partitions: readonly PlannedPartition[]
   readonly #replicaLoads: GoalLoads
@@ -65,7 +67,7 @@ export class BalancePlanner {
   /** Ids of the abandoned brokers, whose replicas must be re-created. */
   readonly #abandoned: ReadonlySet<number>
   /** Partitions that still have a replica on an abandoned broker. */
-  readonly #orphans: Set<PlannedPartition>
+  readonly #needingReplacement: Set<PlannedPartition>
   /** Partitions whose replicas could be spread over more racks. */
   readonly #rackSharing: Set<PlannedPartition>
   /** The best candidates from the last comparison of two brokers, the best one last. */
@@ -82,37 +84,37 @@ export class BalancePlanner {
     this.#freeBytes = this.#brokers.map(({ disk }) => disk?.freeBytes ?? Number.POSITIVE_INFINITY)
     this.#partitionsByBroker = this.#brokers.map(() => new Set())
     const meanBytes = bytesOf(partitions) / Math.max(1, this.#brokers.length)
-    const topicCounts = new Map<string, number[]>()
+    const topicReplicaCounts = new Map<string, number[]>()
     for (const { topic } of partitions)
-      if (!topicCounts.has(topic))
-        topicCounts.set(
+      if (!topicReplicaCounts.has(topic))
+        topicReplicaCounts.set(
           topic,
           this.#brokers.map(() => 0),
         )
     this.#partitions = partitions.map((partition) => ({
       partition,
-      topicCounts: topicCounts.get(partition.topic)!,
+      topicReplicaCounts: topicReplicaCounts.get(partition.topic)!,
       loads: replicaLoads(partition),
       leaderLoads: leaderLoads(partition),
       copyCost: copyCost(partition, meanBytes),
       brokerIds: partition.brokerIds,
     }))
-    const held = this.#brokers.map(() => [0, 0, 0])
+    const replicaLoadSums = this.#brokers.map(() => [0, 0, 0])
     const leaderLoadSums = this.#brokers.map(() => [0, 0])
     for (const planned of this.#partitions) {
       for (const [replicaIndex, brokerId] of planned.brokerIds.entries()) {
         const position = this.#positions.get(brokerId)
         if (position === undefined) continue
         this.#partitionsByBroker[position]!.add(planned)
-        planned.topicCounts[position]!++
-        addTo(held[position]!, planned.loads)
+        planned.topicReplicaCounts[position]!++
+        addTo(replicaLoadSums[position]!, planned.loads)
         if (replicaIndex === 0) addTo(leaderLoadSums[position]!, planned.leaderLoads)
       }
     }
-    this.#replicaLoads = GoalLoads.ofReplicas(this.#brokers, held)
+    this.#replicaLoads = GoalLoads.ofReplicas(this.#brokers, replicaLoadSums)
     this.#leaderLoads = GoalLoads.ofLeaders(this.#brokers, leaderLoadSums)
     this.#abandoned = new Set(brokers.filter(({ isAbandoned }) => isAbandoned).map(({ brokerId }) => brokerId))
-    this.#orphans = new Set(this.#partitions.filter((planned) => this.#abandonedBrokerOf(planned) !== null))
+    this.#needingReplacement = new Set(this.#partitions.filter((planned) => this.#abandonedBrokerOf(planned) !== null))
     const hasSharedRacks = new Set(this.#racks.values()).size < this.#racks.size
     this.#rackSharing = new Set(
       this.#partitions.filter((planned) => hasSharedRacks && this.#findRackMove(planned, false) !== null),
@@ -133,40 +135,43 @@ export class BalancePlanner {
   }
 
   /**
-   * Returns the abandoned broker that has a replica of the partition; null if there is none or the replica must stay.
+   * Returns an abandoned broker with a replica of the partition; null if there is none or the partition cannot move.
    */
   #abandonedBrokerOf({ partition, brokerIds }: PlannedPartition): number | null {
-    return partition.isFixed ? null : (brokerIds.find((id) => this.#abandoned.has(id)) ?? null)
+    return partition.isImmovable ? null : (brokerIds.find((id) => this.#abandoned.has(id)) ?? null)
   }
 
-  /** Assigns a lost replica to the least loaded broker in a rack with the fewest of the other replicas. */
+  /**
+   * Plans the replacement of a replica on an abandoned broker. It prefers the racks that hold the fewest of the
+   * partition's other replicas, and within them the least loaded broker.
+   */
   #nextReplacement(): BalanceStep | null {
-    for (const planned of this.#orphans) {
-      const lost = this.#abandonedBrokerOf(planned)
-      const inRack = (to: number): number =>
-        this.#replicaCountInRackOf(planned, this.#brokers[to]!.brokerId, lost ?? -1)
-      const [to] = this.#byPressure(this.#replicaLoads)
+    for (const planned of this.#needingReplacement) {
+      const abandonedId = this.#abandonedBrokerOf(planned)
+      const replicaCountInRack = (to: number): number =>
+        this.#replicaCountInRackOf(planned, this.#brokers[to]!.brokerId, abandonedId ?? -1)
+      const [to] = this.#mostLoadedFirst(this.#replicaLoads)
         .reverse()
         .filter(
           (position) => !this.#partitionsByBroker[position]!.has(planned) && this.#hasFreeSpace(planned, position),
         )
-        .sort((a, b) => inRack(a) - inRack(b))
-      if (lost === null || to === undefined) continue
-      return this.#replace(planned, lost, to)
+        .sort((a, b) => replicaCountInRack(a) - replicaCountInRack(b))
+      if (abandonedId === null || to === undefined) continue
+      return this.#replace(planned, abandonedId, to)
     }
     return null
   }
 
-  #replace(planned: PlannedPartition, lost: number, to: number): BalanceStep {
+  #replace(planned: PlannedPartition, abandonedId: number, to: number): BalanceStep {
     const { partition, brokerIds } = planned
-    const replicaIndex = brokerIds.indexOf(lost)
+    const replicaIndex = brokerIds.indexOf(abandonedId)
     planned.brokerIds = brokerIds.with(replicaIndex, this.#brokers[to]!.brokerId)
     this.#partitionsByBroker[to]!.add(planned)
-    planned.topicCounts[to]!++
+    planned.topicReplicaCounts[to]!++
     this.#freeBytes[to]! -= partition.logBytes
     this.#replicaLoads.add(planned.loads, to)
     if (replicaIndex === 0) this.#leaderLoads.add(planned.leaderLoads, to)
-    if (this.#abandonedBrokerOf(planned) === null) this.#orphans.delete(planned)
+    if (this.#abandonedBrokerOf(planned) === null) this.#needingReplacement.delete(planned)
     return stepOf(planned, brokerIds, partition.logBytes)
   }
 
@@ -183,7 +188,7 @@ export class BalancePlanner {
    * @param needsFreeSpace whether the target must have free space.
    */
   #findRackMove(planned: PlannedPartition, needsFreeSpace: boolean): Candidate | null {
-    if (planned.partition.isFixed || !this.#sharesRack(planned)) return null
+    if (planned.partition.isImmovable || !this.#sharesRack(planned)) return null
     let best: Candidate | null = null
     let bestScore = 0
     for (const brokerId of planned.brokerIds) {
@@ -207,11 +212,11 @@ export class BalancePlanner {
   #nextReplicaStep(): Candidate | null {
     const chosen = this.#nextFromShortlist()
     if (chosen !== null) return chosen
-    const order = this.#byPressure(this.#replicaLoads)
+    const order = this.#mostLoadedFirst(this.#replicaLoads)
     for (const from of order) {
       for (const to of order.toReversed()) {
         if (from === to || !this.#replicaLoads.couldBenefitFromMove(from, to)) continue
-        this.#shortlist = { from, to, partitions: this.#bestBetween(from, to) }
+        this.#shortlist = { from, to, partitions: this.#shortlistMoves(from, to) }
         const first = this.#nextFromShortlist()
         if (first !== null) return first
       }
@@ -223,19 +228,19 @@ export class BalancePlanner {
     const { from, to, partitions } = this.#shortlist
     while (partitions.length > 0 && this.#replicaLoads.couldBenefitFromMove(from, to)) {
       const planned = partitions.pop()!
-      if (this.#gain(planned, from, to) > GAIN_MIN) return { planned, from, to }
+      if (this.#netGain(planned, from, to) > GAIN_MIN) return { planned, from, to }
     }
     partitions.length = 0
     return null
   }
 
-  #bestBetween(from: number, to: number): PlannedPartition[] {
+  #shortlistMoves(from: number, to: number): PlannedPartition[] {
     const found: (readonly [score: number, placed: PlannedPartition])[] = []
     for (const planned of this.#partitionsByBroker[from]!) {
-      const gain = this.#gain(planned, from, to)
+      const gain = this.#netGain(planned, from, to)
       if (gain > GAIN_MIN) found.push([gain + this.#preference(planned, from, to), planned])
     }
-    const count = Math.ceil(this.#partitionsByBroker[from]!.size / SELECTION_DIVISOR)
+    const count = Math.ceil(this.#partitionsByBroker[from]!.size / SHORTLIST_DIVISOR)
     return found
       .sort(([left], [right]) => right - left)
       .slice(0, count)
@@ -244,20 +249,20 @@ export class BalancePlanner {
   }
 
   /**
-   * Returns a bonus that ranks worthwhile moves. It favours topics that are concentrated on the source, and moves that
+   * Returns a bonus for ranking worthwhile moves. It favours topics that are concentrated on the source, and moves that
    * also improve the balance of preferred leaders.
    */
-  #preference({ topicCounts, leaderLoads, brokerIds }: PlannedPartition, from: number, to: number): number {
-    const spreadGain = this.#replicaLoads.gainOfCount(topicCounts[from]! - topicCounts[to]!)
+  #preference({ topicReplicaCounts, leaderLoads, brokerIds }: PlannedPartition, from: number, to: number): number {
+    const spreadGain = this.#replicaLoads.gainOfCount(topicReplicaCounts[from]! - topicReplicaCounts[to]!)
     return (
       spreadGain + (brokerIds[0] === this.#brokers[from]!.brokerId ? this.#leaderLoads.gain(leaderLoads, from, to) : 0)
     )
   }
 
   /** Returns the gain of moving a replica minus its cost; 0 if it cannot move. */
-  #gain(planned: PlannedPartition, from: number, to: number): number {
+  #netGain(planned: PlannedPartition, from: number, to: number): number {
     if (
-      planned.partition.isFixed ||
+      planned.partition.isImmovable ||
       !this.#partitionsByBroker[from]!.has(planned) ||
       this.#partitionsByBroker[to]!.has(planned)
     )
@@ -272,7 +277,7 @@ export class BalancePlanner {
   }
 
   #nextLeaderStep(): BalanceStep | null {
-    const order = this.#byPressure(this.#leaderLoads)
+    const order = this.#mostLoadedFirst(this.#leaderLoads)
     for (const from of order) {
       const sourceId = this.#brokers[from]!.brokerId
       for (const to of order.toReversed()) {
@@ -281,7 +286,7 @@ export class BalancePlanner {
         let bestGain = GAIN_MIN
         for (const planned of this.#partitionsByBroker[from]!) {
           if (
-            planned.partition.isFixed ||
+            planned.partition.isImmovable ||
             planned.brokerIds[0] !== sourceId ||
             !this.#partitionsByBroker[to]!.has(planned)
           )
@@ -304,8 +309,8 @@ export class BalancePlanner {
     planned.brokerIds = brokerIds.with(replicaIndex, targetId)
     this.#partitionsByBroker[from]!.delete(planned)
     this.#partitionsByBroker[to]!.add(planned)
-    planned.topicCounts[from]!--
-    planned.topicCounts[to]!++
+    planned.topicReplicaCounts[from]!--
+    planned.topicReplicaCounts[to]!++
     this.#freeBytes[from]! += partition.logBytes
     this.#freeBytes[to]! -= partition.logBytes
     this.#replicaLoads.move(planned.loads, from, to)
@@ -323,7 +328,7 @@ export class BalancePlanner {
   }
 
   /** Positions of brokers, the most loaded first. */
-  #byPressure(loads: GoalLoads): number[] {
+  #mostLoadedFirst(loads: GoalLoads): number[] {
     const pressures = this.#brokers.map((_, i) => loads.pressure(i))
     return pressures.map((_, i) => i).sort((a, b) => pressures[b]! - pressures[a]! || a - b)
   }

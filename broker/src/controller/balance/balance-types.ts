@@ -1,4 +1,4 @@
-/** The inputs and steps of the balance planner. Plain data. */
+/** Describes brokers, partitions and their load for the balance planner, which spreads replicas across brokers. */
 
 export interface BalancedDisk {
   readonly totalBytes: number
@@ -24,7 +24,7 @@ export interface BalancedBroker {
 export interface BalancedPartition {
   readonly topic: string
   readonly partition: number
-  /** The brokers after any move in progress, the preferred leader first. */
+  /** The brokers that hold its replicas once any move in progress is complete. The preferred leader comes first. */
   readonly brokerIds: readonly number[]
   /** Bytes of segment files of one replica. */
   readonly logBytes: number
@@ -33,14 +33,14 @@ export interface BalancedPartition {
    * Whether the partition cannot move, because it is being moved, has no leader, or was placed manually. It still
    * counts towards the load.
    */
-  readonly isFixed: boolean
+  readonly isImmovable: boolean
 }
 
 /** A broker's load once all moves in progress are complete. */
 export interface BrokerLoad {
   readonly brokerId: number
   readonly replicaCount: number
-  /** Partitions of which it is the preferred leader. */
+  /** The number of partitions of which the broker is the preferred leader. */
   readonly leaderCount: number
   readonly logBytes: number
   readonly writtenBytesPerSecond: number

@@ -1,4 +1,7 @@
-/** Validates the identity of classic members. */
+/**
+ * Validates the member id, instance id and generation in requests of Kafka's classic group protocol.
+ * `StratalogError.answer` creates an error without a stack trace, which is cheaper.
+ */
 import { StratalogError } from '@stratalog/proto'
 import type { ClassicGroup, ClassicMember } from './classic-group.ts'
 import type { ClassicIdentity } from './classic-types.ts'
@@ -23,6 +26,7 @@ export function checkGeneration(
 ): ClassicMember | StratalogError {
   const member = checkMember(classic, groupId, identity)
   if (member instanceof StratalogError || identity.generation === classic.generation) return member
+  // After the group has converted from server-side assignment, a member sends `formerGeneration` until it rejoins.
   if (classic.state === 'preparing' && identity.generation === member.formerGeneration) return member
   const { memberId, generation } = identity
   const text = `member ${memberId} sent generation ${generation}; group ${groupId} is at ${classic.generation}`

@@ -64,13 +64,13 @@ export class ClassicGroup {
   /** The time at which members that have not sent a SyncGroup are removed. */
   syncDeadlineMs: number = Number.POSITIVE_INFINITY
   /**
-   * The remaining time by which the initial rebalance of an empty group may be delayed; null in any other rebalance.
+   * How much longer the first rebalance of a previously empty group may be delayed; null in any other rebalance.
    */
   remainingInitialDelayMs: number | null = null
   /** Whether a member has joined since the initial rebalance was last delayed. */
   hasNewMember = false
 
-  /** @param generation the previous generation or epoch of the group, of either kind. */
+  /** @param generation the group's previous generation, or its previous epoch if it used server-side assignment. */
   constructor(generation: number) {
     this.generation = generation
   }
@@ -85,7 +85,7 @@ export class ClassicGroup {
     return Object.assign(group, { protocolType, protocol, leaderId, state: members.length === 0 ? 'empty' : 'stable' })
   }
 
-  /** The state in the terms shared by all kinds of group. */
+  /** The state, mapped to the state names that all group types share. */
   get summaryState(): 'empty' | 'reconciling' | 'stable' {
     if (this.members.size === 0) return 'empty'
     return this.state === 'stable' ? 'stable' : 'reconciling'
@@ -161,13 +161,13 @@ export class ClassicGroup {
     return voted
   }
 
-  /** Extends the deadlines by `lostMs`, the time during which the coordinator could not receive requests. */
-  extendDeadlines(lostMs: number, nowMs: number): void {
-    this.joinDeadlineMs += lostMs
-    this.syncDeadlineMs += lostMs
-    for (const [memberId, deadlineMs] of this.pendingMembers) this.pendingMembers.set(memberId, deadlineMs + lostMs)
+  /** Extends the deadlines by `pauseMs`, the time during which the coordinator could not receive requests. */
+  extendDeadlines(pauseMs: number, nowMs: number): void {
+    this.joinDeadlineMs += pauseMs
+    this.syncDeadlineMs += pauseMs
+    for (const [memberId, deadlineMs] of this.pendingMembers) this.pendingMembers.set(memberId, deadlineMs + pauseMs)
     for (const member of this.members.values()) {
-      member.lastHeartbeatMs = Math.min(nowMs, member.lastHeartbeatMs + lostMs)
+      member.lastHeartbeatMs = Math.min(nowMs, member.lastHeartbeatMs + pauseMs)
     }
   }
 
@@ -181,7 +181,7 @@ export class ClassicGroup {
 
   /**
    * The join response for the current generation.
-   * @param skipsAssignment see {@link JoinResponse}.
+   * @param skipsAssignment Kafka's `SkipAssignment` flag; see {@link JoinResponse}.
    */
   joinResponse(member: ClassicMember, skipsAssignment = false): JoinResponse {
     const { memberId } = member

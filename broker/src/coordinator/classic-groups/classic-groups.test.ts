@@ -1,18 +1,18 @@
 /** Tests Kafka's classic groups event by event: the response to each request, and its timing. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { assignedOf, ClassicFixture, codeOf, joinedOf, protocols } from './test/classic-fixture.ts'
+import { assignmentTextOf, ClassicFixture, codeOf, expectJoined, protocols } from './test/classic-fixture.ts'
 
 test('a new dynamic member receives its id first; static members and old clients join immediately', () => {
   const group = new ClassicFixture()
   const first = group.join('', { requiresMemberId: true })
   assert.equal(codeOf(first), 'MEMBER_ID_REQUIRED')
   const { metadata } = first.response as unknown as { metadata: Record<string, string> }
-  const joined = joinedOf(group.join(metadata['memberId'], { requiresMemberId: true }))
+  const joined = expectJoined(group.join(metadata['memberId'], { requiresMemberId: true }))
   assert.deepEqual([joined.memberId, joined.generation, joined.leaderId], ['m-1', 1, 'm-1'])
   assert.equal(codeOf(group.join('nobody')), 'UNKNOWN_MEMBER_ID')
   const other = new ClassicFixture()
-  assert.equal(joinedOf(other.join('', { requiresMemberId: true, instanceId: 'i' })).memberId, 'm-1')
+  assert.equal(expectJoined(other.join('', { requiresMemberId: true, instanceId: 'i' })).memberId, 'm-1')
 })
 
 test('an unused member id expires after the session timeout, together with its group', () => {
@@ -27,13 +27,13 @@ test('an unused member id expires after the session timeout, together with its g
 
 test('all members join, the leader assigns, and each member receives its assignment', () => {
   const group = new ClassicFixture()
-  const alone = joinedOf(group.join())
+  const alone = expectJoined(group.join())
   assert.equal(group.state, 'completing')
   const second = group.join()
   assert.equal(second.response, null, 'it waits for the first')
   assert.equal(group.heartbeat(alone.memberId, 1), 'REBALANCE_IN_PROGRESS')
-  const leader = joinedOf(group.join(alone.memberId))
-  const { memberId, generation, members } = joinedOf(second)
+  const leader = expectJoined(group.join(alone.memberId))
+  const { memberId, generation, members } = expectJoined(second)
   assert.deepEqual([leader.generation, generation, leader.leaderId], [2, 2, 'm-1'])
   assert.deepEqual(
     leader.members.map((each) => [each.memberId, String(each.metadata)]),
@@ -45,9 +45,9 @@ test('all members join, the leader assigns, and each member receives its assignm
   assert.equal(members.length, 0, 'only the leader receives the member list')
   const waiting = group.sync(memberId, 2)
   assert.equal(waiting.response, null, 'it waits for the leader')
-  assert.equal(assignedOf(group.sync('m-1', 2, { 'm-1': 'one', 'm-2': 'two' })), 'one')
-  assert.equal(assignedOf(waiting), 'two')
-  assert.equal(assignedOf(group.sync(memberId, 2)), 'two', 'asked again')
+  assert.equal(assignmentTextOf(group.sync('m-1', 2, { 'm-1': 'one', 'm-2': 'two' })), 'one')
+  assert.equal(assignmentTextOf(waiting), 'two')
+  assert.equal(assignmentTextOf(group.sync(memberId, 2)), 'two', 'asked again')
   assert.equal(group.heartbeat(memberId, 2), null)
 })
 
@@ -59,9 +59,9 @@ test('the initial rebalance delay is extended while new members keep joining', (
   group.advanceTime(1000)
   assert.equal(first.response, null, 'a member came, so it waits once more')
   group.advanceTime(3000)
-  assert.equal(joinedOf(first).generation, 1)
-  assert.equal(joinedOf(second).generation, 1)
-  assert.equal(joinedOf(first).members.length, 2)
+  assert.equal(expectJoined(first).generation, 1)
+  assert.equal(expectJoined(second).generation, 1)
+  assert.equal(expectJoined(first).members.length, 2)
 })
 
 test('a join to a stable group makes the others rejoin, and they can still commit', () => {
@@ -75,9 +75,9 @@ test('a join to a stable group makes the others rejoin, and they can still commi
     assert.equal(codeOf(group.sync(id, generation)), 'REBALANCE_IN_PROGRESS')
   }
   const [first, second] = ids.map((id) => group.join(id))
-  assert.equal(joinedOf(joining).generation, generation + 1)
-  assert.equal(joinedOf(first!).leaderId, ids[0], 'the leader stays')
-  assert.equal(joinedOf(second!).members.length, 0)
+  assert.equal(expectJoined(joining).generation, generation + 1)
+  assert.equal(expectJoined(first!).leaderId, ids[0], 'the leader stays')
+  assert.equal(expectJoined(second!).members.length, 0)
   assert.equal(group.commit(ids[0]!, generation + 1), 'REBALANCE_IN_PROGRESS', 'nothing is assigned yet')
   assert.equal(group.commit(ids[0]!, generation), 'ILLEGAL_GENERATION')
   assert.equal(group.heartbeat(ids[0]!, generation), 'ILLEGAL_GENERATION')
@@ -94,7 +94,7 @@ test('members that do not rejoin are removed after the rebalance timeout', () =>
     group.heartbeat(ids[0]!, generation)
     group.advanceTime(5000)
   }
-  const { memberId, generation: next } = joinedOf(joining)
+  const { memberId, generation: next } = expectJoined(joining)
   assert.deepEqual(
     group.describe().members.map((each) => each.memberId),
     [ids[1], memberId],
@@ -111,12 +111,12 @@ test('a member without heartbeats is removed, unless it is waiting for a respons
   group.advanceTime(5000)
   assert.equal(group.heartbeat(ids[0]!, generation), 'REBALANCE_IN_PROGRESS')
   assert.equal(group.describe().members.length, 1)
-  const leader = joinedOf(group.join(ids[0]))
+  const leader = expectJoined(group.join(ids[0]))
   const second = group.join()
   group.join(leader.memberId)
-  const waiting = group.sync(joinedOf(second).memberId, joinedOf(second).generation)
+  const waiting = group.sync(expectJoined(second).memberId, expectJoined(second).generation)
   group.advanceTime(9000)
-  group.heartbeat(leader.memberId, joinedOf(second).generation)
+  group.heartbeat(leader.memberId, expectJoined(second).generation)
   group.advanceTime(9000)
   assert.equal(waiting.response, null)
   assert.equal(group.describe().members.length, 2)
@@ -126,10 +126,10 @@ test('members that do not send SyncGroup are removed', () => {
   const group = new ClassicFixture()
   group.createStableGroup(1)
   const second = group.join('', { sessionTimeoutMs: 100_000 })
-  const leader = joinedOf(group.join('m-1', { sessionTimeoutMs: 100_000 }))
-  assert.equal(assignedOf(group.sync('m-1', leader.generation, {})), '')
+  const leader = expectJoined(group.join('m-1', { sessionTimeoutMs: 100_000 }))
+  assert.equal(assignmentTextOf(group.sync('m-1', leader.generation, {})), '')
   group.advanceTime(60_000)
-  assert.equal(group.heartbeat(joinedOf(second).memberId, leader.generation), 'UNKNOWN_MEMBER_ID')
+  assert.equal(group.heartbeat(expectJoined(second).memberId, leader.generation), 'UNKNOWN_MEMBER_ID')
   assert.equal(group.heartbeat('m-1', leader.generation), 'REBALANCE_IN_PROGRESS')
 })
 
@@ -146,17 +146,17 @@ test('the members vote among the protocols that all support', () => {
   assert.equal(codeOf(group.join('', { protocolType: 'connect' })), 'INCONSISTENT_GROUP_PROTOCOL')
   assert.equal(codeOf(group.join('', { protocols: [] })), 'INCONSISTENT_GROUP_PROTOCOL')
   group.advanceTime(200)
-  assert.equal(joinedOf(replies[0]!).protocol, 'sticky')
+  assert.equal(expectJoined(replies[0]!).protocol, 'sticky')
   const more = group.join('', { protocols: protocols('range', 'sticky') })
   for (const [i, reply] of replies.entries())
-    group.join(joinedOf(reply).memberId, { protocols: protocols(...lists[i]!) })
-  assert.equal(joinedOf(more).protocol, 'range')
+    group.join(expectJoined(reply).memberId, { protocols: protocols(...lists[i]!) })
+  assert.equal(expectJoined(more).protocol, 'range')
 })
 
 test('a rejoin triggers a rebalance only if it is the leader or its metadata changed', () => {
   const group = new ClassicFixture()
   const { ids, generation } = group.createStableGroup(2)
-  assert.equal(joinedOf(group.join(ids[1])).generation, generation)
+  assert.equal(expectJoined(group.join(ids[1])).generation, generation)
   assert.equal(group.state, 'stable')
   group.join(ids[1], { protocols: protocols('range', 'other') })
   assert.equal(group.state, 'preparing')
@@ -169,22 +169,22 @@ test('a restarted static member keeps its partitions, and its former process is 
   const group = new ClassicFixture()
   const { ids, generation } = group.createStableGroup(2, (i) => ({ instanceId: `i-${i + 1}` }))
   const [leader, follower] = ids as [string, string]
-  const back = joinedOf(group.join('', { instanceId: 'i-2' }))
+  const back = expectJoined(group.join('', { instanceId: 'i-2' }))
   assert.deepEqual([back.generation, back.leaderId, back.skipsAssignment], [generation, leader, false])
   assert.equal(group.state, 'stable')
   assert.equal(group.heartbeat(follower, generation, 'i-2'), 'FENCED_INSTANCE_ID')
   assert.equal(group.heartbeat('', generation, 'i-2'), 'UNKNOWN_MEMBER_ID', 'it is about to join')
-  assert.equal(assignedOf(group.sync(back.memberId, generation, {}, 'i-2')), `for ${follower}`)
+  assert.equal(assignmentTextOf(group.sync(back.memberId, generation, {}, 'i-2')), `for ${follower}`)
   assert.equal(group.heartbeat(leader, generation, 'i-1'), null, 'the others notice nothing')
 })
 
 test('a static leader that returns is instructed to skip the assignment', () => {
   const group = new ClassicFixture()
   const { ids, generation } = group.createStableGroup(2, (i) => ({ instanceId: `i-${i + 1}` }))
-  const back = joinedOf(group.join('', { instanceId: 'i-1' }))
+  const back = expectJoined(group.join('', { instanceId: 'i-1' }))
   assert.deepEqual([back.generation, back.leaderId, back.skipsAssignment], [generation, back.memberId, true])
   assert.equal(back.members.length, 2)
-  const older = joinedOf(group.join('', { instanceId: 'i-1', canSkipAssignment: false }))
+  const older = expectJoined(group.join('', { instanceId: 'i-1', canSkipAssignment: false }))
   assert.deepEqual([older.leaderId, older.skipsAssignment, older.members.length], [back.memberId, false, 0])
   assert.notEqual(older.leaderId, older.memberId, 'an old client does not assign unless it leads')
   assert.equal(group.heartbeat(ids[1]!, generation, 'i-2'), null)
@@ -221,7 +221,7 @@ test('offsets are committed with a transaction by members that may commit, and o
   const group = new ClassicFixture()
   const transaction = { producerId: 7, producerEpoch: 0 }
   const { ids, generation } = group.createStableGroup(1)
-  const committed = () => group.describeAll().offsets.map(({ offset }) => offset)
+  const committed = () => group.describeGroup().offsets.map(({ offset }) => offset)
   const isAbandoned = () => group.shard.offsets.staged(group.nowMs).map((each) => each.isAbandoned)
   assert.equal(group.commit(ids[0]!, generation + 1, 10, transaction), 'ILLEGAL_GENERATION')
   assert.equal(group.commit(ids[0]!, generation, 10, transaction), null)
@@ -239,7 +239,7 @@ test('offsets are committed with a transaction by clients without a member id, a
   assert.equal(group.commit(null, -1, 10, { producerId: 7, producerEpoch: 0 }), null)
   group.shard.offsets.endStaged(group.groupId, 7, 1, 'commit', group.nowMs)
   assert.deepEqual(
-    group.describeAll().offsets.map(({ offset }) => offset),
+    group.describeGroup().offsets.map(({ offset }) => offset),
     [10],
   )
 })
@@ -260,8 +260,8 @@ test('a new coordinator resumes the generation, without a rebalance', () => {
   assert.deepEqual(group.describe(), before)
   for (const id of ids) assert.equal(group.heartbeat(id, generation), null)
   assert.equal(group.commit(ids[0]!, generation), null)
-  assert.equal(assignedOf(group.sync(ids[1]!, generation)), `for ${ids[1]}`)
-  assert.equal(joinedOf(group.join(ids[1])).generation, generation)
+  assert.equal(assignmentTextOf(group.sync(ids[1]!, generation)), `for ${ids[1]}`)
+  assert.equal(expectJoined(group.join(ids[1])).generation, generation)
   group.advanceTime(10_000)
   assert.equal(group.state, 'empty')
   group.failOver()

@@ -3,9 +3,9 @@ import { StratalogError } from '@stratalog/proto'
 import type { GroupConfig } from '../consumer-groups/group-types.ts'
 import type { ClassicGroup } from './classic-group.ts'
 import type { ClassicJoin, ClassicSync } from './classic-types.ts'
-import { classicBytes } from './classic-value.ts'
+import { estimateClassicValueBytes } from './classic-value.ts'
 
-/** Size limit of a group's member metadata and, separately, of its assignments. They must fit into one log record. */
+/** Size limit of a group's member metadata and, separately, of its assignments. Both must fit in one log record. */
 const GROUP_BYTES_MAX = 8 * 1024 * 1024
 
 export function checkJoin(request: ClassicJoin, config: GroupConfig): StratalogError | null {
@@ -23,7 +23,7 @@ export function checkJoin(request: ClassicJoin, config: GroupConfig): StratalogE
 }
 
 export function checkGroupBytes(classic: ClassicGroup, { groupId, protocols }: ClassicJoin): StratalogError | null {
-  let bytes = classicBytes(classic.toValue())
+  let bytes = estimateClassicValueBytes(classic.toValue())
   for (const { metadata } of protocols) bytes += metadata.length
   if (bytes <= GROUP_BYTES_MAX) return null
   const text = `the member metadata of group ${groupId} has ${bytes} bytes; the limit is ${GROUP_BYTES_MAX}`

@@ -1,4 +1,9 @@
-/** Handles classic members between rebalances: SyncGroup, heartbeats, leaving and session expiry. */
+/**
+ * Handles SyncGroup, heartbeats, leaving and session expiry for members that use Kafka's classic group protocol.
+ *
+ * In a `ClassicChange`, `classic` is the group's state, and `pending` collects the resulting records, responses and log
+ * events.
+ */
 import { StratalogError } from '@stratalog/proto'
 import { checkGeneration, checkMember, rebalanceInProgress, unknownClassicMember } from './classic-checks.ts'
 import type { ClassicMember } from './classic-group.ts'
@@ -8,7 +13,7 @@ import {
   beginRebalance,
   type ClassicChange,
   completeSyncs,
-  endJoining,
+  onJoinDeadline,
   rebalanceAfterRemoval,
   removeClassicMember,
 } from './rebalance.ts'
@@ -75,14 +80,14 @@ export function checkCommitter(
  * @returns an error or null for each member.
  */
 export function leaveAll(change: ClassicChange, leaves: readonly ClassicLeave[]): readonly (StratalogError | null)[] {
-  const leftMemberIds: string[] = []
+  const departedMemberIds: string[] = []
   const results = leaves.map((each) => {
     const result = leaveOne(change, each)
     if (result instanceof StratalogError) return result
-    leftMemberIds.push(result)
+    departedMemberIds.push(result)
     return null
   })
-  if (leftMemberIds.length > 0) rebalanceAfterRemoval(change, `${leftMemberIds.join(', ')} left`)
+  if (departedMemberIds.length > 0) rebalanceAfterRemoval(change, `${departedMemberIds.join(', ')} left`)
   return results
 }
 
@@ -100,17 +105,18 @@ function leaveOne(change: ClassicChange, { memberId, instanceId }: ClassicLeave)
   return leavingId
 }
 
-/** Handles expired deadlines. */
+/** Handles the group's expired deadlines: for unused member ids, member sessions, the join phase and SyncGroup. */
 export function expireClassic(change: ClassicChange): void {
   const { classic, pending } = change
   const { nowMs } = pending
-  const hadPending = classic.pendingMembers.size > 0
+  const hadPendingMembers = classic.pendingMembers.size > 0
   for (const [memberId, deadlineMs] of classic.pendingMembers)
     if (deadlineMs <= nowMs) classic.pendingMembers.delete(memberId)
   const expired = [...classic.members.values()].filter((member) => classic.deadlineOf(member) <= nowMs)
   removeAll(change, expired, ({ value }) => `it sent no heartbeat for ${value.sessionTimeoutMs} ms`)
-  if (expired.length > 0 || (hadPending && classic.pendingMembers.size === 0)) rebalanceAfterExpiry(change, expired)
-  if (classic.joinDeadlineMs <= nowMs) endJoining(change)
+  if (expired.length > 0 || (hadPendingMembers && classic.pendingMembers.size === 0))
+    rebalanceAfterExpiry(change, expired)
+  if (classic.joinDeadlineMs <= nowMs) onJoinDeadline(change)
   if (classic.syncDeadlineMs > nowMs) return
   classic.syncDeadlineMs = Number.POSITIVE_INFINITY
   const unsynced = [...classic.unsynced]

@@ -1,5 +1,6 @@
 /**
- * Handles requests of classic members, and admin requests about their groups, while this broker is the coordinator.
+ * Handles requests of members that use Kafka's classic group protocol, and admin requests about their groups, while
+ * this broker is the coordinator. A *mixed* group uses server-side assignment and also has classic members.
  *
  * JoinGroup and SyncGroup responses are returned in `Outcome.classicResponses` with their request's id, either
  * immediately or once the other members have joined or synced. A returned error means that nothing changed.
@@ -41,7 +42,7 @@ export class ClassicRequests {
     if (group instanceof StratalogError) return group
     const error = checkJoin(request, this.#table.context.config)
     if (error !== null) return error
-    const pending = this.#table.pendingOf(group, nowMs)
+    const pending = this.#table.createPendingRecords(group, nowMs)
     if (group.members.size > 0) return this.#table.finish(pending, joinMixed(pending, request, requestId))
     if (memberId !== '' && group.classic === null) return unknownClassicMember(groupId, memberId)
     group.classic ??= new ClassicGroup(group.epoch)
@@ -51,7 +52,7 @@ export class ClassicRequests {
   sync(request: ClassicSync, requestId: number, nowMs: number): Result<null> {
     const mixed = this.#pendingIfServerAssigned(request.groupId, nowMs)
     if (mixed !== null) return this.#table.finish(mixed, syncMixed(mixed, request, requestId))
-    const change = this.#changeOf(request.groupId, request.memberId, nowMs)
+    const change = this.#beginChange(request.groupId, request.memberId, nowMs)
     if (change instanceof StratalogError) return change
     return this.#table.finish(change.pending, sync(change, request, requestId))
   }
@@ -59,7 +60,7 @@ export class ClassicRequests {
   heartbeat(groupId: string, identity: ClassicIdentity, nowMs: number): Result<null> {
     const mixed = this.#pendingIfServerAssigned(groupId, nowMs)
     if (mixed !== null) return this.#heartbeatMixed(mixed, identity)
-    const change = this.#changeOf(groupId, identity.memberId, nowMs)
+    const change = this.#beginChange(groupId, identity.memberId, nowMs)
     if (change instanceof StratalogError) return change
     return heartbeat(change, identity) ?? EMPTY_OUTCOME
   }
@@ -68,7 +69,7 @@ export class ClassicRequests {
   leave(groupId: string, leaves: readonly ClassicLeave[], nowMs: number): Result<LeaveResults> {
     const mixed = this.#pendingIfServerAssigned(groupId, nowMs)
     if (mixed !== null) return this.#table.finish(mixed, leaveMixed(mixed, leaves))
-    const change = this.#changeOf(groupId, '', nowMs)
+    const change = this.#beginChange(groupId, '', nowMs)
     if (change instanceof StratalogError) {
       if (change.code !== 'UNKNOWN_MEMBER_ID') return change
       return { ...EMPTY_OUTCOME, response: leaves.map(({ memberId }) => unknownClassicMember(groupId, memberId)) }
@@ -81,7 +82,7 @@ export class ClassicRequests {
    * has received its member id.
    */
   abandonJoin(groupId: string, requestId: number, nowMs: number): Result<null> {
-    const change = this.#changeOf(groupId, '', nowMs)
+    const change = this.#beginChange(groupId, '', nowMs)
     if (change instanceof StratalogError) return change
     const { classic, pending } = change
     for (const [member, joinId] of classic.joining) {
@@ -110,7 +111,7 @@ export class ClassicRequests {
     const isTransactional = transaction !== null
     const group = this.#table.getOrCreateConsumerGroup(groupId, !isTransactional)
     if (group instanceof StratalogError) return group
-    const pending = this.#table.pendingOf(group, nowMs)
+    const pending = this.#table.createPendingRecords(group, nowMs)
     const member = identity !== null && identity.generation < 0 && group.memberCount === 0 ? null : identity
     // Older clients send no member identity with a transactional commit. Kafka accepts that, and so do we.
     const nonMemberError = isTransactional ? null : checkNonMemberCommit(group)
@@ -129,17 +130,19 @@ export class ClassicRequests {
   /**
    * Returns committed offsets; see `OffsetRequests.fetch`.
    * @param caller checked only if the group uses server-side assignment.
+   * @param requireStable whether offsets that an open transaction may still change get the error
+   * UNSTABLE_OFFSET_COMMIT.
    */
   fetch(
     groupId: string,
     caller: MemberIdentity | null,
     partitions: Assignment | null,
-    isStable: boolean,
+    requireStable: boolean,
   ): Result<readonly CommittedOffset[]> {
     const group = this.#table.getOrCreateConsumerGroup(groupId, true)
     if (group instanceof StratalogError) return group
     const error = caller !== null && group.usesServerAssignment ? checkMemberEpoch(group, caller) : null
-    return error ?? { ...EMPTY_OUTCOME, response: fetchKafkaOffsets(group, partitions, isStable) }
+    return error ?? { ...EMPTY_OUTCOME, response: fetchKafkaOffsets(group, partitions, requireStable) }
   }
 
   /** Describes a classic group. Errors: GROUP_ID_NOT_FOUND, also for a non-empty group with server-side assignment. */
@@ -161,21 +164,21 @@ export class ClassicRequests {
   }
 
   /**
-   * Returns a record collector if the group has members and uses server-side assignment, else null. Such a group is
-   * *mixed* if it has classic members too; see mixed-members.ts.
+   * Returns a collector for the request's records if the group has members and uses server-side assignment, else null.
+   * Classic members of such a group are handled in mixed-members.ts.
    */
   #pendingIfServerAssigned(groupId: string, nowMs: number): PendingRecords | null {
     const group = this.#table.groups.get(groupId)
-    return group === undefined || group.members.size === 0 ? null : this.#table.pendingOf(group, nowMs)
+    return group === undefined || group.members.size === 0 ? null : this.#table.createPendingRecords(group, nowMs)
   }
 
-  #changeOf(groupId: string, memberId: string, nowMs: number): ClassicChange | StratalogError {
+  #beginChange(groupId: string, memberId: string, nowMs: number): ClassicChange | StratalogError {
     const group = this.#table.getOrCreateConsumerGroup(groupId)
     if (group instanceof StratalogError) return group
     const { classic } = group
     return classic === null
       ? unknownClassicMember(groupId, memberId)
-      : { classic, pending: this.#table.pendingOf(group, nowMs) }
+      : { classic, pending: this.#table.createPendingRecords(group, nowMs) }
   }
 }
 

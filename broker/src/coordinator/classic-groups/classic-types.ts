@@ -11,7 +11,7 @@ export interface ClassicJoin {
   /** Null for a dynamic member. */
   readonly instanceId: string | null
   readonly clientId: string
-  /** Address and port. */
+  /** The client's address and port. */
   readonly address: string
   readonly sessionTimeoutMs: number
   readonly rebalanceTimeoutMs: number

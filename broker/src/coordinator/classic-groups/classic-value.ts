@@ -1,4 +1,7 @@
-/** The stored state of a classic group: its last generation, with the members' opaque bytes. */
+/**
+ * The stored state of a group that uses Kafka's classic rebalance protocol: its latest generation, with each member's
+ * metadata and assignment as opaque bytes.
+ */
 
 /** An assignment strategy that a member supports, such as `range`, with the member's metadata for it. */
 export interface ClassicProtocol {
@@ -36,13 +39,13 @@ export interface ClassicValue {
 export const NO_BYTES: Buffer = Buffer.alloc(0)
 
 /** Estimates the encoded size of the value in bytes. */
-export function classicBytes({ protocolType, protocol, leaderId, members }: ClassicValue): number {
+export function estimateClassicValueBytes({ protocolType, protocol, leaderId, members }: ClassicValue): number {
   let bytes = 16 + protocolType.length + (protocol?.length ?? 0) + (leaderId?.length ?? 0)
-  for (const member of members) bytes += memberBytes(member)
+  for (const member of members) bytes += estimateMemberBytes(member)
   return bytes
 }
 
-export function memberBytes(member: ClassicMemberValue): number {
+export function estimateMemberBytes(member: ClassicMemberValue): number {
   const { memberId, instanceId, clientId, address, protocols, assignment } = member
   let bytes = 24 + memberId.length + (instanceId?.length ?? 0) + clientId.length + address.length + assignment.length
   for (const { name, metadata } of protocols) bytes += 8 + name.length + metadata.length

@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
-import { parts, topic } from '../consumer-groups/test/shard-fixture.ts'
-import { topicsOf } from '../consumer-groups/topic-catalog.ts'
+import { topic, topicAssignment } from '../consumer-groups/test/shard-fixture.ts'
+import { topicCatalogOf } from '../consumer-groups/topic-catalog.ts'
 import { readAssignment, readSubscription, writeAssignment, writeSubscription } from './consumer-protocol.ts'
 
-const TOPICS = topicsOf(1, [topic('orders', 1, 4)])
+const TOPICS = topicCatalogOf(1, [topic('orders', 1, 4)])
 
 test('subscriptions and assignments of every version are read', () => {
-  const owned = parts(1, 0, 3)
+  const owned = topicAssignment(1, 0, 3)
   for (const version of [0, 1, 2, 3]) {
     const subscription = { version, topics: ['orders', 'other'], owned, generation: 7, rack: 'r1' }
     const read = readSubscription(writeSubscription(subscription, TOPICS), TOPICS)
@@ -23,12 +23,12 @@ test('subscriptions and assignments of every version are read', () => {
 
 test('a later version is read as the latest known one', () => {
   const bytes = writeSubscription(
-    { version: 3, topics: ['orders'], owned: parts(1, 2), generation: 1, rack: '' },
+    { version: 3, topics: ['orders'], owned: topicAssignment(1, 2), generation: 1, rack: '' },
     TOPICS,
   )
   bytes.writeInt16BE(9)
   const read = readSubscription(Buffer.concat([bytes, Buffer.from('more')]), TOPICS)
-  assert.deepEqual([read?.version, read?.topics, read?.owned], [9, ['orders'], parts(1, 2)])
+  assert.deepEqual([read?.version, read?.topics, read?.owned], [9, ['orders'], topicAssignment(1, 2)])
 })
 
 test('property: arbitrary bytes are decoded or ignored without an exception', () => {

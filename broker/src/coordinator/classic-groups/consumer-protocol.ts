@@ -18,7 +18,7 @@ export const CONSUMER_PROTOCOL = 'consumer'
 export interface ConsumerSubscription {
   readonly version: number
   readonly topics: readonly string[]
-  /** The partitions of existing topics that the member keeps during a rebalance. */
+  /** The partitions that the member keeps during a rebalance. Partitions of unknown topics are omitted. */
   readonly owned: Assignment
   /**
    * The generation in which the member received `owned`; -1 when unknown. The group leader ignores `owned` if the
@@ -38,13 +38,20 @@ export function readSubscription(metadata: Buffer, topics: TopicCatalog): Consum
   return { version, topics: message.topics, owned, generation: message.generationId, rack: message.rackId ?? '' }
 }
 
-/** Whether any member reads the topic. Members that are not consumers are assumed to read every topic. */
-export function isReadByClassic({ members, protocolType }: ClassicGroup, topic: string, topics: TopicCatalog): boolean {
+/** Whether any member reads the topic. If the members are not consumers, they are assumed to read every topic. */
+export function isReadByClassicGroup(
+  { members, protocolType }: ClassicGroup,
+  topic: string,
+  topics: TopicCatalog,
+): boolean {
   if (protocolType !== CONSUMER_PROTOCOL) return members.size > 0
   return [...members.values()].some(({ value }) => subscriptionIn(value.protocols, topics)?.topics.includes(topic))
 }
 
-/** A consumer's subscription, read from its first protocol (all carry the same one). Null for other member types. */
+/**
+ * Reads a member's subscription from the first of its protocols, which all carry the same subscription. Returns null if
+ * the member is not a consumer.
+ */
 export function subscriptionIn(
   protocols: readonly ClassicProtocol[],
   topics: TopicCatalog,

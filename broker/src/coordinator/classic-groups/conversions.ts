@@ -1,6 +1,6 @@
 /**
- * Converts a running group between client-side and server-side assignment. This happens when the first member that uses
- * server-side assignment joins, and when the last one leaves.
+ * Converts a running group between client-side assignment (Kafka's classic protocol) and server-side assignment. This
+ * happens when the first member that uses server-side assignment joins, and when the last such member leaves.
  *
  * Classic members stay in the group. They learn of the change from their next heartbeat and rejoin. Until then each
  * keeps its partitions and its generation, so that it can still commit.
@@ -32,7 +32,7 @@ import {
 } from './consumer-protocol.ts'
 import { beginRebalance, storeGeneration } from './rebalance.ts'
 
-/** Returns an error if the group has classic members that are not consumers, which prevents a conversion; else null. */
+/** Returns null if the group can be converted, or an error if it has classic members that are not consumers. */
 export function checkConvertible({ group, context }: PendingRecords): StratalogError | null {
   const { classic, groupId } = group
   if (classic === null || classic.members.size === 0) return null
@@ -73,7 +73,7 @@ export function convertToServerAssignment(pending: PendingRecords): void {
 
 /**
  * Whether {@link convertToServerAssignment} wrote this group record. Such a record has no assignor and no classic
- * state. Neither does the first record of a new classic group, which differs by having no topics version.
+ * state. The first record of a new classic group also lacks both, but its `topicsVersion` is 0.
  */
 export function isConversion({ classic, assignor, topicsVersion, emptySinceMs }: GroupValue): boolean {
   return classic === undefined && assignor === '' && topicsVersion > 0 && emptySinceMs === null
@@ -90,10 +90,11 @@ export function maybeConvertToClassic(pending: PendingRecords): boolean {
   if (members.length === 0 || members.some(({ value }) => value.classic === undefined)) return false
   const classic = new ClassicGroup(group.nextEpoch())
   classic.protocolType = CONSUMER_PROTOCOL
-  // The highest generation that any member can report. The group leader ignores ownership from earlier generations.
+  // Use the highest generation that any member can report, because the group leader ignores claims of ownership from
+  // earlier generations.
   const generation = Math.max(...members.map(({ current }) => current.memberEpoch))
   for (const member of members) {
-    classic.add(classicMember(member, context.topics, generation))
+    classic.add(toClassicMember(member, context.topics, generation))
     const keys = { groupId, memberId: member.memberId, value: null } as const
     const hadTarget = member.target.size > 0
     pending.put({ type: 'member', ...keys })
@@ -155,10 +156,16 @@ function convertMember(
   pending.put({ type: 'member', groupId, memberId, value: memberValueOf(value, subscription) })
   if (assigned.size > 0) pending.put({ type: 'target', groupId, memberId, value: { partitions: assigned } })
   const memberEpoch = member.formerGeneration ?? classic.generation
-  pending.putCurrent(memberId, { memberEpoch, previousEpoch: -1, assigned, revoking: EMPTY_ASSIGNMENT, away: false })
+  pending.putCurrentAssignment(memberId, {
+    memberEpoch,
+    previousEpoch: -1,
+    assigned,
+    revoking: EMPTY_ASSIGNMENT,
+    away: false,
+  })
 }
 
-function classicMember(
+function toClassicMember(
   { memberId, value, current, lastHeartbeatMs }: Member,
   topics: TopicCatalog,
   generation: number,

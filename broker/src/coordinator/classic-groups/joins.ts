@@ -24,16 +24,16 @@ export function join(change: ClassicChange, request: ClassicJoin, requestId: num
     joinNewMember(change, { ...request, newMemberId: memberId, requiresMemberId: false }, requestId)
     return null
   }
-  const known = checkMember(classic, groupId, request)
-  if (known instanceof StratalogError) return known
-  if (classic.state === 'preparing' || mustRebalance(change, known, request)) {
-    updateMemberValue(known, request)
-    deferJoinResponse(change, known, requestId)
+  const existingMember = checkMember(classic, groupId, request)
+  if (existingMember instanceof StratalogError) return existingMember
+  if (classic.state === 'preparing' || mustRebalance(change, existingMember, request)) {
+    updateMemberValue(existingMember, request)
+    deferJoinResponse(change, existingMember, requestId)
     rebalance(change, `member ${memberId} rejoined`)
     return null
   }
-  known.lastHeartbeatMs = pending.nowMs
-  pending.classicResponses.push({ requestId, response: classic.joinResponse(known) })
+  existingMember.lastHeartbeatMs = pending.nowMs
+  pending.classicResponses.push({ requestId, response: classic.joinResponse(existingMember) })
   return null
 }
 
@@ -42,7 +42,7 @@ function joinNewMember(change: ClassicChange, request: ClassicJoin, requestId: n
   const { instanceId, newMemberId, requiresMemberId, sessionTimeoutMs, groupId } = request
   const previousMemberId = instanceId === null ? undefined : classic.instances.get(instanceId)
   if (previousMemberId !== undefined) {
-    replaceStatic(change, classic.members.get(previousMemberId)!, request, requestId)
+    replaceStaticMember(change, classic.members.get(previousMemberId)!, request, requestId)
   } else if (instanceId === null && requiresMemberId) {
     classic.pendingMembers.set(newMemberId, pending.nowMs + sessionTimeoutMs)
     const text = `member ${newMemberId} of group ${groupId} must rejoin with this member id`
@@ -67,7 +67,7 @@ function addMember(change: ClassicChange, request: ClassicJoin, requestId: numbe
 /**
  * Replaces a static member with its restarted process. In a stable group it keeps its partitions without a rebalance.
  */
-function replaceStatic(
+function replaceStaticMember(
   change: ClassicChange,
   previousMember: ClassicMember,
   request: ClassicJoin,
@@ -91,7 +91,7 @@ function replaceStatic(
   pending.events.push(`member ${newMemberId} of group ${groupId} joined, replacing ${previousMember.memberId}`)
   if (classic.state !== 'stable' || classic.votedProtocol() !== classic.protocol) {
     deferJoinResponse(change, member, requestId)
-    // In `completing` the leader may assign partitions to the old member id, which no longer exists.
+    // In the state `completing`, start a new rebalance, because the leader may assign partitions to the old member id.
     if (classic.state === 'preparing') rebalance(change, '')
     else beginRebalance(change, `static member ${newMemberId} joined`)
     return
@@ -133,8 +133,8 @@ function memberValue(request: ClassicJoin): ClassicMember['value'] {
 function checkGroupSize({ classic, pending }: ClassicChange, memberId: string): StratalogError | null {
   const { groupSizeMax } = pending.context.config
   const isPreparing = classic.state === 'preparing'
-  const known = classic.members.get(memberId)
-  if (known !== undefined && (!isPreparing || classic.joining.has(known))) return null
+  const existingMember = classic.members.get(memberId)
+  if (existingMember !== undefined && (!isPreparing || classic.joining.has(existingMember))) return null
   const count = isPreparing ? classic.joining.size : classic.members.size
   if (count < groupSizeMax && (memberId !== '' || classic.pendingMembers.size < groupSizeMax)) return null
   const text = `group ${pending.group.groupId} has ${count} members; the limit is ${groupSizeMax}`

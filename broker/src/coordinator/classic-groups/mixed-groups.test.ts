@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Assignment, EMPTY_ASSIGNMENT } from '../consumer-groups/assignment.ts'
-import { assertRejected, ok, parts } from '../consumer-groups/test/shard-fixture.ts'
+import { assertRejected, ok, topicAssignment } from '../consumer-groups/test/shard-fixture.ts'
 import type { SyncResponse } from './classic-types.ts'
 import { writeAssignment } from './consumer-protocol.ts'
 import {
   ClassicFixture,
   codeOf,
-  consumer,
-  joinedOf,
+  consumerJoinFields,
+  expectJoined,
   partitionsOf,
   protocols,
   type Reply,
@@ -19,8 +19,8 @@ import {
 /** A classic member that reads all four partitions of `orders`. */
 function withClassicMember(): { group: ClassicFixture; memberId: string; generation: number } {
   const group = new ClassicFixture()
-  const { memberId, generation } = joinedOf(group.join('', consumer()))
-  group.sync(memberId, generation, { [memberId]: writeAssignment(parts(1, 0, 1, 2, 3), 1, TOPICS) })
+  const { memberId, generation } = expectJoined(group.join('', consumerJoinFields()))
+  group.sync(memberId, generation, { [memberId]: writeAssignment(topicAssignment(1, 0, 1, 2, 3), 1, TOPICS) })
   return { group, memberId, generation }
 }
 
@@ -33,7 +33,7 @@ function rejoin(
   memberId: string,
   owned?: Assignment,
 ): { generation: number; read: readonly number[] } {
-  const { generation } = joinedOf(group.join(memberId, consumer(owned)))
+  const { generation } = expectJoined(group.join(memberId, consumerJoinFields(owned)))
   const synced: Reply<SyncResponse> = group.sync(memberId, generation)
   return { generation, read: partitionsOf(synced) }
 }
@@ -50,7 +50,7 @@ test('a consumer that joins a classic group converts it to server-side assignmen
   assert.equal(group.heartbeat(memberId, generation), 'ILLEGAL_GENERATION')
   const taken = ok(group.consumerHeartbeat('new', joined.memberEpoch)).response.assignment
   assert.deepEqual([...next.read, ...[...taken!.values()].flat()].sort(), [0, 1, 2, 3])
-  const { members, isClassic } = group.describeAll()
+  const { members, isClassic } = group.describeGroup()
   assert.equal(isClassic, false)
   assert.deepEqual(
     members.map((member) => [member.memberId, member.isClassic]),
@@ -64,11 +64,11 @@ test('a consumer that joins a classic group converts it to server-side assignmen
 test('a cooperative member keeps reading its retained partitions, and releases the rest with its next JoinGroup', () => {
   const { group, memberId } = withClassicMember()
   const { memberEpoch } = ok(group.consumerHeartbeat('new')).response
-  const first = rejoin(group, memberId, parts(1, 0, 1, 2, 3))
+  const first = rejoin(group, memberId, topicAssignment(1, 0, 1, 2, 3))
   assert.equal(first.read.length, 2)
   assert.equal(ok(group.consumerHeartbeat('new', memberEpoch)).response.assignment, null, 'nothing is released yet')
   assert.equal(group.heartbeat(memberId, first.generation), 'REBALANCE_IN_PROGRESS')
-  const second = rejoin(group, memberId, parts(1, ...first.read))
+  const second = rejoin(group, memberId, topicAssignment(1, ...first.read))
   assert.deepEqual(second.read, first.read)
   const taken = ok(group.consumerHeartbeat('new', memberEpoch)).response.assignment
   assert.equal([...taken!.values()].flat().length, 2)
@@ -76,46 +76,50 @@ test('a cooperative member keeps reading its retained partitions, and releases t
 
 test('a cooperative member that missed its last assignment keeps what it reads when a consumer joins', () => {
   const group = new ClassicFixture()
-  const assigned = (...partitions: number[]) => writeAssignment(parts(1, ...partitions), 1, TOPICS)
-  group.join('', consumer())
-  group.join('', consumer())
-  const { generation } = joinedOf(group.join('m-1', consumer()))
+  const assigned = (...partitions: number[]) => writeAssignment(topicAssignment(1, ...partitions), 1, TOPICS)
+  group.join('', consumerJoinFields())
+  group.join('', consumerJoinFields())
+  const { generation } = expectJoined(group.join('m-1', consumerJoinFields()))
   group.sync('m-1', generation, { 'm-1': assigned(0, 1), 'm-2': assigned(2, 3) })
   assert.deepEqual(partitionsOf(group.sync('m-2', generation)), [2, 3])
-  group.join('', consumer())
-  group.join('m-2', consumer(parts(1, 2, 3)))
-  group.join('m-1', consumer(parts(1, 0, 1)))
+  group.join('', consumerJoinFields())
+  group.join('m-2', consumerJoinFields(topicAssignment(1, 2, 3)))
+  group.join('m-1', consumerJoinFields(topicAssignment(1, 0, 1)))
   group.sync('m-1', generation + 1, { 'm-1': assigned(0, 1), 'm-2': assigned(2) })
-  group.join('m-1', consumer(parts(1, 0, 1)))
+  group.join('m-1', consumerJoinFields(topicAssignment(1, 0, 1)))
   assert.equal(codeOf(group.sync('m-2', generation + 1)), 'REBALANCE_IN_PROGRESS')
-  group.join('m-2', consumer(parts(1, 2, 3)))
+  group.join('m-2', consumerJoinFields(topicAssignment(1, 2, 3)))
   assert.equal(ok(group.consumerHeartbeat('new')).response.assignment?.size, 0, 'nothing is free yet')
 })
 
 test('partitions that a member reports as owned do not override the assignment of the leader', () => {
   const group = new ClassicFixture()
-  const { ids, generation } = group.createStableGroup(2, (i) => consumer(i === 0 ? parts(1, 0, 1, 2, 3) : undefined))
+  const { ids, generation } = group.createStableGroup(2, (i) =>
+    consumerJoinFields(i === 0 ? topicAssignment(1, 0, 1, 2, 3) : undefined),
+  )
   const [first, second] = ids as [string, string]
-  group.join(first, consumer(parts(1, 0, 1, 2, 3)))
-  const next = joinedOf(group.join(second, consumer())).generation
+  group.join(first, consumerJoinFields(topicAssignment(1, 0, 1, 2, 3)))
+  const next = expectJoined(group.join(second, consumerJoinFields())).generation
   assert.equal(next, generation + 1)
   group.sync(first, next, {
-    [first]: writeAssignment(parts(1, 0, 1), 1, TOPICS),
-    [second]: writeAssignment(parts(1, 2, 3), 1, TOPICS),
+    [first]: writeAssignment(topicAssignment(1, 0, 1), 1, TOPICS),
+    [second]: writeAssignment(topicAssignment(1, 2, 3), 1, TOPICS),
   })
   ok(group.consumerHeartbeat('new'))
-  const assigned = new Map(group.describeAll().members.map((member) => [member.memberId, member.assigned]))
-  assert.deepEqual([assigned.get(first), assigned.get(second)], [parts(1, 0, 1), parts(1, 2, 3)])
+  const assigned = new Map(group.describeGroup().members.map((member) => [member.memberId, member.assigned]))
+  assert.deepEqual([assigned.get(first), assigned.get(second)], [topicAssignment(1, 0, 1), topicAssignment(1, 2, 3)])
 })
 
 test('a classic member that joins a consumer group receives its id first', () => {
   const group = new ClassicFixture()
   const { memberEpoch } = ok(group.consumerHeartbeat('new')).response
-  assert.equal(codeOf(group.join('', { ...consumer(), requiresMemberId: true })), 'MEMBER_ID_REQUIRED')
-  const { generation, leaderId, members } = joinedOf(group.join('given', { ...consumer(), requiresMemberId: true }))
+  assert.equal(codeOf(group.join('', { ...consumerJoinFields(), requiresMemberId: true })), 'MEMBER_ID_REQUIRED')
+  const { generation, leaderId, members } = expectJoined(
+    group.join('given', { ...consumerJoinFields(), requiresMemberId: true }),
+  )
   assert.deepEqual([leaderId, members.length], ['', 0], 'only the coordinator assigns')
   assert.deepEqual(partitionsOf(group.sync('given', generation)), [])
-  const released = ok(group.consumerHeartbeat('new', memberEpoch, parts(1, 0, 1, 2, 3))).response
+  const released = ok(group.consumerHeartbeat('new', memberEpoch, topicAssignment(1, 0, 1, 2, 3))).response
   assert.equal([...released.assignment!.values()].flat().length, 2)
   assert.equal(group.heartbeat('given', generation), null, 'nothing is free yet')
   ok(group.consumerHeartbeat('new', released.memberEpoch, released.assignment!))
@@ -129,10 +133,10 @@ test('the group returns to client-side assignment when the last consumer leaves'
   const { generation } = rejoin(group, memberId)
   ok(group.consumerHeartbeat('new', memberEpoch))
   ok(group.consumerHeartbeat('new', -1))
-  assert.equal(group.describeAll().isClassic, true)
+  assert.equal(group.describeGroup().isClassic, true)
   assert.equal(group.commit(memberId, generation), null, 'it still commits what it has read')
   assert.equal(group.heartbeat(memberId, generation), 'REBALANCE_IN_PROGRESS')
-  const again = joinedOf(group.join(memberId, consumer()))
+  const again = expectJoined(group.join(memberId, consumerJoinFields()))
   assert.deepEqual([again.leaderId, again.members.length], [memberId, 1])
   assert.ok(again.generation > generation)
 })
@@ -140,23 +144,23 @@ test('the group returns to client-side assignment when the last consumer leaves'
 test('a static member that missed a client-side rebalance can no longer commit', () => {
   const group = new ClassicFixture()
   const patient = { sessionTimeoutMs: 600_000, rebalanceTimeoutMs: 5000 }
-  const { ids } = group.createStableGroup(2, (i) => ({ ...consumer(), ...patient, instanceId: `i-${i}` }))
+  const { ids } = group.createStableGroup(2, (i) => ({ ...consumerJoinFields(), ...patient, instanceId: `i-${i}` }))
   const [absent, present] = ids as [string, string]
   ok(group.consumerHeartbeat('new'))
   const instanceOf = (id: string): string => (id === ids[0] ? 'i-0' : 'i-1')
-  const join = (id: string) => group.join(id, { ...consumer(), ...patient, instanceId: instanceOf(id) })
-  const { generation } = joinedOf(join(absent))
+  const join = (id: string) => group.join(id, { ...consumerJoinFields(), ...patient, instanceId: instanceOf(id) })
+  const { generation } = expectJoined(join(absent))
   assert.equal(group.commit(absent, generation), null)
   ok(group.consumerHeartbeat('new', -1))
   assert.equal(group.commit(absent, generation), null, 'no other member has its partitions yet')
   const joining = join(present)
   group.advanceTime(6000)
-  const next = joinedOf(joining)
+  const next = expectJoined(joining)
   assert.equal(next.leaderId, present)
   group.sync(
     present,
     next.generation,
-    { [present]: writeAssignment(parts(1, 0, 1, 2, 3), 1, TOPICS) },
+    { [present]: writeAssignment(topicAssignment(1, 0, 1, 2, 3), 1, TOPICS) },
     instanceOf(present),
   )
   join(present)
@@ -172,7 +176,7 @@ test('a new coordinator resumes with members of both kinds, and with a group tha
   ok(group.consumerHeartbeat('new', memberEpoch))
   ok(group.consumerHeartbeat('new', -1))
   group.failOver()
-  assert.equal(group.describeAll().isClassic, true)
+  assert.equal(group.describeGroup().isClassic, true)
   assert.equal(group.state, 'stable')
 })
 
@@ -180,11 +184,11 @@ test('after every prefix of the log another coordinator can resume', () => {
   const { group, memberId } = withClassicMember()
   assert.deepEqual(group.leave(memberId), [null])
   const { memberEpoch } = ok(group.consumerHeartbeat('new')).response
-  const { generation } = joinedOf(group.join('', consumer()))
+  const { generation } = expectJoined(group.join('', consumerJoinFields()))
   assert.ok(generation > memberEpoch)
   ok(group.consumerHeartbeat('new', memberEpoch))
   ok(group.consumerHeartbeat('new', -1))
-  joinedOf(group.join(group.describeAll().members[0]!.memberId, consumer()))
+  expectJoined(group.join(group.describeGroup().members[0]!.memberId, consumerJoinFields()))
   ok(group.consumerHeartbeat('last'))
   const whole = [...group.log]
   for (let count = 0; count <= whole.length; count++) {
@@ -210,19 +214,23 @@ test('a classic member that does not rejoin in time is removed', () => {
 
 test('only consumers can be mixed', () => {
   const workers = new ClassicFixture()
-  joinedOf(workers.join('', { protocolType: 'connect', protocols: protocols('own') }))
+  expectJoined(workers.join('', { protocolType: 'connect', protocols: protocols('own') }))
   assertRejected(workers.consumerHeartbeat('new'), 'INCONSISTENT_GROUP_PROTOCOL', /type connect/)
   const consumers = new ClassicFixture()
   ok(consumers.consumerHeartbeat('new'))
   assert.equal(codeOf(consumers.join('', { protocolType: 'connect' })), 'INCONSISTENT_GROUP_PROTOCOL')
-  joinedOf(consumers.join('', consumer(EMPTY_ASSIGNMENT, 'range')))
-  assert.equal(codeOf(consumers.join('', consumer(EMPTY_ASSIGNMENT, 'sticky'))), 'INCONSISTENT_GROUP_PROTOCOL')
+  expectJoined(consumers.join('', consumerJoinFields(EMPTY_ASSIGNMENT, 'range')))
+  assert.equal(
+    codeOf(consumers.join('', consumerJoinFields(EMPTY_ASSIGNMENT, 'sticky'))),
+    'INCONSISTENT_GROUP_PROTOCOL',
+  )
 })
 
 test('offsets of a topic that a classic member reads are not deleted', () => {
   const { group, memberId, generation } = withClassicMember()
   assert.equal(group.commit(memberId, generation), null)
-  const remove = () => ok(group.shard.offsets.delete(group.groupId, parts(1, 0), group.nowMs)).response[0]!.error?.code
+  const remove = () =>
+    ok(group.shard.offsets.delete(group.groupId, topicAssignment(1, 0), group.nowMs)).response[0]!.error?.code
   assert.equal(remove(), 'GROUP_SUBSCRIBED_TO_TOPIC')
   group.leave(memberId)
   assert.equal(remove(), undefined)

@@ -1,5 +1,6 @@
 /**
- * Handles classic-protocol members in a mixed group, which is a group that uses server-side assignment.
+ * Handles classic-protocol members in a mixed group: a group that uses server-side assignment (KIP-848) but also has
+ * classic members.
  *
  * ```
  *   JoinGroup  reports the owned partitions; the response has the member epoch as the generation
@@ -23,7 +24,7 @@ import type { ClassicIdentity, ClassicJoin, ClassicLeave, ClassicSync } from './
 import { CONSUMER_PROTOCOL, type ConsumerSubscription, subscriptionIn, writeAssignment } from './consumer-protocol.ts'
 import { maybeConvertToClassic, memberValueOf } from './conversions.ts'
 
-/** Handles JoinGroup, and responds immediately. A returned error means that nothing changed. */
+/** Handles JoinGroup, and responds immediately. If an error is returned, the group is unchanged. */
 export function joinMixed(pending: PendingRecords, request: ClassicJoin, requestId: number): StratalogError | null {
   const { group, context, nowMs, classicResponses } = pending
   const { groupId, instanceId, protocols, protocolType } = request
@@ -40,11 +41,11 @@ export function joinMixed(pending: PendingRecords, request: ClassicJoin, request
     sessionTimeoutMs: 0,
   }
   const instanceOwner = instanceId === null ? undefined : group.members.get(group.instances.get(instanceId) ?? '')
-  const known = group.members.get(request.memberId)
+  const existingMember = group.members.get(request.memberId)
   const error =
     checkSubscription(subscriptionToCheck, context.config, true) ??
-    checkIdentity(pending, request, known, instanceOwner) ??
-    checkExpiredMember(request, known, subscription)
+    checkIdentity(pending, request, existingMember, instanceOwner) ??
+    checkExpiredMember(request, existingMember, subscription)
   if (error !== null) return error
   const memberId = request.memberId === '' ? request.newMemberId : request.memberId
   if (request.memberId === '' && instanceId === null && request.requiresMemberId) {
@@ -56,12 +57,12 @@ export function joinMixed(pending: PendingRecords, request: ClassicJoin, request
     return null
   }
   const value = memberValueOf(request, subscription)
-  if (known === undefined) addMember(pending, memberId, value, instanceOwner ?? null)
+  if (existingMember === undefined) addMember(pending, memberId, value, instanceOwner ?? null)
   else {
-    updateMemberMetadata(pending, known, value)
-    release(pending, known, ownedBy(pending, known, subscription.owned))
-    known.revokingSinceMs = null
-    reconcile(pending, known, -1, null)
+    updateMemberMetadata(pending, existingMember, value)
+    releaseUnowned(pending, existingMember, ownedBy(pending, existingMember, subscription.owned))
+    existingMember.revokingSinceMs = null
+    reconcile(pending, existingMember, -1, null)
   }
   const member = group.members.get(memberId)!
   member.lastHeartbeatMs = nowMs
@@ -116,7 +117,7 @@ export function leaveMixed(
 ): readonly (StratalogError | null)[] {
   const { group, events } = pending
   const { groupId } = group
-  let hasLeft = false
+  let hasAnyMemberLeft = false
   const results = leaves.map(({ memberId, instanceId }) => {
     const currentMemberId = instanceId === null ? memberId : group.instances.get(instanceId)
     const member = group.members.get(currentMemberId ?? '')
@@ -124,10 +125,10 @@ export function leaveMixed(
     if (memberId !== '' && member.memberId !== memberId) return fencedInstance(groupId, memberId, instanceId)
     removeMember(pending, member)
     events.push(`member ${member.memberId} of group ${groupId} left`)
-    hasLeft = true
+    hasAnyMemberLeft = true
     return null
   })
-  if (hasLeft && !maybeConvertToClassic(pending)) assignPartitions(pending, true)
+  if (hasAnyMemberLeft && !maybeConvertToClassic(pending)) assignPartitions(pending, true)
   return results
 }
 
@@ -149,30 +150,35 @@ export function checkMixedMember(group: Group, identity: ClassicIdentity): Membe
 function checkIdentity(
   pending: PendingRecords,
   { groupId, memberId, instanceId }: ClassicJoin,
-  known: Member | undefined,
+  existingMember: Member | undefined,
   instanceOwner: Member | undefined,
 ): StratalogError | null {
   if (instanceOwner !== undefined && memberId !== '' && instanceOwner.memberId !== memberId) {
     return fencedInstance(groupId, memberId, instanceId)
   }
-  if (known !== undefined && known.value.classic === undefined) return unknownClassicMember(groupId, memberId)
-  return known === undefined && instanceOwner === undefined ? checkGroupCapacity(pending) : null
+  if (existingMember !== undefined && existingMember.value.classic === undefined)
+    return unknownClassicMember(groupId, memberId)
+  return existingMember === undefined && instanceOwner === undefined ? checkGroupCapacity(pending) : null
 }
 
 /**
- * Rejects an expired member that still reports owned partitions. It must release them first, as others now own them.
+ * Rejects an expired member that still reports owned partitions. The member must release those partitions before it
+ * rejoins, because other members own them now.
  */
 function checkExpiredMember(
   { groupId, memberId }: ClassicJoin,
-  known: Member | undefined,
+  existingMember: Member | undefined,
   { owned }: ConsumerSubscription,
 ): StratalogError | null {
-  return known === undefined && memberId !== '' && owned.size > 0 ? unknownClassicMember(groupId, memberId) : null
+  return existingMember === undefined && memberId !== '' && owned.size > 0
+    ? unknownClassicMember(groupId, memberId)
+    : null
 }
 
 /**
- * The partitions that the member still owns. Decoding its subscription drops topics that are missing from this
- * coordinator's catalog, so while the catalog is stale, the member's partitions of those topics are added back.
+ * Returns the partitions that the member still owns. `owned` lacks the topics that are missing from this coordinator's
+ * topic catalog, because decoding drops them. So while the catalog is stale, the member's partitions of those topics
+ * are added back.
  */
 function ownedBy({ group, context }: PendingRecords, { current }: Member, owned: Assignment): Assignment {
   if (!group.needsTargetUpdate) return owned
@@ -184,15 +190,16 @@ function ownedBy({ group, context }: PendingRecords, { current }: Member, owned:
 }
 
 /** Releases the partitions that the member no longer owns, so that any member can take them, including this one. */
-function release(pending: PendingRecords, member: Member, owned: Assignment): void {
+function releaseUnowned(pending: PendingRecords, member: Member, owned: Assignment): void {
   const { assigned, revoking } = member.current
   const kept = { assigned: intersection(assigned, owned), revoking: intersection(revoking, owned) }
   if (kept.assigned === assigned && kept.revoking === revoking) return
-  pending.putCurrent(member.memberId, { ...member.current, ...kept })
+  pending.putCurrentAssignment(member.memberId, { ...member.current, ...kept })
 }
 
 /**
- * Whether the classic members share a protocol, which they need if the group converts back to client-side assignment.
+ * Whether the joining member and all other classic members have a protocol in common. They need one if the group
+ * converts back to client-side assignment.
  */
 function hasCommonProtocol({ members }: Group, { memberId, protocols }: ClassicJoin): boolean {
   const others = [...members.values()].filter(

@@ -8,6 +8,7 @@ import { NO_BYTES } from './classic-value.ts'
 
 /** The context for handling one request or deadline of a classic group. */
 export interface ClassicChange {
+  /** Collects the records, responses and log events that the change produces. */
   readonly pending: PendingRecords
   readonly classic: ClassicGroup
 }
@@ -57,8 +58,8 @@ function continueRebalance(change: ClassicChange): void {
   if (classic.remainingInitialDelayMs === null && classic.haveAllJoined) completeJoins(change)
 }
 
-/** Handles the join deadline. For an empty group, the deadline is extended while new members keep joining. */
-export function endJoining(change: ClassicChange): void {
+/** Handles the join deadline. If the group was empty, the deadline is extended while new members keep joining. */
+export function onJoinDeadline(change: ClassicChange): void {
   const { classic, pending } = change
   const { remainingInitialDelayMs } = classic
   if (!classic.hasNewMember || remainingInitialDelayMs === null || remainingInitialDelayMs === 0) {
@@ -163,8 +164,8 @@ function becomeEmpty(change: ClassicChange): void {
 }
 
 /**
- * Records the generation, so that the next coordinator never reuses it, even if this one fails before the group is
- * stable. Otherwise members of the two generations would be indistinguishable.
+ * Stores the generation number, so that the next coordinator never reuses it, even if this coordinator fails before the
+ * group is stable. Otherwise two different generations could have the same number.
  */
 function reserveGeneration({ classic, pending }: ClassicChange): void {
   const { groupId, value } = pending.group

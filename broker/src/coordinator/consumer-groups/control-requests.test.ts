@@ -1,14 +1,23 @@
 /** The controls of a group on a queue: their records, limits and life cycle. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { isMark } from '../applied-position.ts'
+import { isCheckpointMark } from '../applied-position.ts'
 import { type GroupControls, NO_CONTROLS } from '../queues/queue-types.ts'
 import type { ControlsChange } from './group-controls.ts'
 import type { GroupRecord } from './group-records.ts'
 import { GroupShard } from './group-shard.ts'
 import type { Result } from './group-types.ts'
 import { decodeRecord, encodeRecord } from './record-codec.ts'
-import { assertRejected, at, CONFIG, ok, ShardFixture, subscribe, topic, topicId } from './test/shard-fixture.ts'
+import {
+  assertRejected,
+  CONFIG,
+  commitAt,
+  ok,
+  ShardFixture,
+  subscriptionTo,
+  topic,
+  topicId,
+} from './test/shard-fixture.ts'
 
 const JOBS = topic('jobs', 1, 2)
 const ID = topicId(1)
@@ -30,7 +39,7 @@ function alter({ shard, nowMs }: ShardFixture, change: ControlsChange): Result<G
 function throughCodec(record: GroupRecord): GroupRecord {
   const { key, value } = encodeRecord(record)
   const decoded = decodeRecord(key, value)
-  assert.ok(!isMark(decoded))
+  assert.ok(!isCheckpointMark(decoded))
   return decoded
 }
 
@@ -90,7 +99,7 @@ test('changes beyond a limit, for a consumer group or below feature level 3 are 
   ]
   for (const [change, message] of cases) assertRejected(alter(fixture, change), 'INVALID_REQUEST', message)
   assert.equal(fixture.shard.groupCount, 0)
-  ok(fixture.commit(null, at(1, 0, 1)))
+  ok(fixture.commit(null, commitAt(1, 0, 1)))
   assertRejected(alter(fixture, CONTROLS), 'INCONSISTENT_GROUP_PROTOCOL')
   fixture.shard = new GroupShard(CONFIG, { allows: (feature) => feature !== 'queue-controls' })
   fixture.shard.becomeLeader(fixture.topics, 0)
@@ -112,7 +121,7 @@ test('an import keeps the controls that a group already has', () => {
 
 test('queue progress never expires, although the group once had members', () => {
   const fixture = new ShardFixture([JOBS])
-  ok(fixture.heartbeat('m', { subscription: subscribe(['jobs']) }))
+  ok(fixture.heartbeat('m', { subscription: subscriptionTo(['jobs']) }))
   fixture.leave('m')
   const end = { type: 'queue-end', groupId: 'g', topicId: ID, partition: 0, value: { endOffset: 9 } } as const
   fixture.log.push(...ok(fixture.shard.queues.save('g', [end], fixture.nowMs)).records)

@@ -1,8 +1,11 @@
-/** Handles requests for a queue group's controls (pause, rate limit and bindings) on its coordinator. */
+/**
+ * Handles, on the coordinator, requests for the controls of a group that consumes a work queue. The controls are pause,
+ * rate limit, and bindings (filters that select the jobs that the group receives).
+ */
 import { StratalogError } from '@stratalog/proto'
 import { featureNotEnabledError } from '../../config/feature-levels.ts'
 import { type GroupControls, NO_CONTROLS } from '../queues/queue-types.ts'
-import { type ControlsChange, checkControls, hasControls, sameControls } from './group-controls.ts'
+import { type ControlsChange, checkControls, hasCustomControls, sameControls } from './group-controls.ts'
 import type { GroupTable } from './group-table.ts'
 import type { Result } from './group-types.ts'
 import type { PendingRecords } from './pending-records.ts'
@@ -24,7 +27,7 @@ export class ControlRequests {
   alter(groupId: string, topicId: string, change: ControlsChange, nowMs: number): Result<GroupControls> {
     const group = this.#table.getOrCreate(groupId)
     if (group instanceof StratalogError) return group
-    const pending = this.#table.pendingOf(group, nowMs)
+    const pending = this.#table.createPendingRecords(group, nowMs)
     return this.#table.finish(pending, changeControls(pending, topicId, change) ?? group.queues.controls(topicId))
   }
 }
@@ -50,13 +53,13 @@ export function changeControls(
   if (error !== null) return error
   const previous = queues.controls(topicId)
   const controls = { ...previous, ...change }
-  if (!queues.hasTopic(topicId) && (hasControls(controls) || change.bindings !== undefined)) {
+  if (!queues.hasTopic(topicId) && (hasCustomControls(controls) || change.bindings !== undefined)) {
     for (let partition = 0; partition < topic.partitionCount; partition++) {
       pending.put({ type: 'queue-end', groupId, topicId, partition, value: { endOffset: 0 } })
     }
   }
   if (sameControls(previous, controls)) return null
-  pending.put({ type: 'queue-controls', groupId, topicId, value: hasControls(controls) ? controls : null })
+  pending.put({ type: 'queue-controls', groupId, topicId, value: hasCustomControls(controls) ? controls : null })
   pending.events.push(`group ${groupId} on queue ${topic.name}: ${summaryOf(controls)}`)
   return null
 }

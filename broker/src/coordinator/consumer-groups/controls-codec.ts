@@ -1,5 +1,6 @@
 /**
- * Converts a group's controls to and from the protobuf message used in records, backups, and client and peer requests.
+ * Converts a queue group's controls (pause, rate limit and bindings) to and from their protobuf message. That message
+ * is used in records, backups, and client and peer requests.
  */
 import type { stratalog } from '@stratalog/proto'
 import type { GroupControls } from '../queues/queue-types.ts'

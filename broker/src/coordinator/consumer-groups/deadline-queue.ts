@@ -1,6 +1,6 @@
 /**
- * A min-heap of deadlines. Every heartbeat postpones a deadline, so postponing needs no heap operation. Instead, a
- * popped entry is checked against the item's current deadline, and reinserted if that deadline is later.
+ * A min-heap of deadlines. Postponing a deadline must be cheap, because every heartbeat does it, so it does not touch
+ * the heap. Instead, a popped entry is checked against the item's current deadline, and reinserted if that is later.
  *
  * Invariant: every item with a deadline has an entry at that time or earlier.
  */
@@ -20,7 +20,7 @@ export class DeadlineQueue<Item extends Timed> {
   readonly #heap = new Heap<Entry<Item>>((left, right) => left.atMs < right.atMs)
   readonly #scheduledMs = new Map<Item, number>()
 
-  /** Must be called when the deadline is new or may have moved earlier. */
+  /** Queues the item. Must be called when its deadline is new or may have moved earlier. */
   schedule(item: Item): void {
     const atMs = item.deadlineMs
     if (atMs >= (this.#scheduledMs.get(item) ?? Number.POSITIVE_INFINITY)) return

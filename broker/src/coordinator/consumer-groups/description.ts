@@ -1,4 +1,4 @@
-/** Describes groups for operators. */
+/** Builds the summaries and descriptions of consumer groups that admin requests return. */
 import { groupTiming } from '../../config/group-settings.ts'
 import { describeClassicMembers } from '../classic-groups/classic-description.ts'
 import { CONSUMER_PROTOCOL } from '../classic-groups/consumer-protocol.ts'
@@ -26,7 +26,7 @@ export function descriptionOf(group: Group, topics: TopicCatalog, nowMs: number)
   const { heartbeatIntervalMs } = groupTiming(group.settings, 'consumer')
   const members =
     classic === null
-      ? [...group.members.values()].map((member) => memberOf(group, member, nowMs))
+      ? [...group.members.values()].map((member) => describeMember(group, member, nowMs))
       : describeClassicMembers(classic, topics, nowMs)
   return {
     groupId: group.groupId,
@@ -47,7 +47,7 @@ function protocolTypeOf({ classic, hasRecord }: Group): string {
   return hasRecord ? CONSUMER_PROTOCOL : ''
 }
 
-function memberOf(group: Group, member: Member, nowMs: number): MemberDescription {
+function describeMember(group: Group, member: Member, nowMs: number): MemberDescription {
   const { memberId, value, current, target, stalls, revokingSinceMs, lastHeartbeatMs } = member
   return {
     memberId,

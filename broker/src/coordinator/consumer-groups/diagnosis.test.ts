@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { diagnoseGroup, type PartitionIssue } from './diagnosis.ts'
-import { ok, parts, ShardFixture, topic, topicId } from './test/shard-fixture.ts'
+import { ok, ShardFixture, topic, topicAssignment, topicId } from './test/shard-fixture.ts'
 
 function reasons(fixture: ShardFixture, troubles: readonly PartitionIssue[] = []): string[] {
   const name = (id: string): string => fixture.topics.byId.get(id)?.name ?? id
@@ -21,7 +21,7 @@ test('reports which member is releasing which partitions, for how long, and who 
   const fixture = new ShardFixture([topic('orders', 1, 8)])
   const a = fixture.join('a', ['orders'])
   fixture.join('b', ['orders'], { clientId: '' })
-  fixture.stay('a', a.memberEpoch)
+  fixture.heartbeatOk('a', a.memberEpoch)
   fixture.nowMs += 2500
   assert.deepEqual(reasons(fixture), [
     'Rebalancing: Member a (test) has been releasing orders-4, orders-5, orders-6 and 1 more for 2.5 s; Member b waits for it. It is removed in 57.5 s unless it is done by then.',
@@ -84,6 +84,6 @@ test('no member is reported as waiting for a partition without a new owner', () 
   const fixture = new ShardFixture([topic('orders', 1, 2)])
   const a = fixture.join('a', ['orders'])
   fixture.setTopics()
-  fixture.stay('a', a.memberEpoch, parts(1, 0, 1))
+  fixture.heartbeatOk('a', a.memberEpoch, topicAssignment(1, 0, 1))
   assert.match(reasons(fixture)[0]!, /releasing .*-0, .*-1 for 0 ms\. It is removed/)
 })

@@ -88,8 +88,8 @@ function describeRevocations(group: GroupDescription, topicName: TopicNames): st
       const remainingMs = Math.max(0, member.subscription.rebalanceTimeoutMs - (member.revokingForMs ?? 0))
       const others = group.members.filter((other) => other !== member && waitsFor(other, member.revoking)).map(nameOf)
       const waiting = others.length === 0 ? '' : `; ${formatList(others)} wait${others.length === 1 ? 's' : ''} for it`
-      const since = formatDuration(member.revokingForMs ?? 0)
-      return `Rebalancing: ${nameOf(member)} has been releasing ${formatPartitions(member.revoking, topicName)} for ${since}${waiting}. It is removed in ${formatDuration(remainingMs)} unless it is done by then.`
+      const duration = formatDuration(member.revokingForMs ?? 0)
+      return `Rebalancing: ${nameOf(member)} has been releasing ${formatPartitions(member.revoking, topicName)} for ${duration}${waiting}. It is removed in ${formatDuration(remainingMs)} unless it is done by then.`
     })
 }
 
@@ -119,8 +119,10 @@ function nameOf({ memberId, instanceId, clientId }: MemberDescription): string {
 }
 
 /** Formats the first few partitions by name, followed by the number of remaining ones. */
-function formatPartitions(set: Assignment, topicName: TopicNames): string {
-  const all = [...set].flatMap(([topicId, partitions]) => partitions.map((each) => `${topicName(topicId)}-${each}`))
+function formatPartitions(assignment: Assignment, topicName: TopicNames): string {
+  const all = [...assignment].flatMap(([topicId, partitions]) =>
+    partitions.map((each) => `${topicName(topicId)}-${each}`),
+  )
   return formatList(all)
 }
 
@@ -131,6 +133,7 @@ function formatList(names: readonly string[]): string {
   return `${names.slice(0, NAMED_COUNT_MAX).join(', ')} and ${names.length - NAMED_COUNT_MAX} more`
 }
 
+/** Returns the start of a sentence: `1 partition is` or `3 partitions are`. */
 function partitions(count: number): string {
   return count === 1 ? '1 partition is' : `${count} partitions are`
 }

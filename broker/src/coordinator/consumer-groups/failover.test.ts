@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { GroupRecord } from './group-records.ts'
 import { GroupShard } from './group-shard.ts'
-import { assertRejected, at, ok, parts, ShardFixture, topic } from './test/shard-fixture.ts'
+import { assertRejected, commitAt, ok, ShardFixture, topic, topicAssignment } from './test/shard-fixture.ts'
 
 const ORDERS = topic('orders', 1, 4)
 
@@ -13,7 +13,8 @@ test('members keep their epochs; nothing is written', () => {
   members.set('b', fixture.join('b', ['orders']))
   fixture.heartbeatUntilStable(members)
   assert.deepEqual(fixture.failOver(), [])
-  for (const [id, { memberEpoch }] of members) assert.equal(fixture.stay(id, memberEpoch).memberEpoch, memberEpoch)
+  for (const [id, { memberEpoch }] of members)
+    assert.equal(fixture.heartbeatOk(id, memberEpoch).memberEpoch, memberEpoch)
 })
 
 test('members get their whole session timeout again', () => {
@@ -29,11 +30,15 @@ test('a revocation in progress continues, and its timeout restarts', () => {
   const fixture = new ShardFixture([ORDERS])
   const a = fixture.join('a', ['orders'])
   const b = fixture.join('b', ['orders'])
-  const answer = fixture.stay('a', a.memberEpoch, parts(1, 0, 1, 2, 3))
+  const answer = fixture.heartbeatOk('a', a.memberEpoch, topicAssignment(1, 0, 1, 2, 3))
   fixture.failOver()
-  assert.deepEqual(fixture.stay('a', a.memberEpoch, parts(1, 0, 1, 2, 3)), answer, 'the answer may have been lost')
-  fixture.stay('a', answer.memberEpoch, parts(1, 0, 1))
-  assert.deepEqual(fixture.stay('b', b.memberEpoch).assignment, parts(1, 2, 3))
+  assert.deepEqual(
+    fixture.heartbeatOk('a', a.memberEpoch, topicAssignment(1, 0, 1, 2, 3)),
+    answer,
+    'the answer may have been lost',
+  )
+  fixture.heartbeatOk('a', answer.memberEpoch, topicAssignment(1, 0, 1))
+  assert.deepEqual(fixture.heartbeatOk('b', b.memberEpoch).assignment, topicAssignment(1, 2, 3))
 })
 
 test('topics created while there was no leader are found', () => {
@@ -41,7 +46,10 @@ test('topics created while there was no leader are found', () => {
   const a = fixture.join('a', ['orders'])
   fixture.topics = new ShardFixture([topic('orders', 1, 5)]).topics
   assert.equal(fixture.failOver().length, 1)
-  assert.deepEqual(fixture.stay('a', a.memberEpoch, parts(1, 0, 1, 2, 3)).assignment, parts(1, 0, 1, 2, 3, 4))
+  assert.deepEqual(
+    fixture.heartbeatOk('a', a.memberEpoch, topicAssignment(1, 0, 1, 2, 3)).assignment,
+    topicAssignment(1, 0, 1, 2, 3, 4),
+  )
 })
 
 test('an older topic catalog revokes nothing, and a newer one is applied when it arrives', () => {
@@ -51,7 +59,7 @@ test('an older topic catalog revokes nothing, and a newer one is applied when it
   const newer = fixture.topics
   fixture.topics = { ...new ShardFixture([ORDERS]).topics, version: newer.version - 1 }
   assert.deepEqual(fixture.failOver(), [])
-  assert.equal(fixture.stay('a', a.memberEpoch).assignment, null)
+  assert.equal(fixture.heartbeatOk('a', a.memberEpoch).assignment, null)
   const b = fixture.join('b', ['orders', 'clicks'])
   assert.equal(b.assignment!.size, 0, 'who joins meanwhile waits')
   const [change] = fixture.setTopics(...newer.byId.values())
@@ -70,7 +78,7 @@ test('a join whose batch was truncated has no effect', () => {
       cut.describe().members.map(({ memberId }) => memberId),
       ['a'],
     )
-    assert.deepEqual(cut.describe().members[0]!.target, parts(1, 0, 1, 2, 3))
+    assert.deepEqual(cut.describe().members[0]!.target, topicAssignment(1, 0, 1, 2, 3))
   }
 })
 
@@ -81,8 +89,8 @@ test('replaying the log, its checkpoint, or either twice yields the same state',
   fixture.leave('a')
   ok(
     fixture.commit(
-      { memberId: 'b', memberEpoch: fixture.stay('b', fixture.join('b', ['orders']).memberEpoch).memberEpoch },
-      at(1, 0, 3),
+      { memberId: 'b', memberEpoch: fixture.heartbeatOk('b', fixture.join('b', ['orders']).memberEpoch).memberEpoch },
+      commitAt(1, 0, 3),
     ),
   )
   const live = [...fixture.shard.checkpoint()]

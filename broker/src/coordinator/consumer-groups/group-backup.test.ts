@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { finishedEarly } from '../queues/stored-job.ts'
+import { finishedAheadEntry } from '../queues/stored-job.ts'
 import type { GroupStateEntry, QueueState } from './group-backup.ts'
 import { GroupShard } from './group-shard.ts'
-import { assertRejected, at, ok, ShardFixture, topic, topicId } from './test/shard-fixture.ts'
+import { assertRejected, commitAt, ok, ShardFixture, topic, topicId } from './test/shard-fixture.ts'
 
 const JOBS = topic('jobs', 1, 4)
 
@@ -25,19 +25,23 @@ function exportAll(shard: GroupShard, pageBytes?: number, between = (): void => 
 test('pages contain every entry once, although groups are added between them', () => {
   const { shard } = new ShardFixture([JOBS])
   for (const groupId of ['a', 'a b', 'ab', 'ü']) {
-    ok(shard.offsets.commit(groupId, null, [at(1, 0, 5), at(1, 1, 6)], 0))
+    ok(shard.offsets.commit(groupId, null, [commitAt(1, 0, 5), commitAt(1, 1, 6)], 0))
     ok(shard.backup.import(groupId, { kind: 'settings', settings: { name: groupId } }, 0))
   }
   const whole = exportAll(shard)
   assert.equal(whole.length, 12)
   let addedCount = 0
-  const paged = exportAll(shard, 1, () => void ok(shard.offsets.commit(`A${addedCount++}`, null, [at(1, 0, 1)], 0)))
+  const paged = exportAll(
+    shard,
+    1,
+    () => void ok(shard.offsets.commit(`A${addedCount++}`, null, [commitAt(1, 0, 1)], 0)),
+  )
   assert.deepEqual(paged, whole)
 })
 
 test('jobs that were removed before delivery stay removed', () => {
   const { shard } = new ShardFixture([JOBS])
-  const state = { ...progress(10), openJobs: [...progress(10, [3]).openJobs, finishedEarly(2000)] }
+  const state = { ...progress(10), openJobs: [...progress(10, [3]).openJobs, finishedAheadEntry(2000)] }
   ok(shard.backup.import('workers', state, 0))
   assert.deepEqual(exportAll(shard), [{ groupId: 'workers', state }])
 })
@@ -69,7 +73,7 @@ test('after any prefix of an import, no open job counts as done', () => {
 
 test('queue progress is refused for a consumer group, and for a partition that does not exist', () => {
   const { shard } = new ShardFixture([JOBS])
-  ok(shard.offsets.commit('readers', null, [at(1, 0, 5)], 0))
+  ok(shard.offsets.commit('readers', null, [commitAt(1, 0, 5)], 0))
   assertRejected(shard.backup.import('readers', progress(1), 0), 'INCONSISTENT_GROUP_PROTOCOL', /readers/)
   assertRejected(shard.backup.import('workers', { ...progress(1), partition: 4 }, 0), 'UNKNOWN_TOPIC_OR_PARTITION', /4/)
   assertRejected(

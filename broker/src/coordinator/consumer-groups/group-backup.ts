@@ -5,12 +5,12 @@ import { firstLevel3Setting } from '../../config/group-settings.ts'
 import { ClassicGroup } from '../classic-groups/classic-group.ts'
 import { CONSUMER_PROTOCOL } from '../classic-groups/consumer-protocol.ts'
 import type { GroupControls } from '../queues/queue-types.ts'
-import { isFinishedEarly } from '../queues/stored-job.ts'
+import { isFinishedAheadOfCursor } from '../queues/stored-job.ts'
 import { changeControls } from './control-requests.ts'
 import type { Group } from './group.ts'
-import { bindingBytes, hasControls } from './group-controls.ts'
+import { bindingBytes, hasCustomControls } from './group-controls.ts'
 import { checkOffsetCount } from './group-limits.ts'
-import { type GroupRecord, type OpenJob, QUEUE_PAGE_OFFSETS } from './group-records.ts'
+import { type GroupRecord, OFFSETS_PER_QUEUE_PAGE, type OpenJob } from './group-records.ts'
 import { checkNotQueueGroup, type GroupTable } from './group-table.ts'
 import type { Result } from './group-types.ts'
 import { setKafkaOffsets } from './kafka-offsets.ts'
@@ -45,7 +45,10 @@ export interface QueueState {
   readonly topicId: string
   readonly partition: number
   readonly endOffset: number
-  /** Ascending. Entries at or beyond `endOffset` mark jobs that were finished early: see stored-job.ts. */
+  /**
+   * The unfinished jobs below `endOffset`, in offset order. Entries at or beyond `endOffset` instead mark jobs that are
+   * already finished; see stored-job.ts.
+   */
   readonly openJobs: readonly OpenJob[]
 }
 
@@ -56,14 +59,14 @@ export interface ControlsState {
 }
 
 /**
- * The state that can be imported. An offset is imported this way only if a regular commit would reject it: a negative
- * offset, or an offset of the group with the empty id.
+ * The state that can be imported. An offset is imported this way only if a regular commit would reject it: if it is
+ * negative, or if the group id is empty.
  */
-export type ImportedState = ProtocolState | SettingsState | OffsetState | QueueState | ControlsState
+export type GroupBackupState = ProtocolState | SettingsState | OffsetState | QueueState | ControlsState
 
 export interface GroupStateEntry {
   readonly groupId: string
-  readonly state: ImportedState
+  readonly state: GroupBackupState
 }
 
 export interface GroupStatePage {
@@ -74,6 +77,7 @@ export interface GroupStatePage {
 
 /** A page ends with the first entry that reaches this total size. */
 const PAGE_BYTES = 1024 * 1024
+/** Estimated sizes of an entry and of each of its open jobs, for limiting the size of a page. */
 const ENTRY_BYTES = 64
 const OPEN_JOB_BYTES = 16
 
@@ -101,7 +105,7 @@ export class GroupBackup {
       for (const { key, state } of keyed.sort((a, b) => (a.key < b.key ? -1 : 1))) {
         if (key <= after) continue
         entries.push({ groupId, state })
-        bytes += groupId.length + bytesOf(state)
+        bytes += groupId.length + estimateBytes(state)
         if (bytes >= pageBytes) return { entries, after: key }
       }
     }
@@ -113,10 +117,10 @@ export class GroupBackup {
    * @returns whether anything was written. Errors: INVALID_GROUP_ID, UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION;
    * INCONSISTENT_GROUP_PROTOCOL if the group is of another type; INVALID_REQUEST below the feature level of queues.
    */
-  import(groupId: string, state: ImportedState, nowMs: number): Result<boolean> {
+  import(groupId: string, state: GroupBackupState, nowMs: number): Result<boolean> {
     const group = this.#table.getOrCreate(groupId, state.kind === 'offset')
     if (group instanceof StratalogError) return group
-    const pending = this.#table.pendingOf(group, nowMs)
+    const pending = this.#table.createPendingRecords(group, nowMs)
     return this.#table.finish(pending, importState(pending, state) ?? pending.records.length > 0)
   }
 }
@@ -142,9 +146,9 @@ function stateOf(group: Group, record: GroupRecord): GroupStateEntry['state'] | 
     case 'queue-end': {
       const { topicId, partition } = record
       const { endOffset } = record.value
-      const paged = [...group.queues.get(topicId, partition)!.pages.values()].flat()
-      const openJobs = paged
-        .filter((job) => (isFinishedEarly(job) ? job.offset >= endOffset : job.offset < endOffset))
+      const storedJobs = [...group.queues.get(topicId, partition)!.pages.values()].flat()
+      const openJobs = storedJobs
+        .filter((job) => (isFinishedAheadOfCursor(job) ? job.offset >= endOffset : job.offset < endOffset))
         .sort((a, b) => a.offset - b.offset)
       return { kind: 'queue', topicId, partition, endOffset, openJobs }
     }
@@ -177,13 +181,13 @@ function groupKey(groupId: string): string {
   return groupId.replaceAll('\x01', '\x01\x02').replaceAll('\0', '\x01\x01')
 }
 
-function bytesOf(state: GroupStateEntry['state']): number {
+function estimateBytes(state: GroupStateEntry['state']): number {
   if (state.kind === 'queue') return ENTRY_BYTES + OPEN_JOB_BYTES * state.openJobs.length
   if (state.kind === 'controls') return ENTRY_BYTES + bindingBytes(state.controls.bindings)
   return ENTRY_BYTES + (state.kind === 'offset' ? state.metadata.length : 0)
 }
 
-function importState(pending: PendingRecords, state: ImportedState): StratalogError | null {
+function importState(pending: PendingRecords, state: GroupBackupState): StratalogError | null {
   if (state.kind !== 'protocol' && !pending.context.features.allows('queues')) return featureNotEnabledError('queues')
   switch (state.kind) {
     case 'protocol':
@@ -208,7 +212,7 @@ function importOffset(pending: PendingRecords, { kind: _, ...commit }: OffsetSta
 }
 
 function importControls(pending: PendingRecords, { topicId, controls }: ControlsState): StratalogError | null {
-  return hasControls(pending.group.queues.controls(topicId)) ? null : changeControls(pending, topicId, controls)
+  return hasCustomControls(pending.group.queues.controls(topicId)) ? null : changeControls(pending, topicId, controls)
 }
 
 function importProtocol(pending: PendingRecords, { isClassic, protocolType }: ProtocolState): null {
@@ -248,7 +252,7 @@ function importQueue(pending: PendingRecords, state: QueueState): StratalogError
   const recordKey = { groupId: group.groupId, topicId, partition }
   const pages = new Map<number, OpenJob[]>()
   for (const job of openJobs) {
-    const page = Math.floor(job.offset / QUEUE_PAGE_OFFSETS)
+    const page = Math.floor(job.offset / OFFSETS_PER_QUEUE_PAGE)
     if (!pages.has(page)) pages.set(page, [])
     pages.get(page)!.push(job)
   }

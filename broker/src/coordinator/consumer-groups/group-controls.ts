@@ -1,4 +1,7 @@
-/** Validates and compares a group's queue controls (pause, rate limit, bindings). Errors name the field and limit. */
+/**
+ * Validates and compares a group's queue controls: pause, rate limit, and bindings (filters that select jobs by key
+ * pattern and headers). A validation error names the invalid field and its limit.
+ */
 import { StratalogError } from '@stratalog/proto'
 import { type Binding, PATTERN_WORDS_MAX } from '../queues/bindings.ts'
 import type { GroupControls } from '../queues/queue-types.ts'
@@ -12,7 +15,7 @@ const BINDINGS_MAX = 100
 const PATTERN_BYTES_MAX = 255
 const HEADERS_MAX = 16
 /** Limit on the total size of all bindings. */
-const BINDING_BYTES_MAX = 64 * 1024
+const ALL_BINDINGS_BYTES_MAX = 64 * 1024
 
 /** Null if the change is within the limits, else INVALID_REQUEST. */
 export function checkControls({ rateLimit, bindings = [] }: ControlsChange): StratalogError | null {
@@ -21,13 +24,13 @@ export function checkControls({ rateLimit, bindings = [] }: ControlsChange): Str
     rateLimit && checkRange('rate_limit', 'rate_limit.period_ms', rateLimit.periodMs, 1, PERIOD_MS_MAX),
     checkRange('bindings', 'the number of bindings', bindings.length, 0, BINDINGS_MAX),
     ...bindings.slice(0, BINDINGS_MAX).map(checkBinding),
-    checkRange('bindings', 'the size of all bindings in bytes', bindingBytes(bindings), 0, BINDING_BYTES_MAX),
+    checkRange('bindings', 'the size of all bindings in bytes', bindingBytes(bindings), 0, ALL_BINDINGS_BYTES_MAX),
   ]
   return errors.find(Boolean) ?? null
 }
 
 /** Whether the controls differ from the defaults. */
-export function hasControls({ isPaused, rateLimit, bindings }: GroupControls): boolean {
+export function hasCustomControls({ isPaused, rateLimit, bindings }: GroupControls): boolean {
   return isPaused || rateLimit !== null || bindings.length > 0
 }
 

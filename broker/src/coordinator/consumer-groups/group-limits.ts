@@ -3,16 +3,17 @@ import { type ErrorName, StratalogError } from '@stratalog/proto'
 import type { AssignorName, GroupConfig, HeartbeatRequest, OffsetCommit, Subscription } from './group-types.ts'
 
 /**
- * UTF-8 size limit of group, member, instance and client ids, and of racks: the longest string of the Kafka protocol.
+ * UTF-8 size limit of group, member, instance and client ids, and of rack names. It equals the maximum string length
+ * of the Kafka protocol.
  */
 export const ID_BYTES_MAX = 32_767
 /** Length limit of group ids below feature level 3. */
 const SHORT_ID_CHARS_MAX = 255
 /**
- * Limit on the id's size multiplied by the number of offsets, because every offset record repeats the group id. It
- * applies only to ids longer than {@link SHORT_ID_CHARS_MAX}.
+ * Limit on a group id's size multiplied by the group's number of offsets, because every offset record repeats the id.
+ * It applies only to ids longer than {@link SHORT_ID_CHARS_MAX}.
  */
-const REPEATED_ID_BYTES_MAX = 64 * 1024 * 1024
+const GROUP_ID_TOTAL_BYTES_MAX = 64 * 1024 * 1024
 /** Maximum number of topic names in a subscription. */
 export const SUBSCRIBED_TOPICS_MAX = 10_000
 /** Maximum total length of a subscription's topic names, which must fit into one record. */
@@ -28,7 +29,7 @@ const COUNTED_PATTERN_CHARS_MAX = 1000
 export const OFFSET_METADATA_CHARS_MAX = 4096
 /** Maximum estimated size of one transaction's offsets, which must fit into one record. */
 export const TRANSACTION_BYTES_MAX: number = 1024 * 1024
-/** Limits on a group's open transactions with staged offsets: their number and their total size. */
+/** Limits on the number and total size of a group's pending transactional offset commits ("staged" offsets). */
 export const STAGED_TRANSACTIONS_MAX = 10_000
 export const STAGED_BYTES_MAX: number = 8 * 1024 * 1024
 /** The largest rebalance timeout. Kafka clients send this value for "no limit". */
@@ -45,18 +46,18 @@ export function checkOptionalGroupId(groupId: string): StratalogError | null {
   return checkText('group_id', groupId, 'INVALID_GROUP_ID')
 }
 
-/** Whether release 0.2.0 accepts the id. */
-export function isLevel2GroupId(groupId: string): boolean {
+/** Whether the id is valid at feature level 2, which is the level of release 0.2.0. */
+export function isGroupIdValidAtFeatureLevel2(groupId: string): boolean {
   return groupId !== '' && groupId.length <= SHORT_ID_CHARS_MAX && !/\p{Cc}/u.test(groupId)
 }
 
 /**
- * Enforces {@link REPEATED_ID_BYTES_MAX}.
+ * Enforces {@link GROUP_ID_TOTAL_BYTES_MAX}.
  * @param offsetCount the group's committed offsets plus those of the request.
  */
 export function checkOffsetCount(groupId: string, offsetCount: number): StratalogError | null {
   if (groupId.length <= SHORT_ID_CHARS_MAX) return null
-  const countMax = Math.floor(REPEATED_ID_BYTES_MAX / Buffer.byteLength(groupId))
+  const countMax = Math.floor(GROUP_ID_TOTAL_BYTES_MAX / Buffer.byteLength(groupId))
   if (offsetCount <= countMax) return null
   return overLimit(
     'including this commit, a group with an id this long',
@@ -81,12 +82,12 @@ export function checkMemberIds({
 
 /**
  * Validates a subscription, except for the syntax of its pattern.
- * @param isKafka whether to accept names that no topic can have, as Kafka does.
+ * @param allowsInvalidTopicNames whether to accept invalid topic names, as Kafka does.
  */
 export function checkSubscription(
   subscription: Subscription,
   config: Pick<GroupConfig, 'sessionTimeoutMinMs' | 'sessionTimeoutMaxMs'>,
-  isKafka = false,
+  allowsInvalidTopicNames = false,
 ): StratalogError | null {
   const { topics, topicPattern, clientId, rack, assignor, rebalanceTimeoutMs, sessionTimeoutMs } = subscription
   const { sessionTimeoutMinMs, sessionTimeoutMaxMs } = config
@@ -98,7 +99,7 @@ export function checkSubscription(
     return overLimit('topic_pattern', topicPattern.length, patternCharsMax, 'INVALID_REGULAR_EXPRESSION')
   }
   return (
-    checkTopics(topics, isKafka) ??
+    checkTopics(topics, allowsInvalidTopicNames) ??
     checkText('client_id', clientId) ??
     checkText('rack', rack) ??
     checkTimeout('rebalance_timeout_ms', rebalanceTimeoutMs, 1, REBALANCE_TIMEOUT_MAX_MS) ??
@@ -129,13 +130,13 @@ export function checkMetadata({ length }: string): StratalogError | null {
   return overLimit('metadata', length, OFFSET_METADATA_CHARS_MAX, 'OFFSET_METADATA_TOO_LARGE')
 }
 
-function checkTopics(topics: readonly string[], isKafka: boolean): StratalogError | null {
+function checkTopics(topics: readonly string[], allowsInvalidTopicNames: boolean): StratalogError | null {
   if (topics.length > SUBSCRIBED_TOPICS_MAX) {
     return overLimit('topics', topics.length, SUBSCRIBED_TOPICS_MAX, 'INVALID_REQUEST', 'names')
   }
   let chars = 0
   for (const name of topics) {
-    if (!isKafka && (name.length === 0 || name.length > TOPIC_NAME_CHARS_MAX)) {
+    if (!allowsInvalidTopicNames && (name.length === 0 || name.length > TOPIC_NAME_CHARS_MAX)) {
       return outOfRange('topics: a name', name.length, 1, TOPIC_NAME_CHARS_MAX, 'INVALID_TOPIC', 'characters')
     }
     chars += name.length

@@ -1,4 +1,4 @@
-/** The progress of each group for group listings: committed offsets and stalled records. */
+/** Summarizes a group's progress for group listings: its committed offsets, and records that take long to process. */
 import { CONSUMER_PROTOCOL } from '../classic-groups/consumer-protocol.ts'
 import type { Group } from './group.ts'
 import type { GroupStateName } from './group-types.ts'
@@ -31,7 +31,7 @@ export interface GroupPosition {
 }
 
 /** Returns a group's progress; null for a queue group, and for a classic group whose members are not consumers. */
-export function positionOf(group: Group): GroupPosition | null {
+export function progressOf(group: Group): GroupPosition | null {
   const { groupId, state, memberCount, classic, value } = group
   if (group.queues.size > 0) return null
   if (classic !== null && classic.members.size > 0 && classic.protocolType !== CONSUMER_PROTOCOL) return null

@@ -1,4 +1,4 @@
-/** The stored progress and controls of a group on its queues: see {@link QueueRecord}. */
+/** A group's stored progress in its queues, and its controls (pause, rate limit, bindings); see {@link QueueRecord}. */
 import { type GroupControls, NO_CONTROLS } from '../queues/queue-types.ts'
 import type { ControlsRecord, OpenJob, QueueRecord } from './group-records.ts'
 import { PartitionMap } from './partition-map.ts'
@@ -10,7 +10,7 @@ export interface QueueProgress {
    * the pages are ignored.
    */
   readonly endOffset: number | null
-  /** The open (unfinished) jobs, by page number. */
+  /** The open (unfinished) jobs, by page number. A page covers a fixed range of offsets and is stored as one record. */
   readonly pages: ReadonlyMap<number, readonly OpenJob[]>
 }
 
@@ -34,7 +34,7 @@ export class GroupQueues {
     return this.#partitions.size
   }
 
-  /** Estimated size of its records in bytes. */
+  /** Estimated size in bytes of the records that store this state. */
   get stateBytes(): number {
     return this.#stateBytes
   }
@@ -90,7 +90,7 @@ export class GroupQueues {
     else this.#partitions.set(topicId, partition, progress)
   }
 
-  /** The live records, in replay order. */
+  /** The records that recreate the current state, in the order in which they must be applied. */
   *records(): Generator<QueueRecord | ControlsRecord> {
     yield* this.#progressRecords()
     yield* this.#controlsRecords()
@@ -109,7 +109,10 @@ export class GroupQueues {
     }
   }
 
-  /** Returns the records that remove the group's controls and then its progress in a topic, or in all if it is null. */
+  /**
+   * Returns the records that remove the group's controls, and then its progress, in one topic. If `topicId` is null,
+   * they cover all topics.
+   */
   removals(topicId: string | null): (QueueRecord | ControlsRecord)[] {
     return [...this.#controlsRecords(), ...this.#progressRecords()]
       .filter((record) => topicId === null || record.topicId === topicId)

@@ -4,6 +4,9 @@
  * Each record sets one key, or removes it if its value is null, so applying a record is idempotent. Every prefix of the
  * log yields a safe state (no partition has two owners, no offset moves back), so the records of one event may be split
  * across batches at any point as long as their order is kept. record-codec.ts defines the encoding.
+ *
+ * The topic also holds the state of queue groups, whose workers take single jobs from a work queue. A job is *open*
+ * from its first delivery until it is finished. Data that a transaction has written but not committed is *staged*.
  */
 import type { ClassicValue } from '../classic-groups/classic-value.ts'
 import type { GroupControls } from '../queues/queue-types.ts'
@@ -16,7 +19,7 @@ export interface GroupValue {
   readonly targetEpoch: number
   /** The assignor that computed the target assignment. */
   readonly assignor: string
-  /** The topic catalog version used for the target assignment. The target is never recomputed from an older one. */
+  /** The version of the topic metadata that the target assignment is based on. An older version is never used. */
   readonly topicsVersion: number
   /** The time at which the group became empty, ms since 1970; null if it has members or never had any. */
   readonly emptySinceMs: number | null
@@ -61,7 +64,7 @@ export interface TargetValue {
 export interface CurrentValue {
   /** Changes whenever `assigned` does, so that a heartbeat shows which assignment the member has received. */
   readonly memberEpoch: number
-  /** The previous epoch, -1 = none. A member that missed the last response still sends it. */
+  /** The previous member epoch; -1 = none. A member that missed the last heartbeat response still sends this epoch. */
   readonly previousEpoch: number
   readonly assigned: Assignment
   /** Revoked partitions that the member may still be reading. Disjoint from `assigned`. */
@@ -100,9 +103,9 @@ export interface OffsetValue {
 export interface StagedValue {
   /** Each partition at most once. */
   readonly offsets: readonly StagedOffset[]
-  /** The member that last staged them; empty = a caller outside the group. */
+  /** The member that last staged offsets in this transaction; empty = a caller outside the group. */
   readonly memberId: string
-  /** Queue groups only; each partition at most once. The queue's pages list these jobs as open. */
+  /** Queue groups only; each partition at most once. The `queue-page` records still list these jobs as open. */
   readonly jobs?: readonly StagedJobs[]
 }
 
@@ -112,7 +115,7 @@ export interface StagedJobs {
   readonly partition: number
   /** Ascending, distinct; at least one. */
   readonly offsets: readonly number[]
-  /** When the first of them was staged, ms since 1970. */
+  /** The earliest time at which one of these jobs was staged, ms since 1970. */
   readonly stagedAtMs: number
 }
 
@@ -123,8 +126,8 @@ export interface StagedOffset {
   /** The offset. Its `committedAtMs` is the time at which the transaction first staged an offset for the partition. */
   readonly value: OffsetValue
   /**
-   * Whether it may replace a higher committed offset. Set if a Kafka client staged it, and cleared by any later commit
-   * for the partition.
+   * Whether this offset may replace a higher committed offset. Set if a Kafka client staged it, and cleared by any
+   * later commit for the partition.
    */
   readonly mayRewind?: true
 }
@@ -134,7 +137,7 @@ export interface SettingsValue {
   readonly settings: Readonly<Record<string, string>>
 }
 
-/** An unfinished job below the delivery position. */
+/** An unfinished job below the group's `endOffset` in its partition; see {@link QueueRecord}. */
 export interface OpenJob {
   readonly offset: number
   /** The delivery count, excluding the delivery in flight. */
@@ -143,7 +146,7 @@ export interface OpenJob {
   readonly notBeforeMs: number
 }
 
-/** A committed offset before and after its owner stopped sending heartbeats. */
+/** A partition's committed offset, before and after the member that owned the partition stopped sending heartbeats. */
 export interface InterruptedOffset {
   readonly topicId: string
   readonly partition: number
@@ -183,8 +186,8 @@ export type GroupRecord =
   | DelayedRecord
 
 /**
- * A group's controls on one queue. The value is null if the group is not paused and has neither a rate limit nor
- * bindings. Requires feature level 3.
+ * A group's controls on one queue: pause, rate limit, and bindings (filters that select the jobs it receives). The
+ * value is null if none of them is set. Requires feature level 3.
  */
 export interface ControlsRecord {
   readonly type: 'queue-controls'
@@ -219,7 +222,7 @@ export type DelayedRecord =
       readonly sequence?: number
       readonly value: DelayedJob | null
     }
-  /** The due jobs that are being enqueued; the value is null when that is complete. A group has one at a time. */
+  /** The batch of due jobs that is being enqueued, at most one per group. The value is null once it is enqueued. */
   | { readonly type: 'job-dispatch'; readonly groupId: string; readonly value: JobDispatch | null }
 
 export interface DelayedJob {
@@ -231,9 +234,9 @@ export interface DelayedJob {
   readonly timeZone: string
   /** The job's priority; see priorities.ts. */
   readonly priority: number
-  /** Whether its id is kept for deduplication after it is enqueued. */
+  /** Whether the job's id is kept for deduplication after the job is enqueued. */
   readonly keepsId: boolean
-  /** Whether it has been enqueued, so that only its id remains. */
+  /** Whether the job has been enqueued, so that only its id remains. */
   readonly isPut: boolean
   readonly key: Buffer | null
   readonly value: Buffer | null
@@ -272,8 +275,8 @@ export interface JobDispatch {
 }
 
 /**
- * A queue group's progress in one partition. Jobs below `endOffset` are done unless a page lists them, so pages are
- * written before their end offset.
+ * A queue group's progress in one partition. Jobs below `endOffset` are done unless a `queue-page` record lists them as
+ * open. Pages must therefore be written before the `queue-end` record that advances `endOffset` past their jobs.
  */
 export type QueueRecord =
   /** A null value removes the partition. Its pages must be removed first. */
@@ -284,7 +287,7 @@ export type QueueRecord =
       readonly partition: number
       readonly value: { readonly endOffset: number } | null
     }
-  /** The open jobs in a range of {@link QUEUE_PAGE_OFFSETS} offsets, ascending; null when there are none. */
+  /** The open jobs in a range of {@link OFFSETS_PER_QUEUE_PAGE} offsets, ascending; null when there are none. */
   | {
       readonly type: 'queue-page'
       readonly groupId: string
@@ -294,7 +297,7 @@ export type QueueRecord =
       readonly value: { readonly jobs: readonly OpenJob[] } | null
     }
 
-export const QUEUE_PAGE_OFFSETS = 1024
+export const OFFSETS_PER_QUEUE_PAGE = 1024
 
 /** Marks the begin or end of a checkpoint, which rewrites all live records so that the log before it can be trimmed. */
 export interface CheckpointMark {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { assertRejected, CONFIG, ok, ShardFixture, subscribe, topic } from './test/shard-fixture.ts'
+import { assertRejected, CONFIG, ok, ShardFixture, subscriptionTo, topic } from './test/shard-fixture.ts'
 
 const SETTINGS = { 'consumer.session.timeout.ms': '60000', 'consumer.heartbeat.interval.ms': '7000' }
 
@@ -30,7 +30,7 @@ test("members get the group's heartbeat interval, and its session timeout unless
 
 test('a changed session timeout applies to a Kafka member from its next heartbeat, without a new epoch', () => {
   const fixture = configured()
-  const { memberEpoch } = ok(fixture.heartbeat('a', { subscription: subscribe([]), isKafka: true })).response
+  const { memberEpoch } = ok(fixture.heartbeat('a', { subscription: subscriptionTo([]), isKafka: true })).response
   configure(fixture, { 'consumer.session.timeout.ms': '30000' })
   assert.equal(ok(fixture.heartbeat('a', { memberEpoch, isKafka: true })).response.memberEpoch, memberEpoch)
   fixture.advanceTime(29_999)

@@ -15,7 +15,7 @@ import { descriptionOf, summaryOf } from './description.ts'
 import type { Group } from './group.ts'
 import { GroupBackup } from './group-backup.ts'
 import { checkMemberIds } from './group-limits.ts'
-import { type GroupPosition, positionOf } from './group-progress.ts'
+import { type GroupPosition, progressOf } from './group-progress.ts'
 import type { GroupRecord } from './group-records.ts'
 import { GroupTable, groupNotFound } from './group-table.ts'
 import {
@@ -36,8 +36,8 @@ import {
   handleHeartbeat,
   leave,
   removeIncompleteJoins,
-  removeMembersAt,
-  removeOverdue,
+  removeMembersAtAddress,
+  removeOverdueMembers,
 } from './membership.ts'
 import { OffsetRequests } from './offset-requests.ts'
 import { checkEmpty, dropGroup, dropTopic, expire, nextExpiryMs } from './offsets.ts'
@@ -84,7 +84,7 @@ export class GroupShard {
     return this.#table.groups.size
   }
 
-  /** Applies a committed record. Records of this shard's own requests are applied already. */
+  /** Applies a committed record on a follower. A leader applies its records when it creates them instead. */
   apply(record: GroupRecord): void {
     invariant(!this.#table.isLeading, 'a leader applies its records when it creates them')
     this.#table.apply(record)
@@ -138,10 +138,10 @@ export class GroupShard {
     const group = this.#table.getOrCreateConsumerGroup(groupId)
     if (group instanceof StratalogError) return group
     const error =
-      (group.isGone ? checkMemberIds(request) : null) ??
+      (group.hasNoState ? checkMemberIds(request) : null) ??
       (request.isKafka && memberEpoch !== JOIN_EPOCH ? checkKafkaMember(group, request) : null)
     if (error !== null) return error
-    const pending = this.#table.pendingOf(group, nowMs)
+    const pending = this.#table.createPendingRecords(group, nowMs)
     const isLeave = memberEpoch <= LEAVE_EPOCH
     const response = isLeave ? leave(pending, request) : handleHeartbeat(pending, request, arrivedMs)
     const member = pending.group.members.get(memberId)
@@ -150,11 +150,11 @@ export class GroupShard {
   }
 
   /**
-   * Removes the members that joined from an address whose process has exited, without waiting for their session
-   * timeout.
+   * Removes the members that joined from `address`, without waiting for their session timeout. Called when the process
+   * at that address is known to have exited.
    */
   removeMembersAt(address: string, nowMs: number): GroupChange[] {
-    return this.#changeAll(nowMs, (pending) => removeMembersAt(pending, address))
+    return this.#changeAll(nowMs, (pending) => removeMembersAtAddress(pending, address))
   }
 
   /**
@@ -167,19 +167,19 @@ export class GroupShard {
     if (keepsSettings && !group.isUsed && group.staged === null) return groupNotFound(groupId)
     const error = checkEmpty(group)
     if (error !== null) return error
-    const pending = this.#table.pendingOf(group, nowMs)
+    const pending = this.#table.createPendingRecords(group, nowMs)
     dropGroup(pending, keepsSettings)
     return this.#table.finish(pending, null)
   }
 
   /**
-   * Extends all deadlines after this process was paused for `lostMs`, because heartbeats sent during the pause have not
-   * been read yet. O(members).
+   * Extends all deadlines after this process was paused for `pauseMs`, because heartbeats sent during the pause have
+   * not been read yet. O(members).
    */
-  onClockGap(lostMs: number, nowMs: number): void {
+  onClockGap(pauseMs: number, nowMs: number): void {
     for (const { members, classic } of this.#table.groups.values()) {
-      for (const member of members.values()) member.extendDeadlines(lostMs, nowMs)
-      classic?.extendDeadlines(lostMs, nowMs)
+      for (const member of members.values()) member.extendDeadlines(pauseMs, nowMs)
+      classic?.extendDeadlines(pauseMs, nowMs)
     }
   }
 
@@ -201,7 +201,7 @@ export class GroupShard {
       if (item instanceof Member) members.push(item)
     }
     return this.#table.changeEach(due.keys(), nowMs, (pending) => {
-      removeOverdue(pending, due.get(pending.group)!)
+      removeOverdueMembers(pending, due.get(pending.group)!)
       const { classic } = pending.group
       if (classic !== null) expireClassic({ pending, classic })
       this.#expireOffsets(pending)
@@ -253,7 +253,7 @@ export class GroupShard {
     return group instanceof StratalogError ? group : descriptionOf(group, this.#table.context.topics, nowMs)
   }
 
-  /** Lists all groups that have been used, by id. */
+  /** Lists the groups, sorted by id. Omits groups that have nothing but settings or uncommitted transaction state. */
   list(): GroupSummary[] {
     const all = [...this.#table.groups.values()].filter(({ isUsed }) => isUsed).map(summaryOf)
     return all.sort((left, right) => (left.groupId < right.groupId ? -1 : 1))
@@ -261,7 +261,7 @@ export class GroupShard {
 
   /** The positions of all groups that read topics. Leader only. */
   positions(): GroupPosition[] {
-    return [...this.#table.groups.values()].flatMap((group) => positionOf(group) ?? [])
+    return [...this.#table.groups.values()].flatMap((group) => progressOf(group) ?? [])
   }
 
   /**
@@ -281,13 +281,14 @@ export class GroupShard {
     }
   }
 
-  /** Whether a queue group has started on a topic. Leader only. */
+  /** Whether a queue group has started consuming a topic. Leader only. */
   hasStartedOn(groupId: string, topicId: string): boolean {
     return this.#table.groups.get(groupId)?.queues.hasTopic(topicId) ?? false
   }
 
   /**
-   * The first unfinished job of each group on a topic, by partition; null where the group has not started. Leader only.
+   * For each queue group of a topic, the offset of its first unfinished job in each partition; null where the group has
+   * not started consuming. Leader only.
    */
   firstOpenOffsets(topicId: string, partitionCount: number): readonly (readonly (number | null)[])[] {
     return [...this.#table.groups.values()].flatMap(({ queues }) => {

@@ -3,7 +3,7 @@ import { invariant, StratalogError } from '@stratalog/proto'
 import { valueNotEnabledError } from '../../config/feature-levels.ts'
 import { DeadlineQueue } from './deadline-queue.ts'
 import { Group } from './group.ts'
-import { checkGroupId, checkOptionalGroupId, isLevel2GroupId } from './group-limits.ts'
+import { checkGroupId, checkOptionalGroupId, isGroupIdValidAtFeatureLevel2 } from './group-limits.ts'
 import type { GroupRecord } from './group-records.ts'
 import type { GroupChange, Result } from './group-types.ts'
 import type { Member } from './member.ts'
@@ -40,7 +40,7 @@ export class GroupTable {
     return this.#groups
   }
 
-  /** Groups for which transactions have staged offsets. */
+  /** Groups with staged offsets: offsets that an open transaction has sent but not yet committed. */
   get groupsWithStagedOffsets(): ReadonlySet<Group> {
     return this.#groupsWithStagedOffsets
   }
@@ -64,13 +64,13 @@ export class GroupTable {
     return group instanceof StratalogError ? group : (checkNotQueueGroup(group) ?? group)
   }
 
-  /** Returns the group, or a new one that enters the table only once it has records. Errors: INVALID_GROUP_ID. */
+  /** Returns the group, or creates one that is added to the table once it has records. Errors: INVALID_GROUP_ID. */
   getOrCreate(groupId: string, allowsEmptyId = false): Group | StratalogError {
     const { features } = this.context
     if (groupId === '' && !allowsEmptyId) return checkGroupId(groupId)!
-    const known = this.#groups.get(groupId) ?? checkOptionalGroupId(groupId)
-    if (known !== null) return known
-    if (!isLevel2GroupId(groupId) && !features.allows('kafka-groups')) {
+    const groupOrError = this.#groups.get(groupId) ?? checkOptionalGroupId(groupId)
+    if (groupOrError !== null) return groupOrError
+    if (!isGroupIdValidAtFeatureLevel2(groupId) && !features.allows('kafka-groups')) {
       const subject = 'a group id that is empty, has more than 255 characters or has a control character'
       return valueNotEnabledError('INVALID_GROUP_ID', 'kafka-groups', subject)
     }
@@ -80,12 +80,13 @@ export class GroupTable {
   }
 
   /** Creates the record collector for one request or timer of the group. */
-  pendingOf(group: Group, nowMs: number): PendingRecords {
+  createPendingRecords(group: Group, nowMs: number): PendingRecords {
     return new PendingRecords(group, this.context, nowMs)
   }
 
   /**
-   * Completes a request.
+   * Completes a request: updates the table, and returns the response together with the records to write and the members
+   * to wake (those whose waiting long-poll heartbeat must be handled again).
    * @param callerId the member that receives the response, and so need not be woken.
    */
   finish<Response>(
@@ -98,8 +99,9 @@ export class GroupTable {
       return response
     }
     const { records, classicResponses, group } = pending
-    // `retainGroup` can make a group enter or leave the table without any record, so check that the table is current.
-    const isTableCurrent = group.retainedUntilMs === null && group.isGone !== this.#groups.has(group.groupId)
+    // If nothing has changed, skip the bookkeeping. Having no records does not prove that, because `retainGroup` (which
+    // keeps a group without records for a while) can require adding the group to the table or removing it.
+    const isTableCurrent = group.retainedUntilMs === null && group.hasNoState !== this.#groups.has(group.groupId)
     if (records.length === 0 && classicResponses.length === 0 && group.classic === null && isTableCurrent) {
       return { records: [], response, wakes: [], events: [] }
     }
@@ -141,14 +143,14 @@ export class GroupTable {
     invariant(bytes === this.#stateBytes, () => `state is ${bytes} bytes, ${this.#stateBytes} are counted`)
   }
 
-  /** Keeps or drops the group, schedules its deadline, and lists the members whose next heartbeat has a change. */
+  /** Keeps or drops the group, schedules its deadline, and lists the members that have a change to receive. */
   #completeChange(pending: PendingRecords, callerId: string | null): GroupChange {
-    const { group, context, nowMs, records, events, classicResponses, stateBytes } = pending
-    this.#updateIndexes(group, stateBytes)
-    if (group.memberCount === 0 && !group.isGone && group.expiryDeadlineMs === Number.POSITIVE_INFINITY) {
+    const { group, context, nowMs, records, events, classicResponses, stateBytesBefore } = pending
+    this.#updateIndexes(group, stateBytesBefore)
+    if (group.memberCount === 0 && !group.hasNoState && group.expiryDeadlineMs === Number.POSITIVE_INFINITY) {
       group.expiryDeadlineMs = nowMs + context.config.offsetsRetentionMs
     }
-    if (!group.isGone) this.deadlines.schedule(group)
+    if (!group.hasNoState) this.deadlines.schedule(group)
     const wakes: string[] = []
     for (const record of records) {
       if (record.type !== 'member') continue
@@ -168,7 +170,7 @@ export class GroupTable {
     this.#stateBytes += group.stateBytes - bytesBefore
     if (group.staged === null) this.#groupsWithStagedOffsets.delete(group)
     else this.#groupsWithStagedOffsets.add(group)
-    if (group.isGone) {
+    if (group.hasNoState) {
       this.#groups.delete(group.groupId)
       this.deadlines.remove(group)
     } else {

@@ -39,16 +39,16 @@ export interface Outcome<Response> {
    * has a delayed (long-poll) heartbeat waiting, that heartbeat is handled again.
    */
   readonly wakes: readonly string[]
-  /** Messages for the log, such as `member m-1 of group g joined`. */
+  /** Messages for the broker's logger, such as `member m-1 of group g joined`. */
   readonly events: readonly string[]
-  /** Responses to this or earlier requests of classic members. They must also wait for the commit. */
+  /** Responses to this or earlier requests of classic-protocol members. They too must wait for the commit. */
   readonly classicResponses?: readonly ClassicResponse[]
 }
 
 /** The outcome of a request, or an error, which means that nothing changed. */
 export type Result<Response> = Outcome<Response> | StratalogError
 
-/** The effect of a deadline or topic change on one group. */
+/** The effect that an expired deadline, or a change to a topic, has on one group. */
 export interface GroupChange extends Omit<Outcome<null>, 'response'> {
   readonly groupId: string
 }
@@ -97,11 +97,11 @@ export interface HeartbeatRequest {
   /** The partitions that the member may be reading; null = unchanged since its last heartbeat. */
   readonly owned: Assignment | null
   readonly stalls: readonly Stall[]
-  /** Address and port. */
+  /** The member's network address and port. */
   readonly address: string
   /**
-   * Whether this is a ConsumerGroupHeartbeat, which gets Kafka's error codes and always uses the group's session
-   * timeout.
+   * Whether this is a Kafka ConsumerGroupHeartbeat request, which gets Kafka's error codes and always uses the group's
+   * session timeout.
    */
   readonly isKafka?: boolean
 }
@@ -111,7 +111,7 @@ export interface HeartbeatResponse {
   readonly memberEpoch: number
   /** The time until the next heartbeat. It is shorter while the member is gaining or losing partitions. */
   readonly heartbeatIntervalMs: number
-  /** All partitions that the member may read now; null if it has already received them. */
+  /** All partitions that the member may read now; null if it has already received this assignment. */
   readonly assignment: Assignment | null
   /**
    * How long the response may be delayed while waiting for a change. Always less than the session timeout, and 0 if the
@@ -139,8 +139,8 @@ export interface CommittedOffset extends OffsetValue {
   readonly error: StratalogError | null
 }
 
-/** A transaction that has staged offsets in a group and has not ended in that group. */
-export interface StagedListing extends TransactionId {
+/** A transaction that has staged offsets (pending offset commits) in a group, and has not ended in that group. */
+export interface StagedTransactionSummary extends TransactionId {
   readonly groupId: string
   /** Time since it staged its first offset. */
   readonly ageMs: number
@@ -151,7 +151,7 @@ export interface StagedListing extends TransactionId {
   readonly isAbandoned: boolean
 }
 
-/** The state of a group. Kafka's ASSIGNING state does not exist here, because targets are computed immediately. */
+/** The state of a group. Kafka's ASSIGNING state does not exist here, because assignment is immediate. */
 export type GroupStateName = 'empty' | 'reconciling' | 'stable'
 
 export interface GroupSummary {
@@ -160,7 +160,7 @@ export interface GroupSummary {
   readonly memberCount: number
   /** `consumer`, or another classic protocol type such as `connect`. Empty if the group never had members. */
   readonly protocolType: string
-  /** Null when the coordinator assigns the partitions. */
+  /** The state of a classic group; null for a group whose partitions the coordinator assigns. */
   readonly classicState: ClassicState | null
   /** Whether it is a queue group. Only its coordinator knows this. */
   readonly isForQueues?: boolean
@@ -181,7 +181,7 @@ export interface MemberDescription {
   readonly revoking: Assignment
   /** Whether a static member has left temporarily. */
   readonly away: boolean
-  /** Whether it speaks the classic protocol, regardless of the kind of assignment. */
+  /** Whether the member uses the classic group protocol, even if the coordinator assigns the group's partitions. */
   readonly isClassic: boolean
   /** Time since its last heartbeat, or since this broker became the coordinator. */
   readonly silentMs: number

@@ -1,9 +1,10 @@
 /**
- * The state of one group, built by applying its records. Only {@link Group.apply} changes durable state, whether on the
- * leader, on a follower or during a restart, so a failover preserves the state.
+ * The state of one consumer group, built by applying its records. Only {@link Group.apply} changes durable state,
+ * whether on the leader, on a follower or during a restart, so a failover preserves the state. "Leader" means the
+ * broker that coordinates the group, not a group member. A "target" is a member's target assignment (KIP-848).
  *
  * Invariant (leader): a partition has at most one owner, the member that was assigned it and has not released it.
- * Invariant: `epoch` is at least the epoch of the group and of every member; it only grows.
+ * Invariant: `epoch` is at least the epoch in the group's record and that of every member; it only grows.
  */
 import { invariant } from '@stratalog/proto'
 import { ClassicGroup } from '../classic-groups/classic-group.ts'
@@ -35,7 +36,7 @@ export class Group {
   readonly offsets: PartitionMap<OffsetValue> = new PartitionMap()
   /** Queue state. A queue group has neither members nor offsets. */
   readonly queues: GroupQueues
-  /** Offsets that transactions have staged; null while there are none. */
+  /** Offsets that are pending in open transactions; null while there are none. */
   staged: StagedOffsets | null = null
   /**
    * Not durable. By member id, the offsets that were marked as possible poison records (interruptions.ts) when that
@@ -80,21 +81,21 @@ export class Group {
     return this.#epoch
   }
 
-  /** Estimated size of its records in bytes. */
+  /** Estimated size of the group's records in bytes. */
   get stateBytes(): number {
     return this.#stateBytes + this.queues.stateBytes + (this.staged?.stateBytes ?? 0)
   }
 
-  /** Whether it has no group record, members, committed or staged offsets, jobs or settings. */
-  get isGone(): boolean {
+  /** Whether the group has no `group` record, members, committed or staged offsets, jobs or settings. */
+  get hasNoState(): boolean {
     return !this.isUsed && this.#settings === null && this.staged === null
   }
 
-  /** Whether it has any state other than settings and staged offsets. */
+  /** Whether the group has any state other than settings and staged offsets. */
   get isUsed(): boolean {
     const hasMembers = this.members.size > 0 || !(this.classic?.isUnused ?? true)
-    const hasPosition = this.offsets.size > 0 || this.queues.size > 0
-    return this.#value !== null || hasMembers || hasPosition || this.retainedUntilMs !== null
+    const hasProgress = this.offsets.size > 0 || this.queues.size > 0
+    return this.#value !== null || hasMembers || hasProgress || this.retainedUntilMs !== null
   }
 
   /** Null if the group has no settings of its own. */
@@ -112,7 +113,7 @@ export class Group {
     return this.#value !== null
   }
 
-  /** Whether it uses server-side assignment, or did so for its last members. Leader only. */
+  /** Whether the group uses server-side assignment, or did so before it became empty. Leader only. */
   get usesServerAssignment(): boolean {
     return this.classic === null && (this.hasRecord || this.members.size > 0)
   }
@@ -187,7 +188,7 @@ export class Group {
         break
       case 'delayed-job':
       case 'job-dispatch':
-        // Kept only in the store.
+        // These are kept only in the key-value store, not in memory.
         break
     }
   }
@@ -209,7 +210,7 @@ export class Group {
 
   /** Throws InvariantError when the state is malformed. O(state). */
   checkInvariants(): void {
-    invariant(!this.isGone, () => `group ${this.groupId} has no state but was not removed`)
+    invariant(!this.hasNoState, () => `group ${this.groupId} has no state but was not removed`)
     const owners = new PartitionMap<Member>()
     for (const member of this.members.values()) {
       const { memberId, current, target } = member
@@ -220,7 +221,7 @@ export class Group {
       )
       invariant(
         this.reconcilingMembers.has(member) !== member.isReconciled(),
-        () => `unsettled is wrong for ${memberId}`,
+        () => `reconcilingMembers is wrong for ${memberId}`,
       )
       for (const set of [target, current.assigned, current.revoking]) checkAssignment(set)
       this.#addOwner(owners, member)
@@ -365,7 +366,7 @@ function* ownedPartitions({ assigned, revoking }: CurrentValue): Generator<reado
 
 /** Whether the change frees any partition of the member. A revoked partition is free only once it is released. */
 function releasesAnyPartition({ assigned, revoking }: CurrentValue, after: CurrentValue): boolean {
-  const isGone = (topicId: string, partition: number): boolean =>
+  const isReleased = (topicId: string, partition: number): boolean =>
     !hasPartition(after.assigned, topicId, partition) && !hasPartition(after.revoking, topicId, partition)
-  return hasMatchingPartition(assigned, isGone) || hasMatchingPartition(revoking, isGone)
+  return hasMatchingPartition(assigned, isReleased) || hasMatchingPartition(revoking, isReleased)
 }

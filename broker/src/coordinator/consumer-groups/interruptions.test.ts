@@ -3,7 +3,15 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Interruption } from './group-records.ts'
 import { GroupShard } from './group-shard.ts'
-import { assertRejected, at, ok, parts, ShardFixture, subscribe, topic } from './test/shard-fixture.ts'
+import {
+  assertRejected,
+  commitAt,
+  ok,
+  ShardFixture,
+  subscriptionTo,
+  topic,
+  topicAssignment,
+} from './test/shard-fixture.ts'
 
 const ORDERS = topic('orders', 1, 2)
 const SESSION_MS = 45_000
@@ -11,14 +19,16 @@ const SESSION_MS = 45_000
 const ONCE: Interruption = { count: 1, endOffset: 0, underWay: false }
 
 function interruptions(fixture: ShardFixture): (Interruption | undefined)[] {
-  return ok(fixture.shard.offsets.fetch('g', null, parts(1, 0, 1))).response.map(({ interruption }) => interruption)
+  return ok(fixture.shard.offsets.fetch('g', null, topicAssignment(1, 0, 1))).response.map(
+    ({ interruption }) => interruption,
+  )
 }
 
 /** A member that has both partitions and has committed them. */
 function begin(fixture: ShardFixture, memberId: string): { memberId: string; memberEpoch: number } {
   const { memberEpoch } = fixture.join(memberId, ['orders'])
   const caller = { memberId, memberEpoch }
-  ok(fixture.commit(caller, at(1, 0, 10), at(1, 1, 20)))
+  ok(fixture.commit(caller, commitAt(1, 0, 10), commitAt(1, 1, 20)))
   return caller
 }
 
@@ -42,7 +52,7 @@ test('each session timeout counts for the records that the member reported as in
     const memberId = `b${count}`
     const { memberEpoch } = fixture.join(memberId, ['orders'])
     const interruption = { count, endOffset: 11, underWay: true }
-    ok(fixture.commit({ memberId, memberEpoch }, at(1, 0, 10, { interruption })))
+    ok(fixture.commit({ memberId, memberEpoch }, commitAt(1, 0, 10, { interruption })))
     assert.deepEqual(interruptions(fixture), [interruption, ONCE])
     fixture.advanceTime(SESSION_MS)
     assert.deepEqual(interruptions(fixture), [{ count: count + 1, endOffset: 11, underWay: false }, ONCE])
@@ -57,7 +67,7 @@ test('a clean leave is no interruption, and a commit without one clears it', () 
   begin(fixture, 'b')
   fixture.advanceTime(SESSION_MS)
   const { memberEpoch } = fixture.join('c', ['orders'])
-  ok(fixture.commit({ memberId: 'c', memberEpoch }, at(1, 0, 11)))
+  ok(fixture.commit({ memberId: 'c', memberEpoch }, commitAt(1, 0, 11)))
   assert.deepEqual(interruptions(fixture), [undefined, ONCE])
 })
 
@@ -66,7 +76,7 @@ test('the interruptions of a member that rejoins are withdrawn', () => {
   begin(fixture, 'a')
   fixture.advanceTime(SESSION_MS)
   const { memberEpoch } = fixture.join('b', ['orders'])
-  ok(fixture.commit({ memberId: 'b', memberEpoch }, at(1, 1, 21, { interruption: ONCE })))
+  ok(fixture.commit({ memberId: 'b', memberEpoch }, commitAt(1, 1, 21, { interruption: ONCE })))
   fixture.join('a', ['orders'])
   assert.deepEqual(interruptions(fixture), [undefined, ONCE], 'a later commit is kept')
 })
@@ -74,7 +84,7 @@ test('the interruptions of a member that rejoins are withdrawn', () => {
 test('a static member that is replaced without having left was interrupted', () => {
   const fixture = new ShardFixture([ORDERS])
   const { memberEpoch } = fixture.join('a', ['orders'], {}, 'one')
-  ok(fixture.commit({ memberId: 'a', memberEpoch }, at(1, 0, 10)))
+  ok(fixture.commit({ memberId: 'a', memberEpoch }, commitAt(1, 0, 10)))
   fixture.nowMs += 10_000
   fixture.join('b', ['orders'], {}, 'one')
   assert.deepEqual(interruptions(fixture), [ONCE, undefined])
@@ -86,7 +96,7 @@ test('a static member that is replaced without having left was interrupted', () 
 test('a static member that left temporarily and never returned was not interrupted', () => {
   const fixture = new ShardFixture([ORDERS])
   const { memberEpoch } = fixture.join('a', ['orders'], {}, 'one')
-  ok(fixture.commit({ memberId: 'a', memberEpoch }, at(1, 0, 10)))
+  ok(fixture.commit({ memberId: 'a', memberEpoch }, commitAt(1, 0, 10)))
   fixture.leave('a', -2)
   fixture.advanceTime(SESSION_MS)
   assertRejected(fixture.heartbeat('a', { memberEpoch }), 'UNKNOWN_MEMBER_ID')
@@ -97,7 +107,7 @@ test('a commit with an end offset that could not be decoded again is rejected', 
   const fixture = new ShardFixture([ORDERS])
   const caller = begin(fixture, 'a')
   for (const endOffset of [-1, 2 ** 53]) {
-    const { response } = ok(fixture.commit(caller, at(1, 0, 10, { interruption: { ...ONCE, endOffset } })))
+    const { response } = ok(fixture.commit(caller, commitAt(1, 0, 10, { interruption: { ...ONCE, endOffset } })))
     assert.match(String(response[0]?.error), /interruption\.end_offset of partition 0 is -?\d+; it must be 0/)
   }
   assert.deepEqual(interruptions(fixture), [undefined, undefined])
@@ -108,15 +118,16 @@ test('the withdrawable interruptions are bounded, and the latest are always kept
   const partitions = Array.from({ length: 6000 }, (_, partition) => partition)
   const join = (memberId: string) => {
     const { groupId } = fixture
-    const request = { groupId, memberId, memberEpoch: 0, instanceId: '', subscription: subscribe(['many']) }
+    const request = { groupId, memberId, memberEpoch: 0, instanceId: '', subscription: subscriptionTo(['many']) }
     const { memberEpoch } = ok(shard.heartbeat({ ...request, owned: null, stalls: [], address: '' }, nowMs)).response
     return { memberId, memberEpoch }
   }
   const interruptedCount = () =>
-    ok(shard.offsets.fetch('g', null, parts(1, ...partitions))).response.filter(({ interruption }) => interruption)
-      .length
+    ok(shard.offsets.fetch('g', null, topicAssignment(1, ...partitions))).response.filter(
+      ({ interruption }) => interruption,
+    ).length
   for (const [round, memberId] of ['a', 'b'].entries()) {
-    const commits = partitions.map((partition) => at(1, partition, round + 1))
+    const commits = partitions.map((partition) => commitAt(1, partition, round + 1))
     ok(shard.offsets.commit('g', join(memberId), commits, nowMs))
     shard.tick(nowMs + SESSION_MS)
     assert.equal(interruptedCount(), 6000)
@@ -131,8 +142,8 @@ test('no interruption is written below its feature level', () => {
   const fixture = new ShardFixture([ORDERS])
   fixture.shard = new GroupShard(fixture.config, { allows: () => false })
   fixture.shard.becomeLeader(fixture.topics, fixture.nowMs)
-  const { memberEpoch } = ok(fixture.heartbeat('a', { subscription: subscribe(['orders']) })).response
-  ok(fixture.commit({ memberId: 'a', memberEpoch }, at(1, 0, 10, { interruption: { ...ONCE, underWay: true } })))
+  const { memberEpoch } = ok(fixture.heartbeat('a', { subscription: subscriptionTo(['orders']) })).response
+  ok(fixture.commit({ memberId: 'a', memberEpoch }, commitAt(1, 0, 10, { interruption: { ...ONCE, underWay: true } })))
   assert.deepEqual(interruptions(fixture), [undefined, undefined])
   fixture.advanceTime(SESSION_MS)
   assert.deepEqual(interruptions(fixture), [undefined, undefined])

@@ -1,7 +1,7 @@
 /**
- * Detects poison records, which crash every process that handles them. An interruption is a member that stops sending
- * heartbeats while it owns a partition. Interruptions are counted in the partition's committed offset. See "Records
- * that crash the process" in docs/error-handling.md.
+ * Detects poison records, which crash every process that handles them. An interruption occurs when a member stops
+ * sending heartbeats while it owns a partition. The interruption count is stored with the partition's committed offset.
+ * See "Records that crash the process" in docs/error-handling.md.
  */
 
 import type { InterruptedOffset } from './group-records.ts'
@@ -14,9 +14,9 @@ const COUNT_MAX = 2 ** 32 - 1
 /**
  * Marks the offsets of a member whose heartbeats stopped, so that the next owners know that a record may have crashed
  * its process. The first interruption always counts. A later one counts only if a member has reported that it is
- * processing the suspect records.
+ * processing the suspect records, which sets `underWay`.
  *
- * @returns the offsets before and after, for {@link withdrawInterruptions}.
+ * @returns each committed offset before and after the change, for {@link withdrawInterruptions}.
  */
 export function recordInterruptions(pending: PendingRecords, { current }: Member): InterruptedOffset[] {
   const { offsets } = pending.group
@@ -41,8 +41,11 @@ export function withdrawInterruptions(pending: PendingRecords, interrupted: read
   const { offsets } = pending.group
   for (const { topicId, partition, before, after } of interrupted) {
     if (offsets.get(topicId, partition) !== after) continue
-    const { interruption, ...rest } = before
-    const value = interruption === undefined ? rest : { ...rest, interruption: { ...interruption, underWay: false } }
+    const { interruption, ...withoutInterruption } = before
+    const value =
+      interruption === undefined
+        ? withoutInterruption
+        : { ...withoutInterruption, interruption: { ...interruption, underWay: false } }
     pending.putOffset(topicId, partition, value)
   }
 }

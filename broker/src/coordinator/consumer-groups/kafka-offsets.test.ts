@@ -6,7 +6,7 @@ import type { GroupRecord } from './group-records.ts'
 import { GroupShard } from './group-shard.ts'
 import type { OffsetCommit } from './group-types.ts'
 import { decodeRecord, encodeRecord } from './record-codec.ts'
-import { assertRejected, at, CONFIG, ok, parts, ShardFixture, topic } from './test/shard-fixture.ts'
+import { assertRejected, CONFIG, commitAt, ok, ShardFixture, topic, topicAssignment } from './test/shard-fixture.ts'
 
 const ORDERS = topic('orders', 1, 2)
 const TRANSACTION = { producerId: 7, producerEpoch: 0 }
@@ -33,7 +33,7 @@ function fetched({ shard }: ShardFixture, groupId = 'g'): number[][] {
 test('any offset and leader epoch survive a failover', () => {
   for (const offset of [-1, -2, -1001, Number.MAX_SAFE_INTEGER, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY]) {
     const fixture = atLevel(3)
-    const { records } = ok(commit(fixture, '', at(1, 0, offset, { leaderEpoch: -7 })))
+    const { records } = ok(commit(fixture, '', commitAt(1, 0, offset, { leaderEpoch: -7 })))
     const decoded = records.map(encodeRecord).map(({ key, value }) => decodeRecord(key, value))
     assert.deepEqual(decoded, records)
     fixture.failOver(records)
@@ -43,28 +43,28 @@ test('any offset and leader epoch survive a failover', () => {
 
 test('our own protocols see a negative offset as none, and can commit over it', () => {
   const fixture = atLevel(3)
-  ok(commit(fixture, 'g', at(1, 0, 5), at(1, 0, -2, { leaderEpoch: -7 })))
+  ok(commit(fixture, 'g', commitAt(1, 0, 5), commitAt(1, 0, -2, { leaderEpoch: -7 })))
   const [own] = fixture.describe().offsets
   assert.deepEqual([own?.offset, own?.leaderEpoch], [-1, -1])
-  ok(fixture.commit(null, at(1, 0, 0)))
+  ok(fixture.commit(null, commitAt(1, 0, 0)))
   assert.deepEqual(fetched(fixture), [[0, 1]])
 })
 
 test('below feature level 3 a negative offset deletes the committed one, and unusual ids are refused', () => {
   const fixture = atLevel(2)
-  ok(commit(fixture, 'g', at(1, 0, 5), at(1, 1, 6)))
-  const { records, response } = ok(commit(fixture, 'g', at(1, 0, -2)))
+  ok(commit(fixture, 'g', commitAt(1, 0, 5), commitAt(1, 1, 6)))
+  const { records, response } = ok(commit(fixture, 'g', commitAt(1, 0, -2)))
   assert.deepEqual([records.map(({ value }) => value), response[0]?.error], [[null], null])
   assert.deepEqual(fetched(fixture), [[6, 1]])
-  const staged = ok(fixture.shard.classic.commit('g', null, [at(1, 0, -2)], fixture.nowMs, TRANSACTION))
+  const staged = ok(fixture.shard.classic.commit('g', null, [commitAt(1, 0, -2)], fixture.nowMs, TRANSACTION))
   assertRejected(staged.response[0]?.error, 'INVALID_REQUEST', /feature level 3/)
   for (const groupId of ['', 'g'.repeat(256), 'a\nb']) {
-    assertRejected(commit(fixture, groupId, at(1, 0, 1)), 'INVALID_GROUP_ID', /feature level 3/)
+    assertRejected(commit(fixture, groupId, commitAt(1, 0, 1)), 'INVALID_GROUP_ID', /feature level 3/)
   }
 })
 
 function stage({ shard, nowMs }: ShardFixture, offset: number, transaction = TRANSACTION) {
-  return ok(shard.classic.commit('g', null, [at(1, 0, offset)], nowMs, transaction))
+  return ok(shard.classic.commit('g', null, [commitAt(1, 0, offset)], nowMs, transaction))
 }
 
 /** @returns the committed offset afterwards. */
@@ -76,7 +76,7 @@ function end(fixture: ShardFixture, outcome: Outcome, { producerId, producerEpoc
 test('a transaction moves an offset back when it commits, also after a failover', () => {
   for (const [outcome, expected] of [['commit', 5] as const, ['abort', 99] as const]) {
     const fixture = atLevel(3)
-    const records = [...ok(commit(fixture, 'g', at(1, 0, 99))).records, ...stage(fixture, 8).records]
+    const records = [...ok(commit(fixture, 'g', commitAt(1, 0, 99))).records, ...stage(fixture, 8).records]
     records.push(...stage(fixture, 5).records)
     fixture.failOver(records.map(encodeRecord).map(({ key, value }) => decodeRecord(key, value) as GroupRecord))
     assert.deepEqual(fetched(fixture), [[99, 1]])
@@ -97,9 +97,9 @@ test('a transaction moves back the offset of its predecessor, whose end arrives 
 test('a transaction does not undo a commit that followed its offset', () => {
   const other = { producerId: 8, producerEpoch: 0 }
   const laterCommits: ((fixture: ShardFixture, memberEpoch: number) => unknown)[] = [
-    (fixture, memberEpoch) => ok(fixture.commit({ memberId: 'a', memberEpoch }, at(1, 0, 15))),
+    (fixture, memberEpoch) => ok(fixture.commit({ memberId: 'a', memberEpoch }, commitAt(1, 0, 15))),
     ({ shard, nowMs }, generation) =>
-      ok(shard.classic.commit('g', { memberId: 'a', instanceId: null, generation }, [at(1, 0, 15)], nowMs)),
+      ok(shard.classic.commit('g', { memberId: 'a', instanceId: null, generation }, [commitAt(1, 0, 15)], nowMs)),
     (fixture) => [stage(fixture, 15, other), end(fixture, 'commit', other)],
   ]
   for (const commitLater of laterCommits) {
@@ -113,7 +113,7 @@ test('a transaction does not undo a commit that followed its offset', () => {
 
 test('below feature level 3 a transaction does not move an offset back', () => {
   const fixture = atLevel(2)
-  ok(commit(fixture, 'g', at(1, 0, 99)))
+  ok(commit(fixture, 'g', commitAt(1, 0, 99)))
   assert.deepEqual(stage(fixture, 5).records, [])
   assert.equal(end(fixture, 'commit'), 99)
 })
@@ -122,7 +122,7 @@ test('a negative epoch may commit with any member id, but only while the group h
   const fixture = atLevel(3)
   const commitAs = (generation: number) => {
     const identity = { memberId: 'generated', instanceId: 'static', generation }
-    return fixture.shard.classic.commit('g', identity, [at(1, 0, 1)], fixture.nowMs)
+    return fixture.shard.classic.commit('g', identity, [commitAt(1, 0, 1)], fixture.nowMs)
   }
   assertRejected(commitAs(0), 'GROUP_ID_NOT_FOUND')
   ok(commitAs(-1))
@@ -136,14 +136,14 @@ test('a negative epoch may commit with any member id, but only while the group h
 test('a group without offsets exists for ten minutes, or until it is deleted', () => {
   const fixture = atLevel(3)
   const { shard } = fixture
-  ok(commit(fixture, 'g', at(1, 0, 1)))
-  ok(shard.offsets.delete('g', parts(1, 0), fixture.nowMs, true))
+  ok(commit(fixture, 'g', commitAt(1, 0, 1)))
+  ok(shard.offsets.delete('g', topicAssignment(1, 0), fixture.nowMs, true))
   fixture.advanceTime(599_999)
   assert.equal(fixture.state, 'empty')
   fixture.advanceTime(1)
   assert.equal(shard.groupCount, 0)
-  ok(commit(fixture, 'g', at(1, 0, 1)))
-  ok(shard.offsets.delete('g', parts(1, 0), fixture.nowMs, true))
+  ok(commit(fixture, 'g', commitAt(1, 0, 1)))
+  ok(shard.offsets.delete('g', topicAssignment(1, 0), fixture.nowMs, true))
   assert.equal(fixture.state, 'empty')
   ok(shard.deleteGroup('g', fixture.nowMs, true))
   assert.equal(shard.groupCount, 0)
@@ -151,7 +151,7 @@ test('a group without offsets exists for ten minutes, or until it is deleted', (
 
 test('a commit whose partitions are all refused creates no group', () => {
   const fixture = atLevel(3)
-  const { response } = ok(commit(fixture, 'g', at(1, 0, 1, { metadata: 'x'.repeat(4097) })))
+  const { response } = ok(commit(fixture, 'g', commitAt(1, 0, 1, { metadata: 'x'.repeat(4097) })))
   assertRejected(response[0]?.error, 'OFFSET_METADATA_TOO_LARGE')
   assertRejected(fixture.shard.classic.describe('g'), 'GROUP_ID_NOT_FOUND')
   assert.equal(fixture.shard.groupCount, 0)
@@ -159,7 +159,7 @@ test('a commit whose partitions are all refused creates no group', () => {
 
 test('a long group id limits the offsets of a commit, because each record repeats it', () => {
   const fixture = atLevel(3)
-  const commits = Array.from({ length: 2049 }, () => at(1, 0, 1))
+  const commits = Array.from({ length: 2049 }, () => commitAt(1, 0, 1))
   assertRejected(commit(fixture, 'g'.repeat(32_767), ...commits), 'INVALID_GROUP_ID', /2049 offsets; the limit is 2048/)
   ok(commit(fixture, 'g', ...commits))
 })
@@ -167,7 +167,7 @@ test('a long group id limits the offsets of a commit, because each record repeat
 test('a backup has every group once, whatever its id, and restores negative offsets', () => {
   const [source, target] = [atLevel(3), atLevel(3)]
   const groupIds = ['', 'a', 'a\0', 'a\0b', 'a\x01', 'ab']
-  for (const groupId of groupIds) ok(commit(source, groupId, at(1, 0, -2)))
+  for (const groupId of groupIds) ok(commit(source, groupId, commitAt(1, 0, -2)))
   const exported = []
   for (let after: string | null = ''; after !== null; ) {
     const page = source.shard.backup.export(after, 1)

@@ -11,19 +11,19 @@ import type { PendingRecords } from './pending-records.ts'
 import { fetchStable, stage } from './staging.ts'
 
 /** How long a group without members or offsets is kept. Kafka removes such groups at this interval. */
-const RETAINED_MS = 600_000
+const EMPTY_GROUP_RETENTION_MS = 600_000
 
 /**
  * Keeps a group without offsets for a while, because Kafka's tools describe or delete a group after deleting its
  * offsets.
  */
 export function retainGroup({ group, nowMs }: PendingRecords): void {
-  if (!group.isUsed) group.retainedUntilMs = nowMs + RETAINED_MS
+  if (!group.isUsed) group.retainedUntilMs = nowMs + EMPTY_GROUP_RETENTION_MS
 }
 
 /**
- * Commits a Kafka client's offsets; see {@link setOffsets}. They may be infinite, which is how the codec represents the
- * limits of int64.
+ * Commits a Kafka client's offsets; see {@link setOffsets}. An offset may be ±Infinity, which is how the Kafka codec
+ * represents the limits of int64.
  */
 export function setKafkaOffsets(
   pending: PendingRecords,
@@ -34,8 +34,8 @@ export function setKafkaOffsets(
 }
 
 /**
- * Stages a Kafka client's offsets in a transaction; see {@link stage}. From feature level 3, they may be lower than the
- * committed ones.
+ * Stages a Kafka client's offsets, so that they take effect when the transaction commits; see {@link stage}. From
+ * feature level 3 on, they may be lower than the committed offsets.
  */
 export function stageKafkaOffsets(
   pending: PendingRecords,
@@ -55,19 +55,20 @@ export function stageKafkaOffsets(
 export function fetchKafkaOffsets(
   group: Group,
   partitions: Assignment | null,
-  isStable: boolean,
+  requiresStable: boolean,
 ): readonly CommittedOffset[] {
-  return (isStable ? fetchStable(group, partitions) : fetch(group, partitions)).map((each) => {
+  return (requiresStable ? fetchStable(group, partitions) : fetch(group, partitions)).map((each) => {
     const stored = each.error === null ? group.offsets.get(each.topicId, each.partition) : undefined
     return stored === undefined ? each : { ...each, offset: kafkaOffsetOf(stored), leaderEpoch: stored.leaderEpoch }
   })
 }
 
-/** The offset that the client committed. */
+/** Returns the offset as the client committed it, by converting a clamped offset back to ±Infinity. */
 export function kafkaOffsetOf({ offset, isClamped }: Pick<OffsetCommit, 'offset' | 'isClamped'>): number {
   return isClamped ? offset * Number.POSITIVE_INFINITY : offset
 }
 
+/** Replaces an infinite offset with the nearest safe integer, and marks it as clamped. */
 function clamped(commit: OffsetCommit): OffsetCommit {
   if (Number.isSafeInteger(commit.offset)) return commit
   return { ...commit, offset: Math.sign(commit.offset) * Number.MAX_SAFE_INTEGER, isClamped: true }

@@ -20,25 +20,27 @@ const NO_STALLS: readonly Stall[] = []
 export class Member {
   readonly groupId: string
   readonly memberId: string
+  /** The member's stored metadata, such as its subscription and timeouts. */
   value: MemberValue
+  /** The member's epoch and current assignment, which is reconciled towards `target`. */
   current: CurrentValue = NO_ASSIGNMENT
   target: Assignment = EMPTY_ASSIGNMENT
 
   /** Not durable. The arrival time of the last heartbeat; initially the time when this broker became coordinator. */
   lastHeartbeatMs = 0
-  /** Not durable. The time since which it has held revoked partitions; null if it holds none. */
+  /** Not durable. The time since which the member has held revoked partitions; null if it holds none. */
   revokingSinceMs: number | null = null
-  /** Not durable. The long-running records that the member reported in its last heartbeat. */
+  /** Not durable. The records that are taking too long to process, as reported in the last heartbeat. */
   stalls: readonly Stall[] = NO_STALLS
 
-  /** @param value shares its topic array with other members that have the same subscription. */
+  /** @param value the member's metadata. Members with the same subscription share one `topics` array. */
   constructor(groupId: string, memberId: string, value: MemberValue) {
     this.groupId = groupId
     this.memberId = memberId
     this.value = value
   }
 
-  /** The sort key of the member. A static member keeps its position when its process is replaced. */
+  /** The sort key of the member. A static member keeps its place in the order when its process is replaced. */
   get orderKey(): string {
     return this.value.instanceId ?? this.memberId
   }
@@ -48,15 +50,15 @@ export class Member {
     this.lastHeartbeatMs = Math.max(this.lastHeartbeatMs, arrivedMs)
   }
 
-  /** Extends the deadlines by `lostMs`, the time during which no heartbeat could be received. */
-  extendDeadlines(lostMs: number, nowMs: number): void {
-    this.recordHeartbeat(Math.min(nowMs, this.lastHeartbeatMs + lostMs))
+  /** Extends the deadlines by `outageMs`, the time during which no heartbeat could be received. */
+  extendDeadlines(outageMs: number, nowMs: number): void {
+    this.recordHeartbeat(Math.min(nowMs, this.lastHeartbeatMs + outageMs))
     if (this.revokingSinceMs !== null) {
-      this.revokingSinceMs = Math.max(this.revokingSinceMs, Math.min(nowMs, this.revokingSinceMs + lostMs))
+      this.revokingSinceMs = Math.max(this.revokingSinceMs, Math.min(nowMs, this.revokingSinceMs + outageMs))
     }
   }
 
-  /** Whether it has no partitions to take or release. A member that has left temporarily has none to take. */
+  /** Whether the member has no partitions to acquire or release. True for a static member that is temporarily away. */
   isReconciled(): boolean {
     const { away, assigned, revoking } = this.current
     return away || (revoking.size === 0 && sameAssignment(assigned, this.target))

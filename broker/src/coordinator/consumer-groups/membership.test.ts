@@ -3,14 +3,14 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { EMPTY_ASSIGNMENT, partitionCount } from './assignment.ts'
 import type { HeartbeatResponse } from './group-types.ts'
-import { assertRejected, ok, parts, ShardFixture, subscribe, topic } from './test/shard-fixture.ts'
+import { assertRejected, ok, ShardFixture, subscriptionTo, topic, topicAssignment } from './test/shard-fixture.ts'
 
 const ORDERS = topic('orders', 1, 4)
 
 test('the first member receives all partitions in its join response', () => {
   const fixture = new ShardFixture([ORDERS])
   const { memberEpoch, assignment, heartbeatIntervalMs } = fixture.join('a', ['orders'])
-  assert.deepEqual(assignment, parts(1, 0, 1, 2, 3))
+  assert.deepEqual(assignment, topicAssignment(1, 0, 1, 2, 3))
   assert.ok(memberEpoch > 0)
   assert.equal(heartbeatIntervalMs, 3000)
   assert.equal(fixture.state, 'stable')
@@ -19,7 +19,7 @@ test('the first member receives all partitions in its join response', () => {
 test('a heartbeat that changes nothing has no records and no assignment', () => {
   const fixture = new ShardFixture([ORDERS])
   const { memberEpoch } = fixture.join('a', ['orders'])
-  const outcome = ok(fixture.heartbeat('a', { memberEpoch, owned: parts(1, 0, 1, 2, 3) }))
+  const outcome = ok(fixture.heartbeat('a', { memberEpoch, owned: topicAssignment(1, 0, 1, 2, 3) }))
   assert.deepEqual(outcome.records, [])
   assert.deepEqual(outcome.response, { memberEpoch, heartbeatIntervalMs: 3000, assignment: null, holdMs: 3000 })
 })
@@ -31,19 +31,22 @@ test('a partition moves when its owner has reported the release, and only then',
   assert.deepEqual(b.assignment, EMPTY_ASSIGNMENT, 'nothing is free yet')
   assert.equal(b.heartbeatIntervalMs, 300, 'who waits asks more often')
 
-  const answer = fixture.stay('a', a.memberEpoch, parts(1, 0, 1, 2, 3))
-  assert.deepEqual(answer.assignment, parts(1, 0, 1))
-  assert.equal(fixture.stay('b', b.memberEpoch, EMPTY_ASSIGNMENT).assignment, null)
+  const answer = fixture.heartbeatOk('a', a.memberEpoch, topicAssignment(1, 0, 1, 2, 3))
+  assert.deepEqual(answer.assignment, topicAssignment(1, 0, 1))
+  assert.equal(fixture.heartbeatOk('b', b.memberEpoch, EMPTY_ASSIGNMENT).assignment, null)
 
-  fixture.stay('a', answer.memberEpoch, parts(1, 0, 1, 2, 3))
-  assert.equal(fixture.stay('b', b.memberEpoch).assignment, null, 'knowing the epoch is not a release')
+  fixture.heartbeatOk('a', answer.memberEpoch, topicAssignment(1, 0, 1, 2, 3))
+  assert.equal(fixture.heartbeatOk('b', b.memberEpoch).assignment, null, 'knowing the epoch is not a release')
 
-  const outcome = ok(fixture.heartbeat('a', { memberEpoch: answer.memberEpoch, owned: parts(1, 0, 1, 3) }))
+  const outcome = ok(fixture.heartbeat('a', { memberEpoch: answer.memberEpoch, owned: topicAssignment(1, 0, 1, 3) }))
   assert.deepEqual(outcome.wakes, ['b'], 'the member that waits for the partition is named')
-  const first = fixture.stay('b', b.memberEpoch)
-  assert.deepEqual(first.assignment, parts(1, 2), 'what is free goes over at once')
-  fixture.stay('a', answer.memberEpoch, parts(1, 0, 1))
-  assert.deepEqual(fixture.stay('b', first.memberEpoch, parts(1, 2)).assignment, parts(1, 2, 3))
+  const first = fixture.heartbeatOk('b', b.memberEpoch)
+  assert.deepEqual(first.assignment, topicAssignment(1, 2), 'what is free goes over at once')
+  fixture.heartbeatOk('a', answer.memberEpoch, topicAssignment(1, 0, 1))
+  assert.deepEqual(
+    fixture.heartbeatOk('b', first.memberEpoch, topicAssignment(1, 2)).assignment,
+    topicAssignment(1, 2, 3),
+  )
   assert.equal(fixture.state, 'stable')
 })
 
@@ -51,20 +54,20 @@ test('a release counts only with the epoch that requested it', () => {
   const fixture = new ShardFixture([ORDERS])
   const a = fixture.join('a', ['orders'])
   fixture.join('b', ['orders'])
-  fixture.stay('a', a.memberEpoch, parts(1, 0, 1, 2, 3))
-  const late = fixture.stay('a', a.memberEpoch, EMPTY_ASSIGNMENT)
-  assert.deepEqual(late.assignment, parts(1, 0, 1), 'sent again')
-  assert.deepEqual(fixture.describe().members[0]!.revoking, parts(1, 2, 3))
+  fixture.heartbeatOk('a', a.memberEpoch, topicAssignment(1, 0, 1, 2, 3))
+  const late = fixture.heartbeatOk('a', a.memberEpoch, EMPTY_ASSIGNMENT)
+  assert.deepEqual(late.assignment, topicAssignment(1, 0, 1), 'sent again')
+  assert.deepEqual(fixture.describe().members[0]!.revoking, topicAssignment(1, 2, 3))
 })
 
 test('a late duplicate of a request to join releases nothing', () => {
   const fixture = new ShardFixture([ORDERS])
   const a = fixture.join('a', ['orders'])
   const b = fixture.join('b', ['orders'])
-  fixture.stay('a', a.memberEpoch, parts(1, 0, 1, 2, 3))
-  const { records } = ok(fixture.heartbeat('a', { subscription: subscribe(['orders']), owned: EMPTY_ASSIGNMENT }))
+  fixture.heartbeatOk('a', a.memberEpoch, topicAssignment(1, 0, 1, 2, 3))
+  const { records } = ok(fixture.heartbeat('a', { subscription: subscriptionTo(['orders']), owned: EMPTY_ASSIGNMENT }))
   assert.deepEqual(records, [])
-  assert.equal(fixture.stay('b', b.memberEpoch).assignment, null)
+  assert.equal(fixture.heartbeatOk('b', b.memberEpoch).assignment, null)
 })
 
 test('a lost response is repeated', () => {
@@ -72,15 +75,23 @@ test('a lost response is repeated', () => {
   const lost = fixture.join('a', ['orders'])
   assert.deepEqual(fixture.join('a', ['orders']), lost, 'the answer to joining')
   fixture.join('b', ['orders'])
-  const answer = fixture.stay('a', lost.memberEpoch, parts(1, 0, 1, 2, 3))
-  assert.deepEqual(fixture.stay('a', lost.memberEpoch, parts(1, 0, 1, 2, 3)), answer, 'the answer that takes away')
-  assert.deepEqual(fixture.stay('a', lost.memberEpoch), answer)
+  const answer = fixture.heartbeatOk('a', lost.memberEpoch, topicAssignment(1, 0, 1, 2, 3))
+  assert.deepEqual(
+    fixture.heartbeatOk('a', lost.memberEpoch, topicAssignment(1, 0, 1, 2, 3)),
+    answer,
+    'the answer that takes away',
+  )
+  assert.deepEqual(fixture.heartbeatOk('a', lost.memberEpoch), answer)
 })
 
 test('a lost response is repeated when its request changed the subscription', () => {
   const fixture = new ShardFixture([ORDERS, topic('clicks', 2, 2)])
   const a = fixture.join('a', ['orders'])
-  const request = { memberEpoch: a.memberEpoch, subscription: subscribe(['clicks']), owned: parts(1, 0, 1, 2, 3) }
+  const request = {
+    memberEpoch: a.memberEpoch,
+    subscription: subscriptionTo(['clicks']),
+    owned: topicAssignment(1, 0, 1, 2, 3),
+  }
   const answer = ok(fixture.heartbeat('a', request)).response
   assert.deepEqual(ok(fixture.heartbeat('a', request)).response, answer)
 })
@@ -101,7 +112,7 @@ test('a member that leaves frees its partitions, and leaving is idempotent', () 
   members.set('b', fixture.join('b', ['orders']))
   fixture.heartbeatUntilStable(members)
   assert.deepEqual(fixture.leave('a').wakes, ['b'])
-  assert.deepEqual(fixture.stay('b', members.get('b')!.memberEpoch).assignment, parts(1, 0, 1, 2, 3))
+  assert.deepEqual(fixture.heartbeatOk('b', members.get('b')!.memberEpoch).assignment, topicAssignment(1, 0, 1, 2, 3))
   assert.deepEqual(fixture.leave('a').records, [])
   assert.equal(fixture.leave('a').response.memberEpoch, -1)
 })
@@ -123,7 +134,7 @@ test('an epoch two changes old is refused', () => {
   members.set('b', fixture.join('b', ['orders']))
   fixture.heartbeatUntilStable(members)
   fixture.leave('b')
-  fixture.stay('a', members.get('a')!.memberEpoch)
+  fixture.heartbeatOk('a', members.get('a')!.memberEpoch)
   assertRejected(fixture.heartbeat('a', { memberEpoch }), 'FENCED_MEMBER_EPOCH')
 })
 
@@ -132,7 +143,7 @@ test('a member without heartbeats is removed at its session timeout, and not bef
   const a = fixture.join('a', ['orders'], { sessionTimeoutMs: 10_000 })
   assert.equal(fixture.shard.nextDeadlineMs(), fixture.nowMs + 10_000)
   assert.deepEqual(fixture.advanceTime(9_999), [])
-  fixture.stay('a', a.memberEpoch)
+  fixture.heartbeatOk('a', a.memberEpoch)
   assert.deepEqual(fixture.advanceTime(9_999), [])
   const [change] = fixture.advanceTime(1)
   assert.match(change!.events.join(), /a of group g was removed: it sent no heartbeat for 10000 ms/)
@@ -144,10 +155,10 @@ test('a member that never acknowledges a revocation is removed at its rebalance 
   const fixture = new ShardFixture([ORDERS])
   let a = fixture.join('a', ['orders'], { rebalanceTimeoutMs: 20_000 })
   const b = fixture.join('b', ['orders'])
-  a = fixture.stay('a', a.memberEpoch)
+  a = fixture.heartbeatOk('a', a.memberEpoch)
   const beatBoth = (): void => {
-    fixture.stay('a', a.memberEpoch, parts(1, 0, 1, 2, 3))
-    fixture.stay('b', b.memberEpoch)
+    fixture.heartbeatOk('a', a.memberEpoch, topicAssignment(1, 0, 1, 2, 3))
+    fixture.heartbeatOk('b', b.memberEpoch)
   }
   for (let second = 0; second < 19; second++) {
     assert.deepEqual(fixture.advanceTime(1000), [])
@@ -156,7 +167,7 @@ test('a member that never acknowledges a revocation is removed at its rebalance 
   const [change] = fixture.advanceTime(1000)
   assert.match(change!.events.join(), /a of group g was removed: it did not release its partitions within 20000 ms/)
   assert.deepEqual(change!.wakes, ['a', 'b'], 'the removed member too: it gets an error')
-  assert.deepEqual(fixture.stay('b', b.memberEpoch).assignment, parts(1, 0, 1, 2, 3))
+  assert.deepEqual(fixture.heartbeatOk('b', b.memberEpoch).assignment, topicAssignment(1, 0, 1, 2, 3))
   assertRejected(fixture.heartbeat('a', { memberEpoch: a.memberEpoch }), 'UNKNOWN_MEMBER_ID')
 })
 
@@ -170,12 +181,12 @@ test('a static member keeps its partitions while it is away, and its successor g
 
   fixture.leave('a1', -2)
   assert.deepEqual(fixture.leave('a1', -2).records, [], 'twice is once')
-  assert.equal(fixture.stay('b1', members.get('b1')!.memberEpoch).assignment, null, 'nothing moves')
+  assert.equal(fixture.heartbeatOk('b1', members.get('b1')!.memberEpoch).assignment, null, 'nothing moves')
   assertRejected(fixture.heartbeat('a1', { memberEpoch }), 'FENCED_MEMBER_EPOCH')
 
   const back = fixture.join('a2', ['orders'], {}, 'inst-a')
   assert.deepEqual(back.assignment, before)
-  assert.equal(fixture.stay('b1', members.get('b1')!.memberEpoch).assignment, null)
+  assert.equal(fixture.heartbeatOk('b1', members.get('b1')!.memberEpoch).assignment, null)
   assertRejected(fixture.heartbeat('a1', { memberEpoch }), 'UNKNOWN_MEMBER_ID')
   assert.equal(fixture.state, 'stable')
 })
@@ -185,7 +196,7 @@ test('the same static member may rejoin, even twice', () => {
   fixture.join('a', ['orders'], {}, 'inst-a')
   fixture.leave('a', -2)
   const back = fixture.join('a', ['orders'], {}, 'inst-a')
-  assert.deepEqual(back.assignment, parts(1, 0, 1, 2, 3))
+  assert.deepEqual(back.assignment, topicAssignment(1, 0, 1, 2, 3))
   assert.deepEqual(fixture.join('a', ['orders'], {}, 'inst-a'), back)
 })
 
@@ -201,12 +212,12 @@ test('a static member that does not rejoin within its session timeout is removed
 test('an instance id is free once its member is away or has missed its heartbeats', () => {
   const fixture = new ShardFixture([ORDERS])
   fixture.join('a', ['orders'], {}, 'inst')
-  const request = { subscription: subscribe(['orders']), instanceId: 'inst' }
+  const request = { subscription: subscriptionTo(['orders']), instanceId: 'inst' }
   assertRejected(fixture.heartbeat('b', request), 'UNRELEASED_INSTANCE_ID', /inst is in use by member a/)
   fixture.advanceTime(8_999)
   assertRejected(fixture.heartbeat('b', request), 'UNRELEASED_INSTANCE_ID')
   fixture.advanceTime(1)
-  assert.deepEqual(ok(fixture.heartbeat('b', request)).response.assignment, parts(1, 0, 1, 2, 3))
+  assert.deepEqual(ok(fixture.heartbeat('b', request)).response.assignment, topicAssignment(1, 0, 1, 2, 3))
 })
 
 test('only a static member may leave temporarily', () => {
@@ -218,9 +229,9 @@ test('only a static member may leave temporarily', () => {
 test('a late duplicate of an old subscription does not replace a new one', () => {
   const fixture = new ShardFixture([ORDERS, topic('clicks', 2, 2)])
   const a = fixture.join('a', ['orders'])
-  const old = { memberEpoch: a.memberEpoch, subscription: subscribe(['orders']) }
+  const old = { memberEpoch: a.memberEpoch, subscription: subscriptionTo(['orders']) }
   const answer = ok(
-    fixture.heartbeat('a', { memberEpoch: a.memberEpoch, subscription: subscribe(['clicks']) }),
+    fixture.heartbeat('a', { memberEpoch: a.memberEpoch, subscription: subscriptionTo(['clicks']) }),
   ).response
   const late = ok(fixture.heartbeat('a', old))
   assert.deepEqual(late.records, [])
@@ -230,7 +241,7 @@ test('a late duplicate of an old subscription does not replace a new one', () =>
 test('a change of the client id alone changes the epoch and moves nothing', () => {
   const fixture = new ShardFixture([ORDERS])
   const a = fixture.join('a', ['orders'])
-  const subscription = subscribe(['orders'], { clientId: 'renamed' })
+  const subscription = subscriptionTo(['orders'], { clientId: 'renamed' })
   const { records } = ok(fixture.heartbeat('a', { memberEpoch: a.memberEpoch, subscription }))
   assert.deepEqual(
     records.map(({ type }) => type),
@@ -243,7 +254,7 @@ test('the group size limit is enforced', () => {
   fixture.join('a', ['orders'])
   fixture.join('b', ['orders'])
   assertRejected(
-    fixture.heartbeat('c', { subscription: subscribe(['orders']) }),
+    fixture.heartbeat('c', { subscription: subscriptionTo(['orders']) }),
     'GROUP_MAX_SIZE_REACHED',
     /has 2 members/,
   )
@@ -256,8 +267,8 @@ test('idle members receive partitions when more are added', () => {
   assert.equal(fixture.state, 'stable')
   const [change] = fixture.setTopics(topic('orders', 1, 2))
   assert.deepEqual(change!.wakes, ['b'])
-  assert.deepEqual(fixture.stay('b', b.memberEpoch).assignment, parts(1, 1))
-  assert.equal(fixture.stay('a', a.memberEpoch).assignment, null)
+  assert.deepEqual(fixture.heartbeatOk('b', b.memberEpoch).assignment, topicAssignment(1, 1))
+  assert.equal(fixture.heartbeatOk('a', a.memberEpoch).assignment, null)
 })
 
 test('fifty members that join one after another end with equal shares', () => {

@@ -6,8 +6,11 @@
  *
  * A heartbeat with nothing to report is a long poll: its response is delayed until something changes for the member.
  *
- * When a member's heartbeats stop, an interruption is recorded in the committed offsets of its partitions. This tells
- * the next owners that a record may have crashed the member (interruptions.ts).
+ * When a member's heartbeats stop, the committed offsets of its partitions are marked with an *interruption*. The mark
+ * tells the next owners that a record may have crashed the member (interruptions.ts).
+ *
+ * The functions add their changes to `pending`, which collects the records to append. A member's *target* is the
+ * assignment that it is moving towards. A static member is *away* while it has left temporarily.
  */
 import { StratalogError } from '@stratalog/proto'
 import { groupTiming } from '../../config/group-settings.ts'
@@ -35,7 +38,7 @@ const REBALANCE_HEARTBEAT_FACTOR = 10
  * left for delivering the response and the next heartbeat.
  */
 const MAX_DELAY_FRACTION = 0.5
-/** The minimum number of heartbeats per session timeout, because some may be lost or late. */
+/** The minimum number of heartbeats per session timeout. Several are needed because some may be lost or late. */
 const HEARTBEATS_PER_SESSION = 3
 
 /**
@@ -56,20 +59,20 @@ export function handleHeartbeat(
   request: HeartbeatRequest,
   arrivedMs: number,
 ): HeartbeatResponse | StratalogError {
-  const known = pending.group.members.get(request.memberId)
-  if (known === undefined) {
+  const member = pending.group.members.get(request.memberId)
+  if (member === undefined) {
     if (request.memberEpoch !== JOIN_EPOCH) return unknownMember(request.groupId, request.memberId)
     return join(pending, request)
   }
-  const error = checkEpoch(known, request.memberEpoch)
+  const error = checkEpoch(member, request.memberEpoch)
   if (error !== null) return error
-  const { memberEpoch, away } = known.current
-  if (away && request.memberEpoch === JOIN_EPOCH) return readmitMember(pending, known, request)
+  const { memberEpoch, away } = member.current
+  if (away && request.memberEpoch === JOIN_EPOCH) return readmitMember(pending, member, request)
   if (request.memberEpoch !== memberEpoch) {
-    known.recordHeartbeat(arrivedMs)
-    return responseTo(pending, request, known)
+    member.recordHeartbeat(arrivedMs)
+    return responseTo(pending, request, member)
   }
-  return handleCurrentMember(pending, known, request, arrivedMs)
+  return handleCurrentMember(pending, member, request, arrivedMs)
 }
 
 /** Handles a permanent or temporary leave. Idempotent, because the first response may have been lost. */
@@ -98,7 +101,7 @@ export function checkKafkaMember(group: Group, { memberId, instanceId }: Heartbe
 }
 
 /** Removes the given members whose deadline has passed. */
-export function removeOverdue(pending: PendingRecords, members: readonly Member[]): void {
+export function removeOverdueMembers(pending: PendingRecords, members: readonly Member[]): void {
   const { nowMs } = pending
   let hasRemoved = false
   for (const member of members) {
@@ -118,7 +121,7 @@ export function removeOverdue(pending: PendingRecords, members: readonly Member[
 }
 
 /** Removes the members that joined from the address of an exited process, as if their sessions had timed out. */
-export function removeMembersAt(pending: PendingRecords, address: string): void {
+export function removeMembersAtAddress(pending: PendingRecords, address: string): void {
   const dead = [...pending.group.members.values()].filter(({ value }) => value.address === address)
   for (const member of dead) {
     pending.events.push(`member ${member.memberId} of group ${pending.group.groupId} was removed: its process exited`)
@@ -196,7 +199,7 @@ function readmitMember(
   const previous = member.value
   pending.put({ type: 'member', groupId, memberId, value })
   const epochs = { memberEpoch: pending.group.nextEpoch(), previousEpoch: NO_EPOCH }
-  pending.putCurrent(memberId, { ...member.current, ...epochs, away: false })
+  pending.putCurrentAssignment(memberId, { ...member.current, ...epochs, away: false })
   if (!sameAssignorInput(previous, value)) assignPartitions(pending, false)
   member.lastHeartbeatMs = pending.nowMs
   reconcile(pending, member, NO_EPOCH, null)
@@ -257,13 +260,13 @@ function resubscribe(pending: PendingRecords, member: Member, request: Heartbeat
  * change.
  */
 export function updateMemberMetadata(pending: PendingRecords, member: Member, value: MemberValue): void {
-  const former = member.value
-  if (sameMemberValue(former, value)) return
+  const previous = member.value
+  if (sameMemberValue(previous, value)) return
   const { memberId, current } = member
   pending.put({ type: 'member', groupId: pending.group.groupId, memberId, value })
   const epochs = { memberEpoch: pending.group.nextEpoch(), previousEpoch: current.memberEpoch }
-  pending.putCurrent(memberId, { ...current, ...epochs })
-  if (!sameAssignorInput(former, value)) assignPartitions(pending, false)
+  pending.putCurrentAssignment(memberId, { ...current, ...epochs })
+  if (!sameAssignorInput(previous, value)) assignPartitions(pending, false)
 }
 
 function validatedMemberMetadata(
@@ -335,7 +338,7 @@ function notStaticError(memberId: string): StratalogError {
 /** Handles a temporary leave. The member releases its partitions but keeps its target until its session expires. */
 function suspendMember(pending: PendingRecords, member: Member): void {
   const { memberId } = member
-  pending.putCurrent(memberId, {
+  pending.putCurrentAssignment(memberId, {
     memberEpoch: pending.group.nextEpoch(),
     previousEpoch: NO_EPOCH,
     assigned: EMPTY_ASSIGNMENT,

@@ -1,10 +1,13 @@
-/** Handles requests for the committed offsets of a group on its coordinator. */
+/**
+ * Handles requests for the committed offsets of a group on its coordinator. An offset is "staged" while the transaction
+ * that commits it is still open.
+ */
 import { StratalogError } from '@stratalog/proto'
 import type { Outcome, TransactionId } from '../transactions/transaction-types.ts'
 import type { Assignment } from './assignment.ts'
 import { checkOffsetCount } from './group-limits.ts'
 import type { GroupTable } from './group-table.ts'
-import type { CommittedOffset, MemberIdentity, OffsetCommit, Result, StagedListing } from './group-types.ts'
+import type { CommittedOffset, MemberIdentity, OffsetCommit, Result, StagedTransactionSummary } from './group-types.ts'
 import { retainGroup } from './kafka-offsets.ts'
 import { checkCaller, checkEmpty, commit, deleteOffsets, fetch, setOffsets } from './offsets.ts'
 import { endStaged, fetchStable, listStaged, stage } from './staging.ts'
@@ -37,9 +40,9 @@ export class OffsetRequests {
     const error =
       (member === null ? checkEmpty(group) : null) ?? checkOffsetCount(groupId, group.offsets.size + commits.length)
     if (error !== null) return error
-    const pending = this.#table.pendingOf(group, nowMs)
-    const hasInterruptions = pending.context.features.allows('interruptions')
-    const supportedCommits = hasInterruptions ? commits : commits.map(({ interruption: _, ...rest }) => rest)
+    const pending = this.#table.createPendingRecords(group, nowMs)
+    const supportsInterruptions = pending.context.features.allows('interruptions')
+    const supportedCommits = supportsInterruptions ? commits : commits.map(({ interruption: _, ...rest }) => rest)
     const committed =
       transaction === null
         ? commit(pending, member, supportedCommits)
@@ -49,22 +52,23 @@ export class OffsetRequests {
 
   /**
    * Returns committed offsets.
-   * @param caller not checked in a classic group, as in Kafka, because its members identify themselves by generation.
+   * @param caller the requesting member, if any. As in Kafka, it is not checked in a classic group, whose members
+   *   identify themselves by generation.
    * @param partitions null = all that have a committed offset.
-   * @param isStable whether offsets that a transaction may still change get the error UNSTABLE_OFFSET_COMMIT.
+   * @param requireStable whether offsets that a transaction may still change get the error UNSTABLE_OFFSET_COMMIT.
    */
-  fetch(groupId: string, caller: MemberIdentity | null, partitions: Assignment | null, isStable = false): Offsets {
+  fetch(groupId: string, caller: MemberIdentity | null, partitions: Assignment | null, requireStable = false): Offsets {
     const group = this.#table.getOrCreateConsumerGroup(groupId, caller === null)
     if (group instanceof StratalogError) return group
     const member = checkCaller(group, group.classic === null ? caller : null)
     if (member instanceof StratalogError) return member
-    const response = isStable ? fetchStable(group, partitions) : fetch(group, partitions)
+    const response = requireStable ? fetchStable(group, partitions) : fetch(group, partitions)
     return { records: [], response, wakes: [], events: [] }
   }
 
   /**
    * Calls `listener` when a transaction with staged offsets in the group ends. The listener is never called if there is
-   * no such transaction, or if leadership is lost. It must not use the shard.
+   * no such transaction, or if leadership is lost. The listener must not call back into the coordinator's state.
    * @returns a function that unsubscribes.
    */
   onStagedEnd(groupId: string, listener: () => void): () => void {
@@ -72,30 +76,31 @@ export class OffsetRequests {
   }
 
   /** Lists the transactions that still have staged offsets, so that their coordinators can be queried. O(result). */
-  staged(nowMs: number): readonly StagedListing[] {
+  staged(nowMs: number): readonly StagedTransactionSummary[] {
     return Array.from(this.#table.groupsWithStagedOffsets, (group) => listStaged(group, nowMs)).flat()
   }
 
   /**
-   * Applies an end marker, whose epoch `raisedEpoch` is one above its transaction's: ends that transaction and aborts
-   * earlier ones. Idempotent, and safe for a group in which the transaction staged nothing.
+   * Applies a transaction's commit or abort marker: ends that transaction and aborts the producer's earlier ones.
+   * Idempotent, and safe for a group in which the transaction staged nothing.
+   * @param raisedEpoch the marker's producer epoch, which is one higher than the transaction's.
    */
   endStaged(groupId: string, producerId: number, raisedEpoch: number, outcome: Outcome, nowMs: number): Result<null> {
     const group = this.#table.groups.get(groupId)
     if (group === undefined) return { records: [], response: null, wakes: [], events: [] }
-    const pending = this.#table.pendingOf(group, nowMs)
+    const pending = this.#table.createPendingRecords(group, nowMs)
     endStaged(pending, producerId, raisedEpoch, outcome)
     return this.#table.finish(pending, null)
   }
 
   /**
    * Deletes the offsets of topics that no member subscribes to.
-   * @param retainsGroup see {@link retainGroup}.
+   * @param retainsGroup whether the group continues to exist for a while without offsets; see {@link retainGroup}.
    */
   delete(groupId: string, partitions: Assignment, nowMs: number, retainsGroup = false): Offsets {
     const group = this.#table.find(groupId)
     if (group instanceof StratalogError) return group
-    const pending = this.#table.pendingOf(group, nowMs)
+    const pending = this.#table.createPendingRecords(group, nowMs)
     const { isUsed } = group
     const deleted = deleteOffsets(pending, partitions)
     if (retainsGroup && isUsed) retainGroup(pending)
@@ -114,7 +119,7 @@ export class OffsetRequests {
     if (group instanceof StratalogError) return group
     const error = checkEmpty(group) ?? checkOffsetCount(groupId, group.offsets.size + resets.length)
     if (error !== null) return error
-    const pending = this.#table.pendingOf(group, nowMs)
+    const pending = this.#table.createPendingRecords(group, nowMs)
     return this.#table.finish(pending, setOffsets(pending, resets))
   }
 }

@@ -4,13 +4,22 @@ import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
 import { assignmentOf } from './assignment.ts'
 import type { CommittedOffset, Result } from './group-types.ts'
-import { assertRejected, at, ok, parts, ShardFixture, subscribe, topic, topicId } from './test/shard-fixture.ts'
+import {
+  assertRejected,
+  commitAt,
+  ok,
+  ShardFixture,
+  subscriptionTo,
+  topic,
+  topicAssignment,
+  topicId,
+} from './test/shard-fixture.ts'
 
 const ORDERS = topic('orders', 1, 4)
 const CLICKS = topic('clicks', 2, 2)
 
 function offsetOf(fixture: ShardFixture, id: number, partition: number): number {
-  return ok(fixture.shard.offsets.fetch('g', null, parts(id, partition))).response[0]!.offset
+  return ok(fixture.shard.offsets.fetch('g', null, topicAssignment(id, partition))).response[0]!.offset
 }
 
 /** The error of the only partition. */
@@ -22,7 +31,7 @@ test('a member commits offsets of its partitions, with metadata and leader epoch
   const fixture = new ShardFixture([ORDERS])
   const { memberEpoch } = fixture.join('a', ['orders'])
   const caller = { memberId: 'a', memberEpoch }
-  const { records, response } = ok(fixture.commit(caller, at(1, 2, 10, { leaderEpoch: 7, metadata: 'note' })))
+  const { records, response } = ok(fixture.commit(caller, commitAt(1, 2, 10, { leaderEpoch: 7, metadata: 'note' })))
   assert.equal(records.length, 1)
   assert.deepEqual(response, [
     {
@@ -41,15 +50,18 @@ test('a member commits offsets of its partitions, with metadata and leader epoch
 test('commits are fenced by member and epoch', () => {
   const fixture = new ShardFixture([ORDERS])
   const first = fixture.join('a', ['orders'])
-  assertRejected(fixture.commit({ memberId: 'x', memberEpoch: 1 }, at(1, 0, 1)), 'UNKNOWN_MEMBER_ID')
+  assertRejected(fixture.commit({ memberId: 'x', memberEpoch: 1 }, commitAt(1, 0, 1)), 'UNKNOWN_MEMBER_ID')
   fixture.join('b', ['orders'])
-  const second = fixture.stay('a', first.memberEpoch, parts(1, 0, 1, 2, 3))
-  assertRejected(fixture.commit({ memberId: 'a', memberEpoch: first.memberEpoch }, at(1, 0, 1)), 'STALE_MEMBER_EPOCH')
+  const second = fixture.heartbeatOk('a', first.memberEpoch, topicAssignment(1, 0, 1, 2, 3))
   assertRejected(
-    fixture.commit({ memberId: 'a', memberEpoch: second.memberEpoch + 1 }, at(1, 0, 1)),
+    fixture.commit({ memberId: 'a', memberEpoch: first.memberEpoch }, commitAt(1, 0, 1)),
+    'STALE_MEMBER_EPOCH',
+  )
+  assertRejected(
+    fixture.commit({ memberId: 'a', memberEpoch: second.memberEpoch + 1 }, commitAt(1, 0, 1)),
     'FENCED_MEMBER_EPOCH',
   )
-  assertRejected(fixture.commit({ memberId: 'a', memberEpoch: 0 }, at(1, 0, 1)), 'FENCED_MEMBER_EPOCH')
+  assertRejected(fixture.commit({ memberId: 'a', memberEpoch: 0 }, commitAt(1, 0, 1)), 'FENCED_MEMBER_EPOCH')
   assertRejected(fixture.shard.offsets.fetch('g', { memberId: 'x', memberEpoch: 1 }, null), 'UNKNOWN_MEMBER_ID')
   assertRejected(
     fixture.shard.offsets.fetch('g', { memberId: 'a', memberEpoch: first.memberEpoch }, null),
@@ -61,21 +73,24 @@ test('a member that was removed cannot commit, nor one that is away', () => {
   const fixture = new ShardFixture([ORDERS])
   const a = fixture.join('a', ['orders'], {}, 'inst')
   fixture.leave('a', -2)
-  assertRejected(fixture.commit({ memberId: 'a', memberEpoch: a.memberEpoch }, at(1, 0, 1)), 'FENCED_MEMBER_EPOCH')
+  assertRejected(
+    fixture.commit({ memberId: 'a', memberEpoch: a.memberEpoch }, commitAt(1, 0, 1)),
+    'FENCED_MEMBER_EPOCH',
+  )
   fixture.advanceTime(45_000)
-  assertRejected(fixture.commit({ memberId: 'a', memberEpoch: a.memberEpoch }, at(1, 0, 1)), 'UNKNOWN_MEMBER_ID')
+  assertRejected(fixture.commit({ memberId: 'a', memberEpoch: a.memberEpoch }, commitAt(1, 0, 1)), 'UNKNOWN_MEMBER_ID')
 })
 
 test('offsets of a revoked partition can be committed until it is released, and not afterwards', () => {
   const fixture = new ShardFixture([ORDERS])
   const a = fixture.join('a', ['orders'])
   fixture.join('b', ['orders'])
-  const { memberEpoch } = fixture.stay('a', a.memberEpoch, parts(1, 0, 1, 2, 3))
+  const { memberEpoch } = fixture.heartbeatOk('a', a.memberEpoch, topicAssignment(1, 0, 1, 2, 3))
   const caller = { memberId: 'a', memberEpoch }
-  assert.equal(partitionError(fixture.commit(caller, at(1, 3, 5))), undefined)
-  fixture.stay('a', memberEpoch, parts(1, 0, 1, 2))
-  assert.equal(partitionError(fixture.commit(caller, at(1, 3, 6))), 'PARTITION_NOT_OWNED')
-  assert.equal(partitionError(fixture.commit(caller, at(1, 2, 6))), undefined)
+  assert.equal(partitionError(fixture.commit(caller, commitAt(1, 3, 5))), undefined)
+  fixture.heartbeatOk('a', memberEpoch, topicAssignment(1, 0, 1, 2))
+  assert.equal(partitionError(fixture.commit(caller, commitAt(1, 3, 6))), 'PARTITION_NOT_OWNED')
+  assert.equal(partitionError(fixture.commit(caller, commitAt(1, 2, 6))), undefined)
   assert.equal(offsetOf(fixture, 1, 3), 5)
 })
 
@@ -86,15 +101,15 @@ test('one bad partition does not stop the others', () => {
   const { response, records } = ok(
     fixture.commit(
       caller,
-      at(2, 0, 1),
-      at(9, 0, 1),
-      at(1, 4, 1),
-      at(1, -1, 1),
-      at(1, 0, -1),
-      at(1, 0, 2 ** 53),
-      at(1, 0, 1, { leaderEpoch: -2 }),
-      at(1, 0, 1, { metadata: 'é'.repeat(4097) }),
-      at(1, 0, 1, { metadata: 'é'.repeat(4096) }),
+      commitAt(2, 0, 1),
+      commitAt(9, 0, 1),
+      commitAt(1, 4, 1),
+      commitAt(1, -1, 1),
+      commitAt(1, 0, -1),
+      commitAt(1, 0, 2 ** 53),
+      commitAt(1, 0, 1, { leaderEpoch: -2 }),
+      commitAt(1, 0, 1, { metadata: 'é'.repeat(4097) }),
+      commitAt(1, 0, 1, { metadata: 'é'.repeat(4096) }),
     ),
   )
   assert.deepEqual(
@@ -118,30 +133,34 @@ test('a lower commit does not move the offset back, and returns the current one'
   const fixture = new ShardFixture([ORDERS])
   const { memberEpoch } = fixture.join('a', ['orders'])
   const caller = { memberId: 'a', memberEpoch }
-  fixture.commit(caller, at(1, 0, 10, { leaderEpoch: 5 }))
-  const { records, response } = ok(fixture.commit(caller, at(1, 0, 9, { leaderEpoch: 5 })))
+  fixture.commit(caller, commitAt(1, 0, 10, { leaderEpoch: 5 }))
+  const { records, response } = ok(fixture.commit(caller, commitAt(1, 0, 9, { leaderEpoch: 5 })))
   assert.deepEqual(records, [])
   assert.equal(response[0]!.offset, 10)
   assert.equal(response[0]!.error, null)
-  assert.deepEqual(ok(fixture.commit(caller, at(1, 0, 10, { leaderEpoch: 5 }))).records, [], 'nor is one written twice')
+  assert.deepEqual(
+    ok(fixture.commit(caller, commitAt(1, 0, 10, { leaderEpoch: 5 }))).records,
+    [],
+    'nor is one written twice',
+  )
 })
 
 test('a commit with a higher leader epoch may move the offset back', () => {
   const fixture = new ShardFixture([ORDERS])
   const { memberEpoch } = fixture.join('a', ['orders'])
   const caller = { memberId: 'a', memberEpoch }
-  fixture.commit(caller, at(1, 0, 10, { leaderEpoch: 5 }))
-  fixture.commit(caller, at(1, 0, 3, { leaderEpoch: 6 }))
+  fixture.commit(caller, commitAt(1, 0, 10, { leaderEpoch: 5 }))
+  fixture.commit(caller, commitAt(1, 0, 3, { leaderEpoch: 6 }))
   assert.equal(offsetOf(fixture, 1, 0), 3)
 })
 
 test('a non-member can commit only while the group is empty', () => {
   const fixture = new ShardFixture([ORDERS])
-  ok(fixture.commit(null, at(1, 0, 3)))
+  ok(fixture.commit(null, commitAt(1, 0, 3)))
   assert.equal(fixture.state, 'empty')
   fixture.join('a', ['orders'])
-  assertRejected(fixture.commit(null, at(1, 0, 4)), 'GROUP_NOT_EMPTY')
-  assertRejected(fixture.shard.offsets.reset('g', [at(1, 0, 0)], fixture.nowMs), 'GROUP_NOT_EMPTY')
+  assertRejected(fixture.commit(null, commitAt(1, 0, 4)), 'GROUP_NOT_EMPTY')
+  assertRejected(fixture.shard.offsets.reset('g', [commitAt(1, 0, 0)], fixture.nowMs), 'GROUP_NOT_EMPTY')
   assertRejected(fixture.shard.deleteGroup('g', fixture.nowMs), 'GROUP_NOT_EMPTY')
   assert.equal(fixture.shard.offsets.checkResettable('g')?.code, 'GROUP_NOT_EMPTY')
   fixture.leave('a')
@@ -151,8 +170,8 @@ test('a non-member can commit only while the group is empty', () => {
 
 test('a reset may set any offset, and may create a group', () => {
   const fixture = new ShardFixture([ORDERS])
-  ok(fixture.shard.offsets.reset('g', [at(1, 0, 100)], fixture.nowMs))
-  ok(fixture.shard.offsets.reset('g', [at(1, 0, 5), at(1, 9, 5)], fixture.nowMs))
+  ok(fixture.shard.offsets.reset('g', [commitAt(1, 0, 100)], fixture.nowMs))
+  ok(fixture.shard.offsets.reset('g', [commitAt(1, 0, 5), commitAt(1, 9, 5)], fixture.nowMs))
   assert.equal(offsetOf(fixture, 1, 0), 5)
   assert.equal(fixture.shard.groupCount, 1)
 })
@@ -167,8 +186,8 @@ test('an offset that was never committed is -1, also for an unknown group', () =
 
 test('offsets of a topic that is subscribed to are not deleted; others are', () => {
   const fixture = new ShardFixture([ORDERS, CLICKS])
-  assertRejected(fixture.shard.offsets.delete('g', parts(1, 0), fixture.nowMs), 'GROUP_ID_NOT_FOUND')
-  ok(fixture.commit(null, at(1, 0, 3), at(2, 0, 4)))
+  assertRejected(fixture.shard.offsets.delete('g', topicAssignment(1, 0), fixture.nowMs), 'GROUP_ID_NOT_FOUND')
+  ok(fixture.commit(null, commitAt(1, 0, 3), commitAt(2, 0, 4)))
   fixture.join('a', ['orders'])
   const set = assignmentOf([
     [topicId(1), [0]],
@@ -187,7 +206,7 @@ test('offsets of a topic that is subscribed to are not deleted; others are', () 
 test('a group is deleted with its offsets', () => {
   const fixture = new ShardFixture([ORDERS])
   assertRejected(fixture.shard.deleteGroup('g', fixture.nowMs), 'GROUP_ID_NOT_FOUND')
-  ok(fixture.commit(null, at(1, 0, 3), at(1, 1, 4)))
+  ok(fixture.commit(null, commitAt(1, 0, 3), commitAt(1, 1, 4)))
   fixture.join('a', ['orders'])
   fixture.leave('a')
   const { records } = ok(fixture.shard.deleteGroup('g', fixture.nowMs))
@@ -200,9 +219,9 @@ test('a group is deleted with its offsets', () => {
 test('offsets expire when the group has been empty for the retention, and the group with them', () => {
   const fixture = new ShardFixture([ORDERS], { offsetsRetentionMs: 100_000 })
   const { memberEpoch } = fixture.join('a', ['orders'])
-  ok(fixture.commit({ memberId: 'a', memberEpoch }, at(1, 0, 3)))
+  ok(fixture.commit({ memberId: 'a', memberEpoch }, commitAt(1, 0, 3)))
   fixture.advanceTime(44_000)
-  fixture.stay('a', memberEpoch)
+  fixture.heartbeatOk('a', memberEpoch)
   fixture.advanceTime(40_000)
   fixture.leave('a')
   fixture.advanceTime(99_999)
@@ -215,7 +234,7 @@ test('offsets expire when the group has been empty for the retention, and the gr
 test('the expiry time survives a failover, and a member suspends expiry', () => {
   const fixture = new ShardFixture([ORDERS], { offsetsRetentionMs: 100_000 })
   const { memberEpoch } = fixture.join('a', ['orders'])
-  ok(fixture.commit({ memberId: 'a', memberEpoch }, at(1, 0, 3)))
+  ok(fixture.commit({ memberId: 'a', memberEpoch }, commitAt(1, 0, 3)))
   fixture.leave('a')
   fixture.advanceTime(60_000)
   fixture.failOver()
@@ -223,16 +242,16 @@ test('the expiry time survives a failover, and a member suspends expiry', () => 
   assert.equal(offsetOf(fixture, 1, 0), 3)
   const b = fixture.join('b', ['orders'])
   fixture.advanceTime(30_000)
-  fixture.stay('b', b.memberEpoch)
+  fixture.heartbeatOk('b', b.memberEpoch)
   fixture.advanceTime(30_000)
   assert.equal(offsetOf(fixture, 1, 0), 3)
 })
 
 test('offsets committed by non-members expire individually, and a repeated commit renews them', () => {
   const fixture = new ShardFixture([ORDERS], { offsetsRetentionMs: 100_000 })
-  ok(fixture.commit(null, at(1, 0, 3), at(1, 1, 3)))
+  ok(fixture.commit(null, commitAt(1, 0, 3), commitAt(1, 1, 3)))
   fixture.advanceTime(50_000)
-  ok(fixture.commit(null, at(1, 1, 3)))
+  ok(fixture.commit(null, commitAt(1, 1, 3)))
   fixture.advanceTime(50_000)
   assert.equal(offsetOf(fixture, 1, 0), -1)
   assert.equal(offsetOf(fixture, 1, 1), 3)
@@ -243,7 +262,7 @@ test('offsets committed by non-members expire individually, and a repeated commi
 
 test('a changed retention applies to existing offsets', () => {
   const fixture = new ShardFixture([ORDERS], { offsetsRetentionMs: 100_000 })
-  ok(fixture.commit(null, at(1, 0, 3)))
+  ok(fixture.commit(null, commitAt(1, 0, 3)))
   Object.assign(fixture.config, { offsetsRetentionMs: 200_000 })
   fixture.shard.nextDeadlineMs()
   fixture.advanceTime(100_000)
@@ -256,7 +275,7 @@ test('a changed retention applies to existing offsets', () => {
 
 test('offsets of a topic that is deleted are dropped, in all groups', () => {
   const fixture = new ShardFixture([ORDERS, CLICKS])
-  ok(fixture.commit(null, at(1, 0, 3), at(2, 0, 4)))
+  ok(fixture.commit(null, commitAt(1, 0, 3), commitAt(2, 0, 4)))
   const [change] = fixture.setTopics(CLICKS)
   assert.equal(change!.records.length, 1)
   assert.equal(offsetOf(fixture, 1, 0), -1)
@@ -265,7 +284,7 @@ test('offsets of a topic that is deleted are dropped, in all groups', () => {
 
 test('offsets of a topic that a new coordinator does not know are kept until its metadata is current', () => {
   const fixture = new ShardFixture([ORDERS, CLICKS])
-  ok(fixture.commit(null, at(1, 0, 3), at(2, 0, 4)))
+  ok(fixture.commit(null, commitAt(1, 0, 3), commitAt(2, 0, 4)))
   const full = fixture.topics
   fixture.topics = { ...full, byId: new Map([...full.byId].filter(([id]) => id === topicId(2))) }
   fixture.failOver()
@@ -278,7 +297,7 @@ test('offsets of a topic that a new coordinator does not know are kept until its
 
 test('ids at and over their limits', () => {
   const fixture = new ShardFixture([ORDERS])
-  const request = { subscription: subscribe(['orders']) }
+  const request = { subscription: subscriptionTo(['orders']) }
   const longest = 'x'.repeat(32_767)
   assert.ok(
     !(fixture.heartbeat(longest, { ...request, instanceId: longest, groupId: longest }) instanceof StratalogError),

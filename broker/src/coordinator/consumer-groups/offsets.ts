@@ -1,12 +1,13 @@
 /**
- * Committed offsets: commit, fetch, reset, delete, expire.
+ * Committed offsets: commit, fetch, reset, delete, expire. A *staged* offset was committed in a transaction that has
+ * not ended yet.
  *
  * Invariant: only a reset moves a committed offset back. A lower commit, from a slow handler or a delayed message,
  * writes nothing and returns the current offset. The exception is a commit with a higher leader epoch: the log was
  * truncated and rewritten, so the previous offset is no longer valid.
  */
 import { StratalogError } from '@stratalog/proto'
-import { isReadByClassic } from '../classic-groups/consumer-protocol.ts'
+import { isReadByClassicGroup } from '../classic-groups/consumer-protocol.ts'
 import type { Assignment } from './assignment.ts'
 import type { Group } from './group.ts'
 import { checkCommit } from './group-limits.ts'
@@ -28,11 +29,12 @@ export function checkCaller(group: Group, caller: MemberIdentity | null): Member
   if (caller === null) return null
   const member = group.members.get(caller.memberId)
   if (member === undefined) return unknownMember(group.groupId, caller.memberId)
+  // `away` is set for a static member that has left temporarily.
   const { memberEpoch, away } = member.current
   if (caller.memberEpoch === memberEpoch && !away) return member
-  const isOlder = caller.memberEpoch > 0 && caller.memberEpoch < memberEpoch && !away
+  const isStaleEpoch = caller.memberEpoch > 0 && caller.memberEpoch < memberEpoch && !away
   const text = `member ${caller.memberId} sent epoch ${caller.memberEpoch}; its epoch is ${memberEpoch}`
-  return new StratalogError(isOlder ? 'STALE_MEMBER_EPOCH' : 'FENCED_MEMBER_EPOCH', text, {
+  return new StratalogError(isStaleEpoch ? 'STALE_MEMBER_EPOCH' : 'FENCED_MEMBER_EPOCH', text, {
     metadata: { memberId: caller.memberId, memberEpoch: String(memberEpoch) },
   })
 }
@@ -64,9 +66,10 @@ export function commit(
     const { topicId, partition } = each
     const error = checkMemberCommit(pending, member, each)
     const former = group.offsets.get(topicId, partition)
-    if (error !== null) return answer(topicId, partition, former, error)
-    if (former !== undefined && !shouldWriteCommit(former, each, member)) return answer(topicId, partition, former)
-    return answer(topicId, partition, write(pending, each))
+    if (error !== null) return committedOffsetResult(topicId, partition, former, error)
+    if (former !== undefined && !shouldWriteCommit(former, each, member))
+      return committedOffsetResult(topicId, partition, former)
+    return committedOffsetResult(topicId, partition, write(pending, each))
   })
 }
 
@@ -102,13 +105,15 @@ export function setOffsets(
     const { topicId, partition } = each
     const former = pending.group.offsets.get(topicId, partition)
     const error = check(each) ?? checkPartitionExists(topics, each)
-    if (error !== null) return answer(topicId, partition, former, error)
-    if (isMember && former !== undefined && isSame(former, each)) return answer(topicId, partition, former)
+    if (error !== null) return committedOffsetResult(topicId, partition, former, error)
+    if (isMember && former !== undefined && isSameCommit(former, each))
+      return committedOffsetResult(topicId, partition, former)
     if (!isMember) unstage(pending, topicId, partition)
-    if (each.offset >= 0 || features.allows('kafka-groups')) return answer(topicId, partition, write(pending, each))
+    if (each.offset >= 0 || features.allows('kafka-groups'))
+      return committedOffsetResult(topicId, partition, write(pending, each))
     // Release 0.2.0 cannot read a negative offset. Deleting it means the same to clients: no position.
     if (former !== undefined) pending.putOffset(topicId, partition, null)
-    return answer(topicId, partition, undefined)
+    return committedOffsetResult(topicId, partition, undefined)
   })
 }
 
@@ -120,14 +125,15 @@ export function fetch(group: Group, partitions: Assignment | null): readonly Com
   if (partitions === null) return allOffsets(group)
   const found: CommittedOffset[] = []
   for (const [topicId, list] of partitions) {
-    for (const partition of list) found.push(answer(topicId, partition, group.offsets.get(topicId, partition)))
+    for (const partition of list)
+      found.push(committedOffsetResult(topicId, partition, group.offsets.get(topicId, partition)))
   }
   return found
 }
 
 /** All committed offsets, sorted by topic id and partition. */
 export function allOffsets(group: Group): readonly CommittedOffset[] {
-  const all = [...group.offsets].map(([topicId, partition, value]) => answer(topicId, partition, value))
+  const all = [...group.offsets].map(([topicId, partition, value]) => committedOffsetResult(topicId, partition, value))
   return all.sort((left, right) =>
     left.topicId === right.topicId ? left.partition - right.partition : left.topicId < right.topicId ? -1 : 1,
   )
@@ -145,12 +151,12 @@ export function deleteOffsets(pending: PendingRecords, partitions: Assignment): 
       if (isInUse) {
         const text = `a member of group ${group.groupId} subscribes to topic ${name}`
         const error = new StratalogError('GROUP_SUBSCRIBED_TO_TOPIC', text, { topic: name, partition })
-        results.push(answer(topicId, partition, former, error))
+        results.push(committedOffsetResult(topicId, partition, former, error))
         continue
       }
       if (former !== undefined) pending.putOffset(topicId, partition, null)
       unstage(pending, topicId, partition)
-      results.push(answer(topicId, partition, undefined))
+      results.push(committedOffsetResult(topicId, partition, undefined))
     }
   }
   return results
@@ -158,21 +164,21 @@ export function deleteOffsets(pending: PendingRecords, partitions: Assignment): 
 
 function isTopicSubscribed({ group, context }: PendingRecords, topic: string): boolean {
   const { classic, members } = group
-  if (classic !== null && isReadByClassic(classic, topic, context.topics)) return true
+  if (classic !== null && isReadByClassicGroup(classic, topic, context.topics)) return true
   return isSubscribed(members.values(), topic, context.patterns)
 }
 
-/** Removes the group's position in a topic, if it has one. */
+/** Removes the group's committed offsets, staged offsets and queue progress for a topic. */
 export function dropTopic(pending: PendingRecords, topicId: string): void {
   const { offsets, queues, staged } = pending.group
-  for (const [partition] of [...offsets.ofTopic(topicId)]) pending.putOffset(topicId, partition, null)
+  for (const [partition] of [...offsets.entriesOfTopic(topicId)]) pending.putOffset(topicId, partition, null)
   for (const record of staged?.removals((id) => id === topicId) ?? []) pending.put(record)
   for (const record of queues.removals(topicId)) pending.put(record)
 }
 
 /**
- * Removes the group and its positions.
- * @param keepsSettings whether its settings outlive it, as in Kafka.
+ * Removes the group with its committed offsets, staged offsets and queue progress.
+ * @param keepsSettings whether the group's settings are kept, as in Kafka.
  */
 export function dropGroup(pending: PendingRecords, keepsSettings: boolean): void {
   const { group } = pending
@@ -191,7 +197,7 @@ export function dropGroup(pending: PendingRecords, keepsSettings: boolean): void
 /**
  * Deletes offsets whose retention has elapsed since the group became empty, and deletes the group with its last offset.
  * A group with staged offsets counts as in use. Queue progress never expires, because the group's finished jobs would
- * be redelivered.
+ * then be redelivered.
  */
 export function expire(pending: PendingRecords): void {
   const { group, context, nowMs } = pending
@@ -203,7 +209,7 @@ export function expire(pending: PendingRecords): void {
   if (hasOnlyGroupRecord(group) && expiryMs(group, retentionMs) <= nowMs) dropGroup(pending, true)
 }
 
-/** Whether the group has its own record, and no position in any topic. */
+/** Whether the group record is stored, but the group has no committed offsets or queue progress. */
 function hasOnlyGroupRecord({ hasRecord, offsets, queues }: Group): boolean {
   return hasRecord && offsets.size === 0 && queues.size === 0
 }
@@ -247,7 +253,7 @@ export function shouldWriteCommit(
   return leaderEpoch !== former.leaderEpoch || metadata !== former.metadata
 }
 
-function isSame(
+function isSameCommit(
   former: OffsetValue,
   { offset, leaderEpoch, metadata, interruption, isClamped }: OffsetCommit,
 ): boolean {
@@ -268,7 +274,7 @@ function write(pending: PendingRecords, { topicId, partition, ...rest }: OffsetC
 }
 
 /** Builds a partition's result. Negative offsets and leader epochs become -1, as Stratalog's own protocols require. */
-export function answer(
+export function committedOffsetResult(
   topicId: string,
   partition: number,
   value: OffsetValue | undefined,

@@ -1,4 +1,4 @@
-/** A map whose keys are partitions: topic id and number. */
+/** A map that is keyed by topic id and partition number. */
 export class PartitionMap<Value> {
   readonly #topics = new Map<string, Map<number, Value>>()
   #size = 0
@@ -37,7 +37,7 @@ export class PartitionMap<Value> {
     if (partitions.size === 0) this.#topics.delete(topicId)
   }
 
-  *ofTopic(topicId: string): Generator<readonly [number, Value]> {
+  *entriesOfTopic(topicId: string): Generator<readonly [number, Value]> {
     yield* this.#topics.get(topicId) ?? []
   }
 

@@ -1,6 +1,6 @@
 /**
- * Collects the records of one request or deadline of a group. Records are applied as they are added and cannot be
- * rolled back, so all validation must happen before the first one is added.
+ * Collects the state records that a group produces while it handles one request or one expired deadline. Records are
+ * applied as they are added and cannot be rolled back, so all validation must happen before the first one is added.
  */
 import type { FeatureGate } from '../../config/feature-levels.ts'
 import type { ClassicResponse } from '../classic-groups/classic-types.ts'
@@ -24,18 +24,18 @@ export class PendingRecords {
   readonly context: GroupContext
   readonly nowMs: number
   readonly records: GroupRecord[] = []
-  /** Messages for the log. */
+  /** Messages for the broker's logger, such as `member m-1 of group g joined`. */
   readonly events: string[] = []
   /** Responses to requests of classic members. */
   readonly classicResponses: ClassicResponse[] = []
   /** The group's state size before this change. */
-  readonly stateBytes: number
+  readonly stateBytesBefore: number
 
   constructor(group: Group, context: GroupContext, nowMs: number) {
     this.group = group
     this.context = context
     this.nowMs = nowMs
-    this.stateBytes = group.stateBytes
+    this.stateBytesBefore = group.stateBytes
   }
 
   put(record: GroupRecord): void {
@@ -43,7 +43,7 @@ export class PendingRecords {
     this.group.apply(record)
   }
 
-  putCurrent(memberId: string, value: CurrentValue): void {
+  putCurrentAssignment(memberId: string, value: CurrentValue): void {
     this.put({ type: 'current', groupId: this.group.groupId, memberId, value })
   }
 

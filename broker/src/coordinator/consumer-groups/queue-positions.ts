@@ -1,6 +1,6 @@
-/** The position of a group in the partitions of a queue, from which its backlog is computed. */
+/** A consumer group's position in each partition of a queue. The group's backlog is computed from these positions. */
 import type { GroupControls } from '../queues/queue-types.ts'
-import { isFinishedEarly, restoredJob } from '../queues/stored-job.ts'
+import { isFinishedAheadOfCursor, restoredJob } from '../queues/stored-job.ts'
 import type { Group } from './group.ts'
 import type { QueueProgress } from './group-queues.ts'
 import type { TopicCatalog, TopicSummary } from './topic-catalog.ts'
@@ -9,7 +9,7 @@ import type { TopicCatalog, TopicSummary } from './topic-catalog.ts'
 export interface PartitionPosition {
   /** The first offset that was never dispatched. */
   readonly nextOffset: number
-  /** Null without open jobs. */
+  /** The lowest offset of an open job; null if there is none. */
   readonly firstOpenOffset: number | null
   /** The number of open jobs that no worker holds and that are not in a retry backoff. */
   readonly ready: number
@@ -22,6 +22,7 @@ export interface PartitionPosition {
 export interface QueuePosition {
   readonly groupId: string
   readonly topic: TopicSummary
+  /** The group's pause state, rate limit and job filters. */
   readonly controls: GroupControls
   /** The position in each partition, indexed by partition number. */
   readonly partitions: readonly PartitionPosition[]
@@ -32,7 +33,7 @@ export interface QueuePosition {
 interface OpenJobState {
   readonly offset: number
   readonly isTaken: boolean
-  /** The earliest delivery time of a job that is not taken; Infinity while it waits for another job. */
+  /** For a job that no worker holds: the earliest time of its delivery, or Infinity while it waits for another job. */
   readonly deadlineMs: number
 }
 
@@ -46,10 +47,14 @@ export const START_POSITION: PartitionPosition = {
 }
 
 /** Builds a partition's position by counting its open jobs. O(open jobs). */
-export function partitionPosition(nextOffset: number, open: Iterable<OpenJobState>, nowMs: number): PartitionPosition {
+export function partitionPosition(
+  nextOffset: number,
+  openJobs: Iterable<OpenJobState>,
+  nowMs: number,
+): PartitionPosition {
   const counts = { ready: 0, taken: 0, delayed: 0 }
   let firstOpenOffset: number | null = null
-  for (const { offset, isTaken, deadlineMs } of open) {
+  for (const { offset, isTaken, deadlineMs } of openJobs) {
     firstOpenOffset = Math.min(firstOpenOffset ?? offset, offset)
     if (isTaken) counts.taken++
     else if (deadlineMs > nowMs && Number.isFinite(deadlineMs)) counts.delayed++
@@ -58,7 +63,7 @@ export function partitionPosition(nextOffset: number, open: Iterable<OpenJobStat
   return { nextOffset, firstOpenOffset, ...counts }
 }
 
-/** The positions according to the stored records, which do not include deliveries in flight. */
+/** Computes a group's position in each of its queues from its stored state, which omits deliveries in flight. */
 export function storedPositions({ groupId, queues }: Group, topics: TopicCatalog, nowMs: number): QueuePosition[] {
   return [...new Set(queues.topicIds())].flatMap((topicId) => {
     const topic = topics.byId.get(topicId)
@@ -67,7 +72,9 @@ export function storedPositions({ groupId, queues }: Group, topics: TopicCatalog
     const partitions = progress.map((each) => storedPosition(each, nowMs))
     const finishedEarly = progress.map((each) => {
       return new Set(
-        [...(each?.pages.values() ?? [])].flatMap((jobs) => jobs.filter(isFinishedEarly).map(({ offset }) => offset)),
+        [...(each?.pages.values() ?? [])].flatMap((jobs) =>
+          jobs.filter(isFinishedAheadOfCursor).map(({ offset }) => offset),
+        ),
       )
     })
     return [{ groupId, topic, controls: queues.controls(topicId), partitions, finishedEarly }]
@@ -77,6 +84,6 @@ export function storedPositions({ groupId, queues }: Group, topics: TopicCatalog
 function storedPosition(progress: QueueProgress | null, nowMs: number): PartitionPosition {
   if (progress === null || progress.endOffset === null) return START_POSITION
   const { endOffset, pages } = progress
-  const open = [...pages.values()].flat().filter((job) => job.offset < endOffset && !isFinishedEarly(job))
-  return partitionPosition(endOffset, open.map(restoredJob), nowMs)
+  const openJobs = [...pages.values()].flat().filter((job) => job.offset < endOffset && !isFinishedAheadOfCursor(job))
+  return partitionPosition(endOffset, openJobs.map(restoredJob), nowMs)
 }

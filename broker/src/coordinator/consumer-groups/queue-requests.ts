@@ -18,6 +18,7 @@ type SavedRecord =
   | Extract<GroupRecord, { type: 'group-settings' }>
 
 export class QueueRequests {
+  /** Handles requests about staged jobs: jobs that were acknowledged in a transaction that is still open. */
   readonly staged: StagedJobRequests
   readonly #table: GroupTable
 
@@ -76,12 +77,12 @@ export class QueueRequests {
         .removals(topicId)
         .filter((record) => ('partition' in record ? isSelected(record.partition) : starts === null)),
     ]
-    const ends = [...(starts ?? [])]
+    const endOffsetRecords = [...(starts ?? [])]
       .filter(([, offset]) => offset >= 0)
       .map(([partition, endOffset]): QueueRecord => {
         return { type: 'queue-end', groupId, topicId, partition, value: { endOffset } }
       })
-    return this.save(groupId, [...removals, ...ends], nowMs)
+    return this.save(groupId, [...removals, ...endOffsetRecords], nowMs)
   }
 
   /** The groups that have settings of their own. */
@@ -101,7 +102,7 @@ export class QueueRequests {
 
   /**
    * Writes records for the group. Errors: INVALID_REQUEST if the cluster's feature level does not support queues.
-   * @param staged jobs to stage in transactions. `records` must list these jobs as open.
+   * @param staged jobs to stage in transactions. `records` must list these jobs as open (unfinished).
    */
   save(
     groupId: string,
@@ -111,14 +112,14 @@ export class QueueRequests {
   ): Result<null> {
     const group = this.#table.groups.get(groupId) ?? this.#table.getOrCreateConsumerGroup(groupId)
     if (group instanceof StratalogError) return group
-    const pending = this.#table.pendingOf(group, nowMs)
+    const pending = this.#table.createPendingRecords(group, nowMs)
     if (!pending.context.features.allows('queues')) return featureNotEnabledError('queues')
     for (const record of records) pending.put(record)
     for (const each of staged) stageJobs(pending, each)
     return this.#table.finish(pending, null)
   }
 
-  /** Returns the group, or a new one, unless it is a consumer group. Errors: see {@link progress}. */
+  /** Returns the group, and creates it if it is missing. Rejects a consumer group. Errors: see {@link progress}. */
   #findOrCreate(groupId: string): Group | StratalogError {
     const group = this.#table.groups.get(groupId) ?? this.#table.getOrCreateConsumerGroup(groupId)
     return group instanceof StratalogError ? group : (checkNotConsumerGroup(group) ?? group)

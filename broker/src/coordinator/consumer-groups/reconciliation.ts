@@ -10,7 +10,7 @@
  * has a new epoch. The `owned` field of a heartbeat acknowledges a change only if the heartbeat has that epoch. A late
  * or repeated heartbeat has an older epoch and releases nothing.
  *
- * Invariant: a partition is assigned to a member only when no other may be reading it (Group.owners).
+ * Invariant: a partition is assigned to a member only when no other member may be reading it (see Group.owners).
  * A member must release its revoked partitions before more are revoked, and it has the full rebalance timeout for each
  * such round. It can take new partitions in the meantime.
  *
@@ -42,10 +42,10 @@ export function reconcile(pending: PendingRecords, member: Member, knownEpoch: n
   applyReleases(pending, member, owned)
   const { memberEpoch, assigned, revoking } = member.current
   const toRevoke = revoking.size === 0 ? difference(assigned, member.target) : EMPTY_ASSIGNMENT
-  const toTake = freeTargetPartitions(group, member)
+  const toTake = unownedTargetPartitions(group, member)
   const isNew = memberEpoch === 0
   if (!isNew && toRevoke.size === 0 && toTake.size === 0) return
-  pending.putCurrent(member.memberId, {
+  pending.putCurrentAssignment(member.memberId, {
     memberEpoch: group.nextEpoch(),
     previousEpoch: knownEpoch,
     assigned: union(difference(assigned, toRevoke), toTake),
@@ -58,6 +58,7 @@ export function reconcile(pending: PendingRecords, member: Member, knownEpoch: n
 /** Whether the member's next heartbeat would change its assignment. */
 export function hasChangeFor(group: Group, member: Member): boolean {
   const { assigned, revoking, away } = member.current
+  // `away` marks a static member that has left temporarily.
   if (away) return false
   if (revoking.size === 0 && difference(assigned, member.target).size > 0) return true
   return hasMatchingPartition(member.target, (topicId, partition) => group.ownerOf(topicId, partition) === undefined)
@@ -68,10 +69,11 @@ function applyReleases(pending: PendingRecords, member: Member, owned: Assignmen
   if (owned === null || current.revoking.size === 0) return
   const revoking = intersection(current.revoking, owned)
   if (revoking === current.revoking) return
-  pending.putCurrent(member.memberId, { ...current, revoking })
+  pending.putCurrentAssignment(member.memberId, { ...current, revoking })
   if (revoking.size === 0) member.revokingSinceMs = null
 }
 
-function freeTargetPartitions(group: Group, member: Member): Assignment {
+/** Returns the partitions of the member's target that no member owns. */
+function unownedTargetPartitions(group: Group, member: Member): Assignment {
   return filterAssignment(member.target, (topicId, partition) => group.ownerOf(topicId, partition) === undefined)
 }

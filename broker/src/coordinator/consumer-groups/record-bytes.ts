@@ -1,50 +1,59 @@
 /**
- * Estimates the size of a record in the log, so that the size of the live state is known without encoding it. Accurate
- * to a few bytes for ASCII names.
+ * Estimates the encoded size of each type of record in `__consumer_offsets` (group-records.ts), so that the size of the
+ * groups' current state is known without encoding it. Accurate to a few bytes for ASCII names.
  */
-import { classicBytes } from '../classic-groups/classic-value.ts'
+import { estimateClassicValueBytes } from '../classic-groups/classic-value.ts'
 import type { GroupControls } from '../queues/queue-types.ts'
 import type { Assignment } from './assignment.ts'
 import { bindingBytes } from './group-controls.ts'
 import type { CurrentValue, GroupValue, MemberValue, OffsetValue, OpenJob, StagedValue } from './group-records.ts'
 
-/** Bytes of lengths, deltas and tags around a record. The constants below are also sizes in bytes. */
-const FRAME = 16
-const GROUP_VALUE = 24
-const MEMBER_VALUE = 16
-const CURRENT_VALUE = 12
-const OFFSET_KEY = 24
-const OFFSET_VALUE = 20
-const INTERRUPTION = 10
-const STAGED_KEY = 12
-const QUEUE_END = 6
-const CONTROLS = 12
-const OPEN_JOB = 4
-const STAGED_JOB = 6
-const TOPIC = 22
-const PARTITION = 2
+/** The overhead of every record: lengths, deltas and tags. */
+const RECORD_OVERHEAD_BYTES = 16
+const GROUP_VALUE_BYTES = 24
+const MEMBER_VALUE_BYTES = 16
+const CURRENT_ASSIGNMENT_BYTES = 12
+const OFFSET_KEY_BYTES = 24
+const OFFSET_VALUE_BYTES = 20
+const INTERRUPTION_BYTES = 10
+const STAGED_KEY_BYTES = 12
+const QUEUE_END_BYTES = 6
+const CONTROLS_BYTES = 12
+const OPEN_JOB_BYTES = 4
+const STAGED_JOB_BYTES = 6
+const TOPIC_BYTES = 22
+const PARTITION_BYTES = 2
 
+/**
+ * The size estimate for each record type. `target` and `current` are a member's target and current assignment. `staged`
+ * is the offsets and jobs of an open transaction. `controls` is a queue group's pause flag, rate limit and filters.
+ */
 export const bytesOf = {
   group: (groupId: string, value: GroupValue | null): number =>
     value === null
       ? 0
-      : FRAME +
+      : RECORD_OVERHEAD_BYTES +
         groupId.length +
-        GROUP_VALUE +
+        GROUP_VALUE_BYTES +
         value.assignor.length +
-        (value.classic === undefined ? 0 : classicBytes(value.classic)),
+        (value.classic === undefined ? 0 : estimateClassicValueBytes(value.classic)),
 
   member: (groupId: string, memberId: string, value: MemberValue): number =>
-    FRAME + MEMBER_VALUE + groupId.length + memberId.length + textBytes(value) + namesBytes(value.topics),
+    RECORD_OVERHEAD_BYTES +
+    MEMBER_VALUE_BYTES +
+    groupId.length +
+    memberId.length +
+    textBytes(value) +
+    namesBytes(value.topics),
 
   target: (groupId: string, memberId: string, target: Assignment): number =>
-    target.size === 0 ? 0 : FRAME + groupId.length + memberId.length + assignmentBytes(target),
+    target.size === 0 ? 0 : RECORD_OVERHEAD_BYTES + groupId.length + memberId.length + assignmentBytes(target),
 
   current: (groupId: string, memberId: string, { memberEpoch, assigned, revoking }: CurrentValue): number =>
     memberEpoch === 0
       ? 0
-      : FRAME +
-        CURRENT_VALUE +
+      : RECORD_OVERHEAD_BYTES +
+        CURRENT_ASSIGNMENT_BYTES +
         groupId.length +
         memberId.length +
         assignmentBytes(assigned) +
@@ -53,34 +62,42 @@ export const bytesOf = {
   offset: (groupId: string, value: OffsetValue | null): number =>
     value === null
       ? 0
-      : FRAME +
-        OFFSET_KEY +
-        OFFSET_VALUE +
+      : RECORD_OVERHEAD_BYTES +
+        OFFSET_KEY_BYTES +
+        OFFSET_VALUE_BYTES +
         groupId.length +
         value.metadata.length +
-        (value.interruption === undefined ? 0 : INTERRUPTION),
+        (value.interruption === undefined ? 0 : INTERRUPTION_BYTES),
 
   staged: (groupId: string, { offsets, memberId, jobs = [] }: StagedValue): number => {
-    let bytes = FRAME + STAGED_KEY + groupId.length + memberId.length
-    for (const { value } of offsets) bytes += bytesOfStaged(value)
-    for (const each of jobs) bytes += TOPIC + PARTITION + STAGED_JOB * (1 + each.offsets.length)
+    let bytes = RECORD_OVERHEAD_BYTES + STAGED_KEY_BYTES + groupId.length + memberId.length
+    for (const { value } of offsets) bytes += stagedOffsetBytes(value)
+    for (const each of jobs) bytes += TOPIC_BYTES + PARTITION_BYTES + STAGED_JOB_BYTES * (1 + each.offsets.length)
     return bytes
   },
 
   settings: (groupId: string, settings: Readonly<Record<string, string>> | null): number =>
-    settings === null ? 0 : FRAME + groupId.length + namesBytes(Object.entries(settings).flat()),
+    settings === null ? 0 : RECORD_OVERHEAD_BYTES + groupId.length + namesBytes(Object.entries(settings).flat()),
 
   controls: (groupId: string, controls: GroupControls | null): number =>
-    controls === null ? 0 : FRAME + TOPIC + CONTROLS + groupId.length + bindingBytes(controls.bindings),
+    controls === null
+      ? 0
+      : RECORD_OVERHEAD_BYTES + TOPIC_BYTES + CONTROLS_BYTES + groupId.length + bindingBytes(controls.bindings),
 
-  queueEnd: (groupId: string): number => FRAME + OFFSET_KEY + QUEUE_END + groupId.length,
+  queueEnd: (groupId: string): number => RECORD_OVERHEAD_BYTES + OFFSET_KEY_BYTES + QUEUE_END_BYTES + groupId.length,
 
   queuePage: (groupId: string, jobs: readonly OpenJob[]): number =>
-    FRAME + OFFSET_KEY + groupId.length + OPEN_JOB * jobs.length,
+    RECORD_OVERHEAD_BYTES + OFFSET_KEY_BYTES + groupId.length + OPEN_JOB_BYTES * jobs.length,
 } as const
 
-function bytesOfStaged({ metadata, interruption }: OffsetValue): number {
-  return TOPIC + PARTITION + OFFSET_VALUE + metadata.length + (interruption === undefined ? 0 : INTERRUPTION)
+function stagedOffsetBytes({ metadata, interruption }: OffsetValue): number {
+  return (
+    TOPIC_BYTES +
+    PARTITION_BYTES +
+    OFFSET_VALUE_BYTES +
+    metadata.length +
+    (interruption === undefined ? 0 : INTERRUPTION_BYTES)
+  )
 }
 
 function textBytes({ instanceId, clientId, address, rack, topicPattern, assignor, classic }: MemberValue): number {
@@ -95,8 +112,8 @@ function namesBytes(names: readonly string[]): number {
   return bytes
 }
 
-function assignmentBytes(set: Assignment): number {
+function assignmentBytes(assignment: Assignment): number {
   let bytes = 0
-  for (const partitions of set.values()) bytes += TOPIC + PARTITION * partitions.length
+  for (const partitions of assignment.values()) bytes += TOPIC_BYTES + PARTITION_BYTES * partitions.length
   return bytes
 }

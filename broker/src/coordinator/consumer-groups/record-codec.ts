@@ -1,6 +1,6 @@
 /**
- * Encodes and decodes the records of `__consumer_offsets` (coordinator.proto). Equal keys have equal bytes. Unknown
- * records are rejected, because skipping them would lose state.
+ * Encodes and decodes the records of `__consumer_offsets` (coordinator.proto). Equal keys always encode to the same
+ * bytes. Unknown records are rejected, because skipping them would lose state.
  */
 import { bufferOf, stratalog } from '@stratalog/proto'
 import type { ClassicMemberValue, ClassicValue } from '../classic-groups/classic-value.ts'
@@ -22,7 +22,7 @@ import type {
   StagedJobs,
   StagedValue,
 } from './group-records.ts'
-import { ownerField, QUEUE_PAGE_OFFSETS } from './group-records.ts'
+import { OFFSETS_PER_QUEUE_PAGE, ownerField } from './group-records.ts'
 import { GroupRecordError } from './record-error.ts'
 
 const {
@@ -57,7 +57,7 @@ const NO_BYTES: Uint8Array = new Uint8Array()
 
 export interface EncodedRecord {
   readonly key: Buffer
-  /** Null removes the key. */
+  /** Null is a tombstone, which removes the key. */
   readonly value: Buffer | null
 }
 
@@ -121,10 +121,10 @@ function encodeValue(record: CoordinatorRecord): Buffer | null {
   if ('checkpointId' in record) {
     return bufferOf(CheckpointValue.encode({}).finish())
   }
-  return record.value === null ? null : bufferOf(encodeGroupValue(record as LiveRecord))
+  return record.value === null ? null : bufferOf(encodeLiveValue(record as LiveRecord))
 }
 
-function encodeGroupValue({ type, value }: LiveRecord): Uint8Array {
+function encodeLiveValue({ type, value }: LiveRecord): Uint8Array {
   switch (type) {
     case 'group': {
       const { classic, emptySinceMs, ...rest } = value
@@ -134,10 +134,14 @@ function encodeGroupValue({ type, value }: LiveRecord): Uint8Array {
     case 'member':
       return MemberMessage.encode(memberMessage(value)).finish()
     case 'target':
-      return TargetMessage.encode({ partitions: setsOf(value.partitions) }).finish()
+      return TargetMessage.encode({ partitions: partitionSetsOf(value.partitions) }).finish()
     case 'current': {
       const { assigned, revoking, ...rest } = value
-      return CurrentMessage.encode({ ...rest, assigned: setsOf(assigned), revoking: setsOf(revoking) }).finish()
+      return CurrentMessage.encode({
+        ...rest,
+        assigned: partitionSetsOf(assigned),
+        revoking: partitionSetsOf(revoking),
+      }).finish()
     }
     case 'offset':
       return OffsetMessage.encode(value).finish()
@@ -177,9 +181,10 @@ function stagedMessage({ offsets, memberId, jobs = [] }: StagedValue): stratalog
   }
 }
 
+/** Encodes the unfinished jobs of one page, a fixed range of offsets. `places` are their indexes within the page. */
 function pageMessage(jobs: readonly OpenJob[]): stratalog.v1.QueuePageValue.$Properties {
   return {
-    places: jobs.map(({ offset }) => offset % QUEUE_PAGE_OFFSETS),
+    places: jobs.map(({ offset }) => offset % OFFSETS_PER_QUEUE_PAGE),
     attempts: jobs.some(({ attempts }) => attempts > 0) ? jobs.map(({ attempts }) => attempts) : [],
     notBeforeMs: jobs.some(({ notBeforeMs }) => notBeforeMs > 0) ? jobs.map(({ notBeforeMs }) => notBeforeMs) : [],
   }
@@ -232,21 +237,26 @@ function recordOf(key: Key, value: Uint8Array | null): CoordinatorRecord {
   if (key.queueEnd) return { type: 'queue-end', ...partitionKey(key.queueEnd), value: value && queueEndValue(value) }
   if (key.delayedJob) {
     const { groupId, jobId, dueMs, sequence } = key.delayedJob
-    const name = { groupId: requireId(groupId), jobId: requireId(jobId), dueMs: nonNegativeInteger(dueMs, 'time') }
-    const order = sequence ? { sequence: nonNegativeInteger(sequence, 'sequence') } : {}
-    return { type: 'delayed-job', ...name, ...order, value: value && delayedJob(value) }
+    const keyFields = { groupId: requireId(groupId), jobId: requireId(jobId), dueMs: nonNegativeInteger(dueMs, 'time') }
+    const sequenceField = sequence ? { sequence: nonNegativeInteger(sequence, 'sequence') } : {}
+    return { type: 'delayed-job', ...keyFields, ...sequenceField, value: value && decodeDelayedJob(value) }
   }
   if (key.jobDispatch) {
     return { type: 'job-dispatch', groupId: requireId(key.jobDispatch.groupId), value: value && jobDispatch(value) }
   }
   if (key.queuePage) {
     const page = nonNegativeInteger(key.queuePage.page, 'page')
-    return { type: 'queue-page', ...partitionKey(key.queuePage), page, value: value && { jobs: openJobs(page, value) } }
+    return {
+      type: 'queue-page',
+      ...partitionKey(key.queuePage),
+      page,
+      value: value && { jobs: decodeOpenJobs(page, value) },
+    }
   }
   if (key.queueControls) {
     const { groupId, topicId } = key.queueControls
-    const name = { groupId: requireId(groupId), topicId: topicIdOf(topicId ?? NO_BYTES) }
-    return { type: 'queue-controls', ...name, value: value && controlsOf(ControlsMessage.decode(value)) }
+    const keyFields = { groupId: requireId(groupId), topicId: topicIdOf(topicId ?? NO_BYTES) }
+    return { type: 'queue-controls', ...keyFields, value: value && controlsOf(ControlsMessage.decode(value)) }
   }
   if (key.stagedOffsets) {
     const { groupId, producerId, producerEpoch } = key.stagedOffsets
@@ -256,12 +266,12 @@ function recordOf(key: Key, value: Uint8Array | null): CoordinatorRecord {
     }
     return { type: 'staged-offsets', groupId: requireId(groupId), ...transaction, value: value && stagedValue(value) }
   }
-  if (key.checkpointBegin) return markOf('checkpoint-begin', key.checkpointBegin)
-  if (key.checkpointEnd) return markOf('checkpoint-end', key.checkpointEnd)
+  if (key.checkpointBegin) return checkpointMarkOf('checkpoint-begin', key.checkpointBegin)
+  if (key.checkpointEnd) return checkpointMarkOf('checkpoint-end', key.checkpointEnd)
   throw new GroupRecordError('GROUP_RECORD_TOO_NEW', 'a record of the offsets topic has an unknown type')
 }
 
-function markOf(
+function checkpointMarkOf(
   type: CheckpointMark['type'],
   { checkpointId }: stratalog.v1.CheckpointKey.$Properties,
 ): CheckpointMark {
@@ -272,7 +282,7 @@ function memberKey({ groupId, memberId }: stratalog.v1.MemberKey.$Properties) {
   return { groupId: requireId(groupId), memberId: requireId(memberId) }
 }
 
-function delayedJob(bytes: Uint8Array): DelayedJob {
+function decodeDelayedJob(bytes: Uint8Array): DelayedJob {
   const { everyMs, key, value, headers, cron, timeZone, priority, keepsId, isPut, owner } =
     DelayedJobMessage.decode(bytes)
   return {
@@ -283,9 +293,9 @@ function delayedJob(bytes: Uint8Array): DelayedJob {
     keepsId,
     isPut,
     ...ownerField(owner),
-    key: key ? copied(key) : null,
-    value: value ? copied(value) : null,
-    headers: headers.map((header) => ({ key: header.key ?? '', value: header.value ? copied(header.value) : null })),
+    key: key ? copyBytes(key) : null,
+    value: value ? copyBytes(value) : null,
+    headers: headers.map((header) => ({ key: header.key ?? '', value: header.value ? copyBytes(header.value) : null })),
   }
 }
 
@@ -312,13 +322,13 @@ function queueEndValue(bytes: Uint8Array): { readonly endOffset: number } {
   return { endOffset: nonNegativeInteger(QueueEndMessage.decode(bytes).endOffset, 'end of a queue') }
 }
 
-function openJobs(page: number, bytes: Uint8Array): OpenJob[] {
+function decodeOpenJobs(page: number, bytes: Uint8Array): OpenJob[] {
   const { places, attempts, notBeforeMs } = QueuePageMessage.decode(bytes)
   return places.map((index, i) => {
-    if (index >= QUEUE_PAGE_OFFSETS || index <= (places[i - 1] ?? -1))
-      throw corrupt(`a page has invalid index ${index}`)
+    if (index >= OFFSETS_PER_QUEUE_PAGE || index <= (places[i - 1] ?? -1))
+      throw corruptRecordError(`a page has invalid index ${index}`)
     return {
-      offset: page * QUEUE_PAGE_OFFSETS + index,
+      offset: page * OFFSETS_PER_QUEUE_PAGE + index,
       attempts: attempts[i] ?? 0,
       notBeforeMs: nonNegativeInteger(notBeforeMs[i], 'time'),
     }
@@ -358,13 +368,13 @@ function classicMember(message: stratalog.v1.ClassicMember.$Properties): Classic
     address: address ?? '',
     sessionTimeoutMs: sessionTimeoutMs ?? 0,
     rebalanceTimeoutMs: rebalanceTimeoutMs ?? 0,
-    protocols: (protocols ?? []).map(({ name, metadata }) => ({ name: name ?? '', metadata: copied(metadata) })),
-    assignment: copied(assignment),
+    protocols: (protocols ?? []).map(({ name, metadata }) => ({ name: name ?? '', metadata: copyBytes(metadata) })),
+    assignment: copyBytes(assignment),
   }
 }
 
 /** Returns a copy instead of a view, because the bytes outlive the record that they were read from. */
-function copied(bytes: Uint8Array | null | undefined): Buffer {
+function copyBytes(bytes: Uint8Array | null | undefined): Buffer {
   return Buffer.from(bytes ?? NO_BYTES)
 }
 
@@ -392,6 +402,7 @@ function targetValue(bytes: Uint8Array): { readonly partitions: Assignment } {
   return { partitions: assignmentFrom(TargetMessage.decode(bytes).partitions) }
 }
 
+/** Decodes a member's current assignment. `away` is set while a static member has left temporarily. */
 function currentValue(bytes: Uint8Array): CurrentValue {
   const { memberEpoch, previousEpoch, assigned, revoking, away } = CurrentMessage.decode(bytes)
   return {
@@ -403,6 +414,7 @@ function currentValue(bytes: Uint8Array): CurrentValue {
   }
 }
 
+/** Decodes the offsets and jobs that an open transaction has "staged": they take effect if it commits. */
 function stagedValue(bytes: Uint8Array): StagedValue {
   const { offsets, memberId, jobs } = StagedMessage.decode(bytes)
   return {
@@ -432,7 +444,7 @@ function offsetValue(bytes: Uint8Array): OffsetValue {
 
 function offsetOf(message: stratalog.v1.OffsetValue): OffsetValue {
   const { offset, leaderEpoch, metadata, committedAtMs, interruption, isClamped } = message
-  if (!Number.isSafeInteger(offset)) throw corrupt(`offset is ${offset}`)
+  if (!Number.isSafeInteger(offset)) throw corruptRecordError(`offset is ${offset}`)
   return {
     offset,
     ...(isClamped && { isClamped }),
@@ -443,6 +455,10 @@ function offsetOf(message: stratalog.v1.OffsetValue): OffsetValue {
   }
 }
 
+/**
+ * Decodes an interruption: a range of records that may have crashed the members that processed it. `underWay` is set
+ * while a member is processing that range.
+ */
 function interruptionOf({ count, endOffset, underWay }: stratalog.v1.Interruption.$Properties): Interruption {
   return {
     count: nonNegativeInteger(count, 'count of interruptions'),
@@ -451,36 +467,38 @@ function interruptionOf({ count, endOffset, underWay }: stratalog.v1.Interruptio
   }
 }
 
-function setsOf(set: Assignment): PartitionSet[] {
-  return [...set].map(([topicId, partitions]) => ({
+function partitionSetsOf(assignment: Assignment): PartitionSet[] {
+  return [...assignment].map(([topicId, partitions]) => ({
     topicId: Buffer.from(topicId, 'hex'),
     partitions: [...partitions],
   }))
 }
 
 function assignmentFrom(sets: readonly PartitionSet[]): Assignment {
-  const set = assignmentOf(sets.map(({ topicId, partitions }) => [topicIdOf(topicId ?? NO_BYTES), partitions ?? []]))
-  checkAssignment(set)
-  return set
+  const assignment = assignmentOf(
+    sets.map(({ topicId, partitions }) => [topicIdOf(topicId ?? NO_BYTES), partitions ?? []]),
+  )
+  checkAssignment(assignment)
+  return assignment
 }
 
 function topicIdOf(bytes: Uint8Array): string {
-  if (bytes.length !== TOPIC_ID_BYTES) throw corrupt(`a topic id has ${bytes.length} bytes`)
+  if (bytes.length !== TOPIC_ID_BYTES) throw corruptRecordError(`a topic id has ${bytes.length} bytes`)
   return bufferOf(bytes).toString('hex')
 }
 
 function requireId(id: string | null | undefined): string {
-  if (!id) throw corrupt('an id is empty')
+  if (!id) throw corruptRecordError('an id is empty')
   return id
 }
 
 function nonNegativeInteger(value: number | null | undefined, what: string): number {
   const count = value ?? 0
-  if (!Number.isSafeInteger(count) || count < 0) throw corrupt(`${what} is ${count}`)
+  if (!Number.isSafeInteger(count) || count < 0) throw corruptRecordError(`${what} is ${count}`)
   return count
 }
 
-function corrupt(what: string): GroupRecordError {
+function corruptRecordError(what: string): GroupRecordError {
   return new GroupRecordError('GROUP_RECORD_CORRUPT', `a record of the offsets topic is malformed: ${what}`)
 }
 

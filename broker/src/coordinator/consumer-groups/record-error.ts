@@ -1,4 +1,7 @@
-/** The error for an unreadable record of the offsets topic. The replica then stops coordinating its groups. */
+/**
+ * The error for an unreadable record in a partition of the offsets topic. After this error, the broker stops
+ * coordinating the groups that are stored in that partition.
+ */
 
 export type GroupRecordErrorCode =
   /** The bytes are not a valid record in any release. */

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { QueueRecord } from './group-records.ts'
 import { GroupShard } from './group-shard.ts'
-import { assertRejected, at, ok, ShardFixture, topic, topicId } from './test/shard-fixture.ts'
+import { assertRejected, commitAt, ok, ShardFixture, topic, topicId } from './test/shard-fixture.ts'
 
 const [EMAILS, BILLS] = [topic('emails', 1, 2), topic('bills', 2, 1)]
 const FIRST = { producerId: 7, producerEpoch: 0 }
@@ -93,6 +93,6 @@ test('nothing is staged below the feature level, nor by a transaction that has a
 test('a group with staged jobs commits no offsets', () => {
   const fixture = new QueueFixture()
   fixture.save(1, 0, 5)
-  assertRejected(fixture.stage(null, 0, at(2, 0, 1)), 'INCONSISTENT_GROUP_PROTOCOL')
+  assertRejected(fixture.commitInTransaction(null, 0, commitAt(2, 0, 1)), 'INCONSISTENT_GROUP_PROTOCOL')
   ok(fixture.shard.queues.progress('g', topicId(1), 2))
 })

@@ -1,6 +1,7 @@
 /**
- * Writes transactional job acknowledgements to the group's log. Until the transaction ends, the queue withholds those
- * jobs from other workers. The queue learns the transaction's outcome before the group does (JobDispatch.endStaged).
+ * Writes transactional job acknowledgements to the group's log. A job that is acknowledged in an open transaction is
+ * *staged*: until the transaction ends, the queue withholds it from other workers. The transaction's outcome is applied
+ * to the queue first (JobDispatch.endStaged), and then to the group.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { TransactionId } from '../transactions/transaction-types.ts'
@@ -26,7 +27,7 @@ export class StagedJobRequests {
     this.#table = table
   }
 
-  /** Whether the transaction may stage one more job. Errors: INVALID_REQUEST, PRODUCER_FENCED, OVERLOADED. */
+  /** Returns null if the transaction may stage one more job; else INVALID_REQUEST, PRODUCER_FENCED or OVERLOADED. */
   check(groupId: string, transaction: TransactionId): StratalogError | null {
     const group = this.#table.getOrCreate(groupId)
     if (group instanceof StratalogError) return group
@@ -42,7 +43,10 @@ export class StagedJobRequests {
     }).filter(({ jobs }) => jobs.length > 0)
   }
 
-  /** Topics with jobs that the producer's transactions staged at epochs below `raisedEpoch`. */
+  /**
+   * Returns the ids of the topics in which the producer has staged jobs at epochs below `raisedEpoch`.
+   * @param raisedEpoch the producer epoch of a commit or abort marker, which is one above its transaction's epoch.
+   */
   topicIds(groupId: string, producerId: number, raisedEpoch: number): readonly string[] {
     const transactions = this.#table.groups.get(groupId)?.staged?.ofProducer(producerId) ?? []
     const ended = transactions.filter(({ producerEpoch }) => producerEpoch < raisedEpoch)
@@ -51,7 +55,7 @@ export class StagedJobRequests {
 
   /**
    * Marks a transaction as abandoned because a worker gave up one of its jobs. The transaction will never commit, but
-   * blocks the job until it is aborted.
+   * the job stays blocked until the transaction is aborted.
    */
   abandon(groupId: string, transaction: TransactionId): void {
     const staged = this.#table.groups.get(groupId)?.staged ?? null
@@ -64,8 +68,8 @@ export class StagedJobRequests {
 export function stageJobs(pending: PendingRecords, { transaction, jobs }: JobStaging): void {
   const { groupId, staged } = pending.group
   const { producerId, producerEpoch } = transaction
-  const { offsets, memberId, jobs: former = [] } = staged?.get(producerId, producerEpoch) ?? NOTHING_STAGED
-  const merged = [...former]
+  const { offsets, memberId, jobs: existingJobs = [] } = staged?.get(producerId, producerEpoch) ?? NOTHING_STAGED
+  const merged = [...existingJobs]
   for (const each of jobs) {
     const index = merged.findIndex(({ topicId, partition }) => topicId === each.topicId && partition === each.partition)
     if (index < 0) merged.push(each)
@@ -80,6 +84,6 @@ export function stageJobs(pending: PendingRecords, { transaction, jobs }: JobSta
   })
 }
 
-function mergeJobs(former: StagedJobs, { offsets }: StagedJobs): StagedJobs {
-  return { ...former, offsets: [...new Set([...former.offsets, ...offsets])].sort((a, b) => a - b) }
+function mergeJobs(existingJobs: StagedJobs, { offsets }: StagedJobs): StagedJobs {
+  return { ...existingJobs, offsets: [...new Set([...existingJobs.offsets, ...offsets])].sort((a, b) => a - b) }
 }

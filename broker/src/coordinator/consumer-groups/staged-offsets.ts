@@ -1,4 +1,7 @@
-/** The offsets and jobs that transactions have staged in a group: see {@link StagedRecord}. */
+/**
+ * The offset commits and job acknowledgements that open transactions have *staged* in a group. They take effect only if
+ * their transaction commits. See {@link StagedRecord}.
+ */
 import type { TransactionId } from '../transactions/transaction-types.ts'
 import type { StagedOffset, StagedRecord, StagedValue } from './group-records.ts'
 import { PartitionMap } from './partition-map.ts'
@@ -13,10 +16,13 @@ export class StagedOffsets {
    * The transactions of each producer id, in epoch order. A producer can have several, because its next transaction may
    * begin before the end marker of the previous one has reached this group.
    */
-  readonly #producers = new Map<number, readonly StagedTransaction[]>()
+  readonly #transactionsByProducer = new Map<number, readonly StagedTransaction[]>()
   /** The number of transactions that have staged something for each partition. */
-  readonly #counts = new PartitionMap<number>()
-  /** Not durable. Transactions that will never commit. Their coordinators are queried immediately. */
+  readonly #countsByPartition = new PartitionMap<number>()
+  /**
+   * Transactions that will never commit, by {@link transactionKey}. Their coordinators are queried immediately. This
+   * set is not persisted.
+   */
   readonly abandoned: Set<string> = new Set()
   readonly #changeListeners = new Set<() => void>()
   #size = 0
@@ -31,7 +37,7 @@ export class StagedOffsets {
     return this.#size
   }
 
-  /** Estimated size of its records in bytes. */
+  /** The estimated size of all transactions' records, in bytes. */
   get stateBytes(): number {
     return this.#stateBytes
   }
@@ -42,41 +48,41 @@ export class StagedOffsets {
 
   /** The producer's transactions, in epoch order. */
   ofProducer(producerId: number): readonly StagedTransaction[] {
-    return this.#producers.get(producerId) ?? []
+    return this.#transactionsByProducer.get(producerId) ?? []
   }
 
   /** Whether a transaction may still change the committed offset of the partition. */
   has(topicId: string, partition: number): boolean {
-    return this.#counts.get(topicId, partition) !== undefined
+    return this.#countsByPartition.get(topicId, partition) !== undefined
   }
 
   /** The partitions for which {@link has} is true. */
   *partitions(): Generator<readonly [topicId: string, partition: number]> {
-    for (const [topicId, partition] of this.#counts) yield [topicId, partition]
+    for (const [topicId, partition] of this.#countsByPartition) yield [topicId, partition]
   }
 
   topicIds(): Iterable<string> {
-    return this.#counts.topicIds()
+    return this.#countsByPartition.topicIds()
   }
 
   *[Symbol.iterator](): Generator<StagedTransaction> {
-    for (const transactions of this.#producers.values()) yield* transactions
+    for (const transactions of this.#transactionsByProducer.values()) yield* transactions
   }
 
   apply({ producerId, producerEpoch, value }: StagedRecord): void {
-    const former = this.get(producerId, producerEpoch)
-    const transactions = this.ofProducer(producerId).filter((each) => each !== former)
+    const previous = this.get(producerId, producerEpoch)
+    const transactions = this.ofProducer(producerId).filter((each) => each !== previous)
     if (value === null) this.abandoned.delete(transactionKey({ producerId, producerEpoch }))
-    if (former !== undefined) this.#adjustCounts(former, -1)
+    if (previous !== undefined) this.#adjustCounts(previous, -1)
     if (value !== null) {
       const transaction = { producerId, producerEpoch, ...value }
       this.#adjustCounts(transaction, 1)
       transactions.push(transaction)
       transactions.sort((left, right) => left.producerEpoch - right.producerEpoch)
     }
-    if (transactions.length === 0) this.#producers.delete(producerId)
-    else this.#producers.set(producerId, transactions)
-    if (former === undefined) return
+    if (transactions.length === 0) this.#transactionsByProducer.delete(producerId)
+    else this.#transactionsByProducer.set(producerId, transactions)
+    if (previous === undefined) return
     for (const listener of this.#changeListeners) listener()
   }
 
@@ -84,7 +90,7 @@ export class StagedOffsets {
     for (const { producerId, producerEpoch, ...value } of this) yield this.#recordOf(producerId, producerEpoch, value)
   }
 
-  /** The records that unstage these partitions from all transactions. */
+  /** Returns the records that remove the partitions which match `isRemoved` from all transactions. */
   removals(isRemoved: (topicId: string, partition: number) => boolean): StagedRecord[] {
     const removals: StagedRecord[] = []
     const isKept = ({ topicId, partition }: { readonly topicId: string; readonly partition: number }): boolean => {
@@ -100,7 +106,10 @@ export class StagedOffsets {
     return removals
   }
 
-  /** The records that clear `mayRewind` for the partition, so that no open transaction undoes a later commit. */
+  /**
+   * Returns the records that clear `mayRewind` on the partition's staged offsets. That flag lets a staged offset
+   * replace a higher committed one. Clearing it keeps an open transaction from undoing a later commit.
+   */
   rewindCancellations(topicId: string, partition: number, exceptProducerId: number | null = null): StagedRecord[] {
     if (!this.has(topicId, partition)) return []
     const isAffected = (each: StagedOffset): boolean =>
@@ -131,9 +140,9 @@ export class StagedOffsets {
     this.#size += sign
     this.#stateBytes += sign * bytesOf.staged(this.#groupId, transaction)
     for (const { topicId, partition } of [...transaction.offsets, ...(transaction.jobs ?? [])]) {
-      const count = (this.#counts.get(topicId, partition) ?? 0) + sign
-      if (count === 0) this.#counts.delete(topicId, partition)
-      else this.#counts.set(topicId, partition, count)
+      const count = (this.#countsByPartition.get(topicId, partition) ?? 0) + sign
+      if (count === 0) this.#countsByPartition.delete(topicId, partition)
+      else this.#countsByPartition.set(topicId, partition, count)
     }
   }
 }

@@ -5,7 +5,7 @@ import { TRANSACTION_EPOCH_MAX } from '@stratalog/proto/records'
 import { STAGED_TRANSACTIONS_MAX } from './group-limits.ts'
 import { GroupShard } from './group-shard.ts'
 import type { MemberIdentity } from './group-types.ts'
-import { assertRejected, at, ok, parts, ShardFixture, topic, topicId } from './test/shard-fixture.ts'
+import { assertRejected, commitAt, ok, ShardFixture, topic, topicAssignment, topicId } from './test/shard-fixture.ts'
 
 const ORDERS = topic('orders', 1, 4)
 const CLICKS = topic('clicks', 2, 2)
@@ -18,19 +18,21 @@ function withMember(): { fixture: ShardFixture; caller: MemberIdentity } {
 }
 
 function offsetOf({ shard }: ShardFixture, partition: number, id = 1): number {
-  return ok(shard.offsets.fetch('g', null, parts(id, partition))).response[0]!.offset
+  return ok(shard.offsets.fetch('g', null, topicAssignment(id, partition))).response[0]!.offset
 }
 
 /** The group's offsets or their errors, as returned to a client that requires stable offsets. */
 function stable({ shard }: ShardFixture, ...partitions: number[]): (number | string)[] {
-  const wanted = partitions.length === 0 ? null : parts(1, ...partitions)
+  const wanted = partitions.length === 0 ? null : topicAssignment(1, ...partitions)
   return ok(shard.offsets.fetch('g', null, wanted, true)).response.map(({ offset, error }) => error?.code ?? offset)
 }
 
 test('staged offsets are invisible until the transaction is committed', () => {
   const { fixture, caller } = withMember()
-  ok(fixture.commit(caller, at(1, 0, 5)))
-  const staged = ok(fixture.stage(caller, 3, at(1, 0, 10, { metadata: 'note' }), at(1, 1, 20)))
+  ok(fixture.commit(caller, commitAt(1, 0, 5)))
+  const staged = ok(
+    fixture.commitInTransaction(caller, 3, commitAt(1, 0, 10, { metadata: 'note' }), commitAt(1, 1, 20)),
+  )
   assert.deepEqual(
     staged.response.map(({ offset, committedAtMs, error }) => [offset, committedAtMs, error]),
     [
@@ -47,14 +49,18 @@ test('staged offsets are invisible until the transaction is committed', () => {
     records.map(({ type }) => type),
     ['offset', 'offset', 'staged-offsets'],
   )
-  const [committed] = ok(fixture.shard.offsets.fetch('g', null, parts(1, 0))).response
-  assert.deepEqual(committed, { ...at(1, 0, 10, { metadata: 'note' }), committedAtMs: fixture.nowMs, error: null })
+  const [committed] = ok(fixture.shard.offsets.fetch('g', null, topicAssignment(1, 0))).response
+  assert.deepEqual(committed, {
+    ...commitAt(1, 0, 10, { metadata: 'note' }),
+    committedAtMs: fixture.nowMs,
+    error: null,
+  })
   assert.equal(offsetOf(fixture, 1), 20)
 })
 
 test('an abort discards staged offsets, and a group that has no other state', () => {
   const fixture = new ShardFixture([ORDERS])
-  ok(fixture.stage(null, 0, at(1, 0, 10)))
+  ok(fixture.commitInTransaction(null, 0, commitAt(1, 0, 10)))
   assert.deepEqual([fixture.shard.groupCount, fixture.state], [1, 'gone'], 'the group is kept, and not listed')
   fixture.endTransaction(0, 'abort')
   assert.equal(fixture.shard.groupCount, 0)
@@ -63,15 +69,26 @@ test('an abort discards staged offsets, and a group that has no other state', ()
 
 test('staged offsets are validated like regular commits', () => {
   const { fixture, caller } = withMember()
-  assertRejected(fixture.stage(null, 0, at(1, 0, 1)), 'GROUP_NOT_EMPTY')
-  assertRejected(fixture.stage({ memberId: 'x', memberEpoch: 1 }, 0, at(1, 0, 1)), 'UNKNOWN_MEMBER_ID')
+  assertRejected(fixture.commitInTransaction(null, 0, commitAt(1, 0, 1)), 'GROUP_NOT_EMPTY')
   assertRejected(
-    fixture.stage({ ...caller, memberEpoch: caller.memberEpoch + 1 }, 0, at(1, 0, 1)),
+    fixture.commitInTransaction({ memberId: 'x', memberEpoch: 1 }, 0, commitAt(1, 0, 1)),
+    'UNKNOWN_MEMBER_ID',
+  )
+  assertRejected(
+    fixture.commitInTransaction({ ...caller, memberEpoch: caller.memberEpoch + 1 }, 0, commitAt(1, 0, 1)),
     'FENCED_MEMBER_EPOCH',
   )
   const large = { metadata: 'x'.repeat(4097) }
   const { response } = ok(
-    fixture.stage(caller, 0, at(2, 0, 1), at(9, 0, 1), at(1, 0, 1, large), at(1, 0, -1), at(1, 1, 4)),
+    fixture.commitInTransaction(
+      caller,
+      0,
+      commitAt(2, 0, 1),
+      commitAt(9, 0, 1),
+      commitAt(1, 0, 1, large),
+      commitAt(1, 0, -1),
+      commitAt(1, 1, 4),
+    ),
   )
   assert.deepEqual(
     response.map(({ error }) => error?.code ?? 'ok'),
@@ -86,18 +103,18 @@ test('staged offsets are validated like regular commits', () => {
 
 test('the producer id and epoch of a transaction must be in range', () => {
   const { fixture, caller } = withMember()
-  assertRejected(fixture.stage(caller, -1, at(1, 0, 1)), 'INVALID_REQUEST', /producer_epoch is -1/)
-  assertRejected(fixture.stage(caller, TRANSACTION_EPOCH_MAX + 1, at(1, 0, 1)), 'INVALID_REQUEST')
-  ok(fixture.stage(caller, TRANSACTION_EPOCH_MAX, at(1, 0, 1)))
+  assertRejected(fixture.commitInTransaction(caller, -1, commitAt(1, 0, 1)), 'INVALID_REQUEST', /producer_epoch is -1/)
+  assertRejected(fixture.commitInTransaction(caller, TRANSACTION_EPOCH_MAX + 1, commitAt(1, 0, 1)), 'INVALID_REQUEST')
+  ok(fixture.commitInTransaction(caller, TRANSACTION_EPOCH_MAX, commitAt(1, 0, 1)))
   fixture.endTransaction(TRANSACTION_EPOCH_MAX, 'commit')
   assert.equal(offsetOf(fixture, 0), 1)
 })
 
 test('later offsets of a transaction replace earlier ones; a request that comes late does not', () => {
   const { fixture, caller } = withMember()
-  ok(fixture.stage(caller, 0, at(1, 0, 10), at(1, 1, 10)))
-  ok(fixture.stage(caller, 0, at(1, 0, 12), at(1, 2, 3)))
-  const { records, response } = ok(fixture.stage(caller, 0, at(1, 0, 10)))
+  ok(fixture.commitInTransaction(caller, 0, commitAt(1, 0, 10), commitAt(1, 1, 10)))
+  ok(fixture.commitInTransaction(caller, 0, commitAt(1, 0, 12), commitAt(1, 2, 3)))
+  const { records, response } = ok(fixture.commitInTransaction(caller, 0, commitAt(1, 0, 10)))
   assert.deepEqual(records, [])
   assert.equal(response[0]!.offset, 12)
   fixture.endTransaction(0, 'commit')
@@ -109,24 +126,24 @@ test('later offsets of a transaction replace earlier ones; a request that comes 
 
 test('the higher offset of a commit and a transaction wins, in either order', () => {
   const { fixture, caller } = withMember()
-  ok(fixture.stage(caller, 0, at(1, 0, 10), at(1, 1, 10)))
-  ok(fixture.commit(caller, at(1, 0, 15), at(1, 1, 5)))
+  ok(fixture.commitInTransaction(caller, 0, commitAt(1, 0, 10), commitAt(1, 1, 10)))
+  ok(fixture.commit(caller, commitAt(1, 0, 15), commitAt(1, 1, 5)))
   assert.equal(offsetOf(fixture, 1), 5)
   fixture.endTransaction(0, 'commit')
   assert.deepEqual(
     [0, 1].map((partition) => offsetOf(fixture, partition)),
     [15, 10],
   )
-  const { records, response } = ok(fixture.stage(caller, 1, at(1, 0, 14)))
+  const { records, response } = ok(fixture.commitInTransaction(caller, 1, commitAt(1, 0, 14)))
   assert.deepEqual(records, [], 'what is committed already need not be staged')
   assert.equal(response[0]!.offset, 15)
 })
 
 test('an end marker leaves a later transaction open, and aborts an earlier one', () => {
   const { fixture, caller } = withMember()
-  ok(fixture.stage(caller, 4, at(1, 0, 10)))
-  ok(fixture.stage(caller, 5, at(1, 1, 20)))
-  ok(fixture.stage(caller, 6, at(1, 2, 30)))
+  ok(fixture.commitInTransaction(caller, 4, commitAt(1, 0, 10)))
+  ok(fixture.commitInTransaction(caller, 5, commitAt(1, 1, 20)))
+  ok(fixture.commitInTransaction(caller, 6, commitAt(1, 2, 30)))
   assert.deepEqual(fixture.endTransaction(3, 'commit'), [])
   fixture.endTransaction(5, 'commit')
   assert.deepEqual(
@@ -142,26 +159,26 @@ test('an end marker leaves a later transaction open, and aborts an earlier one',
 
 test('an end marker of another producer changes nothing', () => {
   const { fixture, caller } = withMember()
-  ok(fixture.stage(caller, 0, at(1, 0, 10)))
+  ok(fixture.commitInTransaction(caller, 0, commitAt(1, 0, 10)))
   assert.deepEqual(ok(fixture.shard.offsets.endStaged('g', 8, 1, 'commit', fixture.nowMs)).records, [])
   assert.deepEqual(stable(fixture, 0), ['UNSTABLE_OFFSET_COMMIT'])
 })
 
 test('a request of an earlier transaction is refused once a later one has staged offsets', () => {
   const { fixture, caller } = withMember()
-  ok(fixture.stage(caller, 5, at(1, 0, 10)))
-  assertRejected(fixture.stage(caller, 4, at(1, 1, 10)), 'PRODUCER_FENCED')
+  ok(fixture.commitInTransaction(caller, 5, commitAt(1, 0, 10)))
+  assertRejected(fixture.commitInTransaction(caller, 4, commitAt(1, 1, 10)), 'PRODUCER_FENCED')
 })
 
 test('a stable fetch reports offsets that a transaction may still change', () => {
   const { fixture, caller } = withMember()
-  ok(fixture.commit(caller, at(1, 0, 5), at(1, 1, 5)))
-  ok(fixture.stage(caller, 0, at(1, 1, 10), at(1, 2, 10)))
+  ok(fixture.commit(caller, commitAt(1, 0, 5), commitAt(1, 1, 5)))
+  ok(fixture.commitInTransaction(caller, 0, commitAt(1, 1, 10), commitAt(1, 2, 10)))
   assert.deepEqual(stable(fixture, 0, 1, 2, 3), [5, 'UNSTABLE_OFFSET_COMMIT', 'UNSTABLE_OFFSET_COMMIT', -1])
   assert.deepEqual(stable(fixture), [5, 'UNSTABLE_OFFSET_COMMIT', 'UNSTABLE_OFFSET_COMMIT'])
   let changeCount = 0
   const stop = fixture.shard.offsets.onStagedEnd('g', () => changeCount++)
-  ok(fixture.stage(caller, 1, at(1, 3, 10)))
+  ok(fixture.commitInTransaction(caller, 1, commitAt(1, 3, 10)))
   assert.equal(changeCount, 0)
   fixture.endTransaction(0, 'abort')
   assert.equal(changeCount, 1)
@@ -176,9 +193,9 @@ test('open transactions are listed with their age, and whether their member is g
   const { fixture, caller } = withMember()
   const listed = () => fixture.shard.offsets.staged(fixture.nowMs).map(({ ageMs, isAbandoned }) => [ageMs, isAbandoned])
   assert.deepEqual(listed(), [])
-  ok(fixture.stage(caller, 2, at(1, 0, 10)))
+  ok(fixture.commitInTransaction(caller, 2, commitAt(1, 0, 10)))
   fixture.advanceTime(2000)
-  ok(fixture.stage(caller, 2, at(1, 0, 11), at(1, 1, 11)))
+  ok(fixture.commitInTransaction(caller, 2, commitAt(1, 0, 11), commitAt(1, 1, 11)))
   fixture.advanceTime(500)
   const open = { groupId: 'g', producerId: 7, producerEpoch: 2 }
   assert.deepEqual(fixture.shard.offsets.staged(fixture.nowMs), [{ ...open, ageMs: 2500, isAbandoned: false }])
@@ -191,7 +208,7 @@ test('open transactions are listed with their age, and whether their member is g
   fixture.endTransaction(2, 'commit')
   assert.deepEqual(listed(), [])
   assert.equal(offsetOf(fixture, 0), 11)
-  ok(fixture.stage(null, 3, at(1, 0, 20)))
+  ok(fixture.commitInTransaction(null, 3, commitAt(1, 0, 20)))
   assert.deepEqual(listed(), [[0, false]], 'the liveness of a client outside the group is unknown')
 })
 
@@ -199,21 +216,21 @@ test('a transaction is abandoned when its member times out or leaves temporarily
   const fixture = new ShardFixture([ORDERS])
   const isAbandoned = () => fixture.shard.offsets.staged(fixture.nowMs)[0]?.isAbandoned
   const { memberEpoch } = fixture.join('a', ['orders'], {}, 'instance')
-  ok(fixture.stage({ memberId: 'a', memberEpoch }, 0, at(1, 0, 10)))
+  ok(fixture.commitInTransaction({ memberId: 'a', memberEpoch }, 0, commitAt(1, 0, 10)))
   fixture.advanceTime(44_999)
   assert.equal(isAbandoned(), false)
   fixture.advanceTime(1)
   assert.equal(isAbandoned(), true)
   fixture.endTransaction(0, 'abort')
   const again = fixture.join('b', ['orders'], {}, 'instance')
-  ok(fixture.stage({ memberId: 'b', memberEpoch: again.memberEpoch }, 1, at(1, 0, 10)))
+  ok(fixture.commitInTransaction({ memberId: 'b', memberEpoch: again.memberEpoch }, 1, commitAt(1, 0, 10)))
   fixture.leave('b', -2)
   assert.equal(isAbandoned(), true)
 })
 
 test('the log and its checkpoint keep staged offsets, also when only a part of an end was written', () => {
   const { fixture, caller } = withMember()
-  ok(fixture.stage(caller, 0, at(1, 0, 10), at(1, 1, 20)))
+  ok(fixture.commitInTransaction(caller, 0, commitAt(1, 0, 10), commitAt(1, 1, 20)))
   fixture.failOver([...fixture.shard.checkpoint()])
   assert.deepEqual(stable(fixture, 0, 1), ['UNSTABLE_OFFSET_COMMIT', 'UNSTABLE_OFFSET_COMMIT'])
   const before = [...fixture.log]
@@ -228,10 +245,19 @@ test('the log and its checkpoint keep staged offsets, also when only a part of a
 
 test('a reset or deletion overrides staged offsets', () => {
   const fixture = new ShardFixture([ORDERS])
-  ok(fixture.commit(null, at(1, 0, 5), at(1, 1, 5)))
-  ok(fixture.stage(null, 0, at(1, 0, 10), at(1, 1, 10), at(1, 2, 10), at(1, 3, 10)))
-  ok(fixture.shard.offsets.reset('g', [at(1, 0, 2)], fixture.nowMs))
-  ok(fixture.shard.offsets.delete('g', parts(1, 1, 2), fixture.nowMs))
+  ok(fixture.commit(null, commitAt(1, 0, 5), commitAt(1, 1, 5)))
+  ok(
+    fixture.commitInTransaction(
+      null,
+      0,
+      commitAt(1, 0, 10),
+      commitAt(1, 1, 10),
+      commitAt(1, 2, 10),
+      commitAt(1, 3, 10),
+    ),
+  )
+  ok(fixture.shard.offsets.reset('g', [commitAt(1, 0, 2)], fixture.nowMs))
+  ok(fixture.shard.offsets.delete('g', topicAssignment(1, 1, 2), fixture.nowMs))
   fixture.shard.checkInvariants()
   assert.deepEqual(stable(fixture, 0, 1, 2, 3), [2, -1, -1, 'UNSTABLE_OFFSET_COMMIT'])
   fixture.endTransaction(0, 'commit')
@@ -240,8 +266,8 @@ test('a reset or deletion overrides staged offsets', () => {
 
 test('staged offsets are deleted with their group or topic', () => {
   const fixture = new ShardFixture([ORDERS, CLICKS])
-  ok(fixture.stage(null, 0, at(1, 0, 10), at(2, 0, 10)))
-  ok(fixture.stage(null, 1, at(1, 1, 10)))
+  ok(fixture.commitInTransaction(null, 0, commitAt(1, 0, 10), commitAt(2, 0, 10)))
+  ok(fixture.commitInTransaction(null, 1, commitAt(1, 1, 10)))
   fixture.setTopics(CLICKS)
   assert.deepEqual(
     fixture.shard.offsets.staged(fixture.nowMs).map(({ producerEpoch }) => producerEpoch),
@@ -255,7 +281,7 @@ test('staged offsets are deleted with their group or topic', () => {
 
 test('staged offsets of a topic unknown to a new coordinator are kept until its metadata is current', () => {
   const fixture = new ShardFixture([ORDERS, CLICKS])
-  ok(fixture.stage(null, 0, at(1, 0, 10), at(2, 0, 10)))
+  ok(fixture.commitInTransaction(null, 0, commitAt(1, 0, 10), commitAt(2, 0, 10)))
   const { topics } = fixture
   fixture.topics = { ...topics, byId: new Map([...topics.byId].filter(([id]) => id === topicId(2))) }
   fixture.failOver()
@@ -267,8 +293,8 @@ test('staged offsets of a topic unknown to a new coordinator are kept until its 
 
 test('a group does not expire while a transaction may commit offsets in it', () => {
   const fixture = new ShardFixture([ORDERS], { offsetsRetentionMs: 100_000 })
-  ok(fixture.commit(null, at(1, 0, 5)))
-  ok(fixture.stage(null, 0, at(1, 1, 10)))
+  ok(fixture.commit(null, commitAt(1, 0, 5)))
+  ok(fixture.commitInTransaction(null, 0, commitAt(1, 1, 10)))
   fixture.advanceTime(100_000)
   assert.equal(offsetOf(fixture, 0), 5)
   fixture.endTransaction(0, 'commit')
@@ -280,12 +306,18 @@ test('a group does not expire while a transaction may commit offsets in it', () 
 
 test('the number and size of open transactions in a group are limited', () => {
   const fixture = new ShardFixture([topic('wide', 3, 2000)])
-  const commits = Array.from({ length: 2000 }, (_, partition) => at(3, partition, 1, { metadata: 'x'.repeat(1000) }))
-  assertRejected(fixture.stage(null, 0, ...commits), 'INVALID_REQUEST', /take \d+ bytes; the limit is 1048576/)
+  const commits = Array.from({ length: 2000 }, (_, partition) =>
+    commitAt(3, partition, 1, { metadata: 'x'.repeat(1000) }),
+  )
+  assertRejected(
+    fixture.commitInTransaction(null, 0, ...commits),
+    'INVALID_REQUEST',
+    /take \d+ bytes; the limit is 1048576/,
+  )
   assert.equal(fixture.shard.groupCount, 0)
   const stage = (producerId: number) => {
     const transaction = { producerId, producerEpoch: 0 }
-    return fixture.shard.offsets.commit('g', null, [at(3, 0, 1)], fixture.nowMs, transaction)
+    return fixture.shard.offsets.commit('g', null, [commitAt(3, 0, 1)], fixture.nowMs, transaction)
   }
   for (let producerId = 0; producerId < STAGED_TRANSACTIONS_MAX; producerId++) ok(stage(producerId))
   assertRejected(stage(STAGED_TRANSACTIONS_MAX), 'OVERLOADED', /10001 open transactions/)
@@ -298,19 +330,19 @@ test('nothing is staged below the required feature level', () => {
   const fixture = new ShardFixture([ORDERS])
   fixture.shard = new GroupShard(fixture.config, { allows: (feature) => feature !== 'transactions' })
   fixture.shard.becomeLeader(fixture.topics, fixture.nowMs)
-  assertRejected(fixture.stage(null, 0, at(1, 0, 10)), 'INVALID_REQUEST', /feature level 2/)
-  ok(fixture.commit(null, at(1, 0, 10)))
+  assertRejected(fixture.commitInTransaction(null, 0, commitAt(1, 0, 10)), 'INVALID_REQUEST', /feature level 2/)
+  ok(fixture.commit(null, commitAt(1, 0, 10)))
 })
 
 test('a group with staged offsets cannot work on a queue', () => {
   const fixture = new ShardFixture([ORDERS])
-  ok(fixture.stage(null, 0, at(1, 0, 10)))
+  ok(fixture.commitInTransaction(null, 0, commitAt(1, 0, 10)))
   assertRejected(fixture.shard.queues.progress('g', topicId(1), 4), 'INCONSISTENT_GROUP_PROTOCOL')
 })
 
 test('a partition that is staged twice in one request has the later offset', () => {
   const { fixture, caller } = withMember()
-  ok(fixture.stage(caller, 0, at(1, 0, 10), at(1, 0, 11)))
+  ok(fixture.commitInTransaction(caller, 0, commitAt(1, 0, 10), commitAt(1, 0, 11)))
   fixture.endTransaction(0, 'commit')
   assert.equal(offsetOf(fixture, 0), 11)
 })

@@ -9,9 +9,9 @@
  * transactions of the producer with a lower epoch. Only the latest of them can have committed. The epoch in the marker
  * makes late and duplicate markers safe.
  *
- * Invariant: like other commits, a transaction never moves an offset back; the higher of two commits wins in either
- * order. The exception is a Kafka client's transaction, which replaces any offset committed before it staged its own
- * (`mayRewind`).
+ * Invariant: like other commits, a transaction never moves an offset back. Of two commits, the higher offset wins,
+ * whichever comes first. The exception is a Kafka client's transaction (`mayRewind`): its offset replaces even a higher
+ * one, if that one was committed before the transaction staged its offset.
  *
  * Staging the same offsets again after the transaction has ended is harmless, because the coordinator aborts them. An
  * offset reset or deletion overrides the staged offsets of that partition.
@@ -24,9 +24,9 @@ import type { Assignment } from './assignment.ts'
 import type { Group } from './group.ts'
 import { STAGED_BYTES_MAX, STAGED_TRANSACTIONS_MAX, TRANSACTION_BYTES_MAX } from './group-limits.ts'
 import type { StagedOffset, StagedValue } from './group-records.ts'
-import type { CommittedOffset, OffsetCommit, StagedListing } from './group-types.ts'
+import type { CommittedOffset, OffsetCommit, StagedTransactionSummary } from './group-types.ts'
 import type { Member } from './member.ts'
-import { answer, type CommitCheck, checkMemberCommit, fetch, shouldWriteCommit } from './offsets.ts'
+import { type CommitCheck, checkMemberCommit, committedOffsetResult, fetch, shouldWriteCommit } from './offsets.ts'
 import { PartitionMap } from './partition-map.ts'
 import type { PendingRecords } from './pending-records.ts'
 import { bytesOf } from './record-bytes.ts'
@@ -42,7 +42,7 @@ const NOT_COMMITTED_MS = -1
  * Errors: INVALID_REQUEST, PRODUCER_FENCED, OVERLOADED.
  * @param member null = a caller outside the group, or ownership is not checked.
  * @param memberId empty = a caller outside the group.
- * @param mayRewind whether the offsets also replace higher ones.
+ * @param mayRewind whether the offsets may replace higher committed offsets.
  */
 export function stage(
   pending: PendingRecords,
@@ -64,19 +64,23 @@ export function stage(
   }
   let isChanged = false
   const results = commits.map((each) => {
-    const { topicId, partition, ...rest } = each
+    const { topicId, partition, ...offsetFields } = each
     const commitError = checkMemberCommit(pending, member, each, check)
-    if (commitError !== null) return answer(topicId, partition, committed.get(topicId, partition), commitError)
+    if (commitError !== null)
+      return committedOffsetResult(topicId, partition, committed.get(topicId, partition), commitError)
     const former = staged.get(topicId, partition)?.value
     const existing = former ?? committed.get(topicId, partition)
     if (mayRewind || existing === undefined || shouldWriteCommit(existing, each, member)) {
-      const value = { ...rest, committedAtMs: former?.committedAtMs ?? nowMs }
+      const value = { ...offsetFields, committedAtMs: former?.committedAtMs ?? nowMs }
       staged.set(topicId, partition, { topicId, partition, value, ...(mayRewind && { mayRewind }) })
       isChanged = true
     } else if (former === undefined) {
-      return answer(topicId, partition, existing)
+      return committedOffsetResult(topicId, partition, existing)
     }
-    return answer(topicId, partition, { ...staged.get(topicId, partition)!.value, committedAtMs: NOT_COMMITTED_MS })
+    return committedOffsetResult(topicId, partition, {
+      ...staged.get(topicId, partition)!.value,
+      committedAtMs: NOT_COMMITTED_MS,
+    })
   })
   if (!isChanged) return results
   const offsets = Array.from(staged, ([, , each]) => each)
@@ -88,21 +92,22 @@ export function stage(
 }
 
 /**
- * Ends the transaction of the epoch before `raisedEpoch`, and aborts earlier ones. Later transactions are unaffected.
+ * Ends the transaction of the epoch before `markerEpoch`, and aborts earlier ones. Later transactions are unaffected.
  *
- * The offsets are written before the record that removes the staged state. A partial write is therefore safe, because
- * the end marker is retried.
+ * The offsets are written before the record that removes the staged state. After a partial write the staged state
+ * therefore still exists, and the retried end marker completes the work.
  */
-export function endStaged(pending: PendingRecords, producerId: number, raisedEpoch: number, outcome: Outcome): void {
+export function endStaged(pending: PendingRecords, producerId: number, markerEpoch: number, outcome: Outcome): void {
   const { group, nowMs } = pending
   const { groupId } = group
   for (const { producerEpoch, offsets } of group.staged?.ofProducer(producerId) ?? []) {
-    if (producerEpoch >= raisedEpoch) continue
-    if (outcome === 'commit' && producerEpoch === raisedEpoch - 1) {
+    if (producerEpoch >= markerEpoch) continue
+    if (outcome === 'commit' && producerEpoch === markerEpoch - 1) {
       for (const { topicId, partition, value, mayRewind } of offsets) {
         const former = group.offsets.get(topicId, partition)
         if (!mayRewind && former !== undefined && !shouldWriteCommit(former, value, null)) continue
-        // The producer's next transaction has staged its offsets after these, so it may still replace them.
+        // Clear `mayRewind` in other open transactions, so that they cannot undo this commit. This producer is exempt,
+        // because its next transaction staged its offsets after these.
         for (const record of group.staged?.rewindCancellations(topicId, partition, producerId) ?? [])
           pending.put(record)
         pending.putOffset(topicId, partition, { ...value, committedAtMs: nowMs })
@@ -126,7 +131,10 @@ export function fetchStable(group: Group, partitions: Assignment | null): readon
   ]
 }
 
-export function listStaged({ groupId, staged, members, classic }: Group, nowMs: number): readonly StagedListing[] {
+export function listStaged(
+  { groupId, staged, members, classic }: Group,
+  nowMs: number,
+): readonly StagedTransactionSummary[] {
   return Array.from(staged ?? [], (transaction) => {
     const { producerId, producerEpoch, memberId } = transaction
     const isMember = members.get(memberId)?.current.away === false || classic?.members.has(memberId) === true
@@ -148,7 +156,12 @@ function isStaged(staged: StagedOffsets, { topicId, partition }: TopicPartition)
 
 function unstableOffsetResult({ groupId }: Group, { topicId, partition }: TopicPartition): CommittedOffset {
   const text = `group ${groupId} has a pending transactional offset commit for partition ${partition}`
-  return answer(topicId, partition, undefined, StratalogError.answer('UNSTABLE_OFFSET_COMMIT', text, { partition }))
+  return committedOffsetResult(
+    topicId,
+    partition,
+    undefined,
+    StratalogError.answer('UNSTABLE_OFFSET_COMMIT', text, { partition }),
+  )
 }
 
 /** Whether the transaction may stage anything in the group. Errors: INVALID_REQUEST, PRODUCER_FENCED. */

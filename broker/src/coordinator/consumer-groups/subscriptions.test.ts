@@ -3,31 +3,39 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { EMPTY_ASSIGNMENT, partitionCount } from './assignment.ts'
 import type { Subscription } from './group-types.ts'
-import { assertRejected, ok, parts, ShardFixture, subscribe, topic, topicId } from './test/shard-fixture.ts'
+import {
+  assertRejected,
+  ok,
+  ShardFixture,
+  subscriptionTo,
+  topic,
+  topicAssignment,
+  topicId,
+} from './test/shard-fixture.ts'
 
 const ORDERS = topic('orders', 1, 2)
 
 test('a pattern matches whole names, and tracks created, expanded and deleted topics', () => {
   const fixture = new ShardFixture([ORDERS, topic('old-orders', 2, 1), topic('__consumer_offsets', 3, 1)])
   const a = fixture.join('a', [], { topicPattern: 'orders|new-.*|__.*' })
-  assert.deepEqual(a.assignment, parts(1, 0, 1))
+  assert.deepEqual(a.assignment, topicAssignment(1, 0, 1))
   fixture.setTopics(ORDERS, topic('new-1', 4, 1))
-  const b = fixture.stay('a', a.memberEpoch, parts(1, 0, 1))
+  const b = fixture.heartbeatOk('a', a.memberEpoch, topicAssignment(1, 0, 1))
   assert.deepEqual([...b.assignment!.keys()], [topicId(1), topicId(4)])
   fixture.setTopics(topic('orders', 1, 3), topic('new-1', 4, 1))
-  const c = fixture.stay('a', b.memberEpoch, b.assignment)
+  const c = fixture.heartbeatOk('a', b.memberEpoch, b.assignment)
   assert.deepEqual(c.assignment!.get(topicId(1)), [0, 1, 2])
   fixture.setTopics(topic('new-1', 4, 1))
-  const d = fixture.stay('a', c.memberEpoch, c.assignment)
-  assert.deepEqual(d.assignment, parts(4, 0))
+  const d = fixture.heartbeatOk('a', c.memberEpoch, c.assignment)
+  assert.deepEqual(d.assignment, topicAssignment(4, 0))
 })
 
 test('a topic that is re-created with the same name is a new topic', () => {
   const fixture = new ShardFixture([ORDERS])
   const a = fixture.join('a', ['orders'])
   fixture.setTopics(topic('orders', 7, 1))
-  const answer = fixture.stay('a', a.memberEpoch, parts(1, 0, 1))
-  assert.deepEqual(answer.assignment, parts(7, 0))
+  const answer = fixture.heartbeatOk('a', a.memberEpoch, topicAssignment(1, 0, 1))
+  assert.deepEqual(answer.assignment, topicAssignment(7, 0))
 })
 
 test('a pattern matches an internal topic only if it spells out its name', () => {
@@ -45,7 +53,7 @@ test('a subscription may name topics that do not exist yet', () => {
   assert.deepEqual(a.assignment, EMPTY_ASSIGNMENT)
   const [change] = fixture.setTopics(ORDERS)
   assert.deepEqual(change!.wakes, ['a'])
-  assert.deepEqual(fixture.stay('a', a.memberEpoch).assignment, parts(1, 0, 1))
+  assert.deepEqual(fixture.heartbeatOk('a', a.memberEpoch).assignment, topicAssignment(1, 0, 1))
 })
 
 test('only groups that subscribe are touched by a change of topics', () => {
@@ -57,10 +65,12 @@ test('only groups that subscribe are touched by a change of topics', () => {
 test('a new subscription moves partitions immediately', () => {
   const fixture = new ShardFixture([ORDERS, topic('clicks', 2, 1)])
   const a = fixture.join('a', ['orders'])
-  const subscription = subscribe(['clicks'])
-  const { response } = ok(fixture.heartbeat('a', { memberEpoch: a.memberEpoch, subscription, owned: parts(1, 0, 1) }))
-  assert.deepEqual(response.assignment, parts(2, 0))
-  fixture.stay('a', response.memberEpoch, parts(2, 0))
+  const subscription = subscriptionTo(['clicks'])
+  const { response } = ok(
+    fixture.heartbeat('a', { memberEpoch: a.memberEpoch, subscription, owned: topicAssignment(1, 0, 1) }),
+  )
+  assert.deepEqual(response.assignment, topicAssignment(2, 0))
+  fixture.heartbeatOk('a', response.memberEpoch, topicAssignment(2, 0))
   assert.equal(fixture.state, 'stable')
 })
 
@@ -74,7 +84,7 @@ for (const [pattern, why] of [
 ] as const) {
   test(`the pattern ${pattern.slice(0, 30)} is refused`, () => {
     const fixture = new ShardFixture([ORDERS])
-    const subscription = subscribe([], { topicPattern: pattern })
+    const subscription = subscriptionTo([], { topicPattern: pattern })
     assertRejected(fixture.heartbeat('a', { subscription }), 'INVALID_REGULAR_EXPRESSION', why)
     assert.equal(fixture.shard.groupCount, 0)
     const a = fixture.join('a', ['orders'])
@@ -94,17 +104,17 @@ test('ten thousand topics can be subscribed to, one more cannot', () => {
   const names = Array.from({ length: 10_001 }, (_, i) => `topic-${String(i).padStart(5, '0')}`)
   const fixture = new ShardFixture(names.slice(0, 10_000).map((name, i) => topic(name, i + 1, 1)))
   assertRejected(
-    fixture.heartbeat('a', { subscription: subscribe(names) }),
+    fixture.heartbeat('a', { subscription: subscriptionTo(names) }),
     'INVALID_REQUEST',
     /topics has 10001 names; the limit is 10000/,
   )
   const a = fixture.join('a', names.slice(0, 10_000))
   assert.equal(partitionCount(a.assignment!), 10_000)
   const b = fixture.join('b', names.slice(0, 10_000))
-  const answer = fixture.stay('a', a.memberEpoch, a.assignment)
+  const answer = fixture.heartbeatOk('a', a.memberEpoch, a.assignment)
   assert.equal(partitionCount(answer.assignment!), 5000)
-  fixture.stay('a', answer.memberEpoch, answer.assignment)
-  assert.equal(partitionCount(fixture.stay('b', b.memberEpoch).assignment!), 5000)
+  fixture.heartbeatOk('a', answer.memberEpoch, answer.assignment)
+  assert.equal(partitionCount(fixture.heartbeatOk('b', b.memberEpoch).assignment!), 5000)
 })
 
 test('subscription fields are validated', () => {
@@ -120,11 +130,15 @@ test('subscription fields are validated', () => {
     [{ topics: Array.from({ length: 3000 }, (_, i) => `${'x'.repeat(200)}${i}`) }, /characters in total/],
   ]
   for (const [more, message] of tooMuch) {
-    assertRejected(fixture.heartbeat('a', { subscription: subscribe(['orders'], more) }), 'INVALID_REQUEST', message)
+    assertRejected(
+      fixture.heartbeat('a', { subscription: subscriptionTo(['orders'], more) }),
+      'INVALID_REQUEST',
+      message,
+    )
   }
-  assertRejected(fixture.heartbeat('a', { subscription: subscribe(['x'.repeat(250)]) }), 'INVALID_TOPIC')
+  assertRejected(fixture.heartbeat('a', { subscription: subscriptionTo(['x'.repeat(250)]) }), 'INVALID_TOPIC')
   assertRejected(
-    fixture.heartbeat('a', { subscription: subscribe(['orders'], { assignor: 'best' }) }),
+    fixture.heartbeat('a', { subscription: subscriptionTo(['orders'], { assignor: 'best' }) }),
     'UNSUPPORTED_ASSIGNOR',
   )
   assertRejected(fixture.heartbeat('a'), 'INVALID_REQUEST', /must specify its subscription/)

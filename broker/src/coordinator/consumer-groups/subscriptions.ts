@@ -1,6 +1,6 @@
 /**
- * Resolves subscriptions to topics. Members with equal subscriptions share one array, because assignors compare the
- * arrays by identity.
+ * Resolves subscriptions to topics. Members with equal subscriptions share one array of topics, because assignors
+ * compare these arrays by identity.
  */
 import type { MemberValue } from './group-records.ts'
 import type { Member } from './member.ts'
@@ -44,7 +44,7 @@ export function isSubscribed(members: Iterable<Member>, name: string, patterns: 
   return false
 }
 
-/** Sorts and deduplicates the names, as records store them. */
+/** Sorts and deduplicates topic names. Group records store them in this form. */
 export function sortedNames(names: readonly string[]): readonly string[] {
   return [...new Set(names)].sort()
 }

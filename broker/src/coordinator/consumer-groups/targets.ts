@@ -20,6 +20,7 @@ export function assignPartitions(pending: PendingRecords, isMembershipChanged: b
   const { group, context, nowMs } = pending
   const { groupId } = group
   const { topics } = context
+  // Postpone the computation while this broker's topic metadata is older than the metadata of the current targets.
   group.needsTargetUpdate = topics.version < group.value.topicsVersion
   const assignor = mostRequested(requestedAssignors(group), context.config.assignor)
   let isChanged = isMembershipChanged

@@ -25,14 +25,14 @@ export interface TopicCatalog {
 export interface TopicsDelta {
   readonly before: TopicCatalog
   readonly after: TopicCatalog
-  /** New topics, and those with more partitions or other racks. */
+  /** New topics, and topics whose partition count or replica racks have changed. */
   readonly changed: readonly TopicSummary[]
   readonly deleted: readonly TopicSummary[]
 }
 
 export const NO_TOPICS: TopicCatalog = { version: 0, byName: new Map(), byId: new Map() }
 
-export function topicsOf(version: number, list: Iterable<TopicSummary>): TopicCatalog {
+export function topicCatalogOf(version: number, list: Iterable<TopicSummary>): TopicCatalog {
   const byName = new Map<string, TopicSummary>()
   const byId = new Map<string, TopicSummary>()
   for (const topic of list) {

@@ -9,7 +9,7 @@ import type { RE2JS } from 're2js'
 import { isMatchable, type TopicCatalog, type TopicSummary, type TopicsDelta } from './topic-catalog.ts'
 
 /** A `require` for lazy loading. It falls back to `__filename`, because a CommonJS bundle has no `import.meta.url`. */
-const load = nodeModule.createRequire(import.meta.url ?? __filename)
+const lazyRequire = nodeModule.createRequire(import.meta.url ?? __filename)
 
 /** Above this number of patterns the cache is cleared, and patterns are matched again on demand. */
 const PATTERN_COUNT_MAX = 1000
@@ -24,7 +24,7 @@ interface Entry {
 export class TopicPatterns {
   readonly #entries = new Map<string, Entry>()
   #topics: TopicCatalog
-  #chars = 0
+  #totalPatternLength = 0
 
   constructor(topics: TopicCatalog) {
     this.#topics = topics
@@ -56,18 +56,21 @@ export class TopicPatterns {
     if (expression instanceof StratalogError) return expression
     const names = new Set<string>()
     for (const topic of this.#topics.byName.values()) if (isMatch(expression, topic)) names.add(topic.name)
-    if (this.#entries.size >= PATTERN_COUNT_MAX || this.#chars >= PATTERN_CHARS_MAX) {
+    if (this.#entries.size >= PATTERN_COUNT_MAX || this.#totalPatternLength >= PATTERN_CHARS_MAX) {
       this.#entries.clear()
-      this.#chars = 0
+      this.#totalPatternLength = 0
     }
-    this.#chars += pattern.length
+    this.#totalPatternLength += pattern.length
     const entry = { expression, names }
     this.#entries.set(pattern, entry)
     return entry
   }
 }
 
-/** Whether the pattern matches. It must spell out an internal topic's name, so that `.*` does not subscribe to one. */
+/**
+ * Whether the pattern matches the topic. An internal topic matches only if the pattern contains its literal name, so
+ * that `.*` does not subscribe to internal topics.
+ */
 function isMatch(expression: RE2JS, topic: TopicSummary): boolean {
   return (isMatchable(topic) || expression.pattern().includes(topic.name)) && expression.testExact(topic.name)
 }
@@ -75,7 +78,7 @@ function isMatch(expression: RE2JS, topic: TopicSummary): boolean {
 function compilePattern(pattern: string): RE2JS | StratalogError {
   try {
     // Loaded lazily, because few clusters use patterns and the library takes 2.5 MB.
-    const re2 = load('re2js') as typeof import('re2js')
+    const re2 = lazyRequire('re2js') as typeof import('re2js')
     return re2.RE2JS.compile(pattern)
   } catch (cause) {
     const reason = messageOf(cause)

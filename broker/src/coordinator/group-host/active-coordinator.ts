@@ -36,7 +36,7 @@ import type {
   HeartbeatRequest,
   HeartbeatResponse,
   Result,
-  StagedListing,
+  StagedTransactionSummary,
 } from '../consumer-groups/group-types.ts'
 import type { QueuePosition } from '../consumer-groups/queue-positions.ts'
 import { encodeRecord } from '../consumer-groups/record-codec.ts'
@@ -70,7 +70,7 @@ interface ParkedHeartbeat extends Parked {
   readonly arrivedMs: number
   /** The response to send if nothing changes. */
   readonly executed: Executed<HeartbeatResponse>
-  readonly answer: (outcome: Promise<HeartbeatResponse>) => void
+  readonly respond: (outcome: Promise<HeartbeatResponse>) => void
 }
 
 export interface ActiveCoordinatorOptions {
@@ -84,8 +84,8 @@ export interface ActiveCoordinatorOptions {
   /** Resolves when {@link ActiveCoordinator.topicsChanged} has received all metadata committed before the call. */
   readonly catchUpMetadata: () => Promise<void>
   /**
-   * Whether this broker process coordinates the groups for the first time. If so, stored members that ran inside a
-   * broker process belong to an earlier run, and are removed.
+   * Whether this broker process coordinates the groups for the first time. If so, stored members that were in-process
+   * clients of a broker are left over from an earlier process, and are removed.
    */
   readonly isFirstTerm?: boolean
   /** Minimum log growth between checkpoints; see CheckpointWriter. */
@@ -120,7 +120,7 @@ export class ActiveCoordinator {
   readonly #appender: RecordAppender<CoordinatorRecord>
   readonly #checkpoints: CheckpointWriter
   readonly #parked = new ParkedHeartbeats<ParkedHeartbeat>()
-  readonly #waiting = new WaitingRequests()
+  readonly #waitingClassicRequests = new WaitingRequests()
   readonly #stopTicking: () => void
   #tickDueMs: number
   /** The pending {@link whenApplied} calls, sorted by end offset. */
@@ -132,7 +132,7 @@ export class ActiveCoordinator {
   readonly #recordListeners: ((records: readonly GroupRecord[]) => void)[] = []
   /** The leader epoch of this term. */
   readonly epoch: number
-  /** Set once heartbeats may no longer be parked. */
+  /** The error for heartbeats that would be parked; null until {@link endParking} is called. */
   #parkingError: StratalogError | null = null
 
   constructor(options: ActiveCoordinatorOptions) {
@@ -184,7 +184,7 @@ export class ActiveCoordinator {
     this.#checkOverload()
     const { groupId, memberId } = request
     const earlierHeartbeat = this.#parked.take(groupId, memberId)
-    earlierHeartbeat?.answer(responseAfterCommit(earlierHeartbeat.executed))
+    earlierHeartbeat?.respond(responseAfterCommit(earlierHeartbeat.executed))
     const arrivedMs = this.#time.nowMs()
     const executed = this.#execute(groupId, (shard, nowMs) => shard.heartbeat(request, nowMs))
     const { outcome } = executed
@@ -195,7 +195,7 @@ export class ActiveCoordinator {
     if (this.#parkingError !== null) throw this.#parkingError
     return await new Promise((respond) => {
       const deadlineMs = arrivedMs + waitMs
-      const parked = { groupId, memberId, deadlineMs, request, arrivedMs, executed, answer: respond }
+      const parked = { groupId, memberId, deadlineMs, request, arrivedMs, executed, respond }
       this.#parked.put(parked)
       onGone(() => {
         // No client reads this response, but the promise must settle.
@@ -237,8 +237,8 @@ export class ActiveCoordinator {
    */
   endParking(error: StratalogError): void {
     this.#parkingError = error
-    for (const { answer: outcome } of this.#parked.takeAll()) outcome(Promise.reject(error))
-    this.#waiting.failAll(error)
+    for (const { respond } of this.#parked.takeAll()) respond(Promise.reject(error))
+    this.#waitingClassicRequests.failAll(error)
   }
 
   list(): readonly GroupSummary[] {
@@ -253,8 +253,8 @@ export class ActiveCoordinator {
     return this.#options.shard.positions()
   }
 
-  /** Lists the transactions that still have staged offsets or jobs. */
-  staged(): readonly StagedListing[] {
+  /** Lists the transactions that have staged offsets or jobs, which take effect only if the transaction commits. */
+  staged(): readonly StagedTransactionSummary[] {
     return this.#options.shard.offsets.staged(this.#time.nowMs())
   }
 
@@ -268,7 +268,7 @@ export class ActiveCoordinator {
     return this.#options.store
   }
 
-  /** The first unfinished job of each group on a topic, by partition; see GroupShard. */
+  /** For each queue group of a topic, the offset of its first unfinished job in each partition; see GroupShard. */
   queueStarts(topicId: string, partitionCount: number): readonly (readonly (number | null)[])[] {
     return this.#options.shard.firstOpenOffsets(topicId, partitionCount)
   }
@@ -332,7 +332,7 @@ export class ActiveCoordinator {
   }
 
   /** Resolves when a majority has confirmed, after the call, that this broker leads. Rejects if the term ends first. */
-  async whenConfirmed(): Promise<void> {
+  async whenLeadershipConfirmed(): Promise<void> {
     if (this.#hasEnded) throw new StratalogError('NOT_COORDINATOR')
     const { promise, resolve, reject } = withResolvers<void>()
     this.#endListeners.add(reject)
@@ -390,7 +390,7 @@ export class ActiveCoordinator {
     this.#tickDueMs = nowMs + TICK_MS
     if (lateMs >= CLOCK_GAP_MS) shard.onClockGap(lateMs, nowMs)
     this.#applyDueDeadlines(nowMs)
-    for (const { answer: outcome, executed } of this.#parked.takeDue(nowMs)) outcome(responseAfterCommit(executed))
+    for (const { respond, executed } of this.#parked.takeDue(nowMs)) respond(responseAfterCommit(executed))
   }
 
   #applyDueDeadlines(nowMs: number): void {
@@ -404,11 +404,11 @@ export class ActiveCoordinator {
     if (result instanceof StratalogError) return { outcome: result, committed: this.#appender.append([]) }
     this.#logEvents(groupId, result.events)
     this.#countRebalances(result.records)
-    this.#checkpoints.appended(result.records)
+    this.#checkpoints.onAppended(result.records)
     // Changes to delayed jobs must commit atomically, or a schedule could be removed without its next run being added.
     const committed = this.#appender.append(result.records, result.records[0]?.type === 'delayed-job')
-    this.#respond(result.classicResponses, committed)
-    this.#wake(groupId, result.wakes)
+    this.#respondToClassicRequests(result.classicResponses, committed)
+    this.#completeParkedHeartbeats(groupId, result.wakes)
     for (const listener of this.#recordListeners) listener(result.records)
     return { outcome: result.response, committed }
   }
@@ -424,11 +424,11 @@ export class ActiveCoordinator {
   ): Promise<JoinResponse | SyncResponse> {
     this.#checkOverload()
     if (this.#parkingError !== null) throw this.#parkingError
-    const { requestId, response } = this.#waiting.add()
+    const { requestId, response } = this.#waitingClassicRequests.add()
     const { outcome, committed } = this.#execute(groupId, command(requestId))
     if (outcome instanceof StratalogError) {
       this.#logRejection(groupId, outcome)
-      this.#waiting.respond(requestId, responseAfterCommit<JoinResponse>({ outcome, committed }))
+      this.#waitingClassicRequests.respond(requestId, responseAfterCommit<JoinResponse>({ outcome, committed }))
     } else {
       // If the commit fails, `end` fails all requests.
       committed.catch(() => undefined)
@@ -443,19 +443,19 @@ export class ActiveCoordinator {
       this.#options.logger.warn({ group, code }, `rejected a group member's request: ${message}`)
   }
 
-  #respond(classicResponses: readonly ClassicResponse[] | undefined, committed: Promise<void>): void {
+  #respondToClassicRequests(classicResponses: readonly ClassicResponse[] | undefined, committed: Promise<void>): void {
     for (const { requestId, response: outcome } of classicResponses ?? []) {
-      this.#waiting.respond(requestId, responseAfterCommit({ outcome, committed }))
+      this.#waitingClassicRequests.respond(requestId, responseAfterCommit({ outcome, committed }))
     }
   }
 
   /** Completes the parked heartbeats of members whose state has changed. */
-  #wake(groupId: string, memberIds: readonly string[]): void {
+  #completeParkedHeartbeats(groupId: string, memberIds: readonly string[]): void {
     for (const memberId of memberIds) {
       const parked = this.#parked.take(groupId, memberId)
       if (parked === null) continue
-      const { request, arrivedMs, answer: outcome } = parked
-      outcome(responseAfterCommit(this.#execute(groupId, (shard, nowMs) => shard.heartbeat(request, nowMs, arrivedMs))))
+      const { request, arrivedMs, respond } = parked
+      respond(responseAfterCommit(this.#execute(groupId, (shard, nowMs) => shard.heartbeat(request, nowMs, arrivedMs))))
     }
   }
 
@@ -473,8 +473,8 @@ export class ActiveCoordinator {
       const committed = this.#appender.append(records)
       // If the commit fails, the state is dropped.
       committed.catch(() => undefined)
-      this.#respond(classicResponses, committed)
-      this.#wake(groupId, wakes)
+      this.#respondToClassicRequests(classicResponses, committed)
+      this.#completeParkedHeartbeats(groupId, wakes)
     }
   }
 

@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import { isStratalogError } from '@stratalog/proto'
 import { ManualClock, settled } from '../../testing/manual-clock.ts'
 import { MemoryLogCluster } from '../../testing/memory-replicated-log.ts'
-import { active, errorCodeOf, openReplica } from '../../testing/offsets-partition.ts'
+import { activeCoordinatorOf, errorCodeOf, openReplica } from '../../testing/offsets-partition.ts'
 import type { ClassicJoin, JoinResponse } from '../classic-groups/classic-types.ts'
 import type { GroupCoordinatorPartition } from './group-coordinator-partition.ts'
 
@@ -30,7 +30,7 @@ class Joining {
       requiresMemberId: false,
       canSkipAssignment: true,
     }
-    active(partition)
+    activeCoordinatorOf(partition)
       .join(request, (listener) => {
         this.leave = listener
       })
@@ -98,7 +98,7 @@ async function withSilentMember(): Promise<{ clock: ManualClock; deleteGroup: ()
   await settled()
   assert.equal(member.generation, 1)
   const deleteGroup = (): Promise<string> =>
-    errorCodeOf(active(partition).run('g', (shard, nowMs) => shard.deleteGroup('g', nowMs)))
+    errorCodeOf(activeCoordinatorOf(partition).run('g', (shard, nowMs) => shard.deleteGroup('g', nowMs)))
   return { clock, deleteGroup }
 }
 

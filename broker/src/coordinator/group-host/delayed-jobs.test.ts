@@ -4,12 +4,17 @@ import { test } from 'node:test'
 import type { MemoryStore } from '../../testing/disk/memory-store.ts'
 import { ManualClock, settled } from '../../testing/manual-clock.ts'
 import { MemoryLogCluster } from '../../testing/memory-replicated-log.ts'
-import { active, CHECKPOINT_BYTES, OFFSETS_TOPIC_ID, openReplica } from '../../testing/offsets-partition.ts'
+import {
+  activeCoordinatorOf,
+  CHECKPOINT_BYTES,
+  OFFSETS_TOPIC_ID,
+  openReplica,
+} from '../../testing/offsets-partition.ts'
 import type { DelayedRecord } from '../consumer-groups/group-records.ts'
 import { GroupRecordStore } from './group-record-store.ts'
 
 const QUEUE = 'emails'
-const QUERY = { groupId: QUEUE, untilMs: 1e12, countMax: 1e6, from: null, isOver: () => false }
+const QUERY = { groupId: QUEUE, untilMs: 1e12, countMax: 1e6, from: null, isBeingRemoved: () => false }
 const ONCE = { everyMs: 0, cron: '', timeZone: '', priority: 0, keepsId: false, isPut: false }
 
 function job(n: number, dueMs: number): DelayedRecord {
@@ -36,13 +41,13 @@ test('delayed jobs are returned by due time, and can be rescheduled and removed'
   cluster.elect(1)
   await settled()
   const save = (records: readonly DelayedRecord[]): Promise<null> =>
-    active(leader.partition).run(QUEUE, (shard, nowMs) => shard.queues.save(QUEUE, records, nowMs))
+    activeCoordinatorOf(leader.partition).run(QUEUE, (shard, nowMs) => shard.queues.save(QUEUE, records, nowMs))
   await save([job(1, 300), job(2, 200), job(3, 100)])
   await save([removed(3, 100), job(3, 400), removed(2, 200)])
   await settled()
   assert.deepEqual(await namesIn(leader.store), ['j1 300 job 1', 'j3 400 job 3'])
   const isOver = ({ jobId }: { readonly jobId: string }): boolean => jobId === 'j1'
-  const { jobs, from } = await storeOf(leader.store).dueJobs({ ...QUERY, isOver })
+  const { jobs, from } = await storeOf(leader.store).dueJobs({ ...QUERY, isBeingRemoved: isOver })
   assert.deepEqual(
     jobs.map(({ jobId }) => jobId),
     ['j3'],
@@ -69,7 +74,7 @@ test('a checkpoint holds the delayed jobs that exist at its end, despite concurr
   await settled()
   const expected = new Map(Array.from({ length: 100 }, (_, n) => [n, 500]))
   const first = Array.from(expected, ([n, dueMs]) => job(n, dueMs))
-  await active(leader.partition).run(QUEUE, (shard, nowMs) => shard.queues.save(QUEUE, first, nowMs))
+  await activeCoordinatorOf(leader.partition).run(QUEUE, (shard, nowMs) => shard.queues.save(QUEUE, first, nowMs))
   let trimmedTo = 0
   let trimCount = 0
   for (let round = 0; trimCount < 3 && round < 3000; round++) {
@@ -83,7 +88,9 @@ test('a checkpoint holds the delayed jobs that exist at its end, despite concurr
         records.push(job(n, 1000 + round))
       }
     }
-    const saved = active(leader.partition).run(QUEUE, (shard, nowMs) => shard.queues.save(QUEUE, records, nowMs))
+    const saved = activeCoordinatorOf(leader.partition).run(QUEUE, (shard, nowMs) =>
+      shard.queues.save(QUEUE, records, nowMs),
+    )
     // A checkpoint takes several turns, between which jobs change.
     if (round % 5 === 0) await saved
     else await Promise.resolve()

@@ -5,15 +5,15 @@ import { RecordBatchBuilder, readBatchHeader, recordCountOf } from '@stratalog/p
 import { ManualClock, settled } from '../../testing/manual-clock.ts'
 import { MemoryLogCluster } from '../../testing/memory-replicated-log.ts'
 import {
-  active,
+  activeCoordinatorOf,
   CHECKPOINT_BYTES,
   commit,
   errorCodeOf,
   fetchOffsets,
+  groupRowsOf,
   join,
   OFFSETS_TOPIC_ID,
   openReplica,
-  rowsOf,
   TOPIC_ID,
   TOPICS,
 } from '../../testing/offsets-partition.ts'
@@ -28,13 +28,13 @@ test('a follower rejects requests; the leader responds once records are committe
   assert.equal(await errorCodeOf(fetchOffsets(leader.partition)), 'NOT_COORDINATOR')
   cluster.elect(1)
   await settled()
-  cluster.holdsCommits = true
+  cluster.commitsManually = true
   const answered: string[] = []
   const note = (what: string) => () => answered.push(what)
   const committing = commit(leader.partition, 5).then(note('commit'))
   const reading = fetchOffsets(leader.partition).then(note('read'))
   const refused = errorCodeOf(
-    active(leader.partition).run('nobody', (shard, nowMs) => shard.deleteGroup('nobody', nowMs)),
+    activeCoordinatorOf(leader.partition).run('nobody', (shard, nowMs) => shard.deleteGroup('nobody', nowMs)),
   ).then(note('refusal'))
   await settled()
   assert.deepEqual(answered, [])
@@ -65,7 +65,7 @@ for (const isDeleted of [true, false]) {
     await clock.advance(1000)
     assert.equal(attempts.length, 0)
     assert.deepEqual(await fetchOffsets(second.partition), [5])
-    if (!isDeleted) active(second.partition).topicsChanged(topicsDelta(NO_TOPICS, TOPICS))
+    if (!isDeleted) activeCoordinatorOf(second.partition).topicsChanged(topicsDelta(NO_TOPICS, TOPICS))
     barrier.resolve()
     await settled()
     assert.deepEqual(await fetchOffsets(second.partition), isDeleted ? [] : [5])
@@ -82,18 +82,18 @@ test('a failover discards uncommitted records and keeps committed ones', async (
   const { memberEpoch, assignment } = await join(first.partition)
   assert.deepEqual([...assignment!], [[TOPIC_ID, [0, 1]]])
   await commit(first.partition, 5)
-  cluster.holdsCommits = true
+  cluster.commitsManually = true
   const lost = errorCodeOf(commit(first.partition, 6))
   const alsoRead = errorCodeOf(fetchOffsets(first.partition))
   await settled()
-  cluster.holdsCommits = false
+  cluster.commitsManually = false
   cluster.elect(2)
   assert.equal(await lost, 'NOT_COORDINATOR')
   assert.equal(await alsoRead, 'NOT_COORDINATOR')
   await settled()
   assert.equal(await errorCodeOf(fetchOffsets(first.partition)), 'NOT_COORDINATOR')
   assert.deepEqual(await fetchOffsets(second.partition), [5])
-  const description = await active(second.partition).run('g', (shard, nowMs) => {
+  const description = await activeCoordinatorOf(second.partition).run('g', (shard, nowMs) => {
     const response = shard.describe('g', nowMs)
     return response instanceof StratalogError ? response : { records: [], response, wakes: [], events: [] }
   })
@@ -113,7 +113,7 @@ test('after a rejected batch the groups are reloaded from the committed log', as
   cluster.elect(1)
   await settled()
   await commit(partition, 5)
-  cluster.holdsCommits = true
+  cluster.commitsManually = true
   const underWay = errorCodeOf(commit(partition, 6))
   await settled()
   log.appendFault = new StratalogError('DISK_FULL')
@@ -127,7 +127,7 @@ test('after a rejected batch the groups are reloaded from the committed log', as
   log.appendFault = null
   await clock.advance(200)
   assert.equal(await errorCodeOf(fetchOffsets(partition)), 'COORDINATOR_LOAD_IN_PROGRESS')
-  cluster.holdsCommits = false
+  cluster.commitsManually = false
   cluster.commit()
   await settled()
   assert.deepEqual(await fetchOffsets(partition), [6], 'the write in flight was committed after all')
@@ -145,14 +145,14 @@ test('recovery from a store crash at any point yields the same rows', async () =
     await settled()
   }
   await commit(partition, 1, 'gone')
-  await active(partition).run('gone', (shard, nowMs) => shard.deleteGroup('gone', nowMs))
+  await activeCoordinatorOf(partition).run('gone', (shard, nowMs) => shard.deleteGroup('gone', nowMs))
   await settled()
-  const expected = await rowsOf(store)
+  const expected = await groupRowsOf(store)
   assert.ok(expected.size > 20)
   for (let kept = 0; kept <= 1; kept += 0.1) {
-    const crashed = store.copy().crash(kept)
+    const crashed = store.durableCopy().crash(kept)
     const again = await openReplica(cluster, 2, clock, { store: crashed })
-    assert.deepEqual(await rowsOf(crashed), expected, `with ${kept} of the batches`)
+    assert.deepEqual(await groupRowsOf(crashed), expected, `with ${kept} of the batches`)
     await again.partition.close()
   }
 })
@@ -185,14 +185,14 @@ test('rows lost in a crash are rebuilt from the log', async () => {
     await join(partition, `g-${i}`)
     await settled()
   }
-  const expected = await rowsOf(store)
+  const expected = await groupRowsOf(store)
   await partition.close()
   const crashed = store.kill()
   // An earlier write is lost, but the position of a later one survives.
   await crashed.batch([{ kind: 'delete', key: [...expected.keys()][0]! }], { sync: true })
   await resetAppliedPositions(crashed)
   const again = await openReplica(cluster, 2, clock, { store: crashed })
-  assert.deepEqual(await rowsOf(crashed), expected)
+  assert.deepEqual(await groupRowsOf(crashed), expected)
   await again.partition.close()
 })
 
@@ -204,18 +204,18 @@ test('a group that is deleted and re-created in one batch has only its new state
   await settled()
   await commit(partition, 5)
   await settled()
-  cluster.holdsCommits = true
+  cluster.commitsManually = true
   const work = [
-    active(partition).run('h', (shard, nowMs) => shard.deleteGroup('h', nowMs)),
+    activeCoordinatorOf(partition).run('h', (shard, nowMs) => shard.deleteGroup('h', nowMs)),
     join(partition, 'h'),
-    active(partition).run('h', (shard) => shard.offsets.fetch('h', null, null)),
+    activeCoordinatorOf(partition).run('h', (shard) => shard.offsets.fetch('h', null, null)),
   ]
   await settled()
-  cluster.holdsCommits = false
+  cluster.commitsManually = false
   cluster.commit()
   await Promise.all(work)
   await settled()
-  const rows = [...(await rowsOf(store)).keys()].map((key) => key.split('/g/')[1])
+  const rows = [...(await groupRowsOf(store)).keys()].map((key) => key.split('/g/')[1])
   const group = Buffer.from('h').toString('hex')
   const member = Buffer.from('m').toString('hex')
   assert.deepEqual(rows, [`${group}/0`, `${group}/1/${member}`, `${group}/2/${member}`, `${group}/3/${member}`])
@@ -232,7 +232,7 @@ test('a checkpoint lets the log be trimmed; a replica that begins at the new sta
   await commit(leader.partition, 1, 'dropped')
   await settled()
   stale.log.setBehind(true)
-  await active(leader.partition).run('dropped', (shard, nowMs) => shard.deleteGroup('dropped', nowMs))
+  await activeCoordinatorOf(leader.partition).run('dropped', (shard, nowMs) => shard.deleteGroup('dropped', nowMs))
   for (let offset = 1; leader.log.logStartOffset === 0 && offset < 5000; offset++) {
     await commit(leader.partition, offset)
     if (offset % 20 === 0) await settled()
@@ -241,17 +241,19 @@ test('a checkpoint lets the log be trimmed; a replica that begins at the new sta
   const { logStartOffset } = leader.log
   assert.ok(logStartOffset > 0, 'the log is trimmed')
   assert.ok(cluster.batches.some((batch) => readBatchHeader(batch, 0).baseOffset === logStartOffset))
-  const expected = await rowsOf(leader.store)
+  const expected = await groupRowsOf(leader.store)
   const fresh = await openReplica(cluster, 3, clock, {
     log: Object.assign(cluster.replica(3), { logStartOffset }),
   })
-  assert.deepEqual(await rowsOf(fresh.store), expected)
+  assert.deepEqual(await groupRowsOf(fresh.store), expected)
   // The replica that was offline still has a deleted group, and the log no longer records the deletion.
-  assert.ok([...(await rowsOf(stale.store)).keys()].some((key) => key.includes(Buffer.from('dropped').toString('hex'))))
+  assert.ok(
+    [...(await groupRowsOf(stale.store)).keys()].some((key) => key.includes(Buffer.from('dropped').toString('hex'))),
+  )
   stale.log.logStartOffset = logStartOffset
   stale.log.setBehind(false)
   await settled()
-  assert.deepEqual(await rowsOf(stale.store), expected)
+  assert.deepEqual(await groupRowsOf(stale.store), expected)
 })
 
 test('an incomplete checkpoint is ignored', async () => {
@@ -284,7 +286,7 @@ test('an incomplete checkpoint is ignored', async () => {
   assert.ok(position?.begun, 'the begin mark was applied')
   assert.equal(position.neededFrom, 0)
   assert.equal(second.log.logStartOffset, 0)
-  assert.equal(active(second.partition).list().length, groupCount)
+  assert.equal(activeCoordinatorOf(second.partition).list().length, groupCount)
 })
 
 test('an invalid record stops the partition and is reported', async () => {

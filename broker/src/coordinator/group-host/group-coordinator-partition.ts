@@ -12,7 +12,7 @@ import type { AppliedPosition } from '../applied-position.ts'
 import { GroupShard } from '../consumer-groups/group-shard.ts'
 import type { GroupConfig } from '../consumer-groups/group-types.ts'
 import type { TopicCatalog } from '../consumer-groups/topic-catalog.ts'
-import { CoordinatorPartition, type CoordinatorPartitionOptions, type Load } from '../coordinator-partition.ts'
+import { CoordinatorPartition, type CoordinatorPartitionOptions, type LoadAttempt } from '../coordinator-partition.ts'
 import { ActiveCoordinator } from './active-coordinator.ts'
 import { GroupLogState } from './group-log-state.ts'
 import type { GroupRecordStore } from './group-record-store.ts'
@@ -24,7 +24,7 @@ export interface GroupCoordinatorPartitionOptions extends CoordinatorPartitionOp
   /** Minimum log growth between checkpoints; see CheckpointWriter. */
   readonly checkpointBytesMin: number
   /** How long records are batched before they are applied to the rows, unless a caller waits for them. Default 500. */
-  readonly applyMs?: number
+  readonly applyDelayMs?: number
   readonly topics: () => TopicCatalog
   /** Resolves when the topic catalog includes all metadata committed before the call. */
   readonly catchUpMetadata: () => Promise<void>
@@ -33,18 +33,18 @@ export interface GroupCoordinatorPartitionOptions extends CoordinatorPartitionOp
 }
 
 /**
- * The default of `applyMs`. A long delay is harmless: the rows are read only to load a new leader and to find delayed
- * jobs, and both cases request an immediate apply.
+ * The default of `applyDelayMs`. A long delay is harmless, because the rows are read only when a new leader loads the
+ * groups or looks for delayed jobs. In both cases, the reader first has all pending records applied.
  */
 const DEFAULT_APPLY_DELAY_MS = 500
 
 export class GroupCoordinatorPartition extends CoordinatorPartition<ActiveCoordinator> {
   readonly #options: GroupCoordinatorPartitionOptions
-  readonly #rows: GroupLogState
+  readonly #logState: GroupLogState
   readonly #follower: LogFollower
   #lastPosition: AppliedPosition
 
-  private constructor(options: GroupCoordinatorPartitionOptions, rows: GroupLogState) {
+  private constructor(options: GroupCoordinatorPartitionOptions, logState: GroupLogState) {
     super(options, 'group', (load) => {
       this.#load(load).catch((error: unknown) => {
         if (load.isCurrent()) this.fail(error)
@@ -52,21 +52,21 @@ export class GroupCoordinatorPartition extends CoordinatorPartition<ActiveCoordi
       return null
     })
     this.#options = options
-    this.#rows = rows
-    this.#lastPosition = rows.position
-    const { topic, partition, log, clock, applyMs = DEFAULT_APPLY_DELAY_MS, logger } = options
+    this.#logState = logState
+    this.#lastPosition = logState.position
+    const { topic, partition, log, clock, applyDelayMs = DEFAULT_APPLY_DELAY_MS, logger } = options
     const listener = {
       onAdvance: () => this.#onAdvance(),
       onUnreadable: (err: unknown) => logger.warn({ topic, partition, err }, 'cannot read the group log; retrying'),
       onFailed: (error: unknown) => this.fail(error),
     }
-    this.#follower = new LogFollower(log, rows, listener, { clock, everyMs: applyMs })
+    this.#follower = new LogFollower(log, logState, listener, { clock, intervalMs: applyDelayMs })
   }
 
   /** Reads the applied position from the store, and starts following the log from there. Errors: StoreError. */
   static async open(options: GroupCoordinatorPartitionOptions): Promise<GroupCoordinatorPartition> {
     const { log, store, logger, topic, partition } = options
-    const rows = await GroupLogState.open(store, async (offset) => {
+    const logState = await GroupLogState.open(store, async (offset) => {
       try {
         await log.trimTo(offset)
       } catch (err) {
@@ -75,7 +75,7 @@ export class GroupCoordinatorPartition extends CoordinatorPartition<ActiveCoordi
         logger.warn({ topic, partition, err }, 'could not trim the group log')
       }
     })
-    const groupPartition = new GroupCoordinatorPartition(options, rows)
+    const groupPartition = new GroupCoordinatorPartition(options, logState)
     groupPartition.#follower.start()
     return groupPartition
   }
@@ -87,18 +87,18 @@ export class GroupCoordinatorPartition extends CoordinatorPartition<ActiveCoordi
 
   /** Called when leadership may have changed or more of the log was applied. */
   #onAdvance(): void {
-    const { position } = this.#rows
+    const { position } = this.#logState
     const hasMoved = position !== this.#lastPosition
     this.#lastPosition = position
     if (hasMoved) this.activeOrNull?.onApplied(position)
     this.checkLeadership()
   }
 
-  async #load(load: Load<ActiveCoordinator>): Promise<void> {
+  async #load(load: LoadAttempt<ActiveCoordinator>): Promise<void> {
     const { topic, partition, config, features, log, store, clock, topics, logger } = this.#options
     const { checkpointBytesMin, onRebalance, catchUpMetadata } = this.#options
     const startMs = clock.monotonicMs()
-    await this.#follower.reached(log.logEndOffset)
+    await this.#follower.whenApplied(log.logEndOffset)
     if (!load.isCurrent()) return
     const shard = new GroupShard(config, features)
     for await (const record of store.records()) {
@@ -118,7 +118,7 @@ export class GroupCoordinatorPartition extends CoordinatorPartition<ActiveCoordi
       catchUpMetadata,
       onFailed: (error) => this.onAppendFailed(active, error),
       isFirstTerm: load.isFirst,
-      applyUpTo: (offset) => void this.#follower.reached(offset).catch(() => undefined),
+      applyUpTo: (offset) => void this.#follower.whenApplied(offset).catch(() => undefined),
     })
     if (!load.complete(active)) return
     const tookMs = Math.round(clock.monotonicMs() - startMs)

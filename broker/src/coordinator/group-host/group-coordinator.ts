@@ -54,13 +54,13 @@ export function partitionOfGroup(groupId: string, partitionCount: number): numbe
 
 export class GroupCoordinator {
   readonly #options: GroupCoordinatorOptions
-  readonly #hosted = new HostedPartitions<ActiveCoordinator>()
+  readonly #hostedPartitions = new HostedPartitions<ActiveCoordinator>()
   readonly #changes = new SerialQueue()
-  /** Partitions that are not assigned to this broker and whose rows have already been removed. */
+  /** Partitions that are not assigned to this broker and whose rows have already been removed from the store. */
   readonly #cleared = new Set<number>()
   /** The number of group rebalances since the broker started. */
   rebalanceCount = 0
-  #hosting: HostedReplicas | null = null
+  #hostedReplicas: HostedReplicas | null = null
   #topics: TopicCatalog = NO_TOPICS
   #closed = false
 
@@ -81,18 +81,18 @@ export class GroupCoordinator {
   }
 
   /**
-   * Opens and closes coordinator partitions to match the local replicas, and removes the rows of replicas that moved to
-   * other brokers. Resolves when that is done.
+   * Opens and closes coordinator partitions to match the local replicas. For replicas that moved to other brokers, it
+   * removes their rows from the key-value store. Resolves when that is done.
    */
-  host(hosting: HostedReplicas): Promise<void> {
-    this.#hosting = hosting
+  updateReplicas(hostedReplicas: HostedReplicas): Promise<void> {
+    this.#hostedReplicas = hostedReplicas
     return this.#changes.run(() => this.#reconcilePartitions()).catch(this.#options.onFatal)
   }
 
   topicsChanged(topics: TopicCatalog): void {
     const delta = topicsDelta(this.#topics, topics)
     this.#topics = topics
-    for (const active of this.actives()) active.topicsChanged(delta)
+    for (const active of this.activeCoordinators()) active.topicsChanged(delta)
   }
 
   /**
@@ -107,7 +107,7 @@ export class GroupCoordinator {
 
   /** Runs `work`, and commits all commands that it issues synchronously in one batch per partition. */
   batched<Value>(work: () => Value): Value {
-    const flushes = Array.from(this.actives(), (active) => active.beginBatch())
+    const flushes = Array.from(this.activeCoordinators(), (active) => active.beginBatch())
     try {
       return work()
     } finally {
@@ -131,8 +131,8 @@ export class GroupCoordinator {
   }
 
   /** Fails long-poll heartbeats and waiting JoinGroup and SyncGroup requests, because the broker is about to stop. */
-  endParking(): void {
-    for (const active of this.actives()) active.endParking(new StratalogError('SHUTTING_DOWN'))
+  failWaitingRequests(): void {
+    for (const active of this.activeCoordinators()) active.endParking(new StratalogError('SHUTTING_DOWN'))
   }
 
   /** Reads the group's state, and resolves when that state is committed. Errors: see {@link run}. */
@@ -144,52 +144,55 @@ export class GroupCoordinator {
   }
 
   list(): GroupSummary[] {
-    return [...this.actives()].flatMap((active) => active.list())
+    return [...this.activeCoordinators()].flatMap((active) => active.list())
   }
 
   /** The positions of the groups that this broker coordinates. */
   positions(): GroupPosition[] {
-    return [...this.actives()].flatMap((active) => active.positions())
+    return [...this.activeCoordinators()].flatMap((active) => active.positions())
   }
 
-  /** The first unfinished job on a topic, by partition, of each group that this broker coordinates; see GroupShard. */
-  queueStarts(topicId: string, partitionCount: number): readonly (readonly (number | null)[])[] {
-    return [...this.actives()].flatMap((active) => active.queueStarts(topicId, partitionCount))
+  /**
+   * Returns the offsets of the first unfinished jobs in a topic. The result has one array, indexed by partition, for
+   * each group that this broker coordinates; see GroupShard.
+   */
+  firstUnfinishedOffsets(topicId: string, partitionCount: number): readonly (readonly (number | null)[])[] {
+    return [...this.activeCoordinators()].flatMap((active) => active.queueStarts(topicId, partitionCount))
   }
 
-  /** Whether this broker coordinates the group, and the group has started on the topic. */
+  /** Whether this broker coordinates the group, and the group has started to consume the topic. */
   hasStartedOn(groupId: string, topicId: string): boolean {
-    return [...this.actives()].some((active) => active.hasStartedOn(groupId, topicId))
+    return [...this.activeCoordinators()].some((active) => active.hasStartedOn(groupId, topicId))
   }
 
   /** Partitions whose groups this broker coordinates now. */
   activePartitions(): number[] {
-    return this.#hosted.partitions(({ activeOrNull }) => activeOrNull !== null)
+    return this.#hostedPartitions.partitions(({ activeOrNull }) => activeOrNull !== null)
   }
 
   /** Partitions that this broker leads and whose groups it is still loading. */
   loadingPartitions(): number[] {
-    return this.#hosted.partitions(({ isLoading }) => isLoading)
+    return this.#hostedPartitions.partitions(({ isLoading }) => isLoading)
   }
 
   /** Problem descriptions for operators. */
   problems(): string[] {
-    return this.#hosted.problems()
+    return this.#hostedPartitions.problems()
   }
 
   /** Closes all coordinator partitions. Waiting requests fail with SHUTTING_DOWN. */
   async close(): Promise<void> {
     this.#closed = true
-    await this.#changes.run(() => this.#closeAll(this.#hosted.partitions()))
+    await this.#changes.run(() => this.#closeAll(this.#hostedPartitions.partitions()))
   }
 
   async #reconcilePartitions(): Promise<void> {
-    const hosting = this.#hosting
-    if (hosting === null || this.#closed) return
-    const { open, assigned, partitionCount, topicId } = hosting
-    await this.#closeAll(this.#hosted.stalePartitions(open))
+    const hostedReplicas = this.#hostedReplicas
+    if (hostedReplicas === null || this.#closed) return
+    const { open, assigned, partitionCount, topicId } = hostedReplicas
+    await this.#closeAll(this.#hostedPartitions.stalePartitions(open))
     for (const [partition, replica] of open) {
-      if (this.#hosted.get(partition) === undefined) await this.#open(hosting, partition, replica)
+      if (this.#hostedPartitions.get(partition) === undefined) await this.#open(hostedReplicas, partition, replica)
     }
     for (let partition = 0; partition < partitionCount; partition++) {
       if (assigned.has(partition)) this.#cleared.delete(partition)
@@ -217,34 +220,34 @@ export class GroupCoordinator {
       onRebalance: () => this.rebalanceCount++,
       logger,
     })
-    this.#hosted.add(partition, replica, coordinator)
+    this.#hostedPartitions.add(partition, replica, coordinator)
   }
 
   async #closeAll(partitions: readonly number[]): Promise<void> {
-    for (const partition of partitions) await this.#hosted.close(partition)
+    for (const partition of partitions) await this.#hostedPartitions.close(partition)
   }
 
   /** The coordinators of the partitions that this broker leads. */
-  actives(): Generator<ActiveCoordinator> {
-    return this.#hosted.actives()
+  activeCoordinators(): Generator<ActiveCoordinator> {
+    return this.#hostedPartitions.activeCoordinators()
   }
 
   /** The coordinator of a group. Errors: see CoordinatorPartition.active. */
   activeOf(groupId: string): ActiveCoordinator {
-    const hosting = this.#hosting
-    if (hosting === null) throw this.#notCoordinator(null)
-    return this.activeAt(partitionOfGroup(groupId, hosting.partitionCount))
+    const hostedReplicas = this.#hostedReplicas
+    if (hostedReplicas === null) throw this.#notCoordinator(null)
+    return this.activeAt(partitionOfGroup(groupId, hostedReplicas.partitionCount))
   }
 
   /** The coordinator of one partition of the offsets topic. Errors: see {@link activeOf}. */
   activeAt(partition: number): ActiveCoordinator {
-    const active = this.#hosted.get(partition)?.active ?? this.#notCoordinator(partition)
+    const active = this.#hostedPartitions.get(partition)?.active ?? this.#notCoordinator(partition)
     if (active instanceof StratalogError) throw active
     return active
   }
 
   #notCoordinator(partition: number | null): StratalogError {
-    const { topic } = this.#hosting ?? {}
+    const { topic } = this.#hostedReplicas ?? {}
     if (topic === undefined || partition === null) {
       return new StratalogError('NOT_COORDINATOR', 'this cluster has no groups yet: call FindCoordinator')
     }

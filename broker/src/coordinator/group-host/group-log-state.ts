@@ -1,16 +1,17 @@
 /**
  * Applies the committed records of a coordinator partition to rows of the key-value store, on every replica.
  *
- * The log is trimmed below the last complete checkpoint. A replica that was offline during the trim discards its rows
- * and replays from the new log start. That is where the checkpoint begins, so the rows are complete again once the
- * checkpoint's end mark is applied.
+ * A checkpoint is a copy of all live records, written to the log between a begin mark and an end mark. The log is
+ * trimmed below the last complete checkpoint. A replica that was offline during the trim discards its rows and replays
+ * from the new log start. That is where the checkpoint begins, so the rows are complete again once the checkpoint's end
+ * mark is applied.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { DecodedBatch, ReplicatedState } from '../../replication/log-follower.ts'
 import {
   type AppliedPosition,
   initialAppliedPosition,
-  isMark,
+  isCheckpointMark,
   positionAfterBatch,
   positionAfterMark,
 } from '../applied-position.ts'
@@ -44,11 +45,13 @@ export class GroupLogState implements ReplicatedState {
     return this.#position
   }
 
+  /** The offset up to which the log is applied (exclusive). The stored position calls it `foldedEnd`. */
   get appliedEnd(): number {
     return this.#position.foldedEnd
   }
 
   async apply(batches: readonly DecodedBatch[]): Promise<void> {
+    // `neededFrom` is the start offset of the last complete checkpoint.
     const { neededFrom } = this.#position
     const applied: AppliedRecord[] = []
     let position = this.#position
@@ -59,7 +62,7 @@ export class GroupLogState implements ReplicatedState {
           throw new StratalogError('CORRUPT_MESSAGE', `the batch at offset ${baseOffset} has a record without a key`)
         }
         const record = decodeRecord(key, value)
-        if (isMark(record)) position = positionAfterMark(position, record, baseOffset)
+        if (isCheckpointMark(record)) position = positionAfterMark(position, record, baseOffset)
         else applied.push({ record, encoded: { key, value } })
       }
     }

@@ -1,5 +1,5 @@
 /**
- * The live records of one coordinator partition as rows of the key-value store (group-rows.ts).
+ * Stores the current records of one group coordinator partition as rows of the key-value store (see group-rows.ts).
  *
  * Records are written atomically with the applied log position, so a crash never causes a record to be applied twice or
  * skipped. Writes are not synced, because lost writes are replayed from the log. If a crash may have kept a later write
@@ -8,23 +8,28 @@
 import { invariant } from '@stratalog/proto'
 import type { KeyValueStore, StoreOperation } from '../../storage/key-value-store.ts'
 import { keysWithPrefix } from '../../storage/key-value-store.ts'
-import { type AppliedPosition, decodeAppliedPosition, encodeAppliedPosition, isMark } from '../applied-position.ts'
+import {
+  type AppliedPosition,
+  decodeAppliedPosition,
+  encodeAppliedPosition,
+  isCheckpointMark,
+} from '../applied-position.ts'
 import type { DelayedJob, DelayedRecord, GroupRecord, JobDispatch } from '../consumer-groups/group-records.ts'
 import { decodeRecord, type EncodedRecord } from '../consumer-groups/record-codec.ts'
 import {
   type DelayedJobEntry,
   type DelayedJobName,
   type DelayedJobTime,
-  decodeEntry,
+  decodeIndexEntry,
   decodeRow,
-  delayedEnd,
-  delayedFrom,
+  delayedEndKey,
   delayedKey,
   delayedPrefix,
+  delayedStartKey,
   dispatchesPrefix,
   dueTimeKey,
   dueTimesPrefix,
-  encodeEntry,
+  encodeIndexEntry,
   encodeRow,
   GROUPS_PREFIX,
   groupPrefix,
@@ -49,7 +54,7 @@ export async function resetAppliedPositions(store: KeyValueStore): Promise<void>
 }
 
 const DELETE_BATCH_COUNT_MAX = 10_000
-/** A query for due jobs ends with the first job that reaches this total size. */
+/** A query for due jobs stops adding jobs once their total size has reached this limit. */
 const DUE_BYTES_MAX = 8 * 1024 * 1024
 
 /** A committed record, in both decoded and encoded form. */
@@ -69,7 +74,7 @@ export interface DueQuery {
   /** The key at which an earlier query ended. Starting there avoids a slow scan over deleted rows. */
   readonly from: string | null
   /** Whether to skip the job because it is about to be removed. */
-  readonly isOver: (job: DelayedJobTime) => boolean
+  readonly isBeingRemoved: (job: DelayedJobTime) => boolean
 }
 
 export interface DueJobs {
@@ -100,7 +105,7 @@ export class GroupRecordStore {
     for await (const [, row] of this.#store.iterate(keysWithPrefix(recordsPrefix(this.#prefix)))) {
       const { key, value } = decodeRow(row)
       const record = decodeRecord(key, value)
-      if (!isMark(record)) yield record
+      if (!isCheckpointMark(record)) yield record
     }
   }
 
@@ -121,36 +126,36 @@ export class GroupRecordStore {
     await this.#store.batch(operations, { sync: false })
   }
 
-  /** The groups with delayed jobs, waiting or being dispatched. Errors: StoreError, GroupRecordError. */
+  /** The groups that have delayed jobs, whether waiting or being enqueued. Errors: StoreError, GroupRecordError. */
   async delayedGroups(): Promise<ReadonlySet<string>> {
     const groups = new Set<string>()
     const { from: first, to } = keysWithPrefix(delayedPrefix(this.#prefix))
     for (let from: string | null = first; from !== null; ) {
       let next: string | null = null
       for await (const [, row] of this.#store.iterate({ from, to })) {
-        const { groupId } = delayedRecord(row)
+        const { groupId } = decodeDelayedRecord(row)
         groups.add(groupId)
-        next = delayedEnd(this.#prefix, groupId)
+        next = delayedEndKey(this.#prefix, groupId)
         break
       }
       from = next
     }
     for await (const [, row] of this.#store.iterate(keysWithPrefix(dispatchesPrefix(this.#prefix)))) {
-      groups.add(delayedRecord(row).groupId)
+      groups.add(decodeDelayedRecord(row).groupId)
     }
     return groups
   }
 
   /** Returns a queue's jobs that are due by `untilMs`, earliest first. Errors: StoreError, GroupRecordError. */
-  async dueJobs({ groupId, untilMs, countMax, from, isOver }: DueQuery): Promise<DueJobs> {
+  async dueJobs({ groupId, untilMs, countMax, from, isBeingRemoved }: DueQuery): Promise<DueJobs> {
     const jobs: DueJob[] = []
-    const range = { from: from ?? delayedFrom(this.#prefix, groupId, 0), to: delayedEnd(this.#prefix, groupId) }
+    const range = { from: from ?? delayedStartKey(this.#prefix, groupId, 0), to: delayedEndKey(this.#prefix, groupId) }
     let first: string | null = null
     let nextDueMs: number | null = null
     let bytes = 0
     for await (const [rowKey, row] of this.#store.iterate(range)) {
-      const job = dueJob(row)
-      if (isOver(job)) continue
+      const job = decodeDueJob(row)
+      if (isBeingRemoved(job)) continue
       nextDueMs = job.dueMs
       if (job.dueMs > untilMs) break
       first ??= rowKey
@@ -159,7 +164,7 @@ export class GroupRecordStore {
       jobs.push(job)
       nextDueMs = null
     }
-    return { jobs, from: first ?? delayedFrom(this.#prefix, groupId, untilMs + 1), nextDueMs }
+    return { jobs, from: first ?? delayedStartKey(this.#prefix, groupId, untilMs + 1), nextDueMs }
   }
 
   /**
@@ -176,13 +181,16 @@ export class GroupRecordStore {
     return false
   }
 
-  /** The entries of a queue that follow `afterId`, in the order of the UTF-8 bytes of their ids. Errors: StoreError. */
+  /**
+   * Yields the index entries of a queue's delayed jobs whose ids follow `afterId`, in UTF-8 byte order of the ids.
+   * Errors: StoreError.
+   */
   async *delayedEntries(groupId: string, afterId: string): AsyncGenerator<DelayedJobEntry> {
     const prefix = dueTimesPrefix(this.#prefix, groupId)
     const afterKey = dueTimeKey(this.#prefix, { groupId, jobId: afterId })
     for await (const [key, row] of this.#store.iterate({ ...keysWithPrefix(prefix), from: afterKey })) {
       if (key === afterKey) continue
-      yield decodeEntry({ groupId, jobId: Buffer.from(key.slice(prefix.length), 'hex').toString() }, row)
+      yield decodeIndexEntry({ groupId, jobId: Buffer.from(key.slice(prefix.length), 'hex').toString() }, row)
     }
   }
 
@@ -191,24 +199,24 @@ export class GroupRecordStore {
     for (let previousEntry: Buffer | null = null; ; ) {
       const entry = await this.#store.get(dueTimeKey(this.#prefix, name))
       if (entry === null || previousEntry?.equals(entry)) return null
-      const row = await this.#store.get(delayedKey(this.#prefix, decodeEntry(name, entry)))
-      if (row !== null) return dueJob(row)
+      const row = await this.#store.get(delayedKey(this.#prefix, decodeIndexEntry(name, entry)))
+      if (row !== null) return decodeDueJob(row)
       // The job was rescheduled or removed between the two reads.
       previousEntry = entry
     }
   }
 
   /** The delayed jobs that are currently being enqueued. Errors: StoreError, GroupRecordError. */
-  async dispatch(groupId: string): Promise<JobDispatch | null> {
+  async dispatchInProgress(groupId: string): Promise<JobDispatch | null> {
     const row = await this.#store.get(rowKey(this.#prefix, { type: 'job-dispatch', groupId, value: null }))
-    const record = row === null ? null : delayedRecord(row)
+    const record = row === null ? null : decodeDelayedRecord(row)
     return record?.type === 'job-dispatch' ? record.value : null
   }
 
-  /** All delayed jobs, waiting or being dispatched. Errors: StoreError, GroupRecordError. */
-  async *delayed(): AsyncGenerator<DelayedRecord> {
+  /** Yields the records of all delayed jobs, waiting or being enqueued. Errors: StoreError, GroupRecordError. */
+  async *delayedRecords(): AsyncGenerator<DelayedRecord> {
     for (const prefix of [delayedPrefix(this.#prefix), dispatchesPrefix(this.#prefix)]) {
-      for await (const [, row] of this.#store.iterate(keysWithPrefix(prefix))) yield delayedRecord(row)
+      for await (const [, row] of this.#store.iterate(keysWithPrefix(prefix))) yield decodeDelayedRecord(row)
     }
   }
 
@@ -230,7 +238,7 @@ export class GroupRecordStore {
     { key, value }: EncodedRecord,
     rows: Map<string, Buffer | null>,
   ): void {
-    rows.set(dueTimeKey(this.#prefix, record), record.value === null ? null : encodeEntry(record, record.value))
+    rows.set(dueTimeKey(this.#prefix, record), record.value === null ? null : encodeIndexEntry(record, record.value))
     rows.set(delayedKey(this.#prefix, record), value === null ? null : encodeRow({ key, value }))
   }
 
@@ -241,13 +249,13 @@ export class GroupRecordStore {
   }
 }
 
-function delayedRecord(row: Buffer): DelayedRecord {
+function decodeDelayedRecord(row: Buffer): DelayedRecord {
   const { key, value } = decodeRow(row)
   return decodeRecord(key, value) as DelayedRecord
 }
 
-function dueJob(row: Buffer): DueJob {
-  const record = delayedRecord(row)
+function decodeDueJob(row: Buffer): DueJob {
+  const record = decodeDelayedRecord(row)
   invariant(record.type === 'delayed-job' && record.value !== null, 'unexpected record in a delayed-job row')
   const { type: _, ...job } = record
   return { ...job, value: record.value }

@@ -1,5 +1,6 @@
 /**
- * The key-value store layout of a coordinator partition: its live records and its applied log position.
+ * Defines how the group coordinator stores one partition of the offsets topic in the key-value store. There is one row
+ * for each live record, and one for the log position up to which records were applied.
  *
  * ```
  *  groups/<topic id>-<partition>/folded                        AppliedPosition, JSON
@@ -7,9 +8,9 @@
  *  groups/<topic id>-<partition>/g/<group>/{1,2,3}/<member>    a member, its target and its current assignment
  *  groups/<topic id>-<partition>/g/<group>/4/<topic>-<n>       a committed offset
  *  groups/<topic id>-<partition>/g/<group>/5/<topic>-<n>       the end offset of a queue partition's delivered jobs
- *  groups/<topic id>-<partition>/g/<group>/5/<topic>-<n>/<p>   the open jobs of one page
+ *  groups/<topic id>-<partition>/g/<group>/5/<topic>-<n>/<p>   the unfinished jobs in one page (a range of offsets)
  *  groups/<topic id>-<partition>/g/<group>/6                   the group's settings
- *  groups/<topic id>-<partition>/g/<group>/7/<id>-<epoch>      a transaction's staged state, by producer id and epoch
+ *  groups/<topic id>-<partition>/g/<group>/7/<id>-<epoch>      uncommitted transaction data, by producer id and epoch
  *  groups/<topic id>-<partition>/g/<group>/8/<topic>           the group's pause, rate limit and bindings on a queue
  *  groups/<topic id>-<partition>/s/<group>/<due>/<job>         a delayed job, ordered by due time
  *  groups/<topic id>-<partition>/s/<group>/<due>/~<n>/<job>    the same with a sequence number, since feature level 3
@@ -55,21 +56,21 @@ export function delayedPrefix(prefix: string): string {
 }
 
 /** The first row key of a queue's delayed jobs that are due at or after `dueMs`. */
-export function delayedFrom(prefix: string, groupId: string, dueMs: number): string {
+export function delayedStartKey(prefix: string, groupId: string, dueMs: number): string {
   return `${delayedPrefix(prefix)}${hex(groupId)}/${String(Math.max(0, dueMs)).padStart(DUE_DIGITS, '0')}`
 }
 
 /** The key that follows all delayed jobs of a queue. */
-export function delayedEnd(prefix: string, groupId: string): string {
+export function delayedEndKey(prefix: string, groupId: string): string {
   return `${delayedPrefix(prefix)}${hex(groupId)}0`
 }
 
 export function delayedKey(prefix: string, { groupId, jobId, dueMs, sequence }: DelayedJobTime): string {
   const order = sequence === undefined ? '' : `~${String(sequence).padStart(SEQUENCE_DIGITS, '0')}/`
-  return `${delayedFrom(prefix, groupId, dueMs)}/${order}${hex(jobId)}`
+  return `${delayedStartKey(prefix, groupId, dueMs)}/${order}${hex(jobId)}`
 }
 
-/** The key prefix of the rows with the due times of a queue's jobs. */
+/** The key prefix of a queue's index entries, which map each delayed job's id to its due time. */
 export function dueTimesPrefix(prefix: string, groupId: string): string {
   return `${prefix}i/${hex(groupId)}/`
 }
@@ -102,13 +103,16 @@ export interface DelayedJobEntry extends DelayedJobTime {
   readonly isSchedule: boolean | null
 }
 
-export function encodeEntry({ dueMs, sequence }: DelayedJobTime, { isPut, everyMs, cron }: DelayedJob): Buffer {
+export function encodeIndexEntry(
+  { dueMs, sequence }: DelayedJobTime,
+  { isPut: isEnqueued, everyMs, cron }: DelayedJob,
+): Buffer {
   const isMarkedSchedule = sequence !== undefined && (everyMs !== 0 || cron !== '')
-  const kind = isPut ? ' put' : isMarkedSchedule ? ' schedule' : ''
+  const kind = isEnqueued ? ' put' : isMarkedSchedule ? ' schedule' : ''
   return Buffer.from(`${dueMs}${sequence === undefined ? '' : `#${sequence}`}${kind}`)
 }
 
-export function decodeEntry({ groupId, jobId }: DelayedJobName, row: Buffer): DelayedJobEntry {
+export function decodeIndexEntry({ groupId, jobId }: DelayedJobName, row: Buffer): DelayedJobEntry {
   const [time, kind] = row.toString().split(' ')
   const [due, sequence] = time!.split('#')
   const entry = { groupId, jobId, dueMs: Number(due), isPut: kind === 'put' }

@@ -3,17 +3,17 @@ import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
 import { settled } from '../../testing/manual-clock.ts'
 import {
-  active,
+  activeCoordinatorOf,
+  heartbeatRequestOf,
   join,
   openReplica,
   PendingHeartbeat,
-  requestOf,
   silentMs,
   startWithWaitingMember,
   TOPIC_ID,
   TOPICS,
 } from '../../testing/offsets-partition.ts'
-import { topicsDelta, topicsOf } from '../consumer-groups/topic-catalog.ts'
+import { topicCatalogOf, topicsDelta } from '../consumer-groups/topic-catalog.ts'
 
 test('a heartbeat without changes is parked for the interval, or for the shorter wait that it requests', async () => {
   const { clock, partition, request, memberEpoch, waiting } = await startWithWaitingMember()
@@ -36,29 +36,29 @@ test('a parked heartbeat completes on a revocation, a freed partition or a topic
   assert.deepEqual(waiting.partitions, [0])
   const revokingEpoch = waiting.response!.memberEpoch
   assert.ok(revokingEpoch > memberEpoch)
-  const other = new PendingHeartbeat(partition, requestOf('n', { memberEpoch: otherEpoch, owned: new Map() }))
+  const other = new PendingHeartbeat(partition, heartbeatRequestOf('n', { memberEpoch: otherEpoch, owned: new Map() }))
   await settled()
   assert.equal(other.outcome, null)
   const next = new PendingHeartbeat(
     partition,
-    requestOf('m', { memberEpoch: revokingEpoch, owned: new Map([[TOPIC_ID, [0]]]) }),
+    heartbeatRequestOf('m', { memberEpoch: revokingEpoch, owned: new Map([[TOPIC_ID, [0]]]) }),
   )
   await settled()
   assert.deepEqual(other.partitions, [1])
   assert.equal(next.outcome, null)
-  const grown = topicsOf(2, [{ name: 'orders', topicId: TOPIC_ID, partitionCount: 4, racks: null }])
-  active(partition).topicsChanged(topicsDelta(TOPICS, grown))
+  const grown = topicCatalogOf(2, [{ name: 'orders', topicId: TOPIC_ID, partitionCount: 4, racks: null }])
+  activeCoordinatorOf(partition).topicsChanged(topicsDelta(TOPICS, grown))
   await settled()
   assert.equal(next.partitions?.length, 2)
 })
 
 test('a change that is not committed yet is not sent', async () => {
   const { cluster, partition, waiting } = await startWithWaitingMember()
-  cluster.holdsCommits = true
+  cluster.commitsManually = true
   const joining = join(partition, 'g', 'n')
   await settled()
   assert.equal(waiting.outcome, null)
-  cluster.holdsCommits = false
+  cluster.commitsManually = false
   cluster.commit()
   await joining
   await settled()
@@ -71,7 +71,7 @@ test('a later heartbeat or a leave completes the parked heartbeat', async () => 
   await settled()
   assert.equal(waiting.response?.memberEpoch, memberEpoch)
   assert.equal(next.outcome, null)
-  const leave = new PendingHeartbeat(partition, requestOf('m', { memberEpoch: -1 }))
+  const leave = new PendingHeartbeat(partition, heartbeatRequestOf('m', { memberEpoch: -1 }))
   await settled()
   assert.equal(next.response?.memberEpoch, memberEpoch)
   assert.equal(leave.response?.memberEpoch, -1)
@@ -113,7 +113,7 @@ test('a coordinator pause does not count against the rebalance timeout', async (
   await join(partition, 'g', 'n')
   await settled()
   const { memberEpoch } = waiting.response!
-  const request = requestOf('m', { memberEpoch, owned: new Map([[TOPIC_ID, [0, 1]]]) })
+  const request = heartbeatRequestOf('m', { memberEpoch, owned: new Map([[TOPIC_ID, [0, 1]]]) })
   const isThere = async (): Promise<boolean> => (await silentMs(partition, 'm')) !== undefined
   clock.suspend(120_000)
   for (let waitedMs = 0; waitedMs < 59_000; waitedMs += 1000) {
@@ -142,7 +142,7 @@ test('a waiting heartbeat is answered when its member is removed, when leadershi
   await join(removed.partition, 'g', 'n')
   await settled()
   const { memberEpoch } = removed.waiting.response!
-  const request = requestOf('m', { memberEpoch, owned: new Map([[TOPIC_ID, [0, 1]]]) })
+  const request = heartbeatRequestOf('m', { memberEpoch, owned: new Map([[TOPIC_ID, [0, 1]]]) })
   let waiting = new PendingHeartbeat(removed.partition, request)
   // It never releases what was revoked.
   for (let waitedMs = 0; waiting.outcome !== 'UNKNOWN_MEMBER_ID'; waitedMs += 100) {
@@ -161,7 +161,7 @@ test('a waiting heartbeat is answered when its member is removed, when leadershi
   assert.equal(there.outcome, null, 'it waits at the next coordinator')
 
   const stopping = await startWithWaitingMember()
-  active(stopping.partition).endParking(new StratalogError('SHUTTING_DOWN'))
+  activeCoordinatorOf(stopping.partition).endParking(new StratalogError('SHUTTING_DOWN'))
   await settled()
   assert.equal(stopping.waiting.outcome, 'SHUTTING_DOWN')
   const late = new PendingHeartbeat(stopping.partition, stopping.request)

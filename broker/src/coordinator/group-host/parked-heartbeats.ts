@@ -1,6 +1,6 @@
 /**
- * Parked heartbeats: those whose response is delayed until the member's state changes or a deadline passes. Each member
- * has at most one. They are indexed both by member and by deadline.
+ * Holds parked heartbeats, indexed both by member and by deadline. A heartbeat is parked when its response is delayed
+ * until the member's state changes or a deadline passes. Each member has at most one parked heartbeat.
  */
 import { invariant } from '@stratalog/proto'
 import { DeadlineQueue } from '../consumer-groups/deadline-queue.ts'

@@ -1,26 +1,26 @@
 /** Defers actions until the next save, which commits the queue's pending state changes to the coordinator's log. */
 export class AfterSave {
-  #next: Array<() => void> = []
+  #nextSaveActions: Array<() => void> = []
   /** The actions of each save in flight. */
   readonly #inFlight: Array<Array<() => void>> = []
 
-  add(step: () => void): void {
-    this.#next.push(step)
+  add(action: () => void): void {
+    this.#nextSaveActions.push(action)
   }
 
   /** Starts a save, which covers all changes made so far. */
-  begin(): void {
-    this.#inFlight.push(this.#next)
-    this.#next = []
+  beginSave(): void {
+    this.#inFlight.push(this.#nextSaveActions)
+    this.#nextSaveActions = []
   }
 
   /**
    * Completes the oldest save in flight and runs its actions.
-   * @returns whether it had any.
+   * @returns whether that save had any actions.
    */
-  end(): boolean {
-    const steps = this.#inFlight.shift() ?? []
-    for (const step of steps) step()
-    return steps.length > 0
+  completeSave(): boolean {
+    const actions = this.#inFlight.shift() ?? []
+    for (const action of actions) action()
+    return actions.length > 0
   }
 }

@@ -1,6 +1,7 @@
 /**
  * Holds the new (never delivered) jobs in memory, and drops jobs that must not be delivered: jobs for other groups,
- * removed jobs and expired jobs. An *open* job is one that was dispatched and is not finished.
+ * removed jobs and expired jobs. An *open* job is one that was dispatched and is not finished. To *condemn* a job is to
+ * mark it for dead-lettering. A partition's *ledger* records the state of its jobs.
  *
  * Jobs are dropped even if no worker is connected. The first job of each partition is checked on every dispatch run,
  * and all jobs in memory are checked when the earliest one expires.
@@ -17,12 +18,13 @@ export interface BacklogOptions {
   readonly open: OpenJobs
   readonly policy: JobPolicy
   readonly transitions: JobTransitions
+  /** Jobs whose acknowledgement is part of an open transaction. */
   readonly staged: StagedJobs
   /**
-   * Whether dead letters may be written without a worker's authorization. If not, a job expires only when it is about
-   * to be delivered to a worker.
+   * Whether jobs may expire in the background, which writes dead letters without a worker's authorization. If not, a
+   * job expires only when it is about to be delivered to a worker.
    */
-  readonly mayExpire: () => boolean
+  readonly mayExpireInBackground: () => boolean
 }
 
 /** The minimum interval between scans for expired jobs. */
@@ -67,32 +69,32 @@ export class Backlog {
 
   /**
    * Skips a job just taken from {@link newJobs} if it must not be delivered to this group.
-   * @returns whether it did.
+   * @returns whether the job was skipped.
    */
-  skip(job: NewJob): boolean {
+  skipIfUnwanted(job: NewJob): boolean {
     const { open } = this.#options
     const ledger = open.ledgerOf(job)
     const isExpiring = this.#expiring.size > 0 && this.#expiring.delete(job)
     if (!this.#isWanted(job)) ledger.skipThrough(job.offset)
-    else if (isExpiring) ledger.condemn(open.add(job, ledger.holdNew(job.offset)).job)
+    else if (isExpiring) ledger.markForDeadLetter(open.add(job, ledger.holdNew(job.offset)).job)
     else return false
     return true
   }
 
   /**
-   * Like {@link skip}, but also dead-letters an expired job.
+   * Like {@link skipIfUnwanted}, but also dead-letters an expired job.
    * @returns whether the job must not be delivered.
    */
-  reject(job: NewJob, nowMs: number, mayDeadLetter: WorkerOptions['mayDeadLetter']): boolean {
-    if (this.skip(job)) return true
+  dropIfUndeliverable(job: NewJob, nowMs: number, mayDeadLetter: WorkerOptions['mayDeadLetter']): boolean {
+    if (this.skipIfUnwanted(job)) return true
     if (nowMs < this.#expiryMs(job)) return false
     const { open } = this.#options
     this.#expire(open.add(job, open.ledgerOf(job).holdNew(job.offset)), mayDeadLetter)
     return true
   }
 
-  /** Like {@link reject}, for a waiting job whose content is in memory. */
-  rejectOpen(tracked: TrackedJob, nowMs: number, mayDeadLetter: WorkerOptions['mayDeadLetter']): boolean {
+  /** Like {@link dropIfUndeliverable}, for a waiting job whose content is in memory. */
+  dropOpenIfUndeliverable(tracked: TrackedJob, nowMs: number, mayDeadLetter: WorkerOptions['mayDeadLetter']): boolean {
     const { policy, transitions } = this.#options
     const content = tracked.content!
     if (!policy.accepts(content, tracked.options)) transitions.finish(tracked)
@@ -102,38 +104,38 @@ export class Backlog {
   }
 
   /** Called when the dead letter of a job that is not open has been written. */
-  deadLettered({ partition, offset }: JobPosition): void {
+  onDeadLettered({ partition, offset }: JobPosition): void {
     for (const job of this.#expiring) {
       if (job.partition !== partition || job.offset !== offset) continue
       this.#expiring.delete(job)
-      this.#options.open.ledgerOf(job).finishEarly(offset)
+      this.#options.open.ledgerOf(job).finishAheadOfCursor(offset)
     }
   }
 
   /**
    * Drops unwanted and expired jobs.
-   * @returns whether open jobs were scanned, so that some may have expired.
+   * @returns whether the open jobs were scanned, in which case some of them may have been dead-lettered.
    */
   sweep(nowMs: number): boolean {
     for (let partition = 0; partition < this.newJobs.partitionCount; partition++) this.#sweepFront(partition, nowMs)
     if (nowMs < this.nextScanMs) return false
     this.#lastScanMs = nowMs
     this.#nextExpiryMs = Number.POSITIVE_INFINITY
-    if (!this.#options.mayExpire()) return false
+    if (!this.#options.mayExpireInBackground()) return false
     this.#scanOpen(nowMs)
     for (let partition = 0; partition < this.newJobs.partitionCount; partition++) this.#scanNew(partition, nowMs)
     return true
   }
 
   #sweepFront(partition: number, nowMs: number): void {
-    const { open, mayExpire } = this.#options
-    const jobs = this.newJobs.of(partition)
+    const { open, mayExpireInBackground } = this.#options
+    const jobs = this.newJobs.jobsOf(partition)
     for (let job = jobs[0]; job !== undefined; job = jobs[0]) {
       if (this.#isWanted(job)) {
         const isExpired = nowMs >= this.#expiryMs(job)
-        if (!isExpired || !this.#mayDeadLetterMore() || !open.hasCapacity(partition) || !mayExpire()) return
+        if (!isExpired || !this.#mayDeadLetterMore() || !open.hasCapacity(partition) || !mayExpireInBackground()) return
       }
-      this.reject(this.newJobs.shift(partition), nowMs, undefined)
+      this.dropIfUndeliverable(this.newJobs.shift(partition), nowMs, undefined)
     }
   }
 
@@ -149,7 +151,7 @@ export class Backlog {
   }
 
   #scanNew(partition: number, nowMs: number): void {
-    for (const job of this.newJobs.of(partition)) {
+    for (const job of this.newJobs.jobsOf(partition)) {
       const expiryMs = this.#expiryMs(job)
       if (nowMs < expiryMs || !this.#mayDeadLetterMore()) this.scheduleScanBy(expiryMs)
       else if (this.#isWanted(job) && !this.#expiring.has(job)) {
@@ -170,7 +172,7 @@ export class Backlog {
 
   #isWanted(job: NewJob): boolean {
     const { open, policy } = this.#options
-    return !open.ledgerOf(job).isFinishedEarly(job.offset) && policy.accepts(job.content, job.options)
+    return !open.ledgerOf(job).isFinishedAheadOfCursor(job.offset) && policy.accepts(job.content, job.options)
   }
 
   #mayDeadLetterMore(): boolean {

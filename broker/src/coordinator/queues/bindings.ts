@@ -8,7 +8,7 @@ import { invariant } from '@stratalog/proto'
 import type { RecordHeader } from '@stratalog/proto/records'
 import type { JobContent } from './queue-types.ts'
 
-/** A job matches if its key and all listed headers do. */
+/** A filter on jobs. A job matches if its key matches `keyPattern` and it has all of the listed headers. */
 export interface Binding {
   /** `*` matches one word and `#` zero or more. An empty pattern matches every job, with or without a key. */
   readonly keyPattern: string
@@ -22,8 +22,8 @@ export const PATTERN_WORDS_MAX = 30
 type KeyMatcher = (words: readonly string[]) => boolean
 
 /**
- * Returns a function that tests whether a job matches at least one binding; without bindings every job does. A test
- * takes O(key length) per binding.
+ * Returns a function that tests whether a job matches at least one binding. If there are no bindings, every job
+ * matches. A test takes O(key length) per binding.
  */
 export function compileBindings(bindings: readonly Binding[]): (content: JobContent) => boolean {
   if (bindings.length === 0) return () => true

@@ -15,7 +15,7 @@ const offsetsOf = (jobs: readonly { readonly offset: number }[]): number[] => jo
 function workThrough(queue: OneQueue, crash: (leave: () => void) => void): number {
   for (let crashCount = 0; crashCount < 10; crashCount++) {
     const worker = queue.join(100)
-    while (worker.jobs.length > 0 && !offsetsOf(worker.jobs).includes(POISON)) queue.settle(worker.jobs.shift()!)
+    while (worker.jobs.length > 0 && !offsetsOf(worker.jobs).includes(POISON)) queue.reportOutcome(worker.jobs.shift()!)
     if (worker.jobs.length === 0) return crashCount
     crash(() => queue.leave(worker))
   }
@@ -23,12 +23,12 @@ function workThrough(queue: OneQueue, crash: (leave: () => void) => void): numbe
 }
 
 for (const attemptsMax of [1, 2, 3, 5]) {
-  for (const savesDeliveries of [false, true]) {
-    const victim = savesDeliveries ? 'the broker' : 'its worker'
+  for (const persistsDeliveryState of [false, true]) {
+    const victim = persistsDeliveryState ? 'the broker' : 'its worker'
     test(`with ${attemptsMax} attempts, only the job that crashes ${victim} is dead-lettered`, () => {
-      const queue = new OneQueue({ attemptsMax }, { savesDeliveries })
+      const queue = new OneQueue({ attemptsMax }, { persistsDeliveryState })
       queue.put(6)
-      const crashCount = workThrough(queue, (leave) => (savesDeliveries ? queue.failOver() : leave()))
+      const crashCount = workThrough(queue, (leave) => (persistsDeliveryState ? queue.failOver() : leave()))
       assert.equal(crashCount, Math.max(2, attemptsMax))
       const dead = queue.dead.map(({ delivery }) => [delivery.offset, delivery.attempt])
       assert.deepEqual([dead, queue.ledger.openCount], [[[POISON, attemptsMax]], 1])
@@ -37,7 +37,7 @@ for (const attemptsMax of [1, 2, 3, 5]) {
 }
 
 test('a job that was alone in flight when the broker crashed has used its attempt', () => {
-  const queue = new OneQueue({ attemptsMax: 1 }, { savesDeliveries: true })
+  const queue = new OneQueue({ attemptsMax: 1 }, { persistsDeliveryState: true })
   queue.put(1)
   assert.equal(queue.join(5).jobs.length, 1)
   queue.failOver()
@@ -57,7 +57,7 @@ test('prefetched jobs of a lost worker use no attempt', () => {
 })
 
 test('a delivery that is cancelled before it is saved is not sent and uses no attempt', () => {
-  const queue = new OneQueue({ attemptsMax: 1 }, { savesDeliveries: true })
+  const queue = new OneQueue({ attemptsMax: 1 }, { persistsDeliveryState: true })
   queue.put(1)
   const received: Delivery[] = []
   const claim = queue.dispatch.take(queue.join(0).worker, 1, (deliveries) => received.push(...deliveries))

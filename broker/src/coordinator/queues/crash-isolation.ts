@@ -10,7 +10,7 @@
  */
 import type { OpenJobs } from './open-jobs.ts'
 import { Redeliveries } from './redeliveries.ts'
-import { countedAttempts, isCondemned, SUSPECT_CRASH_COUNT } from './stored-job.ts'
+import { awaitsDeadLetter, countedAttempts, SUSPECT_CRASH_COUNT } from './stored-job.ts'
 import type { Claim, TrackedJob, Worker } from './waiting-workers.ts'
 
 /** The decision for a job whose worker disconnected or whose lock expired. */
@@ -33,9 +33,9 @@ interface Trial {
 export const ISOLATION_MS_MAX = 30_000
 
 /** Decides whether a lost job is dead-lettered and, if not, whether the attempt counts and its new crash count. */
-export function crashVerdict({ job, isPrefetched, hadNeighbours }: TrackedJob, attemptsMax: number): CrashVerdict {
+export function crashVerdict({ job, isPrefetched, wasHeldWithOthers }: TrackedJob, attemptsMax: number): CrashVerdict {
   const attempts = countedAttempts(job)
-  const wasAlone = job.crashCount >= SUSPECT_CRASH_COUNT || !(hadNeighbours || isPrefetched)
+  const wasAlone = job.crashCount >= SUSPECT_CRASH_COUNT || !(wasHeldWithOthers || isPrefetched)
   if (wasAlone && attempts >= attemptsMax) return { isDead: true }
   if (wasAlone || attemptsMax === Number.POSITIVE_INFINITY) {
     return { isDead: false, isCounted: !isPrefetched, crashCount: job.crashCount }
@@ -47,13 +47,13 @@ export function crashVerdict({ job, isPrefetched, hadNeighbours }: TrackedJob, a
 
 export class CrashIsolation {
   readonly suspects: Redeliveries
-  readonly #open: OpenJobs
+  readonly #openJobs: OpenJobs
   #trial: Trial | null = null
-  /** The worker that is draining its jobs so that it can receive the next trial. */
+  /** The worker that receives no new jobs until it has finished its current ones, so that it can run the next trial. */
   #draining: { readonly worker: Worker; readonly untilMs: number } | null = null
 
   constructor(open: OpenJobs) {
-    this.#open = open
+    this.#openJobs = open
     this.suspects = new Redeliveries(open)
   }
 
@@ -72,21 +72,21 @@ export class CrashIsolation {
     const { worker } = claim
     const trial = this.#trialInFlight()
     if (trial !== null) {
-      const isRunningTrial = trial.claim.isOnce ? trial.claim === claim : trial.claim.worker === worker
+      const isRunningTrial = trial.claim.isOneShot ? trial.claim === claim : trial.claim.worker === worker
       return isRunningTrial && nowMs < trial.isolatedUntilMs ? 'none' : 'ordinary'
     }
     if (!this.suspects.has(null)) this.#draining = null
     if (!this.suspects.has(claim.partitions)) return 'ordinary'
     if (claim === worker.prefetchClaim) return 'none'
     // A caller that requests jobs individually controls its own concurrency.
-    if (claim.isOnce || worker.taken.size === 0) return 'suspect'
+    if (claim.isOneShot || worker.taken.size === 0) return 'suspect'
     this.#draining ??= { worker, untilMs: nowMs + ISOLATION_MS_MAX }
     if (this.#draining.worker !== worker) return 'ordinary'
     return nowMs < this.#draining.untilMs ? 'none' : 'suspect'
   }
 
   /** Starts the trial of a suspect that was taken for the claim. */
-  begin(tracked: TrackedJob, claim: Claim, nowMs: number): void {
+  beginTrial(tracked: TrackedJob, claim: Claim, nowMs: number): void {
     this.#trial = { tracked, attempt: tracked.job.attempts, claim, isolatedUntilMs: nowMs + ISOLATION_MS_MAX }
     this.#draining = null
   }
@@ -98,8 +98,8 @@ export class CrashIsolation {
   #trialInFlight(): Trial | null {
     if (this.#trial === null) return null
     const { tracked, attempt } = this.#trial
-    const isHeld = tracked.job.isTaken && tracked.job.attempts === attempt && !isCondemned(tracked.job)
-    if (!isHeld || !this.#open.isOpen(tracked)) this.#trial = null
+    const isHeld = tracked.job.isTaken && tracked.job.attempts === attempt && !awaitsDeadLetter(tracked.job)
+    if (!isHeld || !this.#openJobs.isOpen(tracked)) this.#trial = null
     return this.#trial
   }
 }

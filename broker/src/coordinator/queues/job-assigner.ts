@@ -22,6 +22,7 @@ import type { UnsentDeliveries } from './unsent-deliveries.ts'
 import { type Claim, includesPartition, type TrackedJob, WaitingWorkers, type Worker } from './waiting-workers.ts'
 
 export interface JobAssignerOptions {
+  /** The unfinished jobs that were delivered, or that wait for earlier jobs of their key. */
   readonly open: OpenJobs
   readonly policy: JobPolicy
   readonly backlog: Backlog
@@ -40,7 +41,7 @@ export class JobAssigner {
   readonly waitingWorkers: WaitingWorkers = new WaitingWorkers()
   readonly #options: JobAssignerOptions
   /** Prefetch claims, which are served only when no other claim is waiting. */
-  readonly #prefetching = new WaitingWorkers()
+  readonly #prefetchingWorkers = new WaitingWorkers()
   #isPaused = false
   #limiter: RateLimiter | null = null
   #nextDeadlineMs = Number.POSITIVE_INFINITY
@@ -66,26 +67,30 @@ export class JobAssigner {
     else this.#limiter.limit = rateLimit
   }
 
+  /** Allows the worker to receive `count` more jobs, and `prefetchCount` more prefetched jobs. */
   grantCredit({ claim, prefetchClaim, options }: Worker, count: number, prefetchCount: number): void {
     this.waitingWorkers.grow(claim, count)
-    if (!options.isExclusive) this.#prefetching.grow(prefetchClaim, prefetchCount)
+    if (!options.isExclusive) this.#prefetchingWorkers.grow(prefetchClaim, prefetchCount)
   }
 
+  /** Cancels a claim, and releases the jobs that were assigned to it but not yet sent. */
   withdraw(claim: Claim): void {
     this.#closeClaim(claim)
     this.#cancelUnsent((each) => each === claim)
   }
 
   removeWorker(worker: Worker): void {
-    for (const claim of [...this.waitingWorkers.leave(worker), ...this.#prefetching.leave(worker)]) claim.count = 0
+    for (const claim of [...this.waitingWorkers.leave(worker), ...this.#prefetchingWorkers.leave(worker)])
+      claim.count = 0
     this.#cancelUnsent((claim) => claim.worker === worker)
     this.#options.isolation.removeWorker(worker)
   }
 
+  /** Assigns the deliverable jobs to the waiting claims. */
   run(nowMs: number): void {
     const { policy, redeliveries, isolation, selection, unsent } = this.#options
     unsent?.send(nowMs, (claim, count) =>
-      (claim === claim.worker.claim ? this.waitingWorkers : this.#prefetching).grow(claim, count),
+      (claim === claim.worker.claim ? this.waitingWorkers : this.#prefetchingWorkers).grow(claim, count),
     )
     this.#nextDeadlineMs = Number.POSITIVE_INFINITY
     if (selection !== null) selection.isWaiting = false
@@ -94,40 +99,40 @@ export class JobAssigner {
     const supply: JobSupply = {
       isCountExact: selection === null && !policy.hasBindings && this.#limiter === null,
       availableCount: (partitions) => this.#availableCount(partitions),
-      next: (claim) => this.#next(claim, nowMs),
+      next: (claim) => this.#assignNext(claim, nowMs),
     }
     assignJobs(this.waitingWorkers, assigned, supply)
     // A prefetched job waits in its worker, which would defeat ordering or a rate limit.
     const isOrdered = selection !== null || policy.rules.hasPriorities || redeliveries.countOf(null) > 0
-    if (!isOrdered && this.#limiter === null) assignJobs(this.#prefetching, assigned, supply)
+    if (!isOrdered && this.#limiter === null) assignJobs(this.#prefetchingWorkers, assigned, supply)
     this.#nextDeadlineMs = Math.min(this.#nextDeadlineMs, isolation.nextDeadlineMs(nowMs))
     for (const [claim, deliveries] of assigned) {
-      if (claim.isOnce) this.#closeClaim(claim)
+      if (claim.isOneShot) this.#closeClaim(claim)
       if (unsent === null) claim.deliver(deliveries)
       else unsent.add(claim, deliveries)
     }
   }
 
-  #next(claim: Claim, nowMs: number): Delivery | null {
+  #assignNext(claim: Claim, nowMs: number): Delivery | null {
     const { isolation, redeliveries, selection, backlog } = this.#options
     const { options } = claim.worker
     if (options.budget?.hasCapacity() === false || this.#isOverRate(nowMs)) return null
     for (;;) {
       const kind = isolation.isActive ? isolation.decide(claim, nowMs) : 'ordinary'
       if (kind === 'none') return null
-      const waiting =
+      const waitingJob =
         (kind === 'suspect' ? isolation.suspects : redeliveries).take(claim.partitions) ??
         selection?.take(claim.partitions) ??
         null
-      if (waiting === null) return selection === null ? this.#nextNew(claim, nowMs) : null
-      if (backlog.rejectOpen(waiting, nowMs, options.mayDeadLetter)) continue
-      this.#options.open.ledgerOf(waiting).take(waiting.job, nowMs + options.lockMs)
-      if (kind === 'suspect') isolation.begin(waiting, claim, nowMs)
-      return this.#assign(waiting, waiting.content!, claim, nowMs)
+      if (waitingJob === null) return selection === null ? this.#assignNextNew(claim, nowMs) : null
+      if (backlog.dropOpenIfUndeliverable(waitingJob, nowMs, options.mayDeadLetter)) continue
+      this.#options.open.ledgerOf(waitingJob).take(waitingJob.job, nowMs + options.lockMs)
+      if (kind === 'suspect') isolation.beginTrial(waitingJob, claim, nowMs)
+      return this.#assign(waitingJob, waitingJob.content!, claim, nowMs)
     }
   }
 
-  #nextNew(claim: Claim, nowMs: number): Delivery | null {
+  #assignNextNew(claim: Claim, nowMs: number): Delivery | null {
     const { open, policy, backlog } = this.#options
     const { lockMs, mayDeadLetter } = claim.worker.options
     for (;;) {
@@ -136,7 +141,7 @@ export class JobAssigner {
         policy.rules.hasPriorities,
       )
       if (job === null) return null
-      if (backlog.reject(job, nowMs, mayDeadLetter)) continue
+      if (backlog.dropIfUndeliverable(job, nowMs, mayDeadLetter)) continue
       return this.#assign(
         open.add(job, open.ledgerOf(job).takeNew(job.offset, nowMs + lockMs)),
         job.content,
@@ -153,10 +158,10 @@ export class JobAssigner {
     taken.lockMs = worker.options.lockMs
     taken.mayDeadLetter = worker.options.mayDeadLetter
     taken.isPrefetched = claim === worker.prefetchClaim
-    taken.hadNeighbours = worker.options.mayHoldOthers ?? false
+    taken.wasHeldWithOthers = worker.options.mayHoldOthers ?? false
     worker.taken.add(taken)
     worker.options.budget?.charge(content)
-    this.#limiter?.spend(nowMs)
+    this.#limiter?.recordDelivery(nowMs)
     return {
       partition,
       offset: job.offset,
@@ -189,14 +194,14 @@ export class JobAssigner {
   #availableCount(partitions: Claim['partitions']): number {
     const { redeliveries, isolation, keyed, backlog } = this.#options
     const count = redeliveries.countOf(partitions) + isolation.suspects.countOf(partitions)
-    if (keyed !== null) return count + keyed.lanes.count + backlog.newJobs.countOf(() => true)
+    if (keyed !== null) return count + keyed.readyJobs.count + backlog.newJobs.countOf(() => true)
     return count + backlog.newJobs.countOf((partition) => this.#mayDeliverNew(partition, partitions))
   }
 
   #closeClaim(claim: Claim): void {
     claim.count = 0
     this.waitingWorkers.remove(claim)
-    this.#prefetching.remove(claim)
+    this.#prefetchingWorkers.remove(claim)
   }
 
   #cancelUnsent(isCancelled: (claim: Claim) => boolean): void {

@@ -18,7 +18,7 @@ test('the next exclusive worker takes over when a lock of the first expires, and
   queue.dispatch.grantCredit(first.worker, 1)
   queue.advance(LOCK_MS)
   assert.deepEqual(offsetsOf(first.jobs), [0, 0])
-  assert.equal(queue.settle(first.jobs[1]!), null)
+  assert.equal(queue.reportOutcome(first.jobs[1]!), null)
 })
 
 // bullmq#3183, bull#308
@@ -30,9 +30,9 @@ test('a result after lock expiry counts only while no other worker has the job',
   queue.advance(LOCK_MS)
   assert.equal(other.jobs[0]?.attempt, 2)
   for (const outcome of [{ kind: 'done' }, { kind: 'fail', reason: 'stalled' }] as const) {
-    assert.equal(queue.settle(blocked.jobs[0]!, outcome), 'LOCK_LOST')
+    assert.equal(queue.reportOutcome(blocked.jobs[0]!, outcome), 'LOCK_LOST')
   }
-  assert.equal(queue.settle(other.jobs[0]!), null)
+  assert.equal(queue.reportOutcome(other.jobs[0]!), null)
   assert.deepEqual([queue.dead, queue.ledger.openCount], [[], 0])
 })
 
@@ -48,7 +48,7 @@ test('keys progress while one worker holds a job and others connect and disconne
     const [left, stays] = [queue.join(2), queue.join(2)]
     queue.leave(left)
     for (let job = stays.jobs.shift(); job !== undefined; job = stays.jobs.shift()) {
-      assert.equal(queue.settle(job), null)
+      assert.equal(queue.reportOutcome(job), null)
       done.push(job.offset)
       queue.dispatch.grantCredit(stays.worker, 1)
       queue.run()
@@ -56,7 +56,7 @@ test('keys progress while one worker holds a job and others connect and disconne
     queue.leave(stays)
   }
   assert.equal(done.length, 150)
-  queue.settle(slow.jobs[0]!)
+  queue.reportOutcome(slow.jobs[0]!)
   assert.deepEqual(offsetsOf(queue.join(60).jobs), [1])
 })
 
@@ -67,7 +67,7 @@ test('a job whose last attempt has failed is not redelivered by the next coordin
   for (let attempt = 1; attempt <= 2; attempt++) {
     const { jobs } = queue.join(1)
     assert.equal(jobs[0]?.attempt, attempt)
-    queue.settle(jobs[0]!, { kind: 'retry', delayMs: 0 })
+    queue.reportOutcome(jobs[0]!, { kind: 'retry', delayMs: 0 })
   }
   queue.failOver()
   assert.deepEqual(queue.join(1).jobs, [])
@@ -82,9 +82,9 @@ test('at the open-job limit, each finished job admits a new one, also after a fa
   assert.equal(full.jobs.length, 10_000)
   const next = queue.join(5)
   assert.deepEqual(next.jobs, [])
-  for (const job of full.jobs.slice(0, 3)) queue.settle(job)
+  for (const job of full.jobs.slice(0, 3)) queue.reportOutcome(job)
   assert.equal(full.jobs.length + next.jobs.length, 10_003)
-  queue.settle(full.jobs.at(-1)!, { kind: 'retry', delayMs: 0 })
+  queue.reportOutcome(full.jobs.at(-1)!, { kind: 'retry', delayMs: 0 })
   queue.failOver()
   assert.equal(queue.join(20_000).jobs.length, 10_000)
 })
@@ -100,10 +100,10 @@ test('jobs of a disconnected worker are redelivered immediately, or when their l
   queue.advance(LOCK_MS - 1)
   assert.equal(jobs.length, 2)
   queue.advance(1)
-  for (const job of jobs.slice(0, 2)) queue.settle(job)
+  for (const job of jobs.slice(0, 2)) queue.reportOutcome(job)
   // They were lost together twice, so each is delivered alone.
   assert.deepEqual(offsetsOf(jobs), [2, 3, 0])
-  queue.settle(jobs[2]!)
+  queue.reportOutcome(jobs[2]!)
   assert.deepEqual(offsetsOf(jobs), [2, 3, 0, 1])
 })
 
@@ -116,7 +116,7 @@ test('a job that is deleted while a worker has it leaves nothing behind', () => 
   queue.run()
   assert.deepEqual([queue.ledger.openCount, queue.dispatch.takenCount], [1, 1])
   assert.deepEqual(
-    jobs.map((job) => queue.settle(job)),
+    jobs.map((job) => queue.reportOutcome(job)),
     [null, null, null],
   )
   assert.deepEqual([queue.ledger.openCount, queue.dispatch.takenCount], [0, 0])
@@ -145,18 +145,18 @@ test('a job is not redelivered while its transaction may commit, and then its ou
   const first = queue.join(5)
   const [committed, kept, retried, failed, lapsed] = first.jobs
   const stage = (producerEpoch: number): Outcome => ({ kind: 'stage', transaction: { producerId: 7, producerEpoch } })
-  for (const job of first.jobs) assert.equal(queue.settle(job, stage(job === committed ? 0 : 1)), null)
-  assert.equal(queue.settle(kept!, stage(2)), 'CONCURRENT_TRANSACTIONS')
+  for (const job of first.jobs) assert.equal(queue.reportOutcome(job, stage(job === committed ? 0 : 1)), null)
+  assert.equal(queue.reportOutcome(kept!, stage(2)), 'CONCURRENT_TRANSACTIONS')
   queue.dispatch.endStaged(7, 1, 'commit')
   assert.equal(queue.ledger.openCount, 4)
   const second = queue.join(4)
-  assert.equal(queue.settle(retried!, { kind: 'retry', delayMs: LOCK_MS + 1 }), null)
-  assert.equal(queue.settle(failed!, { kind: 'fail', reason: 'no paper' }), null)
+  assert.equal(queue.reportOutcome(retried!, { kind: 'retry', delayMs: LOCK_MS + 1 }), null)
+  assert.equal(queue.reportOutcome(failed!, { kind: 'fail', reason: 'no paper' }), null)
   queue.advance(LOCK_MS / 2)
-  assert.equal(queue.settle(kept!, { kind: 'extend' }), null)
+  assert.equal(queue.reportOutcome(kept!, { kind: 'extend' }), null)
   queue.advance(LOCK_MS / 2)
   assert.deepEqual(offsetsOf(first.lost), [lapsed!.offset])
-  assert.equal(queue.settle(lapsed!, { kind: 'extend' }), 'LOCK_LOST')
+  assert.equal(queue.reportOutcome(lapsed!, { kind: 'extend' }), 'LOCK_LOST')
   assert.deepEqual([second.jobs, queue.dead], [[], []])
   const abandoned = queue.dispatch.staged.takeAbandoned().map(({ producerEpoch }) => producerEpoch)
   assert.deepEqual(abandoned, [1, 1, 1])
@@ -165,5 +165,5 @@ test('a job is not redelivered while its transaction may commit, and then its ou
   assert.deepEqual([offsetsOf(second.jobs), queue.dead[0]?.reason], [[lapsed!.offset], 'no paper'])
   queue.advance(1)
   assert.deepEqual(offsetsOf(second.jobs), [lapsed!.offset, retried!.offset])
-  assert.equal(queue.settle(kept!), null)
+  assert.equal(queue.reportOutcome(kept!), null)
 })

@@ -10,8 +10,11 @@
  * jobs to workers), JobLocks (lock renewal and expiry), JobOutcomes (results), JobTransitions (state changes),
  * KeyedJobs (per-key ordering), CrashIsolation, StagedJobs (transactions) and RestoredJobs (failover).
  *
- * A Queue owns this object. It reads the log, writes the changes and runs the timers, and calls {@link JobDispatch.run}
- * after every event.
+ * A job is "new" until it is first dispatched, and then "open" until it is finished. A ledger holds the persistent
+ * state of one partition's open jobs. A claim is a worker's outstanding request for jobs.
+ *
+ * A Queue owns this object. The Queue reads the log, writes the changes, runs the timers, and calls
+ * {@link JobDispatch.run} after every event.
  */
 import type { StratalogError } from '@stratalog/proto'
 import type { QueueRecord } from '../consumer-groups/group-records.ts'
@@ -20,7 +23,7 @@ import type { Marker } from '../transactions/transaction-types.ts'
 import { AfterSave } from './after-save.ts'
 import { Backlog } from './backlog.ts'
 import { CrashIsolation } from './crash-isolation.ts'
-import { isLatestDelivery, lockLost, unknownPartition } from './delivery-errors.ts'
+import { isLatestDelivery, lockLostError, unknownPartitionError } from './delivery-errors.ts'
 import { JobAssigner } from './job-assigner.ts'
 import type { JobLedger } from './job-ledger.ts'
 import { JobLocks } from './job-locks.ts'
@@ -45,7 +48,7 @@ import type {
 import { Redeliveries } from './redeliveries.ts'
 import { RestoredJobs } from './restored-jobs.ts'
 import { StagedJobs } from './staged-jobs.ts'
-import { isCondemned } from './stored-job.ts'
+import { awaitsDeadLetter } from './stored-job.ts'
 import { UnsentDeliveries } from './unsent-deliveries.ts'
 import type { Claim, TrackedJob, Worker } from './waiting-workers.ts'
 
@@ -66,10 +69,10 @@ export interface JobDispatchOptions {
   readonly staged?: readonly JobStaging[]
   /** Whether this is a dead-letter queue. Such a queue ignores the options in job headers. Default: false. */
   readonly holdsDeadLetters?: boolean
-  /** The queue's topic, used to recognize jobs that were redriven in another queue and then copied here. */
+  /** The queue's topic. It identifies jobs that were redriven (requeued dead letters) elsewhere and copied here. */
   readonly topicName?: string
   /** Whether a delivery is saved before its worker receives it. Default: false. */
-  readonly savesDeliveries?: boolean
+  readonly persistsDeliveryState?: boolean
 }
 
 export class JobDispatch {
@@ -101,9 +104,9 @@ export class JobDispatch {
     const isolation = new CrashIsolation(open)
     const parts = { open, policy, staged, keyed, redeliveries, isolation }
     const transitions = new JobTransitions({ ...parts, afterSave })
-    const backlog = new Backlog({ ...parts, transitions, mayExpire })
+    const backlog = new Backlog({ ...parts, transitions, mayExpireInBackground: mayExpire })
     const selection = keyed && new KeyedSelection({ open, keyed, backlog, hasPriorities, isBehind })
-    const unsent = options.savesDeliveries ? new UnsentDeliveries(open, afterSave) : null
+    const unsent = options.persistsDeliveryState ? new UnsentDeliveries(open, afterSave) : null
     this.staged = staged
     this.policy = policy
     this.#open = open
@@ -128,7 +131,7 @@ export class JobDispatch {
   }
 
   /** The number of workers that are waiting for jobs. */
-  get waitingCount(): number {
+  get waitingWorkerCount(): number {
     return this.#assigner.waitingWorkers.count
   }
 
@@ -152,8 +155,8 @@ export class JobDispatch {
     return atMs === Number.POSITIVE_INFINITY ? null : atMs
   }
 
-  /** Whether the rate limiter's window still contains deliveries. Recreating the dispatcher would lose them. */
-  isLimiting(nowMs: number): boolean {
+  /** Whether the rate limiter's window still contains deliveries. Recreating this object would reset the limit. */
+  hasRateLimitState(nowMs: number): boolean {
     return this.#assigner.isLimiting(nowMs)
   }
 
@@ -184,7 +187,7 @@ export class JobDispatch {
     this.policy.rules = rules
   }
 
-  /** Replaces the group's controls. New bindings apply to all jobs that are neither finished nor taken. */
+  /** Replaces the group's controls. New bindings (job filters) apply to all jobs that are not finished or taken. */
   setControls(controls: GroupControls): void {
     this.policy.setBindings(controls.bindings)
     this.#assigner.setControls(controls)
@@ -202,7 +205,9 @@ export class JobDispatch {
     this.#backlog.add(partition, jobs)
   }
 
-  /** Supplies content requested through {@link DispatchEffects.missing}; null if the log no longer has the job. */
+  /**
+   * Supplies content requested through {@link DispatchEffects.needingContent}; null if the log no longer has the job.
+   */
   addMissing(position: JobPosition, content: JobContent | null): void {
     const tracked = this.#open.get(position)
     if (tracked === undefined) return
@@ -215,7 +220,9 @@ export class JobDispatch {
     }
   }
 
-  /** Reports that the end offsets were queried for `ticket`; see {@link DispatchEffects.confirmation}. */
+  /**
+   * Completes the check for unread jobs that `ticket` identifies; see {@link DispatchEffects.orderConfirmationTicket}.
+   */
   confirmOrder(ticket: number): void {
     this.#selection?.confirm(ticket)
   }
@@ -235,7 +242,7 @@ export class JobDispatch {
    * @param partitions null = any.
    */
   take(worker: Worker, count: number, deliver: Claim['deliver'], partitions: Claim['partitions'] = null): Claim {
-    const claim = { worker, count, isOnce: true, partitions, deliver }
+    const claim = { worker, count, isOneShot: true, partitions, deliver }
     this.#assigner.waitingWorkers.add(claim)
     return claim
   }
@@ -250,7 +257,7 @@ export class JobDispatch {
     this.#assigner.withdraw(claim)
   }
 
-  remove(worker: Worker): void {
+  removeWorker(worker: Worker): void {
     this.#assigner.removeWorker(worker)
     this.#locks.removeWorker(worker)
   }
@@ -262,12 +269,13 @@ export class JobDispatch {
 
   /** Extends every lock by `byMs`, but not beyond `untilMs`. */
   postponeLocks(byMs: number, untilMs: number): void {
-    this.#locks.postpone(byMs, untilMs)
+    this.#locks.postponeExpiry(byMs, untilMs)
   }
 
   /**
    * Applies a worker's result for a delivery. Errors: LOCK_LOST, INVALID_REQUEST.
-   * @param mayDeadLetter the permission of the sender, which need not be the worker that took the job.
+   * @param mayDeadLetter whether the result's sender may write dead letters. The sender need not be the worker that
+   * took the job.
    */
   applyResult(
     { delivery, outcome }: JobResult,
@@ -276,23 +284,23 @@ export class JobDispatch {
   ): StratalogError | null {
     const { epoch } = this.#open
     const ledger = this.ledgers[delivery.partition]
-    if (ledger === undefined) return unknownPartition(delivery.partition, this.ledgers.length)
+    if (ledger === undefined) return unknownPartitionError(delivery.partition, this.ledgers.length)
     const tracked = this.#open.get(delivery)
     if (tracked === undefined) {
       // A response was lost, and the worker is retrying its request.
-      return outcome.kind === 'done' && delivery.offset < ledger.nextOffset ? null : lockLost(delivery)
+      return outcome.kind === 'done' && delivery.offset < ledger.nextOffset ? null : lockLostError(delivery)
     }
     if (!tracked.job.isTaken) {
       const isStaged = outcome.kind === 'stage' && this.staged.isIn(outcome.transaction, tracked)
       const isAccepted = isStaged || outcome.kind === 'done'
-      if (!isAccepted || !isLatestDelivery(tracked.job, delivery, epoch)) return lockLost(delivery)
+      if (!isAccepted || !isLatestDelivery(tracked.job, delivery, epoch)) return lockLostError(delivery)
       // The job has not been redelivered since, so the late result still counts.
       if (!isStaged) this.#transitions.finish(tracked)
       return null
     }
     const isHolder = delivery.epoch === epoch && delivery.attempt === tracked.job.attempts
-    if (!isHolder || isCondemned(tracked.job)) return lockLost(delivery)
-    if (outcome.kind !== 'done' && this.staged.isPostponed(tracked)) return lockLost(delivery)
+    if (!isHolder || awaitsDeadLetter(tracked.job)) return lockLostError(delivery)
+    if (outcome.kind !== 'done' && this.staged.isPostponed(tracked)) return lockLostError(delivery)
     const mayEndJob = outcome.kind === 'fail' || outcome.kind === 'retry' || outcome.kind === 'lost'
     if (mayEndJob) tracked.mayDeadLetter = mayDeadLetter
     if (outcome.kind === 'stage') return this.staged.add(tracked, outcome.transaction)
@@ -300,7 +308,11 @@ export class JobDispatch {
     return null
   }
 
-  /** Ends the transaction of the epoch before `raisedEpoch`, and aborts earlier ones. */
+  /**
+   * Applies a transaction marker to the staged jobs. The producer's transaction of the previous epoch ends with
+   * `outcome`, and its earlier transactions are aborted.
+   * @param raisedEpoch the producer epoch in the marker.
+   */
   endStaged(producerId: number, raisedEpoch: number, outcome: Marker['outcome']): void {
     this.#outcomes.endStaged(producerId, raisedEpoch, outcome)
   }
@@ -336,7 +348,7 @@ export class JobDispatch {
 
   /** Returns the records to write (see {@link JobLedger.takeChanges}). They must be saved before the next call. */
   takeChanges(): QueueRecord[] {
-    this.#afterSave.begin()
+    this.#afterSave.beginSave()
     return this.ledgers.flatMap((ledger) => ledger.takeChanges())
   }
 
@@ -345,7 +357,7 @@ export class JobDispatch {
    * @returns whether there is more work to do now.
    */
   onSaved(): boolean {
-    return this.#afterSave.end()
+    return this.#afterSave.completeSave()
   }
 
   /** Handles expired deadlines and delivers all deliverable jobs. */
@@ -358,7 +370,12 @@ export class JobDispatch {
     }
     this.#assigner.run(nowMs)
     const { dead, discarded } = this.#transitions.takeFailed()
-    return { dead, discarded, missing: this.#open.takeMissing(), confirmation: this.#selection?.takeRequest() ?? null }
+    return {
+      dead,
+      discarded,
+      needingContent: this.#open.takeLoadRequests(),
+      orderConfirmationTicket: this.#selection?.takeConfirmationRequest() ?? null,
+    }
   }
 
   /** Throws InvariantError when the state is malformed. */

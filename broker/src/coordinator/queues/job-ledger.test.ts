@@ -133,7 +133,7 @@ test('property: after any log truncation, acknowledged results hold and all othe
           ledger = reopened(log)
           for (const offset of given) {
             const isOpen = ledger.find(offset) !== null || offset >= ledger.nextOffset
-            if (model.done.has(offset)) assert.ok(!isOpen, `${offset} was done and comes again`)
+            if (model.done.has(offset)) assert.ok(!isOpen, `${offset} was done and is redelivered`)
           }
           for (const [offset, attempts] of model.attempts) {
             if (!model.done.has(offset)) assert.ok((ledger.find(offset)?.attempts ?? attempts) >= attempts)

@@ -8,8 +8,11 @@
  * A job is open from when it is first delivered or held (see {@link holdNew}) until it is finished. Only open jobs have
  * an entry, so a slow job costs one entry however many later jobs are done.
  *
- * A new job that is removed or expires while earlier jobs are still new is "finished early". The ledger keeps a marker
- * for it until the stored end offset has passed its offset.
+ * The progress is stored as an end offset plus *pages*. A page is a record that lists the open jobs in a fixed range of
+ * offsets. A job below the stored end offset that is on no page is finished.
+ *
+ * A new job that is removed or expires is finished *ahead of the cursor*, which is `nextOffset`. The ledger remembers
+ * its offset until the stored end offset has passed it.
  *
  * A delivery writes nothing unless {@link storeDelivery} is called. A new coordinator redelivers jobs with no stored
  * outcome (see {@link takeChanges}).
@@ -19,9 +22,16 @@
 import { invariant } from '@stratalog/proto'
 import { DeadlineQueue } from '../consumer-groups/deadline-queue.ts'
 import type { QueueProgress } from '../consumer-groups/group-queues.ts'
-import { type OpenJob, QUEUE_PAGE_OFFSETS, type QueueRecord } from '../consumer-groups/group-records.ts'
-import { tooManyRemoved } from './delivery-errors.ts'
-import { type DeliveryKind, finishedEarly, isFinishedEarly, type Job, restoredJob, storedJob } from './stored-job.ts'
+import { OFFSETS_PER_QUEUE_PAGE, type OpenJob, type QueueRecord } from '../consumer-groups/group-records.ts'
+import { tooManyRemovedError } from './delivery-errors.ts'
+import {
+  type DeliveryKind,
+  finishedAheadEntry,
+  isFinishedAheadOfCursor,
+  type Job,
+  restoredJob,
+  storedJob,
+} from './stored-job.ts'
 
 export interface LedgerKey {
   readonly groupId: string
@@ -38,17 +48,17 @@ export interface DueJobs {
   readonly ready: readonly Job[]
 }
 
-/** Maximum number of jobs that may be finished early, which bounds their memory and their records. */
-const FINISHED_EARLY_COUNT_MAX = 100_000
+/** Maximum number of jobs that are finished ahead of the cursor. It bounds their memory and their stored records. */
+const FINISHED_AHEAD_COUNT_MAX = 100_000
 
 export class JobLedger {
   readonly #key: LedgerKey
   readonly #jobs = new Map<number, Entry>()
-  readonly #pages = new Map<number, Set<Entry>>()
+  readonly #openJobsByPage = new Map<number, Set<Entry>>()
   readonly #deadlines = new DeadlineQueue<Entry>()
-  /** The offsets of jobs that were finished early, by page number. */
-  readonly #finishedEarlyByPage = new Map<number, Set<number>>()
-  #finishedEarlyCount = 0
+  /** The offsets of jobs that were finished ahead of the cursor, by page number. */
+  readonly #finishedAheadByPage = new Map<number, Set<number>>()
+  #finishedAheadCount = 0
   #nextOffset: number
   #takenCount = 0
   /** The end offset and pages last returned by {@link takeChanges}. */
@@ -140,25 +150,29 @@ export class JobLedger {
     this.#schedule(entry, lockedUntilMs)
   }
 
+  /** Extends the lock of a taken job. */
   extend(job: Job, lockedUntilMs: number): void {
     const entry = this.#entryOf(job)
     invariant(entry.isTaken, () => `the job at ${job.offset} is not taken`)
     this.#schedule(entry, lockedUntilMs)
   }
 
-  /** Marks the delivery in flight to be stored, so that it counts after a failover. */
+  /** Includes the job's current delivery in the next save, so that it still counts as an attempt after a failover. */
   storeDelivery(job: Job, kind: DeliveryKind): void {
     this.#entryOf(job).storedDelivery = kind
     this.#markChanged(job.offset)
   }
 
-  /** Marks a restored job as taken again by the delivery that was in flight at failover, so that it can be ended. */
+  /**
+   * Marks a job that was restored after a failover as taken again, without counting a new attempt. The delivery that
+   * was in flight at the failover can then be completed or released.
+   */
   resumeDelivery(job: Job): void {
     this.take(job, 0)
     this.#entryOf(job).attempts--
   }
 
-  /** Discards the stored delivery of a restored job, so that it does not count. */
+  /** Discards the stored delivery of a restored job, so that it does not count as an attempt. */
   forgetDelivery(job: Job): void {
     const entry = this.#entryOf(job)
     entry.storedDelivery = null
@@ -181,11 +195,11 @@ export class JobLedger {
   }
 
   /** Releases a job that its worker has not started. */
-  giveBack(job: Job): void {
+  releaseUnstarted(job: Job): void {
     this.interrupt(job, false, job.crashCount)
   }
 
-  /** Releases a job for immediate redelivery. */
+  /** Releases a job for immediate redelivery. `isCounted` is whether the interrupted delivery counts as an attempt. */
   interrupt(job: Job, isCounted: boolean, crashCount: number): void {
     if (!isCounted) this.#entryOf(job).uncountedAttempts++
     this.release(job, 0, crashCount)
@@ -197,7 +211,7 @@ export class JobLedger {
   }
 
   /** Marks a job for dead-lettering, so that no coordinator delivers it again. It is taken until {@link finish}. */
-  condemn(job: Job): void {
+  markForDeadLetter(job: Job): void {
     if (!job.isTaken) this.#takenCount++
     this.#entryOf(job).isTaken = true
     this.extend(job, Number.POSITIVE_INFINITY)
@@ -219,36 +233,37 @@ export class JobLedger {
   }
 
   /** Whether a job at or beyond `nextOffset` is finished. */
-  isFinishedEarly(offset: number): boolean {
-    return this.#finishedEarlyCount > 0 && this.#finishedEarlyByPage.get(pageOf(offset))?.has(offset) === true
+  isFinishedAheadOfCursor(offset: number): boolean {
+    return this.#finishedAheadCount > 0 && this.#finishedAheadByPage.get(pageOf(offset))?.has(offset) === true
   }
 
-  /** Counts the jobs from `startOffset` to `endOffset`, exclusive, for which {@link isFinishedEarly} holds. */
-  finishedEarlyCount(startOffset: number, endOffset: number): number {
+  /** Counts the jobs from `startOffset` to `endOffset`, exclusive, for which {@link isFinishedAheadOfCursor} holds. */
+  finishedAheadOfCursorCount(startOffset: number, endOffset: number): number {
     let count = 0
-    for (const offsets of this.#finishedEarlyByPage.values())
+    for (const offsets of this.#finishedAheadByPage.values())
       for (const each of offsets) if (each >= startOffset && each < endOffset) count++
     return count
   }
 
   /**
-   * Finishes a new job, but not those before it.
-   * @returns false if it is not new.
+   * Finishes a new job ahead of the cursor. Earlier new jobs stay new.
+   * @returns false if the job was already delivered or finished.
    */
-  finishEarly(offset: number): boolean {
-    if (offset < this.#nextOffset || this.isFinishedEarly(offset)) return false
-    this.#addFinishedEarly(offset)
+  finishAheadOfCursor(offset: number): boolean {
+    if (offset < this.#nextOffset || this.isFinishedAheadOfCursor(offset)) return false
+    this.#addFinishedAhead(offset)
     this.#changedPages.add(pageOf(offset))
     return true
   }
 
-  /** Like {@link finishEarly}, at a user's request. Errors: INVALID_REQUEST if too many jobs are finished early. */
+  /** Like {@link finishAheadOfCursor}, at a user's request. Errors: INVALID_REQUEST if too many such jobs exist. */
   remove(offset: number): boolean {
-    const isFull = this.#finishedEarlyCount >= FINISHED_EARLY_COUNT_MAX && offset > this.#nextOffset
-    if (isFull) throw tooManyRemoved(this.#key.partition, FINISHED_EARLY_COUNT_MAX)
-    return this.finishEarly(offset)
+    const isFull = this.#finishedAheadCount >= FINISHED_AHEAD_COUNT_MAX && offset > this.#nextOffset
+    if (isFull) throw tooManyRemovedError(this.#key.partition, FINISHED_AHEAD_COUNT_MAX)
+    return this.finishAheadOfCursor(offset)
   }
 
+  /** Returns the jobs whose lock or redelivery delay has expired, and removes their deadlines. */
   takeDue(nowMs: number): DueJobs {
     const due = this.#deadlines.takeDue(nowMs)
     if (due.length > 1) due.sort((a, b) => a.offset - b.offset)
@@ -260,8 +275,8 @@ export class JobLedger {
   }
 
   /**
-   * Returns the records that bring the log up to date. Any prefix of them is safe: a job not stored as done is
-   * redelivered.
+   * Returns the records that bring the log up to date. Storing only a prefix of them is safe, because a job that is
+   * not stored as done is redelivered.
    *
    * The stored end offset is just past the last job that was done or released. Later jobs in flight are omitted, so the
    * next coordinator sees them as new.
@@ -271,9 +286,10 @@ export class JobLedger {
     if (this.#nextStoredEnd === this.#storedEnd) return records
     records.push({ type: 'queue-end', ...this.#key, value: { endOffset: this.#nextStoredEnd } })
     this.#storedEnd = this.#nextStoredEnd
-    if (this.#finishedEarlyCount === 0) return records
-    // Remove the markers only after the end record. Otherwise a partial save would make those jobs new again.
-    this.#dropMarkersBelowEnd()
+    if (this.#finishedAheadCount === 0) return records
+    // Jobs that were finished ahead of the cursor are removed from their pages only after the end record. Otherwise a
+    // partial save would make those jobs new again.
+    this.#dropFinishedAheadBelowEnd()
     return [...records, ...this.#takePages()]
   }
 
@@ -290,8 +306,8 @@ export class JobLedger {
 
   #restore(stored: OpenJob): void {
     const isBelowEnd = stored.offset < this.#nextStoredEnd
-    if (isFinishedEarly(stored) && !isBelowEnd) this.#addFinishedEarly(stored.offset)
-    else if (!isFinishedEarly(stored) && isBelowEnd) {
+    if (isFinishedAheadOfCursor(stored) && !isBelowEnd) this.#addFinishedAhead(stored.offset)
+    else if (!isFinishedAheadOfCursor(stored) && isBelowEnd) {
       if (this.#add(restoredJob(stored)).isTaken) this.#takenCount++
     }
     // An interrupted save stored this page without its end record. The job is new, so rewrite the page; otherwise
@@ -303,10 +319,10 @@ export class JobLedger {
     const records: QueueRecord[] = []
     // Write pages in ascending order, so that a partial save never finishes a later job of a key before an earlier one.
     for (const page of [...this.#changedPages].sort((a, b) => a - b)) {
-      const jobs = [...(this.#pages.get(page) ?? [])]
+      const jobs = [...(this.#openJobsByPage.get(page) ?? [])]
         .filter(({ offset }) => offset < this.#nextStoredEnd)
         .map(storedJob)
-      for (const offset of this.#finishedEarlyByPage.get(page) ?? []) jobs.push(finishedEarly(offset))
+      for (const offset of this.#finishedAheadByPage.get(page) ?? []) jobs.push(finishedAheadEntry(offset))
       if (jobs.length > 0) this.#storedPages.add(page)
       else if (!this.#storedPages.delete(page)) continue
       jobs.sort((a, b) => a.offset - b.offset)
@@ -316,30 +332,30 @@ export class JobLedger {
     return records
   }
 
-  #addFinishedEarly(offset: number): void {
+  #addFinishedAhead(offset: number): void {
     const page = pageOf(offset)
-    this.#finishedEarlyByPage.set(page, (this.#finishedEarlyByPage.get(page) ?? new Set<number>()).add(offset))
-    this.#finishedEarlyCount++
+    this.#finishedAheadByPage.set(page, (this.#finishedAheadByPage.get(page) ?? new Set<number>()).add(offset))
+    this.#finishedAheadCount++
   }
 
-  #dropMarkersBelowEnd(): void {
-    for (const [page, offsets] of this.#finishedEarlyByPage) {
+  #dropFinishedAheadBelowEnd(): void {
+    for (const [page, offsets] of this.#finishedAheadByPage) {
       if (page > pageOf(this.#nextStoredEnd)) continue
       for (const offset of offsets) {
         if (offset >= this.#nextStoredEnd) continue
         offsets.delete(offset)
-        this.#finishedEarlyCount--
+        this.#finishedAheadCount--
         this.#changedPages.add(page)
       }
-      if (offsets.size === 0) this.#finishedEarlyByPage.delete(page)
+      if (offsets.size === 0) this.#finishedAheadByPage.delete(page)
     }
   }
 
   #add(entry: Entry): Entry {
     this.#jobs.set(entry.offset, entry)
     const page = pageOf(entry.offset)
-    const jobs = this.#pages.get(page)
-    if (jobs === undefined) this.#pages.set(page, new Set([entry]))
+    const jobs = this.#openJobsByPage.get(page)
+    if (jobs === undefined) this.#openJobsByPage.set(page, new Set([entry]))
     else jobs.add(entry)
     this.#deadlines.schedule(entry)
     return entry
@@ -350,9 +366,9 @@ export class JobLedger {
     this.#jobs.delete(entry.offset)
     this.#deadlines.remove(entry)
     const page = pageOf(entry.offset)
-    const jobs = this.#pages.get(page)!
+    const jobs = this.#openJobsByPage.get(page)!
     jobs.delete(entry)
-    if (jobs.size === 0) this.#pages.delete(page)
+    if (jobs.size === 0) this.#openJobsByPage.delete(page)
   }
 
   #schedule(entry: Entry, deadlineMs: number): void {
@@ -369,7 +385,7 @@ export class JobLedger {
   }
 
   #markPagesChangedUpTo(offset: number): void {
-    for (const page of this.#pages.keys()) {
+    for (const page of this.#openJobsByPage.keys()) {
       if (page >= pageOf(this.#nextStoredEnd) && page <= pageOf(offset)) this.#changedPages.add(page)
     }
   }
@@ -382,7 +398,7 @@ export class JobLedger {
 }
 
 function pageOf(offset: number): number {
-  return Math.floor(offset / QUEUE_PAGE_OFFSETS)
+  return Math.floor(offset / OFFSETS_PER_QUEUE_PAGE)
 }
 
 function newEntry(offset: number, deadlineMs: number): Entry {

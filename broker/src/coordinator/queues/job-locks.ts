@@ -8,24 +8,24 @@ import type { TrackedJob, WaitingWorkers, Worker } from './waiting-workers.ts'
 export const DISCONNECTED = 'the worker disconnected while it held the job'
 
 export class JobLocks {
-  readonly #open: OpenJobs
+  readonly #openJobs: OpenJobs
   readonly #transitions: JobTransitions
-  readonly #waiting: WaitingWorkers
+  readonly #waitingWorkers: WaitingWorkers
 
   constructor(open: OpenJobs, transitions: JobTransitions, waiting: WaitingWorkers) {
-    this.#open = open
+    this.#openJobs = open
     this.#transitions = transitions
-    this.#waiting = waiting
+    this.#waitingWorkers = waiting
   }
 
   /** Renews the locks of all jobs of a worker. */
   extendAll(worker: Worker, nowMs: number): void {
-    for (const taken of worker.taken) this.#open.ledgerOf(taken).extend(taken.job, nowMs + worker.options.lockMs)
+    for (const taken of worker.taken) this.#openJobs.ledgerOf(taken).extend(taken.job, nowMs + worker.options.lockMs)
   }
 
   /** Extends every lock by `byMs`, but not beyond `untilMs`. */
-  postpone(byMs: number, untilMs: number): void {
-    for (const ledger of this.#open.ledgers) {
+  postponeExpiry(byMs: number, untilMs: number): void {
+    for (const ledger of this.#openJobs.ledgers) {
       if (ledger.takenCount === 0) continue
       for (const job of ledger.openJobs()) {
         if (job.isTaken && job.deadlineMs < untilMs) ledger.extend(job, Math.min(job.deadlineMs + byMs, untilMs))
@@ -34,11 +34,11 @@ export class JobLocks {
   }
 
   /**
-   * Detaches a disconnected worker from its jobs. They are released now if {@link WorkerOptions.isBound} is set, and
-   * otherwise when their locks expire.
+   * Detaches a disconnected worker from its jobs. They are released now if {@link WorkerOptions.isBound} is set (the
+   * locks are bound to the connection), and otherwise when their locks expire.
    */
   removeWorker(worker: Worker): void {
-    markLostTogether(worker)
+    markHeldWithOthers(worker)
     for (const taken of worker.taken) {
       taken.worker = null
       if (worker.options.isBound) this.#transitions.interrupt(taken, DISCONNECTED)
@@ -49,8 +49,8 @@ export class JobLocks {
   /** Expires overdue locks and notifies their workers, and queues the jobs that are due for redelivery. */
   handleDue(nowMs: number): void {
     const lost = new Map<Worker, DeliveryId[]>()
-    for (const [partition, ledger] of this.#open.ledgers.entries()) {
-      const jobs = this.#open.tracked[partition]!
+    for (const [partition, ledger] of this.#openJobs.ledgers.entries()) {
+      const jobs = this.#openJobs.tracked[partition]!
       for (;;) {
         // A job whose lock expires in this iteration becomes ready in the next.
         const { expired, ready } = ledger.takeDue(nowMs)
@@ -60,27 +60,28 @@ export class JobLocks {
       }
     }
     for (const [worker, deliveries] of lost) {
-      this.#waiting.demote(worker)
-      worker.options.lost(deliveries)
+      this.#waitingWorkers.demote(worker)
+      worker.options.onLost(deliveries)
     }
   }
 
   #expire(taken: TrackedJob, nowMs: number, lost: Map<Worker, DeliveryId[]>): void {
     const { worker } = taken
+    // The job is assigned but has not been sent to its worker yet, so the lock is renewed instead.
     if (taken.isUnsent) {
-      this.#open.ledgerOf(taken).extend(taken.job, nowMs + taken.lockMs)
+      this.#openJobs.ledgerOf(taken).extend(taken.job, nowMs + taken.lockMs)
       return
     }
     if (worker !== null) {
-      if (!taken.hadNeighbours) markLostTogether(worker)
+      if (!taken.wasHeldWithOthers) markHeldWithOthers(worker)
       if (!lost.has(worker)) lost.set(worker, [])
-      lost.get(worker)!.push(this.#open.idOf(taken))
+      lost.get(worker)!.push(this.#openJobs.idOf(taken))
     }
     this.#transitions.interrupt(taken, 'the lock expired before the worker acknowledged the job')
   }
 }
 
 /** Records that a failed worker held several jobs, any of which may have caused the failure. */
-function markLostTogether({ taken }: Worker): void {
-  if (taken.size > 1) for (const tracked of taken) tracked.hadNeighbours = true
+function markHeldWithOthers({ taken }: Worker): void {
+  if (taken.size > 1) for (const tracked of taken) tracked.wasHeldWithOthers = true
 }

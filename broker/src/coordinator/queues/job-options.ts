@@ -13,7 +13,7 @@ export interface JobOptions {
   backoffMaxMs: number | null
   /** One of {@link PRIORITIES}. */
   priority: number | null
-  /** The only group that receives the job; null = all groups whose bindings match. */
+  /** The only group that receives the job; null = all groups whose bindings (key and header filters) match. */
   onlyGroup: string | null
   /** Whether the job was moved back from the dead-letter queue (redriven). Such a job never expires. */
   isRedriven: boolean

@@ -7,7 +7,7 @@ import type { JobTransitions } from './job-transitions.ts'
 import type { OpenJobs } from './open-jobs.ts'
 import type { DeliveryId, JobPosition, Outcome, OutcomeCounts } from './queue-types.ts'
 import type { StagedJobs } from './staged-jobs.ts'
-import { countedAttempts, isCondemned } from './stored-job.ts'
+import { awaitsDeadLetter, countedAttempts } from './stored-job.ts'
 import type { TrackedJob } from './waiting-workers.ts'
 
 export interface JobOutcomesOptions {
@@ -66,13 +66,15 @@ export class JobOutcomes {
   }
 
   /**
-   * Completes the jobs of a committed transaction, and unstages those of an aborted one. See {@link StagedJobs.end}.
+   * Applies a transaction marker to the staged jobs, which are the jobs acknowledged in that transaction. A commit
+   * finishes them; an abort discards the acknowledgements. See {@link StagedJobs.end}.
+   * @param raisedEpoch the producer epoch in the marker.
    */
   endStaged(producerId: number, raisedEpoch: number, outcome: Marker['outcome']): void {
-    for (const { tracked, isDone, postponed } of this.#staged.end(producerId, raisedEpoch, outcome)) {
+    for (const { tracked, isDone, postponedAction } of this.#staged.end(producerId, raisedEpoch, outcome)) {
       if (isDone) this.#completedCount++
       if (isDone) this.#transitions.finish(tracked)
-      else if (postponed !== null) postponed()
+      else if (postponedAction !== null) postponedAction()
       else if (!tracked.job.isTaken) this.#open.ledgerOf(tracked).setNotBefore(tracked.job, 0)
     }
   }
@@ -81,7 +83,7 @@ export class JobOutcomes {
   deadLettered(delivery: DeliveryId): void {
     this.#deadLetteredCount++
     const tracked = this.#open.get(delivery)
-    if (tracked === undefined) this.#backlog.deadLettered(delivery)
+    if (tracked === undefined) this.#backlog.onDeadLettered(delivery)
     else this.#transitions.finish(tracked)
   }
 
@@ -89,13 +91,13 @@ export class JobOutcomes {
   remove(position: JobPosition): boolean {
     const tracked = this.#open.get(position)
     if (tracked === undefined) return this.#open.ledgerOf(position).remove(position.offset)
-    if (isCondemned(tracked.job)) return false
-    if (!tracked.isUnsent) tracked.worker?.options.lost([this.#open.idOf(tracked)])
+    if (awaitsDeadLetter(tracked.job)) return false
+    if (!tracked.isUnsent) tracked.worker?.options.onLost([this.#open.idOf(tracked)])
     this.#transitions.finish(tracked)
     return true
   }
 
-  /** Drops the new jobs below `offset`, and the open jobs below it that `mayDrop` selects. */
+  /** Drops jobs below `offset`: all new jobs, and the open (dispatched but unfinished) jobs that `mayDrop` selects. */
   dropBelow(partition: number, offset: number, mayDrop: (tracked: TrackedJob) => boolean): void {
     for (const tracked of this.#open.tracked[partition]!.values()) {
       if (tracked.job.offset < offset && mayDrop(tracked)) this.#transitions.finish(tracked)

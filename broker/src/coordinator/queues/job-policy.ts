@@ -1,5 +1,6 @@
 /**
- * Derives a job's routing, expiry, attempt limit and backoff from the queue's rules, the bindings and its own options.
+ * Decides whether a group receives a job, and computes the job's expiry, attempt limit and backoff. The inputs are the
+ * queue's rules, the job's own options, and the group's bindings (filters on job keys and headers).
  */
 import { compileBindings } from './bindings.ts'
 import { type JobOptions, optionsOf } from './job-options.ts'
@@ -13,11 +14,11 @@ export class JobPolicy {
   readonly #topic: string | null
   readonly #groupId: string
   readonly #holdsDeadLetters: boolean
-  #matches: ((content: JobContent) => boolean) | null = null
+  #matchesBindings: ((content: JobContent) => boolean) | null = null
 
   /**
-   * @param holdsDeadLetters whether this is a dead-letter queue. Dead letters keep their jobs' headers, but the options
-   * in them are ignored.
+   * @param holdsDeadLetters whether this is a dead-letter queue. Dead letters keep their jobs' headers, but the job
+   * options in those headers are ignored.
    */
   constructor(rules: QueueRules, groupId: string, holdsDeadLetters: boolean, topic: string | null = null) {
     this.#topic = topic
@@ -27,11 +28,11 @@ export class JobPolicy {
   }
 
   get hasBindings(): boolean {
-    return this.#matches !== null
+    return this.#matchesBindings !== null
   }
 
   setBindings(bindings: GroupControls['bindings']): void {
-    this.#matches = bindings.length === 0 ? null : compileBindings(bindings)
+    this.#matchesBindings = bindings.length === 0 ? null : compileBindings(bindings)
   }
 
   optionsOf(content: JobContent): JobOptions | null {
@@ -41,7 +42,7 @@ export class JobPolicy {
   /** Whether the job is for this group. A job that is addressed to the group need not match its bindings. */
   accepts(content: JobContent, options: JobOptions | null): boolean {
     if (options !== null && options.onlyGroup !== null) return options.onlyGroup === this.#groupId
-    return this.#matches === null || this.#matches(content)
+    return this.#matchesBindings === null || this.#matchesBindings(content)
   }
 
   /** The job's expiry time in ms since 1970; Infinity = never. */

@@ -3,7 +3,10 @@ import type { Delivery } from './queue-types.ts'
 import type { Claim, WaitingWorkers } from './waiting-workers.ts'
 
 export interface JobSupply {
-  /** False if keys, bindings or a rate limit may block some available jobs. Jobs are then assigned round-robin. */
+  /**
+   * Whether every job that `availableCount` counts can be delivered. It is false if per-key ordering, bindings (job
+   * filters) or a rate limit may block some of them. Jobs are then assigned round-robin.
+   */
   readonly isCountExact: boolean
   availableCount(partitions: Claim['partitions']): number
   /** Takes the next job for the claim; null if none is available. */
@@ -12,7 +15,7 @@ export interface JobSupply {
 
 /**
  * Assigns the available jobs to the waiting claims, which are the workers' pending requests for jobs.
- * @param assigned receives the deliveries of each claim.
+ * @param assigned an output map, to which each claim's deliveries are added.
  */
 export function assignJobs(waitingWorkers: WaitingWorkers, assigned: Map<Claim, Delivery[]>, supply: JobSupply): void {
   let index = 0

@@ -1,5 +1,6 @@
 /**
- * The state transitions of an open job: finished, released for redelivery, or condemned (marked for dead-lettering).
+ * The state transitions of an open (dispatched but unfinished) job: it is finished, released for redelivery, or
+ * condemned (marked for dead-lettering). A *taken* job is one that is locked for a worker.
  *
  * Invariant: a job is redelivered or dead-lettered only after the outcome of its last delivery is saved. A failover
  * therefore forgets at most one delivery of a job, and no worker receives a dead-lettered job. The next job with the
@@ -34,7 +35,7 @@ export class JobTransitions {
   /** The number of failed or interrupted attempts that were not the job's last. */
   retriedCount = 0
   readonly #options: JobTransitionsOptions
-  /** The number of jobs that will be redelivered ahead of new jobs once they are saved, indexed by partition. */
+  /** By partition, the number of jobs that wait for a save and must then be redelivered before any new job. */
   readonly #heldCounts: number[] = []
   readonly #condemned = new Set<TrackedJob>()
   #dead: DeadJob[] = []
@@ -49,12 +50,15 @@ export class JobTransitions {
     return this.#condemned.size
   }
 
-  /** Whether the new jobs of a partition wait for a redelivery. */
+  /** Whether the new jobs of a partition must wait, because another job has to be redelivered first. */
   withholdsNewJobs(partition: number): boolean {
     return (this.#heldCounts[partition] ?? 0) > 0
   }
 
-  /** The jobs that have failed since the last call. */
+  /**
+   * Returns the jobs that have failed since the last call. `dead` jobs need a dead letter. `discarded` jobs get none,
+   * because the permission to write it is missing.
+   */
   takeFailed(): { readonly dead: readonly DeadJob[]; readonly discarded: readonly DeadJob[] } {
     const failed = { dead: this.#dead, discarded: this.#discarded }
     this.#dead = []
@@ -64,7 +68,7 @@ export class JobTransitions {
 
   finish(tracked: TrackedJob): void {
     const { open, staged, keyed, afterSave } = this.#options
-    this.#detach(tracked)
+    this.#detachFromWorker(tracked)
     staged.remove(tracked)
     if (this.#condemned.size > 0) this.#condemned.delete(tracked)
     open.delete(tracked)
@@ -74,15 +78,15 @@ export class JobTransitions {
 
   /** Releases a job that the worker has not started. The delivery does not count as an attempt. */
   giveBack(taken: TrackedJob): void {
-    if (this.#postpone(taken, () => this.giveBack(taken))) return
-    this.#detach(taken)
-    this.#options.open.ledgerOf(taken).giveBack(taken.job)
+    if (this.#deferIfStaged(taken, () => this.giveBack(taken))) return
+    this.#detachFromWorker(taken)
+    this.#options.open.ledgerOf(taken).releaseUnstarted(taken.job)
     this.#holdUntilSaved(taken, true)
   }
 
   /** Handles a failed attempt that the worker reported. */
   retry(taken: TrackedJob, notBeforeMs: number, error: JobError | undefined): void {
-    if (this.#postpone(taken, () => this.retry(taken, notBeforeMs, error))) return
+    if (this.#deferIfStaged(taken, () => this.retry(taken, notBeforeMs, error))) return
     const { open, policy } = this.#options
     if (countedAttempts(taken.job) >= policy.attemptsMax(taken.options)) {
       this.condemn(taken, error?.message || 'the job has used all its attempts', error)
@@ -90,14 +94,14 @@ export class JobTransitions {
     }
     this.retriedCount++
     taken.lastError = error?.message.slice(0, LAST_ERROR_LENGTH_MAX) || null
-    this.#detach(taken)
+    this.#detachFromWorker(taken)
     open.ledgerOf(taken).release(taken.job, notBeforeMs)
     this.#holdUntilSaved(taken, false)
   }
 
   /** Handles a job whose worker was lost or whose lock expired. */
   interrupt(taken: TrackedJob, reason: string): void {
-    if (this.#postpone(taken, () => this.interrupt(taken, reason))) return
+    if (this.#deferIfStaged(taken, () => this.interrupt(taken, reason))) return
     const { open, policy } = this.#options
     const verdict = crashVerdict(taken, policy.attemptsMax(taken.options))
     if (verdict.isDead) {
@@ -106,26 +110,27 @@ export class JobTransitions {
     }
     if (verdict.isCounted) this.retriedCount++
     if (verdict.isCounted) taken.lastError = reason
-    this.#detach(taken)
+    this.#detachFromWorker(taken)
     open.ledgerOf(taken).interrupt(taken.job, verdict.isCounted, verdict.crashCount)
     this.#holdUntilSaved(taken, true)
   }
 
   /** Marks a job for dead-lettering. It counts as taken until {@link finish}. */
   condemn(tracked: TrackedJob, reason: string, error?: JobError): void {
-    if (this.#postpone(tracked, () => this.condemn(tracked, reason, error))) return
+    if (this.#deferIfStaged(tracked, () => this.condemn(tracked, reason, error))) return
     const { open, keyed, afterSave } = this.#options
     const dead = this.#deadJob(tracked, reason, error)
-    // Check the permission before saving. A later coordinator writes a dead letter for every condemned job it finds.
+    // Check the permission before the job is saved as condemned, because a later coordinator would write a dead letter
+    // for every condemned job that it finds.
     if (tracked.mayDeadLetter?.() === false) {
       this.finish(tracked)
       afterSave.add(() => this.#discarded.push(dead))
       return
     }
-    this.#detach(tracked)
+    this.#detachFromWorker(tracked)
     keyed?.withdraw(tracked)
     this.#condemned.add(tracked)
-    open.ledgerOf(tracked).condemn(tracked.job)
+    open.ledgerOf(tracked).markForDeadLetter(tracked.job)
     afterSave.add(() => {
       if (open.isOpen(tracked)) this.#dead.push(dead)
     })
@@ -145,18 +150,22 @@ export class JobTransitions {
   /** Offers a due job to the workers, as soon as its state is saved and its content is loaded. */
   redeliver(tracked: TrackedJob): void {
     const { open, keyed, isolation, redeliveries } = this.#options
-    // Skip a restored job that is not read yet, and a job that is not first for its key. Both become due again later.
+    // Skip a restored job whose record has not been read yet, and a job that waits for an earlier job with its key.
+    // Both become due again later.
     if (tracked.timestampMs === null || keyed?.mayRedeliver(tracked) === false) return
-    if (!tracked.isSaved) tracked.isDue = true
+    if (!tracked.isDeliveryCountSaved) tracked.isReadyOnceSaved = true
     else if (tracked.content === null) open.load(tracked)
     else if (tracked.job.crashCount >= SUSPECT_CRASH_COUNT) isolation.suspects.add(tracked)
     else redeliveries.add(tracked)
   }
 
-  /** Returns whether the job is staged. If so, the step is deferred and runs only if its transaction aborts. */
-  #postpone(taken: TrackedJob, step: () => void): boolean {
+  /**
+   * Returns whether the job is staged, which means that its acknowledgement is part of an open transaction. If so,
+   * `step` is deferred and runs only if that transaction aborts.
+   */
+  #deferIfStaged(taken: TrackedJob, step: () => void): boolean {
     const isStaged = this.#options.staged.postpone(taken, step)
-    if (isStaged) this.#detach(taken)
+    if (isStaged) this.#detachFromWorker(taken)
     return isStaged
   }
 
@@ -166,17 +175,17 @@ export class JobTransitions {
    */
   #holdUntilSaved(tracked: TrackedJob, blocksNewJobs: boolean): void {
     const { partition } = tracked
-    tracked.isSaved = false
+    tracked.isDeliveryCountSaved = false
     if (blocksNewJobs) this.#heldCounts[partition] = (this.#heldCounts[partition] ?? 0) + 1
     this.#options.afterSave.add(() => {
-      tracked.isSaved = true
+      tracked.isDeliveryCountSaved = true
       if (blocksNewJobs) this.#heldCounts[partition]!--
-      if (tracked.isDue && this.#options.open.isWaiting(tracked)) this.redeliver(tracked)
-      tracked.isDue = false
+      if (tracked.isReadyOnceSaved && this.#options.open.isWaiting(tracked)) this.redeliver(tracked)
+      tracked.isReadyOnceSaved = false
     })
   }
 
-  #detach(tracked: TrackedJob): void {
+  #detachFromWorker(tracked: TrackedJob): void {
     tracked.worker?.taken.delete(tracked)
     tracked.worker = null
     tracked.isUnsent = false

@@ -1,5 +1,5 @@
 /**
- * Per-key ordering: among the open jobs with the same key, only the first may be delivered.
+ * Per-key ordering in a work queue: among the unfinished jobs with the same key, only the first may be delivered.
  *
  * Within a partition, log order applies. Jobs with one key can be in different partitions if partitions were added or
  * the producer chose the partition; those are ordered by timestamp. A job that has been delivered is never overtaken.
@@ -13,16 +13,16 @@ export interface KeyedJob {
   readonly key: string | null
   readonly timestampMs: number
   readonly priority: number
-  /** Size of its content. */
+  /** The size of the job's content. */
   readonly bytes: number
-  /** Its position in the order in which this coordinator added jobs to KeyedJobs. */
+  /** A number that increases with each job that this coordinator adds to KeyedJobs. */
   sequence: number
   /** Whether the job has been delivered at least once. */
-  hasBegun: boolean
+  wasDelivered: boolean
   /** Whether the job may be delivered now. */
   isReady: boolean
-  /** Whether the job has an entry in a heap of ReadyLanes. The entry may remain after `isReady` is cleared. */
-  isInLane: boolean
+  /** Whether the job is in a heap of ready jobs (ready-lanes.ts). It may remain there after `isReady` is cleared. */
+  isInReadyHeap: boolean
 }
 
 export class KeyOrder {
@@ -48,7 +48,7 @@ export class KeyOrder {
 
   /**
    * Removes a finished job.
-   * @returns the job that is now first for its key.
+   * @returns the job that has become the first for its key; null if no job has.
    */
   remove(job: KeyedJob): KeyedJob | null {
     const jobs = job.key === null ? undefined : this.#jobsByKey.get(job.key)
@@ -62,7 +62,7 @@ export class KeyOrder {
 
 function overtakes(added: KeyedJob, other: KeyedJob, partitionCount: number): boolean {
   if (added.tracked.partition === other.tracked.partition) return false
-  if (added.hasBegun !== other.hasBegun) return added.hasBegun
+  if (added.wasDelivered !== other.wasDelivered) return added.wasDelivered
   if (added.timestampMs !== other.timestampMs) return added.timestampMs < other.timestampMs
   // On a timestamp tie, the job in the key's current partition is the later job. Producers switch to that partition
   // when they learn of added partitions, and never switch back.

@@ -1,8 +1,8 @@
 /**
- * Tracks the open jobs of a queue that is ordered by key, and which job of each key may be delivered next.
+ * Tracks the open (unfinished) jobs of a queue that is ordered by key, and which job of each key may be delivered next.
  *
  * ```
- *  admitted ─► waits for its key ─► ready (lanes) ─► begun ─► finished and saved: the key's next job is ready
+ *  admitted ─► waits for its key ─► ready ─► begun ─► finished and saved: the key's next job is ready
  * ```
  * A job is admitted when it moves from the buffer of new jobs into this class. It is ready once it is the first open
  * job of its key (ready-lanes.ts), and it has begun once it has been delivered.
@@ -20,8 +20,10 @@ import type { StagedJobs } from './staged-jobs.ts'
 import type { TrackedJob } from './waiting-workers.ts'
 
 export class KeyedJobs {
-  readonly lanes: ReadyLanes = new ReadyLanes()
+  /** The ready jobs, in one heap ("lane") for each priority and partition. */
+  readonly readyJobs: ReadyLanes = new ReadyLanes()
   readonly #open: OpenJobs
+  /** Jobs that were acknowledged in a transaction that is still open. */
   readonly #staged: StagedJobs
   readonly #hasPriorities: boolean
   readonly #order = new KeyOrder()
@@ -46,14 +48,14 @@ export class KeyedJobs {
     return this.#restored === null
   }
 
-  /** Adds a new job, which must already be open in its ledger. */
+  /** Adds a new job, which must already be recorded as open in its partition's ledger of job states. */
   admit(tracked: TrackedJob, content: JobContent): void {
     const keyedJob = this.#keyedJobOf(tracked, content, false)
     const previousFirst = this.#order.firstOf(keyedJob)
     this.#add(keyedJob)
     if (this.#order.firstOf(keyedJob) !== keyedJob) return
-    this.lanes.remove(previousFirst)
-    this.lanes.add(keyedJob)
+    this.readyJobs.remove(previousFirst)
+    this.readyJobs.add(keyedJob)
   }
 
   /** Adds a job that the previous coordinator left open. */
@@ -76,25 +78,25 @@ export class KeyedJobs {
       const { tracked } = keyedJob
       if (!this.#open.isWaiting(tracked)) continue
       const isFirst = this.#order.firstOf(keyedJob) === keyedJob
-      const mayRedeliver = isFirst && keyedJob.hasBegun
+      const mayRedeliver = isFirst && keyedJob.wasDelivered
       this.#open
         .ledgerOf(tracked)
         .setNotBefore(tracked.job, mayRedeliver ? tracked.job.deadlineMs : Number.POSITIVE_INFINITY)
-      if (isFirst && !keyedJob.hasBegun) this.lanes.add(keyedJob)
+      if (isFirst && !keyedJob.wasDelivered) this.readyJobs.add(keyedJob)
     }
     return true
   }
 
-  /** Whether the job has been delivered before and is first for its key. */
+  /** Whether the job has been delivered before and is the first open job of its key. */
   mayRedeliver(tracked: TrackedJob): boolean {
     const keyedJob = this.#jobs.get(tracked)
-    return keyedJob?.hasBegun === true && this.#order.firstOf(keyedJob) === keyedJob
+    return keyedJob?.wasDelivered === true && this.#order.firstOf(keyedJob) === keyedJob
   }
 
   /** Withdraws the job from delivery. It blocks its key until it is finished. */
   withdraw(tracked: TrackedJob): void {
     const keyedJob = this.#jobs.get(tracked)
-    if (keyedJob !== undefined) this.lanes.remove(keyedJob)
+    if (keyedJob !== undefined) this.readyJobs.remove(keyedJob)
   }
 
   /** Unblocks the key once the job is saved as finished. Before that, a failover could redeliver it out of order. */
@@ -109,10 +111,10 @@ export class KeyedJobs {
     const keyedJob = this.#jobs.get(tracked)
     this.#jobs.delete(tracked)
     const next = keyedJob === undefined ? null : this.#order.remove(keyedJob)
-    // The next job may already be finished, condemned or staged.
+    // The next job may already be finished, be about to be dead-lettered, or be acknowledged in an open transaction.
     if (next === null || !this.#open.isWaiting(next.tracked) || this.#staged.has(next.tracked)) return
-    if (next.hasBegun) this.#open.ledgerOf(next.tracked).setNotBefore(next.tracked.job, 0)
-    else this.lanes.add(next)
+    if (next.wasDelivered) this.#open.ledgerOf(next.tracked).setNotBefore(next.tracked.job, 0)
+    else this.readyJobs.add(next)
   }
 
   #add(keyedJob: KeyedJob): void {
@@ -130,14 +132,14 @@ export class KeyedJobs {
       priority: this.#hasPriorities ? (tracked.options?.priority ?? partitionPriority) : PRIORITIES.normal,
       bytes: sizeOf(content),
       sequence: 0,
-      hasBegun,
+      wasDelivered: hasBegun,
       isReady: false,
-      isInLane: false,
+      isInReadyHeap: false,
     }
   }
 }
 
-/** Merges the partitions by timestamp, each in the order of its offsets. */
+/** Sorts jobs by timestamp across partitions, but keeps the jobs of each partition in offset order. */
 function inEnqueueOrder(keyedJobs: KeyedJob[]): readonly KeyedJob[] {
   keyedJobs.sort((a, b) => a.tracked.job.offset - b.tracked.job.offset)
   const latestMs = new Map<number, number>()

@@ -4,8 +4,8 @@
  *
  * An earlier job of the same key may lie in another partition. So with several partitions a job is selected only when
  * - the end offsets of all partitions were queried after it was admitted (a confirmation), and
- * - each partition's jobs are admitted up to that end offset, or else {@link LOOKAHEAD_COUNT} later jobs are admitted
- *   and the next job to admit has a later timestamp.
+ * - enough jobs are admitted: either all jobs up to those end offsets, or {@link LOOKAHEAD_COUNT} jobs after the
+ *   selected one, provided that the next job to admit has a later timestamp than the selected one.
  */
 import type { Backlog } from './backlog.ts'
 import type { KeyedJob } from './key-order.ts'
@@ -15,12 +15,13 @@ import type { OpenJobs } from './open-jobs.ts'
 import { type Claim, includesPartition, type TrackedJob } from './waiting-workers.ts'
 
 export interface KeyedSelectionOptions {
+  /** The jobs that were taken from the backlog and are not finished. `open.ledgers` has one entry per partition. */
   readonly open: OpenJobs
   readonly keyed: KeyedJobs
   readonly backlog: Backlog
   /** If true, all jobs of the backlog are admitted, because any of them may have the highest priority. */
   readonly hasPriorities: boolean
-  /** Whether the partition is known to have records that were not added yet. */
+  /** Whether the partition is known to have records that were not added to the backlog yet. */
   readonly isBehind: (partition: number) => boolean
 }
 
@@ -32,6 +33,7 @@ const LOAD_BYTES_MAX = 4 * 1024 * 1024
 
 export class KeyedSelection {
   readonly #options: KeyedSelectionOptions
+  /** Jobs are numbered in the order of admission. Those up to this sequence number are confirmed. */
   #confirmedSequence = 0
   #requestedSequence = 0
   #pendingTicket: number | null = null
@@ -46,7 +48,7 @@ export class KeyedSelection {
    * Returns a ticket if a confirmation has become necessary since the last call, else null. The ticket is the sequence
    * number of the last admitted job, and must be passed to {@link confirm} once the end offsets have been queried.
    */
-  takeRequest(): number | null {
+  takeConfirmationRequest(): number | null {
     const request = this.#pendingTicket
     this.#pendingTicket = null
     return request
@@ -59,29 +61,29 @@ export class KeyedSelection {
   /** Takes the next job to deliver. Null if there is none, or if it must wait for a confirmation or for its content. */
   take(partitions: Claim['partitions']): TrackedJob | null {
     const { keyed } = this.#options
-    const first = keyed.isRestored ? this.#first(partitions) : null
+    const first = keyed.isRestored ? this.#findCandidate(partitions) : null
     if (first === null) return null
-    if (!this.#isConfirmed(first) || !this.#isLoaded(first)) {
+    if (!this.#checkConfirmed(first) || !this.#checkLoaded(first)) {
       this.isWaiting = true
       return null
     }
-    keyed.lanes.take(first, partitions)
-    first.hasBegun = true
+    keyed.readyJobs.take(first, partitions)
+    first.wasDelivered = true
     return first.tracked
   }
 
-  #first(partitions: Claim['partitions']): KeyedJob | null {
+  #findCandidate(partitions: Claim['partitions']): KeyedJob | null {
     const { keyed, backlog, open, hasPriorities, isBehind } = this.#options
     const { newJobs } = backlog
     const hasSeveralPartitions = open.ledgers.length > 1
     const lookahead = hasPriorities ? Number.POSITIVE_INFINITY : LOOKAHEAD_COUNT
     for (;;) {
-      const first = keyed.lanes.first(partitions)
+      const first = keyed.readyJobs.first(partitions)
       if (first !== null && !hasSeveralPartitions) return first
       if (first === null && newJobs.countOf((partition) => includesPartition(partitions, partition)) === 0) return null
       if (
         hasSeveralPartitions &&
-        open.ledgers.some((_, partition) => newJobs.of(partition).length === 0 && isBehind(partition))
+        open.ledgers.some((_, partition) => newJobs.jobsOf(partition).length === 0 && isBehind(partition))
       ) {
         this.isWaiting = true
         return null
@@ -91,20 +93,21 @@ export class KeyedSelection {
       const isPastLookahead = first !== null && keyed.sequence - first.sequence >= lookahead
       if (isPastLookahead && next.content.timestampMs > first.timestampMs) return first
       newJobs.shift(next.partition)
-      if (!backlog.skip(next)) keyed.admit(open.add(next, open.ledgerOf(next).holdNew(next.offset)), next.content)
+      if (!backlog.skipIfUnwanted(next))
+        keyed.admit(open.add(next, open.ledgerOf(next).holdNew(next.offset)), next.content)
     }
   }
 
   /**
-   * The next job to admit: the oldest of the first jobs of the partitions. If that job's partition is at the open-job
-   * limit, only a job without a key can be admitted.
+   * Compares the first new job of each partition, and returns the oldest. If that job's partition has reached its limit
+   * of open jobs, only a job without a key can be admitted.
    */
   #nextToAdmit(): NewJob | null {
     const { open, backlog } = this.#options
     let earliest: NewJob | null = null
     let keyless: NewJob | null = null
     for (let partition = 0; partition < open.ledgers.length; partition++) {
-      const job = backlog.newJobs.of(partition)[0]
+      const job = backlog.newJobs.jobsOf(partition)[0]
       if (job === undefined) continue
       if (earliest === null || job.content.timestampMs < earliest.content.timestampMs) earliest = job
       if (job.content.key === null && open.hasCapacity(partition)) keyless ??= job
@@ -112,7 +115,8 @@ export class KeyedSelection {
     return earliest !== null && open.hasCapacity(earliest.partition) ? earliest : keyless
   }
 
-  #isConfirmed({ key, sequence }: KeyedJob): boolean {
+  /** Whether the job needs no further confirmation. If it needs one, requests it, unless one is already in progress. */
+  #checkConfirmed({ key, sequence }: KeyedJob): boolean {
     const { open, keyed } = this.#options
     if (key === null || open.ledgers.length === 1 || sequence <= this.#confirmedSequence) return true
     if (this.#requestedSequence === this.#confirmedSequence) {
@@ -122,12 +126,13 @@ export class KeyedSelection {
     return false
   }
 
-  #isLoaded(first: KeyedJob): boolean {
+  /** Whether the job's content is in memory. If not, starts loading it, together with that of the jobs behind it. */
+  #checkLoaded(first: KeyedJob): boolean {
     const { open, keyed } = this.#options
     if (first.tracked.content !== null) return true
     if (first.tracked.isLoading) return false
     let bytes = 0
-    for (const keyedJob of keyed.lanes.firstInLaneOf(first, LOAD_COUNT_MAX)) {
+    for (const keyedJob of keyed.readyJobs.firstInLaneOf(first, LOAD_COUNT_MAX)) {
       if (keyedJob.tracked.content === null) open.load(keyedJob.tracked)
       bytes += keyedJob.bytes
       if (bytes >= LOAD_BYTES_MAX) break

@@ -10,7 +10,7 @@ export interface NewJob extends LoadedJob {
 }
 
 /** More jobs are read for a partition that has fewer than this many jobs in memory. */
-const COUNT_MIN = 250
+const REFILL_BELOW_COUNT = 250
 /** Above this total size, only partitions with no jobs in memory are read. */
 const BYTES_MAX = 8 * 1024 * 1024
 
@@ -34,7 +34,7 @@ export class NewJobs {
    */
   needsMore(partition: number): boolean {
     const { length } = this.#partitions[partition]!
-    return length === 0 || (length < COUNT_MIN && this.#bytes < BYTES_MAX)
+    return length === 0 || (length < REFILL_BELOW_COUNT && this.#bytes < BYTES_MAX)
   }
 
   add(job: NewJob): void {
@@ -42,7 +42,7 @@ export class NewJobs {
     this.#partitions[job.partition]!.push(job)
   }
 
-  of(partition: number): readonly NewJob[] {
+  jobsOf(partition: number): readonly NewJob[] {
     return this.#partitions[partition]!
   }
 
@@ -85,7 +85,7 @@ export class NewJobs {
     const others = [...this.#partitions.keys()].slice(HIGHEST_FIRST.length)
     const ready = [...HIGHEST_FIRST, ...others].filter((partition) => partition < length && isReady(partition))
     const partition = this.#priorities.next(ready)
-    if (partition !== undefined) this.#priorities.advance(ready, partition)
+    if (partition !== undefined) this.#priorities.recordServed(ready, partition)
     return partition
   }
 

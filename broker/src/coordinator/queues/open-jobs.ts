@@ -10,22 +10,23 @@ import { positionOf, type TrackedJob } from './waiting-workers.ts'
 /** Limit on open jobs per partition. Above it, no new job of that partition is opened. */
 const OPEN_COUNT_MAX = 10_000
 /**
- * The open-job limit for by-key queues. It is higher because many jobs may be waiting behind a few slow keys. Once they
- * fill the limit, jobs of other keys are blocked too. Each open job takes about 500 bytes of memory.
+ * The open-job limit for queues that process the jobs of each key in order. It is higher because many jobs may be
+ * waiting behind a few slow keys. Once they fill the limit, jobs of other keys are blocked too. Each open job takes
+ * about 500 bytes of memory.
  */
 const OPEN_BY_KEY_COUNT_MAX = 200_000
 /** Size limit of the content cache. Contents that do not fit are read from the log again when needed. */
 const CACHE_BYTES_MAX = 8 * 1024 * 1024
 
 export class OpenJobs {
-  /** The ledgers, indexed by partition. */
+  /** Each partition's ledger: the record of its open jobs and their attempts. Indexed by partition. */
   readonly ledgers: JobLedger[] = []
   /** The state of each open job, by partition and then by offset. */
   readonly tracked: Map<number, TrackedJob>[] = []
   /** The coordinator's epoch. */
   readonly epoch: number
   readonly #countMax: number
-  #missing: JobPosition[] = []
+  #loadRequests: JobPosition[] = []
   #cachedBytes = 0
 
   constructor(epoch: number, isByKey: boolean) {
@@ -71,25 +72,25 @@ export class OpenJobs {
 
   /**
    * Caches the content if there is capacity.
-   * @param isNeeded whether the job is about to be delivered, in which case the size limit does not apply.
+   * @param ignoresLimit whether the job is about to be delivered, in which case the size limit does not apply.
    */
-  cache(tracked: TrackedJob, content: JobContent, isNeeded: boolean): void {
+  cache(tracked: TrackedJob, content: JobContent, ignoresLimit: boolean): void {
     const bytes = sizeOf(content)
-    if (tracked.content !== null || (this.#cachedBytes + bytes > CACHE_BYTES_MAX && !isNeeded)) return
+    if (tracked.content !== null || (this.#cachedBytes + bytes > CACHE_BYTES_MAX && !ignoresLimit)) return
     this.#cachedBytes += bytes
     tracked.content = content
   }
 
-  /** Requests the content from the log, unless that is in progress. */
+  /** Queues a request to read the job's content from the log, unless it is already being loaded. */
   load(tracked: TrackedJob): void {
-    if (!tracked.isLoading) this.#missing.push(positionOf(tracked))
+    if (!tracked.isLoading) this.#loadRequests.push(positionOf(tracked))
     tracked.isLoading = true
   }
 
-  /** The requests of {@link load} since the last call. */
-  takeMissing(): readonly JobPosition[] {
-    const missing = this.#missing
-    this.#missing = []
+  /** Returns and clears the requests that {@link load} has queued. */
+  takeLoadRequests(): readonly JobPosition[] {
+    const missing = this.#loadRequests
+    this.#loadRequests = []
     return missing
   }
 
@@ -145,13 +146,13 @@ function trackedJob(partition: number, job: Job, loaded: NewJob | null): Tracked
     worker: null,
     lockMs: 0,
     mayDeadLetter: undefined,
-    isSaved: true,
-    isDue: false,
+    isDeliveryCountSaved: true,
+    isReadyOnceSaved: false,
     isLoading: false,
-    isQueued: false,
+    isQueuedForRedelivery: false,
     isUnsent: false,
     isPrefetched: false,
-    hadNeighbours: false,
+    wasHeldWithOthers: false,
     progress: null,
     lastError: null,
   }

@@ -24,7 +24,7 @@ export class PriorityScheduler {
   }
 
   /** Records that a job of `priority` was taken. */
-  advance(ready: readonly number[], priority: number): void {
+  recordServed(ready: readonly number[], priority: number): void {
     for (const each of ready)
       this.#overtakenCounts[each] = each === priority ? 0 : (this.#overtakenCounts[each] ?? 0) + 1
   }

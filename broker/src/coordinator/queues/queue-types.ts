@@ -1,4 +1,7 @@
-/** Types for job deliveries and the results that workers report. */
+/**
+ * Types for the job deliveries of a work queue and the results that workers report. A job is *taken* while it is locked
+ * for the worker that it was delivered to.
+ */
 
 import type { StratalogError } from '@stratalog/proto'
 import type { RecordHeader } from '@stratalog/proto/records'
@@ -75,24 +78,25 @@ export interface DeadJob {
   readonly delivery: DeliveryId
   /** Null if the content is not cached. */
   readonly content: JobContent | null
-  /** The reason given with `fail`, else the message of the last attempt's error, else a text from the broker. */
+  /** The first of these that exists: the reason given with `fail`, the last error's message, the broker's own text. */
   readonly reason: string
   /** The error of the last attempt, if its worker reported one. */
   readonly error?: JobError
 }
 
-/** The side effects that the owner of a queue must carry out. */
+/** The side effects that the caller of `JobDispatch.run` must carry out. */
 export interface DispatchEffects {
+  /** Jobs whose dead letters must be written. */
   readonly dead: readonly DeadJob[]
   /** Failed jobs that were finished without a dead letter: see {@link WorkerOptions.mayDeadLetter}. */
   readonly discarded: readonly DeadJob[]
   /** Jobs that are due for redelivery and whose content must be read from the log again. */
-  readonly missing: readonly JobPosition[]
+  readonly needingContent: readonly JobPosition[]
   /**
-   * If not null, the owner must query the end offsets of all partitions, which updates `isBehind`, and then pass this
-   * ticket to `confirmOrder`.
+   * A ticket that requests a check for unread jobs, or null. The caller must query the end offsets of all partitions,
+   * which updates JobDispatch's `isBehind` option, and then pass the ticket to `JobDispatch.confirmOrder`.
    */
-  readonly confirmation: number | null
+  readonly orderConfirmationTicket: number | null
 }
 
 /** Limits the bytes that a worker receives. */
@@ -124,9 +128,9 @@ export interface WorkerOptions {
   /** Receives prefetched jobs. Default: `deliver`. */
   readonly deliverPrefetched?: (deliveries: readonly Delivery[]) => void
   /** Receives the deliveries whose locks expired; their jobs are redelivered. */
-  readonly lost: (deliveries: readonly DeliveryId[]) => void
+  readonly onLost: (deliveries: readonly DeliveryId[]) => void
   /** Called when the worker will receive no more jobs. */
-  readonly end: (error: StratalogError) => void
+  readonly onEnd: (error: StratalogError) => void
 }
 
 /** Settings of one group on one queue. */

@@ -17,7 +17,7 @@ test('no period has more than max deliveries, and none waits more than 0.1 % of 
         const allowedMs = limiter.nextAllowedMs(wantedMs)
         assert.ok(allowedMs >= exactMs && allowedMs <= exactMs + periodMs / 1000, `${allowedMs}, not ${exactMs}`)
         assert.equal(limiter.nextAllowedMs(allowedMs), allowedMs)
-        limiter.spend(allowedMs)
+        limiter.recordDelivery(allowedMs)
         times.push(allowedMs)
       }
     }),
@@ -26,13 +26,13 @@ test('no period has more than max deliveries, and none waits more than 0.1 % of 
 
 test('memory does not grow with the limit', () => {
   const limiter = new RateLimiter({ max: 1_000_000_000, periodMs: 60_000 })
-  for (let nowMs = 0; nowMs < 200_000; nowMs++) limiter.spend(nowMs)
+  for (let nowMs = 0; nowMs < 200_000; nowMs++) limiter.recordDelivery(nowMs)
   assert.ok(limiter.size <= 1001, `${limiter.size} entries`)
 })
 
 test('earlier deliveries count against a lowered limit until their period is over', () => {
   const limiter = new RateLimiter({ max: 5, periodMs: 1000 })
-  for (const nowMs of [0, 100, 200, 300]) limiter.spend(nowMs)
+  for (const nowMs of [0, 100, 200, 300]) limiter.recordDelivery(nowMs)
   limiter.limit = { max: 2, periodMs: 1000 }
   assert.equal(limiter.nextAllowedMs(400), 1200)
   assert.equal(limiter.isIdle(1299), false)

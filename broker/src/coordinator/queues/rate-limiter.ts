@@ -1,8 +1,8 @@
 /**
  * A sliding-window rate limit on deliveries.
  *
- * Invariant: if every {@link RateLimiter.spend} waits for {@link RateLimiter.nextAllowedMs}, no interval of `periodMs`
- * has more than `max` deliveries.
+ * Invariant: if every {@link RateLimiter.recordDelivery} waits for {@link RateLimiter.nextAllowedMs}, no interval of
+ * `periodMs` has more than `max` deliveries.
  *
  * Deliveries that are less than 1/1,000 of the period apart share one entry, which expires with the latest of them.
  * Sharing bounds the memory, and can only make the limit stricter.
@@ -33,7 +33,7 @@ export class RateLimiter {
     this.limit = limit
   }
 
-  /** Entries in memory. */
+  /** The number of entries in memory. */
   get size(): number {
     return this.#entries.length
   }
@@ -58,7 +58,7 @@ export class RateLimiter {
   }
 
   /** Counts one delivery. */
-  spend(nowMs: number): void {
+  recordDelivery(nowMs: number): void {
     this.#expire(nowMs)
     this.#count++
     const last = this.#entries.at(-1)

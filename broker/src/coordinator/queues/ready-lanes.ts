@@ -1,6 +1,7 @@
 /**
- * The ready jobs of a queue that is ordered by key: undelivered jobs that are first for their key. A *lane* is a heap
- * of the ready jobs of one priority and partition, in the order in which they were added to KeyedJobs.
+ * Selects the next job to deliver from a queue that is ordered by key. A job is *ready* if it is undelivered and no
+ * earlier job has the same key. A *lane* is a heap of the ready jobs of one priority and partition, in the order in
+ * which they were added to KeyedJobs.
  */
 import { Heap } from '../consumer-groups/heap.ts'
 import type { KeyedJob } from './key-order.ts'
@@ -8,8 +9,8 @@ import { HIGHEST_FIRST, PRIORITY_COUNT, PriorityScheduler } from './priorities.t
 import { type Claim, includesPartition } from './waiting-workers.ts'
 
 /**
- * A removed job stays in its lane until it reaches the front. All lanes are compacted when removed jobs outnumber
- * ready jobs by more than this.
+ * A removed job stays in its lane as a *stale* entry until it reaches the front. All lanes are compacted when stale
+ * entries outnumber ready jobs by more than this.
  */
 const STALE_COUNT_MAX = 10_000
 
@@ -28,9 +29,9 @@ export class ReadyLanes {
     if (keyedJob.isReady) return
     keyedJob.isReady = true
     this.#count++
-    if (keyedJob.isInLane) this.#staleCount--
+    if (keyedJob.isInReadyHeap) this.#staleCount--
     else this.#laneOf(keyedJob).push(keyedJob)
-    keyedJob.isInLane = true
+    keyedJob.isInReadyHeap = true
   }
 
   remove(keyedJob: KeyedJob): void {
@@ -41,15 +42,15 @@ export class ReadyLanes {
     for (const lanes of this.#lanes) for (const lane of lanes.values()) this.#firstJobs(lane, Number.POSITIVE_INFINITY)
   }
 
-  /** The next job to deliver. */
+  /** Returns the next job to deliver from the given partitions, without removing it. */
   first(partitions: Claim['partitions']): KeyedJob | null {
     const priority = this.#priorities.next(this.#readyPriorities(partitions))
     return priority === undefined ? null : this.#firstOf(priority, partitions)
   }
 
-  /** Removes the result of {@link first}. */
+  /** Removes the job that {@link first} returned, and advances the priority scheduler. */
   take(keyedJob: KeyedJob, partitions: Claim['partitions']): void {
-    this.#priorities.advance(this.#readyPriorities(partitions), keyedJob.priority)
+    this.#priorities.recordServed(this.#readyPriorities(partitions), keyedJob.priority)
     this.remove(keyedJob)
   }
 
@@ -79,9 +80,10 @@ export class ReadyLanes {
     return first
   }
 
+  /** Drops stale entries from the front of a lane, and returns its first ready job. */
   #front(lane: Heap<KeyedJob>): KeyedJob | undefined {
     while (lane.top?.isReady === false) {
-      lane.pop()!.isInLane = false
+      lane.pop()!.isInReadyHeap = false
       this.#staleCount--
     }
     return lane.top

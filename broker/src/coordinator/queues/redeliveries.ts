@@ -3,11 +3,11 @@ import type { OpenJobs } from './open-jobs.ts'
 import { type Claim, includesPartition, type TrackedJob } from './waiting-workers.ts'
 
 export class Redeliveries {
-  readonly #open: OpenJobs
+  readonly #openJobs: OpenJobs
   #jobs: TrackedJob[] = []
 
   constructor(open: OpenJobs) {
-    this.#open = open
+    this.#openJobs = open
   }
 
   /** The number of queued jobs in these partitions. It may include jobs that were finished after they were queued. */
@@ -17,8 +17,8 @@ export class Redeliveries {
   }
 
   add(tracked: TrackedJob): void {
-    if (!tracked.isQueued) this.#jobs.push(tracked)
-    tracked.isQueued = true
+    if (!tracked.isQueuedForRedelivery) this.#jobs.push(tracked)
+    tracked.isQueuedForRedelivery = true
   }
 
   has(partitions: Claim['partitions']): boolean {
@@ -29,19 +29,19 @@ export class Redeliveries {
     const position = this.#positionOfFirst(partitions)
     if (position < 0) return null
     const tracked = this.#jobs.splice(position, 1)[0]!
-    tracked.isQueued = false
+    tracked.isQueuedForRedelivery = false
     return tracked
   }
 
   /** Drops the jobs that were taken or finished after they were queued. */
   prune(): void {
-    this.#jobs = this.#jobs.filter((tracked) => this.#open.isWaiting(tracked))
+    this.#jobs = this.#jobs.filter((tracked) => this.#openJobs.isWaiting(tracked))
   }
 
   #positionOfFirst(partitions: Claim['partitions']): number {
     for (let position = 0; position < this.#jobs.length; ) {
       const tracked = this.#jobs[position]!
-      if (!this.#open.isWaiting(tracked)) this.#jobs.splice(position, 1)
+      if (!this.#openJobs.isWaiting(tracked)) this.#jobs.splice(position, 1)
       else if (includesPartition(partitions, tracked.partition)) return position
       else position++
     }

@@ -1,5 +1,6 @@
 /**
- * Reads the jobs that the previous coordinator left open, because their keys and options are not stored with the group.
+ * Restores the queue jobs that the previous coordinator left open (unfinished). Their records must be read from the log
+ * again, because their keys and options are not stored with the group.
  *
  * Urgent jobs, which must be delivered before new ones, are read first. In a queue that is ordered by key, all open
  * jobs are urgent. In other queues, only the jobs that can be redelivered immediately are urgent.
@@ -27,22 +28,23 @@ export class RestoredJobs {
   /** The urgent jobs that are not read yet, indexed by partition. */
   readonly #urgent: readonly Set<TrackedJob>[]
   /** The jobs to read after the urgent ones, indexed by partition. */
-  readonly #later: readonly TrackedJob[][]
+  readonly #nonUrgent: readonly TrackedJob[][]
   #isComplete = false
 
   constructor(options: RestoredJobsOptions) {
     const { open, transitions, keyed } = options
     this.#options = options
     this.#urgent = open.ledgers.map(() => new Set())
-    this.#later = open.ledgers.map(() => [])
+    this.#nonUrgent = open.ledgers.map(() => [])
     const jobs = [...open.all()]
     const inFlightCount = jobs.filter(({ job }) => job.storedDelivery !== null).length
     for (const tracked of jobs) {
       const { isTaken, deadlineMs, storedDelivery } = tracked.job
+      // A restored job is still taken only if it is "condemned": it waits for its dead letter to be written.
       if (isTaken) transitions.resumeCondemned(tracked)
       tracked.isPrefetched = storedDelivery === 'prefetched'
-      tracked.hadNeighbours = inFlightCount > 1
-      if (keyed === null && deadlineMs > 0) this.#later[tracked.partition]!.push(tracked)
+      tracked.wasHeldWithOthers = inFlightCount > 1
+      if (keyed === null && deadlineMs > 0) this.#nonUrgent[tracked.partition]!.push(tracked)
       else {
         this.#urgent[tracked.partition]!.add(tracked)
         open.load(tracked)
@@ -50,12 +52,12 @@ export class RestoredJobs {
     }
   }
 
-  /** Whether new jobs of any partition wait for a read. */
+  /** Whether the restore is still in progress, so that new jobs may have to wait. */
   get isReading(): boolean {
     return !this.#isComplete
   }
 
-  /** Whether new jobs of the partition wait for a read. */
+  /** Whether the partition's new jobs must wait, because some of its urgent jobs are not read yet. */
   withholdsNewJobs(partition: number): boolean {
     return !this.#isComplete && (this.#urgent[partition]?.size ?? 0) > 0
   }
@@ -79,7 +81,10 @@ export class RestoredJobs {
     }
   }
 
-  /** Starts reading a partition's other jobs once its urgent ones are read or finished, and completes the restore. */
+  /**
+   * Starts reading a partition's non-urgent jobs once its urgent ones are read or finished. Completes the restore once
+   * no partition has urgent jobs left.
+   */
   advance(): void {
     if (this.#isComplete) return
     const { open, keyed } = this.#options
@@ -88,7 +93,7 @@ export class RestoredJobs {
         if (tracked.timestampMs === null && open.isOpen(tracked)) break
         urgent.delete(tracked)
       }
-      if (urgent.size === 0) for (const tracked of this.#later[partition]!.splice(0)) open.load(tracked)
+      if (urgent.size === 0) for (const tracked of this.#nonUrgent[partition]!.splice(0)) open.load(tracked)
     }
     this.#isComplete = this.#urgent.every(({ size }) => size === 0) && (keyed?.endRestore() ?? true)
   }

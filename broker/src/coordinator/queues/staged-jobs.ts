@@ -1,5 +1,6 @@
 /**
- * Jobs whose acknowledgement is staged in a transaction.
+ * Tracks queue jobs whose acknowledgement is *staged*: it is part of a transaction, and takes effect only if that
+ * transaction commits. A *taken* job is one that was delivered to a worker and is locked for it.
  *
  * ```
  *  taken ── staged ─┬─ committed ─► done
@@ -13,7 +14,7 @@ import type { StagedJobs as StagedRecords } from '../consumer-groups/group-recor
 import type { JobStaging } from '../consumer-groups/staged-job-requests.ts'
 import { isSameTransaction, type Outcome, type TransactionId } from '../transactions/transaction-types.ts'
 import type { AfterSave } from './after-save.ts'
-import { stagedElsewhere } from './delivery-errors.ts'
+import { stagedElsewhereError } from './delivery-errors.ts'
 import type { JobLedger } from './job-ledger.ts'
 import { positionOf, type TrackedJob } from './waiting-workers.ts'
 
@@ -21,7 +22,7 @@ interface TransactionJobs {
   readonly transaction: TransactionId
   /** Each job with the action to run if the transaction aborts; null = its worker still holds it. */
   readonly jobs: Map<TrackedJob, (() => void) | null>
-  /** The jobs that are not in the log yet. */
+  /** The jobs whose staging is not written to the log yet. */
   unsaved: TrackedJob[]
 }
 
@@ -30,13 +31,13 @@ export interface UnstagedJob {
   /** Whether the transaction committed, which finishes the job. */
   readonly isDone: boolean
   /** The action to run if the transaction aborted; see {@link StagedJobs.postpone}. */
-  readonly postponed: (() => void) | null
+  readonly postponedAction: (() => void) | null
 }
 
 export class StagedJobs {
   readonly #ledgers: readonly JobLedger[]
   readonly #afterSave: AfterSave
-  readonly #stageOf = new Map<TrackedJob, TransactionJobs>()
+  readonly #transactionJobsByJob = new Map<TrackedJob, TransactionJobs>()
   readonly #byProducer = new Map<number, readonly TransactionJobs[]>()
   #abandoned: TransactionId[] = []
 
@@ -47,24 +48,24 @@ export class StagedJobs {
   }
 
   has(tracked: TrackedJob): boolean {
-    return this.#stageOf.has(tracked)
+    return this.#transactionJobsByJob.has(tracked)
   }
 
   isIn(transaction: TransactionId, tracked: TrackedJob): boolean {
-    return isSameTransaction(this.#stageOf.get(tracked)?.transaction ?? null, transaction)
+    return isSameTransaction(this.#transactionJobsByJob.get(tracked)?.transaction ?? null, transaction)
   }
 
   /** Whether the worker no longer holds the job, and an action is deferred until its transaction aborts. */
   isPostponed(tracked: TrackedJob): boolean {
-    return (this.#stageOf.get(tracked)?.jobs.get(tracked) ?? null) !== null
+    return (this.#transactionJobsByJob.get(tracked)?.jobs.get(tracked) ?? null) !== null
   }
 
   /** Stages a taken job. Errors: CONCURRENT_TRANSACTIONS while another transaction with this job may still commit. */
   add(taken: TrackedJob, transaction: TransactionId): StratalogError | null {
     if (this.isIn(transaction, taken)) return null
-    if (this.#stageOf.has(taken)) return stagedElsewhere(positionOf(taken))
+    if (this.#transactionJobsByJob.has(taken)) return stagedElsewhereError(positionOf(taken))
     this.#add(taken, transaction).unsaved.push(taken)
-    // The next coordinator must know the job in order to withhold it.
+    // Persist the job's state, so that the next coordinator knows the job and does not redeliver it.
     this.#save(taken)
     return null
   }
@@ -87,70 +88,77 @@ export class StagedJobs {
   /**
    * Defers an action for a job that its worker no longer holds.
    * @returns false if the job is not staged.
-   * @param step runs if the transaction aborts, unless an earlier action is already deferred.
+   * @param onAbort runs if the transaction aborts, unless an earlier action is already deferred.
    */
-  postpone(taken: TrackedJob, step: () => void): boolean {
-    const stage = this.#stageOf.get(taken)
-    if (stage === undefined) return false
+  postpone(taken: TrackedJob, onAbort: () => void): boolean {
+    const transactionJobs = this.#transactionJobsByJob.get(taken)
+    if (transactionJobs === undefined) return false
     if (this.isPostponed(taken)) return true
-    stage.jobs.set(taken, step)
+    transactionJobs.jobs.set(taken, onAbort)
     // Report the transaction as abandoned only after the save, because the staged job must be in the log first.
     this.#save(taken)
     this.#afterSave.add(() => {
-      if (this.#stageOf.get(taken) === stage) this.#abandoned.push(stage.transaction)
+      if (this.#transactionJobsByJob.get(taken) === transactionJobs) this.#abandoned.push(transactionJobs.transaction)
     })
     return true
   }
 
-  /** Returns the transactions whose workers have given up a staged job since the last call. Each blocks that job. */
+  /**
+   * Returns the transactions in which a worker has lost or given up a staged job since the last call. Such a job cannot
+   * be redelivered until its transaction ends.
+   */
   takeAbandoned(): readonly TransactionId[] {
     return this.#abandoned.splice(0)
   }
 
   /** Removes a job that is done or permanently dropped. */
   remove(tracked: TrackedJob): void {
-    const stage = this.#stageOf.get(tracked)
-    if (stage === undefined) return
-    this.#stageOf.delete(tracked)
-    stage.jobs.delete(tracked)
+    const transactionJobs = this.#transactionJobsByJob.get(tracked)
+    if (transactionJobs === undefined) return
+    this.#transactionJobsByJob.delete(tracked)
+    transactionJobs.jobs.delete(tracked)
   }
 
-  /** Ends the transaction of the epoch before `raisedEpoch`, and aborts earlier ones. */
-  end(producerId: number, raisedEpoch: number, outcome: Outcome): readonly UnstagedJob[] {
-    const stages = this.#byProducer.get(producerId) ?? []
-    const later = stages.filter(({ transaction }) => transaction.producerEpoch >= raisedEpoch)
+  /**
+   * Applies a transaction marker. It ends the producer's transaction of the previous epoch with `outcome`, and aborts
+   * all earlier ones.
+   * @param markerEpoch the producer epoch in the marker.
+   */
+  end(producerId: number, markerEpoch: number, outcome: Outcome): readonly UnstagedJob[] {
+    const producerTransactions = this.#byProducer.get(producerId) ?? []
+    const later = producerTransactions.filter(({ transaction }) => transaction.producerEpoch >= markerEpoch)
     if (later.length > 0) this.#byProducer.set(producerId, later)
     else this.#byProducer.delete(producerId)
-    return stages.flatMap(({ transaction, jobs }) => {
-      if (transaction.producerEpoch >= raisedEpoch) return []
-      const isDone = outcome === 'commit' && transaction.producerEpoch === raisedEpoch - 1
-      for (const tracked of jobs.keys()) this.#stageOf.delete(tracked)
-      return Array.from(jobs, ([tracked, postponed]) => ({ tracked, isDone, postponed }))
+    return producerTransactions.flatMap(({ transaction, jobs }) => {
+      if (transaction.producerEpoch >= markerEpoch) return []
+      const isDone = outcome === 'commit' && transaction.producerEpoch === markerEpoch - 1
+      for (const tracked of jobs.keys()) this.#transactionJobsByJob.delete(tracked)
+      return Array.from(jobs, ([tracked, postponed]) => ({ tracked, isDone, postponedAction: postponed }))
     })
   }
 
   /** Returns the jobs staged since the last call, to be written to the log. */
   takeUnsaved(topicId: string, nowMs: number): readonly JobStaging[] {
-    return Array.from(this.#byProducer.values()).flatMap((stages) => {
-      return stages.flatMap((stage) => {
-        if (stage.unsaved.length === 0) return []
-        const jobs = recordsOf(stage.unsaved, topicId, nowMs)
-        stage.unsaved = []
-        return [{ transaction: stage.transaction, jobs }]
+    return Array.from(this.#byProducer.values()).flatMap((producerTransactions) => {
+      return producerTransactions.flatMap((transactionJobs) => {
+        if (transactionJobs.unsaved.length === 0) return []
+        const jobs = recordsOf(transactionJobs.unsaved, topicId, nowMs)
+        transactionJobs.unsaved = []
+        return [{ transaction: transactionJobs.transaction, jobs }]
       })
     })
   }
 
   #add(tracked: TrackedJob, { producerId, producerEpoch }: TransactionId): TransactionJobs {
     const others = this.#byProducer.get(producerId) ?? []
-    let stage = others.find(({ transaction }) => transaction.producerEpoch === producerEpoch)
-    if (stage === undefined) {
-      stage = { transaction: { producerId, producerEpoch }, jobs: new Map(), unsaved: [] }
-      this.#byProducer.set(producerId, [...others, stage])
+    let transactionJobs = others.find(({ transaction }) => transaction.producerEpoch === producerEpoch)
+    if (transactionJobs === undefined) {
+      transactionJobs = { transaction: { producerId, producerEpoch }, jobs: new Map(), unsaved: [] }
+      this.#byProducer.set(producerId, [...others, transactionJobs])
     }
-    stage.jobs.set(tracked, null)
-    this.#stageOf.set(tracked, stage)
-    return stage
+    transactionJobs.jobs.set(tracked, null)
+    this.#transactionJobsByJob.set(tracked, transactionJobs)
+    return transactionJobs
   }
 
   #save({ partition, job }: TrackedJob): void {

@@ -1,32 +1,33 @@
 /**
- * Converts between a ledger entry and its stored form, {@link OpenJob}.
+ * Converts between the in-memory state of an open (unfinished) queue job, which is its entry in a JobLedger, and its
+ * stored form, {@link OpenJob}.
  *
  * A `notBeforeMs` below {@link FLAGS_END} holds flags instead of a timestamp. The flags need no feature level, because
  * release 0.2.0 reads such entries as jobs that are due, and ignores entries beyond the end offset.
  */
 import type { OpenJob } from '../consumer-groups/group-records.ts'
 
-/** How a job was delivered. The worker starts a requested job immediately, but a prefetched one may wait. */
+/** How a job was delivered. The worker starts a requested job immediately, but may buffer a prefetched one. */
 export type DeliveryKind = 'requested' | 'prefetched'
 
 /** An open job's entry in a JobLedger. Only the ledger changes it. */
 export interface Job {
   readonly offset: number
-  /** Deliveries, including the one in flight. */
+  /** The number of deliveries, including the one in flight. */
   readonly attempts: number
-  /** The number of `attempts` that do not count against the limit. */
+  /** The number of `attempts` that do not count against the delivery limit. */
   readonly uncountedAttempts: number
   readonly isTaken: boolean
   /** The lock expiry if the job is taken, else the earliest redelivery time; ms since 1970. */
   readonly deadlineMs: number
   /**
-   * How often the job was lost together with other jobs of its worker, up to {@link SUSPECT_CRASH_COUNT}. A result from
-   * a worker resets the count.
+   * How often the job was lost (its worker disconnected or its lock expired) together with other jobs of that worker,
+   * up to {@link SUSPECT_CRASH_COUNT}. A result from a worker resets the count.
    */
   readonly crashCount: number
   /**
-   * Set while its delivery is stored. If the job is not taken, that delivery was in flight when the previous
-   * coordinator stopped.
+   * The kind of the job's current delivery if that delivery is persisted; otherwise null. If it is set although the
+   * job is not taken, the delivery was in flight when the previous coordinator stopped.
    */
   readonly storedDelivery: DeliveryKind | null
 }
@@ -40,17 +41,17 @@ const NEVER_MS = Number.MAX_SAFE_INTEGER
 const CRASH_COUNT_MASK = 3
 const IN_FLIGHT = 4
 const PREFETCHED = 8
-const FINISHED_EARLY = 16
+const FINISHED_AHEAD_OF_CURSOR = 16
 const FLAGS_END = 32
 
 /**
- * Converts a ledger entry to its stored form. The delivery in flight is counted only if it is marked as stored, so that
- * a failover does not use up an attempt.
+ * Converts a ledger entry to its stored form. The delivery in flight is counted only if `storedDelivery` is set.
+ * Otherwise it is left out, so that a failover does not use up an attempt.
  */
 export function storedJob(job: Job): OpenJob {
   const { offset, isTaken, deadlineMs, crashCount, storedDelivery } = job
   const attempts = countedAttempts(job)
-  if (isCondemned(job)) return { offset, attempts, notBeforeMs: NEVER_MS }
+  if (awaitsDeadLetter(job)) return { offset, attempts, notBeforeMs: NEVER_MS }
   if (storedDelivery !== null) {
     return {
       offset,
@@ -78,21 +79,21 @@ export function restoredJob({ offset, attempts, notBeforeMs }: OpenJob): Job {
   }
 }
 
-/** Marks a job that was finished while earlier ones were still new. */
-export function finishedEarly(offset: number): OpenJob {
-  return { offset, attempts: 0, notBeforeMs: FINISHED_EARLY }
+/** Creates the entry for a job that was finished ahead of the ledger's cursor, before some jobs with lower offsets. */
+export function finishedAheadEntry(offset: number): OpenJob {
+  return { offset, attempts: 0, notBeforeMs: FINISHED_AHEAD_OF_CURSOR }
 }
 
 /**
- * Whether the entry marks a job that was finished early. Such an entry is not an open job, and may lie beyond the end
- * offset.
+ * Whether the entry marks a job that was finished ahead of the ledger's cursor. Such an entry is not an open job, and
+ * may lie beyond the end offset.
  */
-export function isFinishedEarly({ notBeforeMs }: Pick<OpenJob, 'notBeforeMs'>): boolean {
-  return notBeforeMs === FINISHED_EARLY
+export function isFinishedAheadOfCursor({ notBeforeMs }: Pick<OpenJob, 'notBeforeMs'>): boolean {
+  return notBeforeMs === FINISHED_AHEAD_OF_CURSOR
 }
 
 /** Whether the job only waits for its dead letter to be written. */
-export function isCondemned({ isTaken, deadlineMs }: Job): boolean {
+export function awaitsDeadLetter({ isTaken, deadlineMs }: Job): boolean {
   return isTaken && deadlineMs === Number.POSITIVE_INFINITY
 }
 

@@ -1,5 +1,6 @@
 /**
- * Holds deliveries back until they are saved, so that their attempts count even if the broker crashes with the worker.
+ * Holds job deliveries back until they are saved in the group's log. That way each delivery counts as an attempt even
+ * if the broker and the worker crash together. A *claim* is a worker's pending request for jobs.
  */
 import type { AfterSave } from './after-save.ts'
 import type { OpenJobs } from './open-jobs.ts'
@@ -15,10 +16,10 @@ export class UnsentDeliveries {
   readonly #openJobs: OpenJobs
   readonly #afterSave: AfterSave
   readonly #batches = new Set<Batch>()
-  #saved: Batch[] = []
+  #savedBatches: Batch[] = []
 
-  constructor(open: OpenJobs, afterSave: AfterSave) {
-    this.#openJobs = open
+  constructor(openJobs: OpenJobs, afterSave: AfterSave) {
+    this.#openJobs = openJobs
     this.#afterSave = afterSave
   }
 
@@ -30,7 +31,7 @@ export class UnsentDeliveries {
     }
     const batch = { claim, deliveries }
     this.#batches.add(batch)
-    this.#afterSave.add(() => this.#saved.push(batch))
+    this.#afterSave.add(() => this.#savedBatches.push(batch))
   }
 
   has(claim: Claim): boolean {
@@ -50,10 +51,10 @@ export class UnsentDeliveries {
 
   /**
    * Sends the deliveries that are saved, and starts their lock timeouts.
-   * @param refund returns a claim's credit for jobs that were finished in the meantime.
+   * @param refund gives credit back to a claim, for jobs that are not sent because they were finished in the meantime.
    */
   send(nowMs: number, refund: (claim: Claim, count: number) => void): void {
-    for (const batch of this.#saved.splice(0)) {
+    for (const batch of this.#savedBatches.splice(0)) {
       if (!this.#batches.delete(batch)) continue
       const { claim } = batch
       const deliveries = batch.deliveries.flatMap((delivery) => {
@@ -63,8 +64,8 @@ export class UnsentDeliveries {
         this.#openJobs.ledgerOf(tracked).extend(tracked.job, nowMs + tracked.lockMs)
         return [{ ...delivery, lockedUntilMs: tracked.job.deadlineMs }]
       })
-      if (!claim.isOnce) refund(claim, batch.deliveries.length - deliveries.length)
-      if (deliveries.length > 0 || claim.isOnce) claim.deliver(deliveries)
+      if (!claim.isOneShot) refund(claim, batch.deliveries.length - deliveries.length)
+      if (deliveries.length > 0 || claim.isOneShot) claim.deliver(deliveries)
     }
   }
 

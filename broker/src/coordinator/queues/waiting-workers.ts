@@ -7,7 +7,7 @@ import type { Job } from './stored-job.ts'
 export interface TrackedJob {
   readonly partition: number
   readonly job: Job
-  /** Null until a restored job has been read. */
+  /** The timestamp of the job's record. For a job restored from saved state, it is null until the record is read. */
   timestampMs: number | null
   options: JobOptions | null
   /** Null if the content is not cached. */
@@ -21,20 +21,20 @@ export interface TrackedJob {
    */
   mayDeadLetter: WorkerOptions['mayDeadLetter']
   /** Whether the job's delivery count is saved. The job is not redelivered until it is. */
-  isSaved: boolean
-  /** Whether it would be ready for delivery if it were saved. */
-  isDue: boolean
+  isDeliveryCountSaved: boolean
+  /** Whether the job is ready for delivery, and waits only for its delivery count to be saved. */
+  isReadyOnceSaved: boolean
   /** Whether its content is being read. */
   isLoading: boolean
-  /** Whether it is queued in Redeliveries. */
-  isQueued: boolean
+  /** Whether the job is in the queue of jobs that await redelivery (see Redeliveries). */
+  isQueuedForRedelivery: boolean
   /** Whether the job is assigned to a worker but is sent only after the next save. */
   isUnsent: boolean
   /** Whether the last delivery was prefetched. Affects whether a crash is blamed on the job (crash-isolation.ts). */
   isPrefetched: boolean
   /** Whether the worker may have held other jobs at the same time. This also affects the blame for a crash. */
-  hadNeighbours: boolean
-  /** See JobStatus. */
+  wasHeldWithOthers: boolean
+  /** The progress that a worker last reported; see JobStatus. */
   progress: string | null
   lastError: string | null
 }
@@ -45,7 +45,7 @@ export interface Claim {
   /** The number of jobs that the claim can still accept. */
   count: number
   /** Whether the first delivery completes the claim, even with fewer than `count` jobs. */
-  readonly isOnce: boolean
+  readonly isOneShot: boolean
   /** The partitions to take jobs from; null = any. */
   readonly partitions: ReadonlySet<number> | null
   readonly deliver: (deliveries: readonly Delivery[]) => void
@@ -53,7 +53,7 @@ export interface Claim {
 
 export class Worker {
   readonly options: WorkerOptions
-  /** The claim that holds the worker's credit. It stays open as long as credit remains. */
+  /** The claim that holds the worker's credit (the number of jobs it has requested). It is open while any remains. */
   readonly claim: Claim
   /** The claim for prefetched jobs, which is served only when no other claim waits. */
   readonly prefetchClaim: Claim
@@ -63,7 +63,7 @@ export class Worker {
   constructor(options: WorkerOptions) {
     this.options = options
     const { deliver, deliverPrefetched = deliver } = options
-    this.claim = { worker: this, count: 0, isOnce: false, partitions: null, deliver }
+    this.claim = { worker: this, count: 0, isOneShot: false, partitions: null, deliver }
     this.prefetchClaim = { ...this.claim, deliver: deliverPrefetched }
   }
 }
@@ -86,7 +86,7 @@ export class WaitingWorkers {
     this.#claims.push(claim)
   }
 
-  /** @param count the number of jobs to add to the claim. */
+  /** Lets a claim accept `count` more jobs, and adds it to the waiting list if it was exhausted. */
   grow(claim: Claim, count: number): void {
     if (claim.count === 0 && count > 0) this.add(claim)
     claim.count += count

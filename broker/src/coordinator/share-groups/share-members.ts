@@ -20,7 +20,7 @@ export interface ShareHeartbeat {
   /** Null if the rack is unchanged or the member has none. */
   readonly rack: string | null
   readonly clientId: string
-  /** Address and port. */
+  /** The client's host and port. */
   readonly address: string
 }
 
@@ -43,7 +43,7 @@ export interface ShareMember {
 }
 
 interface Member extends ShareMember {
-  readonly deadlineMs: number
+  readonly sessionDeadlineMs: number
 }
 
 type Limits = Pick<GroupConfig, 'groupSizeMax' | 'sessionTimeoutMs' | 'sessionTimeoutMinMs' | 'sessionTimeoutMaxMs'>
@@ -78,7 +78,7 @@ export class ShareMembers {
    * Handles a heartbeat, with which a member joins, stays or leaves.
    * @returns the member; null if it has left.
    *
-   * Errors: UNKNOWN_MEMBER_ID and FENCED_MEMBER_EPOCH, after which clients rejoin; GROUP_MAX_SIZE_REACHED,
+   * Returned errors: UNKNOWN_MEMBER_ID and FENCED_MEMBER_EPOCH, after which clients rejoin; GROUP_MAX_SIZE_REACHED,
    * INVALID_REQUEST and other limit errors.
    */
   heartbeat(request: ShareHeartbeat, nowMs: number): ShareMember | StratalogError | null {
@@ -103,7 +103,7 @@ export class ShareMembers {
       topics: topics ?? continuing?.topics ?? [],
       epoch: existing?.epoch ?? 0,
       assigned: existing?.assigned ?? [],
-      deadlineMs: nowMs + this.#limits.sessionTimeoutMs,
+      sessionDeadlineMs: nowMs + this.#limits.sessionTimeoutMs,
     }
     this.#members.set(memberId, member)
     return member
@@ -123,9 +123,9 @@ export class ShareMembers {
   }
 
   /** Overrides the session deadline set by the member's last heartbeat. */
-  expireAt(memberId: string, deadlineMs: number): void {
+  setSessionDeadline(memberId: string, deadlineMs: number): void {
     const member = this.#members.get(memberId)
-    if (member !== undefined) this.#members.set(memberId, { ...member, deadlineMs })
+    if (member !== undefined) this.#members.set(memberId, { ...member, sessionDeadlineMs: deadlineMs })
   }
 
   remove(memberId: string): void {
@@ -134,7 +134,8 @@ export class ShareMembers {
 
   /** Removes members whose session has expired. */
   expire(nowMs: number): void {
-    for (const [memberId, { deadlineMs }] of this.#members) if (deadlineMs <= nowMs) this.#members.delete(memberId)
+    for (const [memberId, { sessionDeadlineMs }] of this.#members)
+      if (sessionDeadlineMs <= nowMs) this.#members.delete(memberId)
   }
 
   #checkHeartbeat(request: ShareHeartbeat, existing: Member | undefined): StratalogError | null {

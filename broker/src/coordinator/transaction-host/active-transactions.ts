@@ -39,10 +39,10 @@ export interface ActiveTransactionsOptions {
   /** Allocates unused producer ids that map to this partition. */
   readonly newProducerIds: (count: number) => Promise<readonly number[]>
   /** Sends the markers of committed decisions to their participants. */
-  readonly send: (markers: readonly Marker[], from: ActiveTransactions) => void
+  readonly sendMarkers: (markers: readonly Marker[], from: ActiveTransactions) => void
   /** Called once if a batch was not committed, which invalidates the in-memory state. */
   readonly onFailed: (error: StratalogError) => void
-  /** Minimum log size before the live records are rewritten. */
+  /** The live records are rewritten only once the log has grown by more than this since the last rewrite. */
   readonly logBytesMin: number
   readonly logger: EventLog
 }
@@ -63,13 +63,13 @@ export class ActiveTransactions {
   readonly #time: MonotonicTime
   readonly #appender: RecordAppender<TransactionRecord>
   readonly #stopTicking: () => void
-  #refill: Promise<void> | null = null
+  #pendingIdRefill: Promise<void> | null = null
   #isRewriting = false
   /** Log size after the last rewrite. */
   #logBytesAfterRewrite = 0
   #endError: StratalogError | null = null
   /** Callbacks that reject pending leadership confirmations when the term ends. */
-  readonly #confirmations = new Set<(error: StratalogError) => void>()
+  readonly #confirmationRejecters = new Set<(error: StratalogError) => void>()
 
   constructor(options: ActiveTransactionsOptions) {
     const { log, clock, onFailed, shard } = options
@@ -79,7 +79,7 @@ export class ActiveTransactions {
     this.#appender = new RecordAppender(log, encodeTransactionRecord, clock, onFailed)
     this.#stopTicking = clock.every(TICK_MS, () => this.#tick())
     const markers = shard.becomeLeader(this.#time.nowMs())
-    if (markers.length > 0) options.send(markers, this)
+    if (markers.length > 0) options.sendMarkers(markers, this)
     void this.#refillIds()
   }
 
@@ -111,7 +111,7 @@ export class ActiveTransactions {
     }
     await this.#appender.append(result.records)
     if (result.needsLeadershipCheck === true && result.records.length === 0) await this.#confirmLeadership()
-    if (result.markers.length > 0) this.#options.send(result.markers, this)
+    if (result.markers.length > 0) this.#options.sendMarkers(result.markers, this)
     return result.response
   }
 
@@ -125,25 +125,25 @@ export class ActiveTransactions {
     }
   }
 
-  /** Fails all waiting requests with `error`. */
+  /** Stops serving, and fails all waiting and future requests with `error`. */
   end(error: StratalogError): void {
     if (this.#endError !== null) return
     this.#endError = error
     this.#stopTicking()
     this.#appender.end(error)
-    for (const reject of this.#confirmations) reject(error)
+    for (const reject of this.#confirmationRejecters) reject(error)
   }
 
   /** Resolves when leadership has been confirmed after the call. Rejects with the error passed to {@link end}. */
   async #confirmLeadership(): Promise<void> {
     if (this.#endError !== null) throw this.#endError
     const { promise, resolve, reject } = withResolvers<void>()
-    this.#confirmations.add(reject)
+    this.#confirmationRejecters.add(reject)
     this.#options.log.confirmLeadership(resolve)
     try {
       await promise
     } finally {
-      this.#confirmations.delete(reject)
+      this.#confirmationRejecters.delete(reject)
     }
   }
 
@@ -159,16 +159,16 @@ export class ActiveTransactions {
   /** Allocates more producer ids. Never rejects, because the next request or tick tries again. */
   #refillIds(): Promise<void> {
     const { shard, newProducerIds, logger } = this.#options
-    this.#refill ??= newProducerIds(FRESH_ID_COUNT)
+    this.#pendingIdRefill ??= newProducerIds(FRESH_ID_COUNT)
       .then((producerIds) => shard.addFreshIds(producerIds))
       .catch((err: unknown) => {
         if (isStratalogError(err) && err.retriable) return
         logger.warn({ err }, 'the transaction coordinator could not allocate producer ids')
       })
       .finally(() => {
-        this.#refill = null
+        this.#pendingIdRefill = null
       })
-    return this.#refill
+    return this.#pendingIdRefill
   }
 
   /** Appends all live records again, so that the log before them can be deleted. */
@@ -187,7 +187,7 @@ export class ActiveTransactions {
       await storage.deleteBelow(beginOffset)
       this.#logBytesAfterRewrite = storage.logBytes
     } catch (err) {
-      // The end of the term aborts the rewrite; the next leader repeats it.
+      // A rewrite that was aborted by the end of the term is not logged, because the next leader repeats it.
       if (this.#endError === null) logger.warn({ err }, 'the transaction log could not be trimmed')
     } finally {
       this.#isRewriting = false

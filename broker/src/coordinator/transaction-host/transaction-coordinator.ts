@@ -25,8 +25,8 @@ export interface TransactionCoordinatorOptions extends Pick<ActiveTransactionsOp
 }
 
 /**
- * Limit on a partition's spare producer ids. Ids are allocated without regard to partition, so refilling one partition
- * also yields ids for the others.
+ * Limit on a partition's allocated but unused producer ids. A newly allocated id may belong to any partition, so ids
+ * for the other partitions accumulate while ids are allocated for one.
  */
 const SPARE_ID_COUNT_MAX = 1000
 
@@ -40,11 +40,11 @@ export function partitionOfTransactionalId(transactionalId: string, partitionCou
 
 export class TransactionCoordinator {
   readonly #options: TransactionCoordinatorOptions
-  readonly #hosted = new HostedPartitions<ActiveTransactions>()
+  readonly #hostedPartitions = new HostedPartitions<ActiveTransactions>()
   /** Allocated but unused producer ids, by partition. */
   readonly #spareIds = new Map<number, number[]>()
-  /** Sends markers to their participants. */
-  #sendMarkers: ActiveTransactionsOptions['send'] = () => undefined
+  /** Sends transaction markers to the partitions and groups that take part in the transaction. */
+  #sendMarkers: ActiveTransactionsOptions['sendMarkers'] = () => undefined
   #partitionCount = 0
   #isClosed = false
 
@@ -53,7 +53,7 @@ export class TransactionCoordinator {
   }
 
   /** Must be called before the first {@link host}. */
-  setMarkerSender(send: ActiveTransactionsOptions['send']): void {
+  setMarkerSender(send: ActiveTransactionsOptions['sendMarkers']): void {
     this.#sendMarkers = send
   }
 
@@ -61,25 +61,27 @@ export class TransactionCoordinator {
   host({ topic, partitionCount, open }: Pick<HostedReplicas, 'topic' | 'partitionCount' | 'open'>): void {
     if (this.#isClosed) return
     this.#partitionCount = partitionCount
-    for (const partition of this.#hosted.stalePartitions(open)) void this.#hosted.close(partition)
+    for (const partition of this.#hostedPartitions.stalePartitions(open)) void this.#hostedPartitions.close(partition)
     for (const [partition, replica] of open) {
-      if (this.#hosted.get(partition) === undefined) this.#open(topic, partition, replica)
+      if (this.#hostedPartitions.get(partition) === undefined) this.#open(topic, partition, replica)
     }
   }
 
   /** The coordinator of a producer id. Throws NOT_COORDINATOR, or the error from `CoordinatorPartition.active`. */
   activeOf(producerId: number): ActiveTransactions {
-    return this.#activeIn(this.#partitionCount === 0 ? null : partitionOfProducer(producerId, this.#partitionCount))
+    return this.#coordinatorOfPartition(
+      this.#partitionCount === 0 ? null : partitionOfProducer(producerId, this.#partitionCount),
+    )
   }
 
   /** The coordinator of a transactional id. Throws the same errors as {@link activeOf}. */
   activeOfTransactionalId(transactionalId: string): ActiveTransactions {
     const count = this.#partitionCount
-    return this.#activeIn(count === 0 ? null : partitionOfTransactionalId(transactionalId, count))
+    return this.#coordinatorOfPartition(count === 0 ? null : partitionOfTransactionalId(transactionalId, count))
   }
 
-  #activeIn(partition: number | null): ActiveTransactions {
-    const active = this.#hosted.get(partition ?? -1)?.active
+  #coordinatorOfPartition(partition: number | null): ActiveTransactions {
+    const active = this.#hostedPartitions.get(partition ?? -1)?.active
     if (active === undefined) {
       const details = partition === null ? {} : { topic: TRANSACTIONS_TOPIC, partition }
       throw new StratalogError('NOT_COORDINATOR', undefined, details)
@@ -90,18 +92,18 @@ export class TransactionCoordinator {
 
   /** The coordinators of the partitions that this broker leads. */
   actives(): Generator<ActiveTransactions> {
-    return this.#hosted.actives()
+    return this.#hostedPartitions.activeCoordinators()
   }
 
   /** Problem descriptions for operators. */
   problems(): string[] {
-    return this.#hosted.problems()
+    return this.#hostedPartitions.problems()
   }
 
   /** Closes all coordinators. Waiting requests fail with SHUTTING_DOWN. */
   close(): void {
     this.#isClosed = true
-    for (const partition of this.#hosted.partitions()) void this.#hosted.close(partition)
+    for (const partition of this.#hostedPartitions.partitions()) void this.#hostedPartitions.close(partition)
   }
 
   #open(topic: string, partition: number, replica: Partition): void {
@@ -119,9 +121,9 @@ export class TransactionCoordinator {
         },
       },
       newProducerIds: (count) => this.#newProducerIds(partition, count),
-      send: (markers, from) => this.#sendMarkers(markers, from),
+      sendMarkers: (markers, from) => this.#sendMarkers(markers, from),
     })
-    this.#hosted.add(partition, replica, coordinator)
+    this.#hostedPartitions.add(partition, replica, coordinator)
   }
 
   async #newProducerIds(partition: number, count: number): Promise<readonly number[]> {

@@ -8,7 +8,7 @@
 import { StratalogError } from '@stratalog/proto'
 import { type DecodedBatch, LogFollower, type ReplicatedState } from '../../replication/log-follower.ts'
 import { IN_PROCESS_USER } from '../../runtime/in-process-client.ts'
-import { CoordinatorPartition, type CoordinatorPartitionOptions, type Load } from '../coordinator-partition.ts'
+import { CoordinatorPartition, type CoordinatorPartitionOptions, type LoadAttempt } from '../coordinator-partition.ts'
 import { decodeTransactionRecord } from '../transactions/transaction-codec.ts'
 import type { TransactionConfig } from '../transactions/transaction-requests.ts'
 import { TransactionShard } from '../transactions/transaction-shard.ts'
@@ -37,10 +37,10 @@ export class TransactionPartition extends CoordinatorPartition<ActiveTransaction
   }
 
   /**
-   * Replays the log.
+   * Replays the log, then activates this broker as the partition's coordinator.
    * @returns a function that stops the replay.
    */
-  #load(load: Load<ActiveTransactions>): () => void {
+  #load(load: LoadAttempt<ActiveTransactions>): () => void {
     const { log, config, clock, logger, topic, partition } = this.#options
     const loaded = new LoadedTransactions(config, log.logStartOffset)
     const listener = {
@@ -49,9 +49,9 @@ export class TransactionPartition extends CoordinatorPartition<ActiveTransaction
         logger.warn({ topic, partition, err }, 'cannot read the transaction log; retrying'),
       onFailed: (error: unknown) => this.fail(error),
     }
-    const follower = new LogFollower(log, loaded, listener, { clock, everyMs: 0 })
+    const follower = new LogFollower(log, loaded, listener, { clock, intervalMs: 0 })
     follower.start()
-    follower.reached(log.logEndOffset).then(
+    follower.whenApplied(log.logEndOffset).then(
       () => {
         if (load.isCurrent()) this.#activate(load, loaded.shard)
       },
@@ -61,10 +61,11 @@ export class TransactionPartition extends CoordinatorPartition<ActiveTransaction
     return () => void follower.close()
   }
 
-  #activate(load: Load<ActiveTransactions>, shard: TransactionShard): void {
+  #activate(load: LoadAttempt<ActiveTransactions>, shard: TransactionShard): void {
     const { topic, partition, logger } = this.#options
     const onFailed = (error: StratalogError): void => this.onAppendFailed(active, error)
-    if (load.isFirst) shard.markDead(IN_PROCESS_USER)
+    // On the first load since the broker started, any in-process producers in the log belong to an earlier run.
+    if (load.isFirst) shard.markProducersExited(IN_PROCESS_USER)
     const active = new ActiveTransactions({ ...this.#options, shard, onFailed })
     if (!load.complete(active)) return
     const producers = shard.producerIds().length

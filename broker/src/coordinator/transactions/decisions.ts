@@ -1,16 +1,19 @@
 /**
  * Decides the end of a transaction: the producer's new state, the client's next transaction id, and the participants to
  * notify.
+ *
+ * A transaction id is a producer id and an epoch. Participants are the partitions and groups that a transaction writes
+ * to. When a producer has used up its epochs, it is replaced by a *successor* with a new producer id.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { Producer } from './producer.ts'
 import type { ProducerTable } from './producer-table.ts'
-import { concurrent, fenced } from './transaction-errors.ts'
+import { concurrentTransactionsError, fenced } from './transaction-errors.ts'
 import type { ProducerValue, Registration, TransactionRecord } from './transaction-records.ts'
 import type { Change, EndRequest, EndResponse, Result, TransactionConfig } from './transaction-requests.ts'
 import { distinctParticipants, markersOf, type Participant, type TransactionId } from './transaction-types.ts'
 
-/** A change without a response. */
+/** The records to write and the transaction markers to send, without the response to the client. */
 type Decision = Omit<Change<null>, 'response'>
 
 export class Decisions {
@@ -28,7 +31,7 @@ export class Decisions {
   }
 
   /** Whether the transaction's epoch is ahead of the producer's epoch in the log, or above the maximum. */
-  isAhead({ producerEpoch }: TransactionId, { value }: Producer): boolean {
+  isEpochAhead({ producerEpoch }: TransactionId, { value }: Producer): boolean {
     return producerEpoch > Math.min(value.producerEpoch, this.#config.producerEpochMax)
   }
 
@@ -55,7 +58,7 @@ export class Decisions {
         markers: producer.abortMarkers(currentTransaction.producerEpoch, participants),
       }
     }
-    if (producer.mustWaitFor(participants)) return concurrent(transaction)
+    if (producer.mustWaitFor(participants)) return concurrentTransactionsError(transaction)
     return {
       records: [this.#commit(producer, participants, nowMs)],
       markers: markersOf(currentTransaction, outcome, participants),
@@ -66,12 +69,12 @@ export class Decisions {
     const { producerEpoch } = producer.value
     const commits = participants.length === 0 ? [] : [{ producerEpoch, decidedAtMs: nowMs, participants }]
     const earlier = producer.unconfirmedCommits()
-    producer.expect(commits)
+    producer.expectConfirmations(commits)
     return this.#close(producer, { committedEpoch: producerEpoch, commits: [...earlier, ...commits] })
   }
 
   /**
-   * Aborts the transaction without the producer's request, and notifies the known participants.
+   * Aborts the transaction on the coordinator's own initiative, and notifies the known participants.
    * @param change additional changes to write in the same record.
    */
   abandon(producer: Producer, change: Partial<ProducerValue> = {}): Decision {
@@ -92,15 +95,16 @@ export class Decisions {
   ): Result<EndResponse> {
     const { producerEpoch } = transaction
     const { committedEpoch, abandonedEpoch, producerEpoch: nextEpoch } = producer.value
-    const isLast = producerEpoch === nextEpoch - 1
+    const isLatestTransaction = producerEpoch === nextEpoch - 1
     const isCommitted = producerEpoch === committedEpoch
     const isAbandoned = producerEpoch === abandonedEpoch
-    const isValidRetry = outcome === 'commit' ? isCommitted || isAbandoned : isAbandoned || (isLast && !isCommitted)
+    const isValidRetry =
+      outcome === 'commit' ? isCommitted || isAbandoned : isAbandoned || (isLatestTransaction && !isCommitted)
     if (!isValidRetry) return fenced(transaction, nextEpoch)
     const error = outcome === 'commit' && isAbandoned ? new StratalogError('TRANSACTION_ABORTED') : null
     const markers = isCommitted ? [] : producer.abortMarkers(producerEpoch, distinctParticipants(participants))
     // This retry is stale: the client has already received its next epoch in an earlier response.
-    if (!isLast) return { records: [], response: { error, next: null }, markers }
+    if (!isLatestTransaction) return { records: [], response: { error, next: null }, markers }
     return this.respond(producer, { records: [], markers, error }, nowMs)
   }
 
@@ -118,7 +122,7 @@ export class Decisions {
       return { records: [...records, ...succession.records], response: { error, next }, markers }
     }
     const successor = successorId === null ? undefined : this.#table.get(successorId)
-    // A successor that has already ended a transaction is in use.
+    // Return the successor only while it is at epoch 0. After it has ended a transaction, it is already in use.
     const next = successor?.value.producerEpoch === 0 ? successor.transaction : null
     return { records, response: { error, next }, markers }
   }
@@ -131,7 +135,7 @@ export class Decisions {
     const registration = value.registration && { ...value.registration, firstEpoch: 0 }
     const successor = this.#table.create({ ...value, registration }, nowMs)
     const retired = this.#table.set(producerId, { ...value, successorId: successor.producerId })
-    const created = this.#table.unchanged(successor.producerId)
+    const created = this.#table.currentStateRecord(successor.producerId)
     // Retire the predecessor first. Otherwise a partial write could leave two producers with the same transactional id.
     return { successor, records: [retired, created] }
   }
@@ -142,7 +146,7 @@ export class Decisions {
    * record.
    */
   rejectAfterCommit({ producerId }: TransactionId, rejection: StratalogError): Change<StratalogError> {
-    return { records: [this.#table.unchanged(producerId)], response: rejection, markers: [] }
+    return { records: [this.#table.currentStateRecord(producerId)], response: rejection, markers: [] }
   }
 
   /** Ends the transaction and bumps the epoch in one record, so that late requests cannot join the next transaction. */

@@ -1,8 +1,11 @@
-/** Adds participants to the open transaction of a producer with a transactional id, or begins one. */
+/**
+ * Adds participants (partitions and groups) to the transaction of a producer that has a transactional id. If no
+ * transaction is open, this begins one.
+ */
 import type { StratalogError } from '@stratalog/proto'
 import type { Producer } from './producer.ts'
 import type { ProducerTable } from './producer-table.ts'
-import { concurrent } from './transaction-errors.ts'
+import { concurrentTransactionsError } from './transaction-errors.ts'
 import { checkParticipants } from './transaction-limits.ts'
 import type { Alias, Registration } from './transaction-records.ts'
 import type { Change } from './transaction-requests.ts'
@@ -21,7 +24,7 @@ export function checkJoinable(
   const joined = distinctParticipants([...producer.value.registration.joined, ...participants])
   const error = checkParticipants(joined)
   if (error !== null) return error
-  return producer.mustWaitFor(joined) ? concurrent(producer.transaction) : null
+  return producer.mustWaitFor(joined) ? concurrentTransactionsError(producer.transaction) : null
 }
 
 /**

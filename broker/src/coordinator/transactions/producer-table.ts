@@ -1,6 +1,6 @@
 /**
- * The producers of one `__transaction_state` partition, the size of their records, and the unused ids for new
- * producers.
+ * Holds the producers of one `__transaction_state` partition. It also tracks the size of their log records, and keeps a
+ * pool of unused ids for new producers.
  */
 import { invariant } from '@stratalog/proto'
 import { DeadlineQueue } from '../consumer-groups/deadline-queue.ts'
@@ -29,7 +29,7 @@ export class ProducerTable {
   readonly #config: Pick<TransactionConfig, 'producerExpiryMs' | 'registrationExpiryMs'>
   readonly #producers = new Map<number, Producer>()
   /** The producers that have a transactional id, by that id. */
-  readonly #registered = new Map<string, Producer>()
+  readonly #byTransactionalId = new Map<string, Producer>()
   readonly #deadlines = new DeadlineQueue<Producer>()
   readonly #freshIds: number[] = []
   #stateBytes = 0
@@ -60,8 +60,8 @@ export class ProducerTable {
   }
 
   /** The producer that holds the transactional id now. Producers that have exhausted their epochs are excluded. */
-  registered(transactionalId: string): Producer | undefined {
-    return this.#registered.get(transactionalId)
+  getByTransactionalId(transactionalId: string): Producer | undefined {
+    return this.#byTransactionalId.get(transactionalId)
   }
 
   values(): Iterable<Producer> {
@@ -82,9 +82,9 @@ export class ProducerTable {
     } else if (producer === undefined) {
       const created = new Producer(producerId, value)
       this.#producers.set(producerId, created)
-      // A new producer without a successor takes over the transactional id from any predecessor.
+      // The new producer takes over the transactional id, unless a successor has already replaced it.
       if (value.registration !== null && value.successorId === null) {
-        this.#registered.set(value.registration.transactionalId, created)
+        this.#byTransactionalId.set(value.registration.transactionalId, created)
       }
     } else {
       if (value.successorId !== null) this.#unregister(producer)
@@ -94,7 +94,7 @@ export class ProducerTable {
   }
 
   /** A record of the producer's current state. Committing it also proves that this broker is still the leader. */
-  unchanged(producerId: number): TransactionRecord {
+  currentStateRecord(producerId: number): TransactionRecord {
     return { type: 'producer', producerId, value: this.#producers.get(producerId)?.value ?? null }
   }
 
@@ -121,7 +121,7 @@ export class ProducerTable {
     producer.expiresAtMs = nowMs + (producer.value.registration === null ? producerExpiryMs : registrationExpiryMs)
   }
 
-  /** Must be called when the producer's deadline may have moved earlier. */
+  /** Updates the producer's entry in the deadline queue. Must be called when its deadline may have moved earlier. */
   schedule(producer: Producer): void {
     this.#deadlines.schedule(producer)
   }
@@ -142,14 +142,14 @@ export class ProducerTable {
       const { producerId, value } = producer
       const { producerEpoch, committedEpoch, abandonedEpoch, commits, registration } = value
       stateBytes += bytesOf(value)
-      const ended = [committedEpoch, abandonedEpoch, ...commits.map((commit) => commit.producerEpoch)]
-      const isInOrder = ended.every((epoch) => epoch === null || epoch < producerEpoch)
+      const endedEpochs = [committedEpoch, abandonedEpoch, ...commits.map((commit) => commit.producerEpoch)]
+      const isInOrder = endedEpochs.every((epoch) => epoch === null || epoch < producerEpoch)
       invariant(isInOrder, () => `producer ${producerId} has ended a transaction that it has not begun`)
       const participants = [...commits.flatMap((commit) => commit.participants), ...(registration?.joined ?? [])]
       const areDistinct = distinctParticipants(participants).length === participants.length
       invariant(areDistinct, () => `a participant is in two transactions of producer ${producerId}`)
       if (registration === null || value.successorId !== null) continue
-      const isFound = this.#registered.get(registration.transactionalId) === producer
+      const isFound = this.#byTransactionalId.get(registration.transactionalId) === producer
       invariant(isFound, () => `producer ${producerId} is missing from the transactional id index`)
     }
     invariant(stateBytes === this.#stateBytes, () => `the records have ${stateBytes} bytes, not ${this.#stateBytes}`)
@@ -157,7 +157,7 @@ export class ProducerTable {
 
   #unregister(producer: Producer): void {
     const transactionalId = producer.value.registration?.transactionalId ?? ''
-    if (this.#registered.get(transactionalId) === producer) this.#registered.delete(transactionalId)
+    if (this.#byTransactionalId.get(transactionalId) === producer) this.#byTransactionalId.delete(transactionalId)
   }
 }
 

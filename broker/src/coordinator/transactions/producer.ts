@@ -10,7 +10,7 @@ import type { TransactionSummary } from './transaction-requests.ts'
 import { type Marker, markersOf, type Participant, participantKey, type TransactionId } from './transaction-types.ts'
 
 /** A commit that a participant has not confirmed. */
-interface Unconfirmed {
+interface UnconfirmedCommit {
   readonly producerEpoch: number
   /** The marker of a later transaction, held back until this commit is confirmed. */
   nextMarker: Marker | null
@@ -25,6 +25,7 @@ export interface KnownParticipants {
 
 export class Producer implements Timed {
   readonly producerId: number
+  /** The durable state, as stored in the transaction log. */
   value: ProducerValue
   /** The time at which the producer expires unless it is used again. Leader only. */
   expiresAtMs: number = Number.POSITIVE_INFINITY
@@ -33,7 +34,7 @@ export class Producer implements Timed {
   /** Whether the producer's process is known to have exited. Leader only. */
   isDead = false
   /** The commits that await confirmation, by participant key; null = none. Leader only. */
-  #unconfirmed: Map<string, Unconfirmed> | null = null
+  #unconfirmed: Map<string, UnconfirmedCommit> | null = null
 
   constructor(producerId: number, value: ProducerValue) {
     this.producerId = producerId
@@ -46,8 +47,8 @@ export class Producer implements Timed {
   }
 
   /**
-   * The time at which the open transaction times out. Infinity if there is none, and for a producer without a
-   * transactional id, whose transactions time out only when a participant queries them.
+   * The time at which the open transaction times out. Infinity if there is no open transaction. Also Infinity if the
+   * producer has no transactional id, because its transactions time out only when a participant queries them.
    */
   get timeoutAtMs(): number {
     const { registration, timeoutMs } = this.value
@@ -61,7 +62,7 @@ export class Producer implements Timed {
   }
 
   /** Starts waiting for every participant of these commits to confirm. */
-  expect(commits: readonly Commit[]): void {
+  expectConfirmations(commits: readonly Commit[]): void {
     for (const { producerEpoch, participants } of commits) {
       this.#unconfirmed ??= new Map()
       for (const participant of participants) {
@@ -76,8 +77,8 @@ export class Producer implements Timed {
   }
 
   /**
-   * Records a confirmation.
-   * @returns the marker that was held back for it, if any.
+   * Records that a participant has confirmed the commit with this epoch.
+   * @returns the later marker that was held back until this confirmation, if any.
    */
   confirm(participant: Participant, producerEpoch: number): Marker | null {
     if (this.unconfirmedEpochOf(participant) !== producerEpoch) return null
@@ -98,7 +99,7 @@ export class Producer implements Timed {
   /**
    * Whether a transaction with these participants must wait for earlier commits to be confirmed. There are two reasons:
    * - A participant has not confirmed a commit. A later marker would make it abort that earlier transaction.
-   * - The unconfirmed and the new participants together exceed the limits.
+   * - The unconfirmed and the new participants together exceed the limits on a transaction's participants.
    */
   mustWaitFor(participants: readonly Participant[]): boolean {
     if (participants.some((each) => this.unconfirmedEpochOf(each) !== null)) return true
@@ -136,7 +137,7 @@ export class Producer implements Timed {
     const { producerId, transaction, knownParticipants } = this
     const summaries = this.unconfirmedCommits().map(
       ({ producerEpoch, decidedAtMs, participants }): TransactionSummary => {
-        // The clock of another broker may have been ahead.
+        // `decidedAtMs` may lie in the future, if it was set by another broker whose clock was ahead.
         const ageMs = Math.max(0, nowMs - decidedAtMs)
         return { transaction: { producerId, producerEpoch }, state: 'committing', ageMs, participants }
       },

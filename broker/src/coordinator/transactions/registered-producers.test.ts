@@ -67,7 +67,7 @@ test('a transaction commits at the participants that joined, also after a leader
     [1, 'commit', partition(0)],
     [1, 'commit', group('g')],
   ])
-  ledger.confirm(ledger.markers)
+  ledger.confirmMarkersWritten(ledger.markers)
   ledger.join(next, partition(1))
   ledger.finish(next, 'abort')
   assert.deepEqual(ledger.told(), [[2, 'abort', partition(1)]])
@@ -136,7 +136,7 @@ test('a retried end request gets the same response and does not affect the next 
   const first = ledger.register()
   ledger.join(first, partition(0))
   const second = ledger.finish(first, 'commit')
-  ledger.confirm(ledger.markers)
+  ledger.confirmMarkersWritten(ledger.markers)
   ledger.join(second, partition(1))
   assert.deepEqual(ledger.finish(first, 'commit'), second)
   assert.deepEqual(ledger.markers, [])
@@ -186,12 +186,12 @@ test('a participant can join only after it has confirmed the previous commit', (
   ledger.join(first, partition(0), partition(1))
   const second = ledger.finish(first, 'commit')
   const [zero, one] = ledger.markers
-  ledger.confirm([one!])
+  ledger.confirmMarkersWritten([one!])
   assert.equal(ledger.tryJoin(second, partition(0)), 'CONCURRENT_TRANSACTIONS')
   ledger.join(second, partition(1))
   ledger.failOver()
   assert.deepEqual(ledger.markers, [zero], 'the other one has joined again')
-  ledger.confirm([zero!])
+  ledger.confirmMarkersWritten([zero!])
   ledger.join(second, partition(0))
   ledger.finish(second, 'commit')
 })

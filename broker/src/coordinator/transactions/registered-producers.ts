@@ -1,19 +1,20 @@
 /**
- * Handles Kafka-protocol producers with a `transactional.id`, on the leader of their partition.
+ * The transaction coordinator's handling of Kafka-protocol producers, which register with a `transactional.id`.
  *
  * ```
  *  register ─> epoch e ─> join, join, ... ─> end ─> epoch e + 1 ─> join ...
  *       └── another client registers: the open transaction is aborted, and epochs up to e are fenced
  * ```
- * Participants join before they receive any data of a transaction, because the end request does not list them. Since
- * the coordinator knows the participants, it enforces the transaction timeout itself and needs no queries from them.
+ * A *participant* is a partition or consumer group that a transaction writes to. Participants must join before they
+ * receive any data, because the end request does not list them. The coordinator therefore knows all participants. It
+ * enforces the transaction timeout itself, instead of waiting for them to query the outcome.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { Decisions } from './decisions.ts'
 import { checkJoinable, join, type RegisteredProducer } from './joining.ts'
 import type { Producer } from './producer.ts'
 import type { ProducerTable } from './producer-table.ts'
-import { fenced, fencedByNewClient, notOpen, unknownTransaction } from './transaction-errors.ts'
+import { fenced, fencedByNewClient, notOpenError, unknownTransactionError } from './transaction-errors.ts'
 import { checkProducerLimit, checkRegisterRequest, checkTransaction } from './transaction-limits.ts'
 import type {
   AddParticipantsRequest,
@@ -54,11 +55,15 @@ export class RegisteredProducers {
     const { transactionalId, principal, timeoutMs, known } = request
     const error = checkRegisterRequest(request, this.#config) ?? checkProducerLimit(this.#table, 1, this.#config)
     if (error !== null) return error
-    const producer = this.#table.registered(transactionalId)
+    const producer = this.#table.getByTransactionalId(transactionalId)
     if (producer === undefined) {
       const registration = { transactionalId, firstEpoch: 0, joined: [], alias: null, renewedFrom: null }
       const created = this.#table.create({ principal, timeoutMs, registration }, nowMs)
-      return { records: [this.#table.unchanged(created.producerId)], response: created.transaction, markers: [] }
+      return {
+        records: [this.#table.currentStateRecord(created.producerId)],
+        response: created.transaction,
+        markers: [],
+      }
     }
     const status = known === null ? 'new' : this.#statusOf(known, producer, transactionalId)
     if (status === 'fenced')
@@ -66,7 +71,7 @@ export class RegisteredProducers {
     this.#table.touch(producer, nowMs)
     const ended =
       status === 'behind'
-        ? { records: [this.#table.unchanged(producer.producerId)], markers: [] }
+        ? { records: [this.#table.currentStateRecord(producer.producerId)], markers: [] }
         : this.#renew(producer, request, status === 'new')
     const { records, response, markers } = this.#decisions.respond(producer, { ...ended, error: null }, nowMs)
     return { records, response: response.next ?? fencedByNewClient(producer.transaction, transactionalId), markers }
@@ -115,12 +120,12 @@ export class RegisteredProducers {
     const { producerEpoch, registration } = producer.value
     if (transaction.producerEpoch < producerEpoch) {
       const result = this.#decisions.respondToRetry(producer, { transaction, outcome, participants: [] }, nowMs)
-      const isLast = transaction.producerEpoch === producerEpoch - 1
-      const hasOppositeOutcome = isLast && isStratalogError(result, 'PRODUCER_FENCED')
-      return hasOppositeOutcome ? reject(notOpen(transaction, 'ended with the other outcome')) : result
+      const isPreviousEpoch = transaction.producerEpoch === producerEpoch - 1
+      const hasOppositeOutcome = isPreviousEpoch && isStratalogError(result, 'PRODUCER_FENCED')
+      return hasOppositeOutcome ? reject(notOpenError(transaction, 'ended with the other outcome')) : result
     }
     const { joined: participants } = registration
-    if (outcome === 'commit' && participants.length === 0) return reject(notOpen(transaction, 'has not begun'))
+    if (outcome === 'commit' && participants.length === 0) return reject(notOpenError(transaction, 'has not begun'))
     return this.#decisions.end(producer, { transaction, outcome, participants }, nowMs)
   }
 
@@ -134,24 +139,27 @@ export class RegisteredProducers {
 
   /** Describes one registered producer. Returns null for an unknown transactional id. */
   describe(transactionalId: string, nowMs: number): RegisteredSummary | null {
-    const producer = this.#table.registered(transactionalId)
+    const producer = this.#table.getByTransactionalId(transactionalId)
     return producer === undefined ? null : summaryOf(producer as RegisteredProducer, nowMs)
   }
 
   /** Errors: UNKNOWN_PRODUCER_ID, PRODUCER_FENCED. */
   #find(transactionalId: string, transaction: TransactionId): RegisteredProducer | StratalogError {
     const producer = this.#table.get(transaction.producerId)
-    if (producer === undefined) return unknownTransaction(transaction)
+    if (producer === undefined) return unknownTransactionError(transaction)
     const { registration } = producer.value
-    if (registration?.transactionalId !== transactionalId) return unknownTransaction(transaction)
-    if (this.#decisions.isAhead(transaction, producer)) return fencedByNewClient(transaction, transactionalId)
+    if (registration?.transactionalId !== transactionalId) return unknownTransactionError(transaction)
+    if (this.#decisions.isEpochAhead(transaction, producer)) return fencedByNewClient(transaction, transactionalId)
     if (transaction.producerEpoch < registration.firstEpoch) return fencedByNewClient(transaction, transactionalId)
     return producer as RegisteredProducer
   }
 
   /**
-   * Classifies the producer id and epoch that a client reports. A client is `behind` if it has not received the next
-   * epoch. That happens if the coordinator aborted its last transaction, or if this request is a retry.
+   * Classifies the producer id and epoch that a client reports (`known`). A client is `behind` if it has not received
+   * the next epoch. That happens if the coordinator aborted its last transaction, or if this request is a retry.
+   *
+   * `alias` is the id and epoch that a pre-KIP-890 client keeps across transactions. `renewedFrom` is the alias with
+   * which that client last requested a new epoch.
    */
   #statusOf(known: TransactionId, producer: Producer, transactionalId: string): 'current' | 'behind' | 'fenced' {
     const { alias, renewedFrom } = producer.value.registration!
@@ -169,7 +177,7 @@ export class RegisteredProducers {
 
   /**
    * Registers an existing producer again, and aborts its open transaction.
-   * @param isTakenOver whether all earlier epochs belong to another client.
+   * @param isTakenOver whether a new client takes over the transactional id, which fences all earlier epochs.
    */
   #renew(
     producer: Producer,
@@ -177,14 +185,15 @@ export class RegisteredProducers {
     isTakenOver: boolean,
   ): Omit<Change<null>, 'response'> {
     const { producerId, value } = producer
-    const isExhausted = this.#decisions.isExhausted(producer)
-    const nextEpoch = isExhausted ? value.producerEpoch : value.producerEpoch + 1
+    const areEpochsExhausted = this.#decisions.isExhausted(producer)
+    const nextEpoch = areEpochsExhausted ? value.producerEpoch : value.producerEpoch + 1
     const firstEpoch = isTakenOver ? nextEpoch : value.registration!.firstEpoch
     const renewedFrom = known !== null && isSame(known, value.registration!.alias) ? known : null
     const registration = { transactionalId, firstEpoch, joined: [], alias: null, renewedFrom }
-    // Clear `abandonedEpoch`. No participant will query the transaction that ends here, and the next is not aborted.
+    // `abandonedEpoch` marks the last transaction that was aborted without its producer's request. It is cleared,
+    // because no participant will query the transaction that ends here, and the next transaction is not aborted.
     const change = { principal, timeoutMs, registration, abandonedEpoch: null }
-    if (!isExhausted) return this.#decisions.abandon(producer, change)
+    if (!areEpochsExhausted) return this.#decisions.abandon(producer, change)
     return { records: [this.#table.set(producerId, { ...value, ...change })], markers: [] }
   }
 }

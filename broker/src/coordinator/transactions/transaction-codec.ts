@@ -1,6 +1,6 @@
 /**
- * Encodes the records of `__transaction_state`: key and value are a version byte and JSON in UTF-8. Equal keys have
- * equal bytes.
+ * Encodes and decodes the records of `__transaction_state`. The key and the value each consist of a version byte,
+ * followed by JSON in UTF-8. Equal keys always encode to the same bytes.
  *
  * Unknown records are rejected, because skipping them would lose state.
  */

@@ -1,13 +1,16 @@
-/** Errors for requests that are invalid in the transaction's current state. */
+/**
+ * Errors for requests that are invalid in the transaction's current state. `StratalogError.answer` creates an error
+ * without a stack trace, which is cheaper.
+ */
 import { StratalogError } from '@stratalog/proto'
 import type { TransactionId } from './transaction-types.ts'
 
-export function unknownTransaction({ producerId, producerEpoch }: TransactionId): StratalogError {
+export function unknownTransactionError({ producerId, producerEpoch }: TransactionId): StratalogError {
   const text = `producer ${producerId} is unknown or has not reached epoch ${producerEpoch}; request a new producer id`
   return StratalogError.answer('UNKNOWN_PRODUCER_ID', text)
 }
 
-export function ownedByAnother({ producerId }: TransactionId): StratalogError {
+export function ownedByAnotherError({ producerId }: TransactionId): StratalogError {
   const text = `producer ${producerId} belongs to another user`
   return new StratalogError('TRANSACTIONAL_ID_AUTHORIZATION_FAILED', text)
 }
@@ -25,12 +28,12 @@ export function fencedByNewClient(
   return StratalogError.answer('PRODUCER_FENCED', text)
 }
 
-export function concurrent({ producerId }: TransactionId): StratalogError {
+export function concurrentTransactionsError({ producerId }: TransactionId): StratalogError {
   const text = `not all partitions and groups have confirmed the last transaction of producer ${producerId}`
   return StratalogError.answer('CONCURRENT_TRANSACTIONS', text)
 }
 
-export function notOpen({ producerId, producerEpoch }: TransactionId, why: string): StratalogError {
+export function notOpenError({ producerId, producerEpoch }: TransactionId, why: string): StratalogError {
   return new StratalogError(
     'INVALID_TXN_STATE',
     `the transaction of producer ${producerId}, epoch ${producerEpoch}, ${why}`,

@@ -7,7 +7,10 @@ import type { Participant, TransactionId } from './transaction-types.ts'
 
 /** The maximum number of producer ids in one request. */
 export const INIT_COUNT_MAX = 100
-/** The next three limits together keep the record of a transaction below 1 MiB. */
+/**
+ * The maximum number of participants (partitions and groups) in a transaction. Together with the next two limits, it
+ * keeps the transaction's stored state record below 1 MiB.
+ */
 export const PARTICIPANT_COUNT_MAX = 10_000
 export const GROUP_COUNT_MAX = 500
 const GROUP_ID_BYTES_MAX = 384 * 1024
@@ -18,7 +21,7 @@ export function checkInit(
   { timeoutMaxMs }: TransactionConfig,
 ): StratalogError | null {
   if (!isWithin(count, 1, INIT_COUNT_MAX)) {
-    return invalid('count', `count is ${count}; it must be 1 to ${INIT_COUNT_MAX}`, INIT_COUNT_MAX)
+    return invalidRequest('count', `count is ${count}; it must be 1 to ${INIT_COUNT_MAX}`, INIT_COUNT_MAX)
   }
   if (timeoutMs === 0 || isWithin(timeoutMs, 1, timeoutMaxMs)) return null
   const text = `timeout_ms is ${timeoutMs}; it must be 1 to ${timeoutMaxMs}, or 0 for the default`
@@ -26,7 +29,10 @@ export function checkInit(
   return new StratalogError('INVALID_TRANSACTION_TIMEOUT', text, { metadata })
 }
 
-/** Checks the limit on producers before more are added. */
+/**
+ * Checks that the coordinator can add `count` producers. It has `size` producers now, and `freshIdCount` producer ids
+ * that are allocated but unused.
+ */
 export function checkProducerLimit(
   { size, freshIdCount }: { readonly size: number; readonly freshIdCount: number },
   count: number,
@@ -42,35 +48,39 @@ export function checkProducerLimit(
 
 /** Errors: INVALID_REQUEST, INVALID_TRANSACTION_TIMEOUT. */
 export function checkRegisterRequest(
-  { transactionalId, timeoutMs, known }: RegisterRequest,
+  { transactionalId, timeoutMs, known: previousIdentity }: RegisterRequest,
   { timeoutMaxMs }: TransactionConfig,
 ): StratalogError | null {
   const { length } = transactionalId
   if (length === 0 || length > TRANSACTIONAL_ID_CHARS_MAX) {
     const text = `transactional.id has ${length} characters; it must have 1 to ${TRANSACTIONAL_ID_CHARS_MAX}`
-    return invalid('transactional_id', text, TRANSACTIONAL_ID_CHARS_MAX)
+    return invalidRequest('transactional_id', text, TRANSACTIONAL_ID_CHARS_MAX)
   }
   if (!isWithin(timeoutMs, 1, timeoutMaxMs)) {
     const text = `transaction.timeout.ms is ${timeoutMs}; it must be 1 to ${timeoutMaxMs}`
     const metadata = { field: 'transaction_timeout_ms', limit: String(timeoutMaxMs) }
     return new StratalogError('INVALID_TRANSACTION_TIMEOUT', text, { metadata })
   }
-  return known === null ? null : checkTransaction(known)
+  return previousIdentity === null ? null : checkTransaction(previousIdentity)
 }
 
 export function checkTransaction({ producerId, producerEpoch }: TransactionId): StratalogError | null {
   if (!isWithin(producerId, 0, Number.MAX_SAFE_INTEGER)) {
-    return invalid('producer_id', `producer_id is ${producerId}; it must be 0 to 2^53 - 1`, Number.MAX_SAFE_INTEGER)
+    return invalidRequest(
+      'producer_id',
+      `producer_id is ${producerId}; it must be 0 to 2^53 - 1`,
+      Number.MAX_SAFE_INTEGER,
+    )
   }
   if (isWithin(producerEpoch, 0, TRANSACTION_EPOCH_MAX)) return null
   const text = `producer_epoch is ${producerEpoch}; it must be 0 to ${TRANSACTION_EPOCH_MAX}`
-  return invalid('producer_epoch', text, TRANSACTION_EPOCH_MAX)
+  return invalidRequest('producer_epoch', text, TRANSACTION_EPOCH_MAX)
 }
 
 export function checkParticipants(participants: readonly Participant[]): StratalogError | null {
   if (participants.length > PARTICIPANT_COUNT_MAX) {
     const text = `a transaction has ${participants.length} partitions and groups; the limit is ${PARTICIPANT_COUNT_MAX}`
-    return invalid('partitions', text, PARTICIPANT_COUNT_MAX)
+    return invalidRequest('partitions', text, PARTICIPANT_COUNT_MAX)
   }
   let groupCount = 0
   let idBytes = 0
@@ -83,10 +93,10 @@ export function checkParticipants(participants: readonly Participant[]): Stratal
   }
   if (idBytes > GROUP_ID_BYTES_MAX) {
     const text = `the group ids of a transaction have ${idBytes} bytes; the limit is ${GROUP_ID_BYTES_MAX}`
-    return invalid('group_ids', text, GROUP_ID_BYTES_MAX)
+    return invalidRequest('group_ids', text, GROUP_ID_BYTES_MAX)
   }
   if (groupCount <= GROUP_COUNT_MAX) return null
-  return invalid(
+  return invalidRequest(
     'group_ids',
     `a transaction has ${groupCount} groups; the limit is ${GROUP_COUNT_MAX}`,
     GROUP_COUNT_MAX,
@@ -97,6 +107,6 @@ function isWithin(value: number, min: number, max: number): boolean {
   return Number.isSafeInteger(value) && value >= min && value <= max
 }
 
-function invalid(field: string, text: string, limit: number): StratalogError {
+function invalidRequest(field: string, text: string, limit: number): StratalogError {
   return new StratalogError('INVALID_REQUEST', text, { metadata: { field, limit: String(limit) } })
 }

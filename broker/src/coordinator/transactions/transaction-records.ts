@@ -8,15 +8,15 @@ import type { Participant, TransactionId } from './transaction-types.ts'
 
 /**
  * The stored state of a producer. The protocol is "presumed abort": an ended transaction counts as aborted unless it is
- * known to be committed. So only commits list their participants, which are notified until each confirms. A participant
- * that misses an abort queries the coordinator.
+ * known to be committed. So only commits list their participants (partitions and groups), which are notified until each
+ * confirms. A participant that misses an abort queries the coordinator.
  */
 export interface ProducerValue {
   /** The principal that owns the producer id and may end its transactions; empty = an unauthenticated client. */
   readonly principal: string
   /** How long a transaction may stay open after its first batch. */
   readonly timeoutMs: number
-  /** The epoch of the next transaction; those with lower epochs have ended. */
+  /** The epoch of the next transaction. Each transaction has its own epoch, and those with lower epochs have ended. */
   readonly producerEpoch: number
   /** The epoch of the last committed transaction. */
   readonly committedEpoch: number | null
@@ -43,7 +43,7 @@ export interface Registration {
   readonly firstEpoch: number
   /** Participants of the open transaction. Invariant: none of them has an unconfirmed commit. */
   readonly joined: readonly Participant[]
-  /** Null for a client that gets a new epoch with each transaction. */
+  /** The id and epoch that a pre-KIP-890 client uses; null for a client that gets a new epoch with each transaction. */
   readonly alias: Alias | null
   /** The client's alias when it requested a new epoch, kept because that request may be retried. */
   readonly renewedFrom: TransactionId | null

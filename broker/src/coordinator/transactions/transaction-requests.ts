@@ -20,7 +20,7 @@ export interface TransactionConfig {
   readonly producerEpochMax: number
 }
 
-/** The outcome of a request. Its records are already applied. */
+/** The effects of a successful request. Its records are already applied to the in-memory state. */
 export interface Change<Response> {
   /** To be appended to the log in this order. */
   readonly records: readonly TransactionRecord[]
@@ -28,7 +28,7 @@ export interface Change<Response> {
   readonly response: Response
   /**
    * Markers to send once the records are committed. A commit marker is retried until the participant confirms it (see
-   * TransactionShard.markerWritten). An abort marker is retried too, but the sender may give up.
+   * TransactionShard.onMarkerWritten). An abort marker is retried too, but the sender may give up.
    */
   readonly markers: readonly Marker[]
   /**
@@ -70,12 +70,15 @@ export interface AddParticipantsRequest {
   readonly participants: readonly Participant[]
 }
 
-/** A request to end a transaction at the participants that have joined it. */
+/** A request to end the transaction of a producer with a transactional id, whose participants have joined earlier. */
 export interface RegisteredEndRequest extends Omit<AddParticipantsRequest, 'participants'> {
   readonly outcome: Outcome
 }
 
-/** A request to translate a write from a client that keeps one epoch for all its transactions. */
+/**
+ * A request for the internal transaction id and sequence that correspond to a write from a pre-KIP-890 client. Such a
+ * client keeps one epoch for all its transactions.
+ */
 export interface TranslateRequest extends Omit<AddParticipantsRequest, 'participants'> {
   readonly participant: Participant
   /** The batch's first sequence number; 0 for a group. */
@@ -116,7 +119,7 @@ export interface OutcomeQuery {
   readonly participant: Participant
   /** Time since the transaction began at the participant. */
   readonly ageMs: number
-  /** Whether its client is known to be gone, so that it can be aborted before the timeout. */
+  /** Whether the client is known to be gone, so that the transaction can be aborted before its timeout. */
   readonly isAbandoned: boolean
 }
 
@@ -140,7 +143,7 @@ export interface TransactionSummary {
   readonly participants: readonly Participant[]
 }
 
-/** The open transaction of a producer with a transactional id, or the outcome of its last one. */
+/** Describes a producer with a transactional id: its open transaction, or the outcome of its last one. */
 export interface RegisteredSummary {
   readonly transactionalId: string
   readonly transaction: TransactionId

@@ -21,7 +21,7 @@ test('a transaction is committed with one record, sent to all participants, and 
     [partition(0), partition(1), group('g')].map((participant) => [1, 'commit', participant]),
   )
   assert.equal(coordinator.log.length, 2)
-  coordinator.confirm(coordinator.markers)
+  coordinator.confirmMarkersWritten(coordinator.markers)
   assert.equal(coordinator.log.length, 3)
   assert.deepEqual(coordinator.log.at(-1)!.value?.commits, [])
 })
@@ -56,7 +56,7 @@ test('a commit retried while the next transaction is open does not end that one'
   const coordinator = new TestCoordinator()
   const first = coordinator.init()
   const second = coordinator.end(first, 'commit', partition(0))
-  coordinator.confirm(coordinator.markers)
+  coordinator.confirmMarkersWritten(coordinator.markers)
   coordinator.end(first, 'commit', partition(0))
   assert.deepEqual(coordinator.markers, [])
   assert.equal(outcomeOf(coordinator.queryOutcome(second, partition(0))), 'open')
@@ -98,7 +98,7 @@ test('each of a thousand consecutive transactions has its own epoch', () => {
   for (let count = 0; count < 1000; count++) {
     assert.equal(transaction.producerEpoch, count)
     transaction = coordinator.end(transaction, count % 3 === 0 ? 'abort' : 'commit', partition(0), partition(count))
-    coordinator.confirm(coordinator.markers)
+    coordinator.confirmMarkersWritten(coordinator.markers)
   }
   assert.deepEqual(coordinator.shard.list(coordinator.nowMs), [])
 })
@@ -151,12 +151,12 @@ test('a new coordinator repeats markers until each participant has confirmed', (
   const coordinator = new TestCoordinator()
   const next = coordinator.end(coordinator.init(), 'commit', partition(0), partition(1))
   const [zero, one] = coordinator.markers
-  coordinator.confirm([zero!])
+  coordinator.confirmMarkersWritten([zero!])
   coordinator.failOver()
   assert.deepEqual(coordinator.markers, [zero, one], 'what was confirmed to the former one is not in the log')
-  coordinator.confirm([one!, one!])
+  coordinator.confirmMarkersWritten([one!, one!])
   assert.equal(coordinator.log.length, 2)
-  coordinator.confirm([zero!])
+  coordinator.confirmMarkersWritten([zero!])
   assert.equal(coordinator.log.length, 3)
   coordinator.failOver()
   assert.deepEqual(coordinator.markers, [])
@@ -168,10 +168,10 @@ test('a partition that cannot be reached holds up only transactions that name it
   const first = coordinator.init()
   const second = coordinator.end(first, 'commit', partition(0), partition(1))
   const [, reached] = coordinator.markers
-  coordinator.confirm([reached!])
+  coordinator.confirmMarkersWritten([reached!])
   assertRejected(coordinator.tryEnd(second, 'commit', [partition(0)]), 'CONCURRENT_TRANSACTIONS')
   const third = coordinator.end(second, 'commit', partition(1))
-  coordinator.confirm(coordinator.markers)
+  coordinator.confirmMarkersWritten(coordinator.markers)
   const fourth = coordinator.end(third, 'abort', partition(0), partition(1))
   const told = coordinator.markers.map(({ participant }) => participant)
   assert.deepEqual(told, [partition(1)], 'the other one would abort what is committed')
@@ -183,7 +183,7 @@ test('a partition that cannot be reached holds up only transactions that name it
   )
   assert.deepEqual(coordinator.queryOutcome(third, partition(0)), { kind: 'ended', marker: markers[0] })
   assert.equal(outcomeOf(coordinator.queryOutcome(first, partition(0))), 'commit')
-  coordinator.confirm(markers)
+  coordinator.confirmMarkersWritten(markers)
   assert.deepEqual(coordinator.markers, [], 'the new coordinator does not know who missed an abort')
   coordinator.end(fourth, 'commit', partition(0))
 })
@@ -194,7 +194,7 @@ test('an abort marker is withheld until the participant has confirmed the previo
   const { markers } = coordinator
   coordinator.end(next, 'abort', partition(0))
   assert.deepEqual(coordinator.markers, [])
-  coordinator.confirm(markers)
+  coordinator.confirmMarkersWritten(markers)
   assert.deepEqual(coordinator.markers, [{ ...markers[0], producerEpoch: 2, outcome: 'abort' }])
 })
 
@@ -205,7 +205,7 @@ test('a query from a group returns the previous unconfirmed commit first', () =>
   const [committed] = coordinator.markers
   const asked = { ageMs: 10_000, isAbandoned: true }
   assert.deepEqual(coordinator.queryOutcome(second, group('g'), asked), { kind: 'ended', marker: committed })
-  coordinator.confirm([committed!])
+  coordinator.confirmMarkersWritten([committed!])
   assert.equal(outcomeOf(coordinator.queryOutcome(second, group('g'), asked)), 'abort')
 })
 
@@ -267,7 +267,7 @@ test('the list shows open and unconfirmed transactions with their age', () => {
   const coordinator = new TestCoordinator()
   const first = coordinator.init()
   const second = coordinator.end(first, 'commit', partition(0), partition(1))
-  coordinator.confirm(coordinator.markers.slice(0, 1))
+  coordinator.confirmMarkersWritten(coordinator.markers.slice(0, 1))
   coordinator.nowMs += 6000
   coordinator.queryOutcome(second, partition(2), { ageMs: 5500 })
   coordinator.queryOutcome(second, group('g'), { ageMs: 5000 })
@@ -292,7 +292,7 @@ test('producers expire after an hour, but not while a commit is unconfirmed', ()
   coordinator.commitResult(shard.tick(coordinator.nowMs))
   assert.deepEqual(shard.producerIds(), [busy.producerId, owing.producerId])
   assertResponseError(coordinator.tryEnd(idle, 'commit', []), 'UNKNOWN_PRODUCER_ID')
-  coordinator.confirm(markers)
+  coordinator.confirmMarkersWritten(markers)
   for (let next = shard.nextDeadlineMs(); next !== null; next = shard.nextDeadlineMs()) {
     coordinator.nowMs = next
     coordinator.commitResult(shard.tick(next))

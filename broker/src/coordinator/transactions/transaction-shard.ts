@@ -1,9 +1,10 @@
 /**
- * The producers of one `__transaction_state` partition and the outcomes of their transactions.
+ * The transaction coordinator's state machine for one `__transaction_state` partition. It holds that partition's
+ * producers and the outcomes of their transactions.
  *
  * This is two-phase commit with presumed abort. The coordinator does not know when a transaction begins: the producer
- * lists the participants at the end, once each has received all its data. A transaction that the producer does not end
- * is aborted when a participant queries it.
+ * lists the participants (partitions and groups) at the end, once each participant has received all its data. If the
+ * producer does not end a transaction in time, it is aborted when a participant queries it.
  *
  * On a follower, only committed records are applied. The leader validates each request, applies its records
  * immediately, and returns them with the response and the markers, which are sent once the records commit. If the
@@ -17,7 +18,7 @@ import { invariant } from '@stratalog/proto'
 import { Decisions } from './decisions.ts'
 import { ProducerTable } from './producer-table.ts'
 import { RegisteredProducers } from './registered-producers.ts'
-import { notOpen, ownedByAnother, unknownTransaction } from './transaction-errors.ts'
+import { notOpenError, ownedByAnotherError, unknownTransactionError } from './transaction-errors.ts'
 import { checkInit, checkParticipants, checkProducerLimit, checkTransaction } from './transaction-limits.ts'
 import type { TransactionRecord } from './transaction-records.ts'
 import type {
@@ -76,7 +77,7 @@ export class TransactionShard {
 
   /** The records that restore the producer's current state; empty if the producer was removed. */
   recordsOf(producerId: number): readonly TransactionRecord[] {
-    return this.#table.get(producerId) === undefined ? [] : [this.#table.unchanged(producerId)]
+    return this.#table.get(producerId) === undefined ? [] : [this.#table.currentStateRecord(producerId)]
   }
 
   /**
@@ -92,7 +93,7 @@ export class TransactionShard {
       // Restart the transaction timeout, because clocks differ between brokers.
       for (const participant of value.registration?.joined ?? []) producer.addParticipant(participant, nowMs)
       this.#table.startExpiry(producer, nowMs)
-      producer.expect(value.commits)
+      producer.expectConfirmations(value.commits)
       for (const { producerEpoch, participants } of value.commits) {
         for (const marker of markersOf({ producerId, producerEpoch }, 'commit', participants)) markers.push(marker)
       }
@@ -104,7 +105,7 @@ export class TransactionShard {
    * Marks a principal's current producers as exited, so that their open transactions are aborted without waiting for
    * the timeout.
    */
-  markDead(principal: string): void {
+  markProducersExited(principal: string): void {
     for (const producer of this.#table.values()) if (producer.value.principal === principal) producer.isDead = true
   }
 
@@ -129,7 +130,7 @@ export class TransactionShard {
     const timeoutMs = request.timeoutMs || this.#config.timeoutDefaultMs
     const producers = Array.from({ length: count }, () => this.#table.create({ principal, timeoutMs }, nowMs))
     return {
-      records: producers.map(({ producerId }) => this.#table.unchanged(producerId)),
+      records: producers.map(({ producerId }) => this.#table.currentStateRecord(producerId)),
       response: producers.map(({ transaction }) => transaction),
       markers: [],
     }
@@ -148,11 +149,11 @@ export class TransactionShard {
     if (error !== null) return error
     const producer = this.#table.get(transaction.producerId)
     if (producer !== undefined && (producer.value.principal !== principal || producer.value.registration !== null)) {
-      return ownedByAnother(transaction)
+      return ownedByAnotherError(transaction)
     }
-    if (producer === undefined || this.#decisions.isAhead(transaction, producer)) {
-      const response = { error: unknownTransaction(transaction), next: null }
-      return { records: [this.#table.unchanged(transaction.producerId)], response, markers: [] }
+    if (producer === undefined || this.#decisions.isEpochAhead(transaction, producer)) {
+      const response = { error: unknownTransactionError(transaction), next: null }
+      return { records: [this.#table.currentStateRecord(transaction.producerId)], response, markers: [] }
     }
     this.#table.touch(producer, nowMs)
     if (transaction.producerEpoch < producer.value.producerEpoch) {
@@ -171,15 +172,15 @@ export class TransactionShard {
     const producer = this.#table.get(producerId)
     const unconfirmedEpoch = producer?.unconfirmedEpochOf(participant) ?? null
     if (unconfirmedEpoch !== null && unconfirmedEpoch < producerEpoch) {
-      // Report the earlier commit first. A marker of the later transaction would make the participant abort it.
-      return ended({ producerId, producerEpoch: unconfirmedEpoch }, 'commit', participant, [])
+      // Report the earlier commit first. The later transaction's marker would make the participant abort that one.
+      return endedVerdict({ producerId, producerEpoch: unconfirmedEpoch }, 'commit', participant, [])
     }
-    if (producer === undefined || this.#decisions.isAhead(transaction, producer)) {
-      return ended(transaction, 'abort', participant, [this.#table.unchanged(producerId)])
+    if (producer === undefined || this.#decisions.isEpochAhead(transaction, producer)) {
+      return endedVerdict(transaction, 'abort', participant, [this.#table.currentStateRecord(producerId)])
     }
     if (producerEpoch < producer.value.producerEpoch) {
       const isCommitted = producer.unconfirmedEpochOf(participant) === producerEpoch
-      return ended(transaction, isCommitted ? 'commit' : 'abort', participant, [])
+      return endedVerdict(transaction, isCommitted ? 'commit' : 'abort', participant, [])
     }
     this.#table.touch(producer, nowMs)
     const timeLeftMs =
@@ -190,11 +191,11 @@ export class TransactionShard {
       return { records: [], response: { kind: 'open', timeLeftMs }, markers: [] }
     }
     const { records, markers } = this.#decisions.abandon(producer)
-    return { ...ended(transaction, 'abort', participant, records), markers }
+    return { ...endedVerdict(transaction, 'abort', participant, records), markers }
   }
 
   /** Called when a participant has committed the marker to its log, already had it, or was deleted. */
-  markerWritten({ producerId, producerEpoch, participant }: Omit<Marker, 'outcome'>): Change<null> {
+  onMarkerWritten({ producerId, producerEpoch, participant }: Omit<Marker, 'outcome'>): Change<null> {
     const producer = this.#table.get(producerId)
     const marker = producer?.confirm(participant, producerEpoch - 1) ?? null
     const records = producer?.isNewlyConfirmed(producerEpoch - 1)
@@ -213,12 +214,13 @@ export class TransactionShard {
     const error = checkTransaction(transaction)
     if (error !== null) return error
     const producer = this.#table.get(transaction.producerId)
-    if (producer === undefined || this.#decisions.isAhead(transaction, producer)) return unknownTransaction(transaction)
+    if (producer === undefined || this.#decisions.isEpochAhead(transaction, producer))
+      return unknownTransactionError(transaction)
     const { committedEpoch, producerEpoch } = producer.value
     if (transaction.producerEpoch === producerEpoch) return { ...this.#decisions.abandon(producer), response: null }
-    if (transaction.producerEpoch === committedEpoch) return notOpen(transaction, 'is committed')
+    if (transaction.producerEpoch === committedEpoch) return notOpenError(transaction, 'is committed')
     if (transaction.producerEpoch === producerEpoch - 1) return { records: [], response: null, markers: [] }
-    return notOpen(transaction, `is too old to abort; the next epoch is ${producerEpoch}`)
+    return notOpenError(transaction, `is too old to abort; the next epoch is ${producerEpoch}`)
   }
 
   /** Lists open transactions that a participant has queried, and commits that are not fully confirmed. Leader only. */
@@ -226,7 +228,7 @@ export class TransactionShard {
     return Array.from(this.#table.values()).flatMap((producer) => producer.summaries(nowMs))
   }
 
-  /** A lower bound on the next deadline; null if there is none. */
+  /** The earliest time at which `tick` may have work to do; null if there is no deadline. */
   nextDeadlineMs(): number | null {
     return this.#table.nextDeadlineMs
   }
@@ -238,9 +240,9 @@ export class TransactionShard {
     for (const producer of this.#table.takeDue(nowMs)) {
       const { commits, registration } = producer.value
       if (producer.timeoutAtMs <= nowMs) {
-        const ended = this.#decisions.abandon(producer)
-        records.push(...ended.records)
-        markers.push(...ended.markers)
+        const abortChange = this.#decisions.abandon(producer)
+        records.push(...abortChange.records)
+        markers.push(...abortChange.markers)
         this.#table.schedule(producer)
       } else if (commits.length > 0 || (registration?.joined.length ?? 0) > 0) {
         this.#table.startExpiry(producer, nowMs)
@@ -255,7 +257,7 @@ export class TransactionShard {
   }
 }
 
-function ended(
+function endedVerdict(
   transaction: TransactionId,
   outcome: Outcome,
   participant: Participant,

@@ -2,7 +2,7 @@
 
 export type Outcome = 'commit' | 'abort'
 
-/** A participant of a transaction: a partition that received records, or a group with staged offsets or jobs. */
+/** A participant of a transaction: a partition that received records, or a group whose offsets or jobs it commits. */
 export type Participant =
   /** `topicId`: 32 hexadecimal digits. */
   | { readonly kind: 'partition'; readonly topicId: string; readonly partition: number }
@@ -15,7 +15,8 @@ export interface TransactionId {
 }
 
 /**
- * Ends a transaction at a participant. The participant confirms every marker, including duplicates.
+ * A transaction marker, which ends a transaction at a participant. The participant confirms every marker, including
+ * duplicates.
  *
  * A participant that has seen an epoch rejects data of lower epochs, and ignores markers of that epoch or lower. If the
  * participant has an open transaction older than the marker's transaction, it aborts the older one.
@@ -28,7 +29,7 @@ export interface Marker {
   readonly participant: Participant
 }
 
-/** Returns false if `left` is null. */
+/** Whether both have the same producer id and epoch; false if `left` is null. */
 export function isSameTransaction(left: TransactionId | null, right: TransactionId): boolean {
   return left?.producerId === right.producerId && left.producerEpoch === right.producerEpoch
 }

@@ -55,7 +55,7 @@ test('each transaction has an epoch of its own, and begins with sequence 0', () 
     ],
   )
   assert.equal(ledger.join([partition(0)]), 'CONCURRENT_TRANSACTIONS')
-  ledger.confirm(ledger.markers)
+  ledger.confirmMarkersWritten(ledger.markers)
   assert.equal(ledger.join([partition(0)]), null)
   assert.deepEqual(ledger.write(partition(0), 7), [1, 7])
   ledger.failOver()
@@ -72,7 +72,7 @@ test('a retried end request gets the same response, and the opposite outcome is 
     assert.equal(ledger.join([partition(0)]), null)
     for (let count = 0; count < 2; count++) {
       assert.equal(ledger.finish(outcome), null)
-      ledger.confirm(ledger.markers)
+      ledger.confirmMarkersWritten(ledger.markers)
       assert.equal(ledger.finish(outcome === 'commit' ? 'abort' : 'commit'), 'INVALID_TXN_STATE')
     }
   }
@@ -116,7 +116,7 @@ test('producer ids with exhausted epochs are replaced transparently', () => {
     assert.deepEqual(ledger.write(partition(0), count), [count % 3, count])
     assert.equal(ledger.finish('commit'), null)
     for (const { producerId } of ledger.markers) producerIds.add(producerId)
-    ledger.confirm(ledger.markers)
+    ledger.confirmMarkersWritten(ledger.markers)
     ledger.failOver()
     assert.equal(ledger.finish('commit'), null, 'a repeat')
   }

@@ -6,16 +6,17 @@
  *  broker:  producer 7          │ epoch 2: 0, 1, 2  │     │ epoch 3: 0, 1  │
  * ```
  * The broker translates their requests so that each transaction still has its own epoch, and a late request cannot join
- * the next transaction. These clients add participants before they write.
+ * the next transaction. The id and epoch that the client sees are called its *alias*. These clients add participants
+ * (partitions and groups) to a transaction before they write to them.
  *
- * Their requests do not identify a transaction, so each is applied to the open one. That is safe only on a broker whose
- * leadership is confirmed, and the caller must filter out late end requests.
+ * Their requests do not identify a transaction, so each request is applied to the open transaction. That is safe only
+ * on a broker whose leadership is confirmed, and the caller must filter out late commit and abort requests.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { Decisions } from './decisions.ts'
 import { checkJoinable, join, type RegisteredProducer } from './joining.ts'
 import type { ProducerTable } from './producer-table.ts'
-import { fenced, fencedByNewClient, notOpen, unknownTransaction } from './transaction-errors.ts'
+import { fenced, fencedByNewClient, notOpenError, unknownTransactionError } from './transaction-errors.ts'
 import { checkTransaction } from './transaction-limits.ts'
 import type {
   AddParticipantsRequest,
@@ -45,23 +46,23 @@ export class TransactionV1Clients {
   ): Result<StratalogError | null> {
     const error = checkTransaction(transaction)
     if (error !== null) return error
-    const found = this.#find(transactionalId, transaction)
-    if (found instanceof StratalogError) return this.#decisions.rejectAfterCommit(transaction, found)
-    const joinError = checkJoinable(found, participants)
+    const producer = this.#find(transactionalId, transaction)
+    if (producer instanceof StratalogError) return this.#decisions.rejectAfterCommit(transaction, producer)
+    const joinError = checkJoinable(producer, participants)
     if (joinError !== null) return joinError
-    const alias = found.value.registration.alias ?? { ...transaction, sequences: {} }
-    if (!this.#decisions.isExhausted(found)) {
-      return { ...join(this.#table, found, participants, alias, nowMs), needsLeadershipCheck: true }
+    const alias = producer.value.registration.alias ?? { ...transaction, sequences: {} }
+    if (!this.#decisions.isExhausted(producer)) {
+      return { ...join(this.#table, producer, participants, alias, nowMs), needsLeadershipCheck: true }
     }
     if (this.#table.freshIdCount === 0) return new StratalogError('COORDINATOR_LOAD_IN_PROGRESS')
-    const { successor, records } = this.#decisions.createSuccessor(found, nowMs)
+    const { successor, records } = this.#decisions.createSuccessor(producer, nowMs)
     const joined = join(this.#table, successor as RegisteredProducer, participants, alias, nowMs)
     return { ...joined, records: [...records, ...joined.records] }
   }
 
   /**
-   * Translates a write to a participant: returns the id of the open transaction and the client's sequence number of its
-   * first record there.
+   * Translates a client's write. Returns the id of the open transaction, and the sequence number that the client gave
+   * to the transaction's first record in this participant.
    *
    * Errors in the response: PRODUCER_FENCED, UNKNOWN_PRODUCER_ID; INVALID_TXN_STATE for a participant that has not
    * joined.
@@ -72,17 +73,17 @@ export class TransactionV1Clients {
   ): Result<Translation | StratalogError> {
     const error = checkTransaction(transaction)
     if (error !== null) return error
-    const found = this.#find(transactionalId, transaction)
-    if (found instanceof StratalogError) return this.#decisions.rejectAfterCommit(transaction, found)
-    this.#table.touch(found, nowMs)
-    const { producerId, value } = found
+    const producer = this.#find(transactionalId, transaction)
+    if (producer instanceof StratalogError) return this.#decisions.rejectAfterCommit(transaction, producer)
+    this.#table.touch(producer, nowMs)
+    const { producerId, value } = producer
     const { joined, alias } = value.registration
     const key = participantKey(participant)
     if (alias === null || !joined.some((each) => participantKey(each) === key)) {
-      return this.#decisions.rejectAfterCommit(transaction, notOpen(transaction, `does not include ${key}`))
+      return this.#decisions.rejectAfterCommit(transaction, notOpenError(transaction, `does not include ${key}`))
     }
     const firstSequence = alias.sequences[key]
-    const translation = { transaction: found.transaction, firstSequence: firstSequence ?? baseSequence }
+    const translation = { transaction: producer.transaction, firstSequence: firstSequence ?? baseSequence }
     if (firstSequence !== undefined || participant.kind === 'group') {
       return { records: [], response: translation, markers: [], needsLeadershipCheck: true }
     }
@@ -96,15 +97,15 @@ export class TransactionV1Clients {
   /**
    * Ends the open transaction, or repeats the previous response if there is none.
    *
-   * Errors: CONCURRENT_TRANSACTIONS. Returned as the response: PRODUCER_FENCED, UNKNOWN_PRODUCER_ID, INVALID_TXN_STATE.
+   * Errors: CONCURRENT_TRANSACTIONS. Errors in the response: PRODUCER_FENCED, UNKNOWN_PRODUCER_ID, INVALID_TXN_STATE.
    */
   end({ transactionalId, transaction, outcome }: RegisteredEndRequest, nowMs: number): Result<StratalogError | null> {
     const error = checkTransaction(transaction)
     if (error !== null) return error
-    const found = this.#find(transactionalId, transaction)
-    if (found instanceof StratalogError) return this.#decisions.rejectAfterCommit(transaction, found)
-    this.#table.touch(found, nowMs)
-    const { producerEpoch, committedEpoch, registration } = found.value
+    const producer = this.#find(transactionalId, transaction)
+    if (producer instanceof StratalogError) return this.#decisions.rejectAfterCommit(transaction, producer)
+    this.#table.touch(producer, nowMs)
+    const { producerEpoch, committedEpoch, registration } = producer.value
     const { joined, alias } = registration
     if (joined.length === 0) {
       const lastOutcome = producerEpoch - 1 === committedEpoch ? 'commit' : 'abort'
@@ -112,10 +113,10 @@ export class TransactionV1Clients {
         return { records: [], response: null, markers: [], needsLeadershipCheck: true }
       return this.#decisions.rejectAfterCommit(
         transaction,
-        notOpen(transaction, 'has not begun, or ended with the other outcome'),
+        notOpenError(transaction, 'has not begun, or ended with the other outcome'),
       )
     }
-    const decision = this.#decisions.decide(found, { transaction, outcome, participants: joined }, nowMs)
+    const decision = this.#decisions.decide(producer, { transaction, outcome, participants: joined }, nowMs)
     return isStratalogError(decision) ? decision : { ...decision, response: null }
   }
 
@@ -124,17 +125,17 @@ export class TransactionV1Clients {
    * or if the last transaction was aborted without the client's request.
    */
   #find(transactionalId: string, transaction: TransactionId): RegisteredProducer | StratalogError {
-    const producer = this.#table.registered(transactionalId) as RegisteredProducer | undefined
-    if (producer === undefined) return unknownTransaction(transaction)
+    const producer = this.#table.getByTransactionalId(transactionalId) as RegisteredProducer | undefined
+    if (producer === undefined) return unknownTransactionError(transaction)
     const { registration, abandonedEpoch, producerEpoch } = producer.value
     const { producerId, producerEpoch: clientEpoch } = registration.alias ?? producer.transaction
     if (transaction.producerId !== producerId || transaction.producerEpoch !== clientEpoch) {
-      // The transactional id may have had that producer id before its epochs were used up.
+      // The request may carry an earlier producer id of this transactional id, replaced when its epochs ran out.
       const owner = this.#table.get(transaction.producerId)?.value.registration?.transactionalId
       const belongsToTransactionalId = transaction.producerId === producerId || owner === transactionalId
       return belongsToTransactionalId
         ? fencedByNewClient(transaction, transactionalId)
-        : unknownTransaction(transaction)
+        : unknownTransactionError(transaction)
     }
     const isAbandoned = registration.alias !== null && abandonedEpoch === producerEpoch - 1
     return isAbandoned ? fenced(transaction, producerEpoch) : producer

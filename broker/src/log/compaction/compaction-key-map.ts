@@ -11,7 +11,7 @@ import * as crypto from 'node:crypto'
 import { invariant } from '@stratalog/proto'
 
 /** Memory per key: an entry has 24 bytes, and at most three quarters of the entries are used. */
-export const KEY_BYTES = 32
+export const MEMORY_BYTES_PER_KEY = 32
 const ENTRY_WORDS = 6
 const LOW_WORD = 4
 const HIGH_WORD = 5
@@ -20,7 +20,7 @@ const SHORT_KEY_BYTES_MAX = 15
 /** Marks a hashed fingerprint in its last byte, where short keys store their length. */
 const HASHED = 0xff
 const TWO_32 = 0x1_0000_0000
-const LOAD_MAX = 0.75
+const LOAD_FACTOR_MAX = 0.75
 
 export class KeyMap {
   readonly #entries: Uint32Array
@@ -33,7 +33,7 @@ export class KeyMap {
   /** @param keyCountMax at least 1; the memory is allocated up front. */
   constructor(keyCountMax: number) {
     this.keyCountMax = Math.max(1, keyCountMax)
-    this.#slotCount = Math.ceil(this.keyCountMax / LOAD_MAX) + 1
+    this.#slotCount = Math.ceil(this.keyCountMax / LOAD_FACTOR_MAX) + 1
     this.#entries = new Uint32Array(this.#slotCount * ENTRY_WORDS)
   }
 
@@ -93,8 +93,8 @@ export class KeyMap {
 }
 
 /**
- * Hashes a fingerprint. The fingerprints of short keys are mostly digits and zeros, so they would be poorly
- * distributed.
+ * Hashes a fingerprint to choose its slot. Without hashing, short keys would be poorly distributed, because their
+ * fingerprints are mostly digits and zeros.
  */
 function mix(a: number, b: number, c: number, d: number): number {
   let mixed =

@@ -1,16 +1,17 @@
 /**
- * Merges each run of empty batches and obsolete transaction markers into one empty batch.
+ * During compaction, replaces each run (consecutive sequence) of empty batches and obsolete transaction markers with
+ * one empty batch. In this example, the numbers are offsets, and producer 7 has a record that is kept:
  *
  * ```
  *  before   [100 emptied][101 marker][102..104 emptied][105 marker][106 record of 7][107 marker of 7]
  *  after    [100 ................................. 105 empty       ][106 record of 7][107 marker of 7]
  * ```
  * Without merging, each transaction would leave a batch header and a marker in the log indefinitely. A run never spans
- * leader epochs, so no epoch boundary is lost. A marker is removed only if an earlier round has emptied all batches of
- * its transaction, and those batches are merged too. A consumer that reads from the start therefore finds the marker of
- * every remaining transaction. Batches that the producer state tracks are kept, because a replica that copies the log
- * must detect the same duplicates.
- * Invariant: a round adds batches in log order, starting with the first segment.
+ * leader epochs, so no epoch boundary is lost. A marker is removed only if an earlier compaction round has emptied all
+ * batches of its transaction, and those batches are merged too. A consumer that reads from the start therefore finds
+ * the marker of every remaining transaction. Batches that the idempotent producer state tracks are kept, because a
+ * replica that copies the log must detect the same duplicates.
+ * Invariant: each round calls `add` for the batches in log order, starting with the first segment.
  */
 import {
   baseOffsetOf,
@@ -43,8 +44,8 @@ interface Run {
   endOffset: number
   batchCount: number
   /**
-   * Whether tombstones or markers were removed from the run. A replica that copied the earlier batches from another
-   * leader would miss them, so the merged batch is flagged.
+   * Whether tombstones or markers were removed from the run. If so, the merged batch is flagged, because a replica that
+   * copied the earlier batches from another leader would miss those tombstones or markers.
    */
   hasRemovedTombstonesOrMarkers: boolean
   hasTransactional: boolean
@@ -70,11 +71,11 @@ export class BatchMerger {
     const isRemovable = lastOffsetOf(bytes, at) < end && this.#isRemovable(bytes, at)
     const run = this.#run
     if (isRemovable && run !== null && run.epoch === leaderEpochOf(bytes, at)) {
-      extend(run, bytes, at)
+      extendRun(run, bytes, at)
       return null
     }
     const ended = this.finish(bytes)
-    if (isRemovable) this.#run = begin(bytes, at)
+    if (isRemovable) this.#run = beginRun(bytes, at)
     else if (isTransactional(bytes, at)) this.#trackTransaction(bytes, at)
     return ended
   }
@@ -107,7 +108,7 @@ export class BatchMerger {
   }
 }
 
-function begin(bytes: Buffer, at: number): Run {
+function beginRun(bytes: Buffer, at: number): Run {
   const baseOffset = baseOffsetOf(bytes, at)
   const run: Run = {
     from: at,
@@ -119,11 +120,11 @@ function begin(bytes: Buffer, at: number): Run {
     hasRemovedTombstonesOrMarkers: false,
     hasTransactional: false,
   }
-  extend(run, bytes, at)
+  extendRun(run, bytes, at)
   return run
 }
 
-function extend(run: Run, bytes: Buffer, at: number): void {
+function extendRun(run: Run, bytes: Buffer, at: number): void {
   run.to = at + sizeOf(bytes, at)
   run.endOffset = lastOffsetOf(bytes, at) + 1
   run.batchCount++

@@ -42,7 +42,7 @@ export class CompactionOutput {
     }
   }
 
-  /** @param bytes whole batches that continue the file. Durability: page cache. */
+  /** Appends whole batches to the file. They are not durable until {@link sync} resolves. */
   async append(bytes: Buffer): Promise<void> {
     const { newSegment } = this
     const { config } = this.#core
@@ -84,13 +84,14 @@ export class CompactionOutput {
 }
 
 /**
- * Replaces a sealed segment's file by a compacted one. After a crash the segment has one of the two.
+ * Replaces a sealed segment's file by a compacted one. After a crash the segment has either the old or the new file.
  *
- * ```
- *  checkpoint: the file may be either ── old indexes removed ── rename ── directory synced ── new indexes ── checkpoint
- * ```
+ * 1. Record in the checkpoint that the file may be the old or the new one.
+ * 2. Remove the old indexes, rename the new file, and sync the directory.
+ * 3. Write the new indexes, and rewrite the checkpoint.
+ *
  * Recovery distinguishes the two files by their sizes; either is valid. Missing indexes are rebuilt when needed.
- * Runs in a step of the writer loop. Reads that overlap the replacement are retried (LogCore.containsSegment).
+ * Runs in the log's serial task queue. Reads that overlap the replacement are retried (LogCore.containsSegment).
  * @param oldSegment a sealed segment of the log.
  * @param output covers the same offsets, and is synced.
  *
@@ -126,9 +127,9 @@ export async function replaceSegment(
     }
     await core.fileSystem.syncDirectory(core.directory)
     if (newSegment.abortedIndex === null) await removeAbortedIndex(core, oldSegment)
-    await core.retryWhileFull(() => newSegment.seal(newSegment.sealedAtMs ?? 0))
+    await core.retryWhileDiskFull(() => newSegment.seal(newSegment.sealedAtMs ?? 0))
   })
-  await core.retryWhileFull(() => checkpointer.rewrite())
+  await core.retryWhileDiskFull(() => checkpointer.rewrite())
 }
 
 /**

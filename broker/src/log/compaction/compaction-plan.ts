@@ -2,7 +2,7 @@
  * Decides what to compact in a log, and whether it is worthwhile. The functions have no side effects.
  *
  * ```
- *  segments  [ clean: a key at most once ][ dirty ............. ][ too young, or not committed ][ active ]
+ *  segments  [ clean: each key is unique ][ dirty ............. ][ too young, or not committed ][ active ]
  *                                         ^ cleanedEnd          ^ end
  * ```
  * Source: Kafka LogCleanerManager.grabFilthiestCompactedLog, cleanableOffsets.
@@ -18,9 +18,9 @@ export type CompactionConfig = Pick<
 >
 
 export interface CompactionSegment extends Omit<RetentionSegment, 'maxTimestamp'> {
-  /** When its first record arrived, ms; null without records. */
+  /** The arrival time of the segment's first record, in ms; null if the segment has no records. */
   readonly oldestMs: number | null
-  /** Set once a round has processed the whole segment. */
+  /** Set once a compaction pass has processed the whole segment; null until then. */
   readonly cleaned: CleanedSegment | null
 }
 
@@ -33,7 +33,7 @@ export interface CompactionPlan {
   readonly dirtyRatio: number
   /** Whether any clean segment has expired tombstones. */
   readonly hasExpiredTombstones: boolean
-  /** How long the oldest uncompacted record is past `max.compaction.lag.ms`; null if it is within the limit. */
+  /** The age of the oldest uncompacted record minus `max.compaction.lag.ms`; null if that would be negative. */
   readonly overdueMs: number | null
   /** Whether the active segment must be rolled so that its records are compacted in time. */
   readonly isRollDue: boolean

@@ -21,7 +21,7 @@ export class CompactionRunner {
     this.#reader = reader
   }
 
-  /** See PartitionLog.compact. */
+  /** Runs one round; see PartitionLog.compact. */
   async run(round: CompactionRound): Promise<CompactionReport> {
     const core = this.#core
     invariant(this.#running === null, 'two concurrent rounds of compaction')

@@ -2,8 +2,9 @@
  * Runs the CPU work of compaction in a worker thread. The broker's main thread does the I/O; the worker hashes,
  * decompresses and compresses.
  *
- * The thread starts with the first round and exits when idle, so a broker without compacted topics has no such thread.
- * The thread runs one round at a time. Each chunk is copied once, into a buffer that is then transferred to the thread.
+ * A round is one compaction pass over a partition's log, which is read in chunks. The thread runs one round at a time.
+ * It starts with the first round and exits when idle, so a broker without compacted topics has no such thread. Each
+ * chunk is copied once, into a buffer that is then transferred to the thread.
  */
 import { existsSync } from 'node:fs'
 import { Worker } from 'node:worker_threads'
@@ -55,7 +56,7 @@ export class CompactionThread implements CompactionEngine {
   }
 
   async end(): Promise<void> {
-    // Without a thread there is no map to free.
+    // The request frees the thread's key map, so it is not needed if no thread is running.
     if (this.#worker !== null) await this.#request({ kind: 'end' }, [])
     this.#idleTimer = setTimeout(() => void this.close(), IDLE_MS)
     this.#idleTimer.unref()

@@ -24,7 +24,7 @@ import {
   sizeOf,
 } from '@stratalog/proto/records'
 import { batchFault } from '@stratalog/proto/segment-files'
-import { KEY_BYTES, KeyMap } from './compaction-key-map.ts'
+import { KeyMap, MEMORY_BYTES_PER_KEY } from './compaction-key-map.ts'
 import { BatchMerger, type MergedRun } from './compaction-merge.ts'
 
 /** Consecutive whole batches. */
@@ -106,7 +106,7 @@ export class InlineCompactionEngine implements CompactionEngine {
 
   begin({ offsetCount, mapBytesMax, trackedBaseOffsets = NO_OFFSETS }: RoundStart): void {
     this.#merger = new BatchMerger(trackedBaseOffsets)
-    this.#map = new KeyMap(Math.min(offsetCount, Math.floor(mapBytesMax / KEY_BYTES)))
+    this.#map = new KeyMap(Math.min(offsetCount, Math.floor(mapBytesMax / MEMORY_BYTES_PER_KEY)))
   }
 
   map(chunk: CompactionChunk): MappedChunk {
@@ -126,11 +126,11 @@ export class InlineCompactionEngine implements CompactionEngine {
     const counts = { removedCount: 0, tombstoneCount: 0 }
     const { bytes, end, mergeEnd } = request
     const parts: Buffer[] = []
-    let keptFrom = 0
+    let pendingCopyStart = 0
     const replace = (run: MergedRun | null): void => {
       if (run === null) return
-      parts.push(bytes.subarray(keptFrom, run.from), run.batch)
-      keptFrom = run.to
+      parts.push(bytes.subarray(pendingCopyStart, run.from), run.batch)
+      pendingCopyStart = run.to
     }
     const aborted = new AbortedBatches(request.aborted ?? [])
     for (const at of checkedBatches(request)) {
@@ -142,7 +142,7 @@ export class InlineCompactionEngine implements CompactionEngine {
     }
     replace(this.#merger.finish(bytes))
     if (parts.length === 0) return { bytes: null, ...counts }
-    parts.push(bytes.subarray(keptFrom))
+    parts.push(bytes.subarray(pendingCopyStart))
     return { bytes: Buffer.concat(parts), ...counts }
   }
 
@@ -150,7 +150,7 @@ export class InlineCompactionEngine implements CompactionEngine {
     this.#map = null
   }
 
-  /** Whether the map can hold `keyCount` more keys. An empty map is enlarged if a single batch needs it. */
+  /** Returns whether the map can hold `keyCount` more keys. An empty map that is too small is enlarged first. */
   #ensureCapacity(keyCount: number): boolean {
     const map = this.#map!
     if (map.keyCount + keyCount <= map.keyCountMax) return true
@@ -174,12 +174,12 @@ export class InlineCompactionEngine implements CompactionEngine {
         at,
         (record) => {
           const { key, isTombstone, offset } = record
-          const isReplaced = key !== null && map.get(key) > offset
+          const isSuperseded = key !== null && map.get(key) > offset
           const isExpired = key !== null && isTombstone && offset < tombstonesEnd
-          if (!isReplaced && isExpired) hasRemovedTombstones = true
-          if (isReplaced || isExpired) removedCount++
+          if (!isSuperseded && isExpired) hasRemovedTombstones = true
+          if (isSuperseded || isExpired) removedCount++
           else if (key !== null && isTombstone) tombstoneCount++
-          return !isReplaced && !isExpired
+          return !isSuperseded && !isExpired
         },
         { hasRemovedTombstones: () => hasRemovedTombstones },
       ),
@@ -206,15 +206,15 @@ const NO_OFFSETS: ReadonlySet<number> = new Set()
 
 const UNREADABLE = Symbol('a batch whose records cannot be read')
 
-/** Checks the batches in order and yields the position of each. */
+/** Validates the batches in order, and yields each batch's byte position in the chunk. */
 function* checkedBatches({ bytes, baseOffset, minEpoch }: CompactionChunk): Generator<number, void, undefined> {
-  let expected = baseOffset
+  let expectedOffset = baseOffset
   let epoch = minEpoch
   for (let at = 0; at < bytes.length; at += sizeOf(bytes, at)) {
-    const fault = batchFault(bytes, at, sizeOf(bytes, at), expected, epoch)
-    if (fault !== null) throw new ChunkFault(expected, at, fault)
+    const fault = batchFault(bytes, at, sizeOf(bytes, at), expectedOffset, epoch)
+    if (fault !== null) throw new ChunkFault(expectedOffset, at, fault)
     yield at
-    expected = lastOffsetOf(bytes, at) + 1
+    expectedOffset = lastOffsetOf(bytes, at) + 1
     epoch = leaderEpochOf(bytes, at)
   }
 }

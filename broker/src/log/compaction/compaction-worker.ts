@@ -14,15 +14,17 @@ import {
 /** A chunk whose buffer is transferred to the worker. */
 export type SentChunk = Omit<CompactionChunk, 'bytes'> & { readonly bytes: Uint8Array }
 
-export type FilterEnds = Omit<FilterRequest, keyof CompactionChunk>
+/** The offsets below which a filter request may change batches, remove tombstones and merge empty batches. */
+export type FilterEndOffsets = Omit<FilterRequest, keyof CompactionChunk>
 
 /** Requests are sent one at a time, and each gets one reply. */
 export type CompactionRequest =
   | { readonly kind: 'begin'; readonly start: RoundStart }
   | { readonly kind: 'map'; readonly chunk: SentChunk }
-  | { readonly kind: 'filter'; readonly chunk: SentChunk; readonly ends: FilterEnds }
+  | { readonly kind: 'filter'; readonly chunk: SentChunk; readonly ends: FilterEndOffsets }
   | { readonly kind: 'end' }
 
+/** `fault` reports a corrupt batch in the chunk. `failed` reports any other error. */
 export type CompactionReply =
   | { readonly kind: 'done' }
   | { readonly kind: 'mapped'; readonly mapped: MappedChunk }

@@ -3,7 +3,7 @@
  *
  * ```
  *  1. map     [ cleanedEnd ........ mappedEnd )     keys of the dirty part, as many as the map holds
- *  2. filter  [ log start ......... mappedEnd )     segment after segment, oldest first, each replaced when it is done
+ *  2. filter  [ log start ......... mappedEnd )     one segment at a time, oldest first; each is replaced once filtered
  *  3. record  cleanedEnd = mappedEnd
  * ```
  * The log is the Raft log, so a batch keeps its base offset, last offset, leader epoch and producer. If a batch loses
@@ -17,12 +17,13 @@
  * Invariant: a tombstone is removed only after an earlier round has mapped it, so that no older record of its key is
  * left. All replicas must also have the tombstone, or one of them could keep the deleted record. The same holds for
  * transaction markers.
- * Invariant: the last data record of the log is kept, even if it is a tombstone, so that the visible end always follows
- * a readable record.
+ * Invariant: the last data record of the log is kept, even if it is a tombstone, so that the end offset that consumers
+ * see always follows a readable record.
  *
- * A round runs concurrently with the writer loop and readers; only replacing a file and recording the cleaned end are
- * steps of the writer loop. After a crash, some segments are compacted and the cleaned end is unchanged, so the next
- * round does the rest. Memory: one or two chunks, and the key map. Source: Kafka LogCleaner, Cleaner.cleanSegments.
+ * A round runs concurrently with the log's writer loop and readers. Only replacing a file and recording the cleaned end
+ * are serialized with writes, as steps of that loop. A crash may leave some segments compacted and the cleaned end
+ * unchanged; the next round then does the rest.
+ * Memory: one or two chunks, and the key map. Source: Kafka LogCleaner, Cleaner.cleanSegments.
  */
 import { invariant, type Offset, toOffset, withResolvers } from '@stratalog/proto'
 import { lastOffsetOf, leaderEpochOf } from '@stratalog/proto/records'
@@ -47,10 +48,10 @@ export interface CompactionRound {
   /** Exclusive end of the data that every replica has on disk. Tombstones and empty batches at or above it are kept. */
   readonly replicatedEnd: number
   /**
-   * Rechecks that all followers have the log below `end`, because new ones may have joined. Default: always true.
+   * Rechecks that all followers have the log below `end`, because new followers may have joined. Default: always true.
    */
   readonly isReplicated?: (end: number) => boolean
-  /** Base offsets of the batches that the producer state tracks, which are never merged. Null disables merging. */
+  /** Base offsets of the batches that the producer state tracks. These are never merged. Null disables all merging. */
   readonly trackedBaseOffsets: ReadonlySet<number> | null
   readonly mapBytesMax: number
   /** Called with the number of bytes read or written; resolves when the round may continue. */
@@ -65,6 +66,7 @@ export interface CompactionReport {
   readonly replacedCount: number
   readonly bytesBefore: number
   readonly bytesAfter: number
+  /** Number of records that were removed. */
   readonly removedCount: number
 }
 
@@ -100,7 +102,7 @@ export class Compaction {
     this.#checkpointer = checkpointer
     this.#writer = writer
     this.#reader = reader
-    this.#transactions = new TransactionReads(core, (segment) => reader.repair(segment))
+    this.#transactions = new TransactionReads(core, (segment) => reader.repairIndexes(segment))
     this.#round = round
     this.#resetCount = core.resetCount
   }
@@ -139,7 +141,7 @@ export class Compaction {
   }
 
   /**
-   * Fills the map.
+   * Adds the keys of the dirty part to the key map, until the map is full.
    * @returns the end of the mapped part.
    */
   async #mapDirty({ cleanedEnd, end }: CompactionPlan): Promise<Offset> {
@@ -186,10 +188,11 @@ export class Compaction {
     { mappedEnd, hasExpiredTombstones, isDirty }: FilterPass,
   ): Promise<void> {
     const { engine, replicatedEnd, committedEnd, trackedBaseOffsets } = this.#round
-    const lastRecord = this.#core.controlRuns.visibleEnd(committedEnd) - 1
-    const removableEnd = Math.max(0, Math.min(replicatedEnd, lastRecord))
+    const lastRecordOffset = this.#core.controlRuns.visibleEnd(committedEnd) - 1
+    const removableEnd = Math.max(0, Math.min(replicatedEnd, lastRecordOffset))
     const tombstonesEnd = hasExpiredTombstones ? Math.min(removableEnd, segment.endOffset) : 0
-    // Merging needs a pass from the log start, because earlier segments determine whether a marker is obsolete.
+    // Merging needs a pass from the log start, because earlier segments determine whether a transaction marker
+    // is obsolete.
     const mergeEnd = isDirty && trackedBaseOffsets !== null ? removableEnd : 0
     let output: CompactionOutput | null = null
     let tombstoneCount = 0
@@ -202,7 +205,7 @@ export class Compaction {
         tombstoneCount += filtered.tombstoneCount
         removedCount += filtered.removedCount
         if (output === null && filtered.bytes !== null) output = await this.#beginOutput(segment, file, chunk.position)
-        const bytes = filtered.bytes ?? chunk.buffer.subarray(0, chunk.wholeBytes)
+        const bytes = filtered.bytes ?? chunk.buffer.subarray(0, chunk.completeBatchBytes)
         if (output !== null) await this.#write(output, bytes)
       }
       if (output !== null) await this.#replace(segment, output, Math.max(tombstonesEnd, mergeEnd))
@@ -218,7 +221,7 @@ export class Compaction {
     const output = await CompactionOutput.begin(this.#core, segment)
     try {
       for await (const chunk of this.#chunks(file, segment, prefixBytes)) {
-        await this.#write(output, chunk.buffer.subarray(0, chunk.wholeBytes))
+        await this.#write(output, chunk.buffer.subarray(0, chunk.completeBatchBytes))
       }
     } catch (error) {
       await output.discard()
@@ -241,7 +244,7 @@ export class Compaction {
       if (!isReplicated) throw new LogCompactionOvertakenError(segment.logPath)
       // Retention has deleted the segment.
       if (!this.#core.segments.includes(segment)) return
-      await this.#writer.guard(() => replaceSegment(this.#core, this.#checkpointer, segment, output))
+      await this.#writer.guardIo(() => replaceSegment(this.#core, this.#checkpointer, segment, output))
       // The writer may be waiting for disk space, which the replacement has freed.
       this.#writer.wake()
       this.#totals.replacedCount++
@@ -262,7 +265,7 @@ export class Compaction {
       if (tombstoneCount === undefined || segment.endOffset > mappedEnd) continue
       segment.cleaned = { atMs: segment.cleaned?.atMs ?? nowMs, tombstoneCount }
     }
-    await this.#writer.guard(async () => {
+    await this.#writer.guardIo(async () => {
       try {
         await this.#checkpointer.rewrite()
       } catch (error) {
@@ -276,7 +279,7 @@ export class Compaction {
   async #withFile<T>(segment: Segment, use: (file: FileHandle) => Promise<T>): Promise<T | null> {
     if (!this.#core.segments.includes(segment)) return null
     try {
-      return await this.#core.openFiles.using(segment.logPath, use)
+      return await this.#core.openFiles.withFile(segment.logPath, use)
     } catch (error) {
       if (fileErrorCode(error) === 'ENOENT' && !this.#core.segments.includes(segment)) return null
       if (shortageOf(error) !== null) throw new LogDiskFullError(segment.logPath, error)
@@ -300,7 +303,7 @@ export class Compaction {
         baseOffset = lastOffsetOf(value.buffer, at) + 1
       }
       yield chunk
-      await this.#throttle(value.wholeBytes)
+      await this.#throttle(value.completeBatchBytes)
     }
   }
 
@@ -319,17 +322,17 @@ export class Compaction {
   /** Calls `work` with the batches from byte `at` on. */
   async #processChunk<T>(
     segment: Segment,
-    { buffer, starts, wholeBytes, baseOffset: chunkBase }: LocatedChunk,
+    { buffer, starts, completeBatchBytes, baseOffset: chunkBase }: LocatedChunk,
     at: number,
     work: (chunk: CompactionChunk) => T | Promise<T>,
   ): Promise<T> {
-    const before = starts[starts.indexOf(at) - 1]
-    const baseOffset = before === undefined ? chunkBase : lastOffsetOf(buffer, before) + 1
+    const previousBatchPosition = starts[starts.indexOf(at) - 1]
+    const baseOffset = previousBatchPosition === undefined ? chunkBase : lastOffsetOf(buffer, previousBatchPosition) + 1
     const minEpoch = this.#core.epochs.epochAt(toOffset(baseOffset))
     const end = lastOffsetOf(buffer, starts.at(-1)!) + 1
     const aborted = await this.#transactions.abortedTransactions(toOffset(baseOffset), toOffset(end))
     try {
-      return await work({ bytes: buffer.subarray(at, wholeBytes), baseOffset, minEpoch, aborted })
+      return await work({ bytes: buffer.subarray(at, completeBatchBytes), baseOffset, minEpoch, aborted })
     } catch (error) {
       if (!(error instanceof ChunkFault)) throw error
       return await this.#failOnCorruption(segment, error.offset, error.reason)
@@ -343,7 +346,7 @@ export class Compaction {
   async #failOnCorruption(segment: Segment, offset: number, reason: string): Promise<never> {
     this.#assertRunning()
     // The corruption may begin before the position where it was detected.
-    if (this.#core.segments.includes(segment)) await this.#reader.check(segment.baseOffset, toOffset(offset))
+    if (this.#core.segments.includes(segment)) await this.#reader.checkIntegrity(segment.baseOffset, toOffset(offset))
     throw new LogCompactionError(segment.logPath, offset, reason)
   }
 

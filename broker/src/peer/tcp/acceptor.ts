@@ -3,9 +3,10 @@
  *
  * At most one control connection and one bulk connection per broker id carry messages.
  *
- * A newer connection replaces an older one only when it carries a frame after the hello. The hello is not enough,
- * because a peer may reach this broker by dialling another broker's outdated address. That peer closes the new
- * connection once it reads this broker's hello, and its existing connection must survive.
+ * A newer connection replaces an older one only when it carries a frame after the hello (the handshake message). The
+ * hello is not enough, because a peer may reach this broker by accident, when it dials another broker's outdated
+ * address. That peer closes the new connection once it reads this broker's hello, and its existing connection to this
+ * broker must survive.
  *
  * If two processes use the same broker id by mistake, the process that is already connected stays, unless only the new
  * process is registered in the metadata.
@@ -22,9 +23,12 @@ import type { PeerLimits } from './peer-limits.ts'
 export interface AcceptorListener {
   /** The peer at the other end of this broker's outgoing connections to `brokerId`; null if they are not up. */
   outgoingPeerOf(brokerId: number): PeerIdentity | null
-  /** Called when a peer sends a hello on its control connection, after it connects or registers. It can be dialled. */
+  /**
+   * Called when a peer sends a hello on its control connection, which it does after connecting or registering. The peer
+   * is therefore running, and this broker can connect to it.
+   */
   onPeerSeen(brokerId: number, address: PeerAddress | null): void
-  /** A peer will pause for up to `forMs`. */
+  /** Called when a peer announces that it will be unresponsive for up to `forMs`. */
   onPause(brokerId: number, forMs: number): void
 }
 
@@ -32,7 +36,7 @@ export interface AcceptorListener {
  * An accepted connection is closed after this many times `peerTimeoutMs` without data. Normally the peer closes it much
  * earlier.
  */
-const SILENT_TIMEOUTS_MAX = 15
+const SILENCE_TIMEOUT_FACTOR = 15
 
 export class Acceptor {
   readonly #server: Server
@@ -68,7 +72,7 @@ export class Acceptor {
   begin(context: PeerContext, listener: AcceptorListener): void {
     this.#context = context
     this.#listener = listener
-    const startReading = context.sockets.acceptor(
+    const startReading = context.sockets.createAcceptHandler(
       {
         onReady: (socket, certificate) => this.#accept(socket, certificate, context),
         onRefused: ({ remoteAddress, remotePort }, reason) => {
@@ -82,10 +86,11 @@ export class Acceptor {
     for (const socket of this.#sockets) if (!socket.destroyed) startReading(socket)
   }
 
+  /** Called once per ping interval. Closes the connections that have been silent for too long. */
   tick(): void {
     if (this.#context === null) return
     const { peerTimeoutMs, pingIntervalMs } = this.#context.limits
-    const ticksMax = Math.ceil((SILENT_TIMEOUTS_MAX * peerTimeoutMs) / pingIntervalMs)
+    const ticksMax = Math.ceil((SILENCE_TIMEOUT_FACTOR * peerTimeoutMs) / pingIntervalMs)
     for (const connection of this.#connections) connection.tick(ticksMax)
   }
 

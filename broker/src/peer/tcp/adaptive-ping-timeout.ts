@@ -7,11 +7,14 @@
  * peer announces a pause, the timeout is extended by that pause. This class reads no clock: callers pass in the time.
  */
 
-/** The timeout is based on the slowest response in the current and the previous period. */
+/** The length of a measurement period. The timeout depends on the slowest response in the last two periods. */
 const PERIOD_MS = 15_000
-/** Until it has sent this many responses, a peer gets the full timeout. */
+/** Until it has sent this many responses, a peer gets the maximum timeout. */
 const WARM_UP_RESPONSES = 10
-/** Minimum timeout as a fraction of the maximum. Garbage collection and busy disks rarely stall a peer this long. */
+/**
+ * The minimum timeout, as a fraction of the maximum. Garbage collection and busy disks rarely stall a peer for longer
+ * than this minimum.
+ */
 const MIN_FRACTION = 0.5
 /** The timeout is this multiple of the slowest response time. */
 const SLOWEST_FACTOR = 4

@@ -1,14 +1,14 @@
 /**
- * One socket that carries frames, whichever side opened it.
+ * Sends and receives the frames of the broker-to-broker protocol on one socket, whichever side opened it.
  *
- * The frames of one `send` call go out in one gathered write. Small buffers are concatenated; large ones are not
+ * The frames of one `send` call go out in one vectored write. Small buffers are concatenated; large ones are not
  * copied.
  */
 import type { Socket } from 'node:net'
 import { writeFrame } from '@stratalog/proto'
 import { ADOPTED_BYTES_MIN } from '../../runtime/frame-memory.ts'
 import { readSocket } from '../../runtime/socket-reads.ts'
-import { adoptAppends, decodeFrame, type EncodedFrame, encodeFrame, type PeerFrame } from '../frame-codec.ts'
+import { decodeFrame, type EncodedFrame, encodeFrame, type PeerFrame, startRefCounting } from '../frame-codec.ts'
 import type { PeerStats } from '../peer-stats.ts'
 import { agreedVersion, PROTOCOL_VERSIONS, type ProtocolVersions, UNKNOWN_FRAMES_VERSION } from '../protocol-version.ts'
 import { FrameReader } from './frame-reader.ts'
@@ -24,8 +24,8 @@ export interface FrameConnectionListener {
   onClosed(reason: string): void
 }
 
-/** Smaller buffers are concatenated, because copying them is cheaper than another entry in the gathered write. */
-const JOINED_BYTES_MAX = 8 * 1024
+/** Buffers below this size are concatenated, because a copy is cheaper than another entry in the vectored write. */
+const CONCATENATED_BYTES_MAX = 8 * 1024
 /**
  * Read buffer for data that is not read directly into its frame. All connections share it, as it is drained after each
  * read.
@@ -94,7 +94,7 @@ export class FrameConnection {
   }
 
   /**
-   * Sends frames in one gathered write, or drops them if the connection is closed.
+   * Sends frames in one vectored write, or drops them if the connection is closed.
    *
    * @param onWritten called when the socket no longer needs the buffers.
    */
@@ -112,7 +112,7 @@ export class FrameConnection {
       this.#stats.bytesSent += sizeBytes
       smallBuffers.push(head)
       for (const chunk of payload) {
-        if (chunk.length < JOINED_BYTES_MAX) smallBuffers.push(chunk)
+        if (chunk.length < CONCATENATED_BYTES_MAX) smallBuffers.push(chunk)
         else {
           flushSmallBuffers()
           pieces.push(chunk)
@@ -168,6 +168,7 @@ export class FrameConnection {
     if (problem !== null) this.destroy(problem)
   }
 
+  /** Returns whether the connection is still open, so that further frames should be read. */
   #onFrame(header: Buffer, payload: Buffer): boolean {
     this.#stats.framesReceived++
     const decoded = decodeFrame(header, payload)
@@ -181,7 +182,8 @@ export class FrameConnection {
       )
       return false
     }
-    if (payload.length >= ADOPTED_BYTES_MIN) adoptAppends(decoded.frame, payload)
+    // A large frame of appends is reference-counted, so that its memory is freed once its batches are written.
+    if (payload.length >= ADOPTED_BYTES_MIN) startRefCounting(decoded.frame, payload)
     this.#listener.onFrame(decoded.frame)
     return this.#closeReason === null
   }

@@ -1,5 +1,6 @@
 /**
- * Splits a byte stream into frames and enforces size limits.
+ * Splits a byte stream into frames and enforces size limits. A frame begins with a prefix of two 32-bit lengths: of
+ * everything after the first length, and of the header. The header and the payload follow.
  *
  * Each frame gets its own Buffer, which the receiver may keep. The remainder of a large frame is read from the socket
  * directly into that Buffer, so almost no bulk data is copied.
@@ -21,8 +22,8 @@ const HEADER_LENGTH_BYTES = 4
 /** First byte of a TLS connection. No valid frame is long enough for its length prefix to begin with this byte. */
 export const TLS_HANDSHAKE = 0x16
 /**
- * If fewer bytes of a frame are missing, they are not read directly into the frame, so that the same read can also
- * fetch the data that follows.
+ * The rest of a frame is read directly into its buffer only if at least this many bytes are missing. A smaller rest
+ * arrives through `push`, so that the same socket read can also fetch the data that follows the frame.
  */
 const DIRECT_READ_BYTES_MIN = 16 * 1024
 
@@ -75,6 +76,7 @@ export class FrameReader {
         const problem = this.#checkPrefix()
         if (problem !== null) return problem
         const bytes = this.#frameBytes()
+        // A large frame gets unpooled memory, so that it can be freed explicitly (see frame-memory.ts).
         this.#frame = bytes < ADOPTED_BYTES_MIN ? Buffer.allocUnsafe(bytes) : Buffer.allocUnsafeSlow(bytes)
         this.#frameFilledBytes = 0
       }
@@ -93,16 +95,16 @@ export class FrameReader {
 
   #checkPrefix(): string | null {
     const { frameBytesMax, headerBytesMax } = this.#limits
-    const lengthBytes = this.#prefix.readUInt32BE(0)
+    const declaredBytes = this.#prefix.readUInt32BE(0)
     this.#headerBytes = this.#prefix.readUInt32BE(HEADER_LENGTH_BYTES)
-    const frameBytes = lengthBytes - HEADER_LENGTH_BYTES
+    const frameBytes = declaredBytes - HEADER_LENGTH_BYTES
     if (this.#prefix[0] === TLS_HANDSHAKE) return 'it uses TLS, but peer.tls is off on this broker'
     if (frameBytes > frameBytesMax) return `a frame of ${frameBytes} bytes exceeds the limit of ${frameBytesMax}`
     if (this.#headerBytes > headerBytesMax) {
       return `a frame header of ${this.#headerBytes} bytes exceeds the limit of ${headerBytesMax}`
     }
     if (this.#headerBytes > frameBytes) {
-      return `a frame of ${lengthBytes} bytes claims a header of ${this.#headerBytes}`
+      return `a frame of ${declaredBytes} bytes claims a header of ${this.#headerBytes}`
     }
     return null
   }

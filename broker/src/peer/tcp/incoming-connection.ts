@@ -9,7 +9,7 @@ import { brokerOfNode } from '../../replication/raft-ids.ts'
 import { type ChannelKind, encodeFrame, type Hello, type PeerFrame } from '../frame-codec.ts'
 import {
   clusterRejection,
-  isFoundingRejection,
+  isFoundingIdMismatch,
   type Rejection,
   rejectionOf,
   revocationRejection,
@@ -22,13 +22,16 @@ import { PAUSE_ANNOUNCEMENT, PAUSE_BYTES } from './pause-announcement.ts'
 import { helloFrame, type PeerContext } from './peer-context.ts'
 
 export interface AcceptListener {
-  /** Returns the reason to reject a peer with a valid hello, given the existing connections, or null. Called once. */
+  /**
+   * Called once, after the peer's hello (handshake frame) was validated. Checks the peer against the existing
+   * connections, and returns the reason to reject it, or null.
+   */
   admit(channel: ChannelKind, peer: PeerIdentity): Rejection | null
   /** Called for every hello, not only the first. */
   onHello(hello: Hello, channel: ChannelKind): void
   /** The peer sent a frame after the handshake, which confirms that it meant to reach this broker. */
   onFirstFrame(connection: IncomingConnection): void
-  /** The peer will pause for up to `forMs`. */
+  /** Called when the peer announces that it will pause for up to `forMs`. */
   onPause(brokerId: number, forMs: number): void
   onClosed(connection: IncomingConnection): void
 }
@@ -70,7 +73,7 @@ export class IncomingConnection {
     return this.#channel
   }
 
-  /** Ping intervals since anything was received. */
+  /** The number of ping intervals since data was last received. */
   get silentTicks(): number {
     return this.#silentTicks
   }
@@ -90,14 +93,14 @@ export class IncomingConnection {
   #onFrame(frame: PeerFrame): void {
     const peer = this.#peer
     if (frame.kind === 'hello') this.#onHello(frame.hello)
-    else if (peer === null) this.#refuse(unavailable(`a frame of kind ${frame.kind} came before a hello`))
+    else if (peer === null) this.#reject(unavailableRejection(`a frame of kind ${frame.kind} came before a hello`))
     else this.#onPeerFrame(frame, peer)
   }
 
   #onPeerFrame(frame: PeerFrame, peer: PeerIdentity): void {
     const rejection = this.#currentRejection(peer)
     if (rejection !== null) {
-      this.#refuse(rejection, peer)
+      this.#reject(rejection, peer)
       return
     }
     if (!this.#hasReceivedFirstFrame) {
@@ -138,7 +141,7 @@ export class IncomingConnection {
     const peer = hello.identity
     const rejection = this.#admitHello(hello)
     if (rejection !== null) {
-      this.#refuse(rejection, peer)
+      this.#reject(rejection, peer)
       return
     }
     this.#peer = peer
@@ -159,9 +162,9 @@ export class IncomingConnection {
     if (helloRejection !== null) return helloRejection
     if (this.#peer !== null) {
       const isSame = this.#peer.directoryId === peer.directoryId
-      return isSame ? null : unavailable(`broker ${peer.brokerId} changed its directory within a connection`)
+      return isSame ? null : unavailableRejection(`broker ${peer.brokerId} changed its directory within a connection`)
     }
-    if (hello.channel === null) return unavailable('the hello specifies no channel')
+    if (hello.channel === null) return unavailableRejection('the hello specifies no channel')
     const rejection = this.#listener.admit(hello.channel, peer)
     if (rejection !== null) return rejection
     this.#channel = hello.channel
@@ -208,23 +211,24 @@ export class IncomingConnection {
       const response = await this.#context.listener.onRequest(request, body, peer)
       // The peer may have lost its access while the request waited.
       const rejection = this.#currentRejection(peer)
-      if (rejection !== null) return this.#refuse(rejection, peer)
-      if (response.length > limits.bodyBytesMax) throw tooLarge(request, response.length, limits.bodyBytesMax)
+      if (rejection !== null) return this.#reject(rejection, peer)
+      if (response.length > limits.bodyBytesMax)
+        throw responseTooLargeError(request, response.length, limits.bodyBytesMax)
       this.#connection.send([encodeFrame({ kind: 'answer', id, body: response })])
     } catch (error) {
-      this.#connection.sendFrame({ kind: 'error', id, error: this.#errorFor(error, request, peer) })
+      this.#connection.sendFrame({ kind: 'error', id, error: this.#logAndConvertError(error, request, peer) })
     } finally {
       this.#inFlightRequestCount--
     }
   }
 
-  #errorFor(error: unknown, request: string, peer: PeerIdentity): StratalogError {
+  #logAndConvertError(error: unknown, request: string, peer: PeerIdentity): StratalogError {
     const sent = errorToSend(error, request)
     if (sent !== error) this.#context.logger.error({ error, request, peer }, 'a request of a broker failed')
     return sent
   }
 
-  #refuse(rejection: Rejection, peer: PeerIdentity | null = null): void {
+  #reject(rejection: Rejection, peer: PeerIdentity | null = null): void {
     const { reason, code } = rejection
     const details = { remote: this.#connection.remote, ...(peer === null ? {} : { peer }) }
     this.#context.rejections.warn('refused a connection of a broker', reason, details)
@@ -233,7 +237,7 @@ export class IncomingConnection {
         brokerId: peer.brokerId,
         reason,
         isDialled: false,
-        hasOtherFoundingId: isFoundingRejection(rejection),
+        hasOtherFoundingId: isFoundingIdMismatch(rejection),
       })
     }
     this.#connection.sendAndClose({ kind: 'refusal', reason, code }, REFUSED)
@@ -257,11 +261,11 @@ export class IncomingConnection {
 export const STOPPING = 'this broker is shutting down'
 const REFUSED = 'it was refused'
 
-function unavailable(reason: string): Rejection {
+function unavailableRejection(reason: string): Rejection {
   return { reason, code: 'BROKER_NOT_AVAILABLE' }
 }
 
-function tooLarge(request: string, bytes: number, limitBytes: number): StratalogError {
+function responseTooLargeError(request: string, bytes: number, limitBytes: number): StratalogError {
   const text = `the response to ${request} is ${bytes} bytes; the limit is ${limitBytes}`
   return new StratalogError('MESSAGE_TOO_LARGE', text, { metadata: { limit: String(limitBytes) } })
 }

@@ -8,7 +8,7 @@ import type { Rejection } from '../handshake.ts'
 import { isBulk } from '../message-codec.ts'
 import type { PeerAddress, PeerIdentity } from '../peer-network.ts'
 import { PendingRequests } from '../pending-requests.ts'
-import { ResponseLostError, unreachable } from '../request-errors.ts'
+import { ResponseLostError, unreachableError } from '../request-errors.ts'
 import { type DialListener, OutgoingConnection } from './outgoing-connection.ts'
 import type { PeerContext } from './peer-context.ts'
 import { SendQueue } from './send-queue.ts'
@@ -26,15 +26,15 @@ export interface SessionListener {
  * Expected transfer times below this value do not extend the control connection's timeout. Some data always appears to
  * be in flight, because the pong that acknowledges it takes a round trip.
  */
-const CONTROL_DELAY_MS_MIN = 500
+const CONTROL_EXTENSION_MS_MIN = 500
 /** Maximum extension of the control connection's timeout. It bounds the time to detect a failure under load. */
-const CONTROL_DELAY_MS_MAX = 5_000
+const CONTROL_EXTENSION_MS_MAX = 5_000
 /**
  * Transfer rates vary, so the bulk connection's timeout is extended by this multiple of the expected transfer time, up
- * to {@link BULK_DELAY_MS_MAX}.
+ * to {@link BULK_EXTENSION_MS_MAX}.
  */
-const BULK_DELAY_FACTOR = 3
-const BULK_DELAY_MS_MAX = 180_000
+const BULK_EXTENSION_FACTOR = 3
+const BULK_EXTENSION_MS_MAX = 180_000
 
 export class LinkSession {
   readonly #context: PeerContext
@@ -47,8 +47,11 @@ export class LinkSession {
   readonly #controlQueue: SendQueue
   readonly #bulkQueue: SendQueue
   #state: 'connecting' | 'up' | 'down' = 'connecting'
-  /** Extra delay, in ms, that bulk data in flight may add to a response. Updated at each response. */
-  #controlDelayMs = 0
+  /**
+   * The extension of the control connection's timeout, because bulk data in flight can delay its pongs. It is not
+   * updated while the control connection is silent.
+   */
+  #controlExtensionMs = 0
 
   constructor(context: PeerContext, brokerId: number, address: PeerAddress, listener: SessionListener) {
     this.#context = context
@@ -128,19 +131,21 @@ export class LinkSession {
     const { bulkTimeoutMs, pingIntervalMs } = this.#context.limits
     const { expectedTransferMs } = this.#bulk
     if (this.#control.silentTicks === 0) {
-      this.#controlDelayMs =
-        expectedTransferMs < CONTROL_DELAY_MS_MIN ? 0 : Math.min(expectedTransferMs, CONTROL_DELAY_MS_MAX)
+      this.#controlExtensionMs =
+        expectedTransferMs < CONTROL_EXTENSION_MS_MIN ? 0 : Math.min(expectedTransferMs, CONTROL_EXTENSION_MS_MAX)
     }
-    this.#control.tick(Math.ceil((this.#control.pingTimeoutMs + this.#controlDelayMs) / pingIntervalMs))
-    const extendedBulkTimeoutMs = bulkTimeoutMs + Math.min(BULK_DELAY_MS_MAX, BULK_DELAY_FACTOR * expectedTransferMs)
+    this.#control.tick(Math.ceil((this.#control.pingTimeoutMs + this.#controlExtensionMs) / pingIntervalMs))
+    const extendedBulkTimeoutMs =
+      bulkTimeoutMs + Math.min(BULK_EXTENSION_MS_MAX, BULK_EXTENSION_FACTOR * expectedTransferMs)
     this.#bulk.tick(Math.ceil(extendedBulkTimeoutMs / pingIntervalMs))
   }
 
-  /** Expects the peer to pause for up to `forMs` from now. */
+  /** Extends the ping timeout, because the peer may be unresponsive for up to `forMs` from now. */
   expectPause(forMs: number): void {
     this.#control.expectPause(forMs)
   }
 
+  /** Resends the handshake's hello frame on both connections, so that the peer gets this broker's current identity. */
   sendHello(): void {
     if (this.#state !== 'up') return
     this.#control.sendHello()
@@ -173,6 +178,6 @@ export class LinkSession {
   }
 
   #unavailable(reason: string): StratalogError {
-    return unreachable(this.#peerName, { reason, code: 'BROKER_NOT_AVAILABLE' }, this.#address)
+    return unreachableError(this.#peerName, { reason, code: 'BROKER_NOT_AVAILABLE' }, this.#address)
   }
 }

@@ -90,7 +90,7 @@ export class OutgoingConnection {
     return this.#pingTimeout.timeoutMs
   }
 
-  /** Expects the peer to pause for up to `forMs` from now. */
+  /** Extends the ping timeout, because the peer may be unresponsive for up to `forMs` from now. */
   expectPause(forMs: number): void {
     this.#pingTimeout.recordPause(forMs, this.#context.clock.monotonicMs())
   }
@@ -148,12 +148,12 @@ export class OutgoingConnection {
   }
 
   /**
-   * Closes the connection if the peer's certificate is revoked, and returns whether it is. No frame is sent to or
-   * accepted from such a peer, not even a refusal.
+   * Closes the connection if the peer's certificate is revoked, and returns true in that case. No frame is sent to or
+   * accepted from such a peer, not even a `refusal` frame.
    */
   #closeIfRevoked(): boolean {
     const rejection = revocationRejection(this.#certificate ?? null)
-    if (rejection !== null) this.#refuse(rejection)
+    if (rejection !== null) this.#closeWithRejection(rejection)
     return rejection !== null
   }
 
@@ -162,7 +162,7 @@ export class OutgoingConnection {
     if (frame.kind === 'hello') {
       this.#onHello(frame.hello)
     } else if (frame.kind === 'refusal') {
-      this.#refuse(decodeRejection(frame))
+      this.#closeWithRejection(decodeRejection(frame))
     } else if (this.#peer !== null && (frame.kind === 'answer' || frame.kind === 'error')) {
       this.#listener.onResponse(frame)
     } else if (frame.kind === 'pong') {
@@ -179,23 +179,23 @@ export class OutgoingConnection {
       this.#connection.destroy('a hello came before the connection was ready')
       return
     }
-    const refusal = rejectionOf(hello, {
+    const rejection = rejectionOf(hello, {
       local: identity(),
       brokerId: this.#peer?.brokerId ?? this.#target.brokerId,
       certificate,
       extraCheck: (peer) =>
         this.#target.brokerId === null ? listener.rejectionOf(peer) : rejectionOfDialled(listener, peer),
     })
-    const isFirst = this.#peer === null
-    if (refusal !== null) this.#refuse(asLocalRejection(refusal))
+    const isFirstHello = this.#peer === null
+    if (rejection !== null) this.#closeWithRejection(asLocalRejection(rejection))
     else this.#peer = hello.identity
-    if (refusal !== null || !isFirst) return
+    if (rejection !== null || !isFirstHello) return
     this.#cancelTimeout()
     this.#connection.completeHandshake(hello.versions)
     this.#listener.onReady(hello.identity)
   }
 
-  #refuse(rejection: Rejection): void {
+  #closeWithRejection(rejection: Rejection): void {
     this.#rejection = rejection
     this.#connection.destroy(rejection.reason)
   }

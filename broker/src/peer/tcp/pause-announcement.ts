@@ -1,13 +1,13 @@
 /**
- * The announcement that a broker is about to pause, for example for garbage collection. Its body is the maximum
- * duration in ms, as a big-endian uint32.
+ * The message with which a broker announces to its peers that it is about to pause, for example for garbage collection.
+ * Its body is the maximum duration of the pause in ms, as a big-endian uint32.
  */
 
 export const PAUSE_ANNOUNCEMENT = 'pause'
 export const PAUSE_BYTES = 4
 
-export function encodePause(forMs: number): Buffer {
+export function encodePause(durationMs: number): Buffer {
   const body = Buffer.allocUnsafe(PAUSE_BYTES)
-  body.writeUInt32BE(forMs)
+  body.writeUInt32BE(durationMs)
   return body
 }

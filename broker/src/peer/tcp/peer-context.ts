@@ -19,7 +19,7 @@ export interface PeerContext {
    */
   readonly identity: () => PeerIdentity
   readonly listener: PeerListener
-  /** The address in this broker's hello. */
+  /** The address that this broker advertises to peers in its handshake (`hello`) frame. */
   readonly advertised: PeerAddress
   readonly clock: Clock
   /** Returns a random number in [0, 1). */

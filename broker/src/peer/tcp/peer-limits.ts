@@ -1,4 +1,4 @@
-/** Size limits and timeouts of the peer network, with their defaults. */
+/** Size limits and timeouts of the connections between brokers, with their defaults. */
 import { BATCH_BYTES_MAX } from '@stratalog/proto/records'
 import type { FrameLimits } from './frame-reader.ts'
 
@@ -8,9 +8,9 @@ const MIB = 1024 * KIB
 export interface PeerLimits {
   /** Frame size limits after the handshake. A frame can hold at least one batch of the maximum size. */
   readonly frames: FrameLimits
-  /** Frame size limits before the handshake: large enough for a hello, but too small to exhaust memory. */
+  /** Frame size limits until the handshake ends: large enough for its hello message, too small to exhaust memory. */
   readonly helloFrames: FrameLimits
-  /** Bytes that may be queued for one connection. Further data is dropped unless the queue is empty. */
+  /** Bytes that may be queued for one connection. Data beyond this is dropped, but an empty queue accepts any size. */
   readonly queuedBytesMax: number
   /**
    * The messages of one event loop turn are split into frames of about this size, so that the receiver can begin early.

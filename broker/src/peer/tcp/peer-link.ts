@@ -1,12 +1,12 @@
 /**
  * Maintains the connection to one peer, and reconnects with backoff.
  *
- * A peer may have several addresses: the registered address, the configured address, and the address in its hello. They
- * are tried in turn, beginning with the address that worked last.
+ * A peer may have several addresses: the registered address, the configured address, and the address in its hello (its
+ * handshake message). They are tried in turn, beginning with the address that worked last.
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Message } from 'raft-ts'
-import { isFoundingRejection, type Rejection } from '../handshake.ts'
+import { isFoundingIdMismatch, type Rejection } from '../handshake.ts'
 import { addressesOf, isDialable, type PeerAddress, type PeerIdentity, type PeerRoute } from '../peer-network.ts'
 import { LinkSession } from './link-session.ts'
 import type { PeerContext } from './peer-context.ts'
@@ -40,7 +40,7 @@ export class PeerLink {
     this.#connect()
   }
 
-  /** The current session, or null unless it is up. */
+  /** The current session (one established connection to the peer); null if there is none that is up. */
   get session(): LinkSession | null {
     return this.#session?.isUp ? this.#session : null
   }
@@ -51,7 +51,7 @@ export class PeerLink {
     if (this.#isClosed || isDeepStrictEqual(addresses, this.#addresses)) return
     this.#addresses = addresses
     this.#failureCount = 0
-    if (this.#isListed(this.#address)) return
+    if (this.#isCandidate(this.#address)) return
     if (this.#session === null) {
       this.#address = addresses[0]!
       this.#retryNow()
@@ -64,7 +64,7 @@ export class PeerLink {
   }
 
   /**
-   * Dials immediately, because the peer has connected.
+   * Called when the peer has connected to this broker. Skips the reconnect backoff, because the peer is evidently up.
    * @param address the address in its hello.
    */
   onPeerSeen(address: PeerAddress | null): void {
@@ -106,18 +106,18 @@ export class PeerLink {
   #onDown(rejection: Rejection, unsent: Message<Buffer>[], wasUp: boolean): void {
     this.#session = null
     if (!this.#isClosed) {
-      this.#report(rejection, wasUp)
-      if (!wasUp || !this.#isListed(this.#address)) this.#address = this.#nextAddress()
+      this.#reportFailure(rejection, wasUp)
+      if (!wasUp || !this.#isCandidate(this.#address)) this.#address = this.#nextAddress()
       this.#retryLater()
     }
     if (unsent.length > 0) this.#listener.onUnsent(unsent)
     if (wasUp) this.#listener.onDown()
   }
 
-  #report(rejection: Rejection, wasUp: boolean): void {
+  #reportFailure(rejection: Rejection, wasUp: boolean): void {
     const { reason, code } = rejection
     if (code === 'INCONSISTENT_CLUSTER_ID') {
-      const isOtherFounding = isFoundingRejection(rejection)
+      const isOtherFounding = isFoundingIdMismatch(rejection)
       this.#context.listener.onForeignPeer?.({
         brokerId: this.brokerId,
         reason,
@@ -142,7 +142,7 @@ export class PeerLink {
     return this.#announcedAddress === null ? this.#addresses : [...this.#addresses, this.#announcedAddress]
   }
 
-  #isListed(address: PeerAddress): boolean {
+  #isCandidate(address: PeerAddress): boolean {
     return this.#candidates().some((each) => isDeepStrictEqual(each, address))
   }
 
@@ -153,8 +153,8 @@ export class PeerLink {
   }
 
   /**
-   * Schedules a reconnect. The backoff doubles each time all addresses have been tried. Half of it is jitter, so that
-   * brokers do not dial in lockstep.
+   * Schedules a reconnect. The backoff doubles each time all addresses have been tried. The actual delay is random,
+   * between half and all of the backoff, so that brokers do not dial in lockstep.
    */
   #retryLater(): void {
     const { limits, clock, random } = this.#context

@@ -59,7 +59,7 @@ test('a broker of the first release gets the version that it expects and can com
   raw.send({ kind: 'raft', messages: [heartbeat(GROUP, { from: 2, to: 1 })] })
   await waitFor(() => subject.listener.messages.length === 1, 'the heartbeat')
   raw.socket.write(unknownFrame())
-  await raw.closed()
+  await raw.waitForClose()
 })
 
 test('unknown frames from a newer broker do not close the connection', async (t) => {
@@ -105,7 +105,7 @@ test('without a common version both sides reject the connection and report which
   )
   const raw = await dialAs(subject, TOO_NEW)
   assert.match((await raw.waitForFrame('refusal')).reason, expected)
-  await raw.closed()
+  await raw.waitForClose()
   const broker = await RawListener.start((peer) => peer.send(rawHello(rawIdentity(2), null, TOO_NEW)))
   t.after(() => broker.close())
   await assert.rejects(subject.peers.requestAt(broker.address, 'echo', Buffer.alloc(0), 5_000), (error) => {

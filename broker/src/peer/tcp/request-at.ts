@@ -2,13 +2,13 @@
 import { StratalogError } from '@stratalog/proto'
 import { encodeFrame } from '../frame-codec.ts'
 import type { PeerAddress, PeerResponse } from '../peer-network.ts'
-import { timedOut, unreachable } from '../request-errors.ts'
+import { timeoutError, unreachableError } from '../request-errors.ts'
 import { OutgoingConnection } from './outgoing-connection.ts'
 import type { PeerContext } from './peer-context.ts'
 
 /**
  * Sends the request. Errors: see Peers.requestAt.
- * @param onBegun receives a function that cancels the request.
+ * @param registerAbort is called immediately with a function that aborts the request.
  */
 export function requestAt(
   context: PeerContext,
@@ -16,7 +16,7 @@ export function requestAt(
   kind: string,
   body: Buffer,
   timeoutMs: number,
-  onBegun: (abort: () => void) => void,
+  registerAbort: (abort: () => void) => void,
 ): Promise<PeerResponse> {
   const peerName = `the broker at ${address.host}:${address.port}`
   const { pingIntervalMs } = context.limits
@@ -42,15 +42,15 @@ export function requestAt(
           cancelTimeout()
           cancelPings()
           // No effect once the response has arrived.
-          reject(error ?? unreachable(peerName, rejection, address))
+          reject(error ?? unreachableError(peerName, rejection, address))
         },
       },
     )
     const cancelTimeout = context.clock.schedule(timeoutMs, () => {
-      error = timedOut(peerName, kind, timeoutMs)
+      error = timeoutError(peerName, kind, timeoutMs)
       connection.close('request timed out')
     })
-    onBegun(() => {
+    registerAbort(() => {
       error = new StratalogError('SHUTTING_DOWN', `this broker stops before ${peerName} has responded`)
       connection.close('this broker is shutting down')
     })

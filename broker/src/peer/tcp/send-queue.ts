@@ -5,7 +5,7 @@
  * above that limit, which is accepted when nothing else is queued.
  */
 import type { Message } from 'raft-ts'
-import { releaseSent } from '../../replication/entry-memory.ts'
+import { releaseMessageBatches } from '../../replication/entry-memory.ts'
 import { ADOPTED_BYTES_MIN } from '../../runtime/frame-memory.ts'
 import { type EncodedFrame, encodeFrame, type PeerFrame } from '../frame-codec.ts'
 import { messageSizeBytes } from '../message-codec.ts'
@@ -49,12 +49,13 @@ export class SendQueue {
   flush(): void {
     if (this.#messages.length === 0 && this.#frames.length === 0) return
     const frames = this.#frames
-    for (const messages of this.#split()) {
+    for (const messages of this.#splitIntoFrames()) {
       frames.push(encodeFrame({ kind: 'raft', messages }))
       this.#stats.raftFramesSent++
     }
     const sent = this.#messages
-    const onWritten = this.#bytes >= ADOPTED_BYTES_MIN ? () => sent.forEach(releaseSent) : undefined
+    // Only large frames are reference counted ("adopted"), so a small write has no memory to release.
+    const onWritten = this.#bytes >= ADOPTED_BYTES_MIN ? () => sent.forEach(releaseMessageBatches) : undefined
     this.#stats.messagesSent += sent.length
     this.#messages = []
     this.#frames = []
@@ -80,24 +81,24 @@ export class SendQueue {
   }
 
   /** Groups the messages into frames. One frame is enough unless they exceed a frame's size or message count. */
-  #split(): Message<Buffer>[][] {
+  #splitIntoFrames(): Message<Buffer>[][] {
     const { framePayloadBytes, frameMessagesMax } = this.#limits
     if (this.#messages.length === 0) return []
     if (this.#bytes <= framePayloadBytes && this.#messages.length <= frameMessagesMax) return [this.#messages]
-    const runs: Message<Buffer>[][] = []
-    let run: Message<Buffer>[] = []
-    let runBytes = 0
+    const groups: Message<Buffer>[][] = []
+    let group: Message<Buffer>[] = []
+    let groupBytes = 0
     for (const message of this.#messages) {
       const sizeBytes = messageSizeBytes(message)
-      if (run.length > 0 && (runBytes + sizeBytes > framePayloadBytes || run.length >= frameMessagesMax)) {
-        runs.push(run)
-        run = []
-        runBytes = 0
+      if (group.length > 0 && (groupBytes + sizeBytes > framePayloadBytes || group.length >= frameMessagesMax)) {
+        groups.push(group)
+        group = []
+        groupBytes = 0
       }
-      run.push(message)
-      runBytes += sizeBytes
+      group.push(message)
+      groupBytes += sizeBytes
     }
-    runs.push(run)
-    return runs
+    groups.push(group)
+    return groups
   }
 }

@@ -1,4 +1,4 @@
-/** Makes the sockets of the peer network ready for frames: plain TCP here, TLS in tls-sockets.ts. */
+/** Opens and accepts the sockets between brokers. This file has the interface and plain TCP; tls-sockets.ts has TLS. */
 import { connect, type Socket } from 'node:net'
 import type { PeerCertificate } from '../peer-certificate.ts'
 import type { PeerAddress } from '../peer-network.ts'
@@ -23,7 +23,7 @@ export interface SocketFactory {
    * @returns a function to call with each accepted socket. The socket must have an error listener, and nothing may have
    *   been read from it.
    */
-  acceptor(listener: AcceptedSocketListener, timeoutMs: number): (socket: Socket) => void
+  createAcceptHandler(listener: AcceptedSocketListener, timeoutMs: number): (socket: Socket) => void
   /**
    * Opens a socket to a peer.
    * @param brokerId the broker expected at the address; null for any.
@@ -34,6 +34,6 @@ export interface SocketFactory {
 
 /** Sockets without encryption. */
 export const PLAIN_SOCKETS: SocketFactory = {
-  acceptor: (listener) => (socket) => listener.onReady(socket, null),
+  createAcceptHandler: (listener) => (socket) => listener.onReady(socket, null),
   connect: ({ host, port }, _brokerId, onReady) => connect({ host, port, noDelay: true }, () => onReady(null)),
 }

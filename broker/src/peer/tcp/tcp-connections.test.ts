@@ -83,7 +83,7 @@ test('an open connection carries nothing more once this broker learns that it be
   raw.send({ kind: 'raft', messages: [heartbeat(GROUP, ROUTE)] })
   raw.send({ kind: 'announcement', announcement: 'leaders', body: Buffer.alloc(0) })
   assert.match((await raw.waitForFrame('refusal')).reason, /founded twice/)
-  await raw.closed()
+  await raw.waitForClose()
   assert.deepEqual([subject.listener.messages, subject.listener.announcements], [[], []])
 })
 
@@ -128,7 +128,7 @@ test('invalid connections are rejected and logged, and brokers can still connect
   for (const [reason, bytes] of cases) {
     const raw = await RawPeer.dial(subject.peers.address)
     raw.socket.write(bytes)
-    await raw.closed()
+    await raw.waitForClose()
     await waitFor(() => subject.reasons.some((each) => reason.test(each)), `${reason} in ${subject.reasons.join('; ')}`)
   }
   assert.deepEqual((await shaken(subject, 2)).frames.length, 1)
@@ -172,12 +172,12 @@ test('a peer that is refused after its handshake gets no further response on an 
   const [waiting, idle] = [await shaken(subject, 2), await shaken(subject, 3)]
   waiting.send({ kind: 'request', id: 1, request: 'before', body: Buffer.alloc(0) })
   await waitFor(() => kinds.length === 1, 'the first request')
-  subject.listener.refuse = () => 'it was removed'
+  subject.listener.rejectionReasonOf = () => 'it was removed'
   resolve(Buffer.from('records'))
   idle.send({ kind: 'request', id: 1, request: 'after', body: Buffer.alloc(0) })
   for (const raw of [waiting, idle]) {
     assert.equal((await raw.waitForFrame('refusal')).reason, 'it was removed')
-    await raw.closed()
+    await raw.waitForClose()
     assert.ok(raw.frames.every(({ kind }) => kind !== 'answer'))
   }
   assert.deepEqual(kinds, ['before'])
@@ -193,7 +193,7 @@ test('random bytes after a good handshake close the connection and nothing else'
     framed.writeUInt32BE(index % 3 === 0 ? each.length : index % each.length, 4)
     framed.set(each, 8)
     raw.socket.end(framed)
-    await raw.closed()
+    await raw.waitForClose()
   }
   const raw = await shaken(subject, 2)
   raw.send({ kind: 'request', id: 7, request: 'echo', body: Buffer.from('still here') })
@@ -208,7 +208,7 @@ test('messages from or to a node of the wrong broker are rejected', async (t) =>
   ]) {
     const raw = await shaken(subject, 2)
     raw.send({ kind: 'raft', messages: [heartbeat(GROUP, route)] })
-    await raw.closed()
+    await raw.waitForClose()
   }
   assert.deepEqual(subject.listener.messages, [])
 })
@@ -219,11 +219,11 @@ test('a second broker under an id that is connected is refused; a newer connecti
   const twin = await RawPeer.dial(subject.peers.address)
   twin.send(rawHello(rawIdentity(2, { directoryId: 'another' }), 'control'))
   assert.match((await twin.waitForFrame('refusal')).reason, /two brokers have the id 2/)
-  await twin.closed()
+  await twin.waitForClose()
   assert.equal(first.isClosed, false)
   const second = await shaken(subject, 2)
   second.send({ kind: 'ping' })
-  await first.closed()
+  await first.waitForClose()
   assert.equal(second.isClosed, false)
 })
 
@@ -270,13 +270,13 @@ test('a broker that has moved advertises its new address when it connects', asyn
 
 test('of two processes with one id, the one registered in the metadata is used', async (t) => {
   const subject = await start(t, 1)
-  subject.listener.knows = ({ directoryId }) => directoryId === 'directory-2'
+  subject.listener.isKnownPeer = ({ directoryId }) => directoryId === 'directory-2'
   const stranger = await RawPeer.dial(subject.peers.address)
   stranger.send(rawHello(rawIdentity(2, { directoryId: 'another' }), 'control'))
   await stranger.waitForFrame('hello')
   const known = await shaken(subject, 2)
   known.send({ kind: 'ping' })
-  await stranger.closed()
+  await stranger.waitForClose()
   const duplicate = await RawPeer.dial(subject.peers.address)
   duplicate.send(rawHello(rawIdentity(2, { runs: ['first', 'second'] }), 'control'))
   assert.match(
@@ -295,7 +295,7 @@ test('connections beyond the limit are closed until another one ends', async (t)
   const subject = await start(t, 1, { connectionsMax: 2 })
   const [first] = [await shaken(subject, 2), await shaken(subject, 3)]
   const third = await RawPeer.dial(subject.peers.address)
-  await third.closed()
+  await third.waitForClose()
   first.socket.destroy()
   await waitFor(async () => {
     const again = await RawPeer.dial(subject.peers.address)

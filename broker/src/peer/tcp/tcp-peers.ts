@@ -54,6 +54,7 @@ export class TcpPeers implements PeerNetwork {
   readonly #requestAborters = new Set<() => void>()
   #routes: ReadonlyMap<number, PeerRoute> = new Map()
   #context: PeerContext | null = null
+  /** Messages that could not be sent. The next flush reports them to the listener. */
   #unsent: Message<Buffer>[] = []
   #scheduledFlush: NodeJS.Immediate | null = null
   #cancelTicks: (() => void) | null = null
@@ -65,7 +66,7 @@ export class TcpPeers implements PeerNetwork {
     this.address = address
   }
 
-  /** Binds; nothing else happens until {@link begin}. Errors: StartupError PORT_IN_USE, LISTEN_FAILED. */
+  /** Binds the port. No traffic is handled until {@link begin}. Errors: StartupError PORT_IN_USE, LISTEN_FAILED. */
   static async start(options: TcpPeersOptions): Promise<TcpPeers> {
     const { host, port, identity, logger, random, clock = SYSTEM_CLOCK, sockets = PLAIN_SOCKETS } = options
     const limits = { ...PEER_LIMITS, ...options.limits }
@@ -100,8 +101,8 @@ export class TcpPeers implements PeerNetwork {
     if (context === null || this.#isClosed) return
     for (const link of [...this.#links.values()]) {
       const route = this.#routes.get(link.brokerId)
-      if (route === undefined) this.#drop(link, 'it is no longer a peer')
-      else queueMicrotask(() => this.#update(context, link, route))
+      if (route === undefined) this.#removeLink(link, 'it is no longer a peer')
+      else queueMicrotask(() => this.#updateLink(context, link, route))
     }
     for (const [brokerId, route] of this.#routes) {
       if (!this.#links.has(brokerId)) this.#links.set(brokerId, this.#newLink(context, brokerId, route))
@@ -187,15 +188,15 @@ export class TcpPeers implements PeerNetwork {
     })
   }
 
-  /** Handles a broker whose addresses have changed, or whose registered process is not the connected one. */
-  #update({ listener }: PeerContext, link: PeerLink, route: PeerRoute): void {
+  /** Applies a broker's current route. Reconnects if the connected process is no longer the one registered for it. */
+  #updateLink({ listener }: PeerContext, link: PeerLink, route: PeerRoute): void {
     link.reroute(route)
     const peer = link.session?.peer ?? null
     if (peer !== null && !listener.mayReplicate(peer)) link.restart('another process is registered under its id now')
   }
 
   /** Removes a link. Closing is deferred, so that the listener is not called synchronously from `setPeers`. */
-  #drop(link: PeerLink, reason: string): void {
+  #removeLink(link: PeerLink, reason: string): void {
     this.#links.delete(link.brokerId)
     queueMicrotask(() => link.close(reason))
     this.#acceptor.closeConnectionsFrom(link.brokerId, reason)

@@ -148,7 +148,7 @@ test('a peer that cannot prove the identity in its hello is rejected, and both s
     const raw = new RawPeer(connect({ host: '127.0.0.1', port, rejectUnauthorized: false, ...own }))
     raw.send(rawHello(rawIdentity(2), 'control'))
     assert.match((await raw.waitForFrame('refusal')).reason, reason)
-    await raw.closed()
+    await raw.waitForClose()
     await logged(subject, reason)
   }
   assert.deepEqual(subject.listener.checkedPeers, [])
@@ -242,6 +242,6 @@ test('a peer that sends nothing, or half a handshake, is disconnected in time', 
   for (const bytes of [Buffer.alloc(0), Buffer.from('16030100', 'hex')]) {
     const raw = await RawPeer.dial(subject.peers.address)
     raw.socket.write(bytes)
-    await raw.closed()
+    await raw.waitForClose()
   }
 })

@@ -1,5 +1,5 @@
 /**
- * Peer sockets with mTLS: each side presents a certificate that names it.
+ * Inter-broker sockets with mTLS: each broker presents a certificate that identifies it.
  *
  * During a migration to TLS, plaintext connections can also be accepted or opened. A broker that dials with TLS never
  * falls back to plaintext, because a man in the middle could force that downgrade.
@@ -60,7 +60,7 @@ export class TlsSockets implements SocketFactory {
     })
   }
 
-  acceptor(listener: AcceptedSocketListener, timeoutMs: number): (socket: Socket) => void {
+  createAcceptHandler(listener: AcceptedSocketListener, timeoutMs: number): (socket: Socket) => void {
     const { mode, credentials } = this.#options
     // This server never listens. It is passed the sockets that begin with a TLS handshake.
     const server = createServer({
@@ -91,18 +91,18 @@ export class TlsSockets implements SocketFactory {
   connect(...[address, brokerId, onReady]: Parameters<SocketFactory['connect']>): Socket {
     const { mode } = this.#options
     if (mode === 'accept') return PLAIN_SOCKETS.connect(address, brokerId, onReady)
-    const socket = connect({ ...this.#target(address, brokerId), secureContext: this.#context })
+    const socket = connect({ ...this.#connectOptions(address, brokerId), secureContext: this.#context })
     socket.setNoDelay(true)
     socket.once('secureConnect', () => {
       const certificate = socket.getPeerX509Certificate()
       if (certificate === undefined) socket.destroy(new Error('the other side has no certificate'))
-      else onReady(this.#accept(socket, certificate))
+      else onReady(this.#registerVerified(socket, certificate))
     })
     return socket
   }
 
   /** The address to connect to, and the certificate expected there. */
-  #target({ host, port }: PeerAddress, brokerId: number | null): ConnectionOptions {
+  #connectOptions({ host, port }: PeerAddress, brokerId: number | null): ConnectionOptions {
     const { isCertificateShared } = this.#options
     const clusterId = this.#options.clusterId()
     if (brokerId !== null && clusterId !== null && !isCertificateShared) {
@@ -124,11 +124,11 @@ export class TlsSockets implements SocketFactory {
     if (certificate === undefined) refuse(socket, 'it has no certificate', listener)
     else if (!socket.authorized) {
       refuse(socket, `its certificate is not accepted: ${socket.authorizationError}`, listener)
-    } else listener.onReady(socket, this.#accept(socket, certificate))
+    } else listener.onReady(socket, this.#registerVerified(socket, certificate))
   }
 
   /** Registers a socket whose certificate has been verified, and returns the identity in that certificate. */
-  #accept(socket: TLSSocket, certificate: X509Certificate): PeerCertificate {
+  #registerVerified(socket: TLSSocket, certificate: X509Certificate): PeerCertificate {
     this.#trusted.add(socket, certificate)
     return peerCertificate(certificate, this.#options.isCertificateShared, this.#options.revoked)
   }

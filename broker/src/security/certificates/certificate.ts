@@ -18,7 +18,7 @@ import {
   bitString,
   element,
   explicit,
-  implicit,
+  implicitlyTagged,
   objectId,
   readElements,
   sequence,
@@ -90,7 +90,7 @@ export function createCa(subject: SubjectName, validity: Validity): KeyedCertifi
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const name = encodeName(subject)
   const keyId = keyIdOf(publicKey)
-  return build(publicKey, privateKey, { name, keyId, key: privateKey }, name, validity, [
+  return buildCertificate(publicKey, privateKey, { name, keyId, key: privateKey }, name, validity, [
     extension(OID.basicConstraints, sequence(TRUE, unsignedInteger(Buffer.of(0))), true),
     extension(OID.keyUsage, CA_KEY_USAGE, true),
   ])
@@ -101,15 +101,15 @@ export function issueCertificate(authority: KeyedCertificate, request: Certifica
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const { subject, hosts = [], usages } = request
   const issuer = readIssuer(authority)
-  return build(publicKey, privateKey, issuer, encodeName(subject), request, [
+  return buildCertificate(publicKey, privateKey, issuer, encodeName(subject), request, [
     extension(OID.keyUsage, LEAF_KEY_USAGE, true),
     extension(OID.extendedKeyUsage, sequence(...usages.map((usage) => objectId(OID[usage])))),
-    extension(OID.authorityKeyId, sequence(implicit(0, issuer.keyId))),
+    extension(OID.authorityKeyId, sequence(implicitlyTagged(0, issuer.keyId))),
     ...(hosts.length === 0 ? [] : [extension(OID.alternativeNames, sequence(...hosts.map(alternativeName)))]),
   ])
 }
 
-function build(
+function buildCertificate(
   publicKey: KeyObject,
   privateKey: KeyObject,
   issuer: Issuer,
@@ -118,7 +118,8 @@ function build(
   extensions: readonly Buffer[],
 ): KeyedCertificate {
   const algorithm = SIGNATURE_ALGORITHMS[issuer.key.asymmetricKeyType ?? '']
-  if (algorithm === undefined) throw invalid(`the CA key is ${issuer.key.asymmetricKeyType}`, 'Use EC or RSA.')
+  if (algorithm === undefined)
+    throw invalidConfigError(`the CA key is ${issuer.key.asymmetricKeyType}`, 'Use EC or RSA.')
   const keyId = extension(OID.subjectKeyId, element(TAG.octetString, keyIdOf(publicKey)))
   const content = sequence(
     explicit(0, unsignedInteger(Buffer.of(2))),
@@ -150,7 +151,10 @@ function encodeName({ organization, commonName }: SubjectName): Buffer {
   return sequence(
     ...parts.map(([id = '', text = '']) => {
       if (text === '' || [...text].length > NAME_LENGTH_MAX) {
-        throw invalid(`${JSON.stringify(text)} cannot be in a certificate`, `Give 1 to ${NAME_LENGTH_MAX} characters.`)
+        throw invalidConfigError(
+          `${JSON.stringify(text)} cannot be in a certificate`,
+          `Give 1 to ${NAME_LENGTH_MAX} characters.`,
+        )
       }
       return element(TAG.set, sequence(objectId(id), element(TAG.utf8String, Buffer.from(text))))
     }),
@@ -160,9 +164,10 @@ function encodeName({ organization, commonName }: SubjectName): Buffer {
 function readIssuer({ certificate, key }: KeyedCertificate): Issuer {
   const parsed = new X509Certificate(certificate)
   const privateKey = createPrivateKey(key)
-  if (!parsed.ca) throw invalid('the certificate is not a CA certificate', 'Provide the certificate of the CA.')
+  if (!parsed.ca)
+    throw invalidConfigError('the certificate is not a CA certificate', 'Provide the certificate of the CA.')
   if (!parsed.checkPrivateKey(privateKey)) {
-    throw invalid('the CA key does not match its certificate', 'Provide a matching key and certificate.')
+    throw invalidConfigError('the CA key does not match its certificate', 'Provide a matching key and certificate.')
   }
   const [content] = readElements(readElements(parsed.raw)[0]!.content)
   // The fields are version, serial number, algorithm, issuer, validity, subject and key. Extensions come last.
@@ -174,7 +179,10 @@ function readIssuer({ certificate, key }: KeyedCertificate): Issuer {
   }
 }
 
-/** Reads the key id from the CA certificate, because other tools do not always derive it with SHA-1. */
+/**
+ * Returns the subject key id in a certificate's extensions; null if there is none. A CA's key id must be read instead
+ * of computed, because other tools do not always derive it with SHA-1.
+ */
 function keyIdIn(extensions: Buffer): Buffer | null {
   const id = objectId(OID.subjectKeyId)
   const fields = readElements(readElements(extensions)[0]!.content).map(({ content }) => readElements(content))
@@ -189,6 +197,6 @@ function keyIdOf(key: KeyObject): Buffer {
   return createHash('sha1').update(bits!.content.subarray(1)).digest()
 }
 
-function invalid(message: string, hint: string): StratalogError {
+function invalidConfigError(message: string, hint: string): StratalogError {
   return new StratalogError('INVALID_CONFIG', message, { hint })
 }

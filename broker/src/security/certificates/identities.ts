@@ -3,8 +3,8 @@ import { peerName } from '../../config/peer-name.ts'
 import { createCa, issueCertificate, type KeyedCertificate } from './certificate.ts'
 
 const DAY_MS = 86_400_000
-const CA_DAYS = 3_650
-/** Default for `days`. Brokers reload certificates at runtime, so yearly rotation is cheap. */
+const CA_VALIDITY_DAYS = 3_650
+/** The default validity of a certificate. Brokers reload certificates at runtime, so yearly rotation is cheap. */
 export const CERTIFICATE_DAYS = 365
 
 export interface BrokerIdentity {
@@ -26,13 +26,13 @@ export interface ClientIdentity {
 /** Creates a cluster's CA. Errors, for all functions in this file: INVALID_CONFIG for a bad name, host or CA key. */
 export function createClusterAuthority(clusterId: string): KeyedCertificate {
   const subject = { organization: clusterId, commonName: 'Stratalog authority' }
-  return createCa(subject, { notAfter: inDays(CA_DAYS) })
+  return createCa(subject, { notAfter: inDays(CA_VALIDITY_DAYS) })
 }
 
 /** Issues a certificate for both server and client use, because brokers also connect to their peers. */
-export function issueBrokerCertificate(authority: KeyedCertificate, broker: BrokerIdentity): KeyedCertificate {
+export function issueBrokerCertificate(ca: KeyedCertificate, broker: BrokerIdentity): KeyedCertificate {
   const { brokerId, clusterId, hosts, days = CERTIFICATE_DAYS } = broker
-  return issueCertificate(authority, {
+  return issueCertificate(ca, {
     subject: { organization: clusterId, commonName: `broker-${brokerId}` },
     hosts: [peerName(brokerId, clusterId), ...hosts],
     usages: ['server', 'client'],
@@ -40,9 +40,9 @@ export function issueBrokerCertificate(authority: KeyedCertificate, broker: Brok
   })
 }
 
-export function issueClientCertificate(authority: KeyedCertificate, client: ClientIdentity): KeyedCertificate {
+export function issueClientCertificate(ca: KeyedCertificate, client: ClientIdentity): KeyedCertificate {
   const { name, days = CERTIFICATE_DAYS } = client
-  return issueCertificate(authority, { subject: { commonName: name }, usages: ['client'], notAfter: inDays(days) })
+  return issueCertificate(ca, { subject: { commonName: name }, usages: ['client'], notAfter: inDays(days) })
 }
 
 function inDays(days: number): Date {

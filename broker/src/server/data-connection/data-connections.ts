@@ -18,12 +18,13 @@ import type { ClientPort, ConnectionServer } from '../port/client-port.ts'
 interface PendingStream {
   readonly mustBeEncrypted: boolean
   readonly onSocket: (socket: Socket) => void
-  readonly revoke: () => void
+  readonly revokeTicket: () => void
 }
 
 /** Time for the client to connect and present its ticket. */
 const TICKET_TIMEOUT_MS = 10_000
-const START_BYTES = DATA_CONNECTION_START.length + DATA_TICKET_BYTES
+/** Size of what a client sends first: a fixed prefix, then the ticket. */
+const PREAMBLE_BYTES = DATA_CONNECTION_START.length + DATA_TICKET_BYTES
 
 export class DataConnections implements ProtocolServer, ConnectionServer {
   /** Data connections are not checked for liveness. They can be idle for a long time, and end with their streams. */
@@ -44,16 +45,17 @@ export class DataConnections implements ProtocolServer, ConnectionServer {
    * Issues a single-use ticket that is valid for a few seconds.
    *
    * @param connection the stream's connection. If it uses TLS, the data connection must too.
+   * @param onSocket called with the data connection once the client has presented the ticket.
    */
-  expect({ isEncrypted }: ClientConnection, onSocket: (socket: Socket) => void): Buffer {
+  issueTicket({ isEncrypted }: ClientConnection, onSocket: (socket: Socket) => void): Buffer {
     const ticket = randomBytes(DATA_TICKET_BYTES)
     const ticketHex = ticket.toString('hex')
     const cancel = this.clock.schedule(TICKET_TIMEOUT_MS, () => void this.#pendingStreams.delete(ticketHex))
-    const revoke = (): void => {
+    const revokeTicket = (): void => {
       cancel()
       this.#pendingStreams.delete(ticketHex)
     }
-    this.#pendingStreams.set(ticketHex, { mustBeEncrypted: isEncrypted, onSocket, revoke })
+    this.#pendingStreams.set(ticketHex, { mustBeEncrypted: isEncrypted, onSocket, revokeTicket })
     return ticket
   }
 
@@ -61,16 +63,16 @@ export class DataConnections implements ProtocolServer, ConnectionServer {
     const cancel = this.clock.schedule(TICKET_TIMEOUT_MS, () => socket.destroy())
     socket.once('close', cancel)
     const readTicket = (): void => {
-      const start = socket.read(START_BYTES) as Buffer | null
-      if (start === null) return
+      const preamble = socket.read(PREAMBLE_BYTES) as Buffer | null
+      if (preamble === null) return
       socket.off('readable', readTicket)
       cancel()
-      const pendingStream = this.#pendingStreams.get(start.toString('hex', DATA_CONNECTION_START.length))
+      const pendingStream = this.#pendingStreams.get(preamble.toString('hex', DATA_CONNECTION_START.length))
       if (pendingStream === undefined || (pendingStream.mustBeEncrypted && !connection.isEncrypted)) {
         socket.destroy()
         return
       }
-      pendingStream.revoke()
+      pendingStream.revokeTicket()
       connection.newcomer?.loggedIn()
       pendingStream.onSocket(socket)
     }
@@ -78,7 +80,8 @@ export class DataConnections implements ProtocolServer, ConnectionServer {
     readTicket()
   }
 
-  admit(): void {}
+  /** Nothing needs to be prepared before the broker starts to serve clients. */
+  startServing(): void {}
 
   /** Nothing to drain: each data connection ends with its stream, and the gRPC server ends the streams. */
   drain(): Promise<boolean> {
@@ -90,6 +93,6 @@ export class DataConnections implements ProtocolServer, ConnectionServer {
   cutOff(): void {}
 
   close(): void {
-    for (const { revoke } of this.#pendingStreams.values()) revoke()
+    for (const { revokeTicket } of this.#pendingStreams.values()) revokeTicket()
   }
 }

@@ -25,7 +25,7 @@ import { messageReader } from './message-reader.ts'
 type FetchRequest = stratalog.v1.FetchRequest
 type FetchResponse = stratalog.v1.FetchResponse.$Properties
 
-type Connections = Pick<DataConnections, 'expect' | 'pool' | 'clock'>
+type Connections = Pick<DataConnections, 'issueTicket' | 'pool' | 'clock'>
 
 interface HeldResponse {
   readonly message: FetchResponse
@@ -33,13 +33,13 @@ interface HeldResponse {
 }
 
 /** Bytes that the stream must have carried before a data connection is worthwhile. */
-const BULK_BYTES = 4 * 1024 * 1024
+const TICKET_THRESHOLD_BYTES = 4 * 1024 * 1024
 /** A response of this size indicates a backlog. */
 const BACKLOG_BYTES = 512 * 1024
 /** How long responses wait for the data connection. The wait is short because a proxy may block that connection. */
 const CONNECT_WAIT_MS = 100
 /**
- * The most bytes to read from the log for one response on a fast link. It lets one response use a consumer's usual
+ * The size limit of a log read for one response on a fast link. This size lets one response use a consumer's usual
  * credit of 4 MiB, plus up to one batch. Larger reads save no more CPU time.
  */
 const BULK_READ_BYTES = 6 * 1024 * 1024
@@ -60,9 +60,9 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
   readonly #flushListeners: Array<(bytes: number) => void> = []
   #socket: Socket | null = null
   #unflushedBytes = 0
-  /** Responses that wait for the connection, or null. Their bytes count as unflushed. */
+  /** Responses that wait for the data connection; null if responses need not wait. Their bytes count as unflushed. */
   #held: HeldResponse[] | null = null
-  #carriedBytes = 0
+  #bytesBeforeMove = 0
   #responseRecordBytesMax = 0
   #isLinkFast = false
   #clientWantsDataConnection = false
@@ -168,11 +168,15 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
   }
 
   #writeBeforeMove(message: FetchResponse, bytes: number): void {
-    this.#carriedBytes += bytes
+    this.#bytesBeforeMove += bytes
     const isBacklog = bytes >= BACKLOG_BYTES
-    if (this.#clientWantsDataConnection && !this.#hasOfferedTicket && (isBacklog || this.#carriedBytes >= BULK_BYTES)) {
+    if (
+      this.#clientWantsDataConnection &&
+      !this.#hasOfferedTicket &&
+      (isBacklog || this.#bytesBeforeMove >= TICKET_THRESHOLD_BYTES)
+    ) {
       this.#offerTicket()
-      if (isBacklog) this.#hold()
+      if (isBacklog) this.#startHoldingResponses()
     }
     if (this.#held === null) {
       this.#call.write(message, bytes)
@@ -182,7 +186,7 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
     this.#unflushedBytes += bytes
   }
 
-  #hold(): void {
+  #startHoldingResponses(): void {
     this.#held = []
     this.#connections.clock.schedule(CONNECT_WAIT_MS, () => this.#sendHeld())
   }
@@ -198,7 +202,7 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
 
   #offerTicket(): void {
     this.#hasOfferedTicket = true
-    const dataTicket = this.#connections.expect(this.context.connection, (socket) => this.#moveTo(socket))
+    const dataTicket = this.#connections.issueTicket(this.context.connection, (socket) => this.#moveTo(socket))
     this.#call.write({ dataTicket }, CONTROL_MESSAGE_BYTES)
   }
 

@@ -1,10 +1,10 @@
-/** Splits the input of a data connection into messages. Each has its own buffer, which the handler may keep. */
+/** Splits a data connection's input into length-prefixed messages. The handler may keep each message's buffer. */
 import { DATA_LENGTH_BYTES, PartReader, StratalogError } from '@stratalog/proto'
 import type { SocketReader } from '../../runtime/socket-reads.ts'
 
 export interface MessageSink {
   readonly onMessage: (message: Buffer) => void
-  /** Called once; further input is discarded. */
+  /** Called once if a message has an invalid length. Further input is discarded. */
   readonly onRefused: (error: StratalogError) => void
 }
 

@@ -1,5 +1,6 @@
 /**
- * A produce stream whose requests can move to a data connection.
+ * A produce stream whose requests can move from gRPC to a data connection (a plain socket). The broker sends the client
+ * a ticket, which the client presents when it opens that connection.
  *
  * ```
  *  client opts in ─► ticket ─► (client connects) ─► `data_ready` ─► client sends `data_moves` ─► requests move
@@ -26,22 +27,22 @@ const CONTROL_MESSAGE_BYTES = 0
 export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> {
   readonly context: RequestContext
   readonly #call: EncodedStreamCall<ProduceRequest, ProduceResponse>
-  readonly #connections: Pick<DataConnections, 'expect'>
+  readonly #connections: Pick<DataConnections, 'issueTicket'>
   readonly #messageBytesMax: number
-  readonly #waiting: Buffer[] = []
+  readonly #waitingMessages: Buffer[] = []
   /** The message from the data connection that is being delivered. */
-  #delivering: Buffer | null = null
+  #messageBeingDelivered: Buffer | null = null
   #socket: Socket | null = null
   #onHalfClose: () => void = () => {}
   #hasOfferedTicket = false
-  #hasMoved = false
+  #hasMovedToDataConnection = false
   #isPaused = false
   /** Set when no more input is accepted from the data connection. */
   #isInputClosed = false
 
   constructor(
     call: EncodedStreamCall<ProduceRequest, ProduceResponse>,
-    connections: Pick<DataConnections, 'expect'>,
+    connections: Pick<DataConnections, 'issueTicket'>,
     messageBytesMax: number,
   ) {
     this.context = call.context
@@ -58,7 +59,7 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
 
   onMessage(listener: (message: ProduceRequest) => void): void {
     this.#call.onMessage((request) => {
-      if (this.#delivering !== null) adoptBatches(this.#delivering, request)
+      if (this.#messageBeingDelivered !== null) adoptBatches(this.#messageBeingDelivered, request)
       if (request.wantsDataConnection && !this.#hasOfferedTicket) this.#offerTicket()
       if (!request.dataMoves || request.batches.length > 0) listener(request)
       if (request.dataMoves) this.#onDataMoves()
@@ -78,7 +79,7 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
     this.#isPaused = false
     this.#call.resume()
     // Deferred, because the caller may be in the middle of acknowledging a batch.
-    if (this.#hasMoved) process.nextTick(() => this.#deliverWaiting())
+    if (this.#hasMovedToDataConnection) process.nextTick(() => this.#deliverWaiting())
   }
 
   write(message: ProduceResponse, bytes: number): void {
@@ -103,7 +104,7 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
 
   #offerTicket(): void {
     this.#hasOfferedTicket = true
-    const dataTicket = this.#connections.expect(this.context.connection, (socket) => this.#attachSocket(socket))
+    const dataTicket = this.#connections.issueTicket(this.context.connection, (socket) => this.#attachSocket(socket))
     this.#call.write({ dataTicket }, CONTROL_MESSAGE_BYTES)
   }
 
@@ -114,7 +115,7 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
     }
     this.#socket = socket
     const onMessage = (message: Buffer): void => {
-      this.#waiting.push(message)
+      this.#waitingMessages.push(message)
       this.#deliverWaiting()
     }
     readSocket(socket, messageReader(this.#messageBytesMax, { onMessage, onRefused: (error) => this.fail(error) }))
@@ -123,25 +124,25 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
   }
 
   #onDataMoves(): void {
-    if (this.#socket === null || this.#hasMoved) {
+    if (this.#socket === null || this.#hasMovedToDataConnection) {
       throw new StratalogError('INVALID_REQUEST', 'data_moves must be sent exactly once, after data_ready')
     }
-    this.#hasMoved = true
+    this.#hasMovedToDataConnection = true
     this.#deliverWaiting()
   }
 
   #deliverWaiting(): void {
     const socket = this.#socket!
-    const waiting = this.#waiting
-    const canDeliver = (): boolean => this.#hasMoved && !this.#isPaused && !this.#isInputClosed
+    const waiting = this.#waitingMessages
+    const canDeliver = (): boolean => this.#hasMovedToDataConnection && !this.#isPaused && !this.#isInputClosed
     while (waiting.length > 0 && canDeliver()) {
-      this.#delivering = waiting.shift()!
-      this.#call.receive(this.#delivering)
-      this.#delivering = null
+      this.#messageBeingDelivered = waiting.shift()!
+      this.#call.receive(this.#messageBeingDelivered)
+      this.#messageBeingDelivered = null
     }
     if (waiting.length > 0 || this.#isPaused) socket.pause()
     else if (!socket.destroyed) socket.resume()
-    else if (this.#hasMoved) this.#halfClose()
+    else if (this.#hasMovedToDataConnection) this.#halfClose()
   }
 
   #halfClose(): void {
@@ -152,7 +153,7 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
 
   #dropSocket(): void {
     this.#isInputClosed = true
-    this.#waiting.length = 0
+    this.#waitingMessages.length = 0
     this.#socket?.destroy()
   }
 }

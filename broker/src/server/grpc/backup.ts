@@ -1,4 +1,4 @@
-/** The Backup service. */
+/** Binds the methods of the gRPC Backup service to the broker's BackupApi. */
 import { BackupService } from '@stratalog/proto'
 import type { BackupApi } from '../../service/backup/backup-api.ts'
 import {
@@ -12,10 +12,10 @@ import { whileAuthorized } from '../../service/request-context.ts'
 import type { GrpcServer } from './grpc-server.ts'
 import type { RequestLimits } from './request-limits.ts'
 
-/** Large enough for the 200,000 open jobs of a partition. */
+/** Limits for importing group state. They allow for 200,000 unfinished queue jobs in a partition. */
 const GROUP_STATE_LIMITS: RequestLimits = { bytesMax: 8 * 1024 * 1024, fieldCountMax: 1000, depth: 2 }
 
-/** @param messageBytesMax the maximum size of a message. It applies to imports of delayed jobs too. */
+/** @param messageBytesMax the broker's maximum message size, which also limits requests that import delayed jobs. */
 export function bindBackup(server: GrpcServer, backup: BackupApi, messageBytesMax: number): void {
   server.unary(BackupService.exportGroups, async (request, context) => {
     const { entries, next, deniedGroups } = await whileAuthorized(

@@ -24,7 +24,7 @@ export function bindBalance(server: GrpcServer, balance: BalanceApi): void {
         return {}
       case BalanceAction.BALANCE_ACTION_PAUSE:
       case BalanceAction.BALANCE_ACTION_RESUME:
-        await balance.pause(context, action === BalanceAction.BALANCE_ACTION_PAUSE)
+        await balance.setPaused(context, action === BalanceAction.BALANCE_ACTION_PAUSE)
         return {}
       default:
         throw invalidField('action', `action is ${action}; it must be 1 to start, 2 to pause or 3 to resume`)

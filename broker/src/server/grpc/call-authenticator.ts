@@ -17,11 +17,11 @@ export interface IncomingCall {
   sendMetadata(metadata: Metadata): void
 }
 
-type IdentifiedStream = Pick<OutboundStream<never>, 'fail' | 'onClose'> & { readonly context: CallContext }
+type StreamWithContext = Pick<OutboundStream<never>, 'fail' | 'onClose'> & { readonly context: CallContext }
 
 /** The only service without authentication, because load balancers call it. */
 const PUBLIC_SERVICE = '/grpc.health.v1.Health/'
-const HEADER = 'authorization'
+const AUTHORIZATION_HEADER = 'authorization'
 /**
  * A stream's initial metadata carries the session lifetime in this header. The client can then re-authenticate, or
  * reopen the stream, before the session expires.
@@ -34,40 +34,42 @@ export function isPublicMethod(path: string): boolean {
 
 export class CallAuthenticator {
   readonly #loginApi: LoginApi
-  readonly #headers: HeaderAuthenticator
+  readonly #headerAuthenticator: HeaderAuthenticator
 
   constructor(logins: LoginApi, clock: Pick<Clock, 'monotonicMs'>) {
     this.#loginApi = logins
-    this.#headers = new HeaderAuthenticator(logins, clock)
+    this.#headerAuthenticator = new HeaderAuthenticator(logins, clock)
   }
 
   /**
    * Authenticates a call, and keeps re-checking its authorization until the caller releases `context.authorization`.
-   * @returns null if it completed synchronously. Errors: SASL_AUTHENTICATION_FAILED, or an error if this broker's
-   * cluster metadata is stale.
+   * @returns null if authentication completed synchronously. Errors: SASL_AUTHENTICATION_FAILED, or an error if this
+   * broker's cluster metadata is stale.
    */
-  identify(path: string, context: CallContext, metadata: Metadata): Promise<void> | null {
+  authenticateAndWatch(path: string, context: CallContext, metadata: Metadata): Promise<void> | null {
     if (isPublicMethod(path))
       return this.#reauthenticate(path, context, metadata) ?? this.#authenticateIfPresent(context, metadata)
-    const session = this.#admittedSession(path, context, metadata)
+    const session = this.#sessionUnlessStale(path, context, metadata)
     if (session instanceof Promise)
-      return session.then((resolvedSession) => this.#admit(context, resolvedSession, metadata))
-    this.#admit(context, session, metadata)
+      return session.then((resolvedSession) => this.#watchAndAssertAuthorized(context, resolvedSession, metadata))
+    this.#watchAndAssertAuthorized(context, session, metadata)
     return null
   }
 
-  /** Like {@link identify}, for a call whose request has not been read yet. It does not start the re-checks. */
+  /**
+   * Like {@link authenticateAndWatch}, for a call whose request has not been read yet. It does not start the re-checks.
+   */
   authenticate(path: string, context: CallContext, metadata: Metadata): Promise<unknown> | null {
     if (isPublicMethod(path)) return this.#authenticateIfPresent(context, metadata)
-    const session = this.#admittedSession(path, context, metadata)
+    const session = this.#sessionUnlessStale(path, context, metadata)
     return session instanceof Promise ? session : null
   }
 
   /**
-   * Starts a stream once it is authenticated, and fails it on revocation.
-   * @param work never throws.
+   * Starts a stream once it is authenticated, and fails the stream if its authorization is revoked later.
+   * @param work serves the stream; must not throw.
    */
-  begin(path: string, stream: IdentifiedStream, call: IncomingCall, work: () => void): void {
+  beginStream(path: string, stream: StreamWithContext, call: IncomingCall, work: () => void): void {
     if (isPublicMethod(path)) {
       void this.#authenticateIfPresent(stream.context, call.metadata)
       work()
@@ -75,7 +77,7 @@ export class CallAuthenticator {
     }
     const begin = (authenticated: Session): void => {
       const session = authenticated.forRequest()
-      const authorization = this.#watch(stream.context, session, call.metadata)
+      const authorization = this.#watchAuthorization(stream.context, session, call.metadata)
       stream.onClose(() => authorization.release())
       authorization.onRevoked((error) => stream.fail(error))
       const { revocation } = authorization
@@ -86,7 +88,7 @@ export class CallAuthenticator {
       announceLifetime(session, call)
       work()
     }
-    const session = this.#admittedSession(path, stream.context, call.metadata)
+    const session = this.#sessionUnlessStale(path, stream.context, call.metadata)
     if (!(session instanceof Promise)) {
       begin(session)
       return
@@ -107,7 +109,7 @@ export class CallAuthenticator {
     const { reauthorizer } = this.#loginApi
     if (metadata.get(REAUTHENTICATE_HEADER).length === 0 || !reauthorizer.hasRenewableCalls(context.connection))
       return null
-    return Promise.resolve(this.#admittedSession(path, context, metadata)).then((session) => {
+    return Promise.resolve(this.#sessionUnlessStale(path, context, metadata)).then((session) => {
       const key = renewalKeyOf(session, metadata)
       if (key !== null) reauthorizer.renew(context.connection, key, session.forRequest())
     })
@@ -117,27 +119,27 @@ export class CallAuthenticator {
   #authenticateIfPresent(context: CallContext, metadata: Metadata): Promise<void> | null {
     const { newcomer } = context.connection
     newcomer?.mayStay()
-    if (newcomer === null || metadata.get(HEADER).length === 0) return null
+    if (newcomer === null || metadata.get(AUTHORIZATION_HEADER).length === 0) return null
     const done = (): void => undefined
     return Promise.resolve(this.#sessionOf(context, metadata)).then(done, done)
   }
 
-  #admittedSession(path: string, context: CallContext, metadata: Metadata): Session | Promise<Session> {
+  #sessionUnlessStale(path: string, context: CallContext, metadata: Metadata): Session | Promise<Session> {
     const staleError = this.#loginApi.staleGate.admit(context, path)
     return staleError === null ? this.#sessionOf(context, metadata) : Promise.reject(staleError)
   }
 
   #sessionOf(context: CallContext, metadata: Metadata): Session | Promise<Session> {
-    const header = this.#loginApi.isOff ? undefined : metadata.get(HEADER)[0]
-    return this.#headers.sessionOf(context, header === undefined ? null : String(header))
+    const header = this.#loginApi.isOff ? undefined : metadata.get(AUTHORIZATION_HEADER)[0]
+    return this.#headerAuthenticator.sessionOf(context, header === undefined ? null : String(header))
   }
 
-  #admit(context: CallContext, session: Session, metadata: Metadata): void {
-    this.#watch(context, session.forRequest(), metadata)
+  #watchAndAssertAuthorized(context: CallContext, session: Session, metadata: Metadata): void {
+    this.#watchAuthorization(context, session.forRequest(), metadata)
     assertAuthorized(context)
   }
 
-  #watch(context: CallContext, session: Session, metadata: Metadata): CallAuthorization {
+  #watchAuthorization(context: CallContext, session: Session, metadata: Metadata): CallAuthorization {
     context.principal = session.principal
     context.authorization = this.#loginApi.reauthorizer.watch(context, session, renewalKeyOf(session, metadata))
     return context.authorization

@@ -20,22 +20,25 @@ const TRAILER_BYTES_MAX = 7 * 1024
 /** Truncation lengths to try, in order. At the shortest, even twenty metadata values of multi-byte characters fit. */
 const TEXT_LENGTHS = [2_000, 1_000, 400, 150, 60] as const
 
-/** The status of a call that fails with this error. The hint travels in the details only. */
+/**
+ * Returns the gRPC status for an error. The error's hint is sent only in the binary details, not in the message. Note
+ * that grpc-js calls the message field `details`.
+ */
 export function statusOf(error: StratalogError): StatusObject {
   const code = GRPC_STATUS[ERRORS[error.code].grpcStatus] ?? status.UNKNOWN
-  let details = ''
-  let packed: Buffer = Buffer.alloc(0)
+  let message = ''
+  let binaryDetails: Buffer = Buffer.alloc(0)
   for (const lengthMax of TEXT_LENGTHS) {
-    details = `${error.code}: ${toErrorDetail(error, lengthMax).message}`
-    packed = encodeStatusDetails(error, lengthMax)
-    if (trailerBytes(details, packed) <= TRAILER_BYTES_MAX) break
+    message = `${error.code}: ${toErrorDetail(error, lengthMax).message}`
+    binaryDetails = encodeStatusDetails(error, lengthMax)
+    if (trailerBytes(message, binaryDetails) <= TRAILER_BYTES_MAX) break
   }
   const metadata = new Metadata()
-  metadata.set(STATUS_DETAILS_KEY, packed)
-  return { code, details, metadata }
+  metadata.set(STATUS_DETAILS_KEY, binaryDetails)
+  return { code, details: message, metadata }
 }
 
 /** Returns the size as grpc-js encodes it: the message percent-encoded, the details in base64. */
-function trailerBytes(details: string, packed: Buffer): number {
-  return encodeURI(details).length + Math.ceil(packed.length / 3) * 4
+function trailerBytes(message: string, binaryDetails: Buffer): number {
+  return encodeURI(message).length + Math.ceil(binaryDetails.length / 3) * 4
 }

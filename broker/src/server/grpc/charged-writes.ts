@@ -11,7 +11,10 @@ import type { OutboundStream } from '../stream-call.ts'
 /** Copies of a record in memory while it is sent over HTTP/2: the original, the serialized message and the frame. */
 export const GRPC_COPIES = 3
 
-/** Returns a writer that counts its messages. All messages of the stream must be written through it. */
+/**
+ * Returns a writer that counts each message against the fetch memory limit until the message is flushed. All messages
+ * of the stream must be written through this writer.
+ */
 export function chargeWrites<Out>(call: OutboundStream<Out>): Pick<OutboundStream<Out>, 'write'> {
   const { fetchAccount } = call.context.connection
   /** One reservation for each unflushed message, in the order of the writes. */
@@ -30,8 +33,8 @@ export function chargeWrites<Out>(call: OutboundStream<Out>): Pick<OutboundStrea
   }
 }
 
-/** Charges the response of a unary call until the call ends. */
-export function chargeResponse({ connection, signal }: RequestContext, bytes: number): void {
+/** Counts the response of a unary call against the fetch memory limit until the call ends. */
+export function chargeResponseMemory({ connection, signal }: RequestContext, bytes: number): void {
   if (bytes === 0 || signal.aborted) return
   const reservation = connection.fetchAccount.chargeSending(GRPC_COPIES * bytes)
   signal.addEventListener('abort', () => reservation.release(), { once: true })

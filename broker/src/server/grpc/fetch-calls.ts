@@ -16,28 +16,29 @@ const ANCHORS: Readonly<Record<number, OffsetQuery['anchor']>> = {
   [OffsetAnchor.OFFSET_ANCHOR_LATEST]: 'latest',
   [OffsetAnchor.OFFSET_ANCHOR_MAX_TIMESTAMP]: 'max-timestamp',
 }
-/** Approximate size of a partition's fields without the records. */
+/** Approximate size of a partition's part of the response, excluding its records. */
 const HEAD_BYTES = 100
 
 /** @param assertServing throws SHUTTING_DOWN while the broker stops. */
 export function bindFetchCalls(server: GrpcServer, fetch: FetchApi, assertServing: () => void): void {
-  // Sends the single response as a stream. The wire format is the same, and the broker learns when it was flushed.
+  // This unary call is served as a stream of one response, so that the broker learns when the response was flushed.
+  // The wire format is the same.
   server.serverStream(FetchService.fetchRecords, (request, stream) => {
     assertServing()
     fetchRecords(fetch, request, stream).catch((error: unknown) => stream.fail(server.toClientError(error, 'a read')))
   })
   server.unary(FetchService.listOffsets, async ({ queries }, context) => {
-    const answers = await fetch.listOffsets(context, queries.map(offsetQueryOf))
+    const results = await fetch.listOffsets(context, queries.map(offsetQueryOf))
     return {
-      answers: answers.map((response) => ({
+      answers: results.map((response) => ({
         ...withErrorDetail(context, response),
         lastStableOffset: response.readableEnd ?? null,
       })),
     }
   })
   server.unary(FetchService.planSplits, async ({ queries }, context) => {
-    const answers = await fetch.planSplits(context, queries.map(splitQueryOf))
-    return { answers: answers.map((response) => splitResultMessage(context, response)) }
+    const results = await fetch.planSplits(context, queries.map(splitQueryOf))
+    return { answers: results.map((response) => splitResultMessage(context, response)) }
   })
 }
 
@@ -46,10 +47,10 @@ async function fetchRecords(
   request: stratalog.v1.FetchRecordsRequest,
   stream: OutboundStream<FetchedRecords>,
 ): Promise<void> {
-  const answers = await fetch.fetchRecords(stream.context, recordRequestOf(request))
+  const results = await fetch.fetchRecords(stream.context, recordRequestOf(request))
   let bytes = 0
-  for (const { records } of answers) for (const piece of records) bytes += piece.length
-  const partitions = answers.map((response) => ({ head: headMessage(response), records: response.records }))
+  for (const { records } of results) for (const piece of records) bytes += piece.length
+  const partitions = results.map((response) => ({ head: headMessage(response), records: response.records }))
   stream.write({ partitions }, bytes + HEAD_BYTES * partitions.length)
   stream.end()
 }

@@ -3,8 +3,8 @@
  * not yet flushed.
  *
  * All of them count against the connection's budget. A stream over budget may still have one message in flight, so that
- * other streams of the connection cannot starve it. The outbox also holds the fetch memory of each read until its bytes
- * are flushed.
+ * other streams of the connection cannot starve it. Each read also reserves fetch memory, the broker-wide budget for
+ * reads. The outbox holds that reservation until the bytes are flushed.
  * Invariant: budget and fetch memory are released no later than when the outbox closes.
  */
 import type { stratalog } from '@stratalog/proto'
@@ -18,7 +18,7 @@ type FetchData = stratalog.v1.FetchData.$Properties
 /** Target size of a message. */
 export const MESSAGE_TARGET_BYTES: number = 1024 * 1024
 
-/** The memory behind the batches of one read. */
+/** The fetch memory reservation and the pooled buffer that hold the batches of one read. */
 export interface HeldMemory {
   readonly reservation: Reservation
   readonly pooled: PooledMemory | null
@@ -30,7 +30,7 @@ export class FetchOutbox {
   readonly #fetchMemory: FetchMemory
   /** Reservations in send order. Each is released once `#totalFlushedBytes` reaches its `endBytes`. */
   readonly #reservations: Array<{ readonly reservation: Reservation; readonly endBytes: number }> = []
-  #totalPutBytes = 0
+  #totalEnqueuedBytes = 0
   #totalFlushedBytes = 0
   readonly #nowMs: () => number
   #buffered: FetchData[] = []
@@ -38,7 +38,7 @@ export class FetchOutbox {
   /** The pooled buffers that hold the data. */
   #memories: PooledMemory[] = []
   #outstandingBytes = 0
-  #isWaiting = false
+  #isWaitingForBudget = false
   #isClosed = false
   #lastProgressMs: number
 
@@ -66,17 +66,17 @@ export class FetchOutbox {
     return this.#outstandingBytes > 0 && this.#budget.isExhausted
   }
 
-  /** Whether nothing more should be read now. Under memory pressure a stream has one read in flight. */
+  /** Whether nothing more should be read now. Under memory pressure a stream is limited to one read at a time. */
   get mustWait(): boolean {
     return this.isFull || (this.#outstandingBytes > 0 && this.#fetchMemory.isUnderPressure)
   }
 
   /** Calls `wake` when other streams have released enough budget. This stream's own flushes go to {@link onFlush}. */
   whenBudgetAvailable(wake: () => void): void {
-    if (this.#isWaiting || !this.#budget.isExhausted) return
-    this.#isWaiting = true
+    if (this.#isWaitingForBudget || !this.#budget.isExhausted) return
+    this.#isWaitingForBudget = true
     this.#budget.onHalfFree(() => {
-      this.#isWaiting = false
+      this.#isWaitingForBudget = false
       wake()
     })
   }
@@ -88,7 +88,7 @@ export class FetchOutbox {
 
   /**
    * Buffers a response and takes ownership of its batches' memory.
-   * @returns whether it filled a message, which was then sent.
+   * @returns whether the buffered responses reached the target message size and were sent.
    */
   put(data: FetchData, bytes: number, held: HeldMemory | null = null): boolean {
     if (this.#isClosed) {
@@ -96,12 +96,12 @@ export class FetchOutbox {
       return false
     }
     this.#buffered.push(data)
-    this.#totalPutBytes += bytes
+    this.#totalEnqueuedBytes += bytes
     if (held !== null) {
       const { reservation, pooled } = held
       if (pooled !== null) this.#memories.push(pooled)
       reservation.markSending()
-      this.#reservations.push({ reservation, endBytes: this.#totalPutBytes })
+      this.#reservations.push({ reservation, endBytes: this.#totalEnqueuedBytes })
     }
     this.#bufferedBytes += bytes
     this.reserve(bytes)

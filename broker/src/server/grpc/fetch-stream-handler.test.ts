@@ -2,14 +2,14 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
-import { bytesOf, open, REPLAY } from '../../testing/clients/fetch-stream.ts'
+import { bytesOf, openFetchStream, REPLAY } from '../../testing/clients/fetch-stream.ts'
 import { TestAcls } from '../../testing/open-access.ts'
 
 test('a start gets the bounds immediately, then data up to the credit', async () => {
-  const { partition, request, settle } = open()
+  const { partition, request, runPending } = openFetchStream()
   partition('a', 50)
   request({ starts: [{ handle: 1, topic: 'a', offset: 10, creditBytes: 1000 }] })
-  const data = await settle()
+  const data = await runPending()
   const { handle, nextOffset, highWatermark, visibleEnd, logStartOffset, leaderEpoch } = data[0] ?? {}
   assert.deepEqual(
     { handle, nextOffset, highWatermark, visibleEnd, logStartOffset, leaderEpoch },
@@ -19,45 +19,45 @@ test('a start gets the bounds immediately, then data up to the credit', async ()
   assert.equal(bytesOf(data), 1000)
   assert.equal(data.at(-1)?.nextOffset, 20)
   request({ credits: [{ handle: 1, bytes: 250 }] })
-  const more = await settle()
+  const more = await runPending()
   assert.equal(bytesOf(more), 300, 'credit is exceeded by less than one batch')
   request({ credits: [{ handle: 1, bytes: 40 }] })
-  assert.equal(bytesOf(await settle()), 0, 'the excess counts against the next credit')
+  assert.equal(bytesOf(await runPending()), 0, 'the excess counts against the next credit')
 })
 
 test('a batch larger than the credit is sent once credit is positive', async () => {
-  const { partition, request, settle } = open()
+  const { partition, request, runPending } = openFetchStream()
   partition('a', 3).batchBytes = 5000
   request({ starts: [{ handle: 1, topic: 'a', offset: 0, creditBytes: 1 }] })
-  assert.equal(bytesOf(await settle()), 5000)
+  assert.equal(bytesOf(await runPending()), 5000)
 })
 
 test('commits are pushed; control batches move the reader on without data', async () => {
-  const { partition, request, settle } = open()
+  const { partition, request, runPending } = openFetchStream()
   const log = partition('a', 0)
   request({ starts: [{ handle: 1, topic: 'a', offset: 0, creditBytes: 1e6 }] })
-  assert.equal(bytesOf(await settle()), 0)
+  assert.equal(bytesOf(await runPending()), 0)
   log.change((p) => {
     p.highWatermark = 2
   })
-  assert.equal((await settle()).at(-1)?.nextOffset, 2)
+  assert.equal((await runPending()).at(-1)?.nextOffset, 2)
   log.controlOffsets.add(2)
   log.change((p) => {
     p.highWatermark = 3
   })
-  assert.equal(bytesOf(await settle()), 0)
+  assert.equal(bytesOf(await runPending()), 0)
   log.change((p) => {
     p.highWatermark = 5
   })
-  const data = await settle()
+  const data = await runPending()
   assert.equal(bytesOf(data), 200)
   assert.equal(data.at(-1)?.nextOffset, 5)
   request({ starts: [{ handle: 2, topic: 'a', offset: 3, creditBytes: 1e6 }] })
-  assert.equal(bytesOf(await settle()), 200)
+  assert.equal(bytesOf(await runPending()), 200)
 })
 
 test('a leader that is behind the reader redirects it or makes it wait, and never changes its offset', async () => {
-  const { partition, request, settle } = open()
+  const { partition, request, runPending } = openFetchStream()
   partition('a', 4).uncommittedCount = 2
   request({
     starts: [
@@ -67,7 +67,7 @@ test('a leader that is behind the reader redirects it or makes it wait, and neve
     ],
   })
   assert.deepEqual(
-    (await settle()).map(({ handle, error }) => [handle, error?.reason, error?.retriable]),
+    (await runPending()).map(({ handle, error }) => [handle, error?.reason, error?.retriable]),
     [
       [1, 'OFFSET_NOT_AVAILABLE', true],
       [2, 'UNKNOWN_LEADER_EPOCH', true],
@@ -77,23 +77,23 @@ test('a leader that is behind the reader redirects it or makes it wait, and neve
 })
 
 test('a bounded read ends at its end, by position', async () => {
-  const { partition, request, settle, call } = open()
+  const { partition, request, runPending, call } = openFetchStream()
   const log = partition('a', 4)
   log.controlOffsets.add(3)
   request({ starts: [{ handle: 1, topic: 'a', offset: 0, creditBytes: 1e6, endOffset: 4 }] })
-  const data = await settle()
+  const data = await runPending()
   assert.equal(data.at(-1)?.endReached, true)
   assert.equal(log.listenerCount, 0)
   request({ starts: [{ handle: 2, topic: 'a', offset: 4, creditBytes: 1e6, endOffset: 4 }] })
   assert.deepEqual(
-    (await settle()).map((one) => [one.handle, one.endReached]),
+    (await runPending()).map((one) => [one.handle, one.endReached]),
     [[2, true]],
   )
-  assert.equal(call.ending, null)
+  assert.equal(call.outcome, null)
 })
 
 test('the error for an out-of-range offset has the requested offset, the valid range and the cause', async () => {
-  const { partition, request, settle } = open()
+  const { partition, request, runPending } = openFetchStream()
   partition('a', 10).logStartOffset = 5
   request({
     starts: [
@@ -105,7 +105,7 @@ test('the error for an out-of-range offset has the requested offset, the valid r
       { handle: 6, topic: 'a', offset: 7, creditBytes: 1e12 },
     ],
   })
-  const data = await settle()
+  const data = await runPending()
   assert.deepEqual(
     data.map((one) => [one.handle, one.error?.reason, one.error?.metadata?.['reason']]),
     [
@@ -128,7 +128,7 @@ test('the error for an out-of-range offset has the requested offset, the valid r
 })
 
 test('retention, a removed partition and a failed read end only the affected handle', async () => {
-  const { partition, request, settle } = open()
+  const { partition, request, runPending } = openFetchStream()
   const slow = partition('slow', 10)
   const gone = partition('gone', 10)
   const damaged = partition('damaged', 0)
@@ -140,7 +140,7 @@ test('retention, a removed partition and a failed read end only the affected han
     creditBytes: 0,
   }))
   request({ starts: starts.map((start) => (start.handle > 1 ? { ...start, creditBytes: 1e6 } : start)) })
-  await settle()
+  await runPending()
   slow.change((p) => {
     p.logStartOffset = 5
   })
@@ -154,7 +154,7 @@ test('retention, a removed partition and a failed read end only the affected han
   fine.change((p) => {
     p.highWatermark = 1
   })
-  const data = await settle()
+  const data = await runPending()
   const errors = new Map(data.filter((one) => one.error).map((one) => [one.handle, one.error?.reason]))
   assert.deepEqual(
     errors,
@@ -169,13 +169,13 @@ test('retention, a removed partition and a failed read end only the affected han
 })
 
 test('a reused handle fails the call, an unknown one gets an error, and late credit is ignored', async () => {
-  const { partition, request, settle } = open()
+  const { partition, request, runPending } = openFetchStream()
   partition('a', 1)
   request({ credits: [{ handle: 9, bytes: 1 }] })
-  assert.equal((await settle())[0]?.error?.reason, 'UNKNOWN_CONSUMER_HANDLE')
+  assert.equal((await runPending())[0]?.error?.reason, 'UNKNOWN_CONSUMER_HANDLE')
   request({ starts: [{ handle: 1, topic: 'a', offset: 0, creditBytes: 1 }], stops: [{ handle: 1 }] })
   request({ credits: [{ handle: 1, bytes: 5 }] })
-  const data = await settle()
+  const data = await runPending()
   assert.equal(bytesOf(data), 0)
   assert.ok(data.every((one) => !one.error))
   assert.throws(
@@ -185,7 +185,7 @@ test('a reused handle fails the call, an unknown one gets an error, and late cre
 })
 
 test('a client that stops reading is held to the outstanding bytes, then disconnected', async () => {
-  const { partition, request, call, session, clock, budget } = open({ outstandingBytes: 1 << 20 })
+  const { partition, request, call, session, clock, budget } = openFetchStream({ outstandingBytes: 1 << 20 })
   for (const topic of ['a', 'b', 'c']) partition(topic, 1_000_000).batchBytes = 10_000
   const starts = ['a', 'b', 'c'].map((topic, handle) => ({ handle, topic, offset: 0, creditBytes: 16 << 20 }))
   request({ starts })
@@ -203,65 +203,65 @@ test('a client that stops reading is held to the outstanding bytes, then disconn
 })
 
 test('a stream that waits for fetch memory reads nothing, sends heartbeats, and continues in its turn', async () => {
-  const { partition, request, call, session, settle, clock, budget } = open({ memoryBytes: 1 << 20 })
+  const { partition, request, call, session, runPending, clock, budget } = openFetchStream({ memoryBytes: 1 << 20 })
   for (const topic of ['a', 'b']) partition(topic, 2).batchBytes = 2 << 20
   const other = call.connection.fetchAccount.chargeSending(1 << 20)
   request({ starts: ['a', 'b'].map((topic, handle) => ({ handle, topic, offset: 0, creditBytes: 16 << 20 })) })
-  assert.equal(bytesOf(await settle()), 0)
+  assert.equal(bytesOf(await runPending()), 0)
   assert.deepEqual([budget.isContended, budget.usedBytes], [true, 1 << 20])
   clock.nowMs = 3_000
   session.tick()
-  assert.equal((await settle()).length, 2)
+  assert.equal((await runPending()).length, 2)
   request({ stops: [{ handle: 1 }] })
   other.release()
-  assert.equal(bytesOf(await settle()), 4 << 20)
+  assert.equal(bytesOf(await runPending()), 4 << 20)
   assert.deepEqual([budget.isContended, budget.usedBytes], [false, 0])
 })
 
 test('partitions take turns and messages stay near their target', async () => {
-  const { partition, request, call, settle } = open({ outstandingBytes: 2 << 20 })
+  const { partition, request, call, runPending } = openFetchStream({ outstandingBytes: 2 << 20 })
   for (const topic of ['a', 'b', 'c']) partition(topic, 100_000).batchBytes = 10_000
   request({ starts: ['a', 'b', 'c'].map((topic, handle) => ({ handle, topic, offset: 0, creditBytes: 12 << 20 })) })
-  const data = await settle()
+  const data = await runPending()
   const perHandle = [0, 1, 2].map((handle) => bytesOf(data.filter((one) => one.handle === handle)))
   assert.ok(Math.min(...perHandle) > Math.max(...perHandle) / 2, perHandle.join(' '))
   for (const message of call.received) assert.ok(bytesOf(message.data ?? []) <= 2 << 20)
 })
 
 test('an idle handle gets a heartbeat every few seconds', async () => {
-  const { partition, request, settle, session, clock } = open()
+  const { partition, request, runPending, session, clock } = openFetchStream()
   partition('a', 0)
   request({ starts: [{ handle: 1, topic: 'a', offset: 0, creditBytes: 100 }] })
-  await settle()
+  await runPending()
   clock.nowMs = 2999
   session.tick()
-  assert.equal((await settle()).length, 0)
+  assert.equal((await runPending()).length, 0)
   clock.nowMs = 3000
   session.tick()
   assert.deepEqual(
-    (await settle()).map((one) => [one.handle, one.nextOffset]),
+    (await runPending()).map((one) => [one.handle, one.nextOffset]),
     [[1, 0]],
   )
 })
 
 test('a half-closed stream ends when nothing more can be sent; a failed one removes its listeners', async () => {
-  const { partition, request, settle, call } = open()
+  const { partition, request, runPending, call } = openFetchStream()
   partition('a', 5)
   request({ starts: [{ handle: 1, topic: 'a', offset: 0, creditBytes: 300 }] })
   call.halfClose()
-  assert.equal(bytesOf(await settle()), 300)
-  assert.equal(call.ending, 'ok')
-  const second = open()
+  assert.equal(bytesOf(await runPending()), 300)
+  assert.equal(call.outcome, 'ok')
+  const second = openFetchStream()
   const log = second.partition('a', 5)
   second.request({ starts: [{ handle: 1, topic: 'a', offset: 0, creditBytes: 300 }] })
   second.session.fail(new StratalogError('SHUTTING_DOWN'))
-  await second.settle()
-  assert.ok(isStratalogError(second.call.ending, 'SHUTTING_DOWN'))
+  await second.runPending()
+  assert.ok(isStratalogError(second.call.outcome, 'SHUTTING_DOWN'))
   assert.equal(log.listenerCount, 0)
 })
 
 test('a reader that accepts any replica reads the local one, where missing offsets are not available yet', async () => {
-  const { partition, request, settle } = open()
+  const { partition, request, runPending } = openFetchStream()
   const replica = partition('a', 5)
   replica.unavailable = new StratalogError('NOT_LEADER_OR_FOLLOWER')
   request({
@@ -271,7 +271,7 @@ test('a reader that accepts any replica reads the local one, where missing offse
       { handle: 3, topic: 'a', offset: 7, creditBytes: 1e6, anyReplica: true },
     ],
   })
-  const data = await settle()
+  const data = await runPending()
   assert.deepEqual(
     data.filter(({ error }) => error).map(({ handle, error }) => [handle, error?.reason, error?.retriable]),
     [
@@ -283,26 +283,26 @@ test('a reader that accepts any replica reads the local one, where missing offse
   replica.change((log) => {
     log.highWatermark = 6
   })
-  assert.equal((await settle()).at(-1)?.endReached, true)
+  assert.equal((await runPending()).at(-1)?.endReached, true)
 })
 
 test('an unknown read class is rejected', async () => {
-  const { partition, request, settle } = open()
+  const { partition, request, runPending } = openFetchStream()
   partition('a', 1)
   request({ starts: [{ handle: 1, topic: 'a', offset: 0, creditBytes: 1, readClass: 7 as never }] })
-  const [data] = await settle()
+  const [data] = await runPending()
   assert.deepEqual([data?.error?.reason, data?.error?.metadata?.['field']], ['INVALID_REQUEST', 'read_class'])
 })
 
 test('a reader that retention or a deletion overtakes always gets the offsets that are left', async () => {
-  const { partition, request, settle } = open()
+  const { partition, request, runPending } = openFetchStream()
   const log = partition('a', 10)
   request({ starts: [{ handle: 1, topic: 'a', offset: 2, creditBytes: 300, readClass: REPLAY }] })
-  assert.equal(bytesOf(await settle()), 300)
+  assert.equal(bytesOf(await runPending()), 300)
   log.change((p) => {
     p.logStartOffset = 8
   })
-  const [data] = (await settle()).filter(({ error }) => error)
+  const [data] = (await runPending()).filter(({ error }) => error)
   const { offset, logStartOffset, visibleEnd, reason } = data?.error?.metadata ?? {}
   assert.deepEqual([data?.error?.reason, data?.error?.retriable], ['OFFSET_OUT_OF_RANGE', false])
   assert.deepEqual([offset, logStartOffset, visibleEnd, reason], ['5', '8', '10', 'retention'])
@@ -310,12 +310,12 @@ test('a reader that retention or a deletion overtakes always gets the offsets th
 
 test('a partition ends when the client may no longer read its topic, and the others continue', async () => {
   const acls = new TestAcls()
-  const { partition, request, settle } = open({ access: acls.access })
+  const { partition, request, runPending } = openFetchStream({ access: acls.access })
   const logs = ['a', 'b'].map((topic) => partition(topic, 0))
   acls.allow('read', 'a', 'b')
   const starts = ['a', 'b', 'secret'].map((topic, i) => ({ handle: i + 1, topic, offset: 0, creditBytes: 1e6 }))
   request({ starts })
-  const refused = (await settle()).filter(({ error }) => error)
+  const refused = (await runPending()).filter(({ error }) => error)
   assert.deepEqual(
     refused.map(({ handle, error }) => [handle, error?.reason]),
     [[3, 'TOPIC_AUTHORIZATION_FAILED']],
@@ -326,24 +326,24 @@ test('a partition ends when the client may no longer read its topic, and the oth
       changed.highWatermark = 1
     })
   }
-  const data = await settle()
+  const data = await runPending()
   assert.equal(data.find(({ handle }) => handle === 1)?.error?.reason, 'TOPIC_AUTHORIZATION_FAILED')
   assert.equal(bytesOf(data), 100)
 })
 
 test('a client over its quota gets its batches at that rate, and its heartbeats in time', async () => {
-  const { partition, request, settle, advanceClock, session, quotas } = open()
+  const { partition, request, runPending, advanceClock, session, quotas } = openFetchStream()
   quotas.set('consumer_byte_rate', { user: 'ANONYMOUS' }, 1_000)
   partition('a', 1_000)
   request({ starts: [{ handle: 1, topic: 'a', offset: 0, creditBytes: 1e6 }] })
-  const first = bytesOf(await settle())
+  const first = bytesOf(await runPending())
   assert.ok(first >= 10_000 && first <= 11_000, `${first}: ten unused seconds are free`)
   let bytes = 0
   let messageCount = 0
   for (let second = 0; second < 30; second++) {
     advanceClock(1_000)
     session.tick()
-    const data = await settle()
+    const data = await runPending()
     bytes += bytesOf(data)
     messageCount += data.length
   }
@@ -356,7 +356,7 @@ test('a client over its quota gets its batches at that rate, and its heartbeats 
   for (let second = 0; second < 40; second++) {
     advanceClock(1_000)
     session.tick()
-    const data = await settle()
+    const data = await runPending()
     if (data.length > 0 && bytesOf(data) === 0) silentCount++
   }
   assert.ok(silentCount >= 9, `${silentCount} heartbeats`)

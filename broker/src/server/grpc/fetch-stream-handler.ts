@@ -2,15 +2,16 @@
  * Handles one fetch stream: the client starts partitions and grants credit, and the broker pushes committed records.
  *
  * ```
- *  commit, credit or start -> handle is changed -> handle is ready -> read -> outbox -> one message
+ *  commit, credit or start -> handle marked as changed -> handle is ready -> read -> outbox -> one message
  * ```
  * A handle is one partition that the client reads. Ready handles take turns, with a few reads in flight at a time.
- * Replays are read only when no other handle is ready.
+ * Handles of replays (low-priority bulk reads) are served only when no other handle is ready.
  *
  * Memory is bounded. A read reserves its size in the outbox. The reservation is then adjusted to the bytes read, and
- * released when they are flushed. A read that cannot get fetch memory queues for it; heartbeats continue meanwhile.
+ * released when they are flushed. A read also needs fetch memory, the broker-wide budget for reads. If none is
+ * available, the read queues for it; heartbeats continue meanwhile.
  *
- * Invariant: credit falls below zero only by the last batch sent, and nothing is read while it is not positive.
+ * Invariant: only the last batch sent can exceed a handle's credit, and a handle without credit reads nothing.
  */
 import { isStratalogError, StratalogError, type stratalog, toErrorDetail } from '@stratalog/proto'
 import type { Reservation } from '../../runtime/fetch-memory.ts'
@@ -47,7 +48,7 @@ interface Handle {
   /** Set when nothing more may be sent for this partition. */
   isEnded: boolean
   lastSentMs: number
-  /** Time of the last check whether a follower should serve the partition. */
+  /** When the handler last checked whether a follower should serve the partition instead. */
   lastReplicaSelectionMs: number
   /** Set while a read waits for fetch memory. */
   waitingReservation: Reservation | null
@@ -169,7 +170,7 @@ export class FetchStreamHandler {
     try {
       this.#checkCredit(creditBytes)
       if (this.#handles.size >= handlesMax) {
-        const text = `this stream reads ${handlesMax} partitions already, which is the limit`
+        const text = `this stream already reads ${handlesMax} partitions, which is the limit`
         return new StratalogError('OVERLOADED', text)
       }
       const position = { topic, partition, topicId, offset, endOffset, lastEpoch, anyReplica, checksCrc }
@@ -199,7 +200,7 @@ export class FetchStreamHandler {
     try {
       this.#checkCredit(handle.creditBytes + bytes)
     } catch (error) {
-      this.#endWith(handle, error)
+      this.#endWithError(handle, error)
       return
     }
     handle.creditBytes += bytes
@@ -214,7 +215,10 @@ export class FetchStreamHandler {
     this.#schedule()
   }
 
-  /** Reports an error only if the handle never existed, because credit and stop messages can race with its end. */
+  /**
+   * Reports an error only if the handle never existed. Credit and stop messages for an ended handle are ignored,
+   * because the client may have sent them before it learned of the end.
+   */
   #rejectUnknown(id: number): void {
     if (this.#usedIds.has(id)) return
     const text = `handle ${id} was never started on this stream`
@@ -240,7 +244,7 @@ export class FetchStreamHandler {
     this.#readFrom(this.#ready)
     if (this.#ready.size === 0) this.#readFrom(this.#readyReplays)
     this.#outbox.send()
-    if (this.#hasHalfClosed) this.#endIfExhausted()
+    if (this.#hasHalfClosed) this.#endIfOutOfCredit()
   }
 
   #readFrom(ready: Set<Handle>): void {
@@ -251,7 +255,7 @@ export class FetchStreamHandler {
         return
       }
       const mayRead = canRead(handle)
-      if (mayRead && !handle.reader.mayRead(this.#wake)) return
+      if (mayRead && !handle.reader.tryBeginRead(this.#wake)) return
       ready.delete(handle)
       if (mayRead) void this.#read(handle)
     }
@@ -260,30 +264,32 @@ export class FetchStreamHandler {
   /** Reads the handle's next batches, waiting for fetch memory if necessary. Never rejects. */
   async #read(handle: Handle): Promise<void> {
     const reservation = this.#call.context.connection.fetchAccount.open()
-    let isHandedOver = false
+    let isOwnedByOutbox = false
     this.#inFlightReadCount++
     try {
-      isHandedOver = await this.#readOnce(handle, reservation)
+      isOwnedByOutbox = await this.#readOnce(handle, reservation)
       while (reservation.isRefused && (await this.#waitForMemory(handle, reservation))) {
-        isHandedOver = await this.#readOnce(handle, reservation)
+        isOwnedByOutbox = await this.#readOnce(handle, reservation)
       }
     } catch (error) {
-      if (!handle.isEnded) this.#endWith(handle, error)
+      if (!handle.isEnded) this.#endWithError(handle, error)
     } finally {
-      if (!isHandedOver) reservation.release()
+      if (!isOwnedByOutbox) reservation.release()
       this.#inFlightReadCount--
       this.#changed.add(handle)
       this.#schedule()
     }
   }
 
-  /** @returns whether batches were read, whose reservation the outbox now holds. */
+  /** @returns whether batches were read. If so, the outbox now owns the reservation. */
   async #readOnce(handle: Handle, reservation: Reservation): Promise<boolean> {
     const { reader } = handle
-    // A replay returns credit per message, and would stall on each one if a single message used all of it.
+    // Limit the message size of a replay. Its client grants new credit after each message, so the stream would stall
+    // every time if one message used all the credit.
     const messageBytes = reader.isReplay ? MESSAGE_TARGET_BYTES : Number.POSITIVE_INFINITY
     const bytesMax = Math.min(messageBytes, this.#outbox.readBytesMax, reader.readBytesMax)
-    // Read up to the whole credit. A remainder would need another read for a single batch, which costs almost as much.
+    // Use the whole credit. Leftover credit would cause another read of a single batch, which costs almost as much as a
+    // full read.
     const enoughBytes = Math.min(handle.creditBytes, bytesMax)
     const pooled = this.#call.newMemory?.() ?? null
     const copies = (pooled === null ? GRPC_COPIES : 1) + (this.#call.context.connection.isEncrypted ? 1 : 0)
@@ -324,7 +330,7 @@ export class FetchStreamHandler {
 
   /**
    * Ends the handle if the client should continue at a follower in its rack.
-   * @returns whether it has.
+   * @returns whether the client was redirected.
    */
   #redirect(handle: Handle): boolean {
     handle.lastReplicaSelectionMs = this.#options.nowMs()
@@ -338,11 +344,11 @@ export class FetchStreamHandler {
 
   #endIfFaulty(handle: Handle): boolean {
     const fault = handle.reader.fault()
-    if (fault !== null) this.#endWith(handle, fault)
+    if (fault !== null) this.#endWithError(handle, fault)
     return fault !== null
   }
 
-  #endWith(handle: Handle, error: unknown): void {
+  #endWithError(handle: Handle, error: unknown): void {
     this.#remove(handle)
     this.#reportFailed(handle.id, error)
   }
@@ -379,7 +385,7 @@ export class FetchStreamHandler {
     if (!this.#outbox.put(data, bytes, held)) this.#schedule()
   }
 
-  #endIfExhausted(): void {
+  #endIfOutOfCredit(): void {
     if (this.#inFlightReadCount + this.#delayedErrorCount > 0 || !this.#outbox.isEmpty) return
     for (const { creditBytes } of this.#handles.values()) if (creditBytes > 0) return
     this.#call.end()

@@ -147,7 +147,7 @@ function groupCommitOf(request: stratalog.v1.CommitOffsetsRequest.$Properties): 
   }
 }
 
-/** Null for a caller outside the group. */
+/** Returns the caller's member id and epoch; null if the caller is not a member of the group. */
 function memberOf({ memberId, memberEpoch }: { readonly memberId: string; readonly memberEpoch: number }) {
   return memberId === '' ? null : { memberId, memberEpoch }
 }

@@ -37,7 +37,7 @@ export interface GrpcProtocolOptions {
   readonly config: BrokerConfig
   readonly server: GrpcServer
   readonly services: ClientServices
-  readonly dataConnections: Pick<DataConnections, 'expect' | 'pool' | 'clock'>
+  readonly dataConnections: Pick<DataConnections, 'issueTicket' | 'pool' | 'clock'>
   readonly logger: Logger
   /** Monotonic clock. */
   readonly nowMs: () => number
@@ -105,7 +105,8 @@ export class GrpcProtocol implements ProtocolServer {
     }
   }
 
-  admit(): void {
+  /** Starts to report SERVING to health checks, except while draining or while `staleGate` reports stale metadata. */
+  startServing(): void {
     const { staleGate } = this.#options.services.login
     const update = (): void => this.#health.setServing(!this.#isDraining && staleGate.stalenessError === null)
     staleGate.onChange(update)
@@ -116,10 +117,10 @@ export class GrpcProtocol implements ProtocolServer {
     this.#isDraining = true
     this.#health.setServing(false)
     for (const stream of this.#produceStreams.all()) stream.drain()
-    const stopping = new StratalogError('SHUTTING_DOWN')
-    for (const stream of this.#fetchStreams.all()) stream.fail(stopping)
-    this.#watches.fail(stopping)
-    this.#options.services.queues.endWork()
+    const shutdownError = new StratalogError('SHUTTING_DOWN')
+    for (const stream of this.#fetchStreams.all()) stream.fail(shutdownError)
+    this.#watches.fail(shutdownError)
+    this.#options.services.queues.disconnectWorkers()
     this.#health.endWatches()
     const idle = Promise.all([this.#produceStreams.whenIdle(), this.#fetchStreams.whenIdle()])
     const timeout = new Promise<false>((resolve) => setTimeout(resolve, graceMs, false).unref())
@@ -139,8 +140,8 @@ export class GrpcProtocol implements ProtocolServer {
       ProduceService.produceStream,
       (call) => {
         assertServing()
-        const movable = new ProduceCall(call, dataConnections, bytesMax)
-        this.#produceStreams.add(call, new ProduceStreamHandler(movable, produce))
+        const streamCall = new ProduceCall(call, dataConnections, bytesMax)
+        this.#produceStreams.add(call, new ProduceStreamHandler(streamCall, produce))
       },
       { bytesMax, fieldCountMax: BATCHES_PER_MESSAGE_MAX, depth: 1 },
     )
@@ -153,8 +154,8 @@ export class GrpcProtocol implements ProtocolServer {
     }
     server.bidirectional(FetchService.fetchStream, (call) => {
       assertServing()
-      const movable = new FetchCall(call, dataConnections, bytesMax)
-      this.#fetchStreams.add(call, new FetchStreamHandler(movable, fetch, options))
+      const streamCall = new FetchCall(call, dataConnections, bytesMax)
+      this.#fetchStreams.add(call, new FetchStreamHandler(streamCall, fetch, options))
     })
   }
 }

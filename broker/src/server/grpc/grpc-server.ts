@@ -1,7 +1,7 @@
 /**
  * The gRPC server: grpc-js with the flow-control windows, limits and bindings that the broker needs.
  *
- * Errors are converted to call statuses here. A StratalogError is passed through; any other error is reported first.
+ * Errors are converted to call statuses here. A StratalogError is passed through; any other error is logged first.
  */
 import { TLSSocket } from 'node:tls'
 import {
@@ -49,7 +49,7 @@ export interface GrpcServerOptions {
   /** Meters shared by all protocols. Default: a private set. */
   readonly calls?: CallMeters
   readonly logger: Logger
-  /** Must exit the process or, in tests, record the error. */
+  /** Called when an invariant is violated. Must exit the process or, in tests, record the error. */
   readonly onInvariantBroken: (error: InvariantError) => void
 }
 
@@ -73,7 +73,7 @@ export class GrpcServer {
   readonly #port: ClientPort
   readonly #authenticator: CallAuthenticator
   readonly #clock: Pick<Clock, 'monotonicMs'>
-  readonly #calls: CallMeters
+  readonly #callMeters: CallMeters
   readonly #messageBytesMax: number
   /** The registered methods by path, through which in-process clients call the handlers. */
   readonly #methods = new Map<string, LocalMethod>()
@@ -83,7 +83,7 @@ export class GrpcServer {
     this.#port = port
     this.#messageBytesMax = limits.messageBytesMax
     this.#clock = clock
-    this.#calls = calls ?? new CallMeters()
+    this.#callMeters = calls ?? new CallMeters()
     this.#authenticator = new CallAuthenticator(logins, clock)
     this.toClientError = createErrorConverter(logger, onInvariantBroken)
     const connectionOf = (ends: ConnectionEnds): ClientConnection => port.find(ends)
@@ -102,6 +102,7 @@ export class GrpcServer {
     if (!logins.isRequired) enlargeStreamWindows(this.server)
     const injector = this.server.createConnectionInjector(ServerCredentials.createInsecure())
     const whenAuthenticated = (ends: ConnectionEnds, onAuthenticated: () => void): void => {
+      // `newcomer` tracks a connection that has not authenticated yet.
       const { newcomer } = port.find(ends)
       if (newcomer === null) onAuthenticated()
       else newcomer.onLogin(onAuthenticated)
@@ -150,7 +151,7 @@ export class GrpcServer {
       const startMs = this.#clock.monotonicMs()
       const context = this.#contextOf(call)
       try {
-        const authenticating = this.#authenticator.identify(method.path, context, call.metadata)
+        const authenticating = this.#authenticator.authenticateAndWatch(method.path, context, call.metadata)
         if (authenticating !== null) await authenticating
         callback(null, await handler(requireWellFormed<RequestOut>(call.request), context))
       } catch (error) {
@@ -176,7 +177,7 @@ export class GrpcServer {
       const guard: Guard = (work) => this.#guarded(stream, path, work)
       const stream = new GrpcOutboundStream<ResponseIn>(call, this.#connectionOf(call), guard, meter)
       this.#meterStream(stream, meter)
-      this.#authenticator.begin(path, stream, call, () => {
+      this.#authenticator.beginStream(path, stream, call, () => {
         guard(() => handler(requireWellFormed<RequestOut>(call.request), stream))
       })
     }
@@ -200,19 +201,19 @@ export class GrpcServer {
       const connection = this.#connectionOf(duplex)
       const call = new GrpcStreamCall<RequestOut, ResponseIn>(duplex, connection, guard, meter, messages)
       this.#meterStream(call, meter)
-      this.#authenticator.begin(method.path, call, duplex, () => guard(() => handler(call)))
+      this.#authenticator.beginStream(method.path, call, duplex, () => guard(() => handler(call)))
     }
     this.#register(method, handle, limits, 'bidi')
   }
 
   /**
-   * Authenticates a stream of a self-registered service, and fails it on revocation.
-   * Fails as {@link CallAuthenticator.identify} does.
+   * Authenticates a stream of a service that registers itself with grpc-js (reflection), and fails the stream if its
+   * authorization is revoked later. Errors: any error from {@link CallAuthenticator.authenticateAndWatch}.
    */
   async identify(path: string, call: ServerDuplexStream<unknown, unknown>): Promise<void> {
     const context = this.#contextOf(call)
     try {
-      await this.#authenticator.identify(path, context, call.metadata)
+      await this.#authenticator.authenticateAndWatch(path, context, call.metadata)
     } finally {
       const release = (): void => context.authorization?.release()
       if (call.cancelled) release()
@@ -235,7 +236,7 @@ export class GrpcServer {
 
   /** @param path such as `/stratalog.v1.Admin/CreateTopic`. */
   #meterOf(path: string): CallMeter {
-    return this.#calls.of('grpc', path.slice(path.lastIndexOf('.') + 1))
+    return this.#callMeters.of('grpc', path.slice(path.lastIndexOf('.') + 1))
   }
 
   #meterStream(stream: OutboundStream<never>, meter: CallMeter): void {
@@ -281,12 +282,12 @@ function nonThrowingDeserializer<Out>(
       checkRequestLimits(path, bytes, limits)
       return requestDeserialize(bytes)
     } catch (cause) {
-      return new MalformedRequest(isStratalogError(cause) ? cause : notProtobuf(path, cause)) as Out
+      return new MalformedRequest(isStratalogError(cause) ? cause : invalidProtobufError(path, cause)) as Out
     }
   }
 }
 
-function notProtobuf(path: string, cause: unknown): StratalogError {
+function invalidProtobufError(path: string, cause: unknown): StratalogError {
   const reason = messageOf(cause)
   return new StratalogError('INVALID_REQUEST', `the request of ${path} is not valid protobuf: ${reason}`, { cause })
 }

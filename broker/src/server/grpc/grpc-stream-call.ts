@@ -1,8 +1,8 @@
 /**
  * Adapts a grpc-js streaming call to the interface that handlers use.
  *
- * It counts unflushed bytes (grpc-js calls back at the HTTP/2 flush) and reads at most one message ahead. A single
- * close event covers completion, failure, cancellation and disconnection.
+ * The adapter counts written bytes as unflushed until grpc-js reports that HTTP/2 has flushed them. It reads at most
+ * one message ahead. A single close event covers completion, failure, cancellation and disconnection.
  */
 import type { ServerDuplexStream, ServerWritableStream } from '@grpc/grpc-js'
 import { invariant, type StratalogError } from '@stratalog/proto'
@@ -98,9 +98,9 @@ export class GrpcOutboundStream<Out> implements OutboundStream<Out> {
 }
 
 export interface IncomingMessages<In> {
-  /** The decoder of the call's own messages. */
+  /** Decodes a request message of this call's method. */
   readonly decode: (bytes: Buffer) => unknown
-  /** Returns a valid decoded message, or throws the error that fails the call. */
+  /** Validates a decoded message and returns it. If it is invalid, throws the error that fails the call. */
   readonly check: (message: unknown) => In
 }
 
@@ -129,6 +129,7 @@ export class GrpcStreamCall<In, Out> extends GrpcOutboundStream<Out> implements 
     this.#duplex.on('data', this.#deliver)
   }
 
+  /** Decodes a message, and delivers it as if it had arrived on the gRPC stream. */
   receive(bytes: Buffer): void {
     this.#deliver(this.#messages.decode(bytes))
   }

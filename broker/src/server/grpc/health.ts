@@ -1,5 +1,6 @@
 /**
- * The standard health service (grpc.health.v1). The empty name is the whole broker, and each service has its own name.
+ * The standard health service (grpc.health.v1). A client checks one service by its name, or the whole broker by
+ * the empty name.
  *
  * All names share one state: SERVING from readiness until shutdown begins, except while the metadata is stale. A failed
  * partition does not change the state, because the broker still serves its other partitions. DescribeCluster reports

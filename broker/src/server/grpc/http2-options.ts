@@ -2,15 +2,17 @@
  * Configures what grpc-js has no options for: the server's HTTP/2 flow-control windows and the `date` header.
  *
  * grpc-js 1.14.7 leaves the stream and connection windows at 65,535 bytes, which limits a produce stream to 64 KiB per
- * round trip (grpc-node PR 3058). This module sets them through two private fields of grpc-js. To guard against changes
- * there, the version is pinned, a missing field fails at startup, and a test sends without waiting for window updates.
+ * round trip (grpc-node PR 3058). This module sets them through two private fields of grpc-js.
+ *
+ * Three things guard against changes of those fields: the grpc-js version is pinned, a missing field fails the startup,
+ * and a test checks that a client can send without waiting for window updates.
  */
 import type { Http2Server, ServerHttp2Session, ServerHttp2Stream, ServerStreamResponseOptions } from 'node:http2'
 import type { Server } from '@grpc/grpc-js'
 import { invariant } from '@stratalog/proto'
 import type { ConnectionEnds } from '../port/port-connection.ts'
 
-/** Bytes that a client can send on one stream before the broker reads them: 100 Mbit/s at a 600 ms round trip. */
+/** Unread bytes that a client may have in flight on one stream. Enough for 100 Mbit/s at a 600 ms round trip. */
 export const STREAM_WINDOW_BYTES: number = 8 * 1024 * 1024
 /** The window for all streams of a connection together. */
 export const CONNECTION_WINDOW_BYTES: number = 16 * 1024 * 1024
@@ -47,7 +49,7 @@ export function configureConnections(
         if (!session.destroyed) session.settings({ initialWindowSize: STREAM_WINDOW_BYTES })
       })
     })
-    // Formatting the first date makes Node map 8 MB of time zone data, and gRPC does not need the header.
+    // Omit the `date` header. gRPC does not need it, and formatting a date makes Node map 8 MB of time zone data.
     http2Server.prependListener('stream', (stream: ServerHttp2Stream) => {
       const respond = stream.respond.bind(stream)
       stream.respond = (headers, options) =>

@@ -24,7 +24,7 @@ abstract class CallEnd extends Duplex {
     super({ objectMode: true, readableHighWaterMark: 0 })
   }
 
-  /** @param onConsumed called when the next message can be sent. */
+  /** Accepts a message from the other end, and calls `onConsumed` when the next message can be sent. */
   protected receive(message: unknown, onConsumed: WriteCallback): void {
     if (this.destroyed || this.readableEnded || this.push(message)) onConsumed()
     else this.#onConsumed = onConsumed
@@ -50,13 +50,13 @@ export class LocalServerCall extends CallEnd {
   request: unknown = undefined
   cancelled = false
   readonly #client: LocalClientCall
-  readonly #convert: MessageCopier
+  readonly #copyMessage: MessageCopier
   #status: StatusObject = { code: status.OK, details: '', metadata: new Metadata() }
 
-  constructor(client: LocalClientCall, convert: MessageCopier, metadata: Metadata, connection: ClientConnection) {
+  constructor(client: LocalClientCall, copyMessage: MessageCopier, metadata: Metadata, connection: ClientConnection) {
     super()
     this.#client = client
-    this.#convert = convert
+    this.#copyMessage = copyMessage
     this.metadata = metadata
     this.connection = connection
     // As in grpc-js, a handler fails a call by emitting a status as `error`.
@@ -71,7 +71,7 @@ export class LocalServerCall extends CallEnd {
     return Infinity
   }
 
-  /** Does nothing, because in-process clients do not read initial metadata. An expired session ends with an error. */
+  /** Does nothing, as in-process clients ignore initial metadata. If their session expires, the call fails instead. */
   sendMetadata(): void {}
 
   deliver(message: unknown, onConsumed: WriteCallback): void {
@@ -79,7 +79,7 @@ export class LocalServerCall extends CallEnd {
   }
 
   /** Called when the client has disconnected. */
-  abandon(): void {
+  onClientGone(): void {
     if (this.destroyed || this.writableFinished) return
     this.cancelled = true
     this.emit('cancelled', 'cancelled')
@@ -87,8 +87,8 @@ export class LocalServerCall extends CallEnd {
   }
 
   override _write(message: never, _: string, onConsumed: WriteCallback): void {
-    const converted = this.#convert(message)
-    setImmediate(() => this.#client.deliver(converted, onConsumed))
+    const copy = this.#copyMessage(message)
+    setImmediate(() => this.#client.deliver(copy, onConsumed))
   }
 
   override _final(done: () => void): void {
@@ -101,16 +101,16 @@ export class LocalServerCall extends CallEnd {
 
 /** The client's end; see ClientDuplexStream of grpc-js. */
 export class LocalClientCall extends CallEnd {
-  readonly #convert: MessageCopier
+  readonly #copyMessage: MessageCopier
   #server: LocalServerCall | null = null
-  readonly #begin: (first: unknown) => LocalServerCall | null
+  readonly #invokeHandler: (first: unknown) => LocalServerCall | null
   #isClosed = false
 
-  /** @param begin invokes the handler, after the first message if the method needs one. */
-  constructor(convert: MessageCopier, begin: (first: unknown) => LocalServerCall | null) {
+  /** @param invokeHandler invokes the handler, after the first message if the method needs one. */
+  constructor(copyMessage: MessageCopier, invokeHandler: (first: unknown) => LocalServerCall | null) {
     super()
-    this.#convert = convert
-    this.#begin = begin
+    this.#copyMessage = copyMessage
+    this.#invokeHandler = invokeHandler
   }
 
   cancel(): void {
@@ -121,13 +121,13 @@ export class LocalClientCall extends CallEnd {
   abort(code: status, details: string): void {
     if (this.#isClosed) return
     this.#isClosed = true
-    setImmediate(() => this.#server?.abandon())
+    setImmediate(() => this.#server?.onClientGone())
     this.destroy(errorOf({ code, details, metadata: new Metadata() }))
   }
 
   /** Begins the call without a message. */
   start(): void {
-    if (!this.#isClosed) this.#server ??= this.#begin(undefined)
+    if (!this.#isClosed) this.#server ??= this.#invokeHandler(undefined)
   }
 
   deliver(message: unknown, onConsumed: WriteCallback): void {
@@ -144,12 +144,12 @@ export class LocalClientCall extends CallEnd {
   }
 
   override _write(message: never, _: string, onConsumed: WriteCallback): void {
-    const converted = this.#convert(message)
+    const copy = this.#copyMessage(message)
     setImmediate(() => {
       if (this.#isClosed) onConsumed()
-      else if (this.#server !== null) this.#server.deliver(converted, onConsumed)
+      else if (this.#server !== null) this.#server.deliver(copy, onConsumed)
       else {
-        this.#server = this.#begin(converted)
+        this.#server = this.#invokeHandler(copy)
         onConsumed()
       }
     })

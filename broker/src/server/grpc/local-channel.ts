@@ -168,22 +168,22 @@ type Abort = (code: status, details: string) => void
  * Otherwise a process whose worker is waiting for a job could exit.
  */
 class OpenCalls {
-  readonly #aborts = new Set<Abort>()
+  readonly #abortFunctions = new Set<Abort>()
   #keepAliveTimer: NodeJS.Timeout | null = null
 
   add(abort: Abort): void {
-    this.#aborts.add(abort)
+    this.#abortFunctions.add(abort)
     this.#keepAliveTimer ??= setInterval(() => undefined, LONGEST_INTERVAL_MS)
   }
 
   has(abort: Abort): boolean {
-    return this.#aborts.has(abort)
+    return this.#abortFunctions.has(abort)
   }
 
   /** @returns whether the call was open. */
   delete(abort: Abort): boolean {
-    const wasOpen = this.#aborts.delete(abort)
-    if (this.#aborts.size === 0 && this.#keepAliveTimer !== null) {
+    const wasOpen = this.#abortFunctions.delete(abort)
+    if (this.#abortFunctions.size === 0 && this.#keepAliveTimer !== null) {
       clearInterval(this.#keepAliveTimer)
       this.#keepAliveTimer = null
     }
@@ -191,7 +191,7 @@ class OpenCalls {
   }
 
   abort(code: status, details: string): void {
-    for (const abort of [...this.#aborts]) abort(code, details)
+    for (const abort of [...this.#abortFunctions]) abort(code, details)
   }
 }
 
@@ -207,8 +207,8 @@ function tooLargeMessage(bytes: number, bytesMax: number): string {
  * Copies a serialized message, which can consist of several pieces that share memory with the sender; see
  * GatheredMessage.
  *
- * One extra byte is allocated, because a producer frees the buffer of a sent frame if the frame fills it exactly (see
- * `freeFrame`). The extra byte protects this copy from being freed.
+ * The copy's buffer has one spare byte, which prevents it from being freed early. After sending a message, a producer
+ * frees any buffer that the message fills exactly (see `freeFrame`).
  */
 function copyOf(serialized: Pick<Buffer, 'length' | 'copy'>): Buffer {
   const bytes = Buffer.allocUnsafe(serialized.length + 1).subarray(0, serialized.length)

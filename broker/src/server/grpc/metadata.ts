@@ -20,7 +20,7 @@ export function bindMetadata(server: GrpcServer, services: ClientServices): Topi
     return { ...description, hosts: description.hosts.map(hostMessage) }
   })
   server.unary(MetadataService.describeTopics, async (filter, context) => {
-    if (filter.wait) await whileAuthorized(context, locator.nextLeader(context, filter.wait as LeaderWait))
+    if (filter.wait) await whileAuthorized(context, locator.waitForNewLeader(context, filter.wait as LeaderWait))
     return topicsMessage(await topics.describe(context, filter))
   })
   server.serverStream(MetadataService.watchTopics, (filter, stream) => watches.open(filter, stream))

@@ -2,9 +2,9 @@
  * Intercepts calls on unauthenticated connections, so that a request is read only after authentication. Unauthenticated
  * clients therefore cannot fill the broker's memory.
  *
- * Otherwise grpc-js would read the whole request before calling the handler. Streams do not need this, because nothing
- * is read until their handlers start, after authentication. Requests to public methods (health checks) are read
- * immediately, with a small size limit.
+ * Without the interceptor, grpc-js would read the whole request before calling the handler. Client-streaming calls need
+ * no interception, because nothing is read until their handlers start, after authentication. Requests to public methods
+ * (health checks) are read immediately, with a small size limit.
  */
 import { type Metadata, ServerInterceptingCall, type ServerInterceptor } from '@grpc/grpc-js'
 import { invariant, type StratalogError } from '@stratalog/proto'
@@ -33,7 +33,7 @@ export function preAuthInterceptor({
   return ({ path, requestStream }, call) => {
     const connection = connectionOf(call.getConnectionInfo())
     // `newcomer` is non-null while the connection still has to authenticate.
-    if (connection.newcomer !== null && isPublicMethod(path)) limitRequests(call, PUBLIC_REQUEST_BYTES_MAX)
+    if (connection.newcomer !== null && isPublicMethod(path)) limitRequestSize(call, PUBLIC_REQUEST_BYTES_MAX)
     else if (connection.newcomer !== null && !requestStream) {
       const guarded: ServerInterceptingCall = new ServerInterceptingCall(call, {
         start: (next) => next({ onReceiveMetadata }),
@@ -53,13 +53,13 @@ export function preAuthInterceptor({
       }
       return guarded
     }
-    // An interceptor may return the call itself, which has no overhead.
+    // Returning the call unwrapped is allowed, and avoids all overhead.
     return call as ServerInterceptingCall
   }
 }
 
 /** Lowers the size limit of one call. grpc-js has only a server-wide limit, which must fit record batches. */
-function limitRequests(call: Call, bytesMax: number): void {
+function limitRequestSize(call: Call, bytesMax: number): void {
   const internals = call as unknown as { maxReceiveMessageSize?: number; decoder?: { maxReadMessageLength?: number } }
   const { decoder } = internals
   invariant(

@@ -4,7 +4,7 @@ import type { ClientServices } from '../../service/client-services.ts'
 import { plainRecordsOf, resultsMessage } from '../../service/plain-records/record-messages.ts'
 import type { GrpcServer } from './grpc-server.ts'
 
-/** Maximum number of fields across all records of a request. */
+/** Maximum number of protobuf fields across all records of a request. */
 const RECORD_FIELDS_MAX = 1_000_000
 
 /** @param assertServing throws SHUTTING_DOWN while the broker stops. */

@@ -119,7 +119,7 @@ test('a bad batch is rejected by its number and the stream continues', async () 
       [4, undefined],
     ],
   )
-  assert.equal(call.ending, null)
+  assert.equal(call.outcome, null)
 })
 
 test('a delayed error holds back later responses for its partition', async () => {
@@ -216,11 +216,11 @@ test('a half-closed stream ends once all batches are acknowledged', async () => 
   const { call, send, produced } = open()
   send(1)
   call.halfClose()
-  assert.equal(call.ending, null)
+  assert.equal(call.outcome, null)
   produced[0]?.done(OK)
   await nextTurn()
   assert.equal(call.written.length, 1)
-  assert.equal(call.ending, 'ok')
+  assert.equal(call.outcome, 'ok')
 })
 
 test('draining acknowledges in-flight batches, then ends with SHUTTING_DOWN', async () => {
@@ -228,11 +228,11 @@ test('draining acknowledges in-flight batches, then ends with SHUTTING_DOWN', as
   send(1)
   session.drain()
   assert.ok(call.isPaused)
-  assert.equal(call.ending, null)
+  assert.equal(call.outcome, null)
   produced[0]?.done(OK)
   await nextTurn()
   assert.equal(call.written.length, 1)
-  assert.ok(isStratalogError(call.ending, 'SHUTTING_DOWN'))
+  assert.ok(isStratalogError(call.outcome, 'SHUTTING_DOWN'))
 })
 
 test('a client over its quota gets a throttle time and its stream is paused; acknowledgements continue', async () => {

@@ -17,9 +17,12 @@ type ProduceRequest = stratalog.v1.ProduceRequest
 type ProduceBatch = stratalog.v1.ProduceBatch
 type ProduceAck = stratalog.v1.ProduceAck.$Properties
 
-/** Approximate upper bound of an encoded acknowledgement. */
+/** Approximate upper bound on the size of an encoded acknowledgement. */
 const ACK_BYTES = 64
-/** Maximum size of a response message. Clients accept 4 MiB by default, and one turn can produce 100,000 rejections. */
+/**
+ * Maximum size of a response message. A limit is needed because clients accept only 4 MiB by default, and one event
+ * loop turn can produce 100,000 error responses.
+ */
 const MESSAGE_BYTES_MAX = 1024 * 1024
 /** Unread response bytes at which the stream is paused. */
 const UNREAD_RESPONSE_BYTES_MAX = 1024 * 1024
@@ -32,7 +35,7 @@ export class ProduceStreamHandler {
   #isFlushScheduled = false
   #isPaused = false
   #isWaitingForBudget = false
-  /** Number of active quota delays. There can be several, because a message can arrive after the pause. */
+  /** Number of active quota delays. There can be several, as a request can still arrive after the stream is paused. */
   #throttleCount = 0
   #isDraining = false
   #isClosed = false

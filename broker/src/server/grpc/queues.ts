@@ -1,11 +1,11 @@
-/** The Queues service: work queues. */
+/** The gRPC handlers of the Queues service, which serves work queues. */
 import { QueuesService, type stratalog } from '@stratalog/proto'
 import { delayedJobOf } from '../../service/queues/delayed-job-messages.ts'
 import type { QueueApi, WorkStart } from '../../service/queues/queue-api.ts'
-import { jobMessage, jobResultOf, refusalMessages, statsMessage } from '../../service/queues/queue-messages.ts'
+import { jobMessage, jobResultOf, rejectionMessages, statsMessage } from '../../service/queues/queue-messages.ts'
 import { jobResponseOf } from '../../service/queues/response-messages.ts'
 import { whileAuthorized } from '../../service/request-context.ts'
-import { chargeResponse } from './charged-writes.ts'
+import { chargeResponseMemory } from './charged-writes.ts'
 import type { GrpcServer } from './grpc-server.ts'
 import type { RequestLimits } from './request-limits.ts'
 import { estimateJobBytes } from './work-outbox.ts'
@@ -14,7 +14,10 @@ import { WorkStreamHandler } from './work-stream-handler.ts'
 /** Large enough for the results of thousands of jobs. */
 const JOB_BATCH_LIMITS: RequestLimits = { bytesMax: 4 * 1024 * 1024, fieldCountMax: 100_000, depth: 2 }
 
-/** @param assertServing throws SHUTTING_DOWN while the broker stops. */
+/**
+ * Registers the handlers with the server.
+ * @param assertServing throws SHUTTING_DOWN while the broker stops.
+ */
 export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: () => void): void {
   server.bidirectional(
     QueuesService.work,
@@ -28,14 +31,14 @@ export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: 
     return await queues.topics.create(context, request)
   })
   server.unary(QueuesService.takeJobs, async ({ start, count, waitMs }, context) => {
-    const { deliveries } = await queues.take(context, startOf(start), count, waitMs)
-    chargeResponse(context, estimateJobBytes(deliveries))
+    const { deliveries } = await queues.take(context, toWorkStart(start), count, waitMs)
+    chargeResponseMemory(context, estimateJobBytes(deliveries))
     return { jobs: deliveries.map(jobMessage) }
   })
   server.unary(
     QueuesService.settleJobs,
     async ({ queue, group, results }, context) => {
-      return { refusals: refusalMessages(await queues.settle(context, queue, group, results.map(jobResultOf))) }
+      return { refusals: rejectionMessages(await queues.applyResults(context, queue, group, results.map(jobResultOf))) }
     },
     JOB_BATCH_LIMITS,
   )
@@ -58,7 +61,7 @@ export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: 
     return response === null ? {} : { value: response }
   })
   server.unary(QueuesService.answerJob, async (request, context) => {
-    await queues.jobResponses.answer(context, request.queue, jobResponseOf(request))
+    await queues.jobResponses.respond(context, request.queue, jobResponseOf(request))
     return {}
   })
   server.unary(QueuesService.describeQueue, async ({ queue, group }, context) => {
@@ -67,7 +70,7 @@ export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: 
   })
   server.unary(QueuesService.peekJobs, async ({ queue, group, count }, context) => {
     const deliveries = await whileAuthorized(context, queues.peek(context, queue, group, count))
-    chargeResponse(context, estimateJobBytes(deliveries))
+    chargeResponseMemory(context, estimateJobBytes(deliveries))
     return { jobs: deliveries.map(jobMessage) }
   })
   server.unary(QueuesService.purgeQueue, async ({ queue, group }, context) => {
@@ -76,7 +79,7 @@ export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: 
   })
 }
 
-function startOf(start: stratalog.v1.WorkStart.$Properties | null | undefined): WorkStart {
+function toWorkStart(start: stratalog.v1.WorkStart.$Properties | null | undefined): WorkStart {
   return {
     queue: start?.queue ?? '',
     group: start?.group ?? '',

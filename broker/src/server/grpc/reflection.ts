@@ -24,7 +24,7 @@ const SCHEMA_FILES: readonly string[] = [
   'grpc/health/v1/health.proto',
 ]
 
-const PATHS: readonly string[] = ['v1', 'v1alpha'].map(
+const METHOD_PATHS: readonly string[] = ['v1', 'v1alpha'].map(
   (version) => `/grpc.reflection.${version}.ServerReflection/ServerReflectionInfo`,
 )
 
@@ -62,7 +62,7 @@ export function addReflection(server: GrpcServer, onFailure: (error: unknown) =>
       call.emit('error', { code: status.UNIMPLEMENTED, details: 'reflection is not available' })
     }
   }
-  for (const path of PATHS) {
+  for (const path of METHOD_PATHS) {
     server.server.register<unknown, unknown>(
       path,
       (call: Call) => void handle(path, call),
@@ -78,11 +78,11 @@ async function loadMethods(): Promise<ReadonlyMap<string, Method>> {
     import('@grpc/reflection'),
     import('@grpc/proto-loader'),
   ])
-  const schema = resolve(
+  const schemaDirectory = resolve(
     dirname(fileURLToPath(import.meta.resolve('@stratalog/proto/schema/google/rpc/status.proto'))),
     '../..',
   )
-  const services = await load([...SCHEMA_FILES], { includeDirs: [schema] })
+  const services = await load([...SCHEMA_FILES], { includeDirs: [schemaDirectory] })
   const methods = new Map<string, Method>()
   new ReflectionService(services).addToServer({
     addService(service, implementation) {

@@ -62,7 +62,7 @@ function afterVarint(bytes: Uint8Array, start: number): number {
   return position + 1
 }
 
-/** Reads a varint as a float. Precision beyond 2^53 does not matter, because such a length is too long anyway. */
+/** Reads a varint length. Rounding beyond 2^53 does not matter, because such a length exceeds any message. */
 function readVarint(bytes: Uint8Array, start: number): number {
   let value = 0
   let scale = 1

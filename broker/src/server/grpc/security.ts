@@ -16,7 +16,7 @@ import type { NewAcl } from '../../service/security/new-acl.ts'
 import type { QuotaApi, QuotaEntity } from '../../service/security/quota-api.ts'
 import type { SecurityApi } from '../../service/security/security-api.ts'
 import type { Credential, UserApi, UserChange } from '../../service/security/user-api.ts'
-import { knownCode, knownCodeOr } from '../known-code.ts'
+import { knownCode, knownCodeOrWildcard } from '../known-code.ts'
 import type { GrpcServer } from './grpc-server.ts'
 
 const UNSPECIFIED = 0
@@ -123,7 +123,8 @@ function verifierMessage(credential: Credential): stratalog.v1.PasswordVerifier.
 }
 
 function newAclOf(acl: stratalog.v1.Acl.$Properties): NewAcl {
-  const pattern = knownCodeOr(UNSPECIFIED, 'pattern_type', PATTERN_TYPES, acl.patternType ?? UNSPECIFIED) ?? 'literal'
+  const pattern =
+    knownCodeOrWildcard(UNSPECIFIED, 'pattern_type', PATTERN_TYPES, acl.patternType ?? UNSPECIFIED) ?? 'literal'
   if (pattern === 'match') throw invalidField('pattern_type', 'an ACL is literal or prefixed; match is for filters')
   return {
     resourceType: knownCode('resource_type', RESOURCE_TYPES, acl.resourceType ?? UNSPECIFIED),
@@ -132,20 +133,21 @@ function newAclOf(acl: stratalog.v1.Acl.$Properties): NewAcl {
     principal: acl.principal ?? '',
     host: acl.host || '*',
     operation: knownCode('operation', ACL_OPERATIONS, acl.operation ?? UNSPECIFIED),
-    permission: knownCodeOr(UNSPECIFIED, 'permission', ACL_PERMISSIONS, acl.permission ?? UNSPECIFIED) ?? 'allow',
+    permission:
+      knownCodeOrWildcard(UNSPECIFIED, 'permission', ACL_PERMISSIONS, acl.permission ?? UNSPECIFIED) ?? 'allow',
   }
 }
 
 function filterOf(filter: stratalog.v1.AclFilter.$Properties): AclFilter {
   const { resourceType, patternType, operation, permission } = filter
   return {
-    resourceType: knownCodeOr(UNSPECIFIED, 'resource_type', RESOURCE_TYPES, resourceType ?? UNSPECIFIED),
-    pattern: knownCodeOr(UNSPECIFIED, 'pattern_type', PATTERN_TYPES, patternType ?? UNSPECIFIED),
+    resourceType: knownCodeOrWildcard(UNSPECIFIED, 'resource_type', RESOURCE_TYPES, resourceType ?? UNSPECIFIED),
+    pattern: knownCodeOrWildcard(UNSPECIFIED, 'pattern_type', PATTERN_TYPES, patternType ?? UNSPECIFIED),
     name: filter.resourceName ?? null,
     principal: filter.principal ?? null,
     host: filter.host ?? null,
-    operation: knownCodeOr(UNSPECIFIED, 'operation', ACL_OPERATIONS, operation ?? UNSPECIFIED),
-    permission: knownCodeOr(UNSPECIFIED, 'permission', ACL_PERMISSIONS, permission ?? UNSPECIFIED),
+    operation: knownCodeOrWildcard(UNSPECIFIED, 'operation', ACL_OPERATIONS, operation ?? UNSPECIFIED),
+    permission: knownCodeOrWildcard(UNSPECIFIED, 'permission', ACL_PERMISSIONS, permission ?? UNSPECIFIED),
   }
 }
 

@@ -30,7 +30,7 @@ export function bindSettings(server: GrpcServer, configs: ConfigApi): void {
     }
   })
   server.unary(AdminService.alterBrokerConfig, async ({ brokerId, set, unset, validateOnly }, context) => {
-    await configs.changeBroker(context, brokerId ?? null, { set, unset }, validateOnly)
+    await configs.changeBrokerSettings(context, brokerId ?? null, { set, unset }, validateOnly)
     return {}
   })
 }

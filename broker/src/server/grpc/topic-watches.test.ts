@@ -8,7 +8,7 @@ function open() {
   let metadataOffset = 0
   const watchers = new Set<() => void>()
   const watches = new TopicWatches({
-    describer: () => () => ({ topics: [], brokers: [], clusterId: 'c', metadataOffset }),
+    createDescriber: () => () => ({ topics: [], brokers: [], clusterId: 'c', metadataOffset }),
     watch: (onChange) => {
       watchers.add(onChange)
       return () => watchers.delete(onChange)
@@ -50,5 +50,5 @@ test('an ended watch is removed, and shutdown ends the others', () => {
   assert.equal(first.watchers.size, 0)
   const second = open()
   second.watches.fail(new StratalogError('SHUTTING_DOWN'))
-  assert.equal((second.call.ending as StratalogError).code, 'SHUTTING_DOWN')
+  assert.equal((second.call.outcome as StratalogError).code, 'SHUTTING_DOWN')
 })

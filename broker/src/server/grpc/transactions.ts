@@ -1,4 +1,4 @@
-/** The Transactions service. */
+/** Binds the gRPC Transactions service to the broker's transaction API, and converts its messages. */
 import { isStratalogError, type StratalogError, stratalog, TransactionsService, toErrorDetail } from '@stratalog/proto'
 import { invalidField } from '../../service/invalid-field.ts'
 import type { RequestContext } from '../../service/request-context.ts'
@@ -26,15 +26,15 @@ export function bindTransactions(server: GrpcServer, transactions: TransactionAp
   server.unary(TransactionsService.end, async ({ endings }, context) => {
     const { ended, coordinatorId } = await transactions.end(context, endings.map(endRequestOf))
     return {
-      ended: ended.map(({ error, next }) => ({ ...detailOf(context, error), ...(next === null ? {} : { next }) })),
+      ended: ended.map(({ error, next }) => ({ ...errorFieldOf(context, error), ...(next === null ? {} : { next }) })),
       coordinatorId,
     }
   })
   server.unary(TransactionsService.list, async (_, context) => {
     const results = await transactions.list(context)
-    const nameOf = (topicId: string): string => transactions.topicName(topicId)
+    const topicNameOf = (topicId: string): string => transactions.topicName(topicId)
     return {
-      transactions: results.flatMap((each) => (isStratalogError(each) ? [] : [listingOf(each, nameOf)])),
+      transactions: results.flatMap((each) => (isStratalogError(each) ? [] : [listingOf(each, topicNameOf)])),
       errors: results.flatMap((each) => {
         return isStratalogError(each) ? [toErrorDetail(errorForClient(context.connection, each))] : []
       }),
@@ -58,13 +58,13 @@ function endRequestOf(message: stratalog.v1.TransactionEnding.$Properties): Tran
   }
 }
 
-/** Errors: INVALID_REQUEST. */
+/** Converts a transaction id from its protobuf form. Errors: INVALID_REQUEST if it is missing. */
 function idOf(message: stratalog.v1.TransactionId.$Properties | null | undefined): TransactionId {
   if (!message) throw invalidField('transaction', 'transaction is missing')
   return { producerId: message.producerId ?? 0, producerEpoch: message.producerEpoch ?? 0 }
 }
 
-function detailOf(
+function errorFieldOf(
   { connection }: RequestContext,
   error: StratalogError | null,
 ): stratalog.v1.EndedTransaction.$Properties {
@@ -73,7 +73,7 @@ function detailOf(
 
 function listingOf(
   { transaction, state, ageMs, participants }: TransactionSummary,
-  nameOf: (topicId: string) => string,
+  topicNameOf: (topicId: string) => string,
 ): stratalog.v1.TransactionListing.$Properties {
   return {
     transaction,
@@ -82,7 +82,7 @@ function listingOf(
     partitions: participants.flatMap((each) => {
       if (each.kind === 'group') return []
       const { topicId, partition } = each
-      return [{ topic: nameOf(topicId), topicId: Buffer.from(topicId, 'hex'), partition }]
+      return [{ topic: topicNameOf(topicId), topicId: Buffer.from(topicId, 'hex'), partition }]
     }),
     groupIds: participants.flatMap((each) => (each.kind === 'group' ? [each.groupId] : [])),
   }

@@ -17,10 +17,10 @@ function opened() {
 test('the output of one turn is one message, in which rejections identify their results', async () => {
   const { sent, outbox } = opened()
   const lost = new StratalogError('LOCK_LOST')
-  outbox.addSettled([null, lost])
+  outbox.addResultAcks([null, lost])
   outbox.addJobs([delivery(5)], false)
-  outbox.addTaken(7, [delivery(6)])
-  outbox.addSettled([null, null, lost])
+  outbox.addTakeResponse(7, [delivery(6)])
+  outbox.addResultAcks([null, null, lost])
   equal(sent.length, 0)
   await nextTurn()
   equal(sent.length, 1)
@@ -56,8 +56,8 @@ test('a lost-job notice is sent after the job itself', () => {
 test('withdrawn jobs are not sent, but acknowledgements in the same message are', async () => {
   const { sent, outbox } = opened()
   outbox.addJobs([delivery(5)], true)
-  outbox.addTaken(7, [delivery(6)])
-  outbox.addSettled([null])
+  outbox.addTakeResponse(7, [delivery(6)])
+  outbox.addResultAcks([null])
   deepEqual(
     outbox.withdrawJobs().map(({ offset }) => offset),
     [5, 6],

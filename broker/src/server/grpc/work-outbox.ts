@@ -3,12 +3,12 @@
  * message is as high as the cost of dozens of jobs.
  */
 import type { StratalogError, stratalog } from '@stratalog/proto'
-import { type Delivery, type JobResult, jobMessage, refusalMessages } from '../../service/queues/queue-messages.ts'
+import { type Delivery, type JobResult, jobMessage, rejectionMessages } from '../../service/queues/queue-messages.ts'
 import type { OutboundStream } from '../stream-call.ts'
 
 type WorkResponse = stratalog.v1.WorkResponse.$Properties
 
-/** Estimated size of a job without its key, value and headers, and of any other entry. */
+/** The estimated size of each entry in a message, not counting a job's key, value and headers. */
 const OVERHEAD_BYTES = 60
 /** A message larger than this is sent immediately. */
 const MESSAGE_BYTES_MAX = 512 * 1024
@@ -19,6 +19,7 @@ export class WorkOutbox {
   #takeResponses: stratalog.v1.JobsTaken.$Properties[] = []
   #rejections: stratalog.v1.JobRefusal.$Properties[] = []
   #prefetchedCount = 0
+  /** The number of job results that the pending message acknowledges, including rejected ones. */
   #settledCount = 0
   /** The estimated size of the pending message; 0 when there is nothing to send. */
   #bytes = 0
@@ -36,7 +37,7 @@ export class WorkOutbox {
   }
 
   /** Adds the response to a take, which is a one-time request for jobs. */
-  addTaken(id: number, deliveries: readonly Delivery[]): void {
+  addTakeResponse(id: number, deliveries: readonly Delivery[]): void {
     this.#takeResponses.push({ id, jobs: deliveries.map(jobMessage) })
     this.#addBytesAndScheduleFlush(estimateJobBytes(deliveries))
   }
@@ -45,8 +46,8 @@ export class WorkOutbox {
    * Adds the acknowledgement of job results that the worker reported.
    * @param errors one entry per result, in the order received: why it was rejected, or null if it was accepted.
    */
-  addSettled(errors: readonly (StratalogError | null)[]): void {
-    for (const { index, error } of refusalMessages(errors)) {
+  addResultAcks(errors: readonly (StratalogError | null)[]): void {
+    for (const { index, error } of rejectionMessages(errors)) {
       this.#rejections.push({ index: this.#settledCount + (index ?? 0), ...(error && { error }) })
       this.#addBytesAndScheduleFlush(OVERHEAD_BYTES)
     }
@@ -55,8 +56,8 @@ export class WorkOutbox {
   }
 
   /**
-   * Removes the unsent jobs.
-   * @returns them, so that the caller can release them.
+   * Removes the unsent jobs from the pending message.
+   * @returns their delivery ids, so that the caller can release the jobs.
    */
   withdrawJobs(): readonly JobResult['delivery'][] {
     const jobs = [...this.#jobs, ...this.#takeResponses.flatMap(({ jobs }) => jobs ?? [])]
@@ -66,7 +67,7 @@ export class WorkOutbox {
     return jobs.map(({ delivery }) => delivery as JobResult['delivery'])
   }
 
-  /** Sends the pending batch, then the message. */
+  /** Flushes the pending message, and then sends `message`. */
   sendNow(message: WorkResponse, bytes: number): void {
     this.flush()
     this.#call.write(message, OVERHEAD_BYTES + bytes)

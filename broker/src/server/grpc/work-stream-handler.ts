@@ -1,7 +1,7 @@
 /** Handles one worker's stream: the worker sends its capacity and job results, and receives jobs. */
 import { isStratalogError, type StratalogError, type stratalog } from '@stratalog/proto'
 import { invalidField } from '../../service/invalid-field.ts'
-import { checkTake, type QueueApi, type WorkSession } from '../../service/queues/queue-api.ts'
+import { checkTakeLimits, type QueueApi, type WorkSession } from '../../service/queues/queue-api.ts'
 import { type Delivery, jobResultOf } from '../../service/queues/queue-messages.ts'
 import type { StreamCall } from '../stream-call.ts'
 import { chargeWrites } from './charged-writes.ts'
@@ -12,7 +12,7 @@ type WorkResponse = stratalog.v1.WorkResponse.$Properties
 
 /** Maximum capacity that one worker can announce, in jobs. */
 const CREDIT_MAX = 10_000
-/** Estimated size of one entry of `lost`: a delivery whose lock has expired. */
+/** Estimated size of one entry in a response's `lost` list, which reports deliveries whose locks have expired. */
 const LOST_ENTRY_BYTES = 40
 
 export class WorkStreamHandler {
@@ -72,8 +72,8 @@ export class WorkStreamHandler {
         isExclusive: exclusive,
         deliver: (deliveries) => this.#deliver(deliveries, false),
         deliverPrefetched: (deliveries) => this.#deliver(deliveries, true),
-        lost: (lost) => this.#outbox.sendNow({ lost: [...lost] }, lost.length * LOST_ENTRY_BYTES),
-        end: (error) => this.#fail(error),
+        onLost: (lost) => this.#outbox.sendNow({ lost: [...lost] }, lost.length * LOST_ENTRY_BYTES),
+        onEnd: (error) => this.#fail(error),
       },
     )
     this.#session = session
@@ -93,6 +93,7 @@ export class WorkStreamHandler {
   }
 
   #handle(request: WorkRequest, { queue, worker }: WorkSession): void {
+    // `want` is additional credit for jobs, and `wantAhead` for prefetched jobs. `extend` renews the worker's locks.
     const { want, wantAhead, stop, results, extend, takes, cancelledTakes } = request
     if (results.length > 0) this.#submitResults(results.map(jobResultOf), queue)
     if (extend) queue.extendAll(worker)
@@ -110,34 +111,34 @@ export class WorkStreamHandler {
     }
     for (const id of cancelledTakes) this.#takes.get(id)?.()
     if (stop) {
-      queue.stop(worker)
+      queue.stopDeliveryTo(worker)
       this.#creditCount = 0
       this.#outbox.sendNow({ idle: true }, 0)
     }
   }
 
   #take({ id, count, waitMs }: stratalog.v1.JobTake, { queue, worker }: WorkSession): void {
-    checkTake(count, waitMs)
+    checkTakeLimits(count, waitMs)
     let hasResponded = false
-    const end = queue.request(worker, { count: count || 1, waitMs }, (deliveries) => {
+    const cancel = queue.request(worker, { count: count || 1, waitMs }, (deliveries) => {
       hasResponded = true
       this.#takes.delete(id)
-      this.#outbox.addTaken(id, deliveries)
+      this.#outbox.addTakeResponse(id, deliveries)
     })
-    if (!hasResponded) this.#takes.set(id, end)
+    if (!hasResponded) this.#takes.set(id, cancel)
   }
 
-  #submitResults(results: Parameters<WorkSession['queue']['settle']>[0], queue: WorkSession['queue']): void {
-    const settled = queue.settle(results, this.#session!.worker.options.mayDeadLetter)
+  #submitResults(results: Parameters<WorkSession['queue']['applyResults']>[0], queue: WorkSession['queue']): void {
+    const resultsApplied = queue.applyResults(results, this.#session!.worker.options.mayDeadLetter)
     const hasFailed = results.some(({ outcome }) => outcome.kind === 'fail' || outcome.kind === 'retry')
     // A rejection means that the queue has closed. The queue then fails this call itself, with the same error.
-    settled.catch(() => undefined)
+    resultsApplied.catch(() => undefined)
     this.#lastResponse = this.#lastResponse.then(async () => {
       try {
-        const errors = await settled
-        // Wait, so that a subsequent lookup finds the job among the dead letters.
+        const errors = await resultsApplied
+        // A failed job may become a dead letter. Respond only once it is written, so that a later lookup finds it.
         if (hasFailed) await queue.whenDeadLettered()
-        this.#outbox.addSettled(errors)
+        this.#outbox.addResultAcks(errors)
       } catch (error) {
         if (!isStratalogError(error)) this.#fail(this.#toClientError(error))
       }
@@ -149,7 +150,7 @@ export class WorkStreamHandler {
     this.#call.fail(error)
   }
 
-  /** Removes the worker without waiting for the call to close, which a client that does not read can delay. */
+  /** Removes the worker without waiting for the call to close, because a client can delay that by not reading. */
   #onRevoked(): void {
     this.#isAccessRevoked = true
     this.#leaveQueue()
@@ -161,12 +162,12 @@ export class WorkStreamHandler {
     if (this.#session === null) return
     const { queue, worker } = this.#session
     queue.withDeferredDispatch(() => {
-      for (const end of [...this.#takes.values()]) end()
+      for (const cancel of [...this.#takes.values()]) cancel()
       const results = this.#outbox
         .withdrawJobs()
         .map((delivery) => ({ delivery, outcome: { kind: 'give-back' } }) as const)
-      // If the queue closes meanwhile, it redelivers them.
-      if (results.length > 0) queue.settle(results, () => false).catch(() => undefined)
+      // The error is ignored: if the queue closes meanwhile, these jobs are redelivered anyway.
+      if (results.length > 0) queue.applyResults(results, () => false).catch(() => undefined)
       queue.leave(worker)
     })
   }

@@ -46,13 +46,13 @@ interface Description {
 type Schemas = Record<string, Schema>
 
 export class ApiDescription {
-  readonly text: string
+  readonly json: string
   readonly operations: readonly Operation[]
 
   constructor() {
     const path = fileURLToPath(import.meta.resolve('@stratalog/proto/schema/openapi.json'))
-    this.text = readFileSync(path, 'utf8')
-    const { paths, components } = JSON.parse(this.text) as Description
+    this.json = readFileSync(path, 'utf8')
+    const { paths, components } = JSON.parse(this.json) as Description
     const schemas = Object.fromEntries(
       Object.entries(components.schemas).map(([name, schema]) => [`#/components/schemas/${name}`, schema]),
     )
@@ -72,14 +72,14 @@ export class Operation {
   /** The part of the API that the operation belongs to, such as `records`. It is the operation's first OpenAPI tag. */
   readonly area: string
   /** Whether the operation requires no authentication. */
-  readonly isOpen: boolean
+  readonly isPublic: boolean
   readonly method: string
   /** Path template, with parameters in braces. */
   readonly path: string
   /** Status of a successful response. */
   readonly status: number
   readonly #parameters: ReadonlyMap<string, Parameter>
-  readonly #body: Schema | null
+  readonly #bodySchema: Schema | null
   readonly #schemas: Schemas
 
   constructor(
@@ -90,19 +90,19 @@ export class Operation {
   ) {
     this.id = operation.operationId
     this.area = operation.tags[0] ?? ''
-    this.isOpen = operation.security?.length === 0
+    this.isPublic = operation.security?.length === 0
     this.method = method
     this.path = path
     this.status = Number(Object.keys(operation.responses)[0])
     this.#parameters = new Map(operation.parameters.map((each) => [each.name, each]))
-    const { requestBody, 'x-own-body': hasOwnBody = false } = operation
-    this.#body = hasOwnBody ? null : (requestBody?.content?.['application/json']?.schema ?? null)
+    const { requestBody, 'x-own-body': handlerReadsBody = false } = operation
+    this.#bodySchema = handlerReadsBody ? null : (requestBody?.content?.['application/json']?.schema ?? null)
     this.#schemas = schemas
   }
 
-  /** Whether the server reads the body on behalf of the handler. */
+  /** Whether the server reads and validates a JSON body before it calls the handler. */
   get hasBody(): boolean {
-    return this.#body !== null
+    return this.#bodySchema !== null
   }
 
   /**
@@ -133,7 +133,7 @@ export class Operation {
 
   /** Errors: INVALID_REQUEST, which names the field. */
   checkBody(body: unknown): void {
-    const violation = this.#body === null ? null : this.#findViolation(body, this.#body)
+    const violation = this.#bodySchema === null ? null : this.#findViolation(body, this.#bodySchema)
     if (violation === null) return
     const { field, text } = violation
     throw invalidField(field, `${field === '' ? 'the body' : field}: ${text}`)
@@ -147,11 +147,11 @@ export class Operation {
   }
 
   #findViolation(value: unknown, schema: Schema): { readonly field: string; readonly text: string } | null {
-    // The last error belongs to the innermost value.
+    // Report the last error, because it concerns the innermost value.
     const violation = validate(value, schema, '2020-12', this.#schemas, true).errors.at(-1)
     if (violation === undefined) return null
     const field = violation.instanceLocation.replace(/^#\/?/, '').replaceAll('/', '.')
-    // Unknown fields are rejected by a schema that is `false`.
+    // The validator reports an unknown field with the keyword `false`.
     return { field, text: violation.keyword === 'false' ? 'there is no such field' : violation.error }
   }
 

@@ -1,6 +1,6 @@
 /**
- * Protects against cross-origin requests: any web page opened on this host or in its network can send requests to a
- * broker.
+ * Protects against cross-origin requests. This is needed because any web page that is opened on this host or in its
+ * network can send requests to a broker.
  *
  * DNS rebinding is detected by the `host` header, and other cross-origin requests by `origin` and `sec-fetch-site`. The
  * browser itself hides the response to a cross-origin GET from the page.
@@ -11,7 +11,7 @@ import { isIP } from 'node:net'
 import { isLoopbackHost } from '@stratalog/proto'
 
 export interface BrowserRules {
-  /** Advertised hosts and the hosts of additional origins, in lower case. */
+  /** The allowed host names, in lower case: the broker's advertised hosts and the hosts of `origins`. */
   readonly hosts: ReadonlySet<string>
   /** Additional origins that may make changes, such as `https://console.example`. */
   readonly origins: ReadonlySet<string>
@@ -43,7 +43,7 @@ export function isKnownHost(host: string | undefined, { hosts, hasCertificateFor
   // A name without a dot is local, such as a name in a container network.
   if (isIP(name) !== 0 || !name.includes('.') || name.endsWith('.localhost')) return true
   const withoutTrailingDot = name.replace(/\.$/, '')
-  // OpenSSL would match a name with a leading dot against all of its subdomains.
+  // The pattern excludes names with a leading dot, which OpenSSL would match against all subdomains.
   return (
     hosts.has(name) ||
     hosts.has(withoutTrailingDot) ||

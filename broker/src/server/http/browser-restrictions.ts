@@ -1,4 +1,4 @@
-/** The restrictions on requests from web pages: `console.records`, `console.mode` and `http.origins`. */
+/** Enforces the settings that restrict requests from web pages: `console.records`, `console.mode`, `http.origins`. */
 import { StratalogError } from '@stratalog/proto'
 import type { Operation } from './api-description.ts'
 import { isFromBrowser, isMutationAllowed } from './browser-guard.ts'
@@ -7,16 +7,16 @@ import { isReadOnly } from './http-authenticator.ts'
 import type { HttpCall } from './http-call.ts'
 
 /** Operations outside the `records` area that return record contents. */
-const JOB_READS = new Set(['listSchedules', 'listDelayedJobs', 'peekJobs', 'takeJobs', 'listJobs', 'getJob'])
+const JOB_READ_OPERATIONS = new Set(['listSchedules', 'listDelayedJobs', 'peekJobs', 'takeJobs', 'listJobs', 'getJob'])
 
 /** Errors: CLUSTER_AUTHORIZATION_FAILED. */
 export function assertBrowserAllowed(
   call: HttpCall,
-  { id, method, area, isOpen }: Operation,
+  { id, method, area, isPublic }: Operation,
   { settings, browsers }: Pick<HttpServerOptions, 'settings' | 'browsers'>,
 ): void {
   if (!isFromBrowser(call.request)) return
-  if (!settings.showsRecords && (area === 'records' || JOB_READS.has(id))) {
+  if (!settings.showsRecords && (area === 'records' || JOB_READ_OPERATIONS.has(id))) {
     throw browserDeniedError('console.records is false: this broker shows no records to web pages')
   }
   // Browsers hide a cross-origin GET response from the page, but not WebSocket messages.
@@ -26,7 +26,8 @@ export function assertBrowserAllowed(
     throw browserDeniedError(`cross-origin pages may not ${action} unless http.origins lists them`)
   }
   if (method === 'GET') return
-  if (!isOpen && isReadOnly(settings.console, call)) {
+  // `isPublic` marks an operation that needs no authentication. Such an operation is allowed in read-only mode too.
+  if (!isPublic && isReadOnly(settings.console, call)) {
     const reason = settings.console === 'auto' ? 'log in to make changes' : `console = ${settings.console}`
     throw browserDeniedError(`web pages may only read here: ${reason}`)
   }

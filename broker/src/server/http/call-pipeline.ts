@@ -60,25 +60,26 @@ export class CallPipeline {
   /**
    * Attributes the call to an operation and authenticates it. Errors: SASL_AUTHENTICATION_FAILED; BROKER_NOT_AVAILABLE
    * while the metadata is stale.
+   * @param operation its `id` labels the call's metrics; `isPublic` is true if it requires no authentication.
    */
-  async begin(call: HttpCall, { id, isOpen }: { readonly id: string; readonly isOpen: boolean }): Promise<void> {
+  async begin(call: HttpCall, { id, isPublic }: { readonly id: string; readonly isPublic: boolean }): Promise<void> {
     const { metrics, settings, services } = this.#options
     call.meter = metrics.calls.of('http', id)
-    const staleError = isOpen ? null : services.login.staleGate.admit(call, id)
+    const staleError = isPublic ? null : services.login.staleGate.admit(call, id)
     if (staleError !== null) throw staleError
-    if (isOpen || (id === 'readMetrics' && settings.hasOpenMetrics))
+    if (isPublic || (id === 'readMetrics' && settings.hasPublicMetrics))
       await this.authenticator.authenticateIfPresent(call)
-    else await this.authenticator.identify(call)
+    else await this.authenticator.authenticate(call)
   }
 
-  /** Suspends the stall timeout while `handle` runs: a client that waits for its response has not stalled. */
+  /** Suspends the socket's inactivity timeout while `handle` runs, because the client is waiting for the response. */
   async withoutStallTimeout<Result>({ request }: HttpCall, handle: () => Result | Promise<Result>): Promise<Result> {
     const { socket } = request
     socket.setTimeout(0)
     try {
       return await handle()
     } finally {
-      socket.setTimeout(this.#options.settings.stallMs)
+      socket.setTimeout(this.#options.settings.stallTimeoutMs)
     }
   }
 

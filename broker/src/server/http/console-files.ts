@@ -1,5 +1,5 @@
 /**
- * Serves the console: one HTML page and the files under `assets/`.
+ * Serves the web console: one HTML page and the files under `assets/`.
  *
  * A proxy may mount the console below a path prefix, so the page references its files by relative URLs, with one `../`
  * per level of its own path.
@@ -38,7 +38,7 @@ const ASSET_NAME = /^[\w-]+\.\w+$/
  * names. Later segments may have dots, because they hold topic and group names.
  */
 const PAGE_PATH = /^\/(?:$|(?!(?:v1|livez|readyz|metrics)(?:\/|$))[\w-]+(?:\/|$))/
-/** An empty or dot segment, or a backslash. A proxy may resolve such a path differently, so it is not served. */
+/** Matches `//`, a `.` or `..` segment, or a backslash. Such paths are not served, as a proxy may normalize them. */
 const UNNORMALIZED = /\/\/|\/\.\.?(?:\/|$)|\\/
 
 export class ConsoleFiles {
@@ -57,7 +57,7 @@ export class ConsoleFiles {
     if (this.#directory === null) return false
     if (!path.startsWith(ASSETS_PREFIX)) return PAGE_PATH.test(path) && !UNNORMALIZED.test(path)
     const name = path.slice(ASSETS_PREFIX.length)
-    // Checked each time: another release may have been installed since the broker started.
+    // The file is checked on each request, because another release may have been installed since the broker started.
     return ASSET_NAME.test(name) && extname(name) in CONTENT_TYPES && existsSync(join(this.#directory, path))
   }
 

@@ -4,7 +4,7 @@ import type { ApiError } from '@stratalog/proto/http-api'
 
 type GrpcStatus = (typeof ERRORS)[StratalogError['code']]['grpcStatus']
 
-const STATUS: Readonly<Partial<Record<GrpcStatus, number>>> = {
+const HTTP_STATUS_BY_GRPC_STATUS: Readonly<Partial<Record<GrpcStatus, number>>> = {
   INVALID_ARGUMENT: 400,
   UNAUTHENTICATED: 401,
   PERMISSION_DENIED: 403,
@@ -45,29 +45,30 @@ export function httpStatusOf(error: StratalogError, isPartial = false): number {
   if (error.code === 'MESSAGE_TOO_LARGE' && !isPartial) return 413
   // Not 503: the broker is available, but the partition cannot change its leader now (or ever, with one replica).
   if (error.code === 'ELIGIBLE_LEADERS_NOT_AVAILABLE') return 409
-  return STATUS[ERRORS[error.code].grpcStatus] ?? 500
+  return HTTP_STATUS_BY_GRPC_STATUS[ERRORS[error.code].grpcStatus] ?? 500
 }
 
 export function errorHeaders(error: StratalogError): Readonly<Record<string, string>> {
   return error instanceof HttpError ? error.headers : retryHeaders(error)
 }
 
-/** Tells the client when to retry, in whole seconds. */
+/** Returns a `Retry-After` header, in whole seconds, if the error's status is 429 or 503. */
 function retryHeaders(error: StratalogError): Record<string, string> {
   const status = httpStatusOf(error)
   if (status !== 429 && status !== 503) return {}
   return { 'retry-after': String(Math.max(1, Math.ceil(Number(error.metadata['throttleMs'] ?? 0) / 1000))) }
 }
 
-/** Converts an error to JSON. A field name in it changes from the .proto spelling to the JSON API's camel case. */
+/** Converts an error to JSON. If it names a request field, that name is converted from snake case to camel case. */
 export function apiErrorOf(error: StratalogError): ApiError {
   const { code, hint, retriable, topic, partition, metadata } = error
   const { field } = metadata
-  const name = field === undefined ? undefined : camelCase(field)
-  const details = name === undefined ? metadata : { ...metadata, field: name }
+  const jsonField = field === undefined ? undefined : camelCase(field)
+  const details = jsonField === undefined ? metadata : { ...metadata, field: jsonField }
   return {
     code,
-    message: field === undefined || name === undefined ? error.message : error.message.replaceAll(field, name),
+    message:
+      field === undefined || jsonField === undefined ? error.message : error.message.replaceAll(field, jsonField),
     hint,
     retriable,
     ...(topic === null ? {} : { topic }),

@@ -7,6 +7,7 @@ import type { UnsentBytes } from './unsent-bytes.ts'
 
 export class EventStream extends StreamingResponse {
   constructor(response: ServerResponse, unsent: UnsentBytes) {
+    // The keep-alive text is an empty comment line, which clients ignore.
     super(response, ':\n\n', unsent)
   }
 

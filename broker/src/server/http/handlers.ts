@@ -1,6 +1,6 @@
 /**
- * Types for operation handlers. They derive from the OpenAPI description, so a handler can only return the documented
- * response.
+ * Types for the handlers of HTTP API operations. They derive from the OpenAPI description, so a handler can only return
+ * the documented response.
  */
 import type { ClientServices } from '../../service/client-services.ts'
 import type { MetricsApi } from '../../service/metrics/metrics-api.ts'
@@ -10,19 +10,19 @@ import type { HttpCall } from './http-call.ts'
 export interface HttpServerSettings {
   /** Directory of the built console; null if there is none. */
   readonly consoleDirectory: string | null
-  /** `console.mode`. With `auto`, web pages may make changes if the user is logged in or on this host. */
+  /** The setting `console.mode`. With `auto`, a browser may make changes if its user is logged in or on this host. */
   readonly console: 'auto' | 'read-only' | 'off'
-  /** Whether web pages may read record contents. */
+  /** Whether a browser may read record contents. */
   readonly showsRecords: boolean
   readonly clusterName: string
   /** Whether metrics can be read without authorization. */
-  readonly hasOpenMetrics: boolean
+  readonly hasPublicMetrics: boolean
   /** Addresses and CIDR ranges of the proxies whose `x-forwarded-proto` is trusted. */
   readonly trustedProxies: readonly string[]
   /** Timeout for a connection without requests. */
-  readonly idleMs: number
+  readonly idleTimeoutMs: number
   /** Timeout for a client that does not read its response. */
-  readonly stallMs: number
+  readonly stallTimeoutMs: number
 }
 
 export interface HandlerOptions {
@@ -41,7 +41,8 @@ interface OperationTypes {
 }
 
 /**
- * One handler per operation of an area. A handler returns `null` if it sent the response itself or there is no body.
+ * One handler for each operation in a part of the API, such as topics. A handler returns `null` if it sent the response
+ * itself or there is no body.
  */
 export type Handlers<Operations> = {
   readonly [Id in keyof Operations]: Operations[Id] extends OperationTypes

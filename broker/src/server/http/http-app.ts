@@ -3,7 +3,7 @@
  * and proxy headers.
  *
  * ```
- *  CORS ── route ── authentication ── rules for web pages ── parameters, body ── handler ── JSON
+ *  CORS ── route ── authentication ── browser restrictions ── parameters, body ── handler ── JSON
  * ```
  * Bodies and responses go through {@link HttpCall}, which counts them against the broker's memory budgets. No body is
  * read before authentication.
@@ -26,7 +26,7 @@ const BODY_METHODS = ['POST', 'PUT', 'PATCH', 'DELETE']
 const METHODS = ['GET', 'HEAD', ...BODY_METHODS]
 const PATH_PARAMETER_LENGTH_MAX = 1000
 const PREFLIGHT_CACHE_S = 600
-const SEE_DESCRIPTION = 'see /v1/openapi.json for all requests'
+const SEE_OPENAPI_HINT = 'see /v1/openapi.json for all requests'
 
 export class HttpApp {
   readonly #options: HttpServerOptions
@@ -69,7 +69,10 @@ export class HttpApp {
     return app
   }
 
-  /** @param upgradeHead bytes received after the headers of a WebSocket handshake; null for any other request. */
+  /**
+   * Routes a request to its handler.
+   * @param upgradeHead bytes received after the headers of a WebSocket handshake; null for any other request.
+   */
   route(call: HttpCall, upgradeHead: Buffer | null): void {
     if (upgradeHead !== null) call.openWebSocket = webSocketOpener(call.request, upgradeHead)
     this.#calls.set(call.request, call)
@@ -79,7 +82,7 @@ export class HttpApp {
   #addRoutes(): void {
     const description = new ApiDescription()
     const { authenticator } = this.#pipeline
-    const handlers = allHandlers({ ...this.#options, description: description.text, authenticator })
+    const handlers = allHandlers({ ...this.#options, description: description.json, authenticator })
     for (const operation of description.operations) {
       const handler = handlers[operation.id]
       if (handler === undefined) continue
@@ -135,13 +138,15 @@ export class HttpApp {
     const routedMethods = METHODS.filter((each) => this.#fastify.findRoute({ method: each, url: path }) !== null)
     const isConsole = routedMethods.length === 0 && this.#options.settings.console !== 'off' && this.#console.has(path)
     if (routedMethods.length === 0 && !isConsole) {
-      throw new StratalogError('RESOURCE_NOT_FOUND', `there is nothing at ${method} ${path}`, { hint: SEE_DESCRIPTION })
+      throw new StratalogError('RESOURCE_NOT_FOUND', `there is nothing at ${method} ${path}`, {
+        hint: SEE_OPENAPI_HINT,
+      })
     }
     const allow = [...(isConsole ? ['GET', 'HEAD'] : routedMethods), 'OPTIONS'].join(', ')
     if (isConsole && (method === 'GET' || method === 'HEAD')) this.#console.send(call, path)
     else if (method === 'OPTIONS') call.send(204, { allow })
     else
-      throw new HttpError(405, `${path} allows ${allow}, not ${method}`, { headers: { allow }, hint: SEE_DESCRIPTION })
+      throw new HttpError(405, `${path} allows ${allow}, not ${method}`, { headers: { allow }, hint: SEE_OPENAPI_HINT })
   }
 }
 

@@ -13,7 +13,7 @@ import type { LoginApi } from '../../service/security/login-api.ts'
 import type { Session } from '../../service/security/session.ts'
 import { isOnThisHost } from './browser-guard.ts'
 import type { HttpCall } from './http-call.ts'
-import { watchCall } from './reauthorization.ts'
+import { watchAuthorization } from './reauthorization.ts'
 
 export const SESSION_COOKIE = 'stratalog-session'
 const SESSION_TOKEN = new RegExp(`(?:^|; *)${SESSION_COOKIE}=([\\w.-]+)`)
@@ -30,13 +30,13 @@ export class HttpAuthenticator {
   }
 
   /** Authenticates the call and sets its session. Errors: SASL_AUTHENTICATION_FAILED. */
-  async identify(call: HttpCall): Promise<void> {
+  async authenticate(call: HttpCall): Promise<void> {
     const { authorization } = call.request.headers
     const session =
       (await this.#sessionOfCookie(call)) ?? (await this.#headerAuthenticator.sessionOf(call, authorization ?? null))
     call.session = session
     call.connection.newcomer?.loggedIn()
-    watchCall(this.#loginApi.reauthorizer, call, session)
+    watchAuthorization(this.#loginApi.reauthorizer, call, session)
   }
 
   /**
@@ -57,7 +57,7 @@ export class HttpAuthenticator {
     call.session = session
     // With `auth = off` no password is checked, and there is no session to remember.
     if (session.credential === null) return
-    // End the session of the cookie being replaced, because the browser discards it and could never log it out.
+    // End the session of the cookie being replaced, because the browser discards that cookie and could never log out.
     const replaced = tokenOf(call)
     if (replaced !== null) await this.#sessions.end(replaced)
     const { token, lifetimeMs } = this.#sessions.issue(session.credential, session.endsAtMs)
@@ -76,7 +76,7 @@ export class HttpAuthenticator {
   }
 }
 
-/** Whether web pages are read-only. In `auto` mode they are, unless the user is authenticated or on this host. */
+/** Whether the console is read-only. In `auto` mode it is, unless the user is authenticated or on this host. */
 export function isReadOnly(mode: 'auto' | 'read-only' | 'off', { connection, session, request }: HttpCall): boolean {
   if (mode !== 'auto') return true
   if ((session?.mechanism ?? null) !== null) return false

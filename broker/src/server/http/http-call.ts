@@ -37,17 +37,18 @@ export class HttpCall implements RequestContext {
   readonly request: IncomingMessage
   readonly response: ServerResponse
   readonly deadlineMs: null = null
-  /** Exceeding the mutation quota fails immediately; reads and writes are only throttled. */
+  /** A request over the quota for creating or deleting partitions fails. Reads and writes are only throttled. */
   readonly takesQuotaErrors: true = true
   /** Set before the handler runs. */
   session: Session | null = null
   /** Set before the handler runs, except in operations that need no authentication. */
   authorization: CallAuthorization | null = null
-  /** The operation's meter; null until the operation is known. */
+  /** Records the operation's metrics; null until the operation is known. */
   meter: CallMeter | null = null
   /** Null unless the client requested a WebSocket. */
   openWebSocket: OpenWebSocket | null = null
   readonly body: RequestBody
+  /** Counts the response's bytes against the fetch memory limit until they are sent. */
   readonly unsent: UnsentBytes
   readonly #abortController = new AbortController()
   #endStreaming: (() => void) | null = null
@@ -87,11 +88,12 @@ export class HttpCall implements RequestContext {
     return this.#abortController.signal
   }
 
+  /** Calls `listener` if the call ends before a complete, successful response was sent. */
   onResponseLost(listener: () => void): void {
     const { request, response, signal } = this
     const { socket } = request
     let wasSent = false
-    // Node also emits `finish` for a write that a reset has cut short.
+    // Node also emits `finish` for a write that a connection reset has cut short.
     response.prependOnceListener('finish', () => {
       wasSent = !socket.destroyed && socket.errored === null && response.statusCode < 300
     })
@@ -147,7 +149,7 @@ export class HttpCall implements RequestContext {
   }
 
   /** Starts a response of server-sent events, which stays open until either side ends it. */
-  openEvents(): EventStream {
+  openEventStream(): EventStream {
     this.response.writeHead(200, { ...SAFETY_HEADERS, 'content-type': 'text/event-stream', 'x-accel-buffering': 'no' })
     const events = new EventStream(this.response, this.unsent)
     this.onEnd(() => events.end())
@@ -155,7 +157,7 @@ export class HttpCall implements RequestContext {
   }
 
   /** Starts a newline-delimited JSON response. It is complete only if it ends normally. */
-  openLines(): StreamingResponse {
+  openNdjsonStream(): StreamingResponse {
     const type = { 'content-type': 'application/x-ndjson', 'x-accel-buffering': 'no' }
     this.response.writeHead(200, { ...SAFETY_HEADERS, ...type })
     const lines = new StreamingResponse(this.response, '\n', this.unsent)

@@ -40,8 +40,8 @@ export class HttpProtocol implements ProtocolServer, ConnectionServer {
     )
   }
 
-  /** Nothing needs to be prepared when the broker becomes ready. */
-  admit(): void {}
+  /** Called when the broker becomes ready. Does nothing, because HTTP needs no preparation. */
+  startServing(): void {}
 
   async drain(graceMs: number): Promise<boolean> {
     this.#isDraining = true
@@ -52,7 +52,7 @@ export class HttpProtocol implements ProtocolServer, ConnectionServer {
     void this.#loading?.then((server) => server.endConnections())
   }
 
-  /** Nothing needs to be aborted here when the shutdown grace period ends, because the port destroys the sockets. */
+  /** Called when the shutdown grace period ends. Does nothing, because the port destroys the sockets. */
   cutOff(): void {}
 
   close(): void {

@@ -1,5 +1,5 @@
 /**
- * The HTTP/1.1 server on the connections of the client port: timeouts, requests in flight, and shutdown.
+ * Serves HTTP/1.1 on connections that the client port hands over. Handles timeouts, requests in flight, and shutdown.
  *
  * ```
  *  request ─┬─ health probe or scrape ── probes.ts ──┬── call-pipeline.ts ── handler
@@ -43,7 +43,7 @@ export class HttpServer {
         maxHeaderSize: HEADER_BYTES_MAX,
         headersTimeout: HEADERS_TIMEOUT_MS,
         connectionsCheckingInterval: HEADERS_CHECK_INTERVAL_MS,
-        keepAliveTimeout: settings.idleMs,
+        keepAliveTimeout: settings.idleTimeoutMs,
       },
       receive,
     )
@@ -54,7 +54,7 @@ export class HttpServer {
       rejectMalformed(error, socket, calls)
     })
     serveUpgrades(this.#server, receive)
-    this.#server.timeout = settings.stallMs
+    this.#server.timeout = settings.stallTimeoutMs
     // Node starts enforcing its timeouts on this event. This server never listens, so the event is emitted here.
     this.#server.emit('listening')
   }
@@ -65,8 +65,8 @@ export class HttpServer {
   }
 
   /**
-   * Rejects new requests.
-   * @returns whether those in flight completed in time.
+   * Rejects new requests, and waits up to `graceMs` for the requests in flight.
+   * @returns whether they all completed in time.
    */
   async drain(graceMs: number): Promise<boolean> {
     this.#pipeline.drain()

@@ -5,11 +5,13 @@ import type { HttpCall } from './http-call.ts'
 import { healthHandlers } from './operations/broker.ts'
 import { metricsHandlers } from './operations/metrics.ts'
 
-/** The operation for each probe URL, as in the OpenAPI description. `isOpen` means that it needs no authentication. */
+/**
+ * The operation for each probe URL, as in the OpenAPI description. `isPublic` means that it needs no authentication.
+ */
 const PROBES = new Map([
-  ['/livez', { id: 'isLive', isOpen: true }],
-  ['/readyz', { id: 'isReady', isOpen: true }],
-  ['/metrics', { id: 'readMetrics', isOpen: false }],
+  ['/livez', { id: 'isLive', isPublic: true }],
+  ['/readyz', { id: 'isReady', isPublic: true }],
+  ['/metrics', { id: 'readMetrics', isPublic: false }],
 ])
 
 export class Probes {

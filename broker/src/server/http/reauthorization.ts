@@ -11,7 +11,7 @@ import type { HttpCall } from './http-call.ts'
 type Handler = (call: HttpCall, parameters: object, body: unknown) => object | null | Promise<object | null>
 
 /** Re-checks an authenticated request's authorization until it ends. Throws if its access is already revoked. */
-export function watchCall(reauthorizer: Reauthorizer, call: HttpCall, session: Session): void {
+export function watchAuthorization(reauthorizer: Reauthorizer, call: HttpCall, session: Session): void {
   const authorization = reauthorizer.watch(call, session.forRequest())
   call.authorization = authorization
   if (call.signal.aborted) authorization.release()
@@ -20,8 +20,8 @@ export function watchCall(reauthorizer: Reauthorizer, call: HttpCall, session: S
 }
 
 /**
- * Wraps handlers so that they check authorization again. A client is authenticated before its body is read, and its
- * access can be revoked while it is still sending.
+ * Wraps handlers so that they check authorization again before they run. This is needed because a client is
+ * authenticated before its request body is read, and its access can be revoked while it is still sending the body.
  */
 export function onlyIfAuthorized(handlers: Readonly<Record<string, Handler>>): Readonly<Record<string, Handler>> {
   const guarded = Object.entries(handlers).map(([id, handler]): [string, Handler] => [

@@ -20,6 +20,7 @@ const DISCARD_MS_MAX = 5_000
 export class RequestBody {
   readonly #request: IncomingMessage
   readonly #response: ServerResponse
+  /** Whether the client is waiting for `100 Continue` before it sends the body. */
   #awaitsContinue: boolean
 
   constructor(request: IncomingMessage, response: ServerResponse) {

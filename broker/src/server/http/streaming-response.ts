@@ -2,7 +2,7 @@
 import type { ServerResponse } from 'node:http'
 import type { UnsentBytes } from './unsent-bytes.ts'
 
-/** Keep-alive interval. It stops proxies from closing an idle response and detects disconnected clients. */
+/** The interval of keep-alive messages. They stop proxies from closing an idle response, and reveal disconnects. */
 const KEEP_ALIVE_MS = 15_000
 
 export class StreamingResponse {
@@ -35,7 +35,7 @@ export class StreamingResponse {
    */
   async write(text: string): Promise<void> {
     if (!this.isOpen) return
-    await this.#unsent.holdDuring(text.length, new Promise((resolve) => this.#response.write(text, () => resolve())))
+    await this.#unsent.chargeUntil(text.length, new Promise((resolve) => this.#response.write(text, () => resolve())))
   }
 
   onClose(listener: () => void): void {

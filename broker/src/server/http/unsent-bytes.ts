@@ -1,8 +1,8 @@
 /**
  * Counts the text of one HTTP response or WebSocket against the fetch memory limit until it is sent.
  *
- * The text is counted in addition to the records that it was built from, because escapes and positions can make the
- * JSON several times larger than the records.
+ * The text is counted in addition to the records that it was built from, because escaping and fields such as
+ * partition and offset can make the JSON several times larger than the records.
  */
 import type { FetchAccount } from '../../runtime/fetch-memory.ts'
 
@@ -35,7 +35,7 @@ export class UnsentBytes {
   }
 
   /** Charges `bytes` until `written` resolves. */
-  async holdDuring(bytes: number, written: Promise<void>): Promise<void> {
+  async chargeUntil(bytes: number, written: Promise<void>): Promise<void> {
     const release = this.hold(bytes)
     await written
     release()

@@ -5,7 +5,10 @@ import type { Socket } from 'node:net'
 /** The headers that offer another protocol; the request is valid without them. */
 const UPGRADE_HEADERS = new Set(['upgrade', 'connection', 'http2-settings'])
 
-/** @param receive is called for WebSocket handshakes, with the bytes received after the headers. */
+/**
+ * Passes WebSocket handshakes to `receive`, and serves all other upgrade requests as plain HTTP.
+ * @param receive its argument `head` holds the bytes that were received after the headers.
+ */
 export function serveUpgrades(
   server: Server,
   receive: (request: IncomingMessage, response: ServerResponse, head: Buffer) => void,

@@ -1,6 +1,6 @@
 /**
- * Completes the WebSocket handshake of a request. This is left to the operation's handler, so that authentication,
- * authorization and errors work as for any other request.
+ * Completes the WebSocket handshake of a request. The handshake is triggered by the API operation's handler, so that
+ * authentication, authorization and errors work as for any other request.
  */
 import type { IncomingMessage } from 'node:http'
 import { type WebSocket, WebSocketServer } from 'ws'
@@ -8,7 +8,7 @@ import { type WebSocket, WebSocketServer } from 'ws'
 /** Size limit of incoming messages. It is small because clients send only control frames. */
 const MESSAGE_BYTES_MAX = 1024
 
-const HANDSHAKES = new WebSocketServer({
+const HANDSHAKE_SERVER = new WebSocketServer({
   noServer: true,
   clientTracking: false,
   maxPayload: MESSAGE_BYTES_MAX,
@@ -22,7 +22,7 @@ export type OpenWebSocket = () => WebSocket | null
 export function webSocketOpener(request: IncomingMessage, head: Buffer): OpenWebSocket {
   return () => {
     let opened: WebSocket | null = null
-    HANDSHAKES.handleUpgrade(request, request.socket, head, (webSocket) => {
+    HANDSHAKE_SERVER.handleUpgrade(request, request.socket, head, (webSocket) => {
       opened = webSocket
     })
     return opened

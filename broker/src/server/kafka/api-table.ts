@@ -26,7 +26,7 @@ export class ApiTable {
    * Returns the response to a request that {@link find} does not support, or null if the protocol defines none and the
    * connection must close.
    *
-   * A client that sends a newer ApiVersions request gets a version 0 response and retries.
+   * A client whose ApiVersions request is too new gets a version 0 response, and retries with a supported version.
    */
   unsupportedVersionResponse({ apiKey, correlationId }: RequestHeader): Uint8Array[] | null {
     const handler = this.#handlers.get(apiKey)

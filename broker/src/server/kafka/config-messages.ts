@@ -5,7 +5,7 @@ import type { DescribedSetting, SettingSource, SettingType } from '../../config/
 import { kafkaSettingName } from '../../config/kafka-setting-names.ts'
 import { formatDouble, parseDouble } from '../../config/kafka-values.ts'
 
-/** Numbers of Kafka's ConfigSource. */
+/** The numeric ids of Kafka's ConfigSource. */
 const SOURCES: Readonly<Record<SettingSource, number>> = {
   topic: 1,
   group: 8,
@@ -15,7 +15,7 @@ const SOURCES: Readonly<Record<SettingSource, number>> = {
   default: 5,
 }
 
-/** Numbers of Kafka's ConfigType. */
+/** The numeric ids of Kafka's ConfigType. */
 const TYPES: Readonly<Record<SettingType, number>> = { boolean: 1, string: 2, int: 3, long: 5, double: 6, list: 7 }
 
 type ConfigMessage = DescribeConfigsResponse['results'][number]['configs'][number]
@@ -40,7 +40,10 @@ export function describedValue({ type, value }: DescribedSetting): string | null
   return number === null ? value : formatDouble(number)
 }
 
-/** Returns all configured values, the effective one first. Inherited ones use Kafka's names. */
+/**
+ * Returns a setting's synonyms: its value at each level where it is configured, the effective value first. A value
+ * inherited from another setting is listed under Kafka's name for that setting.
+ */
 export function synonymMessages(setting: DescribedSetting): ConfigMessage['synonyms'] {
   return setting.origins.map(({ name, value, source }) => {
     return { name: name === setting.name ? name : kafkaSettingName(name), value, source: SOURCES[source] }

@@ -6,7 +6,7 @@ import { KAFKA_ERRORS, type KafkaErrorName } from '@stratalog/kafka'
 import { ERRORS, type ErrorName, isStratalogError, messageOf, type StratalogError } from '@stratalog/proto'
 
 /** Translations of codes that Kafka does not have. Kafka clients retry after the first four. */
-const TRANSLATED: Readonly<Partial<Record<ErrorName, KafkaErrorName>>> = {
+const TRANSLATIONS: Readonly<Partial<Record<ErrorName, KafkaErrorName>>> = {
   OVERLOADED: 'REQUEST_TIMED_OUT',
   SHUTTING_DOWN: 'NOT_LEADER_OR_FOLLOWER',
   DISK_FULL: 'KAFKA_STORAGE_ERROR',
@@ -15,8 +15,11 @@ const TRANSLATED: Readonly<Partial<Record<ErrorName, KafkaErrorName>>> = {
   QUORUM_WOULD_BE_LOST: 'INVALID_REQUEST',
   BROKER_DECOMMISSIONED: 'BROKER_ID_NOT_REGISTERED',
 }
-/** Translations for group requests. They make clients find the coordinator and retry; other codes are fatal in Java. */
-const TRANSLATED_FOR_GROUPS: Readonly<Partial<Record<ErrorName, KafkaErrorName>>> = {
+/**
+ * Translations for group requests. These codes make clients find the coordinator and retry, whereas the Java client
+ * treats other codes as fatal.
+ */
+const GROUP_TRANSLATIONS: Readonly<Partial<Record<ErrorName, KafkaErrorName>>> = {
   OVERLOADED: 'COORDINATOR_NOT_AVAILABLE',
   SHUTTING_DOWN: 'NOT_COORDINATOR',
   STORAGE_ERROR: 'COORDINATOR_NOT_AVAILABLE',
@@ -25,7 +28,7 @@ const TRANSLATED_FOR_GROUPS: Readonly<Partial<Record<ErrorName, KafkaErrorName>>
   DISK_FULL: 'COORDINATOR_NOT_AVAILABLE',
 }
 /** Translations for transaction requests, where clients treat any unexpected error as fatal. */
-const TRANSLATED_FOR_TRANSACTIONS: Readonly<Partial<Record<ErrorName, KafkaErrorName>>> = {
+const TRANSACTION_TRANSLATIONS: Readonly<Partial<Record<ErrorName, KafkaErrorName>>> = {
   REQUEST_TIMED_OUT: 'COORDINATOR_NOT_AVAILABLE',
   UNKNOWN_PRODUCER_ID: 'INVALID_PRODUCER_ID_MAPPING',
   // The client is treated like a fenced producer and must start over.
@@ -47,7 +50,7 @@ const STRATALOG_CODES_MIN = 1000
 /** At three bytes per character, a message of this length fits into a Kafka protocol string. */
 const MESSAGE_CHARS_MAX = 10_000
 
-/** The error's message, truncated because it may quote an id that is itself as long as a protocol string can be. */
+/** Returns the error's message, truncated to fit a Kafka string. A message may quote an id of the maximum length. */
 export function errorMessageOf(error: unknown): string {
   return messageOf(error).slice(0, MESSAGE_CHARS_MAX)
 }
@@ -55,7 +58,7 @@ export function errorMessageOf(error: unknown): string {
 export function kafkaErrorCode(error: unknown): number {
   if (!isStratalogError(error)) return KAFKA_ERRORS.UNKNOWN_SERVER_ERROR
   const { code } = ERRORS[error.code]
-  return code < STRATALOG_CODES_MIN ? code : KAFKA_ERRORS[TRANSLATED[error.code] ?? 'UNKNOWN_SERVER_ERROR']
+  return code < STRATALOG_CODES_MIN ? code : KAFKA_ERRORS[TRANSLATIONS[error.code] ?? 'UNKNOWN_SERVER_ERROR']
 }
 
 /**
@@ -73,12 +76,12 @@ export function shareFetchErrorCode(error: StratalogError): number {
  */
 export function coordinatorErrorCode(error: unknown): number {
   if (!isStratalogError(error)) throw error
-  const name = TRANSLATED_FOR_GROUPS[error.code]
+  const name = GROUP_TRANSLATIONS[error.code]
   return name === undefined ? kafkaErrorCode(error) : KAFKA_ERRORS[name]
 }
 
 /** The error code for a transaction coordinator request. Throws like {@link coordinatorErrorCode}. */
 export function transactionErrorCode(error: unknown): number {
-  const name = isStratalogError(error) ? TRANSLATED_FOR_TRANSACTIONS[error.code] : undefined
+  const name = isStratalogError(error) ? TRANSACTION_TRANSLATIONS[error.code] : undefined
   return name === undefined ? coordinatorErrorCode(error) : KAFKA_ERRORS[name]
 }

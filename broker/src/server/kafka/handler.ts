@@ -1,6 +1,6 @@
 /**
- * The interface of Kafka request handlers. A handler translates the request, calls `service` and translates the result;
- * it never sees frames or sockets.
+ * The interface of Kafka request handlers. A handler translates the request, calls the service layer and translates the
+ * result. It never sees frames or sockets.
  */
 import type { Api, Draft, VersionRange } from '@stratalog/kafka'
 import type { RequestContext } from '../../service/request-context.ts'

@@ -34,7 +34,7 @@ export interface ErrorFields {
 
 /** Converts an error to the fields of an admin response. */
 export function errorFields(error: StratalogError): ErrorFields {
-  // This broker is stopping; NOT_CONTROLLER makes clients look for another that accepts changes.
+  // This broker is stopping; NOT_CONTROLLER makes clients look for another broker that accepts changes.
   const errorCode = error.code === 'SHUTTING_DOWN' ? KAFKA_ERRORS.NOT_CONTROLLER : kafkaErrorCode(error)
   return { errorCode, errorMessage: errorMessageOf(error) }
 }
@@ -63,7 +63,7 @@ export const NO_ERROR: { readonly errorCode: number; readonly errorMessage: null
   errorMessage: null,
 }
 
-/** Returns a service's results for all items. If it rejects the whole request, each item gets that error. */
+/** Returns a service's results for all items. If the service rejects the whole request, each item gets that error. */
 export async function resultsOrError<Result>(
   items: readonly unknown[],
   handle: () => Promise<readonly Result[]>,

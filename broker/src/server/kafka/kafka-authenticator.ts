@@ -1,8 +1,9 @@
 /**
- * SASL authentication of one connection: calls the service and responds as Kafka does.
+ * Handles the SASL authentication of one Kafka connection. LoginApi verifies the credentials, and this class sends the
+ * same responses as Kafka.
  *
- * After a failure the response is delayed, nothing more is read, and the connection closes. After a version 0
- * handshake, the client's messages have no headers and a failure gets no response.
+ * If authentication fails, the response is delayed, nothing more is read, and the connection closes. After a version 0
+ * SaslHandshake, the client sends raw SASL tokens without request headers, and a failure gets no response.
  */
 import {
   type Draft,
@@ -106,7 +107,7 @@ export class KafkaAuthenticator {
     return this.#state.isServing
   }
 
-  /** Whether a response is being computed or delayed, during which nothing must be read. */
+  /** Whether a response is being computed or delayed. Meanwhile nothing may be read from the connection. */
   get isBusy(): boolean {
     return this.#isBusy
   }
@@ -141,11 +142,11 @@ export class KafkaAuthenticator {
   ): Promise<Draft<SaslHandshakeResponse>> {
     const { logins, clock, connection } = this.#options
     const offered = logins.mechanismsFor(connection)
-    const { error, begins } = this.#state.handshake(mechanism, offered, clock.nowMs())
+    const { error, startsAuthentication } = this.#state.handshake(mechanism, offered, clock.nowMs())
     this.#clientId = clientId
-    if (begins) {
+    if (startsAuthentication) {
       this.#mechanism = mechanism as Mechanism
-      this.#exchange = logins.begin(this.#mechanism)
+      this.#exchange = logins.beginSasl(this.#mechanism)
       this.#expectsRawSaslToken = apiVersion === 0
     } else if (error === 'UNSUPPORTED_SASL_MECHANISM') {
       const text = `this SASL mechanism is not available here; use one of ${offered.join(', ')}`
@@ -165,7 +166,7 @@ export class KafkaAuthenticator {
     return { authBytes: outcome.response, sessionLifetimeMs: outcome.sessionLifetimeMs }
   }
 
-  /** Handles a message without a header. */
+  /** Handles a SASL token that has no request header, as clients send it after a version 0 handshake. */
   async handleRawSaslToken(message: Buffer): Promise<RequestOutcome> {
     const outcome = await this.#runSaslStep(message)
     if ('failure' in outcome) return { closeReason: outcome.failure, isExpected: true }
@@ -193,11 +194,11 @@ export class KafkaAuthenticator {
     }
   }
 
-  /** @returns the session lifetime in ms; 0 for no limit. */
+  /** Opens the session of an authenticated client. Returns the session lifetime in ms; 0 for no limit. */
   #startSession(login: Login): number {
     const { logins, connection } = this.#options
     const session = logins.openSession({ connection, clientId: this.#clientId }, login)
-    const rejectionReason = this.#state.authenticated(session)
+    const rejectionReason = this.#state.onAuthenticated(session)
     if (rejectionReason !== null) throw new AuthenticationError(rejectionReason)
     this.#session = session
     this.#exchange = null
@@ -205,11 +206,11 @@ export class KafkaAuthenticator {
     return session.remainingMs ?? 0
   }
 
-  /** Resolves when the failure delay has passed. */
+  /** Records a failed authentication and marks the connection for closing. Resolves after the failure delay. */
   async #fail(mechanism: string, error: AuthenticationError): Promise<void> {
     const { logins, connection } = this.#options
     this.#isBusy = true
-    this.#state.failed()
+    this.#state.onAuthenticationFailed()
     await logins.recordFailure({ connection, clientId: this.#clientId }, mechanism, error)
     this.#isBusy = false
     this.#endReason = error.message

@@ -4,8 +4,9 @@
  * ```
  *  socket ──► RequestReader ──► RequestQueue ──► handler ──► RequestQueue ──► socket
  * ```
- * Reading pauses while a request is queued, too many are in flight, a budget is exhausted, or the client does not read
- * its responses. Invariant: a connection's memory is bounded, regardless of what its client does.
+ * Reading pauses while a request is waiting to start, too many requests are in flight, a memory limit is reached, or
+ * the client does not read its responses.
+ * Invariant: a connection's memory is bounded, regardless of what its client does.
  */
 import type { Socket } from 'node:net'
 import { KafkaReader, type RequestHeader, readRequestHeader } from '@stratalog/kafka'
@@ -46,7 +47,7 @@ export interface KafkaConnectionOptions extends Omit<KafkaAuthenticatorOptions, 
 
 /** Maximum number of requests in flight. */
 const REQUESTS_MAX = 1000
-/** Maximum number of requests in flight before authentication, during which clients wait for each response. */
+/** Maximum number of requests in flight before authentication. It is low because clients then await each response. */
 const PRE_AUTH_REQUESTS_MAX = 10
 const PRE_AUTH_BYTES_MAX = 512 * 1024
 /**
@@ -57,8 +58,8 @@ const AUTH_FAILURE_CLOSE_DELAY_MS = 500
 /** Interval at which a silent connection is checked. */
 const IDLE_CHECK_MS = 10_000
 /** Maximum number of array items in a request. Each becomes an object of about 100 bytes. */
-const ITEMS_MAX = 100_000
-/** Unread response bytes at which no further requests are started. */
+const ARRAY_ITEMS_MAX = 100_000
+/** No further requests are started while this many response bytes are waiting to be sent. */
 const UNSENT_BYTES_MAX = 1024 * 1024
 /**
  * Read buffer for bytes that are not read directly into a request. All connections share it, because it is emptied
@@ -81,7 +82,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
   #readTarget: Buffer | null = null
   #unsentBytes = 0
   /** The bytes that this connection has reported to RequestMemory. */
-  #countedBytes = 0
+  #reportedBytes = 0
   /** Number of consecutive idle checks that found no traffic. */
   #idlePeriods = 0
   #isPaused = false
@@ -92,7 +93,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
   /** Set once the connection also sends no more responses. */
   #isEnding = false
   #drained: Promise<void> | null = null
-  #onDrained: () => void = () => {}
+  #resolveDrained: () => void = () => {}
 
   constructor(socket: Socket, connection: ClientConnection, options: KafkaConnectionOptions) {
     this.#socket = socket
@@ -101,7 +102,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     const { limits, requestMemory, clock, toClientError } = options
     this.#quotaPause = new QuotaPause(clock, () => this.#advance())
     this.#queue = new RequestQueue(this, toClientError)
-    const canPreallocate = (): boolean => !requestMemory.isOver
+    const canPreallocate = (): boolean => !requestMemory.isOverLimit
     this.#authenticator = new KafkaAuthenticator({ ...options, connection })
     this.#isPreAuth = this.#authenticator.needsAuthentication
     const preAuthLimits = { produceBytesMax: PRE_AUTH_BYTES_MAX, otherBytesMax: PRE_AUTH_BYTES_MAX }
@@ -109,8 +110,8 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
       this.#onRequest(bytes),
     )
     this.#authenticator.authorization.onRevoked(({ message }) => this.#onRevoked(message))
-    socket.on('end', () => this.#release())
-    socket.on('close', () => this.#release())
+    socket.on('end', () => this.#releaseResources())
+    socket.on('close', () => this.#releaseResources())
     socket.on('timeout', () => this.#onIdleTimeout())
     socket.setTimeout(this.#idleCheckIntervalMs)
     readSocket(socket, {
@@ -121,6 +122,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     socket.resume()
   }
 
+  /** Whether so many response bytes are waiting to be sent that no further request may start. */
   get isFull(): boolean {
     return this.#unsentBytes >= UNSENT_BYTES_MAX
   }
@@ -133,7 +135,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     return this.#authenticator.closeReasonFor(apiKey, clientId)
   }
 
-  get isHeldBack(): boolean {
+  get isPausedByBroker(): boolean {
     return this.#isWaitingForBudget
   }
 
@@ -166,15 +168,16 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     this.end(reason)
   }
 
+  /** Closes the connection gracefully, after `afterMs`. In contrast, {@link close} destroys the socket immediately. */
   end(reason: string, afterMs = 0): void {
     this.#log(reason)
-    this.#release()
+    this.#releaseResources()
     endConnection(this.#socket, afterMs)
   }
 
   close(reason: string): void {
     this.#log(reason)
-    this.#release()
+    this.#releaseResources()
     this.#socket.destroy()
   }
 
@@ -195,7 +198,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     if (this.#isEnding) return Promise.resolve()
     this.#stopReading()
     this.#drained ??= new Promise((resolve) => {
-      this.#onDrained = resolve
+      this.#resolveDrained = resolve
     })
     this.#advance()
     return this.#drained
@@ -229,11 +232,12 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     this.#advance()
   }
 
+  /** Queues a received request, and returns whether further requests may be read. */
   #onRequest(bytes: Buffer): boolean {
     if (this.#isPreAuth && this.#queue.length >= PRE_AUTH_REQUESTS_MAX)
       return this.#closeAfterResponses('too many pre-auth requests')
     if (this.#authenticator.expectsRawSaslToken) return this.#onRawSaslToken(bytes)
-    const reader = new KafkaReader(bytes, 0, ITEMS_MAX)
+    const reader = new KafkaReader(bytes, 0, ARRAY_ITEMS_MAX)
     let header: RequestHeader
     try {
       header = readRequestHeader(reader)
@@ -249,7 +253,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
         return this.#closeAfterResponses(`API ${header.apiKey} is not served in version ${header.apiVersion}`)
       request.outcome = errorResponse
     } else {
-      request.unread = { handler, reader, bytes: bytes.length }
+      request.undecoded = { handler, reader, bytes: bytes.length }
     }
     this.#queue.add(request)
     return !this.#isDraining
@@ -281,8 +285,8 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
   }
 
   /**
-   * Closes the connection after acknowledging the writes in flight. Kafka has no response for a revocation, so the
-   * client learns the reason when it authenticates again.
+   * Called when the client's access is revoked. Closes the connection after acknowledging the writes in flight. Kafka's
+   * protocol has no message for a revocation, so the client learns the reason when it authenticates again.
    */
   #onRevoked(reason: string): void {
     if (!this.#isDraining) this.#closeAfterResponses(reason, true)
@@ -300,12 +304,12 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     // A response may have ended the connection.
     if (this.#isEnding) return
     if (this.#isPreAuth && !this.#authenticator.needsAuthentication) this.#onAuthenticated()
-    this.#countMemory()
+    this.#reportMemoryUsage()
     if (this.#isDraining) {
       if (this.#queue.length === 0) this.end('the broker is shutting down')
       return
     }
-    const mustWait = this.#mustWait()
+    const mustWait = this.#mustPauseReading()
     if (mustWait === this.#isPaused) return
     this.#isPaused = mustWait
     if (mustWait) this.#socket.pause()
@@ -318,7 +322,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     this.#reader.limits = this.#options.limits
   }
 
-  #mustWait(): boolean {
+  #mustPauseReading(): boolean {
     if (this.#authenticator.isBusy) return true
     if (this.#queue.waitingBytes > 0 || this.#queue.length >= REQUESTS_MAX || this.isFull) return true
     if (this.#quotaPause.isPaused) return true
@@ -334,11 +338,11 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     return true
   }
 
-  #countMemory(): void {
+  #reportMemoryUsage(): void {
     const heldBytes = this.#reader.heldBytes + this.#queue.waitingBytes
     const counted = heldBytes < COUNTED_BYTES_MIN ? 0 : heldBytes
-    if (counted === this.#countedBytes) return
-    this.#countedBytes = counted
+    if (counted === this.#reportedBytes) return
+    this.#reportedBytes = counted
     this.#options.requestMemory.setUsage(this, counted)
   }
 
@@ -351,7 +355,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     if (this.#isEnding) this.#socket.destroy()
     else if (this.#unsentBytes > 0 && isStalled) {
       this.close('the client does not read its responses')
-    } else if (isStalled && this.#reader.isWithinRequest && !this.#isPaused) {
+    } else if (isStalled && this.#reader.hasPartialRequest && !this.#isPaused) {
       this.close('the client stalled in the middle of a request')
     } else if (silentMs >= idleMs && this.#queue.length === 0 && !this.#quotaPause.isPaused)
       this.end('the client is idle')
@@ -363,15 +367,15 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     if (!this.#isEnding) logger.debug({ peer: this.#connection.clientAddress, reason }, 'closing a Kafka connection')
   }
 
-  #release(): void {
+  #releaseResources(): void {
     this.#isDraining = true
     this.#isEnding = true
     this.#authenticator.authorization.release()
     this.#queue.close()
     this.#shareSessions.close()
     this.#quotaPause.close()
-    if (this.#countedBytes > 0) this.#options.requestMemory.setUsage(this, 0)
-    this.#countedBytes = 0
-    this.#onDrained()
+    if (this.#reportedBytes > 0) this.#options.requestMemory.setUsage(this, 0)
+    this.#reportedBytes = 0
+    this.#resolveDrained()
   }
 }

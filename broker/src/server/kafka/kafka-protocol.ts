@@ -35,17 +35,17 @@ export class KafkaProtocol implements ProtocolServer, ConnectionServer {
   readonly #requestMemory: RequestMemory
   readonly #options: KafkaConnectionOptions
   readonly #connections = new Set<KafkaConnection>()
-  #refusedCount = 0
+  #rejectedRequestCount = 0
   #isDraining = false
 
   constructor({ port, handlers, logins, limits, clock, logger, onInvariantBroken }: KafkaProtocolOptions) {
     this.#requestMemory = new RequestMemory(limits.arrivingBytesMax, clock)
     const toClientError = createErrorConverter(logger, onInvariantBroken)
     const onRefused: KafkaConnectionOptions['onRefused'] = (details) => {
-      this.#refusedCount++
-      // Log only at powers of two, because clients retry without limit.
-      if (!Number.isInteger(Math.log2(this.#refusedCount))) return
-      logger.warn({ ...details, refusedCount: this.#refusedCount }, 'refused a request of a Kafka client')
+      this.#rejectedRequestCount++
+      // Log only when the count is a power of two, because clients retry without limit.
+      if (!Number.isInteger(Math.log2(this.#rejectedRequestCount))) return
+      logger.warn({ ...details, refusedCount: this.#rejectedRequestCount }, 'refused a request of a Kafka client')
     }
     this.#options = {
       apis: new ApiTable(handlers),
@@ -70,8 +70,8 @@ export class KafkaProtocol implements ProtocolServer, ConnectionServer {
     socket.once('close', () => this.#connections.delete(accepted))
   }
 
-  /** Nothing needs to be prepared when the broker becomes ready. */
-  admit(): void {}
+  /** Called when the broker becomes ready. This protocol has nothing to prepare. */
+  startServing(): void {}
 
   async drain(graceMs: number): Promise<boolean> {
     this.#isDraining = true
@@ -84,7 +84,7 @@ export class KafkaProtocol implements ProtocolServer, ConnectionServer {
     void this.drain(0)
   }
 
-  /** Nothing needs to be aborted here when the shutdown grace period ends, because the port destroys the sockets. */
+  /** Called when the shutdown grace period ends. Does nothing, because the port destroys the sockets. */
   cutOff(): void {}
 
   close(): void {

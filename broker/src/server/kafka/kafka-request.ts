@@ -1,4 +1,4 @@
-/** A request in flight: its handler's context and, later, its response. */
+/** A Kafka request in flight. The object is passed to the handler as its context, and later holds the response. */
 import type { KafkaReader, RequestHeader } from '@stratalog/kafka'
 import type { CallAuthorization, ClientConnection, Principal } from '../../service/request-context.ts'
 import type { KafkaContext, KafkaHandler } from './handler.ts'
@@ -7,7 +7,7 @@ import type { RequestOutcome } from './request-outcome.ts'
 import type { ShareSessions } from './share-sessions.ts'
 
 /** A request that has not been decoded yet. */
-export interface UnreadRequest {
+export interface UndecodedRequest {
   readonly handler: KafkaHandler
   /** A reader positioned at the start of the request body. */
   readonly reader: KafkaReader
@@ -24,14 +24,14 @@ export class KafkaRequest implements KafkaContext {
   readonly deadlineMs: number | null = null
   /** Whether the client understands the mutation quota error; see `KafkaHandler.quotaErrorsSince`. */
   takesQuotaErrors = false
-  /** Null unless the handler can wait; see `KafkaHandler.waits`. */
+  /** Re-authorizes the request while it waits. Null if its handler never waits; see `KafkaHandler.waits`. */
   authorization: CallAuthorization | null = null
-  /** Throttle time after the response, in ms. */
+  /** How long the client is throttled after this response, in ms. */
   throttleMs = 0
-  /** Null unless the request comes from a member of a group. */
+  /** The session timeout of the group member that sent the request; null if the sender is not a group member. */
   sessionTimeoutMs: number | null = null
   /** The undecoded request while it waits to start; null once it has started. */
-  unread: UnreadRequest | null = null
+  undecoded: UndecodedRequest | null = null
   /** Undefined until the handler has finished. */
   outcome: RequestOutcome | undefined
   #abortController: AbortController | null = null

@@ -21,7 +21,7 @@ export function resolveTopicName(
   operation: 'read' | 'write',
   { name, topicId }: { readonly name: string; readonly topicId: string },
 ): string | StratalogError {
-  return topicId === NO_UUID ? name : names.of(context, operation, topicId)
+  return topicId === NO_UUID ? name : names.resolve(context, operation, topicId)
 }
 
 interface NodeEndpoint {
@@ -54,7 +54,7 @@ export class LeaderHints {
     return { currentLeader: { leaderId, leaderEpoch } }
   }
 
-  /** The top-level endpoints. Read it after all partitions were added. */
+  /** The response's top-level list of leader endpoints. Read it after calling `fieldsOf` for every partition. */
   get nodeEndpoints(): NodeEndpoint[] {
     return [...this.#endpoints.values()]
   }

@@ -8,8 +8,8 @@
 import type { Clock } from '../../runtime/clock.ts'
 
 const MAX_PAUSE_FRACTION = 1 / 3
-/** Assumed when the session timeout is unknown: the shortest that Kafka group members commonly use. */
-const UNKNOWN_SESSION_MS = 6_000
+/** The session timeout to assume if it is unknown. It is the shortest that Kafka group members commonly use. */
+const ASSUMED_SESSION_TIMEOUT_MS = 6_000
 
 export class QuotaPause {
   readonly #clock: Pick<Clock, 'monotonicMs' | 'schedule'>
@@ -37,18 +37,18 @@ export class QuotaPause {
   /** Records the session timeout of the group member whose heartbeats use this connection; 0 = unknown. */
   setSessionTimeout(sessionTimeoutMs: number): void {
     if (sessionTimeoutMs > 0) this.#sessionTimeoutMs = sessionTimeoutMs
-    else if (this.#sessionTimeoutMs === Number.POSITIVE_INFINITY) this.#sessionTimeoutMs = UNKNOWN_SESSION_MS
+    else if (this.#sessionTimeoutMs === Number.POSITIVE_INFINITY) this.#sessionTimeoutMs = ASSUMED_SESSION_TIMEOUT_MS
   }
 
   /**
-   * Call for every response.
-   * @param waitMs the throttle time caused by the request.
+   * Starts or extends the pause if the client is throttled. Must be called for every response.
+   * @param throttleMs the throttle time caused by the request.
    * @returns the throttle time to report to the client.
    */
-  begin(waitMs: number): number {
-    if (waitMs === 0 && this.#throttleEndMs === 0) return 0
+  begin(throttleMs: number): number {
+    if (throttleMs === 0 && this.#throttleEndMs === 0) return 0
     const nowMs = this.#clock.monotonicMs()
-    this.#throttleEndMs = Math.max(this.#throttleEndMs, nowMs + waitMs)
+    this.#throttleEndMs = Math.max(this.#throttleEndMs, nowMs + throttleMs)
     if (this.#throttleEndMs <= nowMs) {
       this.#throttleEndMs = 0
       return 0

@@ -6,7 +6,7 @@ import { type ArrivingRequest, RequestMemory } from './request-memory.ts'
 const MIB = 1024 * 1024
 
 class Arriving implements ArrivingRequest {
-  isHeldBack = false
+  isPausedByBroker = false
   resumeCount = 0
   closeReason: string | null = null
 
@@ -27,7 +27,7 @@ test('above the limit only the oldest request is read, until it releases its mem
   memory.setUsage(second, 4 * MIB)
   assert.ok(![first, second, third].some((request) => memory.mustWait(request)))
   memory.setUsage(first, 8 * MIB)
-  assert.ok(memory.isOver)
+  assert.ok(memory.isOverLimit)
   assert.ok(!memory.mustWait(first))
   assert.ok(memory.mustWait(second))
   assert.ok(!memory.mustWait(third), 'one that holds nothing')
@@ -44,7 +44,7 @@ test('while others wait, a request that arrives too slowly loses its connection'
   const clock = new ManualClock()
   const memory = new RequestMemory(10 * MIB, clock)
   const [slow, heldBack, waiting] = three()
-  heldBack.isHeldBack = true
+  heldBack.isPausedByBroker = true
   memory.setUsage(slow, 5 * MIB)
   memory.setUsage(heldBack, 5 * MIB)
   memory.setUsage(waiting, MIB)

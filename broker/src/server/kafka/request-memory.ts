@@ -11,7 +11,7 @@ import { current, type Live } from '../../runtime/live.ts'
 /** A connection that is receiving a large request. */
 export interface ArrivingRequest {
   /** Whether reading is paused for a reason outside the client's control. */
-  readonly isHeldBack: boolean
+  readonly isPausedByBroker: boolean
   /** Called when memory may be available; the connection checks {@link RequestMemory.mustWait} again. */
   resume(): void
   close(reason: string): void
@@ -26,7 +26,7 @@ interface HeldMemory {
 /** Smaller requests are not counted, because the limit on connections already bounds their total size. */
 export const COUNTED_BYTES_MIN: number = 64 * 1024
 const CHECK_INTERVAL_MS = 1000
-/** Time that a request is allowed in addition to what its size takes at the minimum rate. */
+/** Extra time that a request may take to arrive, on top of its transfer time at the minimum rate. */
 const GRACE_MS = 10_000
 const BYTES_PER_SECOND_MIN = 64 * 1024
 
@@ -42,18 +42,21 @@ export class RequestMemory {
   constructor(limitBytes: Live<number>, clock: Pick<Clock, 'monotonicMs' | 'every'>) {
     this.#limitBytes = limitBytes
     this.#clock = clock
-    this.#stopChecking = clock.every(CHECK_INTERVAL_MS, () => this.#closeSlow())
+    this.#stopChecking = clock.every(CHECK_INTERVAL_MS, () => this.#closeSlowConnections())
   }
 
   get usedBytes(): number {
     return this.#usedBytes
   }
 
-  get isOver(): boolean {
+  get isOverLimit(): boolean {
     return this.#usedBytes >= current(this.#limitBytes)
   }
 
-  /** @param bytes the connection's current usage; 0 once the request is being processed or the connection is closed. */
+  /**
+   * Records how much memory a connection holds.
+   * @param bytes 0 once the request is being processed or the connection is closed.
+   */
   setUsage(request: ArrivingRequest, bytes: number): void {
     const held = this.#held.get(request)
     const before = held?.bytes ?? 0
@@ -71,7 +74,7 @@ export class RequestMemory {
 
   /** Whether the connection must not be read until {@link ArrivingRequest.resume}. */
   mustWait(request: ArrivingRequest): boolean {
-    if (!this.isOver || !this.#held.has(request)) return false
+    if (!this.isOverLimit || !this.#held.has(request)) return false
     const [first] = this.#held.keys()
     if (first === request) return false
     this.#waiting.add(request)
@@ -89,11 +92,11 @@ export class RequestMemory {
     for (const request of woken) request.resume()
   }
 
-  #closeSlow(): void {
+  #closeSlowConnections(): void {
     if (this.#waiting.size === 0) return
     const nowMs = this.#clock.monotonicMs()
     for (const [request, held] of [...this.#held]) {
-      if (this.#waiting.has(request) || request.isHeldBack) held.sinceMs = nowMs
+      if (this.#waiting.has(request) || request.isPausedByBroker) held.sinceMs = nowMs
       else if (nowMs - held.sinceMs > GRACE_MS + (held.bytes / BYTES_PER_SECOND_MIN) * 1000) {
         request.close('memory is low and the request is arriving too slowly')
       }

@@ -31,7 +31,7 @@ export interface ResponseSink {
   resume(): void
   /** Writes a response. The sink must call `request.markSent()` afterwards. */
   send(pieces: readonly Uint8Array[], request: KafkaRequest): void
-  /** Rejects a request by closing the connection after what was already sent. */
+  /** Rejects a request by closing the connection gracefully, with a warning. Earlier responses are still sent. */
   refuse(request: KafkaRequest, reason: string): void
   /** Like `refuse`, but without a warning. */
   end(reason: string): void
@@ -62,9 +62,9 @@ export class RequestQueue {
 
   add(request: KafkaRequest): void {
     this.#requests.push(request)
-    const { unread } = request
-    this.#waitingBytes += unread?.bytes ?? 0
-    if (unread?.handler.isPipelined && this.#sink.canPipeline) this.#begin(request)
+    const { undecoded } = request
+    this.#waitingBytes += undecoded?.bytes ?? 0
+    if (undecoded?.handler.isPipelined && this.#sink.canPipeline) this.#begin(request)
     this.advance()
   }
 
@@ -74,7 +74,7 @@ export class RequestQueue {
     if (this.#isAdvancing) return
     this.#isAdvancing = true
     for (let first = this.#requests[0]; first !== undefined; first = this.#requests[0]) {
-      if (first.unread !== null && !this.#sink.isFull) this.#begin(first)
+      if (first.undecoded !== null && !this.#sink.isFull) this.#begin(first)
       if (first.outcome === undefined) break
       this.#requests.shift()
       this.#sendOutcome(first)
@@ -96,8 +96,8 @@ export class RequestQueue {
   }
 
   #begin(request: KafkaRequest): void {
-    const { handler, reader, bytes } = request.unread!
-    request.unread = null
+    const { handler, reader, bytes } = request.undecoded!
+    request.undecoded = null
     request.takesQuotaErrors = request.apiVersion >= handler.quotaErrorsSince
     this.#waitingBytes -= bytes
     const closeReason = this.#sink.closeReasonFor(request, handler.api.key)

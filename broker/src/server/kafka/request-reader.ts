@@ -1,12 +1,12 @@
 /**
- * Splits a Kafka client's input into requests. Each has its own buffer, which the handler may keep.
+ * Splits a Kafka client's input into requests. Each request has its own buffer, which the handler may keep.
  *
  * ```
  *  socket ── shared buffer ──► size known, bytes arrived: allocate the request ──► the rest is read directly into it
  * ```
  * Memory is allocated as bytes arrive, not for the announced size, so announcing a large size costs nothing. The buffer
- * grows by doubling. If the connection has sent large requests before, their size is allocated up front, so bulk data
- * is rarely copied twice.
+ * grows by doubling. If the client has sent large requests before, a buffer of that size is allocated up front, so bulk
+ * data is rarely copied twice.
  */
 import { SIZE_BYTES } from '@stratalog/kafka'
 
@@ -19,7 +19,7 @@ export interface RequestSizeLimits {
 
 /**
  * Receives a request without its size prefix.
- * @returns false to stop: the rest is dropped and nothing more may be pushed.
+ * @returns false to stop reading. The rest of the chunk is then dropped, and `push` must not be called again.
  */
 export type RequestSink = (request: Buffer) => boolean
 
@@ -36,12 +36,12 @@ export class RequestReader {
   readonly #sink: RequestSink
   readonly #canPreallocate: () => boolean
   readonly #sizeField: Buffer = Buffer.allocUnsafe(SIZE_BYTES)
-  #sizeFieldBytes = 0
+  #receivedSizeFieldBytes = 0
   /** Size of the request being received; null between requests. */
   #size: number | null = null
   #request: Buffer = EMPTY
   #receivedBytes = 0
-  #preallocatedBytes = 0
+  #bytesToPreallocate = 0
 
   /** @param canPreallocate whether memory may be allocated for bytes that have not arrived. */
   constructor(limits: RequestSizeLimits, canPreallocate: () => boolean, sink: RequestSink) {
@@ -56,8 +56,8 @@ export class RequestReader {
   }
 
   /** Whether the client has sent a part of a request. */
-  get isWithinRequest(): boolean {
-    return this.#size !== null || this.#sizeFieldBytes > 0
+  get hasPartialRequest(): boolean {
+    return this.#size !== null || this.#receivedSizeFieldBytes > 0
   }
 
   /** Memory held by the request being received. */
@@ -65,7 +65,10 @@ export class RequestReader {
     return this.#request.length
   }
 
-  /** Returns the buffer to read into, after which {@link commitRead} must be called; null means use {@link push}. */
+  /**
+   * Returns a buffer into which the socket can read directly; call {@link commitRead} after the read. If the result is
+   * null, read into the shared buffer and call {@link push} instead.
+   */
   readTarget(): Buffer | null {
     return this.#request.length - this.#receivedBytes < DIRECT_READ_BYTES_MIN
       ? null
@@ -87,7 +90,7 @@ export class RequestReader {
     while (position < chunk.length) {
       if (this.#size === null) {
         position = this.#readSizeField(chunk, position)
-        if (this.#sizeFieldBytes < SIZE_BYTES) return null
+        if (this.#receivedSizeFieldBytes < SIZE_BYTES) return null
         this.#size = this.#sizeField.readInt32BE(0)
         if (this.#size < 1 || this.#size > this.#limits.produceBytesMax) return this.#sizeError()
         continue
@@ -106,16 +109,16 @@ export class RequestReader {
   }
 
   #readSizeField(chunk: Buffer, position: number): number {
-    const end = Math.min(chunk.length, position + SIZE_BYTES - this.#sizeFieldBytes)
-    chunk.copy(this.#sizeField, this.#sizeFieldBytes, position, end)
-    this.#sizeFieldBytes += end - position
+    const end = Math.min(chunk.length, position + SIZE_BYTES - this.#receivedSizeFieldBytes)
+    chunk.copy(this.#sizeField, this.#receivedSizeFieldBytes, position, end)
+    this.#receivedSizeFieldBytes += end - position
     return end
   }
 
   #ensureCapacity(size: number, count: number): void {
     const needed = this.#receivedBytes + count
     if (needed <= this.#request.length) return
-    const wanted = this.#canPreallocate() ? Math.max(2 * needed, this.#preallocatedBytes) : needed
+    const wanted = this.#canPreallocate() ? Math.max(2 * needed, this.#bytesToPreallocate) : needed
     const grown = Buffer.allocUnsafe(Math.min(size, wanted))
     this.#request.copy(grown, 0, 0, this.#receivedBytes)
     this.#request = grown
@@ -123,9 +126,9 @@ export class RequestReader {
 
   #emitRequest(): boolean {
     const request = this.#request
-    this.#preallocatedBytes = Math.min(PREALLOCATED_BYTES_MAX, Math.max(this.#preallocatedBytes, request.length))
+    this.#bytesToPreallocate = Math.min(PREALLOCATED_BYTES_MAX, Math.max(this.#bytesToPreallocate, request.length))
     this.#size = null
-    this.#sizeFieldBytes = 0
+    this.#receivedSizeFieldBytes = 0
     this.#request = EMPTY
     this.#receivedBytes = 0
     return this.#sink(request)

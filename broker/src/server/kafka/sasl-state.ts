@@ -1,6 +1,6 @@
 /**
  * The state machine that decides which requests a connection may send before, during and after authentication, as in
- * Kafka. Pure.
+ * Kafka. It does no I/O.
  *
  * ```
  *  new ── ApiVersions, once ──► SaslHandshake ──► SaslAuthenticate, 1 to n ──► serving ── SaslHandshake ──► ...
@@ -18,7 +18,7 @@ export interface SaslSession {
   readonly principal: Principal
   /** Null without SASL authentication. */
   readonly mechanism: string | null
-  /** Null if the session lasts as long as the connection. */
+  /** When the session expires; null if it lasts as long as the connection. */
   readonly endsAtMs: number | null
   readonly isOver: boolean
 }
@@ -29,7 +29,7 @@ export interface HandshakeResult {
    * Whether authentication starts. If not, the connection closes after UNSUPPORTED_SASL_MECHANISM and stays open after
    * other errors.
    */
-  readonly begins: boolean
+  readonly startsAuthentication: boolean
 }
 
 export const NOT_AUTHENTICATED = 'a request without authentication'
@@ -45,12 +45,12 @@ export class SaslState {
   #reauthenticatedAtMs = Number.NEGATIVE_INFINITY
 
   /**
-   * @param session the session without SASL; null if authentication is required.
-   * @param isOff whether authentication is disabled.
+   * @param session the session that applies without SASL authentication; null if authentication is required.
+   * @param isAuthenticationOff whether authentication is disabled.
    */
-  constructor(session: SaslSession | null, isOff: boolean) {
+  constructor(session: SaslSession | null, isAuthenticationOff: boolean) {
     this.#session = session
-    this.#phase = isOff && session !== null ? 'serving' : 'new'
+    this.#phase = isAuthenticationOff && session !== null ? 'serving' : 'new'
   }
 
   get session(): SaslSession | null {
@@ -62,8 +62,8 @@ export class SaslState {
   }
 
   /**
-   * Call before starting each request.
-   * @returns the reason to close the connection instead, or null.
+   * Checks whether a request is allowed in the current state. Call it before handling each request.
+   * @returns the reason to close the connection, or null if the request is allowed.
    */
   closeReasonFor(apiKey: number): string | null {
     if (this.#phase === 'serving') {
@@ -83,24 +83,27 @@ export class SaslState {
     return null
   }
 
-  /** @param offered the mechanisms available to this client. */
+  /**
+   * Handles a SaslHandshake request.
+   * @param offered the mechanisms available to this client.
+   */
   handshake(mechanism: string, offered: readonly string[], nowMs: number): HandshakeResult {
     if (this.#phase === 'serving') {
-      if (!this.#mayReauthenticate(nowMs)) return { error: 'ILLEGAL_SASL_STATE', begins: false }
+      if (!this.#mayReauthenticate(nowMs)) return { error: 'ILLEGAL_SASL_STATE', startsAuthentication: false }
       this.#reauthenticatedAtMs = nowMs
     }
     if (!offered.includes(mechanism)) {
       this.#phase = 'ended'
-      return { error: 'UNSUPPORTED_SASL_MECHANISM', begins: false }
+      return { error: 'UNSUPPORTED_SASL_MECHANISM', startsAuthentication: false }
     }
     this.#phase = 'login'
     this.#mechanism = mechanism
-    return { error: 'NONE', begins: true }
+    return { error: 'NONE', startsAuthentication: true }
   }
 
   /** The error message for a re-authentication with a different mechanism, which always fails; otherwise null. */
   get mechanismChangeError(): string | null {
-    const previous = this.#lastLogin?.mechanism ?? this.#mechanism
+    const previous = this.#lastSaslSession?.mechanism ?? this.#mechanism
     if (previous === this.#mechanism) return null
     return `Cannot change the SASL mechanism during re-authentication from ${previous} to ${this.#mechanism}`
   }
@@ -109,8 +112,8 @@ export class SaslState {
    * Records a successful authentication.
    * @returns an error message for the client if it is rejected nonetheless, or null.
    */
-  authenticated(session: SaslSession): string | null {
-    const previous = this.#lastLogin?.principal
+  onAuthenticated(session: SaslSession): string | null {
+    const previous = this.#lastSaslSession?.principal
     const { kind, name } = session.principal
     if (previous !== undefined && (previous.kind !== kind || previous.name !== name)) {
       const change = `from ${previous.kind}.${previous.name}: ${kind}.${name}`
@@ -122,21 +125,21 @@ export class SaslState {
   }
 
   /** Records a failed authentication, after which the connection closes. */
-  failed(): void {
+  onAuthenticationFailed(): void {
     this.#phase = 'ended'
   }
 
   /**
-   * The session of the last SASL authentication; null before the first. A certificate's session does not count, so the
-   * first SASL authentication may be for a different user.
+   * The session of the last SASL authentication; null before the first. A session from a client certificate does not
+   * count, so the first SASL authentication may be for a different user.
    */
-  get #lastLogin(): SaslSession | null {
+  get #lastSaslSession(): SaslSession | null {
     const mechanism = this.#session?.mechanism ?? 'certificate'
     return mechanism === 'certificate' ? null : this.#session
   }
 
   #mayReauthenticate(nowMs: number): boolean {
-    const hasExpiry = this.#lastLogin !== null && this.#lastLogin.endsAtMs !== null
+    const hasExpiry = this.#lastSaslSession !== null && this.#lastSaslSession.endsAtMs !== null
     return hasExpiry && nowMs - this.#reauthenticatedAtMs >= REAUTH_INTERVAL_MS_MIN
   }
 }

@@ -29,7 +29,7 @@ export interface AcknowledgedPartition extends SharePartition {
 export interface AcknowledgementServices {
   readonly context: RequestContext
   readonly shares: ShareApi
-  readonly nameOf: (topicId: string) => string | StratalogError
+  readonly topicNameOf: (topicId: string) => string | StratalogError
   readonly nowMs: () => number
 }
 
@@ -48,7 +48,8 @@ interface PartitionJobResults extends SharePartition {
 
 /**
  * Applies the acknowledgements, and returns one result per partition that has any. If a partition's result is an error,
- * none of its records has changed, unless the error is that other members have acquired some of them.
+ * none of its acknowledgements was applied. The exception is the error that other members have acquired some of the
+ * records.
  */
 export async function acknowledge(
   services: AcknowledgementServices,
@@ -69,7 +70,7 @@ export async function acknowledge(
   return (await Promise.all(topicResults)).flat()
 }
 
-/** @returns a Kafka error code if one of the batches is invalid. */
+/** Converts acknowledgement batches to job results. Returns a Kafka error code instead if a batch is invalid. */
 function resultsOf(
   session: ShareSession,
   topicPartition: SharePartition,
@@ -104,19 +105,19 @@ function areValid(batches: readonly AcknowledgementBatch[], mayRenew: boolean): 
 }
 
 async function submitResults(
-  { context, shares, nameOf, nowMs }: AcknowledgementServices,
+  { context, shares, topicNameOf, nowMs }: AcknowledgementServices,
   session: ShareSession,
   topicId: string,
   partitions: readonly PartitionJobResults[],
 ): Promise<readonly AcknowledgedPartition[]> {
-  const name = nameOf(topicId)
+  const name = topicNameOf(topicId)
   if (isStratalogError(name))
     return partitions.map((topicPartition) =>
       partitionResult(topicPartition, kafkaErrorCode(name), errorMessageOf(name)),
     )
   const results = partitions.flatMap((partition) => partition.results)
   try {
-    const errors = (await shares.settle(context, session.groupId, name, results)).values()
+    const errors = (await shares.reportResults(context, session.groupId, name, results)).values()
     return partitions.map((topicPartition) => {
       let failed: AcknowledgedPartition | null = null
       const releasedOffsets: number[] = []

@@ -9,9 +9,9 @@ import type { ShareFetchRequest } from '@stratalog/kafka'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { Reservation } from '../../runtime/fetch-memory.ts'
 import type { ClientServices } from '../../service/client-services.ts'
-import { pollSockets } from '../../service/queues/polled-takes.ts'
+import { waitForSocketEvents } from '../../service/queues/polled-takes.ts'
 import { interruptionOf, revocationOf, unlessInterrupted } from '../../service/request-context.ts'
-import type { JobResult, NamedTopic, SharedJobs } from '../../service/share-groups/share-api.ts'
+import type { JobResult, NamedTopic, TakeSharedResponse } from '../../service/share-groups/share-api.ts'
 import type { KafkaContext } from './handler.ts'
 import type { SharePartition, ShareSession } from './share-sessions.ts'
 import { groupedBy, type ShareRecord, settleRecords } from './share-settlement.ts'
@@ -26,7 +26,7 @@ export interface AcquiredRange {
 /** Receives the partitions of the response. */
 export interface ShareResponseSink {
   deliver(topicPartition: SharePartition, batches: readonly Buffer[], acquired: readonly AcquiredRange[]): void
-  refuse(topicPartition: SharePartition, error: StratalogError): void
+  addError(topicPartition: SharePartition, error: StratalogError): void
 }
 
 type Services = Pick<ClientServices, 'shares' | 'topicNames'>
@@ -39,7 +39,7 @@ interface AcquiredRecord extends ShareRecord {
   readonly deliveryCount: number
 }
 
-interface ReadPartition extends SharePartition {
+interface FetchedPartition extends SharePartition {
   readonly batches: readonly Buffer[]
   readonly sizeBytes: number
   /** The acquired records in these batches, in ascending order. */
@@ -55,7 +55,7 @@ export class ShareDelivery {
   readonly #session: ShareSession
   readonly #sink: ShareResponseSink
   readonly #reservation: Reservation
-  /** Records that are acquired but neither sent nor settled. */
+  /** Records that are acquired, and not yet sent, acknowledged or given back. */
   readonly #pending = new Set<AcquiredRecord>()
 
   constructor(services: Services, context: KafkaContext, session: ShareSession, sink: ShareResponseSink) {
@@ -104,7 +104,7 @@ export class ShareDelivery {
       let read = await this.#read(topics, acquired.slice(0, count), request.maxBytes)
       if (shares.nowMs() - acquiredMs > session.lockMs * RENEWAL_FRACTION) read = await this.#renew(read)
       // Lets the event loop notice a closed connection before the records are sent.
-      await pollSockets()
+      await waitForSocketEvents()
       const wantedCount = this.#pending.size
       if (!session.isClosed) this.#send(read)
       session.adaptCountMax(wantedCount, wantedCount - this.#pending.size)
@@ -120,7 +120,7 @@ export class ShareDelivery {
   async #acquire(topics: readonly ReadableTopic[], count: number, waitMs: number): Promise<readonly AcquiredRecord[]> {
     const { groupId } = this.#session
     const wanted = topics.map(({ name, partitions }) => ({ queue: name, partitions }))
-    const hasLostTopic = (): boolean => topics.some(({ topicId }) => this.#denialOf(topicId) !== null)
+    const hasLostTopic = (): boolean => topics.some(({ topicId }) => this.#accessErrorOf(topicId) !== null)
     const interruption = interruptionOf(this.#context, hasLostTopic)
     const taking = this.#services.shares.take(this.#context, { groupId, topics: wanted, count, waitMs }, interruption)
     const taken = await unlessInterrupted(interruption, taking)
@@ -140,39 +140,39 @@ export class ShareDelivery {
     topics: readonly ReadableTopic[],
     acquired: readonly AcquiredRecord[],
     requestedBytes: number,
-  ): Promise<readonly ReadPartition[]> {
+  ): Promise<readonly FetchedPartition[]> {
     const { shares } = this.#services
     const partitions = groupedBy(acquired, ({ topicId, partition }) => `${topicId}/${partition}`)
-    const first = this.#session.responseCount++ % partitions.length
-    const found: ReadPartition[] = []
+    const firstPartitionIndex = this.#session.responseCount++ % partitions.length
+    const fetched: FetchedPartition[] = []
     const removed: AcquiredRecord[] = []
     let maxBytes = Math.min(requestedBytes, shares.quotaBytes(this.#context))
-    for (const records of [...partitions.slice(first), ...partitions.slice(0, first)]) {
+    for (const records of [...partitions.slice(firstPartitionIndex), ...partitions.slice(0, firstPartitionIndex)]) {
       const { topicId, partition } = records[0]!
       const topic = topics.find((each) => each.topicId === topicId)!
       const offsets = records.map(({ offset }) => offset)
       try {
-        const wanted = { topic, partition, offsets, maxBytes, isFirst: found.length === 0 }
+        const wanted = { topic, partition, offsets, maxBytes, isResponseEmpty: fetched.length === 0 }
         const { chunks, sizeBytes, endOffset, ...read } = await shares.read(this.#context, wanted, this.#reservation)
-        const removedOffsets = new Set(read.removed)
+        const removedOffsets = new Set(read.removedOffsets)
         removed.push(...records.filter(({ offset }) => removedOffsets.has(offset)))
         const present = records.filter(({ offset }) => offset < endOffset && !removedOffsets.has(offset))
-        if (present.length > 0) found.push({ topicId, partition, batches: chunks, sizeBytes, records: present })
+        if (present.length > 0) fetched.push({ topicId, partition, batches: chunks, sizeBytes, records: present })
         maxBytes -= sizeBytes
         if (endOffset <= offsets.at(-1)!) break
       } catch (error) {
         if (!isStratalogError(error)) throw error
-        this.#sink.refuse({ topicId, partition }, error)
+        this.#sink.addError({ topicId, partition }, error)
       }
     }
     // These records were deleted after the coordinator read them. Acknowledge them, so that they are not redelivered.
     for (const record of removed) this.#pending.delete(record)
     await this.#submitOutcome(removed, { kind: 'done' })
-    return found
+    return fetched
   }
 
-  /** @returns the records whose locks were renewed. */
-  async #renew(read: readonly ReadPartition[]): Promise<readonly ReadPartition[]> {
+  /** Renews the locks of the records that were read, and returns only the records for which that succeeded. */
+  async #renew(read: readonly FetchedPartition[]): Promise<readonly FetchedPartition[]> {
     const all = read.flatMap(({ records }) => records)
     const renewed = await this.#submitOutcome(all, { kind: 'extend' })
     return read
@@ -181,14 +181,14 @@ export class ShareDelivery {
   }
 
   /** Adds the records to the response. This is synchronous, so access cannot be revoked after it was checked here. */
-  #send(read: readonly ReadPartition[]): void {
+  #send(read: readonly FetchedPartition[]): void {
     const { shares } = this.#services
     const lockedUntilMs = shares.nowMs() + this.#session.lockMs
     let sentBytes = 0
     for (const { batches, sizeBytes, records, ...topicPartition } of read) {
-      const denial = this.#denialOf(topicPartition.topicId)
-      if (denial?.code === 'TOPIC_AUTHORIZATION_FAILED') this.#sink.refuse(topicPartition, denial)
-      if (denial !== null) continue
+      const accessError = this.#accessErrorOf(topicPartition.topicId)
+      if (accessError?.code === 'TOPIC_AUTHORIZATION_FAILED') this.#sink.addError(topicPartition, accessError)
+      if (accessError !== null) continue
       for (const record of records) {
         this.#pending.delete(record)
         this.#session.add(topicPartition, record.offset, {
@@ -204,16 +204,17 @@ export class ShareDelivery {
   }
 
   /**
-   * Returns the topics with the partitions that this broker leads, and adds an error to the response for the others.
+   * Returns the session's partitions that the member can read from this broker, grouped by topic. Adds an error to the
+   * response for every other partition.
    */
   #collectReadableTopics(): readonly ReadableTopic[] {
     const { topicNames, shares } = this.#services
     const topics = new Map<string, ReadableTopic>()
     for (const { topicId, partition } of this.#session.partitions()) {
-      const name = topicNames.of(this.#context, 'read', topicId)
+      const name = topicNames.resolve(this.#context, 'read', topicId)
       const partitionError = isStratalogError(name) ? name : shares.partitionError({ name, topicId }, partition)
       if (partitionError !== null) {
-        this.#sink.refuse({ topicId, partition }, partitionError)
+        this.#sink.addError({ topicId, partition }, partitionError)
         continue
       }
       const topic = topics.get(topicId) ?? { name: name as string, topicId, partitions: [] }
@@ -224,18 +225,19 @@ export class ShareDelivery {
   }
 
   /** Returns the error that denies the member this topic's records, or null. */
-  #denialOf(topicId: string): StratalogError | null {
-    const name = revocationOf(this.#context) ?? this.#services.topicNames.of(this.#context, 'read', topicId)
+  #accessErrorOf(topicId: string): StratalogError | null {
+    const name = revocationOf(this.#context) ?? this.#services.topicNames.resolve(this.#context, 'read', topicId)
     return isStratalogError(name) ? name : null
   }
 
+  /** Reports an outcome for the records to the coordinator, and returns the records for which it was accepted. */
   #submitOutcome(records: readonly ShareRecord[], outcome: JobResult['outcome']): Promise<ReadonlySet<ShareRecord>> {
     return settleRecords(this.#services, this.#context, this.#session.groupId, records, outcome)
   }
 }
 
 /** Expands the acquired ranges into records, ordered by topic, partition and offset. */
-function recordsOf(topics: readonly ReadableTopic[], taken: SharedJobs): readonly AcquiredRecord[] {
+function recordsOf(topics: readonly ReadableTopic[], taken: TakeSharedResponse): readonly AcquiredRecord[] {
   const records: AcquiredRecord[] = []
   for (const [index, { epoch, runs }] of taken.topics.entries()) {
     const { topicId } = topics[index]!

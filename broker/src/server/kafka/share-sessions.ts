@@ -73,6 +73,7 @@ export class ShareSession {
     this.#getOrAddPartition(topicPartition).isFetched = true
   }
 
+  /** Stops fetching a partition. The member can still acknowledge the records that it holds. */
   forget(topicPartition: SharePartition): void {
     const partition = this.#partitions.get(keyOf(topicPartition))
     if (partition === undefined) return
@@ -88,9 +89,9 @@ export class ShareSession {
   }
 
   /**
-   * Adapts {@link countMax} to a response that had room for `sentCount` of `acquiredCount` records. The new limit is
-   * at least the number of released records. Acquiring only some of them next time would reorder them, because the
-   * coordinator queues newly released records behind those released earlier.
+   * Adapts {@link countMax} after a response in which `sentCount` of `acquiredCount` records fit; the others are
+   * released. The new limit covers all released records. If the next fetch acquired only some of them and released
+   * those again, they would be reordered, because the coordinator queues records in the order of their release.
    */
   adaptCountMax(acquiredCount: number, sentCount: number): void {
     if (sentCount === acquiredCount) this.countMax *= 2
@@ -154,8 +155,8 @@ export class ShareSession {
   }
 }
 
-/** @param isLost true if the connection has ended, false if the member has replaced the session. */
-type SessionEndListener = (session: ShareSession, isLost: boolean) => void
+/** @param isDisconnected true if the connection has ended, false if the member has replaced the session. */
+type SessionEndListener = (session: ShareSession, isDisconnected: boolean) => void
 
 export class ShareSessions {
   readonly #sessions = new Map<string, ShareSession>()

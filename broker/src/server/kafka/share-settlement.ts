@@ -1,6 +1,6 @@
 /**
- * Reports an outcome for share group records (such as release or lock renewal) to the coordinator on the broker's own
- * initiative, without an acknowledgement from the member.
+ * Lets the broker report an outcome, such as a release or a lock renewal, for records that a share group member has
+ * acquired. The broker sends the outcome to the coordinator itself, without an acknowledgement from the member.
  */
 import { isStratalogError } from '@stratalog/proto'
 import type { ClientServices } from '../../service/client-services.ts'
@@ -30,7 +30,7 @@ export async function settleRecords(
       return { delivery: { partition, offset, epoch, attempt }, outcome }
     })
     try {
-      const errors = await shares.settle(context, groupId, name, results)
+      const errors = await shares.reportResults(context, groupId, name, results)
       return topicRecords.filter((_, index) => errors[index] === null)
     } catch (error) {
       if (!isStratalogError(error)) throw error

@@ -1,19 +1,19 @@
-/** Translates the partitions that a Fetch request lists and forgets. */
+/** Extracts from a Kafka Fetch request the partitions to read, and those to remove from its fetch session. */
 import type { FetchRequest } from '@stratalog/kafka'
 import type { RequestedPartition, SessionRequest } from '../../service/fetch-sessions/session-fetcher.ts'
 import { ANY_TOPIC_ID } from './named-topic.ts'
 
-const TOPIC_IDS_SINCE = 13
+const TOPIC_IDS_SINCE_VERSION = 13
 
 /**
  * Returns the partitions to fetch and those to remove from the fetch session. As in Kafka, a partition that is listed
- * twice keeps its first position and its last values.
+ * twice keeps the list position of its first entry and the values of its last entry.
  */
 export function wantedPartitions(
   request: FetchRequest,
   apiVersion: number,
 ): Pick<SessionRequest, 'usesTopicIds' | 'wanted' | 'forgotten'> {
-  const usesTopicIds = apiVersion >= TOPIC_IDS_SINCE
+  const usesTopicIds = apiVersion >= TOPIC_IDS_SINCE_VERSION
   const wanted: RequestedPartition[] = []
   const indexesByTopic = new Map<string, Map<number, number>>()
   for (const { topic: name, topicId, partitions } of request.topics) {

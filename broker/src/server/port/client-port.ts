@@ -1,5 +1,5 @@
 /**
- * The listening sockets for clients, and a bounded number of connections with their budgets.
+ * Listens for client connections, limits their number, and gives each connection its own memory budgets.
  *
  * A connection waits until the broker is ready. Its first bytes then select the protocol server, which receives the
  * socket with those bytes unread. For TLS, the same detection runs on the decrypted bytes, unless ALPN has selected the
@@ -7,7 +7,7 @@
  *
  * If its protocol has pings, a client is considered dead when nothing has arrived from it for {@link SILENCE_MS}. Any
  * traffic counts, not only ping responses. A client responds to a ping only after receiving all earlier data, which can
- * take minutes on a slow link. In the meantime it still sends credit and window updates.
+ * take minutes on a slow link. In the meantime it still sends flow-control credit and window updates.
  */
 import { createServer, type Server, type Socket } from 'node:net'
 import type { HostPort } from '../../config/host-port.ts'
@@ -52,7 +52,7 @@ export interface ConnectionServer {
 }
 
 /** Returns the delay in ms before a new connection from the address is served, or null to reject it. */
-export type ConnectionRate = (address: string) => number | null
+export type ConnectionRateLimiter = (address: string) => number | null
 
 /** The default silence timeout: three gRPC ping intervals. */
 export const SILENCE_MS = 90_000
@@ -61,28 +61,28 @@ export const SILENCE_MS = 90_000
  * some connections when all clients reconnect together.
  */
 const BACKLOG = 4096
-/** Number of checks of each connection per silence timeout. */
+/** How often per silence timeout each connection is checked for activity. */
 const CHECKS_PER_TIMEOUT = 9
-/** Number of checks within which a client's protocol must be identified, including any TLS handshake. */
+/** Number of activity checks within which a client's protocol must be identified, including any TLS handshake. */
 const UNIDENTIFIED_CHECKS = 3
 
 export class ClientPort {
   readonly #limits: PortLimits
   readonly #logger: Logger
   readonly #counts: ConnectionCounts
-  readonly #listeners: Server[] = []
+  readonly #listeningSockets: Server[] = []
   readonly #servers = new Map<Protocol, ConnectionServer>()
   readonly #connections = new Map<string, PortConnection>()
-  readonly #emptyListeners: Array<() => void> = []
+  readonly #allClosedCallbacks: Array<() => void> = []
   readonly #timer: NodeJS.Timeout
   readonly #warnings: RateLimitedWarnings
   readonly #tls: ClientTls | null
   readonly #handshakes: TlsHandshakes | null
   /** Connections whose protocol is not identified yet. */
   readonly #unidentified = new Set<PortConnection>()
-  #connectionWaitMs: ConnectionRate = () => 0
+  #connectionWaitMs: ConnectionRateLimiter = () => 0
   #preAuthConnections: PreAuthConnections | null = null
-  #isAdmitting = false
+  #isServing = false
   #stopping: Promise<void> | null = null
 
   /** @param tls null for plaintext only. */
@@ -131,7 +131,7 @@ export class ClientPort {
    */
   listen({ host, port }: HostPort, listener: Listener = defaultListener(null)): Promise<HostPort> {
     const server = createServer({ noDelay: true }, (socket) => this.#onConnection(socket, listener))
-    this.#listeners.push(server)
+    this.#listeningSockets.push(server)
     return new Promise((resolve, reject) => {
       server.once('error', (error: NodeJS.ErrnoException) => reject(listenError(host, port, error)))
       server.listen({ host, port, backlog: BACKLOG }, () => {
@@ -144,7 +144,7 @@ export class ClientPort {
   }
 
   /** Limits the rate of new connections. Call it before {@link admit}. */
-  limitRate(waitMs: ConnectionRate): void {
+  limitRate(waitMs: ConnectionRateLimiter): void {
     this.#connectionWaitMs = waitMs
   }
 
@@ -155,8 +155,8 @@ export class ClientPort {
 
   /** Serves all connections from now on. */
   admit(): void {
-    this.#isAdmitting = true
-    for (const connection of [...this.#unidentified]) this.#begin(connection)
+    this.#isServing = true
+    for (const connection of [...this.#unidentified]) this.#beginServing(connection)
   }
 
   /** Closes the connections whose client certificate is revoked, and with them all their streams and requests. */
@@ -169,7 +169,7 @@ export class ClientPort {
     }
   }
 
-  /** Finds a connection by its addresses. If it has just closed, returns a placeholder with its own budgets. */
+  /** Finds a connection by its addresses. If it has just closed, returns a new connection object without a socket. */
   find(ends: ConnectionEnds): ClientConnection {
     return this.#connections.get(connectionKey(ends)) ?? new PortConnection(null, defaultListener(null), this.#limits)
   }
@@ -194,7 +194,7 @@ export class ClientPort {
   }
 
   async #stop(graceMs: number): Promise<void> {
-    for (const server of this.#listeners) server.close()
+    for (const server of this.#listeningSockets) server.close()
     clearInterval(this.#timer)
     this.#handshakes?.close()
     for (const connection of this.#unidentified) connection.destroy()
@@ -203,7 +203,7 @@ export class ClientPort {
       for (const server of this.#servers.values()) server.cutOff()
       for (const connection of this.#connections.values()) connection.destroy()
     }, graceMs)
-    if (this.#connections.size > 0) await new Promise<void>((resolve) => this.#emptyListeners.push(resolve))
+    if (this.#connections.size > 0) await new Promise<void>((resolve) => this.#allClosedCallbacks.push(resolve))
     clearTimeout(abortTimer)
   }
 
@@ -211,7 +211,7 @@ export class ClientPort {
     // Without a listener, a connection reset would crash the process.
     socket.on('error', () => socket.destroy())
     const address = withoutIpv4Mapping(socket.remoteAddress ?? '')
-    const waitMs = this.#isAdmitting ? this.#connectionWaitMs(address) : 0
+    const waitMs = this.#isServing ? this.#connectionWaitMs(address) : 0
     if (waitMs === null) this.#counts.refuse({ address, quota: 'connection_creation_rate' })
     if (waitMs === null || !this.#counts.add(address)) {
       socket.destroy()
@@ -231,13 +231,13 @@ export class ClientPort {
       this.#counts.remove(address)
       this.#unidentified.delete(connection)
       this.#connections.delete(key)
-      if (this.#connections.size === 0) for (const listener of this.#emptyListeners.splice(0)) listener()
+      if (this.#connections.size === 0) for (const listener of this.#allClosedCallbacks.splice(0)) listener()
     })
-    if (waitMs > 0) setTimeout(() => this.#begin(connection), waitMs).unref()
-    else if (this.#isAdmitting) this.#begin(connection)
+    if (waitMs > 0) setTimeout(() => this.#beginServing(connection), waitMs).unref()
+    else if (this.#isServing) this.#beginServing(connection)
   }
 
-  #begin(connection: PortConnection): void {
+  #beginServing(connection: PortConnection): void {
     if (connection.socket?.destroyed !== false) return
     if (this.#preAuthConnections !== null) {
       connection.awaitAuthentication(this.#preAuthConnections, (reason) => {
@@ -316,11 +316,16 @@ export class ClientPort {
   }
 
   #closeUnresponsive(): void {
-    // Before the broker is ready no client gets pings.
-    if (!this.#isAdmitting) return
+    // Clients are not pinged until the broker is ready, so their silence means nothing before then.
+    if (!this.#isServing) return
     for (const connection of this.#connections.values()) {
-      const isLate = this.#unidentified.has(connection) && ++connection.unidentifiedChecks > UNIDENTIFIED_CHECKS
-      if (!isLate && (!connection.hasLivenessCheck || connection.checkActivity() <= CHECKS_PER_TIMEOUT)) continue
+      const isIdentificationOverdue =
+        this.#unidentified.has(connection) && ++connection.unidentifiedCheckCount > UNIDENTIFIED_CHECKS
+      if (
+        !isIdentificationOverdue &&
+        (!connection.hasLivenessCheck || connection.countIdleChecks() <= CHECKS_PER_TIMEOUT)
+      )
+        continue
       this.#logger.debug({ peer: connection.clientAddress }, 'closed the connection of an unresponsive client')
       connection.destroy()
     }

@@ -12,8 +12,9 @@ export class ConnectionCounts {
   readonly #logger: EventLog
   readonly #byAddress = new Map<string, number>()
   #total = 0
-  /** Both counters are totals since startup. */
+  /** The number of connections accepted since startup. */
   openedCount = 0
+  /** The number of connections rejected since startup. */
   refusedCount = 0
 
   constructor(limits: ConnectionLimits, logger: EventLog) {

@@ -8,7 +8,7 @@ import type { Socket } from 'node:net'
 
 const LINGER_MS = 5000
 
-/** @param afterMs delays the close, for clients that drop a response which arrives together with it. */
+/** @param afterMs delays the close, because some clients drop a response that arrives together with the close. */
 export function endConnection(socket: Socket, afterMs = 0): void {
   const timers = [setTimeout(() => socket.destroy(), afterMs + LINGER_MS).unref()]
   if (afterMs === 0) socket.end()

@@ -1,6 +1,7 @@
 /** Detects a connection's protocol from its first bytes. */
 import { DATA_CONNECTION_START } from '@stratalog/proto'
 
+/** `data` is a data connection, which carries the bulk data of one fetch or produce stream outside gRPC. */
 export type Protocol = 'grpc' | 'kafka' | 'http' | 'data'
 
 /**

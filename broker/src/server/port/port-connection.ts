@@ -23,7 +23,7 @@ export interface ConnectionBudgets {
   readonly fetchMemory?: FetchMemory
 }
 
-/** Identifies a connection by both ends, because a client can use the same local port for several listeners. */
+/** Identifies a connection by both ends, because a client can connect from one port to several listeners. */
 export interface ConnectionEnds {
   readonly localAddress?: string | undefined
   readonly localPort?: number | undefined
@@ -50,18 +50,19 @@ export class PortConnection implements ClientConnection {
   /** Null until the protocol is identified. */
   protocol: Protocol | null = null
   /**
-   * Whether the connection is closed when it receives nothing. True if its protocol has pings or is not identified yet.
+   * Whether the broker closes the connection if the client stays silent. True if the protocol has pings or is not
+   * identified yet.
    */
   hasLivenessCheck = true
   /** Number of liveness checks at which the protocol was still unidentified. */
-  unidentifiedChecks = 0
+  unidentifiedCheckCount = 0
   readonly #tcpSocket: Socket | null
   #preAuth: PreAuthConnection | null = null
   #socket: Socket | null
   #receivedBytes = 0
-  #idleChecks = 0
+  #idleCheckCount = 0
 
-  /** @param onStall is called before the connection is closed for holding fetch memory that others wait for. */
+  /** @param onStall is called before the connection is closed for holding fetch memory that others need. */
   constructor(socket: Socket | null, listener: Listener, budgets: ConnectionBudgets, onStall: () => void = () => {}) {
     this.#tcpSocket = socket
     this.#socket = socket
@@ -115,12 +116,12 @@ export class PortConnection implements ClientConnection {
   }
 
   /** @returns the number of consecutive checks that found no new input. */
-  checkActivity(): number {
+  countIdleChecks(): number {
     // HTTP/2 and TLS read directly from the socket's handle without `data` events, but the handle counts the bytes.
     const receivedBytes = this.#tcpSocket?.bytesRead ?? 0
-    this.#idleChecks = receivedBytes === this.#receivedBytes ? this.#idleChecks + 1 : 0
+    this.#idleCheckCount = receivedBytes === this.#receivedBytes ? this.#idleCheckCount + 1 : 0
     this.#receivedBytes = receivedBytes
-    return this.#idleChecks
+    return this.#idleCheckCount
   }
 }
 

@@ -21,7 +21,10 @@ export class PreAuthConnections {
     this.#countMax = countMax
   }
 
-  /** @param close closes the connection, after which `onClosed()` must be called. */
+  /**
+   * Tracks a new connection. The caller must call `onClosed()` on the result when the connection closes.
+   * @param close closes the connection if it times out or is evicted.
+   */
   add(close: (reason: string) => void): PreAuthConnection {
     const remove = (client: PreAuthConnection): void => void this.#waiting.delete(client)
     const client = new PreAuthConnection(this.#clock, { remove, close })
@@ -50,6 +53,7 @@ export class PreAuthConnection implements UnauthenticatedConnection {
     )
   }
 
+  /** Called when the client has authenticated. Stops tracking the connection, and calls the `onLogin` listeners. */
   loggedIn(): void {
     const listeners = this.#listeners
     this.onClosed()

@@ -59,6 +59,7 @@ export class TlsHandshakes {
   readonly #tls: ClientTls
   readonly #listener: HandshakeListener
   readonly #server: Server
+  /** Closes open connections when the CA of their certificate is no longer trusted. */
   readonly #trusted: TrustedSockets
   readonly #stopListening: () => void
 
@@ -75,7 +76,7 @@ export class TlsHandshakes {
     })
     this.#server.on('secureConnection', (socket) => this.#onSecure(socket))
     this.#server.on('tlsClientError', (error: NodeJS.ErrnoException, socket) => {
-      // A disconnect is not worth reporting. After a timeout, Node would leave the socket open.
+      // A disconnect is not worth reporting. Always destroy the socket, because Node leaves it open after a timeout.
       if (error.code !== 'ECONNRESET') listener.onRefused(peerOf(socket), reasonOf(error))
       socket.destroy()
     })

@@ -9,11 +9,12 @@ interface SecurityModes {
   readonly auth: 'off' | 'optional' | 'required'
 }
 
-const ADDRESSES_MAX = 5
+const LISTED_ADDRESSES_MAX = 5
 
 /**
- * Returns one notice for each optional mode that some clients do not use yet. The notices have no final period.
- * @param connections the connections whose protocol is identified.
+ * Returns one notice each for TLS and authentication, if it is `optional` and some clients do not use it yet. The
+ * notices have no final period.
+ * @param connections the open connections whose protocol has been detected.
  */
 export function unmigratedClientNotices(
   { tls, auth }: SecurityModes,
@@ -32,6 +33,6 @@ export function unmigratedClientNotices(
 function addressesOf(connections: readonly ClientConnection[]): string {
   const hosts = connections.map(({ clientAddress }) => hostOf(clientAddress))
   const distinctHosts = [...new Set(hosts)].toSorted()
-  const omittedCount = distinctHosts.length - ADDRESSES_MAX
-  return `${distinctHosts.slice(0, ADDRESSES_MAX).join(', ')}${omittedCount > 0 ? ` and ${omittedCount} more` : ''}`
+  const omittedCount = distinctHosts.length - LISTED_ADDRESSES_MAX
+  return `${distinctHosts.slice(0, LISTED_ADDRESSES_MAX).join(', ')}${omittedCount > 0 ? ` and ${omittedCount} more` : ''}`
 }

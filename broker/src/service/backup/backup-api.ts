@@ -7,10 +7,10 @@
  */
 import { checkGroupSetting } from '../../config/group-settings.ts'
 import type { StoredSettings } from '../../config/stored-settings.ts'
-import { type GroupStateEntry, type ImportedState, keyOf } from '../../coordinator/consumer-groups/group-backup.ts'
+import { type GroupBackupState, type GroupStateEntry, keyOf } from '../../coordinator/consumer-groups/group-backup.ts'
 import { ID_BYTES_MAX } from '../../coordinator/consumer-groups/group-limits.ts'
 import { PRIORITY_COUNT } from '../../coordinator/queues/priorities.ts'
-import { isFinishedEarly } from '../../coordinator/queues/stored-job.ts'
+import { isFinishedAheadOfCursor } from '../../coordinator/queues/stored-job.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
@@ -52,7 +52,7 @@ export interface BackupApiOptions {
 
 export interface ExportedGroups {
   readonly entries: readonly GroupStateEntry[]
-  /** Null after the last page. */
+  /** The cursor for the next page; null on the last page. */
   readonly next: GroupCursor | null
   /** Groups that the caller may list, but not export completely. */
   readonly deniedGroups: readonly string[]
@@ -85,9 +85,9 @@ export class BackupApi {
     const denied = new Set<string>()
     for (let { after } = request; ; ) {
       const page = await coordinators.sendToPartition(partition, EXPORT_GROUPS, { ...request, after })
-      const isUnknown = ({ state }: GroupStateEntry): boolean =>
+      const hasUnknownTopic = ({ state }: GroupStateEntry): boolean =>
         'topicId' in state && !image().topicsById.has(state.topicId)
-      if (page.entries.some(isUnknown)) await lookup.catchUp()
+      if (page.entries.some(hasUnknownTopic)) await lookup.catchUp()
       const entries = this.#filterAuthorized(context, page.entries, denied)
       const exported = { entries, deniedGroups: [...denied] }
       if (page.after === null) {
@@ -101,6 +101,7 @@ export class BackupApi {
   }
 
   /**
+   * Imports one entry of a group's state.
    * Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST, INVALID_CONFIG, and any error from GroupBackup.import or
    * the coordinator.
    */
@@ -119,7 +120,7 @@ export class BackupApi {
     if ((await this.#offsetsPartitionCount()) === 0) return { jobs: [], afterId: null }
     const read = (): Promise<DelayedJobPage> => coordinators.send(request.queue, EXPORT_DELAYED_JOBS, request)
     const page = await quotas.meterRead(context, read, ({ jobs }) => sizeOf(jobs))
-    // A schedule's owner is a user name and a client address. Seeing them takes Describe on the cluster.
+    // A schedule's owner is a user name and a client address. Seeing them requires Describe on the cluster.
     return access.allows(context, 'describe', 'cluster', CLUSTER) ? page : { ...page, jobs: withoutOwners(page.jobs) }
   }
 
@@ -134,7 +135,7 @@ export class BackupApi {
     if (isInternalTopic(queue)) throw internalTopicError(queue)
     for (const job of jobs) checkJob(job)
     await quotas.admitWrite(context, () => sizeOf(jobs))
-    // The topic may have been re-created through another broker a moment ago.
+    // Fetch the latest metadata, because the topic may just have been re-created through another broker.
     if (firstIndex === 0) await lookup.catchUp()
     const { topicId, partitions, configs } = await lookup.topic(queue)
     if (configs.get('queue.priorities') === 'yes') {
@@ -192,7 +193,7 @@ function withoutOwners(jobs: readonly StoredJob[]): readonly StoredJob[] {
   return jobs.map((job) => ({ ...job, value: withoutOwner(job.value) }))
 }
 
-function checkState(state: ImportedState): void {
+function checkState(state: GroupBackupState): void {
   switch (state.kind) {
     case 'protocol':
       checkRange('length of protocol_type', Buffer.byteLength(state.protocolType), ID_BYTES_MAX)
@@ -208,7 +209,7 @@ function checkState(state: ImportedState): void {
       checkRange('end_offset', state.endOffset)
       let nextOffset = 0
       for (const { offset, notBeforeMs } of state.openJobs) {
-        const offsetMax = isFinishedEarly({ notBeforeMs }) ? Number.MAX_SAFE_INTEGER : state.endOffset - 1
+        const offsetMax = isFinishedAheadOfCursor({ notBeforeMs }) ? Number.MAX_SAFE_INTEGER : state.endOffset - 1
         checkRange('open_offsets', offset, offsetMax, nextOffset)
         checkRange('not_before_ms', notBeforeMs)
         nextOffset = offset + 1

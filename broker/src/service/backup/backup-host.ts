@@ -1,7 +1,7 @@
 /** The coordinator's side of backup and restore: serves the requests that BackupApi forwards. */
 
 import type { GroupStatePage } from '../../coordinator/consumer-groups/group-backup.ts'
-import type { StagedListing } from '../../coordinator/consumer-groups/group-types.ts'
+import type { StagedTransactionSummary } from '../../coordinator/consumer-groups/group-types.ts'
 import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
@@ -39,8 +39,8 @@ export function serveBackupRequests(options: BackupHostOptions): void {
 
 async function exportGroups({ coordinator, clock }: BackupHostOptions, request: GroupExport): Promise<GroupStatePage> {
   const active = coordinator.activeAt(request.partition)
-  // A deposed coordinator would export stale state.
-  await active.whenConfirmed()
+  // Confirm that this broker still leads, because a deposed coordinator would export stale state.
+  await active.whenLeadershipConfirmed()
   await awaitStagedTransactions(active, clock, request.transactionWaitMs)
   return await active.run('', (shard) => {
     return { records: [], response: shard.backup.export(request.after), wakes: [], events: [] }
@@ -48,11 +48,11 @@ async function exportGroups({ coordinator, clock }: BackupHostOptions, request: 
 }
 
 /**
- * Waits up to `waitMs` for the currently staged transactions to end. A commit is acknowledged before its markers reach
- * the groups, so offsets and jobs that are still staged may already be committed.
+ * Waits up to `waitMs` for the transactions that now have staged (pending) offsets or jobs to end. A commit is
+ * acknowledged before its markers reach the groups, so offsets and jobs that are still staged may already be committed.
  */
 async function awaitStagedTransactions(active: ActiveCoordinator, clock: Clock, waitMs: number): Promise<void> {
-  const keyOf = ({ groupId, producerId, producerEpoch }: StagedListing): string =>
+  const keyOf = ({ groupId, producerId, producerEpoch }: StagedTransactionSummary): string =>
     `${producerId}/${producerEpoch}/${groupId}`
   const awaited = new Set(active.staged().map(keyOf))
   const deadlineMs = clock.monotonicMs() + waitMs
@@ -70,7 +70,7 @@ async function importGroupState(options: BackupHostOptions, { groupId, state }: 
   if ('topicId' in state) await lookup.topicOfId(state.topicId)
   await coordinator.run(groupId, (shard, nowMs) => {
     const result = shard.backup.import(groupId, state, nowMs)
-    // An open queue would overwrite the imported progress with its in-memory state.
+    // If the queue's progress was imported, discard its in-memory state, which would otherwise overwrite the import.
     if (state.kind === 'queue' && 'response' in result && result.response) void queues.discard(groupId, state.topicId)
     return result
   })

@@ -4,7 +4,11 @@
  */
 import { bufferOf, stratalog } from '@stratalog/proto'
 import { controlsMessage, controlsOf } from '../../coordinator/consumer-groups/controls-codec.ts'
-import type { GroupStateEntry, GroupStatePage, ImportedState } from '../../coordinator/consumer-groups/group-backup.ts'
+import type {
+  GroupBackupState,
+  GroupStateEntry,
+  GroupStatePage,
+} from '../../coordinator/consumer-groups/group-backup.ts'
 import { ownerField } from '../../coordinator/consumer-groups/group-records.ts'
 import { EMPTY_BODY, type PeerRequestType } from '../../peer/peer-requests.ts'
 import { hexOf } from '../groups/group-topics.ts'
@@ -14,6 +18,7 @@ import { bytesOf } from '../queues/queue-messages.ts'
 
 const v1 = stratalog.v1
 
+/** The position from which the export of group state continues. */
 export interface GroupCursor {
   /** A partition of the offsets topic. */
   readonly partition: number
@@ -22,12 +27,13 @@ export interface GroupCursor {
 }
 
 export interface GroupExport extends GroupCursor {
+  /** How long to wait for open transactions. */
   readonly transactionWaitMs: number
 }
 
 export interface GroupImport {
   readonly groupId: string
-  readonly state: ImportedState
+  readonly state: GroupBackupState
 }
 
 export interface QueueExport {

@@ -12,7 +12,7 @@ import type { AccessControl } from '../../security/access-control.ts'
 import type { RequestContext } from '../request-context.ts'
 
 /**
- * - `idle`: nothing moves until a broker joins or leaves, or an operator starts a round.
+ * - `idle`: nothing moves until a broker joins or leaves, or an operator starts a balancing round.
  * - `balancing`: partitions are being moved, a few at a time.
  * - `waiting`: balancing will continue once the cause in `obstacle` is resolved.
  * - `paused`: nothing moves until balancing is resumed.
@@ -27,7 +27,7 @@ export interface BalanceDescription {
   readonly brokers: readonly BrokerBalance[]
   /** Partitions that are being moved, manually or automatically. */
   readonly movingCount: number
-  /** Null unless it was requested. */
+  /** The moves that a balancing round would make now; null unless the caller requested the plan. */
   readonly plan: BalancePlan | null
 }
 
@@ -49,7 +49,7 @@ export interface BalancePlan {
 /** Maximum steps listed in a plan; the rest are only counted. */
 export const PLANNED_STEPS_MAX = 1000
 /** Steps to plan before yielding to other requests. */
-const STEPS_PER_TURN = 50
+const STEPS_BETWEEN_YIELDS = 50
 
 export interface BalanceApiOptions {
   readonly access: AccessControl
@@ -95,7 +95,7 @@ export class BalanceApi {
    * Pauses or resumes balancing. Moves in progress still complete. Errors: INVALID_REQUEST below the required feature
    * level.
    */
-  async pause(context: RequestContext, paused: boolean): Promise<void> {
+  async setPaused(context: RequestContext, paused: boolean): Promise<void> {
     this.#options.access.assertOnCluster(context, 'alter')
     await this.#options.controller().pauseBalancing(paused)
   }
@@ -115,7 +115,7 @@ async function planOf({ brokers, partitions }: BalanceSurvey): Promise<BalancePl
   for (let step = planner.next(); step !== null; step = planner.next()) {
     if (steps.length < PLANNED_STEPS_MAX) steps.push(step)
     bytes += step.bytes
-    if (++stepCount % STEPS_PER_TURN === 0) await setImmediate()
+    if (++stepCount % STEPS_BETWEEN_YIELDS === 0) await setImmediate()
   }
   return { steps, stepCount, bytes }
 }

@@ -22,8 +22,9 @@ export interface LeaderEndpoint {
 
 /**
  * Resolves broker addresses for the listener that the client connected to. This broker's own address is the one that
- * the client used, unless an advertised address is configured. For another broker, the registered address is used if
- * that broker lacks the listener or has not been up since this broker started.
+ * the client used, unless an advertised address is configured. Another broker's address is that of its own listener of
+ * the same name. If it has no such listener, or has not been up since this broker started, the address that it
+ * registered in the metadata is used.
  */
 export class BrokerAddresses {
   readonly #brokerId: number

@@ -19,7 +19,7 @@ import type { GroupProgress } from '../groups/group-progress.ts'
 import { lossTimes } from '../health/broker-problems.ts'
 import { ChangeWatch } from '../health/change-watch.ts'
 import { ClusterHealth } from '../health/cluster-health.ts'
-import { countFragile } from '../health/find-problems.ts'
+import { countPartitionsAtRisk } from '../health/find-problems.ts'
 import type { Problem } from '../health/problem.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
@@ -32,7 +32,7 @@ export type { Problem } from '../health/problem.ts'
 
 export interface ClusterDescription {
   readonly clusterId: string
-  /** Empty while this broker does not know it. */
+  /** A random id that distinguishes clusters with the same `clusterId`. Empty while this broker does not know it. */
   readonly foundingId: string
   /** -1 when no controller is known. */
   readonly controllerId: number
@@ -64,9 +64,9 @@ export interface PartitionCounts {
 
 export interface BrokerDescription extends BrokerStatus {
   readonly endpoint: BrokerEndpoint | null
-  /** ms since 1970; null if the broker is reachable or the time is unknown. */
+  /** When the broker became unreachable, in ms since 1970; null if it is reachable or the time is unknown. */
   readonly unreachableSinceMs: number | null
-  /** Replicas that the metadata assigns to the broker. */
+  /** The number of replicas that the metadata assigns to the broker. */
   readonly assignedCount: number
 }
 
@@ -81,7 +81,7 @@ export interface PartitionDetails extends PartitionStatus {
 }
 
 export interface PartitionsFilter {
-  /** Names; empty = all topics. */
+  /** Topic names; empty = all topics. */
   readonly topics: readonly string[]
   /** Whether internal topics are included when `topics` is empty. */
   readonly includeInternal: boolean
@@ -108,7 +108,7 @@ export interface ReplicaAssignment {
 }
 
 export interface DeleteRecords extends PartitionName {
-  /** The first offset to keep; -1 = the visible end. */
+  /** The first offset to keep; -1 deletes all committed records. */
   readonly beforeOffset: number
   /** The expected topic id (16 bytes), or empty. */
   readonly topicId: Uint8Array
@@ -152,7 +152,7 @@ const PARTITION_SENTENCES_MAX = 100
 export class ClusterApi {
   readonly #options: ClusterApiOptions
   readonly #health: ClusterHealth
-  /** Notifies watchers when they should query again. */
+  /** Notifies watchers that the cluster has changed, so that they query its state again. */
   readonly changes: ChangeWatch
 
   constructor(options: ClusterApiOptions) {
@@ -251,8 +251,8 @@ export class ClusterApi {
       throw new StratalogError('INVALID_REPLICATION_FACTOR', text, { topic, partition })
     }
     await this.#changeAs(context, () => controller().movePartition(topic, partition, replicas, validateOnly))
-    const placed = replicaAssignment(await lookup.partition(topic, partition))
-    return validateOnly ? { ...placed, targetReplicas: replicas } : placed
+    const assignment = replicaAssignment(await lookup.partition(topic, partition))
+    return validateOnly ? { ...assignment, targetReplicas: replicas } : assignment
   }
 
   async cancelMove(context: RequestContext, target: PartitionName, commandId: string): Promise<ReplicaAssignment> {
@@ -300,7 +300,7 @@ export class ClusterApi {
     })
   }
 
-  /** @returns null when the broker has left the cluster meanwhile. */
+  /** Starts or ends a drain. Returns the broker's description, or null if it has left the cluster meanwhile. */
   async drain(context: RequestContext, request: DrainBroker): Promise<BrokerDescription | null> {
     const { brokerId, undo, validateOnly, force } = request
     const { controller, access } = this.#options
@@ -309,7 +309,7 @@ export class ClusterApi {
     return await this.#describeBroker(context, brokerId)
   }
 
-  /** @returns null when the broker has left the cluster meanwhile. */
+  /** Starts or cancels decommissioning. Returns the broker's description, or null if it has left the cluster. */
   async decommission(context: RequestContext, request: DecommissionBroker): Promise<BrokerDescription | null> {
     const { brokerId, cancel, validateOnly, commandId } = request
     const { controller, access } = this.#options
@@ -318,7 +318,7 @@ export class ClusterApi {
     return await this.#describeBroker(context, brokerId)
   }
 
-  /** @param featureLevel 0 = the highest that every broker supports. */
+  /** Raises the cluster's feature level. A `featureLevel` of 0 selects the highest that every broker supports. */
   async upgrade(context: RequestContext, featureLevel: number, validateOnly: boolean): Promise<FeatureLevelChange> {
     const { controller, access } = this.#options
     access.assertOnCluster(context, 'alter')
@@ -395,7 +395,7 @@ function countPartitions(partitions: readonly PartitionStatus[]): PartitionCount
     leaderless: countWithProblem('leaderless'),
     underReplicated: countWithProblem('under-replicated'),
     moving: partitions.filter(({ target }) => target !== null).length,
-    fragile: countFragile(partitions),
+    fragile: countPartitionsAtRisk(partitions),
   }
 }
 

@@ -1,10 +1,10 @@
 /** Describes and alters the settings of topics, groups and brokers. */
 
 import { isStratalogError, StratalogError } from '@stratalog/proto'
-import { fixedSetting, withKafkaNames } from '../../config/broker-settings.ts'
+import { describeReadOnlySetting, withKafkaNames } from '../../config/broker-settings.ts'
 import type { DescribedSetting } from '../../config/described-setting.ts'
 import { formatHostPort } from '../../config/host-port.ts'
-import { kafkaBrokerView, unsetInertSettings } from '../../config/kafka-broker-view.ts'
+import { inertSettingDefaults, kafkaBrokerView } from '../../config/kafka-broker-view.ts'
 import { isKafkaSettingName, nativeSettingName } from '../../config/kafka-setting-names.ts'
 import { parseList } from '../../config/kafka-values.ts'
 import { REVOKED_CERTIFICATES } from '../../config/revoked-certificates.ts'
@@ -42,7 +42,7 @@ export interface ConfigApiOptions {
   readonly lookup: TopicLookup
   /** This broker's settings. */
   readonly brokerSettings: Live<readonly DescribedSetting[]>
-  /** Available once the broker has opened its metadata replica. */
+  /** Returns the controller client, which is available once the broker has opened its metadata replica. */
   readonly controller: () => Pick<ControllerClient, 'changeBrokerSettings'>
   readonly requests: Pick<PeerRequests, 'send' | 'serve'>
   readonly groupSettings: Pick<GroupSettings, 'of' | 'overrides' | 'describe' | 'change' | 'list'>
@@ -74,7 +74,10 @@ export class ConfigApi {
     return this.#describeTopic(configs, partitions[0]!.replicas.length)
   }
 
-  /** The settings of a described topic, which may not exist yet; null if the caller lacks DescribeConfigs. */
+  /**
+   * The settings of the given topic, which need not exist yet (as in a dry run). Null if the caller lacks the
+   * DescribeConfigs permission.
+   */
   settingsOf(
     context: RequestContext,
     { name, configs, replicationFactor }: TopicDescription,
@@ -124,9 +127,12 @@ export class ConfigApi {
     const name = 'default.replication.factor'
     const text = 'Replication factor of topics that are created without one.'
     const replicationFactorText = String(topics.defaultReplicationFactor())
-    const others = current(brokerSettings).filter((setting) => setting.name !== name)
-    const factor = { ...fixedSetting(name, replicationFactorText, 'default', 'int', text), isReadOnly: false }
-    return [...others, factor].sort((a, b) => (a.name < b.name ? -1 : 1))
+    const otherSettings = current(brokerSettings).filter((setting) => setting.name !== name)
+    const replicationFactorSetting = {
+      ...describeReadOnlySetting(name, replicationFactorText, 'default', 'int', text),
+      isReadOnly: false,
+    }
+    return [...otherSettings, replicationFactorSetting].sort((a, b) => (a.name < b.name ? -1 : 1))
   }
 
   /** A group's settings, sorted by name. Errors: any error from the group's coordinator. */
@@ -145,8 +151,11 @@ export class ConfigApi {
     return access.allows(context, 'describe-configs', 'group', groupId) ? await groupSettings.overrides(groupId) : {}
   }
 
-  /** Errors: GROUP_AUTHORIZATION_FAILED, INVALID_CONFIG, INVALID_REQUEST, and any error from the coordinator. */
-  async changeGroup(
+  /**
+   * Changes a group's settings.
+   * Errors: GROUP_AUTHORIZATION_FAILED, INVALID_CONFIG, INVALID_REQUEST, and any error from the coordinator.
+   */
+  async changeGroupSettings(
     context: RequestContext,
     groupId: string,
     changes: readonly ConfigChange[],
@@ -157,7 +166,7 @@ export class ConfigApi {
     await groupSettings.change(groupId, changes, validateOnly)
   }
 
-  /** Sets these values and resets all others to their defaults. Errors: as for {@link changeGroup}. */
+  /** Sets these values and resets all others to their defaults. Errors: as for {@link changeGroupSettings}. */
   async replaceGroupSettings(
     context: RequestContext,
     groupId: string,
@@ -165,10 +174,10 @@ export class ConfigApi {
     validateOnly: boolean,
   ): Promise<void> {
     this.#options.access.assert(context, 'alter-configs', 'group', groupId)
-    const present = Object.keys(await this.#options.groupSettings.of(groupId))
-    const keysToReset = present.filter((name) => values.every(({ key }) => key !== name))
+    const currentKeys = Object.keys(await this.#options.groupSettings.of(groupId))
+    const keysToReset = currentKeys.filter((name) => values.every(({ key }) => key !== name))
     const changes = keysToReset.map((key) => ({ key, operation: 'unset', value: null }) as const)
-    await this.changeGroup(context, groupId, [...values, ...changes], validateOnly)
+    await this.changeGroupSettings(context, groupId, [...values, ...changes], validateOnly)
   }
 
   /**
@@ -177,23 +186,24 @@ export class ConfigApi {
    * error from {@link RevocationGuard.check}.
    * @param brokerId null = all brokers.
    */
-  async changeBroker(
+  async changeBrokerSettings(
     context: RequestContext,
     brokerId: number | null,
     change: SettingsChange,
     validateOnly: boolean,
   ): Promise<void> {
     this.#options.access.assertOnCluster(context, 'alter-configs')
-    const revoked = change.set[REVOKED_CERTIFICATES]
-    if (revoked !== undefined && brokerId === null) await this.#options.revocations.check(context, revoked)
+    const revokedCertificates = change.set[REVOKED_CERTIFICATES]
+    if (revokedCertificates !== undefined && brokerId === null)
+      await this.#options.revocations.check(context, revokedCertificates)
     await this.#options.controller().changeBrokerSettings(brokerId ?? 'all', change, validateOnly)
   }
 
   /**
-   * As {@link changeBroker}, with the incremental operations that Kafka clients send. As in Kafka, an invalid name or
-   * value is INVALID_REQUEST.
+   * As {@link changeBrokerSettings}, with the incremental operations that Kafka clients send. As in Kafka, an invalid
+   * name or value is INVALID_REQUEST.
    */
-  async changeBrokerByOperations(
+  async changeBrokerSettingsIncrementally(
     context: RequestContext,
     brokerId: number | null,
     changes: readonly ConfigChange[],
@@ -204,16 +214,16 @@ export class ConfigApi {
     await lookup.catchUp()
     const stored = image().brokerSettings.get(brokerId ?? 'all')
     const settingsByName = new Map(
-      [...unsetInertSettings(), ...current(this.#options.brokerSettings)].map((setting) => [setting.name, setting]),
+      [...inertSettingDefaults(), ...current(this.#options.brokerSettings)].map((setting) => [setting.name, setting]),
     )
     const change = settingsChange(changes, (key) => {
       const setting = settingsByName.get(key)
       return setting && { type: setting.type, value: stored?.get(nativeSettingName(key)) ?? inheritedValue(setting) }
     })
-    // Kafka's tools also delete settings that were never set.
+    // Ignore deletions of settings that were never set, which Kafka's tools send.
     const unset = change.unset.filter((key) => stored?.has(nativeSettingName(key)))
     try {
-      await this.changeBroker(context, brokerId, { set: change.set, unset }, validateOnly)
+      await this.changeBrokerSettings(context, brokerId, { set: change.set, unset }, validateOnly)
     } catch (error) {
       if (!isStratalogError(error, 'INVALID_CONFIG')) throw error
       throw new StratalogError('INVALID_REQUEST', error.message, { metadata: error.metadata })
@@ -231,20 +241,20 @@ export class ConfigApi {
     validateOnly: boolean,
   ): Promise<void> {
     const given = new Set(values.map(({ key }) => nativeSettingName(key)))
-    const present = [
+    const currentKeys = [
       ...(this.#options
         .image()
         .brokerSettings.get(brokerId ?? 'all')
         ?.keys() ?? []),
     ]
-    const keysToReset = present.filter((key) => !given.has(key) && key !== REVOKED_CERTIFICATES)
+    const keysToReset = currentKeys.filter((key) => !given.has(key) && key !== REVOKED_CERTIFICATES)
     const changes = keysToReset.map((key) => ({ key, operation: 'unset', value: null }) as const)
     // A client that writes back all settings sends some under both their Kafka and Stratalog names. Use the Kafka one.
     const aliased = new Set(
       values.filter(({ key }) => isKafkaSettingName(key)).map(({ key }) => nativeSettingName(key)),
     )
     const distinct = values.filter(({ key }) => isKafkaSettingName(key) || !aliased.has(key))
-    await this.changeBrokerByOperations(context, brokerId, [...distinct, ...changes], validateOnly)
+    await this.changeBrokerSettingsIncrementally(context, brokerId, [...distinct, ...changes], validateOnly)
   }
 
   /** Lists the groups that have overrides. Errors: CLUSTER_AUTHORIZATION_FAILED; see {@link GroupSettings.list}. */
@@ -265,7 +275,7 @@ export class ConfigApi {
    * Changes a topic's settings.
    * Errors: TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION, INVALID_CONFIG, INVALID_REQUEST.
    */
-  async change(
+  async changeTopicSettings(
     context: RequestContext,
     name: string,
     changes: readonly ConfigChange[],
@@ -274,14 +284,14 @@ export class ConfigApi {
     this.#options.access.assert(context, 'alter-configs', 'topic', name)
     if (name === '')
       throw new StratalogError('INVALID_REQUEST', 'the topic name is empty; defaults are settings of brokers')
-    const present = new Map((await this.#topicSettings(name)).map((setting) => [setting.name, setting]))
-    const { set, unset: given } = settingsChange(changes, (key) => present.get(key))
-    // Tools that copy settings from another cluster may unset settings that do not exist here.
-    const unset = given.filter((key) => present.has(key))
+    const currentSettings = new Map((await this.#topicSettings(name)).map((setting) => [setting.name, setting]))
+    const { set, unset: given } = settingsChange(changes, (key) => currentSettings.get(key))
+    // Ignore deletions of settings that do not exist here, which tools send when they copy another cluster's settings.
+    const unset = given.filter((key) => currentSettings.has(key))
     await this.#options.topics.alterConfig(context, { name, set, unset, validateOnly, commandId: '' })
   }
 
-  /** Sets these topic settings and resets all others to their defaults. Errors: as for {@link change}. */
+  /** Sets these topic settings and resets all others to their defaults. Errors: as for {@link changeTopicSettings}. */
   async replaceTopicSettings(
     context: RequestContext,
     name: string,
@@ -291,9 +301,9 @@ export class ConfigApi {
     const { access, lookup } = this.#options
     access.assert(context, 'alter-configs', 'topic', name)
     const keys = checkTopicName(name) === null ? (await lookup.topic(name)).configs.keys() : []
-    const others = [...keys].filter((present) => values.every(({ key }) => key !== present))
-    const changes = others.map((key) => ({ key, operation: 'unset', value: null }) as const)
-    await this.change(context, name, [...values, ...changes], validateOnly)
+    const otherSettings = [...keys].filter((currentKey) => values.every(({ key }) => key !== currentKey))
+    const changes = otherSettings.map((key) => ({ key, operation: 'unset', value: null }) as const)
+    await this.changeTopicSettings(context, name, [...values, ...changes], validateOnly)
   }
 
   #describeTopic(configs: ReadonlyMap<string, string>, replicationFactor: number): readonly DescribedSetting[] {
@@ -305,8 +315,8 @@ export class ConfigApi {
 type CurrentValue = Pick<DescribedSetting, 'type' | 'value'>
 
 /**
- * Errors: INVALID_REQUEST, INVALID_CONFIG.
- * @param currentValueOf returns undefined for an unknown key.
+ * Converts incremental operations to the values to set and the keys to unset. Errors: INVALID_REQUEST, INVALID_CONFIG.
+ * @param currentValueOf returns a setting's type and current value; undefined for an unknown key.
  */
 function settingsChange(
   changes: readonly ConfigChange[],

@@ -79,7 +79,7 @@ export class ReplicaApi {
     })
   }
 
-  /** The partitions that an election for all partitions covers, including internal ones, sorted by topic and index. */
+  /** Lists all partitions, including internal ones, for a cluster-wide leader election. Sorted by topic and index. */
   electablePartitions(context: RequestContext): readonly PartitionName[] {
     this.#options.access.assertOnCluster(context, 'alter')
     return this.#allPartitions()

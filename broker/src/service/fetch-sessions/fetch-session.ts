@@ -29,9 +29,9 @@ export interface SessionOutcome {
   /** Null if the read failed. */
   readonly range: SessionRange | null
   readonly hasRecords: boolean
-  /** Whether the client must act on the result: a redirect, or a diverging epoch. */
+  /** Whether the client must act on the result, because it reports a redirect or a diverging epoch. */
   readonly needsClientAction: boolean
-  /** There is nothing to read at the client's offset. */
+  /** Whether there is nothing to read at the client's offset. */
   readonly isCaughtUp: boolean
 }
 
@@ -49,7 +49,7 @@ export interface SessionRound<Wanted> {
    */
   take(): Wanted[]
   /**
-   * Sets the listener for partitions that are or become due, and were not taken.
+   * Sets the listener that is called when a partition that this round has not taken is due, or becomes due.
    * @returns a function that removes it.
    */
   onDue(listener: () => void): () => void
@@ -66,7 +66,7 @@ interface Entry<Wanted> {
   readOrder: number
   /** The range last sent to the client; null if the next response must include the partition. */
   sent: SessionRange | null
-  /** Removes the partition's watch. Null if there is none: the partition has changed or must be read again anyway. */
+  /** Removes the partition's watch. Null if it has none, because it has changed or must be read again anyway. */
   stopWatching: (() => void) | null
   /** The number of the round that last took this entry. */
   round: number
@@ -120,7 +120,7 @@ export class FetchSession<Wanted extends SessionKey> {
     for (const entry of this.#entries.values()) this.#due.add(entry)
   }
 
-  /** Starts a request and advances the epoch. */
+  /** Starts the round for a new request, and advances the session epoch. */
   begin(watch: Watch<Wanted>): SessionRound<Wanted> {
     const round = ++this.#round
     const isFullFetch = round === 1

@@ -1,9 +1,10 @@
 /**
  * Caches a broker's fetch sessions, within limits on the number of sessions and on their total partitions.
  *
- * A session can evict sessions that are unused, and smaller sessions that are no longer new (see EVICTION_MS). If that
- * does not free enough capacity, the session is not admitted and its client continues with full requests. Plain LRU
- * eviction is avoided because, with too many active clients, every session would be evicted before its next use.
+ * To make space for a session, the cache evicts idle sessions, and then smaller sessions that have reached a minimum
+ * age (see EVICTION_MS). If that does not free enough capacity, the session is not admitted and its client continues
+ * with full fetch requests. Plain LRU eviction is avoided because, with too many active clients, every session would be
+ * evicted before its next use.
  */
 
 export interface CachedSession {
@@ -27,7 +28,10 @@ interface Slot<Session> {
   size: number
 }
 
-/** A session counts as unused after this time without a request. It also counts as new for this time after creation. */
+/**
+ * The time without a request after which a session counts as idle. It is also the minimum age at which an active
+ * session can be evicted in favor of a larger one.
+ */
 export const EVICTION_MS = 120_000
 
 export class SessionCache<Session extends CachedSession> {
@@ -74,7 +78,7 @@ export class SessionCache<Session extends CachedSession> {
 
   /**
    * Records a request, which may have changed the session's size.
-   * @returns false if it has outgrown the limit and was evicted.
+   * @returns false if the session has outgrown the limit and was evicted.
    */
   touch(id: number, nowMs: number): boolean {
     const slot = this.#slots.get(id)!
@@ -118,7 +122,7 @@ export class SessionCache<Session extends CachedSession> {
   }
 
   /**
-   * Yields eviction candidates: unused sessions first, then smaller active ones. The active sessions that are yielded
+   * Yields eviction candidates: idle sessions first, then smaller active ones. The active sessions that are yielded
    * have fewer than `size` partitions in total, so replacing them increases the number of cached partitions.
    */
   *#evictable(size: number, nowMs: number): Generator<Slot<Session>> {

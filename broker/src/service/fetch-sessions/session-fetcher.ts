@@ -1,7 +1,7 @@
 /**
  * Serves Kafka's Fetch requests, with or without a session (KIP-227).
  *
- * | Epoch | Request |
+ * | Session epoch | Kind of request |
  * |---|---|
  * | -1 | full; closes the session that it names |
  * | 0 | full; closes the session that it names, and opens one if the cache admits it |
@@ -29,7 +29,7 @@ export interface RequestedPartition
 }
 
 export interface RequestedTopic {
-  /** Null until the id is resolved. The name is then kept, even if the topic is deleted. */
+  /** In a request that uses ids, null until the id is resolved. The name is then kept even if the topic is deleted. */
   name: string | null
   /** Empty in a request that uses names. */
   readonly id: Uint8Array
@@ -42,27 +42,28 @@ export interface SessionRequest extends Omit<BatchRequest, 'queries' | 'idle'> {
   readonly isolation: Isolation
   /** The partitions to read, without duplicates. */
   readonly wanted: readonly RequestedPartition[]
+  /** The partitions to remove from the session. */
   readonly forgotten: readonly SessionKey[]
 }
 
 export type SessionError = 'FETCH_SESSION_ID_NOT_FOUND' | 'INVALID_FETCH_SESSION_EPOCH' | 'FETCH_SESSION_TOPIC_ID_ERROR'
 
 export interface FetchedPartition {
-  readonly wanted: RequestedPartition
-  readonly found: PartitionBatches
+  readonly requested: RequestedPartition
+  readonly batches: PartitionBatches
 }
 
 export interface SessionResponse {
   /** 0 if the request has no session. */
   readonly sessionId: number
   readonly partitions: readonly FetchedPartition[]
-  /** To be called once, when the chunks have been sent. */
+  /** Releases the buffers of the fetched records. Must be called once, after the response has been sent. */
   readonly release: () => void
 }
 
 export interface SessionFetcherOptions {
   readonly fetch: Pick<FetchApi, 'fetchBatches' | 'watch'>
-  readonly topicNames: Pick<TopicNames, 'of'>
+  readonly topicNames: Pick<TopicNames, 'resolve'>
   readonly access: Pick<AccessControl, 'version'>
   readonly fetchSessionLimits: SessionLimits
   readonly clock: Pick<Clock, 'monotonicMs'>
@@ -92,7 +93,7 @@ class ClientSession extends FetchSession<RequestedPartition> {
     this.usesTopicIds = usesTopicIds
   }
 
-  /** Marks all partitions as due if the conditions have changed, or if the last recheck was `intervalMs` ago. */
+  /** Marks all partitions as due for a re-read if the conditions have changed, or after `intervalMs` without one. */
   recheckIfNeeded(conditions: readonly unknown[], nowMs: number, intervalMs: number): void {
     const isSame = conditions.every((condition, index) => condition === this.#conditions[index])
     if (isSame && nowMs - this.#checkedMs < intervalMs) return
@@ -120,21 +121,21 @@ export class SessionFetcher {
   async fetch(context: RequestContext, request: SessionRequest): Promise<SessionResponse | SessionError> {
     const isFullFetch = request.sessionEpoch === OPENING_EPOCH || request.sessionEpoch === CLOSING_EPOCH
     const owner = principalText(context.principal)
-    const sessionId = isFullFetch ? this.#open(owner, request) : this.#continue(owner, request)
+    const sessionId = isFullFetch ? this.#openSession(owner, request) : this.#continueSession(owner, request)
     if (typeof sessionId === 'string') return sessionId
     const session = this.#cache.get(sessionId, owner)
     if (session === null) return { sessionId, ...(await this.#read(context, request, request.wanted)) }
-    const round = this.#begin(context, request, session)
+    const round = this.#beginRound(context, request, session)
     const { partitions, release } = await this.#read(context, request, round.take(), round)
     // The request was aborted, so the client will never receive the session id.
     if (isFullFetch && context.signal.aborted) this.#cache.remove(sessionId, owner)
-    const included = round.complete(partitions.map(({ found }) => outcomeOf(found)))
+    const included = round.complete(partitions.map(({ batches }) => outcomeOf(batches)))
     if (included !== null) return { sessionId, partitions: partitions.filter((_, index) => included[index]), release }
     release()
     return 'INVALID_FETCH_SESSION_EPOCH'
   }
 
-  #open(owner: string, { sessionId, sessionEpoch, usesTopicIds, wanted }: SessionRequest): number {
+  #openSession(owner: string, { sessionId, sessionEpoch, usesTopicIds, wanted }: SessionRequest): number {
     this.#cache.remove(sessionId, owner)
     if (sessionEpoch === CLOSING_EPOCH || !wanted.every(isCacheable)) return NO_SESSION
     const session = new ClientSession(usesTopicIds)
@@ -142,7 +143,7 @@ export class SessionFetcher {
     return this.#cache.add(session, owner, this.#options.clock.monotonicMs()) ?? NO_SESSION
   }
 
-  #continue(owner: string, request: SessionRequest): number | SessionError {
+  #continueSession(owner: string, request: SessionRequest): number | SessionError {
     const { sessionId, sessionEpoch, usesTopicIds, wanted, forgotten } = request
     const session = this.#cache.get(sessionId, owner)
     if (session === null) return 'FETCH_SESSION_ID_NOT_FOUND'
@@ -156,7 +157,11 @@ export class SessionFetcher {
     return session.size === 0 ? NO_SESSION : 'FETCH_SESSION_ID_NOT_FOUND'
   }
 
-  #begin(context: RequestContext, request: SessionRequest, session: ClientSession): SessionRound<RequestedPartition> {
+  #beginRound(
+    context: RequestContext,
+    request: SessionRequest,
+    session: ClientSession,
+  ): SessionRound<RequestedPartition> {
     const { fetch, access, clock } = this.#options
     const { isolation, rack = '', isFollower } = request
     const token = this.#connectionTokens.get(context.connection) ?? {}
@@ -171,7 +176,7 @@ export class SessionFetcher {
     })
   }
 
-  /** @returns the partitions in the order in which they were taken. */
+  /** Reads `initialPartitions`, then any partitions that become due meanwhile. Returns the results in that order. */
   async #read(
     context: RequestContext,
     request: SessionRequest,
@@ -206,13 +211,13 @@ export class SessionFetcher {
     let nextIndex = 0
     const fetched = taken.map((wanted) => {
       const error = errors.get(wanted)
-      return { wanted, found: error === undefined ? partitions[nextIndex++]! : failedBatches(error) }
+      return { requested: wanted, batches: error === undefined ? partitions[nextIndex++]! : failedBatches(error) }
     })
     return { partitions: fetched, release }
   }
 
   #nameOf(context: RequestContext, topic: RequestedTopic, topicKey: string): string | StratalogError {
-    const name = topic.name ?? this.#options.topicNames.of(context, 'read', topicKey)
+    const name = topic.name ?? this.#options.topicNames.resolve(context, 'read', topicKey)
     if (!isStratalogError(name)) topic.name = name
     return name
   }

@@ -36,7 +36,7 @@ class MemoryRecords implements FetchablePartition, RecordReads {
   range = () => ({ start: 0, end: this.sizes.length, stableEnd: this.sizes.length, leaderEpoch: 3 })
   hasRecordsAt = (offset: number) => offset < this.sizes.length
   fault = () => this.error
-  positionFault = async (offset: number) =>
+  positionError = async (offset: number) =>
     offset > this.sizes.length ? new StratalogError('OFFSET_OUT_OF_RANGE') : null
   endOfEpoch = async () => this.epochEnd
   epochAt = () => 3
@@ -67,7 +67,7 @@ function fetcherOf(...partitions: MemoryRecords[]) {
   const fetcher = new BatchFetcher({
     find: ({ partition }) => partitions[partition] ?? new StratalogError('UNKNOWN_TOPIC_OR_PARTITION'),
     errorOf: asStratalogError,
-    throttle: { liveBegan: () => undefined, liveEnded: () => undefined },
+    throttle: { onLiveReadStart: () => undefined, onLiveReadEnd: () => undefined },
     clock,
   })
   const fetch = (request: Partial<BatchRequest>, offsets: readonly number[] = partitions.map(() => 0)) => {

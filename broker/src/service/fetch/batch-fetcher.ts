@@ -7,8 +7,8 @@
  *        └────────────────────────────────────────────────────────────┘  earlier reads are kept, and more is added
  * ```
  * File data is read into pooled buffers, which stay in use until the response is sent. Batches that are in memory are
- * passed on without copying. Each read is first charged to the fetch memory. If that is exhausted, the request responds
- * with the data that it has, or waits for memory if it has none.
+ * passed on without copying. Each read first reserves memory from the broker's budget for fetches. If that budget is
+ * exhausted, the data read so far is returned. A request that has no data yet waits for memory.
  */
 import type { StratalogError } from '@stratalog/proto'
 import { BufferPool } from '../../runtime/buffer-pool.ts'
@@ -62,7 +62,7 @@ export interface BatchFetcherOptions {
   readonly find: (query: NamedPartition, client: RackClient) => FetchablePartition | StratalogError
   /** Converts an error to the form that the client receives. */
   readonly errorOf: (error: unknown) => StratalogError
-  readonly throttle: Pick<ReplayThrottle, 'liveBegan' | 'liveEnded'>
+  readonly throttle: Pick<ReplayThrottle, 'onLiveReadStart' | 'onLiveReadEnd'>
   readonly clock: Pick<Clock, 'monotonicMs' | 'schedule'>
 }
 
@@ -75,7 +75,7 @@ export class BatchFetcher {
   readonly #options: BatchFetcherOptions
   readonly #pool: BufferPool
   readonly #waits = new Set<FetchWait>()
-  #isEnding = false
+  #isStopping = false
 
   constructor(options: BatchFetcherOptions) {
     this.#options = options
@@ -100,14 +100,14 @@ export class BatchFetcher {
     const open = (query: BatchQuery) => new PartitionFetch(query, find(query, client), this.#pool, errorOf)
     const reads = queries.map(open)
     const isEmpty = reads.length === 0 && idle === undefined
-    for (const read of reads) if (read.needsCheck) await read.check()
+    for (const read of reads) if (read.needsOffsetCheck) await read.checkOffset()
     let wait: FetchWait | null = null
     let bytes = 0
     for (;;) {
       for (const read of idle?.takeDue().map(open) ?? []) {
         reads.push(read)
         wait?.watch(read)
-        if (read.needsCheck) await read.check()
+        if (read.needsOffsetCheck) await read.checkOffset()
       }
       const bytesMax = Math.min(request.maxBytes, RESPONSE_BYTES_MAX, bytes + memory.responseBytesMax)
       const read = await this.#readAll(reads, bytesMax - bytes, bytes === 0, reservation, costOf)
@@ -117,7 +117,7 @@ export class BatchFetcher {
       const isEnough = bytes >= Math.min(minBytes, bytesMax) || isEmpty || maxWaitMs <= 0
       // Waiting for `minBytes` must not hold memory that others need.
       const mustFreeMemory = bytes > 0 && (read.isRefused || memory.isContended)
-      if ((isEnough && !needsMemory) || mustFreeMemory || this.#isEnding || wait?.isOver === true) break
+      if ((isEnough && !needsMemory) || mustFreeMemory || this.#isStopping || wait?.isOver === true) break
       if (!needsMemory && reads.some(({ needsImmediateResponse }) => needsImmediateResponse)) break
       if (wait === null) {
         const waitMs = needsMemory ? Math.max(maxWaitMs, MEMORY_WAIT_MS_MIN) : maxWaitMs
@@ -131,7 +131,7 @@ export class BatchFetcher {
     }
     reservation.markSending()
     if (wait !== null) {
-      wait.end()
+      wait.dispose()
       this.#waits.delete(wait)
     }
     return {
@@ -145,14 +145,14 @@ export class BatchFetcher {
 
   /** Must be called when the broker stops. Completes all waiting fetches with the data that they have. */
   endWaits(): void {
-    this.#isEnding = true
+    this.#isStopping = true
     for (const wait of this.#waits) wait.stop()
   }
 
   /**
-   * Reads each partition that has more data once, up to the byte limit.
+   * Performs one read on each partition that has more data, up to the byte limit.
    * @param isResponseEmpty whether nothing has been read for the response yet.
-   * @returns the amount read, and whether memory ran out.
+   * @returns the number of bytes read, and whether memory ran out.
    */
   async #readAll(
     reads: readonly PartitionFetch[],
@@ -165,33 +165,33 @@ export class BatchFetcher {
     let bytes = 0
     let isRefused = false
     for (let position = 0; bytes < bytesMax; ) {
-      const group: PartitionFetch[] = []
+      const concurrentReads: PartitionFetch[] = []
       const remainingBytes = bytesMax - bytes
       // Read concurrently only as many partitions as are sure to fit within the limit.
-      for (let groupBytes = 0; position < reads.length; position++) {
+      for (let concurrentBytes = 0; position < reads.length; position++) {
         const read = reads[position]!
         if (!read.hasMore) continue
-        groupBytes += read.wantedBytes
-        if (group.length > 0 && groupBytes > remainingBytes) break
-        group.push(read)
+        concurrentBytes += read.wantedBytes
+        if (concurrentReads.length > 0 && concurrentBytes > remainingBytes) break
+        concurrentReads.push(read)
       }
-      if (group.length === 0) break
+      if (concurrentReads.length === 0) break
       const isEmpty = isResponseEmpty && bytes === 0
-      const charges = group.map((_, index) => new ReadCharge(reservation, isEmpty && index === 0, costOf))
-      throttle.liveBegan()
-      await Promise.all(group.map((read, index) => read.read(remainingBytes, charges[index]!)))
-      throttle.liveEnded()
+      const charges = concurrentReads.map((_, index) => new ReadCharge(reservation, isEmpty && index === 0, costOf))
+      throttle.onLiveReadStart()
+      await Promise.all(concurrentReads.map((read, index) => read.read(remainingBytes, charges[index]!)))
+      throttle.onLiveReadEnd()
       isRefused = charges.some((charge) => charge.isRefused)
       let isLimitReached = false
-      for (const read of group) {
+      for (const read of concurrentReads) {
         const accepted = read.accept(isResponseEmpty && bytes === 0)
         if (accepted === null) isLimitReached = true
         else bytes += accepted
       }
       if (!isLimitReached) continue
       if (bytes > 0 || !isResponseEmpty || !isRefused || reservation.isRefused) break
-      // Only a group's first read is guaranteed memory, and it found nothing. Retry with the next read as the first.
-      position = reads.indexOf(group[0]!) + 1
+      // Only the first of the concurrent reads is guaranteed memory, and it found nothing. Retry from the next read.
+      position = reads.indexOf(concurrentReads[0]!) + 1
     }
     return { bytes, isRefused }
   }
@@ -204,7 +204,7 @@ class FetchWait {
   #hasChange = false
   #isOver = false
   readonly #clock: Pick<Clock, 'monotonicMs'>
-  readonly #endMs: number
+  readonly #deadlineMs: number
   readonly #cancelTimer: () => void
   #memoryWait: AbortController | null = null
 
@@ -218,7 +218,7 @@ class FetchWait {
     if (signal.aborted) stop()
     signal.addEventListener('abort', stop, { once: true })
     this.#clock = clock
-    this.#endMs = clock.monotonicMs() + maxWaitMs
+    this.#deadlineMs = clock.monotonicMs() + maxWaitMs
     // This timer does not abort a wait for memory. That wait has its own timeout, which keeps its place in the queue.
     this.#cancelTimer = clock.schedule(maxWaitMs, () => this.#expire())
     this.#cleanups = [
@@ -263,7 +263,7 @@ class FetchWait {
   async forMemory(reservation: Reservation): Promise<boolean> {
     if (this.#isOver) return false
     this.#memoryWait ??= new AbortController()
-    return await reservation.wait(Math.max(0, this.#endMs - this.#clock.monotonicMs()), this.#memoryWait.signal)
+    return await reservation.wait(Math.max(0, this.#deadlineMs - this.#clock.monotonicMs()), this.#memoryWait.signal)
   }
 
   stop(): void {
@@ -272,7 +272,7 @@ class FetchWait {
   }
 
   /** Releases the timer and the listeners. */
-  end(): void {
+  dispose(): void {
     this.#cancelTimer()
     for (const stop of this.#cleanups) stop()
   }

@@ -1,4 +1,4 @@
-/** The client read API: batch streams, offset queries, splits and decoded records. */
+/** The client read API: batch streams, offset queries, decoded records, and splits (offset ranges for a replay). */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { EpochEnd } from '../../partition/kafka-read-path.ts'
 import type { Partition } from '../../partition/partition.ts'
@@ -20,7 +20,7 @@ import {
   type RecordQuery,
   type RecordRequest,
 } from '../plain-records/record-types.ts'
-import { RECORD_COPIES, reserve } from '../plain-records/response-memory.ts'
+import { MEMORY_COPIES_PER_RECORD, reserve } from '../plain-records/response-memory.ts'
 import type { NamedPartition } from '../produce/batch-appender.ts'
 import { LiveRecords, type LiveRecordsOptions } from '../record-search/live-records.ts'
 import { type RecordDetails, VALUE_BYTES_MAX } from '../record-search/record-details.ts'
@@ -66,7 +66,7 @@ type LocalPartition = ReadablePartition &
   Pick<Partition, 'asFollower'>
 
 export interface FetchApiOptions
-  extends Omit<RecordFetcherOptions, 'find'>,
+  extends Omit<RecordFetcherOptions, 'openReader'>,
     Pick<RecordQueriesOptions, 'image'>,
     Pick<ReplicaSelectorOptions, 'rack' | 'selectsReplicas'> {
   readonly access: AccessControl
@@ -75,12 +75,12 @@ export interface FetchApiOptions
     get(topic: string, partition: number, topicId?: Uint8Array): LocalPartition | StratalogError
   }
   readonly errors: Pick<LeaderErrors, 'of' | 'otherLeaderOf'>
-  readonly quotas: Pick<Quotas, 'read' | 'whenWithin'>
+  readonly quotas: Pick<Quotas, 'read' | 'waitForQuota'>
   readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs' | 'schedule'>
-  /** The rate limit of replay reads; 0 = no limit. */
+  /** The rate limit of replay reads (bulk reads, such as exports); 0 = no limit. */
   readonly replayBytesPerSecond: Live<number>
   /** The rate limit of replay reads while the broker has live traffic; 0 = no limit. */
-  readonly replayBesideLiveBytesPerSecond: Live<number>
+  readonly replayBytesPerSecondUnderLoad: Live<number>
   /** A counter that increases with every write. */
   readonly writeCount: () => number
 }
@@ -106,7 +106,7 @@ export class FetchApi {
     }
     this.#throttle = new ReplayThrottle({
       rate: new TokenBucket(clock, options.replayBytesPerSecond),
-      rateDuringLiveWork: new TokenBucket(clock, options.replayBesideLiveBytesPerSecond),
+      rateDuringLiveWork: new TokenBucket(clock, options.replayBytesPerSecondUnderLoad),
       writeCount,
       // Use monotonic time, so that setting the system clock back does not extend waits.
       clock: { nowMs: () => clock.monotonicMs(), schedule: (delayMs, task) => clock.schedule(delayMs, task) },
@@ -114,7 +114,7 @@ export class FetchApi {
     const errorOf = (error: unknown): StratalogError => errors.of(toClientError(error))
     const find = ({ topic, partition, topicId }: NamedPartition) => registry.get(topic, partition, topicId)
     this.#offsets = new OffsetQueries(registry.get.bind(registry), errorOf)
-    this.#records = new RecordFetcher({ ...options, find: (start) => this.#find(start) })
+    this.#records = new RecordFetcher({ ...options, openReader: (start) => this.#find(start) })
     this.#selector = new ReplicaSelector(options)
     this.#batches = new BatchFetcher({
       find: (query, client) => this.#findFor(query, client),
@@ -141,10 +141,10 @@ export class FetchApi {
     const { quotas, clock } = this.#options
     const authorizer = this.#authorizerFor('read', context)
     const permission = {
-      refusal: () => authorizer.authorizationError(start.topic),
+      authorizationError: () => authorizer.authorizationError(start.topic),
       onLost: authorizer.interruption([start]),
     }
-    const found = permission.refusal() ?? this.#options.registry.get(start.topic, start.partition, topicId)
+    const found = permission.authorizationError() ?? this.#options.registry.get(start.topic, start.partition, topicId)
     if (isStratalogError(found)) return found
     const { rack = '', redirectEpoch, anyReplica } = start
     const client = { rack, connection: context.connection }
@@ -158,8 +158,8 @@ export class FetchApi {
   }
 
   /**
-   * Converts a reader's error to its client form, including the leader's address, and passes it to `done`. The call may
-   * be delayed briefly while a leader is elected.
+   * Converts a reader's error to the error for the client, including the leader's address, and passes it to `done`.
+   * That call may be delayed briefly while a leader is elected.
    */
   reportError(error: unknown, done: ErrorCallback): void {
     this.#options.errorDelay.report(this.#options.toClientError(error), done)
@@ -174,7 +174,10 @@ export class FetchApi {
     )
   }
 
-  /** Plans splits. Requires Read, like the fetches that follow. Request-level errors: INVALID_REQUEST. */
+  /**
+   * Divides offset ranges into splits. Requires the Read permission, as fetching the splits does. Request-level errors:
+   * INVALID_REQUEST.
+   */
   planSplits(context: RequestContext, queries: readonly SplitQuery[]): Promise<readonly SplitResponse[]> {
     return this.#authorizerFor('read', context).serveAllowed(
       queries,
@@ -183,7 +186,7 @@ export class FetchApi {
     )
   }
 
-  /** Offsets as clients of the Kafka protocol see them. */
+  /** Looks up offsets for clients of the Kafka protocol. */
   recordOffsets(
     context: RequestContext,
     queries: readonly RecordOffsetQuery[],
@@ -195,7 +198,7 @@ export class FetchApi {
     )
   }
 
-  /** See {@link RecordOffsets.epochEnds}. */
+  /** Looks up the end offsets of leader epochs; see {@link RecordOffsets.epochEnds}. */
   epochEnds(
     context: RequestContext,
     queries: readonly EpochEndQuery[],
@@ -217,9 +220,9 @@ export class FetchApi {
     const authorizer = this.#authorizerFor('read', context)
     if (countsAgainstQuota) {
       // End the quota wait only if all topics are denied, so that including a denied topic cannot bypass the quota.
-      const hasLostAll = (): boolean =>
+      const areAllTopicsDenied = (): boolean =>
         request.queries.every(({ topic }) => authorizer.authorizationError(topic) !== null)
-      await unlessInterrupted(interruptionOf(context, hasLostAll), quotas.whenWithin(quotas.read, context))
+      await unlessInterrupted(interruptionOf(context, areAllTopicsDenied), quotas.waitForQuota(quotas.read, context))
     }
     const responses = await authorizer.serveAllowed(
       request.queries,
@@ -233,8 +236,8 @@ export class FetchApi {
   }
 
   /**
-   * An internal read. Errors: as for {@link fetchRecords}, except for authorization and quotas.
-   * @param signal releases the memory of the response.
+   * Reads records for the broker itself, without authorization or quotas. Other errors: as for {@link fetchRecords}.
+   * @param signal abort it to release the memory of the response.
    */
   fetchInternal(request: RecordRequest, signal: AbortSignal): Promise<readonly PartitionRecords[]> {
     return this.#records.fetch({ connection: this.#internalConnection, signal }, request)
@@ -247,7 +250,7 @@ export class FetchApi {
   async searchRecords(context: RequestContext, request: SearchRequest): Promise<SearchResponse> {
     const { quotas, access } = this.#options
     access.assert(context, 'read', 'topic', request.topic)
-    if (quotas.read.hasQuotas) await quotas.whenWithin(quotas.read, context)
+    if (quotas.read.hasQuotas) await quotas.waitForQuota(quotas.read, context)
     const reservation = await reserveResponse(context, MATCH_BYTES_MAX)
     const response = await this.#queries.search(request, context.signal)
     const bytes = response.matches.reduce((sum, { record }) => sum + sizeOfRecord(record), 0)
@@ -265,7 +268,7 @@ export class FetchApi {
   ): Promise<RecordDetails> {
     const { quotas, access } = this.#options
     access.assert(context, 'read', 'topic', topic)
-    if (quotas.read.hasQuotas) await quotas.whenWithin(quotas.read, context)
+    if (quotas.read.hasQuotas) await quotas.waitForQuota(quotas.read, context)
     const reservation = await reserveResponse(context, VALUE_BYTES_MAX)
     const details = await this.#queries.describe(topic, partition, offset)
     assertAuthorized(context)
@@ -274,7 +277,7 @@ export class FetchApi {
     return details
   }
 
-  /** Follows new records. Errors: TOPIC_AUTHORIZATION_FAILED; see {@link LiveRecords}. */
+  /** Streams new records that match `filter`. Errors: TOPIC_AUTHORIZATION_FAILED; see {@link LiveRecords}. */
   async follow(context: RequestContext, topic: string, filter: string): Promise<LiveRecords> {
     this.#options.access.assert(context, 'read', 'topic', topic)
     const live = new LiveRecords(context, topic, filter, this.#liveOptions())
@@ -291,11 +294,12 @@ export class FetchApi {
   }
 
   /**
-   * A histogram of a topic's records over time. Errors: TOPIC_AUTHORIZATION_FAILED; see {@link RecordQueries.activity}.
+   * Returns a histogram of a topic's records over time, with at most `bucketCount` buckets.
+   * Errors: TOPIC_AUTHORIZATION_FAILED; see {@link RecordQueries.activity}.
    */
-  async activity(context: RequestContext, topic: string, partCount: number): Promise<PartialActivity> {
+  async activity(context: RequestContext, topic: string, bucketCount: number): Promise<PartialActivity> {
     this.#options.access.assert(context, 'describe', 'topic', topic)
-    return await this.#queries.activity(topic, partCount)
+    return await this.#queries.activity(topic, bucketCount)
   }
 
   /**
@@ -341,9 +345,11 @@ export class FetchApi {
     const { access, internalTopics } = this.#options
     const { version } = access
     const authorizer = this.#authorizerFor('read', context)
+    // Idle partitions are those of a fetch session that were unchanged when the request arrived. One that changes
+    // during the wait is "woken", and its response follows the responses to `queries`.
     const wokenQueries: BatchQuery[] = []
     let wokenResponses: readonly PartitionBatches[] = []
-    const idle = request.idle && recordTakenPartitions(request.idle, wokenQueries)
+    const idle = request.idle && trackWokenPartitions(request.idle, wokenQueries)
     const partitions = await authorizer.serveAllowed(
       queries,
       async (allowed, hasDeniedQueries, interruption) => {
@@ -388,7 +394,7 @@ export class FetchApi {
     const found = this.#options.registry.get(topic, partition, topicId)
     if (isStratalogError(found) || client.rack === '') return found
     return {
-      records: (this.#selector.isLocal(client.rack) ? found.asFollower() : null) ?? found.records,
+      records: (this.#selector.mayServeFromFollower(client.rack) ? found.asFollower() : null) ?? found.records,
       traffic: found.traffic,
       onAdvance: (listener) => found.onAdvance(listener),
       selectReplica: (offset) => this.#selector.select(found, client, offset),
@@ -410,14 +416,14 @@ async function reserveResponse({ connection, signal }: RequestContext, bytes: nu
   if (signal.aborted) throw new StratalogError('CANCELLED')
   const reservation = connection.fetchAccount.open()
   signal.addEventListener('abort', () => reservation.release(), { once: true })
-  await reserve(reservation, RECORD_COPIES * bytes, signal)
+  await reserve(reservation, MEMORY_COPIES_PER_RECORD * bytes, signal)
   return reservation
 }
 
 /** Resizes a reservation for a response with `bytes` of records. */
 function resizeForSending(reservation: Reservation, bytes: number): void {
   reservation.remove(reservation.usedBytes)
-  reservation.add(RECORD_COPIES * bytes)
+  reservation.add(MEMORY_COPIES_PER_RECORD * bytes)
   reservation.markSending()
 }
 
@@ -436,11 +442,11 @@ function withoutRecords(batches: PartitionBatches): PartitionBatches {
   return batches.chunks.length === 0 ? batches : { ...batches, chunks: [], aborted: [], isCaughtUp: false }
 }
 
-/** Wraps `idle` so that each partition that it returns is also appended to `taken`. */
-function recordTakenPartitions(idle: IdlePartitions, taken: BatchQuery[]): IdlePartitions {
+/** Wraps `idle` so that each partition that it returns is also appended to `wokenQueries`. */
+function trackWokenPartitions(idle: IdlePartitions, wokenQueries: BatchQuery[]): IdlePartitions {
   const takeDue = (): readonly BatchQuery[] => {
     const due = idle.takeDue()
-    for (const query of due) taken.push(query)
+    for (const query of due) wokenQueries.push(query)
     return due
   }
   return { takeDue, onDue: idle.onDue }

@@ -22,7 +22,7 @@ export interface OffsetQuery {
 export interface OffsetResponse extends Partial<PartitionBounds> {
   readonly topic: string
   readonly partition: number
-  /** -1 when there is none. */
+  /** The offset that was found; -1 if there is none. */
   readonly offset: number
   /** The timestamp of the record found; -1 if there is none, and for `earliest` and `latest`. */
   readonly timestampMs: number
@@ -32,9 +32,9 @@ export interface OffsetResponse extends Partial<PartitionBounds> {
 export interface SplitQuery extends NamedPartition {
   /** -1 = the log start. */
   readonly startOffset: number
-  /** Exclusive; -1 = the visible end. */
+  /** Exclusive; -1 = the visible end, which is the end of the records that consumers can read. */
   readonly endOffset: number
-  /** 0 = one split. */
+  /** The approximate size of each split; 0 = one split for the whole range. */
   readonly targetBytes: number
 }
 
@@ -56,25 +56,29 @@ const CONCURRENT_OFFSET_QUERIES = 8
 const CONCURRENT_SPLIT_QUERIES = 4
 
 export class OffsetQueries {
-  readonly #find: (topic: string, partition: number, topicId?: Uint8Array) => SearchablePartition | StratalogError
-  readonly #errorOf: (error: unknown) => StratalogError
+  readonly #findPartition: (
+    topic: string,
+    partition: number,
+    topicId?: Uint8Array,
+  ) => SearchablePartition | StratalogError
+  readonly #toClientError: (error: unknown) => StratalogError
 
-  /** @param errorOf converts an error for the client, and logs unexpected ones. */
+  /** @param toClientError converts an error for the client, and logs unexpected ones. */
   constructor(
-    find: (topic: string, partition: number, topicId?: Uint8Array) => SearchablePartition | StratalogError,
-    errorOf: (error: unknown) => StratalogError,
+    findPartition: (topic: string, partition: number, topicId?: Uint8Array) => SearchablePartition | StratalogError,
+    toClientError: (error: unknown) => StratalogError,
   ) {
-    this.#find = find
-    this.#errorOf = errorOf
+    this.#findPartition = findPartition
+    this.#toClientError = toClientError
   }
 
   /** Returns results in query order. Request-level errors: INVALID_REQUEST. */
   async listOffsets(queries: readonly OffsetQuery[]): Promise<readonly OffsetResponse[]> {
     const responses: OffsetResponse[] = []
-    for await (const group of runInBatches(queries, OFFSET_QUERIES_MAX, CONCURRENT_OFFSET_QUERIES, (query) =>
+    for await (const batchResults of runInBatches(queries, OFFSET_QUERIES_MAX, CONCURRENT_OFFSET_QUERIES, (query) =>
       this.#lookUpOffset(query),
     )) {
-      responses.push(...group)
+      responses.push(...batchResults)
     }
     return responses
   }
@@ -83,14 +87,14 @@ export class OffsetQueries {
   async planSplits(queries: readonly SplitQuery[]): Promise<readonly SplitResponse[]> {
     const responses: SplitResponse[] = []
     let splitCount = 0
-    for await (const group of runInBatches(queries, SPLIT_QUERIES_MAX, CONCURRENT_SPLIT_QUERIES, (query) =>
+    for await (const batchResults of runInBatches(queries, SPLIT_QUERIES_MAX, CONCURRENT_SPLIT_QUERIES, (query) =>
       this.#planPartitionSplits(query),
     )) {
-      for (const { splits } of group) splitCount += splits?.length ?? 0
+      for (const { splits } of batchResults) splitCount += splits?.length ?? 0
       if (splitCount > SPLITS_MAX) {
         throw invalidField('queries', `more than ${SPLITS_MAX} splits: ask for fewer partitions, or larger splits`)
       }
-      responses.push(...group)
+      responses.push(...batchResults)
     }
     return responses
   }
@@ -98,40 +102,40 @@ export class OffsetQueries {
   async #lookUpOffset(query: OffsetQuery): Promise<OffsetResponse> {
     const { topic, partition } = query
     try {
-      const found = this.#servingPartition(topic, partition)
-      await found.awaitAcknowledged()
-      const bounds = found.bounds()
-      return { topic, partition, ...bounds, ...(await search(found, bounds, query)) }
+      const replica = this.#servingPartition(topic, partition)
+      await replica.awaitAcknowledged()
+      const bounds = replica.bounds()
+      return { topic, partition, ...bounds, ...(await search(replica, bounds, query)) }
     } catch (error) {
-      return { topic, partition, offset: -1, timestampMs: -1, error: this.#errorOf(error) }
+      return { topic, partition, offset: -1, timestampMs: -1, error: this.#toClientError(error) }
     }
   }
 
   async #planPartitionSplits(query: SplitQuery): Promise<SplitResponse> {
     const { topic, partition, topicId, targetBytes } = query
     try {
-      const found = this.#servingPartition(topic, partition, topicId)
-      await found.awaitAcknowledged()
-      const bounds = found.bounds()
+      const replica = this.#servingPartition(topic, partition, topicId)
+      await replica.awaitAcknowledged()
+      const bounds = replica.bounds()
       const { start, end } = rangeOf(query, bounds)
       return {
         topic,
         partition,
-        topicId: found.topicId,
+        topicId: replica.topicId,
         ...bounds,
-        splits: await found.splits(start, end, targetBytes),
+        splits: await replica.splits(start, end, targetBytes),
       }
     } catch (error) {
-      return { topic, partition, error: this.#errorOf(error) }
+      return { topic, partition, error: this.#toClientError(error) }
     }
   }
 
   #servingPartition(topic: string, partition: number, topicId?: Uint8Array): SearchablePartition {
-    const found = this.#find(topic, partition, topicId)
-    if (isStratalogError(found)) throw found
-    const state = found.state()
+    const replica = this.#findPartition(topic, partition, topicId)
+    if (isStratalogError(replica)) throw replica
+    const state = replica.state()
     if (state.kind === 'unavailable') throw state.error
-    return found
+    return replica
   }
 }
 

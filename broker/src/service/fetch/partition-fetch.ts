@@ -26,13 +26,13 @@ export interface PartitionBatches {
   readonly range: RecordRange | null
   /** Whole batches. */
   readonly chunks: readonly Buffer[]
-  /** The aborted transactions that a read-committed client must skip, by first offset; empty for other clients. */
+  /** The aborted transactions that a read-committed client must skip, sorted by first offset; otherwise empty. */
   readonly aborted: readonly AbortedTransaction[]
   /** The point at which the log diverges from what the client has read, if any. */
   readonly divergence: EpochEnd | null
   /** The broker from which the client should read instead. If it is set, there are no chunks. */
   readonly readReplica: number | null
-  /** Nothing is left to read after the chunks. */
+  /** Whether nothing is left to read after the chunks. */
   readonly isCaughtUp: boolean
 }
 
@@ -66,10 +66,10 @@ export class PartitionFetch {
   #allowedBytes = 0
   /** Whether the partition's part of the response is full. */
   #isFull = false
-  /** The last read found nothing, and nothing has changed since. */
+  /** Whether the last read found nothing, and the partition has not changed since. */
   #isCaughtUp = false
   #aborted: readonly AbortedTransaction[] = []
-  /** The result, memory and memory charge of the current read, kept from {@link read} until {@link accept}. */
+  /** The current read's result, buffers and memory reservation. They are kept from {@link read} to {@link accept}. */
   #readResult: RecordRead | null = null
   #memory: PooledMemory | null = null
   #charge: ReadCharge | null = null
@@ -79,7 +79,7 @@ export class PartitionFetch {
   /** @param errorOf converts an error for the client. */
   constructor(
     query: BatchQuery,
-    found: FetchablePartition | StratalogError,
+    partitionOrError: FetchablePartition | StratalogError,
     pool: BufferPool,
     errorOf: (error: unknown) => StratalogError,
   ) {
@@ -88,14 +88,14 @@ export class PartitionFetch {
     this.#errorOf = errorOf
     this.#maxBytes = Math.min(query.maxBytes, PARTITION_BYTES_MAX)
     this.#position = query.offset
-    this.#partition = isStratalogError(found) ? null : found
-    this.#error = isStratalogError(found) ? errorOf(found) : null
+    this.#partition = isStratalogError(partitionOrError) ? null : partitionOrError
+    this.#error = isStratalogError(partitionOrError) ? errorOf(partitionOrError) : null
     this.#checkForError()
     this.#readReplica = this.#error === null ? (this.#partition!.selectReplica?.(query.offset) ?? null) : null
   }
 
   /** Whether validating the client's offset needs an asynchronous check. */
-  get needsCheck(): boolean {
+  get needsOffsetCheck(): boolean {
     if (this.#partition === null || this.needsImmediateResponse) return false
     const { start, end } = this.#partition.records.range()
     return this.#position < start || this.#position > end || this.#query.lastEpoch >= 0
@@ -113,17 +113,17 @@ export class PartitionFetch {
   }
 
   /** Validates the client's offset and last epoch, and records an error or a divergence. */
-  async check(): Promise<void> {
+  async checkOffset(): Promise<void> {
     const { offset, lastEpoch } = this.#query
     const { records } = this.#partition!
     try {
-      const fault = await records.positionFault(offset)
+      const fault = await records.positionError(offset)
       if (fault !== null) throw fault
       if (lastEpoch < 0) return
       const end = await records.endOfEpoch(lastEpoch)
-      // An epoch newer than this log's is treated as a position beyond the log end. `positionFault` reports that as
+      // An epoch newer than this log's is treated as a position beyond the log end. `positionError` reports that as
       // out of range, unless another broker has become the leader.
-      if (end === null) throw await records.positionFault(Number.MAX_SAFE_INTEGER)
+      if (end === null) throw await records.positionError(Number.MAX_SAFE_INTEGER)
       if (end.epoch < lastEpoch || end.endOffset < offset) this.#divergence = end
     } catch (error) {
       this.#error = this.#errorOf(error)
@@ -153,35 +153,35 @@ export class PartitionFetch {
   /**
    * Adds the data that was read to the response.
    * @param isFirst whether the response is still empty, in which case a batch may have any size.
-   * @returns the bytes added; null if the data does not fit or its memory was refused.
+   * @returns the bytes added; null if the data does not fit, or if no memory could be reserved for it.
    */
   accept(isFirst: boolean): number | null {
-    const found = this.#readResult
+    const readResult = this.#readResult
     const memory = this.#memory!
     const charge = this.#charge!
     this.#readResult = null
     this.#memory = null
     this.#charge = null
-    const fits = found === null || found.sizeBytes <= this.#allowedBytes || isFirst
-    if (found === null || !fits || found.sizeBytes === 0) {
+    const fits = readResult === null || readResult.sizeBytes <= this.#allowedBytes || isFirst
+    if (readResult === null || !fits || readResult.sizeBytes === 0) {
       memory.release()
       charge.reduceTo(0)
     }
     if (charge.isRefused) return null
-    if (found === null || !fits) {
+    if (readResult === null || !fits) {
       this.#isFull = true
       return fits ? 0 : null
     }
-    this.#isCaughtUp = found.nextOffset === this.#position
-    this.#position = found.nextOffset
-    if (found.sizeBytes === 0) return 0
+    this.#isCaughtUp = readResult.nextOffset === this.#position
+    this.#position = readResult.nextOffset
+    if (readResult.sizeBytes === 0) return 0
     this.#memories.push(memory)
-    this.#chunks = this.#bytes === 0 ? found.chunks : [...this.#chunks, ...found.chunks]
-    if (found.aborted.length > 0) this.#addAborted(found.aborted)
-    this.#bytes += found.sizeBytes
-    this.#partition!.traffic.recordRead(found.sizeBytes)
+    this.#chunks = this.#bytes === 0 ? readResult.chunks : [...this.#chunks, ...readResult.chunks]
+    if (readResult.aborted.length > 0) this.#addAborted(readResult.aborted)
+    this.#bytes += readResult.sizeBytes
+    this.#partition!.traffic.recordRead(readResult.sizeBytes)
     this.#isFull = this.#bytes >= this.#maxBytes
-    return found.sizeBytes
+    return readResult.sizeBytes
   }
 
   /**

@@ -34,7 +34,7 @@ type ReadBatches = (
 /** The start position and options of a read. */
 export interface FetchPosition extends NamedPartition {
   readonly offset: number
-  /** Exclusive; 0 = none. */
+  /** The offset at which the read ends (exclusive); 0 = no end. */
   readonly endOffset: number
   /** The leader epoch of the client's last fetched record; 0 = unknown. */
   readonly lastEpoch: number
@@ -44,7 +44,7 @@ export interface FetchPosition extends NamedPartition {
   readonly isReplay: boolean
   /** Default `committed`. */
   readonly isolation?: Isolation
-  /** Whether the client compares the CRC of each batch. Default: no. */
+  /** Whether the client verifies the CRC of each batch, so that the broker can skip that check. Default false. */
   readonly checksCrc?: boolean
   /** The client's rack, if the leader may redirect it to a follower there. */
   readonly rack?: string
@@ -55,7 +55,7 @@ export interface FetchPosition extends NamedPartition {
 /** The client's permission to read the topic. */
 export interface ReadPermission {
   /** Returns an error if the client is not, or no longer, authorized; otherwise null. */
-  readonly refusal: () => StratalogError | null
+  readonly authorizationError: () => StratalogError | null
   /** Registers a listener that is called when the client loses the permission. */
   readonly onLost: Interruption
 }
@@ -67,10 +67,11 @@ export interface ReaderOptions {
   readonly limit?: ReadLimit
   /** Set if a follower serves the client in place of the leader. */
   readonly follower?: Pick<FollowerPath, 'fault' | 'rangeFault' | 'readData'> | null
+  /** Returns the broker id of the follower to which a read at `offset` should be redirected; null if there is none. */
   readonly selectReplica?: (offset: number) => number | null
 }
 
-const UNRESTRICTED: ReadPermission = { refusal: () => null, onLost: () => () => undefined }
+const UNRESTRICTED: ReadPermission = { authorizationError: () => null, onLost: () => () => undefined }
 
 export class PartitionReader {
   readonly #start: FetchPosition
@@ -83,7 +84,7 @@ export class PartitionReader {
   /** Next offset to be read. */
   position: number
   #isReading = false
-  /** The last read found nothing, and nothing has changed since. */
+  /** Whether the last read found no data, and the partition has not advanced since. */
   #isCaughtUp = false
 
   constructor(
@@ -154,7 +155,7 @@ export class PartitionReader {
    * Whether a read is allowed now by the client's quota and, for a replay, by the replay throttle. If so, {@link read}
    * must follow. If not, `wake` is called once when it is time to retry.
    */
-  mayRead(wake: () => void): boolean {
+  tryBeginRead(wake: () => void): boolean {
     if (this.#limit !== null && !this.#limit.mayRead(wake)) return false
     return !this.isReplay || this.#throttle.tryBegin(wake)
   }
@@ -191,7 +192,7 @@ export class PartitionReader {
   ): Promise<Buffer | null> {
     let bytes: Buffer | null = null
     this.#isReading = true
-    if (!this.isReplay) this.#throttle.liveBegan()
+    if (!this.isReplay) this.#throttle.onLiveReadStart()
     try {
       this.#assertPermitted()
       const { checksCrc = false, isolation = 'committed' } = this.#start
@@ -208,17 +209,17 @@ export class PartitionReader {
       return bytes
     } finally {
       this.#isReading = false
-      if (this.isReplay) this.#throttle.replayEnded(bytes?.length ?? 0)
-      else this.#throttle.liveEnded()
+      if (this.isReplay) this.#throttle.onReplayReadEnd(bytes?.length ?? 0)
+      else this.#throttle.onLiveReadEnd()
     }
   }
 
   /**
-   * The error that stops the read, or null: the client has lost its permission, the partition is no longer served, or
-   * the log start has passed the position.
+   * Returns the error that stops the read, or null if it can continue. A read stops if the client has lost its
+   * permission, the partition is no longer served, or the log start offset has passed the position.
    */
   fault(): StratalogError | null {
-    const unavailable = this.#permission.refusal() ?? this.#unavailableError()
+    const unavailable = this.#permission.authorizationError() ?? this.#unavailableError()
     if (unavailable !== null) return unavailable
     this.position = this.#partition.resumeOffset(this.position)
     const bounds = this.bounds()
@@ -259,7 +260,7 @@ export class PartitionReader {
   }
 
   #assertPermitted(): void {
-    const error = this.#permission.refusal()
+    const error = this.#permission.authorizationError()
     if (error !== null) throw error
   }
 

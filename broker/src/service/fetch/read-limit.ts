@@ -1,6 +1,6 @@
 /** Throttles a streaming partition read while its client is over its quota. */
 import type { Clock } from '../../runtime/clock.ts'
-import type { QuotaMeters, QuotaUser } from '../../security/quota-meters.ts'
+import type { QuotaClient, QuotaMeters } from '../../security/quota-meters.ts'
 
 /** Maximum wait, so that a raised quota takes effect within this time. */
 const WAIT_MS_MAX = 1_000
@@ -8,12 +8,12 @@ const WAIT_MS_MAX = 1_000
 const BURST_FRACTION_PER_READ = 0.1
 
 export class ReadLimit {
-  readonly #client: QuotaUser
+  readonly #client: QuotaClient
   readonly #meters: QuotaMeters
   readonly #clock: Pick<Clock, 'schedule'>
   #isWaiting = false
 
-  constructor(client: QuotaUser, meters: QuotaMeters, clock: Pick<Clock, 'schedule'>) {
+  constructor(client: QuotaClient, meters: QuotaMeters, clock: Pick<Clock, 'schedule'>) {
     this.#client = client
     this.#meters = meters
     this.#clock = clock

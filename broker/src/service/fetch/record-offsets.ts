@@ -22,7 +22,7 @@ export interface RecordOffsetQuery extends EpochAwareQuery {
    * tiered storage, which is always empty.
    */
   readonly position: 'earliest' | 'latest' | 'max-timestamp' | 'tiered' | number
-  /** Readers of committed records find nothing at or after the first undecided transaction. */
+  /** With `committed`, no offset is found beyond the last stable offset, where the oldest open transaction begins. */
   readonly isolation: Isolation
 }
 
@@ -39,21 +39,21 @@ export interface EpochEndQuery extends EpochAwareQuery {
   readonly epoch: number
 }
 
-/** Maximum concurrent queries, because each may read from disk. */
+/** Maximum number of concurrent queries. They are limited because each may read from disk. */
 const CONCURRENT_QUERIES = 8
 const NOT_FOUND: RecordOffset = { offset: -1, timestampMs: -1, leaderEpoch: -1 }
 
 export class RecordOffsets {
-  readonly #find: (query: NamedPartition) => TimeSearchablePartition | StratalogError
-  readonly #errorOf: (error: unknown) => StratalogError
+  readonly #findPartition: (query: NamedPartition) => TimeSearchablePartition | StratalogError
+  readonly #toClientError: (error: unknown) => StratalogError
 
-  /** @param errorOf converts an error for the client. */
+  /** @param toClientError converts an error for the client. */
   constructor(
-    find: (query: NamedPartition) => TimeSearchablePartition | StratalogError,
-    errorOf: (error: unknown) => StratalogError,
+    findPartition: (query: NamedPartition) => TimeSearchablePartition | StratalogError,
+    toClientError: (error: unknown) => StratalogError,
   ) {
-    this.#find = find
-    this.#errorOf = errorOf
+    this.#findPartition = findPartition
+    this.#toClientError = toClientError
   }
 
   /** Returns results in query order. */
@@ -73,13 +73,13 @@ export class RecordOffsets {
     const results: (Result | StratalogError)[] = []
     await runBounded(queries.entries(), CONCURRENT_QUERIES, async ([index, query]) => {
       try {
-        const partition = this.#find(query)
+        const partition = this.#findPartition(query)
         if (isStratalogError(partition)) throw partition
         const fault = partition.records.fault(query.leaderEpoch)
         if (fault !== null) throw fault
         results[index] = await runQuery(partition, query)
       } catch (error) {
-        results[index] = this.#errorOf(error)
+        results[index] = this.#toClientError(error)
       }
     })
     return results

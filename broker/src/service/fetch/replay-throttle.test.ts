@@ -1,29 +1,29 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { bytesOf, open, REPLAY } from '../../testing/clients/fetch-stream.ts'
+import { bytesOf, openFetchStream, REPLAY } from '../../testing/clients/fetch-stream.ts'
 
 test('a replay is sent in small pieces, and no faster than the limit', async () => {
-  const { partition, request, settle, advanceClock } = open({ replayBytesPerSecond: 1_000_000 })
+  const { partition, request, runPending, advanceClock } = openFetchStream({ replayBytesPerSecond: 1_000_000 })
   partition('a', 10_000).batchBytes = 1_000
   request({ starts: [{ handle: 1, topic: 'a', offset: 0, creditBytes: 8e6, readClass: REPLAY }] })
-  const first = await settle()
+  const first = await runPending()
   assert.ok(
     first.every(({ recordBatches }) => (recordBatches?.length ?? 0) <= 256 * 1024),
     'no read is large',
   )
   // The allowance of 100 ms, exceeded by at most one read.
   assert.ok(bytesOf(first) <= 100_000 + 256 * 1024, `${bytesOf(first)} bytes at once`)
-  assert.equal(bytesOf(await settle()), 0)
+  assert.equal(bytesOf(await runPending()), 0)
   let sent = bytesOf(first)
   for (let ms = 0; ms < 2_000; ms += 10) {
     advanceClock(10)
-    sent += bytesOf(await settle())
+    sent += bytesOf(await runPending())
   }
   assert.ok(sent > 1_900_000 && sent < 2_500_000, `${sent} bytes in 2 seconds`)
 })
 
 test('a replay waits for live reads in flight, but not indefinitely', async () => {
-  const { partition, request, settle, advanceClock } = open()
+  const { partition, request, runPending, advanceClock } = openFetchStream()
   const live = partition('live', 10)
   const old = partition('old', 10)
   let release = (): void => undefined
@@ -36,20 +36,22 @@ test('a replay waits for live reads in flight, but not indefinitely', async () =
     return read(offset, maxBytes)
   }
   request({ starts: [{ handle: 1, topic: 'live', offset: 0, creditBytes: 1e6 }] })
-  await settle()
+  await runPending()
   request({ starts: [{ handle: 2, topic: 'old', offset: 0, creditBytes: 500, readClass: REPLAY }] })
-  await settle()
+  await runPending()
   assert.equal(old.readCount, 0)
   advanceClock(50)
-  assert.equal(bytesOf(await settle()), 500, 'one read of history goes anyway')
+  assert.equal(bytesOf(await runPending()), 500, 'one read of history goes anyway')
   request({ credits: [{ handle: 2, bytes: 500 }] })
-  assert.equal(bytesOf(await settle()), 0)
+  assert.equal(bytesOf(await runPending()), 0)
   release()
-  assert.equal(bytesOf(await settle()), 1_500)
+  assert.equal(bytesOf(await runPending()), 1_500)
 })
 
 test('the lower replay limit applies only while the broker has writes', async () => {
-  const { partition, request, settle, advanceClock, clock } = open({ besideLiveBytesPerSecond: 1_000_000 })
+  const { partition, request, runPending, advanceClock, clock } = openFetchStream({
+    replayBytesPerSecondUnderLoad: 1_000_000,
+  })
   partition('a', 100_000).batchBytes = 1_000
   let handle = 0
   const sentIn = async (ms: number, isWriting: boolean): Promise<number> => {
@@ -60,7 +62,7 @@ test('the lower replay limit applies only while the broker has writes', async ()
         request({ starts: [{ handle: ++handle, topic: 'a', offset: 0, creditBytes: 4e6, readClass: REPLAY }] })
       }
       advanceClock(10)
-      sent += bytesOf(await settle())
+      sent += bytesOf(await runPending())
       if (passedMs % 500 === 490) request({ stops: [{ handle }] })
     }
     return sent
@@ -76,23 +78,23 @@ test('the lower replay limit applies only while the broker has writes', async ()
 })
 
 test('a replay that is stopped, or whose call ends, blocks no other', async () => {
-  const { partition, request, settle, advanceClock, call } = open({ replayBytesPerSecond: 1_000 })
+  const { partition, request, runPending, advanceClock, call } = openFetchStream({ replayBytesPerSecond: 1_000 })
   const log = partition('a', 1_000)
   request({ starts: [{ handle: 1, topic: 'a', offset: 0, creditBytes: 1e5, readClass: REPLAY }] })
-  assert.equal(bytesOf(await settle()), 100_000, 'the first read overdraws')
+  assert.equal(bytesOf(await runPending()), 100_000, 'the first read overdraws')
   request({ starts: [{ handle: 2, topic: 'a', offset: 0, creditBytes: 1e5, readClass: REPLAY }] })
-  await settle()
+  await runPending()
   request({ stops: [{ handle: 2 }] })
-  await settle()
+  await runPending()
   advanceClock(200_000)
-  assert.equal(bytesOf(await settle()), 0)
+  assert.equal(bytesOf(await runPending()), 0)
   request({ starts: [{ handle: 3, topic: 'a', offset: 0, creditBytes: 1e5, readClass: REPLAY }] })
-  assert.equal(bytesOf(await settle()), 100_000)
+  assert.equal(bytesOf(await runPending()), 100_000)
   request({ credits: [{ handle: 1, bytes: 1e5 }] })
-  await settle()
+  await runPending()
   const { readCount } = log
   call.disconnect()
   advanceClock(200_000)
-  await settle()
+  await runPending()
   assert.equal(log.readCount, readCount)
 })

@@ -1,10 +1,10 @@
 /**
- * Throttles replay (bulk historical) reads across all clients of the broker. They yield to live reads, run a few at a
- * time, and obey a rate limit. A lower limit applies while the broker has live work, meaning writes or live reads that
- * return data.
+ * Throttles replay (bulk historical) reads across all clients of the broker. Replay reads yield to live reads (those of
+ * ordinary consumers), run a few at a time, and obey a rate limit. A lower limit applies while the broker has live
+ * work, meaning writes or live reads that return data.
  *
  * ```
- *  client ─ tryBegin ─> true: reads, then `replayEnded`
+ *  client ─ tryBegin ─> true: reads, then `onReplayReadEnd`
  *                   └─> false: waits; is woken when a read ends, the limit allows one, or no live read is in flight
  * ```
  * Replay reads wait while any live read is in flight, as happens when live readers lag and read from files. After
@@ -35,8 +35,8 @@ export class ReplayThrottle {
   readonly #options: ReplayThrottleOptions
   /** Callbacks of waiting readers in arrival order, at most one per stream. */
   #waiting = new Set<() => void>()
-  #liveCount = 0
-  #replayCount = 0
+  #liveReadsInFlight = 0
+  #replayReadsInFlight = 0
   /** The time since which live reads have blocked replay reads; null if they do not. */
   #waitingSinceMs: number | null = null
   #cancelTimer: (() => void) | null = null
@@ -55,15 +55,15 @@ export class ReplayThrottle {
   }
 
   /** Records the start of a live read. */
-  liveBegan(): void {
-    this.#liveCount++
+  onLiveReadStart(): void {
+    this.#liveReadsInFlight++
     this.#lastLiveWorkMs = this.#options.clock.nowMs()
   }
 
   /** Records the end of a live read. */
-  liveEnded(): void {
-    this.#liveCount--
-    if (this.#liveCount === 0) this.#wakeAll()
+  onLiveReadEnd(): void {
+    this.#liveReadsInFlight--
+    if (this.#liveReadsInFlight === 0) this.#wakeAll()
   }
 
   /** Starts a replay read if it is allowed now. Otherwise `wake` is called once, when it is time to retry. */
@@ -71,7 +71,7 @@ export class ReplayThrottle {
     const delayMs = this.#delayMs()
     if (delayMs === 0) {
       this.#waitingSinceMs = null
-      this.#replayCount++
+      this.#replayReadsInFlight++
       return true
     }
     this.#waiting.add(wake)
@@ -85,9 +85,9 @@ export class ReplayThrottle {
   }
 
   /** Records the end of a replay read. */
-  replayEnded(bytes: number): void {
+  onReplayReadEnd(bytes: number): void {
     const { rate, rateDuringLiveWork } = this.#options
-    this.#replayCount--
+    this.#replayReadsInFlight--
     rate.spend(bytes)
     if (this.#hasLiveWork()) rateDuringLiveWork.spend(bytes)
     this.#wakeAll()
@@ -96,10 +96,10 @@ export class ReplayThrottle {
   /** The minimum time to wait; null = until another read ends. */
   #delayMs(): number | null {
     const { rate, rateDuringLiveWork, clock } = this.#options
-    if (this.#replayCount >= CONCURRENT_READS_MAX) return null
+    if (this.#replayReadsInFlight >= CONCURRENT_READS_MAX) return null
     const delayMs = Math.max(rate.delayMs, this.#hasLiveWork() ? rateDuringLiveWork.delayMs : 0)
     if (delayMs > 0) return delayMs
-    if (this.#liveCount === 0) return 0
+    if (this.#liveReadsInFlight === 0) return 0
     const nowMs = clock.nowMs()
     this.#waitingSinceMs ??= nowMs
     return Math.max(0, this.#waitingSinceMs + STARVATION_LIMIT_MS - nowMs)

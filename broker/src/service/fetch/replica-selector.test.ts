@@ -30,7 +30,10 @@ test('clients are spread over the followers in their rack, unless the leader is 
 
 test('without a selector, leaders serve all clients', () => {
   const { select, selector } = setUp(false)
-  assert.deepEqual([select('b'), selector.isLocal('a'), setUp().selector.isLocal('a')], [null, false, true])
+  assert.deepEqual(
+    [select('b'), selector.mayServeFromFollower('a'), setUp().selector.mayServeFromFollower('a')],
+    [null, false, true],
+  )
 })
 
 test('a client that keeps returning at the same offset is served by the leader for a while', async () => {

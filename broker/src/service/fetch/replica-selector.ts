@@ -2,8 +2,8 @@
  * Decides which replica serves a client that specifies its rack (KIP-392): a follower in that rack, unless the leader
  * is there too.
  *
- * The leader knows neither where a follower's log starts nor whether the client can reach it. So a client that
- * repeatedly returns without having made progress is served by the leader for a while.
+ * The leader knows neither where a follower's log starts nor whether the client can reach that follower. So if a
+ * redirected client keeps coming back to the leader at the same offset, the leader serves it for a while.
  */
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { Partition } from '../../partition/partition.ts'
@@ -21,7 +21,7 @@ export interface ReplicaSelectorOptions {
 export type SelectablePartition = Pick<Partition, 'readableFollowers' | 'announceCommitsTo'>
 
 export interface RackClient {
-  /** Empty for none. */
+  /** The client's rack; empty for none. */
   readonly rack: string
   /** The client's connection. Redirects are counted per connection. */
   readonly connection: object
@@ -30,7 +30,7 @@ export interface RackClient {
 interface Redirects {
   readonly offset: number
   readonly count: number
-  readonly lastMs: number
+  readonly lastRedirectAtMs: number
 }
 
 /** Maximum consecutive redirects of one connection at the same offset. */
@@ -43,7 +43,7 @@ export const REDIRECT_COUNT_TTL_MS = 30_000
 export class ReplicaSelector {
   readonly #options: ReplicaSelectorOptions
   readonly #redirects = new WeakMap<object, WeakMap<SelectablePartition, Redirects>>()
-  /** Spreads clients over the followers of a rack. */
+  /** A round-robin counter that spreads clients over the followers of a rack. */
   #selectionCount = 0
 
   constructor(options: ReplicaSelectorOptions) {
@@ -51,7 +51,7 @@ export class ReplicaSelector {
   }
 
   /** Whether the follower replicas on this broker may serve a client in `rack`. */
-  isLocal(rack: string): boolean {
+  mayServeFromFollower(rack: string): boolean {
     return this.#options.selectsReplicas && rack !== '' && rack === this.#options.rack
   }
 
@@ -68,15 +68,19 @@ export class ReplicaSelector {
     return brokerId
   }
 
-  /** @returns false if the client has reached the limit. */
+  /** Counts one redirect. Returns false, without counting, if the client has reached the redirect limit. */
   #countRedirect(connection: object, partition: SelectablePartition, offset: number): boolean {
     const nowMs = this.#options.clock.monotonicMs()
     const byPartition = this.#redirects.get(connection) ?? new WeakMap<SelectablePartition, Redirects>()
     this.#redirects.set(connection, byPartition)
     const last = byPartition.get(partition)
-    const recent = last !== undefined && nowMs - last.lastMs < REDIRECT_COUNT_TTL_MS ? last : null
+    const recent = last !== undefined && nowMs - last.lastRedirectAtMs < REDIRECT_COUNT_TTL_MS ? last : null
     if (recent !== null && recent.count >= REDIRECT_COUNT_MAX) return false
-    byPartition.set(partition, { offset, count: recent?.offset === offset ? recent.count + 1 : 1, lastMs: nowMs })
+    byPartition.set(partition, {
+      offset,
+      count: recent?.offset === offset ? recent.count + 1 : 1,
+      lastRedirectAtMs: nowMs,
+    })
     return true
   }
 }

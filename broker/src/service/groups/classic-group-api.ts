@@ -24,20 +24,20 @@ import type {
   MemberDescription,
   MemberIdentity,
 } from '../../coordinator/consumer-groups/group-types.ts'
-import { answer } from '../../coordinator/consumer-groups/offsets.ts'
+import { committedOffsetResult } from '../../coordinator/consumer-groups/offsets.ts'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { TransactionId } from '../../coordinator/transactions/transaction-types.ts'
 import type { RequestContext } from '../request-context.ts'
 import { resultOrError } from '../result-or-error.ts'
-import { type GroupAuthorizer, refusedOffsets } from '../security/group-authorizer.ts'
+import { deniedOffsetResults, type GroupAuthorizer } from '../security/group-authorizer.ts'
 import {
   findPartitions,
-  namedAssignment,
   type OffsetResult,
   offsetResult,
   type TopicPartitions,
+  toClientAssignment,
 } from './group-topics.ts'
-import { commitAllowed, type NamedOffset } from './offset-commits.ts'
+import { commitAuthorizedOffsets, type NamedOffset } from './offset-commits.ts'
 
 export type { ClassicDescription } from '../../coordinator/classic-groups/classic-description.ts'
 export type {
@@ -130,8 +130,8 @@ export class ClassicGroupApi {
   ): Promise<readonly OffsetResult[]> {
     const { coordinator, authorizer } = this.#options
     authorizer.assert(context, 'read', groupId)
-    const divided = await authorizer.splitByAuthorization(context, 'read', offsets)
-    return await commitAllowed(coordinator.topics, offsets, divided, async (commits) => {
+    const byAuthorization = await authorizer.splitByAuthorization(context, 'read', offsets)
+    return await commitAuthorizedOffsets(coordinator.topics, offsets, byAuthorization, async (commits) => {
       if (commits.length === 0) return []
       const committed = await resultOrError(async () => {
         const transaction = (await joinTransaction?.()) ?? null
@@ -141,13 +141,13 @@ export class ClassicGroupApi {
       })
       if (!(committed instanceof StratalogError)) return committed
       // Partitions that are unknown or not authorized keep their own errors.
-      return commits.map(({ topicId, partition }) => answer(topicId, partition, undefined, committed))
+      return commits.map(({ topicId, partition }) => committedOffsetResult(topicId, partition, undefined, committed))
     })
   }
 
   /**
-   * Returns committed offsets. An offset can lie beyond the visible end if the client has skipped control batches. Such
-   * an offset is reported as the visible end, so that the client computes a lag of 0.
+   * Returns committed offsets. An offset can lie beyond the visible end (the end of the data records) if the client has
+   * skipped control batches. Such an offset is reported as the visible end, so that the client computes a lag of 0.
    *
    * @param partitions null = all that the group has committed.
    * @param requireStable whether offsets that a transaction may still change get the error UNSTABLE_OFFSET_COMMIT.
@@ -161,7 +161,7 @@ export class ClassicGroupApi {
   ): Promise<readonly OffsetResult[]> {
     const { coordinator, positions, authorizer } = this.#options
     authorizer.assert(context, 'describe', groupId)
-    const { allowed, refused } = await authorizer.splitByAuthorization(context, 'describe', partitions ?? [])
+    const { allowed, denied } = await authorizer.splitByAuthorization(context, 'describe', partitions ?? [])
     const { topics } = coordinator
     const { found, unknown } = findPartitions(topics, allowed)
     const wanted = partitions === null ? null : found
@@ -179,7 +179,7 @@ export class ClassicGroupApi {
       const isPastVisibleEnd = end !== null && each.offset > end.visibleEnd && each.offset <= (end.highWatermark ?? -1)
       return offsetResult(isPastVisibleEnd ? { ...each, offset: end.visibleEnd } : each, topics)
     })
-    return [...results, ...unknown, ...refusedOffsets(refused)]
+    return [...results, ...unknown, ...deniedOffsetResults(denied)]
   }
 
   /** The groups that this broker coordinates. Errors: COORDINATOR_LOAD_IN_PROGRESS. */
@@ -199,19 +199,19 @@ export class ClassicGroupApi {
    * Describes a group with server-side assignment. Errors: GROUP_ID_NOT_FOUND, also if it is a classic group or has no
    * protocol.
    */
-  async describeCoordinated(context: RequestContext, groupId: string): Promise<CoordinatedGroup> {
+  async describeServerAssigned(context: RequestContext, groupId: string): Promise<CoordinatedGroup> {
     const { coordinator, authorizer } = this.#options
     authorizer.assert(context, 'describe', groupId)
-    const invalid = checkGroupId(groupId)
-    if (invalid !== null) throw invalid
+    const groupIdError = checkGroupId(groupId)
+    if (groupIdError !== null) throw groupIdError
     const group = await coordinator.read(groupId, (shard, nowMs) => shard.describe(groupId, nowMs))
     if (group.isClassic || group.protocolType === '')
-      throw new StratalogError('GROUP_ID_NOT_FOUND', `group ${groupId} is of the classic kind`)
+      throw new StratalogError('GROUP_ID_NOT_FOUND', `group ${groupId} does not use the consumer group protocol`)
     const { topics } = coordinator
     const members = group.members.map((member) => ({
       ...member,
-      assigned: namedAssignment(union(member.assigned, member.revoking), topics).partitions,
-      target: namedAssignment(member.target, topics).partitions,
+      assigned: toClientAssignment(union(member.assigned, member.revoking), topics).partitions,
+      target: toClientAssignment(member.target, topics).partitions,
     }))
     authorizer.assertVisible(
       context,

@@ -1,10 +1,12 @@
 /**
  * Collects data about all groups from their coordinators.
  *
- * Invariant: each partition of the offsets topic is either covered by exactly one response or named by an error. The
- * leader table alone does not ensure that, because a broker that has just lost a partition, or is still loading it,
- * responds without its groups. So each broker is asked for its terms (the partitions that it coordinates, with their
- * leader epochs) before and after the query. Its response covers only the partitions whose term is the same both times.
+ * Invariant: each partition of the offsets topic is either covered by exactly one response or named by an error.
+ *
+ * Querying each partition's presumed leader does not ensure that, because a broker that has just lost a partition, or
+ * is still loading it, omits that partition's groups. So each broker is asked for its terms (the partitions that it
+ * coordinates, with their leader epochs) before and after the query. Its response covers only the partitions whose term
+ * is the same both times.
  */
 import * as v from '@badrap/valita'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
@@ -54,9 +56,9 @@ const COORDINATOR_TERMS: PeerRequestType<null, readonly Term[]> = {
   response: jsonBody(v.array(v.tuple([v.number(), v.number()]))),
 }
 
-/** A broker that was just elected usually loads its groups within these attempts. */
+/** Maximum attempts while a coordinator is loading. A newly elected one usually finishes before the last attempt. */
 const ATTEMPTS_MAX = 5
-const RETRY_MS = 100
+const RETRY_DELAY_MS = 100
 
 export class CoordinatorSurvey {
   readonly #options: CoordinatorSurveyOptions
@@ -67,8 +69,9 @@ export class CoordinatorSurvey {
   }
 
   /**
-   * @param query queries one broker for the groups that it coordinates. If it throws a StratalogError, that is added to
-   * `errors`.
+   * Queries all coordinators and merges their responses.
+   * @param query queries one broker for the groups that it coordinates. If it throws a StratalogError, the failure is
+   * reported in the result's `errors`.
    */
   async groups<Group extends { readonly groupId: string }>(
     query: (brokerId: number) => Promise<readonly Group[]>,
@@ -77,10 +80,10 @@ export class CoordinatorSurvey {
       const leaders = this.#options.leaders()
       const brokerIds = [...new Set(leaders)].filter((id) => id !== null)
       const responses = await Promise.all(brokerIds.map((id) => this.#queryBroker(id, leaders, query)))
-      const survey = surveyOf(leaders, responses)
+      const survey = mergeResponses(leaders, responses)
       const isLoading = ({ code }: StratalogError): boolean => code === 'COORDINATOR_LOAD_IN_PROGRESS'
       if (attempt === ATTEMPTS_MAX || survey.errors.length === 0 || !survey.errors.every(isLoading)) return survey
-      await sleepOn(this.#options.clock, RETRY_MS)
+      await sleepOn(this.#options.clock, RETRY_DELAY_MS)
     }
   }
 
@@ -90,16 +93,16 @@ export class CoordinatorSurvey {
     query: (brokerId: number) => Promise<readonly Group[]>,
   ): Promise<Response<Group>> {
     try {
-      const before = await this.#termsOf(brokerId)
+      const termsBefore = await this.#termsOf(brokerId)
       const groups = await query(brokerId)
-      if (before === null) {
+      if (termsBefore === null) {
         const presumed = leaders.flatMap((id, partition): Term[] => (id === brokerId ? [[partition, -1]] : []))
         return { brokerId, terms: presumed, groups, error: null }
       }
-      const after = new Map((await this.#termsOf(brokerId)) ?? [])
+      const termsAfter = new Map((await this.#termsOf(brokerId)) ?? [])
       return {
         brokerId,
-        terms: before.filter(([partition, epoch]) => after.get(partition) === epoch),
+        terms: termsBefore.filter(([partition, epoch]) => termsAfter.get(partition) === epoch),
         groups,
         error: null,
       }
@@ -121,7 +124,7 @@ export class CoordinatorSurvey {
   }
 }
 
-function surveyOf<Group extends { readonly groupId: string }>(
+function mergeResponses<Group extends { readonly groupId: string }>(
   leaders: readonly (number | null)[],
   responses: readonly Response<Group>[],
 ): Survey<Group> {

@@ -24,50 +24,51 @@ import type { BrokerAddresses, LeaderEndpoint } from '../cluster/broker-addresse
 import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
 import { resultOrError } from '../result-or-error.ts'
-import { GroupAuthorizer, type GroupAuthorizerOptions, refusedOffsets } from '../security/group-authorizer.ts'
+import { deniedOffsetResults, GroupAuthorizer, type GroupAuthorizerOptions } from '../security/group-authorizer.ts'
 import { ClassicGroupApi } from './classic-group-api.ts'
 import { GroupChanges } from './group-changes.ts'
 import type { GroupDetails, GroupList } from './group-descriptions.ts'
 import { GroupLocator, type GroupLocatorOptions, type GroupProgressList } from './group-locator.ts'
-import { type GroupProgressReader, visiblePart } from './group-progress.ts'
+import { type GroupProgressReader, withVisibleTopicsOnly } from './group-progress.ts'
 import {
+  type ClientAssignment,
   findPartitions,
   hexOf,
-  type NamedAssignment,
-  namedAssignment,
   type OffsetResult,
   offsetResult,
-  type TopicName,
   type TopicPartitions,
+  type TopicRef,
+  toClientAssignment,
 } from './group-topics.ts'
-import { commitAllowed, type GroupCommit } from './offset-commits.ts'
+import { commitAuthorizedOffsets, type GroupCommit } from './offset-commits.ts'
 import { type OffsetResetResult, OffsetResets, type ResetOffsets } from './offset-resets.ts'
 import { StableOffsets } from './stable-offsets.ts'
 
 export type { OffsetResult, TopicPartitions } from './group-topics.ts'
 export type { NamedOffset } from './offset-commits.ts'
 
-/** See groups.proto. */
+/** A group member's heartbeat request; see groups.proto. */
 export interface GroupHeartbeat
   extends Pick<
     HeartbeatRequest,
     'groupId' | 'memberId' | 'memberEpoch' | 'instanceId' | 'subscription' | 'changes' | 'isKafka'
   > {
   /** The partitions that the member owns; null = unchanged. */
-  readonly owned: NamedAssignment | null
-  readonly stalls: ReadonlyArray<Omit<Stall, 'topicId'> & Pick<TopicName, 'topicId'>>
+  readonly owned: ClientAssignment | null
+  /** The records that the member has been processing for a long time. */
+  readonly stalls: ReadonlyArray<Omit<Stall, 'topicId'> & Pick<TopicRef, 'topicId'>>
   /** Maximum time in ms that the response may wait for a change; 0 = no wait. */
   readonly maxWaitMs: number
 }
 
 export interface GroupHeartbeatResult extends Pick<HeartbeatResponse, 'memberEpoch' | 'heartbeatIntervalMs'> {
   /** Null = unchanged. */
-  readonly assignment: NamedAssignment | null
+  readonly assignment: ClientAssignment | null
 }
 
 export interface CoordinatorLocation {
   readonly coordinator: LeaderEndpoint
-  /** A partition of the offsets topic. */
+  /** The partition of the offsets topic that stores the group. */
   readonly partition: number
 }
 
@@ -77,6 +78,7 @@ export interface GroupApiOptions
   readonly addresses: BrokerAddresses
 }
 
+/** The groups that have committed an offset for one partition. */
 export interface PartitionReaders {
   /** Sorted by group id. */
   readonly readers: ReadonlyArray<{ readonly groupId: string; readonly committedOffset: number }>
@@ -87,7 +89,7 @@ export interface PartitionReaders {
 const CONCURRENT_REQUESTS = 8
 
 export class GroupApi {
-  /** Group changes for clients that may contact any broker. */
+  /** Applies changes to a group through any broker, so that a client need not contact the group's coordinator. */
   readonly changes: GroupChanges
   /** The group API for Kafka clients. */
   readonly classic: ClassicGroupApi
@@ -136,7 +138,7 @@ export class GroupApi {
       subscription,
       ...(changes && { changes }),
       isKafka,
-      owned: request.owned === null ? null : assignmentOf(request.owned.partitions.map(ownedPartitions)),
+      owned: request.owned === null ? null : assignmentOf(request.owned.partitions.map(toAssignmentEntry)),
       stalls: request.stalls.map(({ topicId, partition, offset, forMs }) => {
         return { topicId: hexOf(topicId), partition, offset, forMs }
       }),
@@ -147,7 +149,7 @@ export class GroupApi {
       else context.signal.addEventListener('abort', listener, { once: true })
     }
     const pending = coordinator.heartbeat(heartbeat, { maxWaitMs, onGone: onDisconnect })
-    const response = await this.withCoordinator(context, groupId, pending)
+    const response = await this.withCoordinatorHint(context, groupId, pending)
     const { assignment } = response
     return {
       memberEpoch: response.memberEpoch,
@@ -155,7 +157,7 @@ export class GroupApi {
       assignment:
         assignment === null
           ? null
-          : this.#withoutHiddenTopics(context, namedAssignment(assignment, coordinator.topics)),
+          : this.#withoutHiddenTopics(context, toClientAssignment(assignment, coordinator.topics)),
     }
   }
 
@@ -177,14 +179,17 @@ export class GroupApi {
     const { coordinator } = this.#options
     const groupErrors = commits.map(({ groupId }) => this.#commitError(context, groupId))
     const allowed = commits.filter((_, index) => groupErrors[index] === null)
-    const { refused } = await this.#authorizer.splitByAuthorization(
+    const { denied } = await this.#authorizer.splitByAuthorization(
       context,
       'read',
       allowed.flatMap(({ offsets }) => offsets),
     )
     const commit = ({ groupId, member, offsets, transaction }: GroupCommit): Promise<readonly OffsetResult[]> => {
-      const divided = { allowed: refused.size === 0 ? offsets : offsets.filter((each) => !refused.has(each)), refused }
-      return commitAllowed(coordinator.topics, offsets, divided, (allowedCommits) =>
+      const byAuthorization = {
+        allowed: denied.size === 0 ? offsets : offsets.filter((each) => !denied.has(each)),
+        denied,
+      }
+      return commitAuthorizedOffsets(coordinator.topics, offsets, byAuthorization, (allowedCommits) =>
         this.#run(context, groupId, (shard, nowMs) =>
           shard.offsets.commit(groupId, member, allowedCommits, nowMs, transaction),
         ),
@@ -197,7 +202,7 @@ export class GroupApi {
 
   /**
    * Returns committed offsets, waiting for any open transaction that may still change them; see {@link StableOffsets}.
-   * @param partitions empty = all that the group has committed.
+   * @param partitions if empty, all partitions for which the group has committed an offset.
    */
   async fetchOffsets(
     context: RequestContext,
@@ -207,7 +212,7 @@ export class GroupApi {
   ): Promise<readonly OffsetResult[]> {
     throwIfError(checkOptionalGroupId(groupId))
     this.#authorizer.assert(context, 'describe', groupId)
-    const { allowed, refused } = await this.#authorizer.splitByAuthorization(context, 'describe', partitions)
+    const { allowed, denied } = await this.#authorizer.splitByAuthorization(context, 'describe', partitions)
     const { topics } = this.#options.coordinator
     const { found, unknown } = findPartitions(topics, allowed)
     const wanted = partitions.length === 0 ? null : found
@@ -219,7 +224,7 @@ export class GroupApi {
     const results = offsets.map((each) => offsetResult(each, topics))
     const visibleResults =
       wanted === null ? results.filter((each) => this.#authorizer.isVisible(context, each)) : results
-    return [...visibleResults, ...unknown, ...refusedOffsets(refused)]
+    return [...visibleResults, ...unknown, ...deniedOffsetResults(denied)]
   }
 
   /**
@@ -238,14 +243,14 @@ export class GroupApi {
     }
     throwIfError(checkGroupId(groupId))
     this.#authorizer.assert(context, 'delete', groupId)
-    const { allowed, refused } = await this.#authorizer.splitByAuthorization(context, 'read', partitions)
+    const { allowed, denied } = await this.#authorizer.splitByAuthorization(context, 'read', partitions)
     const { topics } = this.#options.coordinator
     const { found, unknown } = findPartitions(topics, allowed)
     const offsets = await this.#run(context, groupId, (shard, nowMs) => {
       return shard.offsets.delete(groupId, found, nowMs, isKafka)
     })
     this.locator.invalidateProgress()
-    return [...offsets.map((each) => offsetResult(each, topics)), ...unknown, ...refusedOffsets(refused)]
+    return [...offsets.map((each) => offsetResult(each, topics)), ...unknown, ...deniedOffsetResults(denied)]
   }
 
   async resetOffsets(context: RequestContext, request: ResetOffsets): Promise<readonly OffsetResetResult[]> {
@@ -253,19 +258,19 @@ export class GroupApi {
     throwIfError(checkGroupId(groupId))
     this.#authorizer.assert(context, 'read', groupId)
     if (to.kind === 'group') this.#authorizer.assert(context, 'describe', to.groupId)
-    const { allowed, refused } = await this.#authorizer.splitByAuthorization(context, 'read', partitions)
-    const deniedResults = refusedOffsets(refused).map((each) => ({ ...each, fromOffset: -1, toOffset: -1 }))
-    // An empty list would mean all partitions with a committed offset.
+    const { allowed, denied } = await this.#authorizer.splitByAuthorization(context, 'read', partitions)
+    const deniedResults = deniedOffsetResults(denied).map((each) => ({ ...each, fromOffset: -1, toOffset: -1 }))
+    // Stop if every partition was denied. Passing on an empty list would reset all partitions with a committed offset.
     if (allowed.length === 0 && partitions.length > 0) return deniedResults
     const readDenialOf = (topicId: string): StratalogError | null =>
       this.#authorizer.readAuthorizationError(context, topicId)
     const reset = this.#resets.reset({ ...request, partitions: allowed }, readDenialOf)
-    const results = await this.withCoordinator(context, groupId, reset)
+    const results = await this.withCoordinatorHint(context, groupId, reset)
     if (!request.dryRun) this.locator.invalidateProgress()
     return [...results.filter((each) => this.#authorizer.isVisible(context, each)), ...deniedResults]
   }
 
-  /** @param keepsSettings see GroupShard.deleteGroup. */
+  /** @param keepsSettings whether the group's settings are kept after its deletion, as in Kafka. */
   async delete(context: RequestContext, groupId: string, keepsSettings = false): Promise<void> {
     this.#authorizer.assert(context, 'delete', groupId)
     await this.#run(context, groupId, (shard, nowMs) => shard.deleteGroup(groupId, nowMs, keepsSettings))
@@ -300,7 +305,10 @@ export class GroupApi {
     const { access } = this.#options
     const isVisible = (topic: string): boolean => access.allows(context, 'describe', 'topic', topic)
     const visible = this.#authorizer.filterVisible(context, groups)
-    return { groups: access.isEnforced ? visible.map((each) => visiblePart(each, isVisible)) : visible, errors }
+    return {
+      groups: access.isEnforced ? visible.map((each) => withVisibleTopicsOnly(each, isVisible)) : visible,
+      errors,
+    }
   }
 
   /**
@@ -344,14 +352,14 @@ export class GroupApi {
    */
   endWaits(): void {
     this.#stableOffsets.endWaits()
-    this.#options.coordinator.endParking()
+    this.#options.coordinator.failWaitingRequests()
   }
 
   /**
    * Removes the topics that the member may not describe, which a pattern subscription can match. Their partitions are
    * not reassigned to other members, so they stay unread.
    */
-  #withoutHiddenTopics(context: RequestContext, { partitions }: NamedAssignment): NamedAssignment {
+  #withoutHiddenTopics(context: RequestContext, { partitions }: ClientAssignment): ClientAssignment {
     return { partitions: partitions.filter((topic) => this.#authorizer.isVisible(context, topic)) }
   }
 
@@ -369,14 +377,18 @@ export class GroupApi {
 
   async #run<Response>(context: RequestContext, groupId: string, command: ShardCommand<Response>): Promise<Response> {
     throwIfError(checkOptionalGroupId(groupId))
-    return await this.withCoordinator(context, groupId, this.#options.coordinator.run(groupId, command))
+    return await this.withCoordinatorHint(context, groupId, this.#options.coordinator.run(groupId, command))
   }
 
   /**
    * Awaits `pending`, and adds the coordinator's address to a NOT_COORDINATOR error. If the coordinator is this broker,
    * the error becomes COORDINATOR_LOAD_IN_PROGRESS instead.
    */
-  async withCoordinator<Result>(context: RequestContext, groupId: string, pending: Promise<Result>): Promise<Result> {
+  async withCoordinatorHint<Result>(
+    context: RequestContext,
+    groupId: string,
+    pending: Promise<Result>,
+  ): Promise<Result> {
     try {
       return await pending
     } catch (error) {
@@ -406,7 +418,7 @@ export class GroupApi {
  * Converts a member's owned partitions to the coordinator's form. Requires a topic id, which members know from their
  * assignment. Does not check that the topic or its partitions still exist, because stale ones are harmless.
  */
-function ownedPartitions({ topicId, partitions }: TopicPartitions): readonly [string, readonly number[]] {
+function toAssignmentEntry({ topicId, partitions }: TopicPartitions): readonly [string, readonly number[]] {
   if (topicId.length === 16) return [hexOf(topicId), partitions]
   const text = `topic_id of an owned topic has ${topicId.length} bytes; it must have 16`
   throw invalidField('owned', text)

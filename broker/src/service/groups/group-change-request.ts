@@ -1,4 +1,7 @@
-/** The peer request that changes a group on its coordinator. Release 0.1.0 does not support it. */
+/**
+ * The broker-to-broker request that makes a group's coordinator delete the group, or delete or reset its offsets.
+ * Release 0.1.0 does not support it.
+ */
 import * as v from '@badrap/valita'
 import { ERRORS } from '@stratalog/proto'
 import { list } from '../../metadata/metadata-codec.ts'
@@ -8,14 +11,14 @@ import type { ResetTarget } from './offset-resets.ts'
 export interface GroupChange {
   readonly kind: 'delete' | 'delete-offsets' | 'reset'
   readonly groupId: string
-  /** Partitions by topic id; empty when the group is deleted. */
+  /** Partitions by topic id; empty for the kind `delete`. */
   readonly partitions: ReadonlyArray<readonly [topicId: string, partitions: readonly number[]]>
   /** The target of a `reset`; null for other kinds. */
   readonly to: ResetTarget | null
   readonly dryRun: boolean
 }
 
-/** Offsets are -1 where there is none. */
+/** The result for one partition: its committed offset before and after the change. -1 means no offset. */
 export interface GroupChangeResult {
   readonly topicId: string
   readonly partition: number

@@ -1,6 +1,6 @@
 /**
- * Changes groups for clients that may contact any broker, such as browsers. The receiving broker authorizes the caller
- * and resolves the partitions, and the group's coordinator applies the change.
+ * Deletes groups, and deletes or resets their offsets, for clients that may contact any broker, such as browsers. The
+ * receiving broker authorizes the caller and resolves the partitions, and the group's coordinator applies the change.
  */
 import { type ErrorName, StratalogError } from '@stratalog/proto'
 import { assignmentOf } from '../../coordinator/consumer-groups/assignment.ts'
@@ -10,7 +10,7 @@ import type { GroupCoordinator } from '../../coordinator/group-host/group-coordi
 import { isUnknownRequest, type PeerRequests } from '../../peer/peer-requests.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { GroupAuthorizer } from '../security/group-authorizer.ts'
-import { awaitTopics } from '../topics/known-topics.ts'
+import { catchUpIfTopicsUnknown } from '../topics/known-topics.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
 import { CHANGE_GROUP, type GroupChange, type GroupChangeResult } from './group-change-request.ts'
 import type { GroupLocator } from './group-locator.ts'
@@ -28,7 +28,7 @@ export interface GroupChangesOptions {
 
 export interface SelectedTopic {
   readonly topic: string
-  /** Null = all of them. */
+  /** Null selects all partitions of the topic. */
   readonly partitions: readonly number[] | null
 }
 
@@ -61,21 +61,28 @@ export class GroupChanges {
   /** Errors: GROUP_ID_NOT_FOUND, GROUP_NOT_EMPTY; GROUP_AUTHORIZATION_FAILED; any error from the coordinator. */
   async delete(context: RequestContext, groupId: string): Promise<void> {
     this.#validateAndAuthorize(context, 'delete', groupId)
-    await this.#forward({ kind: 'delete', groupId, partitions: [], to: null, dryRun: false })
+    await this.#forwardToCoordinator({ kind: 'delete', groupId, partitions: [], to: null, dryRun: false })
   }
 
   /** Errors: as {@link delete}; UNKNOWN_TOPIC_OR_PARTITION, TOPIC_AUTHORIZATION_FAILED, GROUP_SUBSCRIBED_TO_TOPIC. */
   async deleteOffsets(context: RequestContext, groupId: string, topic: SelectedTopic): Promise<void> {
     this.#validateAndAuthorize(context, 'delete', groupId)
     const partitions = await this.#resolvePartitions(context, [topic])
-    const results = await this.#forward({ kind: 'delete-offsets', groupId, partitions, to: null, dryRun: false })
+    const results = await this.#forwardToCoordinator({
+      kind: 'delete-offsets',
+      groupId,
+      partitions,
+      to: null,
+      dryRun: false,
+    })
     const failed = results.find(({ error }) => error !== null)
-    if (failed !== undefined) throw this.#changeOf(failed).error
+    if (failed !== undefined) throw this.#toOffsetChange(failed).error
   }
 
   /**
-   * Errors: as {@link deleteOffsets}; INVALID_REQUEST.
-   * @param topics null = all partitions with a committed offset in this group, or in the group that `to` names.
+   * Resets the group's offsets to the target `to`. Errors: as {@link deleteOffsets}; INVALID_REQUEST.
+   * @param topics null selects all partitions that have a committed offset in this group or, if `to` is another group,
+   * in either group.
    */
   async reset(
     context: RequestContext,
@@ -88,21 +95,23 @@ export class GroupChanges {
     if (to.kind === 'group') this.#validateAndAuthorize(context, 'describe', to.groupId)
     if (topics !== null) {
       const partitions = await this.#resolvePartitions(context, topics)
-      return (await this.#forward({ kind: 'reset', groupId, partitions, to, dryRun })).map((each) =>
-        this.#changeOf(each),
+      return (await this.#forwardToCoordinator({ kind: 'reset', groupId, partitions, to, dryRun })).map((each) =>
+        this.#toOffsetChange(each),
       )
     }
     const committed = await this.#committedPartitions(to.kind === 'group' ? [groupId, to.groupId] : [groupId])
     const { authorizer } = this.#options
     const partitions = committed.filter(([id]) => authorizer.readAuthorizationError(context, id) === null)
     const results =
-      partitions.length === 0 ? [] : await this.#forward({ kind: 'reset', groupId, partitions, to, dryRun })
+      partitions.length === 0
+        ? []
+        : await this.#forwardToCoordinator({ kind: 'reset', groupId, partitions, to, dryRun })
     const deniedResults = committed.flatMap(([id, list]) => {
       const denial = authorizer.readAuthorizationError(context, id)
       const isReported = denial !== null && authorizer.isVisible(context, { topicId: Buffer.from(id, 'hex') })
       return isReported ? list.map((partition) => resultOf(id, partition, -1, -1, denial)) : []
     })
-    return [...results, ...deniedResults].map((each) => this.#changeOf(each))
+    return [...results, ...deniedResults].map((each) => this.#toOffsetChange(each))
   }
 
   #validateAndAuthorize(context: RequestContext, operation: 'read' | 'describe' | 'delete', groupId: string): void {
@@ -116,7 +125,7 @@ export class GroupChanges {
     const { coordinator, lookup, authorizer } = this.#options
     const named = topics.map(({ topic, partitions }) => ({ topic, topicId: new Uint8Array(), partitions }))
     authorizer.assertReadable(context, topics)
-    await awaitTopics(coordinator, lookup, named)
+    await catchUpIfTopicsUnknown(coordinator, lookup, named)
     return named.map(({ partitions, ...name }) => {
       const topic = findTopic(coordinator.topics, name)
       if (topic instanceof StratalogError) throw topic
@@ -140,7 +149,7 @@ export class GroupChanges {
     return Array.from(byTopic, ([topicId, partitions]) => [topicId, [...partitions]])
   }
 
-  async #forward(change: GroupChange): Promise<readonly GroupChangeResult[]> {
+  async #forwardToCoordinator(change: GroupChange): Promise<readonly GroupChangeResult[]> {
     const { locator, requests } = this.#options
     const coordinatorId = locator.coordinatorOf(change.groupId)
     try {
@@ -176,7 +185,7 @@ export class GroupChanges {
     )
   }
 
-  #changeOf({ topicId, partition, fromOffset, toOffset, error }: GroupChangeResult): OffsetChange {
+  #toOffsetChange({ topicId, partition, fromOffset, toOffset, error }: GroupChangeResult): OffsetChange {
     const topic = this.#options.coordinator.topics.byId.get(topicId)?.name ?? topicId
     return {
       topic,

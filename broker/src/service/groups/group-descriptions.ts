@@ -17,7 +17,7 @@ import type { TopicCatalog } from '../../coordinator/consumer-groups/topic-catal
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { LeaderEndpoint } from '../cluster/broker-addresses.ts'
-import { type NamedAssignment, namedAssignment, type TopicName } from './group-topics.ts'
+import { type ClientAssignment, type TopicRef, toClientAssignment } from './group-topics.ts'
 
 export interface GroupList {
   /** Sorted by group id. */
@@ -29,7 +29,7 @@ export interface GroupList {
 export interface GroupDetails extends Omit<GroupDescription, 'members' | 'offsets'> {
   readonly coordinator?: LeaderEndpoint
   readonly members: GroupMember[]
-  /** The connected workers of a queue group, which has no members. */
+  /** The number of connected workers, if this is a queue group. Such a group has workers instead of members. */
   readonly workerCount: number
   /** Partitions with an owner or a committed offset, sorted by topic name, then partition. */
   readonly partitions: GroupPartition[]
@@ -37,16 +37,16 @@ export interface GroupDetails extends Omit<GroupDescription, 'members' | 'offset
   readonly reasons: string[]
 }
 
-type Assignments = 'assigned' | 'target' | 'revoking'
+type AssignmentField = 'assigned' | 'target' | 'revoking'
 
 export interface GroupMember
-  extends Omit<MemberDescription, Assignments | 'subscription' | 'away' | 'revokingForMs' | 'stalls'>,
-    Readonly<Record<Assignments, NamedAssignment>> {
+  extends Omit<MemberDescription, AssignmentField | 'subscription' | 'away' | 'revokingForMs' | 'stalls'>,
+    Readonly<Record<AssignmentField, ClientAssignment>> {
   readonly subscription: Omit<Subscription, 'topics'> & { readonly topics: string[] }
 }
 
 /** A partition of a group. Numbers are -1 when they are unknown. */
-export interface GroupPartition extends TopicName {
+export interface GroupPartition extends TopicRef {
   readonly partition: number
   /** Empty = unassigned. */
   readonly ownerMemberId: string
@@ -55,6 +55,7 @@ export interface GroupPartition extends TopicName {
   readonly metadata: string
   readonly committedAtMs: number
   readonly logStartOffset: number
+  /** The offset after the last record that consumers can read. */
   readonly visibleEnd: number
   readonly lagRecords: number
   /** Age of the next record to be read; 0 when there is none. */
@@ -128,8 +129,8 @@ function partitionsOf({ members, offsets }: GroupDescription, nameOf: (topicId: 
 }
 
 /**
- * A member that has read everything may commit an offset beyond the visible end, if only control batches lie in
- * between. The committed offset is then reported as the visible end, so that it does not appear out of range.
+ * Raises the visible end to the committed offset if only control batches lie between them. A member that has read
+ * everything may commit such an offset, and it must not appear to be out of range.
  */
 function extendEndToCommitted(position: LogPosition | null, committed: CommittedOffset | null): LogPosition | null {
   if (position === null || committed === null) return position
@@ -152,9 +153,9 @@ function memberDetails(member: MemberDescription, topics: TopicCatalog): GroupMe
   return {
     ...member,
     subscription: { ...subscription, topics: [...subscription.topics] },
-    assigned: namedAssignment(assigned, topics),
-    target: namedAssignment(target, topics),
-    revoking: namedAssignment(revoking, topics),
+    assigned: toClientAssignment(assigned, topics),
+    target: toClientAssignment(target, topics),
+    revoking: toClientAssignment(revoking, topics),
   }
 }
 

@@ -55,8 +55,9 @@ export class GroupLocator {
   readonly #options: GroupLocatorOptions
   /** The progress of the groups that this broker coordinates. */
   readonly progress: GroupProgressReader
+  /** Collects data about all groups from their coordinators. */
   readonly survey: CoordinatorSurvey
-  #creating: Promise<TopicImage> | null = null
+  #topicCreation: Promise<TopicImage> | null = null
   /** The query of all coordinators that is in flight, shared by concurrent callers. */
   #allProgress: Promise<GroupProgressList> | null = null
 
@@ -66,8 +67,9 @@ export class GroupLocator {
     const { requests, clock } = context
     const { coordinator, positions, queueGroups } = options
     const queueProgress = async (): Promise<GroupProgress[]> =>
-      queueGroupProgress(await queueGroups().ofAllGroups(), clock.nowMs())
+      queueGroupProgress(await queueGroups().allBacklogs(), clock.nowMs())
     this.progress = new GroupProgressReader({ coordinator, positions, queueProgress, clock })
+    // A term is a partition of the offsets topic that this broker coordinates, together with its leader epoch.
     const terms = (): readonly Term[] =>
       coordinator.activePartitions().map((each) => [each, coordinator.activeAt(each).epoch])
     this.survey = new CoordinatorSurvey({ leaders: () => this.#leaders(), terms, requests, clock })
@@ -108,17 +110,18 @@ export class GroupLocator {
   }
 
   async list(): Promise<GroupList> {
-    // A coordinator before release 0.3.0 reports the partitions that it is loading only in its response.
-    const loading = new Map<number, readonly StratalogError[]>()
+    // Keep the errors in each response. A coordinator older than release 0.3.0 has no other way to report the
+    // partitions that it is still loading.
+    const loadErrorsByBroker = new Map<number, readonly StratalogError[]>()
     const { groups, errors } = await this.survey.groups(async (brokerId) => {
       const response = await this.#context.requests.send(brokerId, LIST_GROUPS, null)
-      loading.set(brokerId, response.errors)
+      loadErrorsByBroker.set(brokerId, response.errors)
       return response.groups
     })
-    return { groups, errors: errors.length > 0 ? errors : [...loading.values()].flat() }
+    return { groups, errors: errors.length > 0 ? errors : [...loadErrorsByBroker.values()].flat() }
   }
 
-  /** The lag of all groups, as fresh as the results of {@link GroupProgressReader.localProgress}. */
+  /** Returns the lag of all groups. Coordinators may serve cached values; see {@link GroupProgressReader}. */
   listProgress(): Promise<GroupProgressList> {
     if (this.#allProgress !== null) return this.#allProgress
     const pending: Promise<GroupProgressList> = this.survey
@@ -146,7 +149,7 @@ export class GroupLocator {
     return this.#requestFromCoordinator(groupId, GROUP_OFFSETS)
   }
 
-  /** The presumed coordinator of each partition of the offsets topic; null while one of them has none. */
+  /** The last known coordinator of each partition of the offsets topic. Returns null if any partition has none. */
   coordinatorsByPartition(): readonly number[] | null {
     const ids = this.#leaders()
     return ids.includes(null) ? null : (ids as number[])
@@ -202,7 +205,7 @@ export class GroupLocator {
   async #describe(groupId: string): Promise<GroupDetails> {
     const { coordinator, positions, queueGroups } = this.#options
     const { clock } = this.#context
-    const backlogs = await queueGroups().ofGroup(groupId)
+    const backlogs = await queueGroups().backlogsOf(groupId)
     if (backlogs.length > 0) return queueGroupDetails(groupId, backlogs, clock.nowMs())
     return await describeGroup(groupId, coordinator, positions, clock)
   }
@@ -210,12 +213,12 @@ export class GroupLocator {
   /** Creates the offsets topic. Concurrent callers share one request to the controller. */
   #createOffsetsTopic(): Promise<TopicImage> {
     const { controller, partitionCount } = this.#options
-    this.#creating ??= controller()
+    this.#topicCreation ??= controller()
       .ensureOffsetsTopic(partitionCount)
       .finally(() => {
-        this.#creating = null
+        this.#topicCreation = null
       })
-    return this.#creating
+    return this.#topicCreation
   }
 }
 

@@ -17,6 +17,7 @@ const groupProgress: v.Type<GroupProgress> = v.object({
   ...lagFields,
   topics: list(v.object({ topic: text, ...lagFields })),
   stalls: list(v.object({ memberId: text, ...locationFields })),
+  // The position at which the group has gone longest without progress; null if it has no lag.
   stop: v.object(locationFields).nullable(),
   emptySinceMs: count.nullable(),
 })

@@ -3,7 +3,7 @@
  * its end offsets, and once for the timestamp of the next record of each lagging group. A timestamp is cached until
  * the group's committed offset moves.
  *
- * Owner: GroupLocator. The metrics exporter also uses it.
+ * GroupLocator owns the GroupProgressReader. The metrics exporter also uses it.
  */
 import type { LogPosition, LogPositions, PositionQuery } from '../../cluster/log-positions.ts'
 import type { GroupOffset, GroupPosition } from '../../coordinator/consumer-groups/group-progress.ts'
@@ -41,14 +41,17 @@ export interface GroupProgress extends Pick<TopicLag, 'lagRecords' | 'lagMs'> {
   readonly topics: readonly TopicLag[]
   /** Records that members have been processing for more than a few seconds, longest first. */
   readonly stalls: readonly GroupStall[]
-  /** The position in the lagging partition that has gone longest without progress; null if there is no lag. */
+  /**
+   * Where the group has been stuck the longest: its next record in the lagging partition that has gone longest without
+   * progress. Null if there is no lag.
+   */
   readonly stop: RecordLocation | null
   /** The time since which the group has been empty; null if it has members or never had any. */
   readonly emptySinceMs: number | null
 }
 
 export interface GroupProgressOptions {
-  readonly coordinator: Pick<GroupCoordinator, 'positions' | 'topics' | 'actives'>
+  readonly coordinator: Pick<GroupCoordinator, 'positions' | 'topics' | 'activeCoordinators'>
   /** Returns the progress of the queue groups. */
   readonly queueProgress: () => Promise<readonly GroupProgress[]>
   readonly positions: Pick<LogPositions, 'query'>
@@ -73,8 +76,8 @@ export class GroupProgressReader {
   #recordTimes = new Map<string, number | null>()
   #cached: Promise<readonly GroupProgress[]> | null = null
   #cachedAtMs = 0
-  /** The coordinator terms that {@link #cached} covers. */
-  #terms: readonly object[] = []
+  /** The coordinators that were active when {@link #cached} was computed, one for each offsets partition led here. */
+  #cachedCoordinators: readonly object[] = []
 
   constructor(options: GroupProgressOptions) {
     this.#options = options
@@ -86,10 +89,12 @@ export class GroupProgressReader {
    */
   localProgress(): Promise<readonly GroupProgress[]> {
     const nowMs = this.#options.clock.monotonicMs()
-    const terms = [...this.#options.coordinator.actives()]
-    const isSame = terms.length === this.#terms.length && terms.every((term, i) => term === this.#terms[i])
+    const coordinators = [...this.#options.coordinator.activeCoordinators()]
+    const isSame =
+      coordinators.length === this.#cachedCoordinators.length &&
+      coordinators.every((coordinator, i) => coordinator === this.#cachedCoordinators[i])
     if (this.#cached === null || !isSame || nowMs - this.#cachedAtMs > CACHE_TTL_MS) {
-      this.#terms = terms
+      this.#cachedCoordinators = coordinators
       this.#cachedAtMs = nowMs
       const result = this.#read()
       this.#cached = result
@@ -111,14 +116,14 @@ export class GroupProgressReader {
   async #readConsumerGroups(): Promise<readonly GroupProgress[]> {
     const { coordinator, clock } = this.#options
     const groups = coordinator.positions()
-    const ends = await this.#fetchEnds(groups)
+    const ends = await this.#fetchEndOffsets(groups)
     const lagging = new Map(groups.map((group) => [group, laggingPartitionsOf(group, ends)]))
-    await this.#readTimes([...lagging.values()].flat())
+    await this.#readRecordTimestamps([...lagging.values()].flat())
     const nowMs = clock.nowMs()
     return groups.map((group) => this.#progressOf(group, ends, lagging.get(group)!, nowMs))
   }
 
-  async #fetchEnds(groups: readonly GroupPosition[]): Promise<ReadonlyMap<string, LogPosition | null>> {
+  async #fetchEndOffsets(groups: readonly GroupPosition[]): Promise<ReadonlyMap<string, LogPosition | null>> {
     const queries = new Map<string, PositionQuery>()
     for (const { offsets } of groups) {
       for (const { topicId, partition } of offsets) {
@@ -129,7 +134,7 @@ export class GroupProgressReader {
     return new Map([...queries.keys()].map((key, i) => [key, results[i] ?? null]))
   }
 
-  async #readTimes(lagging: readonly LaggingPartition[]): Promise<void> {
+  async #readRecordTimestamps(lagging: readonly LaggingPartition[]): Promise<void> {
     const times = new Map<string, number | null>()
     const missing = new Map<string, PositionQuery>()
     for (const each of lagging) {
@@ -228,7 +233,7 @@ function minOf(values: readonly number[]): number {
 }
 
 /** Removes the topics that the caller may not see. */
-export function visiblePart(progress: GroupProgress, isVisible: (topic: string) => boolean): GroupProgress {
+export function withVisibleTopicsOnly(progress: GroupProgress, isVisible: (topic: string) => boolean): GroupProgress {
   const topics = progress.topics.filter(({ topic }) => isVisible(topic))
   if (topics.length === progress.topics.length) return progress
   const records = topics.flatMap(({ lagRecords }) => lagRecords ?? [])

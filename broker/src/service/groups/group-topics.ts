@@ -12,29 +12,29 @@ import {
 } from '../../coordinator/consumer-groups/topic-catalog.ts'
 import { invalidField } from '../invalid-field.ts'
 
-export interface TopicName {
+export interface TopicRef {
   /** Empty in a response if the topic was deleted. */
   readonly topic: string
   /** 16 bytes. May be empty in a request, to look up the topic by name. */
   readonly topicId: Uint8Array
 }
 
-export interface TopicPartitions extends TopicName {
+export interface TopicPartitions extends TopicRef {
   readonly partitions: number[]
 }
 
 /** An assignment in the client form. It wraps the partitions in a message, so that a protobuf field can be unset. */
-export interface NamedAssignment {
+export interface ClientAssignment {
   readonly partitions: TopicPartitions[]
 }
 
 /** A committed offset or an error. Unknown numbers are -1. */
-export interface OffsetResult extends TopicName, Omit<CommittedOffset, 'topicId'> {}
+export interface OffsetResult extends TopicRef, Omit<CommittedOffset, 'topicId'> {}
 
 const TOPIC_ID_BYTES = 16
 
 /** Returns the topic, or an error: UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID or INVALID_REQUEST. */
-export function findTopic(topics: TopicCatalog, { topic, topicId }: TopicName): TopicSummary | StratalogError {
+export function findTopic(topics: TopicCatalog, { topic, topicId }: TopicRef): TopicSummary | StratalogError {
   if (topicId.length === 0) {
     const text = `there is no topic ${JSON.stringify(topic.slice(0, 300))}`
     return topics.byName.get(topic) ?? new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', text, { topic })
@@ -50,43 +50,43 @@ export function findTopic(topics: TopicCatalog, { topic, topicId }: TopicName): 
 /** Returns the partitions that exist, and an error result for each that does not. */
 export function findPartitions(
   topics: TopicCatalog,
-  named: readonly TopicPartitions[],
+  requested: readonly TopicPartitions[],
 ): { readonly found: Assignment; readonly unknown: readonly OffsetResult[] } {
   const found: Array<[string, number[]]> = []
   const unknown: OffsetResult[] = []
-  for (const each of named) {
+  for (const each of requested) {
     const topic = findTopic(topics, each)
     if (topic instanceof StratalogError) {
       unknown.push(...each.partitions.map((partition) => failedOffset(each, partition, topic)))
       continue
     }
-    const name = topicName(topic.topicId, topics)
+    const topicRef = topicRefOf(topic.topicId, topics)
     const known: number[] = []
     for (const partition of each.partitions) {
       const error = checkPartition(topic, partition)
       if (error === null) known.push(partition)
-      else unknown.push(failedOffset(name, partition, error))
+      else unknown.push(failedOffset(topicRef, partition, error))
     }
     found.push([topic.topicId, known])
   }
   return { found: assignmentOf(found), unknown }
 }
 
-export function failedOffset({ topic, topicId }: TopicName, partition: number, error: StratalogError): OffsetResult {
+export function failedOffset({ topic, topicId }: TopicRef, partition: number, error: StratalogError): OffsetResult {
   return { topic, topicId, partition, offset: -1, leaderEpoch: -1, metadata: '', committedAtMs: -1, error }
 }
 
 export function offsetResult(committed: CommittedOffset, topics: TopicCatalog): OffsetResult {
-  return { ...committed, ...topicName(committed.topicId, topics) }
+  return { ...committed, ...topicRefOf(committed.topicId, topics) }
 }
 
-export function namedAssignment(assignment: Assignment, topics: TopicCatalog): NamedAssignment {
+export function toClientAssignment(assignment: Assignment, topics: TopicCatalog): ClientAssignment {
   return {
-    partitions: [...assignment].map(([id, partitions]) => ({ ...topicName(id, topics), partitions: [...partitions] })),
+    partitions: [...assignment].map(([id, partitions]) => ({ ...topicRefOf(id, topics), partitions: [...partitions] })),
   }
 }
 
-export function topicName(topicId: string, topics: TopicCatalog): TopicName {
+export function topicRefOf(topicId: string, topics: TopicCatalog): TopicRef {
   return { topic: topics.byId.get(topicId)?.name ?? '', topicId: Buffer.from(topicId, 'hex') }
 }
 

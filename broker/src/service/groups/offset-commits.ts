@@ -1,4 +1,4 @@
-/** Converts offset commits from the clients' form, with topic names, to the coordinator's. */
+/** Converts clients' offset commits, which may use topic names, to the coordinator's form, which uses topic ids. */
 import { StratalogError } from '@stratalog/proto'
 import type { Interruption } from '../../coordinator/consumer-groups/group-records.ts'
 import type { CommittedOffset, MemberIdentity, OffsetCommit } from '../../coordinator/consumer-groups/group-types.ts'
@@ -9,6 +9,7 @@ import { failedOffset, findTopic, type OffsetResult, offsetResult } from './grou
 
 /** An offset to be committed. */
 export interface NamedOffset extends Omit<OffsetResult, 'committedAtMs' | 'interruption' | 'error'> {
+  /** A range of records, starting at this offset, that may have crashed the members that processed it. */
   readonly interruption?: Interruption | null
 }
 
@@ -33,34 +34,34 @@ interface PlannedCommits {
 }
 
 /**
- * Commits the offsets that the caller is authorized for.
- * The third parameter is the same offsets, separated into allowed and denied ones.
+ * Commits the offsets that the caller is authorized for. `allowed` holds those offsets, and `denied` maps each of the
+ * others to its authorization error.
  * @returns one result per offset, in order.
  */
-export async function commitAllowed(
+export async function commitAuthorizedOffsets(
   topics: TopicCatalog,
   offsets: readonly NamedOffset[],
-  { allowed, refused }: TopicsByAuthorization<NamedOffset>,
+  { allowed, denied }: TopicsByAuthorization<NamedOffset>,
   commit: (commits: readonly OffsetCommit[]) => Promise<readonly CommittedOffset[]>,
 ): Promise<readonly OffsetResult[]> {
   const { commits, resultsOf } = planCommits(topics, allowed)
   const results = resultsOf(await commit(commits))
-  if (refused.size === 0) return results
-  const inOrder = results.values()
+  if (denied.size === 0) return results
+  const allowedResults = results.values()
   return offsets.map((each) => {
-    const error = refused.get(each)
-    return error === undefined ? inOrder.next().value! : failedOffset(each, each.partition, error)
+    const error = denied.get(each)
+    return error === undefined ? allowedResults.next().value! : failedOffset(each, each.partition, error)
   })
 }
 
 function planCommits(topics: TopicCatalog, offsets: readonly NamedOffset[]): PlannedCommits {
   const commits: OffsetCommit[] = []
-  const results = offsets.map((named): OffsetResult | null => {
-    const topic = findTopic(topics, named)
-    if (topic instanceof StratalogError) return failedOffset(named, named.partition, topic)
-    const error = checkPartition(topic, named.partition)
-    if (error !== null) return failedOffset(named, named.partition, error)
-    const { partition, offset, leaderEpoch, metadata, interruption } = named
+  const results = offsets.map((requested): OffsetResult | null => {
+    const topic = findTopic(topics, requested)
+    if (topic instanceof StratalogError) return failedOffset(requested, requested.partition, topic)
+    const error = checkPartition(topic, requested.partition)
+    if (error !== null) return failedOffset(requested, requested.partition, error)
+    const { partition, offset, leaderEpoch, metadata, interruption } = requested
     const commit = { topicId: topic.topicId, partition, offset, leaderEpoch, metadata }
     if (!interruption?.count) commits.push(commit)
     else {

@@ -8,7 +8,7 @@ import { type Assignment, assignmentOf } from '../../coordinator/consumer-groups
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { GroupLocator } from './group-locator.ts'
-import { findPartitions, hexOf, type TopicName, type TopicPartitions, topicName } from './group-topics.ts'
+import { findPartitions, hexOf, type TopicPartitions, type TopicRef, topicRefOf } from './group-topics.ts'
 
 export interface ResetOffsets {
   readonly groupId: string
@@ -30,9 +30,9 @@ export type ResetTarget =
   /** Moves by this many records, backward if negative, within the bounds of the log. */
   | { readonly kind: 'shift'; readonly by: number }
 
-export interface OffsetResetResult extends TopicName {
+export interface OffsetResetResult extends TopicRef {
   readonly partition: number
-  /** -1 = none was committed. */
+  /** The committed offset before the reset; -1 if there was none. */
   readonly fromOffset: number
   readonly toOffset: number
   /** The error that left the partition's offset unchanged. */
@@ -45,7 +45,7 @@ interface PartitionId {
 }
 
 interface PlannedReset extends PartitionId {
-  /** -1 = none was committed. */
+  /** The committed offset before the reset; -1 if there was none. */
   readonly from: number
   readonly to: number | StratalogError
 }
@@ -71,7 +71,7 @@ export class OffsetResets {
    * @param denialOf returns an error if the caller may not commit offsets for a topic; otherwise null.
    */
   async reset(
-    { groupId, partitions: named, to, dryRun }: ResetOffsets,
+    { groupId, partitions: requestedPartitions, to, dryRun }: ResetOffsets,
     denialOf: (topicId: string) => StratalogError | null,
   ): Promise<readonly OffsetResetResult[]> {
     const current = await this.#coordinator.run(groupId, (shard) => {
@@ -80,8 +80,8 @@ export class OffsetResets {
     checkTarget(to)
     const sourceOffsets = to.kind === 'group' ? await this.#offsetsOf(to.groupId) : new Map<string, PartitionOffset>()
     const { topics } = this.#coordinator
-    const { found, unknown } = findPartitions(topics, named)
-    const chosen = named.length > 0 ? found : partitionsOf([...current, ...sourceOffsets.values()])
+    const { found, unknown } = findPartitions(topics, requestedPartitions)
+    const chosen = requestedPartitions.length > 0 ? found : partitionsOf([...current, ...sourceOffsets.values()])
     const partitions = [...chosen].flatMap(([topicId, list]) => list.map((partition) => ({ topicId, partition })))
     const timestampMs = to.kind === 'timestamp' ? to.timestampMs : null
     const positions = await this.#positions.query(partitions.map((each) => ({ ...each, offset: null, timestampMs })))
@@ -99,12 +99,12 @@ export class OffsetResets {
         offset instanceof StratalogError
           ? { toOffset: from, error: offset }
           : { toOffset: offset, error: errors.get(keyOf({ topicId, partition })) ?? null }
-      return { ...topicName(topicId, topics), partition, fromOffset: from, ...outcome }
+      return { ...topicRefOf(topicId, topics), partition, fromOffset: from, ...outcome }
     })
     return [...results, ...unknown.map((each) => ({ ...each, fromOffset: -1, toOffset: -1 }))]
   }
 
-  /** @returns the errors by partition. */
+  /** Commits the planned offsets. Returns the errors by partition. */
   async #commit(groupId: string, plan: readonly PlannedReset[]): Promise<ReadonlyMap<string, StratalogError>> {
     const commits = plan.flatMap(({ topicId, partition, to }) =>
       to instanceof StratalogError ? [] : [{ topicId, partition, offset: to, leaderEpoch: -1, metadata: '' }],

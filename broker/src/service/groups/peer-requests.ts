@@ -3,7 +3,8 @@
  *
  * The broker that receives a client request authorizes it. Brokers trust each other, so these requests carry no user.
  *
- * A decoded message has its default values on its prototype, so it is changed in place and never spread.
+ * Decoded messages are modified in place. Copying one with spread syntax would lose its default values, which are on
+ * its prototype.
  */
 import { fromErrorDetail, stratalog } from '@stratalog/proto'
 import { type BodyCodec, EMPTY_BODY, type PeerRequestType } from '../../peer/peer-requests.ts'
@@ -15,7 +16,10 @@ const { DescribeGroupResponse, FetchOffsetsResponse, ListGroupsResponse } = stra
 type CommittedOffset = stratalog.v1.CommittedOffset
 
 const GROUP_TIMEOUT_MS = 3000
-const GROUP_ID: BodyCodec<string> = { encode: (groupId) => Buffer.from(groupId), decode: (bytes) => bytes.toString() }
+const GROUP_ID_CODEC: BodyCodec<string> = {
+  encode: (groupId) => Buffer.from(groupId),
+  decode: (bytes) => bytes.toString(),
+}
 
 /** The groups that a broker coordinates. */
 export const LIST_GROUPS: PeerRequestType<null, GroupList> = {
@@ -27,7 +31,7 @@ export const LIST_GROUPS: PeerRequestType<null, GroupList> = {
     decode: (bytes) => {
       const { groups, errors } = ListGroupsResponse.decode(bytes)
       return {
-        groups: groups.map((group) => withKind(withStateName(group))) as unknown as GroupList['groups'],
+        groups: groups.map((group) => withProtocolDefaults(withStateName(group))) as unknown as GroupList['groups'],
         errors: errors.map((each) => fromErrorDetail(each)),
       }
     },
@@ -37,7 +41,7 @@ export const LIST_GROUPS: PeerRequestType<null, GroupList> = {
 export const DESCRIBE_GROUP: PeerRequestType<string, GroupDetails> = {
   kind: 'describe-group',
   timeoutMs: GROUP_TIMEOUT_MS,
-  request: GROUP_ID,
+  request: GROUP_ID_CODEC,
   response: {
     encode: (details) => bytesOf(DescribeGroupResponse.encode(groupDetailsMessage(details))),
     decode: (bytes) => withStateName(DescribeGroupResponse.decode(bytes)) as unknown as GroupDetails,
@@ -48,7 +52,7 @@ export const DESCRIBE_GROUP: PeerRequestType<string, GroupDetails> = {
 export const GROUP_OFFSETS: PeerRequestType<string, readonly OffsetResult[]> = {
   kind: 'group-offsets',
   timeoutMs: GROUP_TIMEOUT_MS,
-  request: GROUP_ID,
+  request: GROUP_ID_CODEC,
   response: {
     encode: (offsets) => bytesOf(FetchOffsetsResponse.encode({ offsets: offsets.map(offsetMessage) })),
     decode: (bytes) => {
@@ -63,7 +67,7 @@ function withStateName<Message extends { state?: stratalog.v1.GroupState | null 
 }
 
 /** Fills in the protocol type and classic state, which release 0.1.0 omits because it has only one kind of group. */
-function withKind(group: stratalog.v1.GroupListing): object {
+function withProtocolDefaults(group: stratalog.v1.GroupListing): object {
   const { protocolType, classicState } = group
   return Object.assign(group, { protocolType: protocolType || 'consumer', classicState: classicState || null })
 }

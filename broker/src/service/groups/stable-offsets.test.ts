@@ -5,7 +5,7 @@ import type { GroupCoordinatorPartition } from '../../coordinator/group-host/gro
 import type { Outcome } from '../../coordinator/transactions/transaction-types.ts'
 import { ManualClock, settled } from '../../testing/manual-clock.ts'
 import { MemoryLogCluster } from '../../testing/memory-replicated-log.ts'
-import { active, commit, errorCodeOf, openReplica, TOPIC_ID } from '../../testing/offsets-partition.ts'
+import { activeCoordinatorOf, commit, errorCodeOf, openReplica, TOPIC_ID } from '../../testing/offsets-partition.ts'
 import { StableOffsets } from './stable-offsets.ts'
 
 const PARTITIONS = new Map([[TOPIC_ID, [0]]])
@@ -26,7 +26,7 @@ async function start(deadlineMs: number | null = null) {
       context,
       'h',
       (shard) => shard.offsets.fetch('h', null, PARTITIONS, true),
-      (command) => active(partition).run('h', command),
+      (command) => activeCoordinatorOf(partition).run('h', command),
     )
   return { cluster, clock, partition, stable, client, fetching }
 }
@@ -34,11 +34,15 @@ async function start(deadlineMs: number | null = null) {
 function stage(partition: GroupCoordinatorPartition, producerId: number, offset: number) {
   const offsets = [{ topicId: TOPIC_ID, partition: 0, offset, leaderEpoch: -1, metadata: '' }]
   const transaction = { producerId, producerEpoch: 0 }
-  return active(partition).run('h', (shard, nowMs) => shard.offsets.commit('h', null, offsets, nowMs, transaction))
+  return activeCoordinatorOf(partition).run('h', (shard, nowMs) =>
+    shard.offsets.commit('h', null, offsets, nowMs, transaction),
+  )
 }
 
 function end(partition: GroupCoordinatorPartition, producerId: number, outcome: Outcome) {
-  return active(partition).run('h', (shard, nowMs) => shard.offsets.endStaged('h', producerId, 1, outcome, nowMs))
+  return activeCoordinatorOf(partition).run('h', (shard, nowMs) =>
+    shard.offsets.endStaged('h', producerId, 1, outcome, nowMs),
+  )
 }
 
 /** Tracks the result so far: the offset or its error. */
@@ -115,6 +119,8 @@ test('when another broker takes over, waiting clients are redirected', async () 
   await clock.advance(1100)
   assert.equal(watched.answer, 'NOT_COORDINATOR')
   await end(second.partition, 1, 'commit')
-  const [offset] = await active(second.partition).run('h', (shard) => shard.offsets.fetch('h', null, PARTITIONS, true))
+  const [offset] = await activeCoordinatorOf(second.partition).run('h', (shard) =>
+    shard.offsets.fetch('h', null, PARTITIONS, true),
+  )
   assert.equal(offset?.offset, 10)
 })

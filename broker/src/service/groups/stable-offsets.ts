@@ -10,7 +10,7 @@ import type { RequestContext } from '../request-context.ts'
 
 type Offsets = readonly CommittedOffset[]
 
-/** The fraction of the client's deadline that the response may wait. The rest is left for sending it. */
+/** The fraction of the time until the client's deadline that may be spent waiting. The rest is left for responding. */
 const MAX_WAIT_FRACTION = 0.9
 const WAIT_MS_MAX = 60_000
 /** Polling interval, because there is no notification when this broker stops being the coordinator. */
@@ -18,15 +18,16 @@ const POLL_INTERVAL_MS = 1000
 
 export class StableOffsets {
   readonly #clock: Pick<Clock, 'nowMs' | 'monotonicMs' | 'schedule'>
-  readonly #waiting = new Set<() => void>()
-  #isEnding = false
+  readonly #wakeCallbacks = new Set<() => void>()
+  #isShuttingDown = false
 
   constructor(clock: Pick<Clock, 'nowMs' | 'monotonicMs' | 'schedule'>) {
     this.#clock = clock
   }
 
   /**
-   * Offsets that do not become stable in time get the error UNSTABLE_OFFSET_COMMIT. Errors: any error from `run`.
+   * Reads the offsets once they are stable, which means that no open transaction can change them. Offsets that do not
+   * become stable in time get the error UNSTABLE_OFFSET_COMMIT. Errors: any error from `run`.
    *
    * @param fetch the command that reads the offsets and marks unstable ones with that error.
    * @param run executes a command on the coordinator.
@@ -51,7 +52,7 @@ export class StableOffsets {
         return fetched
       })
       const remainingMs = endMs - this.#clock.monotonicMs()
-      const isDone = !offsets.some(isUnstable) || remainingMs <= 0 || this.#isEnding || context.signal.aborted
+      const isDone = !offsets.some(isUnstable) || remainingMs <= 0 || this.#isShuttingDown || context.signal.aborted
       if (!isDone)
         await this.#pause(transactionEnded.promise, Math.ceil(Math.min(remainingMs, POLL_INTERVAL_MS)), context.signal)
       stopListening()
@@ -61,8 +62,8 @@ export class StableOffsets {
 
   /** Called before the broker stops. Completes waiting requests, and lets no new ones wait. */
   endWaits(): void {
-    this.#isEnding = true
-    for (const end of [...this.#waiting]) end()
+    this.#isShuttingDown = true
+    for (const end of [...this.#wakeCallbacks]) end()
   }
 
   /** Waits until the promise settles, the timeout elapses, the client disconnects or the broker stops. */
@@ -71,12 +72,12 @@ export class StableOffsets {
       const end = (): void => {
         cancelTimer()
         signal.removeEventListener('abort', end)
-        this.#waiting.delete(end)
+        this.#wakeCallbacks.delete(end)
         resolve()
       }
       const cancelTimer = this.#clock.schedule(ms, end)
       signal.addEventListener('abort', end, { once: true })
-      this.#waiting.add(end)
+      this.#wakeCallbacks.add(end)
       until.then(end, end)
     })
   }

@@ -5,7 +5,7 @@
 import { counted } from '@stratalog/proto'
 import { isCorrupt } from '../../cluster/broker-report.ts'
 import type { BrokerStatus, UnservedReplica } from '../../cluster/cluster-types.ts'
-import { capitalised, formatBrokerIds, joinNames } from '../format-text.ts'
+import { capitalize, formatBrokerIds, joinNames } from '../format-text.ts'
 import { type Impact, isDown, type Outage, type PartitionCauses } from './partition-causes.ts'
 import type { Problem } from './problem.ts'
 
@@ -23,7 +23,7 @@ export function brokerProblems(brokers: readonly BrokerStatus[], causes: Partiti
   ]
 }
 
-/** The time at which each unreachable broker was lost, according to the first broker that noticed. */
+/** The time at which each unreachable broker became unreachable, according to the first broker that noticed. */
 export function lossTimes(brokers: readonly BrokerStatus[]): ReadonlyMap<number, number> {
   const times = new Map<number, number>()
   for (const { report } of brokers) {
@@ -35,6 +35,7 @@ export function lossTimes(brokers: readonly BrokerStatus[]): ReadonlyMap<number,
 }
 
 function outageProblem(outage: Outage, times: ReadonlyMap<number, number>): Problem {
+  // `leaderless` and `lacking` are partition counts. A `lacking` partition has a leader but is under-replicated.
   const { brokerIds, leaderless, lacking, stopsController } = outage
   const knownLossTimes = brokerIds.flatMap((id) => times.get(id) ?? [])
   const subject = formatBrokerIds(brokerIds)
@@ -65,7 +66,7 @@ function outageProblem(outage: Outage, times: ReadonlyMap<number, number>): Prob
     const title = `The cluster has no active controller, as ${cause}`
     return { kind: 'no-controller', severity: 'urgent', title, text, ...common }
   }
-  return { kind: 'broker-unreachable', severity: 'warning', title: capitalised(cause), text, ...common }
+  return { kind: 'broker-unreachable', severity: 'warning', title: capitalize(cause), text, ...common }
 }
 
 function replicaProblems({ brokerId, report }: BrokerStatus, impact: Impact | undefined): Problem[] {
@@ -111,7 +112,8 @@ function replicaProblems({ brokerId, report }: BrokerStatus, impact: Impact | un
 }
 
 /**
- * A title suffix that mentions corruption. It belongs in the title because several views show nothing else.
+ * Returns a title suffix that mentions corruption, or '' if no replica is corrupt. Corruption is mentioned in the title
+ * because several views show only the title.
  * @param count the number of failed replicas; `listed` may contain only the first ones.
  */
 function corruptionText(listed: readonly UnservedReplica[], count: number): string {
@@ -136,7 +138,7 @@ function reportedProblems(brokers: readonly BrokerStatus[]): Problem[] {
     return {
       kind: 'broker',
       severity: 'warning',
-      title: `${capitalised(formatBrokerIds(ids))}: ${head}`,
+      title: `${capitalize(formatBrokerIds(ids))}: ${head}`,
       text: detailParts.length === 0 ? 'See the broker log for details.' : sentenceOf(detailParts.join(': ')),
       sinceAtMs: null,
       place: ids.length === 1 ? { brokerId: ids[0]! } : {},
@@ -145,6 +147,7 @@ function reportedProblems(brokers: readonly BrokerStatus[]): Problem[] {
   })
 }
 
+/** Problems with partitions or the controller that no unreachable broker or failed replica accounts for. */
 function unexplainedProblems({
   unexplainedLeaderless,
   unexplainedLagging,
@@ -179,5 +182,5 @@ function unexplainedProblems({
 }
 
 function sentenceOf(text: string): string {
-  return `${capitalised(text)}${/[.!?]$/.test(text) ? '' : '.'}`
+  return `${capitalize(text)}${/[.!?]$/.test(text) ? '' : '.'}`
 }

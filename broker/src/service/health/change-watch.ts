@@ -1,9 +1,9 @@
 /**
- * Notifies watchers which part of the cluster state has changed, so that they can fetch it again. Each part is reported
+ * Notifies watchers of changes to parts of the cluster state, so that they can fetch those again. Each part is reported
  * at most once per second.
  *
- * Connections, leaders and metadata emit change events. Groups and problems do not: while there are watchers, they are
- * polled every five seconds, once for all watchers.
+ * Connections, leaders and metadata emit change events. Groups and health problems do not, so they are polled every
+ * five seconds while there are watchers. One poll serves all watchers.
  */
 import { isStratalogError } from '@stratalog/proto'
 import type { BrokerLiveness } from '../../cluster/cluster-types.ts'
@@ -101,14 +101,14 @@ export class ChangeWatch {
       const { groups, problems } = this.#options
       const [allGroups, allProblems] = await Promise.all([groups(), problems()])
       if (this.#stop === null) return
-      const members = allGroups.map(({ groupId, state, memberCount, stalls }) => {
+      const groupSummaries = allGroups.map(({ groupId, state, memberCount, stalls }) => {
         return [groupId, state, memberCount, stalls.map(({ offset }) => offset)]
       })
-      // Ignore the texts, whose counts and times change constantly.
-      const causes = allProblems.map(({ kind, severity, place }) => [kind, severity, place])
+      // Ignore the problems' messages, because the counts and times in them change constantly.
+      const problemSummaries = allProblems.map(({ kind, severity, place }) => [kind, severity, place])
       const changedParts = [
-        ...this.#recordIfChanged('groups', JSON.stringify(members)),
-        ...this.#recordIfChanged('problems', JSON.stringify(causes)),
+        ...this.#recordIfChanged('groups', JSON.stringify(groupSummaries)),
+        ...this.#recordIfChanged('problems', JSON.stringify(problemSummaries)),
       ]
       this.#notify(changedParts)
     } catch (error) {
@@ -119,6 +119,7 @@ export class ChangeWatch {
     }
   }
 
+  /** Stores the part's state. Returns `[part]` if it differs from the previously stored state, and otherwise `[]`. */
   #recordIfChanged(part: ChangedPart, state: unknown): ChangedPart[] {
     const isFirst = !this.#seen.has(part)
     const isSame = this.#seen.get(part) === state

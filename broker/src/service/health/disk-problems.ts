@@ -1,7 +1,7 @@
 /** Finds disks that are full or filling up. Brokers that share a disk on one host are reported as one problem. */
 import { counted } from '@stratalog/proto'
 import type { BrokerStatus, DiskSpaceForecast } from '../../cluster/cluster-types.ts'
-import { formatBrokerIds, formatRoughDuration, sizeText } from '../format-text.ts'
+import { formatBrokerIds, formatRoughDuration, formatSize } from '../format-text.ts'
 import { hasFullDisk, type Impact } from './partition-causes.ts'
 import type { Problem } from './problem.ts'
 
@@ -11,11 +11,13 @@ const FULL_SOON_MS = 24 * 3_600_000
  * Brokers are assumed to share a disk only if their free space differs by at most this fraction of the disk size. Some
  * difference is expected because they measure at different moments.
  */
-const FREE_TOLERANCE = 0.01
+const FREE_SPACE_TOLERANCE = 0.01
 const TOPIC_LIST_COMMAND = 'stratalog topic list'
 
 /**
+ * Returns one problem for each disk that is full or filling up.
  * @param brokers the brokers that responded.
+ * @param impacts the numbers of affected partitions, by broker id.
  * @param hostOf returns a broker's advertised host; null if unknown.
  */
 export function diskProblems(
@@ -24,26 +26,26 @@ export function diskProblems(
   hostOf: (brokerId: number) => string | null,
   nowMs: number,
 ): Problem[] {
-  return disksOf(brokers, hostOf).flatMap((diskBrokers) => problemsOfDisk(diskBrokers, impacts, nowMs))
+  return groupByDisk(brokers, hostOf).flatMap((diskBrokers) => problemsOfDisk(diskBrokers, impacts, nowMs))
 }
 
 /** Groups brokers by disk. */
-function disksOf(brokers: readonly BrokerStatus[], hostOf: (brokerId: number) => string | null): BrokerStatus[][] {
+function groupByDisk(brokers: readonly BrokerStatus[], hostOf: (brokerId: number) => string | null): BrokerStatus[][] {
   const disks: BrokerStatus[][] = []
   for (const broker of brokers) {
-    const known = disks.find(([first]) => first !== undefined && shareDisk(first, broker, hostOf))
-    if (known === undefined) disks.push([broker])
-    else known.push(broker)
+    const sameDiskBrokers = disks.find(([first]) => first !== undefined && areOnSameDisk(first, broker, hostOf))
+    if (sameDiskBrokers === undefined) disks.push([broker])
+    else sameDiskBrokers.push(broker)
   }
   return disks
 }
 
-function shareDisk(a: BrokerStatus, b: BrokerStatus, hostOf: (brokerId: number) => string | null): boolean {
+function areOnSameDisk(a: BrokerStatus, b: BrokerStatus, hostOf: (brokerId: number) => string | null): boolean {
   const [one, other] = [a.report?.disk, b.report?.disk]
   if (one === undefined || other === undefined || one.totalBytes !== other.totalBytes) return false
   const host = hostOf(a.brokerId)
   const differenceBytes = Math.abs(one.freeBytes - other.freeBytes)
-  return host !== null && host === hostOf(b.brokerId) && differenceBytes <= one.totalBytes * FREE_TOLERANCE
+  return host !== null && host === hostOf(b.brokerId) && differenceBytes <= one.totalBytes * FREE_SPACE_TOLERANCE
 }
 
 function problemsOfDisk(
@@ -54,11 +56,12 @@ function problemsOfDisk(
   const ids = diskBrokers.map(({ brokerId }) => brokerId)
   const sumOf = (part: 'blocked' | 'lacking'): number =>
     ids.reduce((sum, id) => sum + (impacts.get(id)?.[part] ?? 0), 0)
-  const [blocked, lacking] = [sumOf('blocked'), sumOf('lacking')]
+  const [blockedPartitionCount, laggingReplicaCount] = [sumOf('blocked'), sumOf('lacking')]
+  // `room` is a broker's forecast of its free disk space.
   const forecasts = diskBrokers.flatMap(({ report }) => report?.health?.room ?? [])
   const space = diskBrokers[0]?.report?.disk
   const freeText =
-    space === undefined ? '' : `It has ${sizeText(space.freeBytes)} of ${sizeText(space.totalBytes)} free. `
+    space === undefined ? '' : `It has ${formatSize(space.freeBytes)} of ${formatSize(space.totalBytes)} free. `
   const disk = `The disk of ${formatBrokerIds(ids)}`
   const common = {
     place: ids.length === 1 ? { brokerId: ids[0]! } : {},
@@ -66,17 +69,19 @@ function problemsOfDisk(
     sinceAtMs: earliestTime(forecasts, ({ sinceMs }) => sinceMs),
   }
   // A broker of release 0.1.0 reports a full disk only through its partitions.
-  if (diskBrokers.some(hasFullDisk) || blocked > 0) {
+  if (diskBrokers.some(hasFullDisk) || blockedPartitionCount > 0) {
     const writesText =
-      blocked === 0
+      blockedPartitionCount === 0
         ? 'Writes still succeed because all partitions are led by brokers with free disk space.'
-        : `${counted(blocked, 'partition')} ${blocked === 1 ? 'rejects' : 'reject'} writes but can still be read.`
+        : `${counted(blockedPartitionCount, 'partition')} ${blockedPartitionCount === 1 ? 'rejects' : 'reject'} writes but can still be read.`
     const behindText =
-      lacking > 0 ? ` ${counted(lacking, 'replica')} there ${lacking === 1 ? 'is' : 'are'} behind.` : ''
+      laggingReplicaCount > 0
+        ? ` ${counted(laggingReplicaCount, 'replica')} there ${laggingReplicaCount === 1 ? 'is' : 'are'} behind.`
+        : ''
     const text = `${freeText}${writesText}${behindText} Delete records or topics, lower their retention, or add disk space.`
     return [{ kind: 'disk-full', severity: 'urgent', title: `${disk} is full`, text, ...common }]
   }
-  const fullAtMs = earliestTime(forecasts, (room) => room.fullAtMs)
+  const fullAtMs = earliestTime(forecasts, (forecast) => forecast.fullAtMs)
   const remainingMs = fullAtMs === null ? Number.POSITIVE_INFINITY : Math.max(0, fullAtMs - nowMs)
   const isFilling = remainingMs < FULL_SOON_MS
   if (!isFilling && forecasts.every(({ level }) => level !== 'low')) return []

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { BrokerHealth, BrokerStatus, PartitionStatus, ReplicaStatus } from '../../cluster/cluster-types.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
-import { type ClusterSnapshot, countFragile, findProblems } from './find-problems.ts'
+import { type ClusterSnapshot, countPartitionsAtRisk, findProblems } from './find-problems.ts'
 import type { Problem } from './problem.ts'
 import { ProblemTimes } from './problem-times.ts'
 
@@ -87,7 +87,7 @@ test('a lost broker is one problem, however many partitions it leaves under-repl
       command: 'stratalog broker list',
     },
   ])
-  assert.equal(countFragile(partitions), 642, 'with two of three replicas')
+  assert.equal(countPartitionsAtRisk(partitions), 642, 'with two of three replicas')
 })
 
 test('leaderless partitions are reported with the brokers that they need', () => {

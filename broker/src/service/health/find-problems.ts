@@ -41,8 +41,8 @@ export function findProblems(snapshot: ClusterSnapshot): Problem[] {
   )
 }
 
-/** The largest number of partitions that would lose their majority if any one more broker failed. */
-export function countFragile(partitions: readonly PartitionStatus[]): number {
+/** Returns how many partitions would lose their majority if one more broker failed, in the worst case. */
+export function countPartitionsAtRisk(partitions: readonly PartitionStatus[]): number {
   const byBroker = new Map<number, number>()
   for (const { replicas, problems } of partitions) {
     if (problems.includes('leaderless')) continue

@@ -14,20 +14,20 @@ const STUCK_MS = 60_000
 const NO_PROGRESS_MS = 10 * 60_000
 /** How long a group may be empty before it is reported. Groups are briefly empty during a deployment. */
 const EMPTY_GRACE_MS = 60_000
-/** If there are more problems of one kind, they are replaced by a single summary. */
+/** Maximum problems of one kind that are listed individually. A longer list is replaced by a single summary. */
 const LISTED_MAX = 10
 
 export function groupProblems(groups: readonly GroupProgress[], nowMs: number): Problem[] {
   return [
-    ...summarised(
+    ...summarizeIfMany(
       groups.flatMap((group) => stuckRecordProblems(group, nowMs)),
       'are stuck',
     ),
-    ...summarised(
+    ...summarizeIfMany(
       groups.flatMap((group) => noProgressProblems(group, nowMs)),
       'make no progress',
     ),
-    ...summarised(
+    ...summarizeIfMany(
       groups.flatMap((group) => emptyGroupProblems(group, nowMs)),
       'have no members but have unread records',
     ),
@@ -108,7 +108,7 @@ function commandFor(group: string): string {
  * Replaces a long list of problems with one summary.
  * @param titleSuffix the words that follow "N consumer groups" in the summary's title.
  */
-function summarised(problems: readonly Problem[], titleSuffix: string): readonly Problem[] {
+function summarizeIfMany(problems: readonly Problem[], titleSuffix: string): readonly Problem[] {
   const [first] = problems
   if (first === undefined || problems.length <= LISTED_MAX) return problems
   const times = problems.flatMap(({ sinceAtMs }) => sinceAtMs ?? [])

@@ -14,13 +14,14 @@ import { type HostInfo, readHostInfo } from './host-info.ts'
 
 export interface BrokerHost {
   readonly brokerId: number
-  /** Clock offset relative to the responding broker, accurate to half the round-trip time. */
+  /** How far this broker's clock is ahead of the responding broker's, accurate to half the round-trip time. */
   readonly clockAheadMs: number
   readonly roundTripMs: number
   readonly info: HostInfo
 }
 
 export interface HostsDescription {
+  /** The responding broker. */
   readonly brokerId: number
   /** ms since 1970. */
   readonly nowMs: number

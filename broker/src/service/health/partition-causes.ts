@@ -1,6 +1,6 @@
 /**
- * Attributes each unhealthy partition to a broker, so that partitions are not reported separately when the only cause
- * is their broker.
+ * Attributes each unhealthy partition to a broker, so that the health report shows one problem for the broker instead
+ * of one for each partition. The diagram shows the causes in the order in which they are tried.
  *
  * ```
  *  a replica is missing, behind or not served ── broker down? ── corrupt? ── disk full? ── being rebuilt? ── else unexplained
@@ -11,18 +11,18 @@ import type { BrokerStatus, PartitionStatus, ReplicaStatus } from '../../cluster
 
 /** The impact of a problem on the partitions of one or more brokers. */
 export interface Impact {
-  /** Partitions without a leader. */
+  /** The number of partitions without a leader. */
   leaderless: number
-  /** Partitions that have a leader but are under-replicated. */
+  /** The number of partitions that have a leader but are under-replicated. */
   lacking: number
-  /** Partitions that reject writes because a disk is full. */
+  /** The number of partitions that reject writes because a disk is full. */
   blocked: number
 }
 
 /** One or more brokers that are down. Brokers are grouped into one outage if they share a leaderless partition. */
 export interface Outage extends Impact {
   readonly brokerIds: readonly number[]
-  /** Whether the metadata log has no leader because of them. */
+  /** Whether the outage leaves the cluster without an active controller (the leader of the metadata log). */
   stopsController: boolean
 }
 
@@ -47,6 +47,7 @@ export function isDown({ isUp, report }: BrokerStatus): boolean {
 }
 
 export function hasFullDisk({ report }: BrokerStatus): boolean {
+  // `room` is the broker's report on its free disk space.
   const level = report?.health?.room?.level
   return level === 'reserve' || level === 'exhausted'
 }
@@ -57,12 +58,12 @@ export function findPartitionCauses(
   controllers: Controllers,
 ): PartitionCauses {
   const down = new Set(brokers.filter(isDown).map(({ brokerId }) => brokerId))
-  const full = new Set(brokers.filter(hasFullDisk).map(({ brokerId }) => brokerId))
+  const fullDiskBrokerIds = new Set(brokers.filter(hasFullDisk).map(({ brokerId }) => brokerId))
   const impaired = new Set(brokers.filter(hasLocalProblem).map(({ brokerId }) => brokerId))
-  const faulty = partitions.filter(({ problems }) => problems.length > 0)
-  const leaderless = faulty.filter(({ problems }) => problems.includes('leaderless'))
+  const unhealthy = partitions.filter(({ problems }) => problems.length > 0)
+  const leaderless = unhealthy.filter(({ problems }) => problems.includes('leaderless'))
   const lostControllers = controllers.leaderId === null ? controllers.brokerIds.filter((id) => down.has(id)) : []
-  const outages = mergeOutages(down, [...leaderless.map((each) => brokersOf(each, down)), lostControllers])
+  const outages = mergeOutages(down, [...leaderless.map((each) => replicaBrokersIn(each, down)), lostControllers])
   for (const id of lostControllers) outages.get(id)!.stopsController = true
   const impactByBroker = new Map<number, Impact>()
   const impactOf = (brokerId: number): Impact => {
@@ -70,15 +71,15 @@ export function findPartitionCauses(
     impactByBroker.set(brokerId, impact)
     return impact
   }
-  const failedOn = brokersByFailedPartition(brokers)
+  const failedBrokersByPartition = brokersByFailedPartition(brokers)
   const unexplainedLeaderless: PartitionStatus[] = []
   const unexplainedLagging = new Map<number, number>()
-  for (const partition of faulty) {
+  for (const partition of unhealthy) {
     if (partition.problems.includes('leaderless')) {
-      const [downBrokerId] = brokersOf(partition, down)
-      const [impairedBrokerId] = brokersOf(partition, impaired)
+      const [downBrokerId] = replicaBrokersIn(partition, down)
+      const [impairedBrokerId] = replicaBrokersIn(partition, impaired)
       // Count a failed replica as a cause even if another of the partition's brokers is down.
-      const failed = failedOn.get(topicPartitionKey(partition.topic, partition.partition)) ?? []
+      const failed = failedBrokersByPartition.get(topicPartitionKey(partition.topic, partition.partition)) ?? []
       for (const id of failed) impactOf(id).leaderless++
       if (downBrokerId !== undefined) outages.get(downBrokerId)!.leaderless++
       else if (impairedBrokerId === undefined) unexplainedLeaderless.push(partition)
@@ -86,14 +87,14 @@ export function findPartitionCauses(
       continue
     }
     if (partition.problems.includes('disk-full')) {
-      const [fullBrokerId = partition.leaderId ?? -1] = brokersOf(partition, full)
+      const [fullBrokerId = partition.leaderId ?? -1] = replicaBrokersIn(partition, fullDiskBrokerIds)
       impactOf(fullBrokerId).blocked++
     }
     if (!partition.problems.includes('under-replicated')) continue
     const behind = [...new Set(partition.replicas.filter(isBehind).map(({ brokerId }) => brokerId))]
     for (const outage of new Set(behind.flatMap((id) => outages.get(id) ?? []))) outage.lacking++
     for (const id of behind.filter((each) => !down.has(each))) {
-      if (impaired.has(id) || full.has(id)) impactOf(id).lacking++
+      if (impaired.has(id) || fullDiskBrokerIds.has(id)) impactOf(id).lacking++
       else unexplainedLagging.set(id, (unexplainedLagging.get(id) ?? 0) + 1)
     }
   }
@@ -129,7 +130,7 @@ function hasLocalProblem({ report }: BrokerStatus): boolean {
   return damagedCount > 0 || rebuild !== null
 }
 
-function brokersOf({ replicas }: PartitionStatus, brokerIds: ReadonlySet<number>): number[] {
+function replicaBrokersIn({ replicas }: PartitionStatus, brokerIds: ReadonlySet<number>): number[] {
   return replicas.map(({ brokerId }) => brokerId).filter((id) => brokerIds.has(id))
 }
 
@@ -138,12 +139,16 @@ function isBehind({ role, isLive, isCaughtUp }: ReplicaStatus): boolean {
 }
 
 /**
- * Merges brokers that are down into one outage if they appear in the same group. Returns each broker's outage.
- * @param groups the unreachable brokers of each leaderless partition, including the metadata log.
+ * Merges brokers that are down into one outage if they appear in the same list of `downBrokersByPartition`. Returns
+ * each broker's outage.
+ * @param downBrokersByPartition the unreachable brokers of each leaderless partition, including the metadata log.
  */
-function mergeOutages(down: ReadonlySet<number>, groups: readonly (readonly number[])[]): ReadonlyMap<number, Outage> {
+function mergeOutages(
+  down: ReadonlySet<number>,
+  downBrokersByPartition: readonly (readonly number[])[],
+): ReadonlyMap<number, Outage> {
   const memberships = new Map(Array.from(down, (id) => [id, new Set([id])]))
-  for (const group of groups) {
+  for (const group of downBrokersByPartition) {
     const [first, ...others] = group.map((id) => memberships.get(id)!)
     for (const other of others) {
       if (other === first || first === undefined) continue

@@ -1,4 +1,4 @@
-/** Expiry times of this broker's certificates. */
+/** Reports the expiry times of this broker's certificates as metrics. */
 import { type Reading, reading } from './reading.ts'
 
 export interface CertificateExpiry {
@@ -8,8 +8,8 @@ export interface CertificateExpiry {
 }
 
 /**
- * Reports the earliest expiry for each setting. A setting can have two, because the client and peer listeners may use
- * the same file, and one may have reloaded it before the other.
+ * Reports the earliest expiry time for each setting. A setting can have two expiry times, because the client and peer
+ * listeners may use the same file, and one listener may have reloaded it before the other.
  */
 export function* certificateReadings(certificates: readonly CertificateExpiry[]): Generator<Reading> {
   const earliestExpiry = new Map<string, number>()

@@ -1,4 +1,4 @@
-/** Metrics of client requests, connections and throttling. */
+/** Produces the metric samples ("readings") for client requests and connections. */
 import type { CallMeters } from '../../runtime/call-meter.ts'
 import { type Reading, reading } from './reading.ts'
 

@@ -1,5 +1,5 @@
 /**
- * Formats readings as Prometheus or OpenMetrics text, together with prom-client's process metrics.
+ * Formats metric values (readings) as Prometheus or OpenMetrics text, together with prom-client's process metrics.
  *
  * prom-client is loaded on the first request, so that it takes no memory in a broker that is never scraped.
  */
@@ -15,10 +15,10 @@ export interface MetricsText {
   readonly text: string
 }
 
-type Client = typeof import('prom-client')
+type PromClient = typeof import('prom-client')
 
 /** A metric in the form that a prom-client registry expects. */
-interface Samples {
+interface MetricFamily {
   readonly name: string
   readonly help: string
   readonly type: string
@@ -32,19 +32,19 @@ interface Sample {
   readonly value: number
 }
 
-/** Process metrics that are omitted. Collecting them iterates over all handles or open files, possibly 100,000. */
+/** Process metrics that are omitted, because collecting them visits every handle or open file. There may be 100,000. */
 const OMITTED_METRICS = /^(nodejs_active_|process_open_fds$)/
 
 /** The prom-client module and its process metrics, which cover the whole process, even if it hosts several brokers. */
-interface ProcessClient {
-  readonly client: Client
+interface ProcessMetricsSource {
+  readonly client: PromClient
   readonly registry: Registry
 }
 
-let loading: Promise<ProcessClient> | null = null
+let loading: Promise<ProcessMetricsSource> | null = null
 
-export async function exposition(readings: Iterable<Reading>, format: MetricsFormat): Promise<MetricsText> {
-  const { client, registry: processRegistry } = await processClient()
+export async function formatMetrics(readings: Iterable<Reading>, format: MetricsFormat): Promise<MetricsText> {
+  const { client, registry: processRegistry } = await processMetricsSource()
   const registry = new client.Registry()
   if (format === 'openmetrics') registry.setContentType(client.Registry.OPENMETRICS_CONTENT_TYPE as never)
   const byName = new Map(Array.from(ALL_METRICS.keys(), (name) => [name, [] as Reading[]]))
@@ -57,35 +57,35 @@ export async function exposition(readings: Iterable<Reading>, format: MetricsFor
     if (found.length > 0) register(registry, samplesOf(name, ALL_METRICS.get(name)!, found))
   }
   // Register copies, because an OpenMetrics registry renames the counters that it is given.
-  for (const samples of await processRegistry.getMetricsAsJSON()) register(registry, samples as unknown as Samples)
+  for (const samples of await processRegistry.getMetricsAsJSON()) register(registry, samples as unknown as MetricFamily)
   return { contentType: registry.contentType, text: await registry.metrics() }
 }
 
 /** Describes the process metrics, for the documentation. */
-export async function processMetrics(): Promise<readonly Omit<Samples, 'values'>[]> {
-  const { registry } = await processClient()
-  return (await registry.getMetricsAsJSON()) as unknown as Samples[]
+export async function processMetrics(): Promise<readonly Omit<MetricFamily, 'values'>[]> {
+  const { registry } = await processMetricsSource()
+  return (await registry.getMetricsAsJSON()) as unknown as MetricFamily[]
 }
 
-function processClient(): Promise<ProcessClient> {
+function processMetricsSource(): Promise<ProcessMetricsSource> {
   loading ??= loadClient()
   return loading
 }
 
-async function loadClient(): Promise<ProcessClient> {
-  const { default: client } = (await import('prom-client')) as unknown as { readonly default: Client }
+async function loadClient(): Promise<ProcessMetricsSource> {
+  const { default: client } = (await import('prom-client')) as unknown as { readonly default: PromClient }
   const registry = new client.Registry()
   client.collectDefaultMetrics({ register: registry })
   for (const { name } of registry.getMetricsAsArray()) if (OMITTED_METRICS.test(name)) registry.removeSingleMetric(name)
   return { client, registry }
 }
 
-function register(registry: Registry, samples: Samples): void {
+function register(registry: Registry, samples: MetricFamily): void {
   const metric = { ...samples, get: async () => ({ ...samples, name: metric.name }) }
   registry.registerMetric(metric as never)
 }
 
-function samplesOf(name: string, { help, type }: MetricDescription, readings: readonly Reading[]): Samples {
+function samplesOf(name: string, { help, type }: MetricDescription, readings: readonly Reading[]): MetricFamily {
   const values = readings.flatMap(({ labels, value }) =>
     typeof value === 'number' ? [{ labels, value }] : bucketsOf(name, labels, value),
   )

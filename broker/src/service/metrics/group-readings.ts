@@ -1,13 +1,13 @@
 /**
- * Metrics of the consumer groups that this broker coordinates. The groups with the most lag have their own series; the
- * rest are aggregated.
+ * Metrics of the consumer groups that this broker coordinates. The groups with the most lag get their own time series;
+ * the rest are aggregated under one label.
  */
 import type { GroupStateName } from '../../coordinator/consumer-groups/group-types.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
 import { type Reading, reading } from './reading.ts'
 import { OTHER_LABEL } from './topic-counters.ts'
 
-interface TopicOfGroup {
+interface GroupTopicPair {
   readonly group: GroupProgress
   readonly topic: string
   readonly lagRecords: number
@@ -22,8 +22,8 @@ export function* groupReadings(groups: readonly GroupProgress[], pairsMax: numbe
   for (const { state } of groups) states.set(state, (states.get(state) ?? 0) + 1)
   for (const [state, count] of states) yield reading('stratalog_groups', count, { state })
   // Queue groups have their own metrics and alerts.
-  const consumers = groups.filter(({ isForQueues }) => !isForQueues)
-  const pairs = consumers.flatMap(topicsOf).sort((a, b) => b.lagMs - a.lagMs)
+  const consumerGroups = groups.filter(({ isForQueues }) => !isForQueues)
+  const pairs = consumerGroups.flatMap(topicsOf).sort((a, b) => b.lagMs - a.lagMs)
   // A group whose id equals the aggregate's label is always aggregated, so that the two series cannot collide.
   const ownSeriesPairs = pairs.filter(({ group }) => group.groupId !== OTHER_LABEL).slice(0, pairsMax)
   const ownSeriesGroups = new Set(ownSeriesPairs.map(({ group }) => group))
@@ -35,12 +35,12 @@ export function* groupReadings(groups: readonly GroupProgress[], pairsMax: numbe
   const aggregatedPairs = pairs.filter((each) => !ownSeriesSet.has(each))
   const lagRecords = aggregatedPairs.reduce((sum, each) => sum + each.lagRecords, 0)
   yield* lagReadings(OTHER_LABEL, OTHER_LABEL, lagRecords, aggregatedPairs[0]!.lagMs)
-  const aggregatedGroups = consumers.filter((group) => !ownSeriesGroups.has(group))
+  const aggregatedGroups = consumerGroups.filter((group) => !ownSeriesGroups.has(group))
   if (aggregatedGroups.length > 0) yield* memberReadings(OTHER_LABEL, aggregatedGroups, nowMs)
 }
 
-/** Omits topics with unknown lag: no offset is committed, or no leader responds. */
-function topicsOf(group: GroupProgress): TopicOfGroup[] {
+/** Lists the group's topics whose lag is known. It is unknown if no offset is committed or no leader responds. */
+function topicsOf(group: GroupProgress): GroupTopicPair[] {
   return group.topics.flatMap(({ topic, lagRecords, lagMs }) =>
     lagRecords === null ? [] : [{ group, topic, lagRecords, lagMs: lagMs ?? 0 }],
   )
@@ -56,6 +56,7 @@ function* memberReadings(group: string, groups: readonly GroupProgress[], nowMs:
   let stuckMs = 0
   for (const { memberCount: count, stop } of groups) {
     memberCount += count
+    // `stop` is the position in the lagging partition that has gone longest without progress.
     if (count > 0 && stop !== null) stuckMs = Math.max(stuckMs, nowMs - stop.sinceAtMs)
   }
   yield reading('stratalog_group_members', memberCount, { group })

@@ -73,7 +73,7 @@ export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDesc
   'Records and topics': {
     stratalog_topic_records_in_total: counter('Records that clients wrote to partitions led by this broker.', 'topic'),
     stratalog_topic_bytes_in_total: counter(
-      'Bytes of batches that clients wrote to those partitions, as sent.',
+      'Bytes of batches that clients wrote to partitions led by this broker, as sent.',
       'topic',
     ),
     stratalog_topic_bytes_out_total: counter('Bytes of batches that clients read from this broker.', 'topic'),

@@ -23,7 +23,7 @@ import { brokerReadings } from './broker-readings.ts'
 import type { CertificateExpiry } from './certificate-readings.ts'
 import { type ConnectionStatistics, callReadings, connectionReadings } from './client-readings.ts'
 import { clusterReadings } from './cluster-readings.ts'
-import { exposition, type MetricsFormat, type MetricsText } from './exposition.ts'
+import { formatMetrics, type MetricsFormat, type MetricsText } from './exposition.ts'
 import { groupReadings } from './group-readings.ts'
 import type { MetricsSettings } from './metrics-settings.ts'
 import { PartitionReadings } from './partition-readings.ts'
@@ -42,8 +42,8 @@ export interface MetricsApiOptions {
   readonly quotas: Quotas
   readonly fetchSessions: SessionFetcher['counts']
   readonly groups: Pick<GroupApi, 'progress' | 'rebalanceCount'>
-  readonly queues: Pick<QueueBacklogs, 'own'>
-  readonly produce: Pick<ProduceApi, 'refusals'>
+  readonly queues: Pick<QueueBacklogs, 'reportedHere'>
+  readonly produce: Pick<ProduceApi, 'rejectionCounts'>
   readonly budgets: { readonly produce: ByteBudget; readonly fetch: FetchMemory }
   readonly connections: () => ConnectionStatistics
   readonly certificates: () => readonly CertificateExpiry[]
@@ -69,7 +69,7 @@ export class MetricsApi {
   /** Errors: CLUSTER_AUTHORIZATION_FAILED. */
   async read(context: RequestContext, format: MetricsFormat): Promise<MetricsText> {
     const { settings, access, clock } = this.#options
-    if (!settings.isOpen) access.assertOnCluster(context, 'describe')
+    if (!settings.allowsAnonymousAccess) access.assertOnCluster(context, 'describe')
     const time = reading('stratalog_clock_timestamp_seconds', clock.nowMs() / 1000)
     const nowMs = clock.monotonicMs()
     if (this.#latest === null || (!this.#isReading && nowMs - this.#readAtMs >= CACHE_TTL_MS)) {
@@ -79,15 +79,18 @@ export class MetricsApi {
         this.#isReading = false
       })
     }
-    return await exposition([time, ...(await this.#latest)], format)
+    return await formatMetrics([time, ...(await this.#latest)], format)
   }
 
   async #readAll(): Promise<readonly Reading[]> {
     const options = this.#options
-    const [groups, backlogs] = await Promise.all([options.groups.progress.localProgress(), options.queues.own()])
+    const [groups, backlogs] = await Promise.all([
+      options.groups.progress.localProgress(),
+      options.queues.reportedHere(),
+    ])
     return [
       ...brokerReadings(options),
-      ...callReadings(this.calls, options.produce.refusals),
+      ...callReadings(this.calls, options.produce.rejectionCounts),
       ...connectionReadings(options.connections()),
       ...(await this.#partitions.read()),
       ...clusterReadings(options),

@@ -29,7 +29,7 @@ const PARTITIONS_PER_TURN = 500
 export class PartitionReadings {
   readonly #sources: PartitionSources
   readonly #topics: TopicCounters
-  #latest: readonly Reading[] = []
+  #cachedReadings: readonly Reading[] = []
   #validUntilMs = Number.NEGATIVE_INFINITY
   #turnBeganAtMs = 0
   #collectionMs = 0
@@ -42,15 +42,15 @@ export class PartitionReadings {
   /** Must not be called again before it has resolved. */
   async read(): Promise<readonly Reading[]> {
     const { clock } = this.#sources
-    if (clock.monotonicMs() < this.#validUntilMs) return this.#latest
+    if (clock.monotonicMs() < this.#validUntilMs) return this.#cachedReadings
     this.#collectionMs = 0
     this.#turnBeganAtMs = clock.monotonicMs()
     const clusterWide = await this.#clusterReadings()
-    this.#latest = [...clusterWide, ...(await this.#replicaReadings())]
+    this.#cachedReadings = [...clusterWide, ...(await this.#replicaReadings())]
     const nowMs = clock.monotonicMs()
     this.#collectionMs += nowMs - this.#turnBeganAtMs
     this.#validUntilMs = nowMs + this.#collectionMs / MAX_TIME_FRACTION
-    return this.#latest
+    return this.#cachedReadings
   }
 
   async #clusterReadings(): Promise<readonly Reading[]> {
@@ -81,7 +81,7 @@ export class PartitionReadings {
       if (index % PARTITIONS_PER_TURN === PARTITIONS_PER_TURN - 1) await this.#yieldToEventLoop()
       const { topic, partition: id } = partition
       logBytes.set(topic, (logBytes.get(topic) ?? 0) + partition.logBytes)
-      compactionDelayMs = Math.max(compactionDelayMs, partition.compaction.delayMs)
+      compactionDelayMs = Math.max(compactionDelayMs, partition.compaction.overdueMs)
       if (!partition.isServing) continue
       ledCount++
       const assignment = topicsByName.get(topic)?.partitions[id]
@@ -117,13 +117,13 @@ function* topicReadings(
   logBytes: ReadonlyMap<string, number>,
   counters: TopicCounters,
 ): Generator<Reading> {
-  const topicCounts = counters.count(partitions)
-  let remainingBytes = 0
-  for (const bytes of logBytes.values()) remainingBytes += bytes
+  const topicCounts = counters.collect(partitions)
+  let unattributedBytes = 0
+  for (const bytes of logBytes.values()) unattributedBytes += bytes
   for (const { topic, recordsIn, bytesIn, bytesOut } of topicCounts) {
     // The aggregate of the other topics comes last.
-    const bytes = logBytes.get(topic) ?? remainingBytes
-    remainingBytes -= bytes
+    const bytes = logBytes.get(topic) ?? unattributedBytes
+    unattributedBytes -= bytes
     yield reading('stratalog_topic_records_in_total', recordsIn, { topic })
     yield reading('stratalog_topic_bytes_in_total', bytesIn, { topic })
     yield reading('stratalog_topic_bytes_out_total', bytesOut, { topic })

@@ -20,7 +20,8 @@ type BacklogWithOutcomes = Backlog & Pick<DetailedBacklog, 'outcomes'>
 const STATES = ['ready', 'taken', 'delayed'] as const
 
 /**
- * @param pairsMax the maximum number of (queue, group) pairs with their own series. The limit also applies to queues
+ * Yields the current samples of all queue metrics.
+ * @param pairsMax the maximum number of (queue, group) pairs with their own series. It also limits the number of queues
  * with their own dead-letter series.
  */
 export function* queueReadings(
@@ -28,15 +29,17 @@ export function* queueReadings(
   pairsMax: number,
   nowMs: number,
 ): Generator<Reading> {
-  const isDeadLetters = ({ queue, groupId }: Backlog): boolean => isDeadLetterQueue(queue) && groupId === queue
-  const oldestOf = ({ counts }: Backlog): number => counts?.oldestAtMs ?? Number.MAX_SAFE_INTEGER
-  const groups = backlogs.filter((each) => !isDeadLetters(each)).sort((a, b) => oldestOf(a) - oldestOf(b))
+  const isDeadLetterBacklog = ({ queue, groupId }: Backlog): boolean => isDeadLetterQueue(queue) && groupId === queue
+  const oldestJobTimeMs = ({ counts }: Backlog): number => counts?.oldestAtMs ?? Number.MAX_SAFE_INTEGER
+  const groups = backlogs
+    .filter((each) => !isDeadLetterBacklog(each))
+    .sort((a, b) => oldestJobTimeMs(a) - oldestJobTimeMs(b))
   for (const each of groups.slice(0, pairsMax)) {
     yield* groupReadings(each.queue, each.groupId, [each], nowMs)
     yield* outcomeReadings(each)
   }
   if (groups.length > pairsMax) yield* groupReadings(OTHER_LABEL, OTHER_LABEL, groups.slice(pairsMax), nowMs)
-  yield* deadLetterReadings(backlogs.filter(isDeadLetters), pairsMax)
+  yield* deadLetterReadings(backlogs.filter(isDeadLetterBacklog), pairsMax)
 }
 
 function* groupReadings(queue: string, group: string, backlogs: readonly Backlog[], nowMs: number): Generator<Reading> {

@@ -2,7 +2,7 @@
 import type { Histogram } from '../../runtime/histogram.ts'
 
 export interface Reading {
-  /** A name from the metric table. */
+  /** The metric's name, which must be declared in the table of all metrics. */
   readonly name: string
   /** A Histogram for histogram metrics, otherwise a number. */
   readonly value: number | Histogram

@@ -15,12 +15,12 @@ test('partitions are summed by topic, and reopening or removing one never decrea
   const [one, two] = [partitionOf('orders'), partitionOf('orders')]
   one.traffic.recordWrite(1, 100)
   two.traffic.recordWrite(1, 50)
-  assert.deepEqual(bytesOf(counters.count([one, two])), { orders: 150 })
+  assert.deepEqual(bytesOf(counters.collect([one, two])), { orders: 150 })
   const reopened = partitionOf('orders')
   reopened.traffic.recordWrite(1, 5)
-  assert.deepEqual(bytesOf(counters.count([one, reopened])), { orders: 155 })
-  assert.deepEqual(bytesOf(counters.count([one])), { orders: 155 })
-  assert.deepEqual(bytesOf(counters.count([])), {})
+  assert.deepEqual(bytesOf(counters.collect([one, reopened])), { orders: 155 })
+  assert.deepEqual(bytesOf(counters.collect([one])), { orders: 155 })
+  assert.deepEqual(bytesOf(counters.collect([])), {})
 })
 
 test('the busiest of 10,000 topics have their own counters, regardless of creation order', () => {
@@ -31,7 +31,7 @@ test('the busiest of 10,000 topics have their own counters, regardless of creati
   for (let look = 0; look < 3; look++) {
     for (const { traffic } of partitions) traffic.recordWrite(1, 10)
     for (const { traffic } of busy) traffic.recordWrite(1, 1000)
-    shown = counters.count(partitions)
+    shown = counters.collect(partitions)
     assert.equal(shown.length, 101)
   }
   assert.deepEqual(new Set(shown.map(({ topic }) => topic)), new Set([...busy.map(({ topic }) => topic), OTHER_LABEL]))
@@ -44,7 +44,7 @@ test('topics with similar traffic do not displace each other', () => {
   for (let look = 0; look < 20; look++) {
     first.traffic.recordWrite(1, 100)
     second.traffic.recordWrite(1, look % 2 === 0 ? 150 : 90)
-    assert.deepEqual(Object.keys(bytesOf(counters.count([first, second]))), ['first', OTHER_LABEL])
+    assert.deepEqual(Object.keys(bytesOf(counters.collect([first, second]))), ['first', OTHER_LABEL])
   }
 })
 
@@ -58,12 +58,12 @@ test('property: no counter of a topic falls while it is shown, and together they
     fc.property(steps, fc.nat(5), (script, topicsMax) => {
       const counters = new TopicCounters(topicsMax)
       const partitions = Array.from({ length: 10 }, (_, i) => partitionOf(`t${i}`))
-      let [last, written] = [bytesOf(counters.count(partitions)), 0]
+      let [last, written] = [bytesOf(counters.collect(partitions)), 0]
       for (const { topic, bytes, isReopened, isLook } of script) {
         partitions[topic]!.traffic.recordWrite(1, bytes)
         written += bytes
         if (!isLook && !isReopened) continue
-        const shown = bytesOf(counters.count(partitions))
+        const shown = bytesOf(counters.collect(partitions))
         assert.ok(Object.keys(shown).length <= topicsMax + 1)
         const grown = Object.entries(shown).map(([name, value]) => value - (last[name] ?? 0))
         assert.ok(grown.every((growth) => growth >= 0))

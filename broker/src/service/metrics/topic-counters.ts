@@ -15,7 +15,7 @@ export interface CountedPartition {
 }
 
 export interface TopicCounts extends TrafficCounts {
-  /** {@link OTHER_LABEL} for all topics without counters of their own. */
+  /** The topic's name, or {@link OTHER_LABEL} for the sum of all topics without counters of their own. */
   readonly topic: string
 }
 
@@ -24,7 +24,7 @@ export const OTHER_LABEL = '(other)'
 
 /** Decay factor that is applied to earlier traffic at each collection. */
 const DECAY_FACTOR = 0.9
-/** A topic needs this multiple of another topic's traffic to replace it. This keeps series from flapping. */
+/** A topic takes over another topic's counters only with this multiple of its traffic, so that series do not flap. */
 const REPLACEMENT_FACTOR = 2
 
 interface Topic extends Record<keyof TrafficCounts, number> {
@@ -42,15 +42,18 @@ export class TopicCounters {
   readonly #topics = new Map<string, Topic>()
   readonly #aggregate: Record<keyof TrafficCounts, number> = { recordsIn: 0, bytesIn: 0, bytesOut: 0 }
   #collectionCount = 0
-  #ownCountersCount = 0
+  #topicsWithCountersCount = 0
 
   /** @param topicsMax the maximum number of topics with their own counters. */
   constructor(topicsMax: number) {
     this.#topicsMax = topicsMax
   }
 
-  /** @returns an entry for each topic with its own counters, and one for the rest, if any. */
-  count(partitions: Iterable<CountedPartition>): readonly TopicCounts[] {
+  /**
+   * Runs one collection, which adds each partition's traffic since the previous collection.
+   * @returns an entry for each topic with its own counters, and one for the remaining topics, if any.
+   */
+  collect(partitions: Iterable<CountedPartition>): readonly TopicCounts[] {
     this.#collectionCount++
     // Reassign counters before adding traffic. Otherwise a topic that loses its counters would also lose the traffic
     // that was just added to them.
@@ -60,7 +63,7 @@ export class TopicCounters {
     for (const [name, topic] of this.#topics) {
       if (topic.lastCollection === this.#collectionCount) continue
       this.#topics.delete(name)
-      if (topic.hasOwnCounters) this.#ownCountersCount--
+      if (topic.hasOwnCounters) this.#topicsWithCountersCount--
     }
     return [...this.#currentCounts()]
   }
@@ -82,8 +85,8 @@ export class TopicCounters {
   #topicOf(name: string): Topic {
     const known = this.#topics.get(name)
     if (known !== undefined) return known
-    const hasOwnCounters = this.#ownCountersCount < this.#topicsMax
-    if (hasOwnCounters) this.#ownCountersCount++
+    const hasOwnCounters = this.#topicsWithCountersCount < this.#topicsMax
+    if (hasOwnCounters) this.#topicsWithCountersCount++
     const topic = { recordsIn: 0, bytesIn: 0, bytesOut: 0, activity: 0, hasOwnCounters, lastCollection: 0 }
     this.#topics.set(name, topic)
     return topic
@@ -92,13 +95,13 @@ export class TopicCounters {
   /** Reassigns counters from the least active topics to busy topics that have none. */
   #reassignCounters(): void {
     const all = [...this.#topics.values()]
-    const candidates = all.filter(({ hasOwnCounters, activity }) => !hasOwnCounters && activity > 0).sort(byActivity)
-    const counterOwners = all.filter(({ hasOwnCounters }) => hasOwnCounters).sort(byActivity)
+    const candidates = all.filter(({ hasOwnCounters, activity }) => !hasOwnCounters && activity > 0).sort(busiestFirst)
+    const counterOwners = all.filter(({ hasOwnCounters }) => hasOwnCounters).sort(busiestFirst)
     for (const busy of candidates) {
-      const quiet = this.#ownCountersCount < this.#topicsMax ? undefined : counterOwners.pop()
-      if (quiet === undefined && this.#ownCountersCount >= this.#topicsMax) return
+      const quiet = this.#topicsWithCountersCount < this.#topicsMax ? undefined : counterOwners.pop()
+      if (quiet === undefined && this.#topicsWithCountersCount >= this.#topicsMax) return
       if (quiet !== undefined && busy.activity <= quiet.activity * REPLACEMENT_FACTOR) return
-      if (quiet === undefined) this.#ownCountersCount++
+      if (quiet === undefined) this.#topicsWithCountersCount++
       else Object.assign(quiet, { hasOwnCounters: false, recordsIn: 0, bytesIn: 0, bytesOut: 0 })
       busy.hasOwnCounters = true
     }
@@ -108,12 +111,12 @@ export class TopicCounters {
     for (const [topic, { hasOwnCounters, recordsIn, bytesIn, bytesOut }] of this.#topics) {
       if (hasOwnCounters) yield { topic, recordsIn, bytesIn, bytesOut }
     }
-    if (this.#topics.size > this.#ownCountersCount || this.#aggregate.bytesIn + this.#aggregate.bytesOut > 0) {
+    if (this.#topics.size > this.#topicsWithCountersCount || this.#aggregate.bytesIn + this.#aggregate.bytesOut > 0) {
       yield { topic: OTHER_LABEL, ...this.#aggregate }
     }
   }
 }
 
-function byActivity(one: Topic, other: Topic): number {
+function busiestFirst(one: Topic, other: Topic): number {
   return other.activity - one.activity
 }

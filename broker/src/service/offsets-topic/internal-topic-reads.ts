@@ -13,7 +13,7 @@ import type { RequestContext } from '../request-context.ts'
 import { OffsetsTranslator, type OffsetsTranslatorOptions } from './offsets-translator.ts'
 
 export interface InternalTopicReadsOptions extends OffsetsTranslatorOptions {
-  /** Available once {@link InternalTopicReads.begin} is called. */
+  /** Returns the controller client. It is not called before {@link InternalTopicReads.begin}. */
   readonly controller: () => Pick<ControllerClient, 'onChange'>
 }
 
@@ -37,7 +37,8 @@ export class InternalTopicReads {
   }
 
   /**
-   * Translates `__consumer_offsets` and refuses other internal topics. The translation is charged to the fetch memory.
+   * Translates the records of `__consumer_offsets` to Kafka's format, and returns an error for other internal topics.
+   * The translated batches count against the connection's fetch memory limit.
    * @param queries one per partition of `stored`.
    * @returns the response to send instead of `stored`.
    */

@@ -7,7 +7,7 @@ import type { CoordinatorRecord } from '../../coordinator/consumer-groups/group-
 import { kafkaOffsetOf } from '../../coordinator/consumer-groups/kafka-offsets.ts'
 import type { EncodedRecord } from '../../coordinator/consumer-groups/record-codec.ts'
 
-/** The first two bytes of a key. */
+/** Record types, which are stored in the first two bytes of a key. */
 const OFFSET_COMMIT_TYPE = 1
 const GROUP_METADATA_TYPE = 2
 /** The last version without tagged fields, which every lag monitor can read. */
@@ -20,7 +20,7 @@ export const NO_OP_RECORD: EncodedRecord = { key: groupKey(''), value: null }
  * Converts a stored record to Kafka's format. Offsets that an open transaction has staged are not converted, because
  * the transaction rewrites them as ordinary offsets when it commits.
  *
- * @param topic the name of an offset's topic; null if it is unknown.
+ * @param topic for an offset commit, the name of the topic that it is for; null if that is unknown.
  * @param timestampMs the timestamp of the stored record.
  * @returns null for records that Kafka clients do not receive.
  */
@@ -32,8 +32,8 @@ export function kafkaRecordOf(
   if (record.type === 'offset' && topic !== null) return offsetRecord(record, topic)
   if (record.type !== 'group') return null
   const { groupId, value } = record
-  // A group converted from the classic protocol gets a tombstone only once. Some monitors forget a group's offsets at
-  // each tombstone, so later rebalances must not repeat it.
+  // A group that leaves the classic protocol gets a tombstone at that conversion, but not at later rebalances, because
+  // some lag monitors forget a group's offsets at each tombstone.
   if (value === null || isConversion(value)) return { key: groupKey(groupId), value: null }
   return value.classic === undefined ? null : { key: groupKey(groupId), value: groupValue(value.classic, timestampMs) }
 }
@@ -82,7 +82,7 @@ function groupValue(
   })
 }
 
-/** @param prefix the type of a key, or the version of a value. */
+/** Encodes a message after a two-byte prefix, which is the record type for a key and the version for a value. */
 function encode<Message>(prefix: number, type: MessageType<Message>, version: number, message: Draft<Message>): Buffer {
   const writer = new KafkaWriter()
   writer.int16(prefix)

@@ -38,6 +38,7 @@ interface Position extends Pick<LogRecord, 'offset' | 'timestamp'> {
   readonly leaderEpoch: number
 }
 
+/** The translator yields to the event loop after this many records. */
 const RECORDS_PER_TURN = 1000
 const REMEMBERED_TOPICS_MAX = 10_000
 const INITIAL_BATCH_BYTES = 256
@@ -49,21 +50,21 @@ export class OffsetsTranslator {
    * deleted before this broker started.
    */
   readonly #names = new Map<string, string | null>()
-  #turnRecordCount = 0
+  #processedRecordCount = 0
 
   constructor(options: OffsetsTranslatorOptions) {
     this.#options = options
   }
 
   /**
-   * Translates the records from `startOffset` on. Stops once the result is as large as `chunks`, so that the limits of
-   * the fetch are exceeded by one record at most. Errors: CORRUPT_MESSAGE.
-   * @param chunks whole batches.
+   * Translates the records from `startOffset` on. Stops once the output is as large as the input, so that the size
+   * limits of the fetch are exceeded by one record at most. Errors: CORRUPT_MESSAGE.
+   * @param chunks the input; each buffer contains whole batches.
    */
   async translate(chunks: readonly Buffer[], startOffset: number): Promise<Translation> {
     const bytesMax = chunks.reduce((sum, { length }) => sum + length, 0)
     const output = new BatchWriter()
-    let gap: Position | null = null
+    let trailingGap: Position | null = null
     for (const { key, value, ...position } of recordsIn(chunks)) {
       if (position.offset < startOffset) continue
       if (output.sizeBytes >= bytesMax) return { batches: output.finish(), isComplete: false }
@@ -71,10 +72,10 @@ export class OffsetsTranslator {
       if (record.type === 'offset' && this.#isUnknown(record.topicId)) await this.#options.lookup.catchUp()
       const translated = kafkaRecordOf(record, this.#topicOf(record), position.timestamp)
       if (translated !== null) output.append(position, translated)
-      gap = translated === null ? position : null
-      if (++this.#turnRecordCount % RECORDS_PER_TURN === 0) await setImmediate()
+      trailingGap = translated === null ? position : null
+      if (++this.#processedRecordCount % RECORDS_PER_TURN === 0) await setImmediate()
     }
-    if (gap !== null) output.append(gap, NO_OP_RECORD)
+    if (trailingGap !== null) output.append(trailingGap, NO_OP_RECORD)
     return { batches: output.finish(), isComplete: true }
   }
 
@@ -96,7 +97,7 @@ export class OffsetsTranslator {
 
   /**
    * The topic name for an offset record. Returns null for a commit to a deleted topic, so that the commit is omitted.
-   * The matching tombstone may not be translatable, and without it readers would keep the offset indefinitely.
+   * Otherwise readers could keep that offset indefinitely, because its tombstone may not be translatable.
    */
   #topicOf(record: CoordinatorRecord): string | null {
     if (record.type !== 'offset') return null

@@ -1,5 +1,6 @@
 /**
- * Appends plain records for clients without a client library.
+ * Appends plain records: records that arrive one by one rather than in an encoded batch, from clients without a client
+ * library.
  *
  * The records of a request that go to one partition form one batch, so they are appended atomically and in request
  * order. There is no producer id, so a retry after a timeout may duplicate them. Records for a partition that another
@@ -21,7 +22,7 @@ import type { IsServing } from '../leader-error-delay.ts'
 import { LEADERSHIP_ERRORS, type LeaderErrors } from '../leader-errors.ts'
 import { timeoutOf } from '../produce/batch-appender.ts'
 import { PRODUCE_RECORDS } from './peer-requests.ts'
-import type { PlainRecord, PlainRecords, RecordResult } from './record-types.ts'
+import type { PlainProduceRequest, PlainRecord, RecordResult } from './record-types.ts'
 
 export interface PlainAppenderOptions {
   readonly registry: { get(topic: string, partition: number): Pick<Partition, 'produce' | 'state'> | StratalogError }
@@ -47,17 +48,17 @@ interface PartitionBatch {
   readonly builder: RecordBatchBuilder
 }
 
-/** Maximum size of a forwarded request, because the connection also carries heartbeats. */
+/** Maximum size of a forwarded request. It is limited because the same connection also carries heartbeats. */
 const FORWARDED_BYTES_MAX = 4 * 1024 * 1024
-/** The time to wait for a leader, and the polling interval. */
+/** How long to retry while waiting for a leader. */
 const RETRY_TIMEOUT_MS = 5000
-const RETRY_MS = 50
+const RETRY_INTERVAL_MS = 50
 /** Maximum overhead of a forwarded record, in addition to its size in a batch. */
 const RECORD_OVERHEAD_BYTES = 16
 
 export class PlainAppender {
   readonly #options: PlainAppenderOptions
-  #keylessCount = 0
+  #roundRobinCounter = 0
 
   constructor(options: PlainAppenderOptions) {
     this.#options = options
@@ -68,7 +69,7 @@ export class PlainAppender {
   }
 
   /** @param mayForward false for records that another broker has forwarded. */
-  async append(budget: ByteBudget, request: PlainRecords, mayForward = true): Promise<readonly RecordResult[]> {
+  async append(budget: ByteBudget, request: PlainProduceRequest, mayForward = true): Promise<readonly RecordResult[]> {
     const { topic, records } = request
     const timeoutMs = timeoutOf(request.timeoutMs, this.#options)
     const found = findTopic(this.#options.image(), topic)
@@ -86,7 +87,7 @@ export class PlainAppender {
   }
 
   async #write(
-    request: PlainRecords,
+    request: PlainProduceRequest,
     partitionBatch: PartitionBatch,
     budget: ByteBudget,
     mayForward: boolean,
@@ -103,12 +104,12 @@ export class PlainAppender {
       }
       const isLastAttempt = !mayForward || forwarded === 'older leader' || performance.now() >= endMs
       if (isLastAttempt || results[0]?.error?.metadata['written'] !== 'no') return results
-      await pause(RETRY_MS)
+      await pause(RETRY_INTERVAL_MS)
     }
   }
 
   #splitByPartition(
-    { topic, partition: requestedPartition, records }: PlainRecords,
+    { topic, partition: requestedPartition, records }: PlainProduceRequest,
     partitionCount: number,
   ): PartitionBatch[] {
     const nowMs = this.#options.clock.nowMs()
@@ -137,9 +138,12 @@ export class PlainAppender {
     return [...partitionBatches.values()]
   }
 
-  /** Round robin over the partitions that this broker leads, or over all if it leads none. */
+  /**
+   * Chooses the partition for records without a key. It rotates through the partitions that this broker leads, or
+   * through all partitions if it leads none.
+   */
   #keylessPartition(topic: string, partitionCount: number): number {
-    const first = this.#keylessCount++ % partitionCount
+    const first = this.#roundRobinCounter++ % partitionCount
     for (let step = 0; step < partitionCount; step++) {
       const partition = (first + step) % partitionCount
       if (this.#options.isServing(topic, partition)) return partition
@@ -148,11 +152,11 @@ export class PlainAppender {
   }
 
   /**
-   * Forwards the records and returns the leader's results, or 'older leader' if the leader's release does not accept
-   * them. Returns null if this broker is the leader, no leader is known, or the records are too large to forward.
+   * Forwards the records and returns the leader's results, or 'older leader' if the leader runs a release without
+   * forwarding. Returns null if this broker is the leader, no leader is known, or the records are too large.
    */
   async #forward(
-    request: PlainRecords,
+    request: PlainProduceRequest,
     partitionBatch: PartitionBatch,
     budget: ByteBudget,
   ): Promise<readonly RecordResult[] | 'older leader' | null> {
@@ -210,13 +214,13 @@ function markNotWritten(error: StratalogError): StratalogError {
   })
 }
 
-/** @param delta the record's index in its batch. */
-function resultOf(partition: number, delta: number, timestampMs: number, outcome: ProduceOutcome): RecordResult {
+/** @param offsetDelta the record's index in its batch. */
+function resultOf(partition: number, offsetDelta: number, timestampMs: number, outcome: ProduceOutcome): RecordResult {
   if (outcome.kind === 'error') return { partition, offset: -1, timestampMs, durability: null, error: outcome.error }
   const { baseOffset, logAppendTimeMs, durability } = outcome
   return {
     partition,
-    offset: baseOffset + delta,
+    offset: baseOffset + offsetDelta,
     timestampMs: logAppendTimeMs === -1 ? timestampMs : logAppendTimeMs,
     durability,
     error: null,

@@ -1,5 +1,6 @@
 /**
- * Reads plain records for clients without a client library, from any broker.
+ * Fetches plain records (individual records instead of record batches) for callers that use no client library. Any
+ * broker can serve such a request: it forwards the reads of partitions that it does not lead to their leaders.
  *
  * ```
  *  request ── partitions led here ───── LocalRecords ─────────┐
@@ -22,10 +23,10 @@ import { decodeRecords } from './record-messages.ts'
 import type { PartitionRecords, RecordQuery, RecordRequest } from './record-types.ts'
 import {
   hasRecords,
+  MEMORY_COPIES_PER_RECORD,
   MEMORY_TIMEOUT_MS,
   outOfFetchMemory,
-  RECORD_COPIES,
-  readWhenAdmitted,
+  readWhenMemoryAvailable,
   recordBytesOf,
   resumedQueries,
 } from './response-memory.ts'
@@ -35,7 +36,7 @@ export interface RecordFetcherOptions extends LocalRecordsOptions, ServingOption
   readonly requests: Pick<PeerRequests, 'send' | 'serve'>
 }
 
-/** A client, or the broker itself. */
+/** The caller of a fetch: a client, or the broker itself. */
 export interface Reader extends Pick<RequestContext, 'signal'> {
   readonly connection: Pick<RequestContext['connection'], 'fetchBudget' | 'fetchAccount'>
 }
@@ -44,7 +45,7 @@ export interface Reader extends Pick<RequestContext, 'signal'> {
 interface BrokerPart {
   /** Null for this broker. */
   readonly leaderId: number | null
-  /** Indexes in the request. */
+  /** The indexes of these partitions in the request's `queries`. */
   readonly indexes: number[]
 }
 
@@ -58,9 +59,9 @@ interface Call {
   hasOlderLeader: boolean
 }
 
-/** The time to wait for a leader, and the retry interval. */
+/** How long a fetch is retried while its partitions have no leader. */
 const RETRY_TIMEOUT_MS = 3000
-const RETRY_MS = 100
+const RETRY_INTERVAL_MS = 100
 
 export class RecordFetcher {
   readonly #options: RecordFetcherOptions
@@ -77,10 +78,11 @@ export class RecordFetcher {
   }
 
   /**
-   * The response's bytes count against the connection's budget and the fetch memory until `context.signal` aborts.
+   * Reads the records of the requested partitions, waiting up to `maxWaitMs` for some to arrive. The response's bytes
+   * count against the connection's budget and the fetch memory until the caller's `signal` aborts.
    * Errors: OVERLOADED.
    * @param request already validated and authorized.
-   * @param interruption ends the wait.
+   * @param interruption ends the wait early if the caller loses access.
    */
   async fetch(
     { connection, signal }: Reader,
@@ -127,7 +129,7 @@ export class RecordFetcher {
     let retryEndMs = Number.POSITIVE_INFINITY
     let current = request
     for (;;) {
-      const found = await readWhenAdmitted(current, call.reservation, call.signal, (next) =>
+      const found = await readWhenMemoryAvailable(current, call.reservation, call.signal, (next) =>
         this.#queryLeaders(next, call),
       )
       // `found` is null if the wait was aborted before other brokers were queried. The local read then returns
@@ -137,9 +139,9 @@ export class RecordFetcher {
       const nowMs = performance.now()
       // The retry period starts when the missing leader is first noticed, which may be late in a long poll.
       retryEndMs = Math.min(retryEndMs, nowMs + RETRY_TIMEOUT_MS)
-      if (nowMs >= retryEndMs || nowMs + RETRY_MS >= endMs) return responses
+      if (nowMs >= retryEndMs || nowMs + RETRY_INTERVAL_MS >= endMs) return responses
       call.reservation.trim()
-      await pause(RETRY_MS)
+      await pause(RETRY_INTERVAL_MS)
       const queries = resumedQueries(current.queries, responses)
       current = { ...request, queries, maxWaitMs: Math.max(0, endMs - performance.now()) }
     }
@@ -151,21 +153,27 @@ export class RecordFetcher {
    */
   async #queryLeaders(request: RecordRequest, call: Call): Promise<PartitionRecords[] | null> {
     const { reservation, signal } = call
-    const brokerParts = this.#brokerParts(request.queries)
+    const brokerParts = this.#groupByLeader(request.queries)
     const remoteCount = brokerParts.filter(({ leaderId }) => leaderId !== null).length
     if (remoteCount === 0) return await this.#local.fetch(request, reservation, signal)
     const dividedRequest = withDividedLimits(request, brokerParts.length)
-    const remoteBytes = RECORD_COPIES * Math.min(dividedRequest.limits.bytes, FORWARDED_BYTES_MAX)
+    const remoteBytes = MEMORY_COPIES_PER_RECORD * Math.min(dividedRequest.limits.bytes, FORWARDED_BYTES_MAX)
     if (!reservation.tryAdd(remoteCount * remoteBytes, true)) return null
     const responses = new Array<PartitionRecords>(request.queries.length)
     const fetchPart = async (
       brokerPart: BrokerPart,
       queries: readonly RecordQuery[],
       maxWaitMs: number,
-      end: AbortSignal,
+      abortSignal: AbortSignal,
     ) => {
       const part = { ...dividedRequest, queries: brokerPart.indexes.map((index) => queries[index]!), maxWaitMs }
-      const found = await this.#fetchFrom(brokerPart.leaderId, part, maxWaitMs === 0 ? remoteBytes : 0, call, end)
+      const found = await this.#fetchFrom(
+        brokerPart.leaderId,
+        part,
+        maxWaitMs === 0 ? remoteBytes : 0,
+        call,
+        abortSignal,
+      )
       for (const [i, index] of brokerPart.indexes.entries()) if (found !== null) responses[index] = found[i]!
       return reservation.isRefused || (found?.some(hasResult) ?? false)
     }
@@ -189,8 +197,8 @@ export class RecordFetcher {
   }
 
   /**
-   * Fetches from one leader, or from this broker if `leaderId` is null. Returns null if `signal` aborted. An
-   * unreachable leader is named in the errors, so that the client can contact it.
+   * Fetches from one leader, or from this broker if `leaderId` is null. Returns null if `signal` aborted. If the leader
+   * is unreachable, the errors of its partitions name it, so that the client can contact it directly.
    * @param reservedBytes the bytes added to the reservation for the response of another broker.
    */
   async #fetchFrom(
@@ -206,14 +214,14 @@ export class RecordFetcher {
     reservation.remove(reservedBytes)
     if (found === null) return null
     if (!isStratalogError(found)) {
-      const bytes = RECORD_COPIES * recordBytesOf(found)
+      const bytes = MEMORY_COPIES_PER_RECORD * recordBytesOf(found)
       return reservation.tryAdd(bytes, true) ? found : found.map(withoutRecords)
     }
     if (isUnknownRequest(found, FETCH_RECORDS)) call.hasOlderLeader = true
     return await this.#local.fetch({ ...request, maxWaitMs: 0 }, reservation, signal)
   }
 
-  #brokerParts(queries: readonly RecordQuery[]): BrokerPart[] {
+  #groupByLeader(queries: readonly RecordQuery[]): BrokerPart[] {
     const brokerParts = new Map<number | null, BrokerPart>()
     for (const [index, { topic, partition }] of queries.entries()) {
       const leaderId = this.#options.errors.otherLeaderOf(topic, partition)

@@ -1,6 +1,6 @@
 /**
- * Fetches plain records from a partition leader on another broker. The records come back encoded, so this broker only
- * relays them.
+ * Fetches plain records (individual records, not record batches) from a partition leader on another broker. The leader
+ * has already encoded them for the client, so this broker only relays them.
  *
  * The connection to the leader also carries heartbeats, so a response is limited to {@link FORWARDED_BYTES_MAX}. Long
  * polls wait at the leader. If the client stops waiting, a second peer request cancels the poll.
@@ -10,30 +10,31 @@ import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import { FetchAccount, FetchMemory } from '../../runtime/fetch-memory.ts'
 import type { LocalRecords } from './local-records.ts'
-import { END_FETCH_RECORDS, FETCH_RECORDS } from './peer-requests.ts'
+import { CANCEL_FETCH_RECORDS, FETCH_RECORDS } from './peer-requests.ts'
 import { checkRecordRequest, type PartitionRecords, type RecordRequest } from './record-types.ts'
-import { readWhenAdmitted } from './response-memory.ts'
+import { readWhenMemoryAvailable } from './response-memory.ts'
 
 export const FORWARDED_BYTES_MAX: number = 512 * 1024
 /**
  * The response limit of a request that waits at the leader. It is lower because no memory is reserved for that
  * response.
  */
-const WAITING_BYTES_MAX = 64 * 1024
+const LONG_POLL_BYTES_MAX = 64 * 1024
 /** The size of the separate fetch memory for other brokers' requests, as a fraction of that for clients. */
 const PEER_MEMORY_FRACTION = 1 / 4
-const WAIT_ID_END = 2 ** 32
+/** A wait id identifies a forwarded fetch, so that it can be cancelled. The ids wrap around at this value. */
+const WAIT_ID_MODULUS = 2 ** 32
 /**
  * Maximum long polls waiting at one leader. The requests in flight between two brokers are limited, and long polls must
  * leave room for the brokers' internal requests. Further readers poll every {@link RETRY_MS} instead.
  */
-const WAITS_MAX = 300
+const LONG_POLLS_MAX = 300
 const RETRY_MS = 1000
 
 export class LeaderRecords {
   readonly #requests: Pick<PeerRequests, 'send'>
   /** The number of long polls waiting at each leader, by broker id. */
-  readonly #waitCounts = new Map<number, number>()
+  readonly #longPollCounts = new Map<number, number>()
   #lastWaitId = 0
 
   constructor(requests: Pick<PeerRequests, 'send'>) {
@@ -41,8 +42,8 @@ export class LeaderRecords {
   }
 
   /**
-   * As LocalRecords.fetch, for partitions that `leaderId` leads. Returns an error if it is unreachable, and null if
-   * `signal` aborted.
+   * Like `LocalRecords.fetch`, but for partitions that broker `leaderId` leads. Returns an error if that broker is
+   * unreachable, and null if `signal` aborted.
    */
   async fetch(
     leaderId: number,
@@ -50,16 +51,16 @@ export class LeaderRecords {
     signal: AbortSignal,
   ): Promise<readonly PartitionRecords[] | StratalogError | null> {
     if (request.maxWaitMs === 0) return await this.#forward(leaderId, request, signal)
-    const waitCount = this.#waitCounts.get(leaderId) ?? 0
-    if (waitCount >= WAITS_MAX) {
+    const longPollCount = this.#longPollCounts.get(leaderId) ?? 0
+    if (longPollCount >= LONG_POLLS_MAX) {
       await pause(Math.min(request.maxWaitMs, RETRY_MS), null, { signal }).catch(() => {})
       return signal.aborted ? null : await this.#forward(leaderId, { ...request, maxWaitMs: 0 }, signal)
     }
-    this.#waitCounts.set(leaderId, waitCount + 1)
+    this.#longPollCounts.set(leaderId, longPollCount + 1)
     try {
       return await this.#forward(leaderId, request, signal)
     } finally {
-      this.#waitCounts.set(leaderId, this.#waitCounts.get(leaderId)! - 1)
+      this.#longPollCounts.set(leaderId, this.#longPollCounts.get(leaderId)! - 1)
     }
   }
 
@@ -68,15 +69,15 @@ export class LeaderRecords {
     request: RecordRequest,
     signal: AbortSignal,
   ): Promise<readonly PartitionRecords[] | StratalogError | null> {
-    const bytesMax = request.maxWaitMs === 0 ? FORWARDED_BYTES_MAX : WAITING_BYTES_MAX
+    const bytesMax = request.maxWaitMs === 0 ? FORWARDED_BYTES_MAX : LONG_POLL_BYTES_MAX
     const limits = { ...request.limits, bytes: Math.min(request.limits.bytes, bytesMax) }
-    this.#lastWaitId = (this.#lastWaitId + 1) % WAIT_ID_END
+    this.#lastWaitId = (this.#lastWaitId + 1) % WAIT_ID_MODULUS
     const waitId = this.#lastWaitId
     const timeoutMs = request.maxWaitMs + FETCH_RECORDS.timeoutMs
     const pending = this.#requests.send(leaderId, FETCH_RECORDS, { request: { ...request, limits }, waitId }, timeoutMs)
     try {
       const responses = await unlessAborted(pending, signal)
-      if (responses === null) void this.#requests.send(leaderId, END_FETCH_RECORDS, waitId).catch(() => {})
+      if (responses === null) void this.#requests.send(leaderId, CANCEL_FETCH_RECORDS, waitId).catch(() => {})
       return responses
     } catch (error) {
       if (isStratalogError(error)) return error
@@ -94,7 +95,7 @@ export interface ServingOptions {
 
 /**
  * Serves fetches that other brokers forward to this leader.
- * @returns a function that ends their waits.
+ * @returns a function that cancels all long polls that are still waiting.
  */
 export function serveLeaderRecords(
   { requests, assertStarted, fetchMemory }: ServingOptions,
@@ -114,13 +115,13 @@ export function serveLeaderRecords(
     try {
       checkRecordRequest(request)
       const read = (next: RecordRequest) => local.fetch(next, reservation, wait.signal)
-      return (await readWhenAdmitted(request, reservation, wait.signal, read))!
+      return (await readWhenMemoryAvailable(request, reservation, wait.signal, read))!
     } finally {
       waits.delete(key)
       reservation.release()
     }
   })
-  requests.serve(END_FETCH_RECORDS, (waitId, { brokerId }) => {
+  requests.serve(CANCEL_FETCH_RECORDS, (waitId, { brokerId }) => {
     waits.get(`${brokerId} ${waitId}`)?.abort()
     return null
   })

@@ -1,8 +1,9 @@
 /**
- * Reads plain records from the partitions that this broker leads, and waits if there are none.
+ * Reads "plain records" (individual records instead of encoded batches, for clients without a client library) from the
+ * partitions that this broker leads. Waits if no records are available.
  *
  * The partitions of a request share its limits, and the starting partition rotates so that none starves the others. A
- * waiting reader costs one timer and one listener per partition, and no fetch memory.
+ * waiting request costs one timer, plus one listener per partition. It holds no fetch memory.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
@@ -13,9 +14,9 @@ import type { FetchPosition, PartitionReader } from '../fetch/partition-reader.t
 import type { LeaderErrorDelay } from '../leader-error-delay.ts'
 import { RecordPacker } from './record-packer.ts'
 import type { PartitionRecords, RecordLimits, RecordQuery, RecordRequest } from './record-types.ts'
-import { RECORD_COPIES } from './response-memory.ts'
+import { MEMORY_COPIES_PER_RECORD } from './response-memory.ts'
 
-/** Maximum bytes per read, because compressed batches may expand beyond the response limit. */
+/** Maximum bytes per log read. Reads are kept small because compressed batches may expand beyond the response limit. */
 const READ_BYTES_MAX = 256 * 1024
 /** Maximum concurrent timestamp searches per request, because each may read from disk. */
 const CONCURRENT_SEARCHES = 8
@@ -24,7 +25,7 @@ const NO_POSITION = -1
 
 export interface LocalRecordsOptions {
   /** Returns a reader whose position is not yet validated, or an error if the partition cannot be read here. */
-  readonly find: (start: FetchPosition) => PartitionReader | StratalogError
+  readonly openReader: (start: FetchPosition) => PartitionReader | StratalogError
   /** Converts a read error for the client, and logs unexpected ones. */
   readonly toClientError: (error: unknown) => StratalogError
   readonly errorDelay: Pick<LeaderErrorDelay, 'report'>
@@ -33,7 +34,7 @@ export interface LocalRecordsOptions {
 export class LocalRecords {
   readonly #options: LocalRecordsOptions
   /** Rotates the partition that is read first. */
-  #turn = 0
+  #rotationCount = 0
 
   constructor(options: LocalRecordsOptions) {
     this.#options = options
@@ -41,13 +42,13 @@ export class LocalRecords {
 
   /**
    * Returns results in query order, as soon as there are records or errors, the wait times out, or `signal` aborts.
-   * Does not wait for memory: if `reservation` is refused, the result may be empty.
+   * Does not wait for memory. If `reservation` cannot get the memory that it needs, the result may be empty.
    */
   async fetch(request: RecordRequest, reservation: Reservation, signal: AbortSignal): Promise<PartitionRecords[]> {
     const endMs = performance.now() + request.maxWaitMs
     const reads = request.queries.map((query) => new QueryRead(query, request, this.#options))
     const searches = new Semaphore(CONCURRENT_SEARCHES)
-    await Promise.all(reads.map((read) => searches.run(() => read.begin())))
+    await Promise.all(reads.map((read) => searches.run(() => read.seekToStart())))
     const changes = new ChangeWait(signal)
     const unsubscribes = request.maxWaitMs === 0 ? [] : reads.map(({ reader }) => reader?.onAdvance(changes.notify))
     try {
@@ -75,7 +76,7 @@ export class LocalRecords {
   ): Promise<void> {
     const ready = reads.filter((read) => read.canRead())
     if (ready.length === 0) return
-    const first = this.#turn++ % ready.length
+    const first = this.#rotationCount++ % ready.length
     const rotated = [...ready.slice(first), ...ready.slice(0, first)]
     let remainingLimits = limits
     let bytes = 0
@@ -88,7 +89,7 @@ export class LocalRecords {
         signal,
       )
       bytes += packer.bytes
-      if (read.isRefused) break
+      if (read.isOutOfMemory) break
       remainingLimits = {
         records: remainingLimits.records - packer.recordCount,
         bytes: Math.max(0, limits.bytes - bytes),
@@ -106,8 +107,8 @@ class QueryRead {
   #error: StratalogError | null = null
   #packer: RecordPacker | null = null
   /** Whether the last {@link fill} ran out of memory. */
-  isRefused = false
-  readonly #isDecoded: boolean
+  isOutOfMemory = false
+  readonly #returnsDecodedRecords: boolean
 
   constructor(
     query: RecordQuery,
@@ -119,11 +120,11 @@ class QueryRead {
     options: LocalRecordsOptions,
   ) {
     this.#query = query
-    this.#isDecoded = isDecoded
+    this.#returnsDecodedRecords = isDecoded
     this.#options = options
     const { topic, partition, topicId, offset } = query
     const start = { topic, partition, topicId, offset: offset ?? NO_POSITION, isReplay, isolation }
-    const found = options.find({ ...start, endOffset: 0, lastEpoch: 0, anyReplica: false })
+    const found = options.openReader({ ...start, endOffset: 0, lastEpoch: 0, anyReplica: false })
     if (isStratalogError(found)) this.#error = found
     else this.reader = found
   }
@@ -133,8 +134,8 @@ class QueryRead {
     return this.#error !== null || (this.#packer?.recordCount ?? 0) > 0
   }
 
-  /** Finds the position that the query names. Never rejects. */
-  async begin(): Promise<void> {
+  /** Moves the reader to the query's start position and validates it. Never rejects. */
+  async seekToStart(): Promise<void> {
     if (this.reader === null) return
     try {
       const { anchor, timestampMs, offset } = this.#query
@@ -168,27 +169,32 @@ class QueryRead {
     signal: AbortSignal,
   ): Promise<RecordPacker> {
     const reader = this.reader!
-    // Memory for all records of the first read is requested as required rather than optional memory. Otherwise, under
-    // memory pressure, a batch would be re-read for each of its records.
+    // A memory request is either required or optional. It is required for every record of the response's first read,
+    // because otherwise, under memory pressure, a batch would be re-read for each of its records.
     let isRequired = isResponseEmpty
-    this.isRefused = false
-    const admit = (bytes: number): boolean => {
-      this.isRefused = !reservation.tryAdd(RECORD_COPIES * bytes, isRequired)
-      return !this.isRefused
+    this.isOutOfMemory = false
+    const tryReserve = (bytes: number): boolean => {
+      this.isOutOfMemory = !reservation.tryAdd(MEMORY_COPIES_PER_RECORD * bytes, isRequired)
+      return !this.isOutOfMemory
     }
-    const options = { limits, isOversizeAllowed: isResponseEmpty, isDecoded: this.#isDecoded, admit }
+    const options = {
+      limits,
+      isOversizeAllowed: isResponseEmpty,
+      isDecoded: this.#returnsDecodedRecords,
+      admit: tryReserve,
+    }
     const packer = new RecordPacker(this.#query, reader.position, options)
-    const costOf = (bytes: number): number => bytes + RECORD_COPIES * Math.min(bytes, packer.bytesLeft)
+    const costOf = (bytes: number): number => bytes + MEMORY_COPIES_PER_RECORD * Math.min(bytes, packer.bytesLeft)
     this.#packer = packer
     try {
-      while (!packer.isFull && !this.isRefused && !signal.aborted && reader.hasMore) {
+      while (!packer.isFull && !this.isOutOfMemory && !signal.aborted && reader.hasMore) {
         isRequired = isResponseEmpty && packer.recordCount === 0
         await reader.whenAllowed()
         const admission = new ReadCharge(reservation, isRequired, costOf)
         try {
           const bytesMax = Math.min(packer.bytesLeft, READ_BYTES_MAX, reader.readBytesMax)
           const bytes = await reader.read(Math.max(1, bytesMax), { admission })
-          this.isRefused = admission.isRefused
+          this.isOutOfMemory = admission.isRefused
           // The rest of the charge stays reserved for the records that are packed now.
           admission.reduceTo(bytes?.length ?? 0)
           if (bytes === null) packer.position = reader.position
@@ -220,7 +226,7 @@ class QueryRead {
       leaderEpoch,
       error: clientError,
       records: clientError === null ? (this.#packer?.pieces ?? []) : [],
-      ...(this.#isDecoded && { decoded: clientError === null ? (this.#packer?.decoded ?? []) : [] }),
+      ...(this.#returnsDecodedRecords && { decoded: clientError === null ? (this.#packer?.decoded ?? []) : [] }),
     }
   }
 }

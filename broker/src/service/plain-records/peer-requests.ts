@@ -1,5 +1,6 @@
 /**
- * Peer requests that forward plain records to a partition leader. They reuse the client protocol's protobuf messages.
+ * Broker-to-broker requests that forward writes and reads of plain records (individual records, not record batches) to
+ * the partition leader. They reuse the client protocol's protobuf messages.
  *
  * The broker that receives a client request authorizes it. Brokers trust each other, so these requests carry no user.
  */
@@ -15,7 +16,7 @@ import {
   resultOf,
   resultsMessage,
 } from './record-messages.ts'
-import type { PartitionRecords, PlainRecords, RecordRequest, RecordResult } from './record-types.ts'
+import type { PartitionRecords, PlainProduceRequest, RecordRequest, RecordResult } from './record-types.ts'
 
 const v1 = stratalog.v1
 
@@ -24,8 +25,8 @@ interface MessageType<Message, Properties> {
   decode(bytes: Uint8Array): Message
 }
 
-/** @param read throws a StratalogError for invalid fields. */
-function messageBody<Body, Message, Properties>(
+/** Creates a codec for a body that is sent as a protobuf message. `read` throws a StratalogError for invalid fields. */
+function protobufCodec<Body, Message, Properties>(
   type: MessageType<Message, Properties>,
   write: (body: Body) => Properties,
   read: (message: Message) => Body,
@@ -39,30 +40,30 @@ function messageBody<Body, Message, Properties>(
   }
 }
 
-/** Forwards records to their leader. Its timeout is added to the client's produce timeout. */
-export const PRODUCE_RECORDS: PeerRequestType<PlainRecords, readonly RecordResult[]> = {
+/** Forwards records to their leader. The request times out after the client's produce timeout plus `timeoutMs`. */
+export const PRODUCE_RECORDS: PeerRequestType<PlainProduceRequest, readonly RecordResult[]> = {
   kind: 'produce-records',
   timeoutMs: 2000,
-  request: messageBody(v1.ProduceRecordsRequest, produceMessage, plainRecordsOf),
-  response: messageBody(v1.ProduceRecordsResponse, resultsMessage, ({ acks }) => acks.map(resultOf)),
+  request: protobufCodec(v1.ProduceRecordsRequest, produceMessage, plainRecordsOf),
+  response: protobufCodec(v1.ProduceRecordsResponse, resultsMessage, ({ acks }) => acks.map(resultOf)),
 }
 
-/** A forwarded long poll. Its id, unique on the sending broker, allows cancelling it. */
+/** A forwarded long poll. `waitId` is unique on the sending broker, which uses it to cancel the poll. */
 export interface ForwardedFetch {
   readonly request: RecordRequest
   readonly waitId: number
 }
 
-/** Forwards a fetch to the leader. Its timeout is added to the fetch's maximum wait time. */
+/** Forwards a fetch to the leader. The request times out after the fetch's maximum wait time plus `timeoutMs`. */
 export const FETCH_RECORDS: PeerRequestType<ForwardedFetch, readonly PartitionRecords[]> = {
   kind: 'fetch-records',
   timeoutMs: 5000,
-  request: messageBody(
+  request: protobufCodec(
     v1.PeerFetchRecords,
     ({ request, waitId }) => ({ request: fetchMessage(request), waitId }),
     ({ request, waitId }) => ({ request: recordRequestOf(v1.FetchRecordsRequest.create(request ?? {})), waitId }),
   ),
-  response: messageBody(
+  response: protobufCodec(
     v1.PeerFetchedRecords,
     (responses) => ({
       partitions: responses.map((each) => ({ head: headMessage(each), records: Buffer.concat(each.records) })),
@@ -72,7 +73,7 @@ export const FETCH_RECORDS: PeerRequestType<ForwardedFetch, readonly PartitionRe
 }
 
 /** Cancels the forwarded fetch with this id. */
-export const END_FETCH_RECORDS: PeerRequestType<number, null> = {
+export const CANCEL_FETCH_RECORDS: PeerRequestType<number, null> = {
   kind: 'end-fetch-records',
   timeoutMs: 5000,
   request: { encode: (waitId) => Buffer.from(String(waitId)), decode: (bytes) => Number(bytes.toString()) },

@@ -113,7 +113,7 @@ class Leader {
   readonly local: LocalRecords
 
   constructor() {
-    this.local = new LocalRecords({ ...OPTIONS, find: (start) => this.#find(start) })
+    this.local = new LocalRecords({ ...OPTIONS, openReader: (start) => this.#find(start) })
   }
 
   get listenerCount(): number {
@@ -208,7 +208,7 @@ class Follower {
   constructor(request: () => Promise<Buffer>) {
     this.#records = new RecordFetcher({
       ...OPTIONS,
-      find: () => new StratalogError('NOT_LEADER_OR_FOLLOWER'),
+      openReader: () => new StratalogError('NOT_LEADER_OR_FOLLOWER'),
       fetchMemory: this.budget,
       assertStarted: () => undefined,
       requests: new LinkedRequests(request).add(rawIdentity(9)),

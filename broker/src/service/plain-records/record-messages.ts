@@ -1,23 +1,26 @@
-/** Converts plain records to and from the protobuf messages that gRPC clients and peers use. */
+/**
+ * Converts plain records (individual records rather than encoded batches) to and from the protobuf messages that gRPC
+ * clients and peers use.
+ */
 import { bufferOf, fromErrorDetail, stratalog, toErrorDetail } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 import type { Isolation } from '../../partition/partition-types.ts'
 import type { Acks, Durability } from '../../partition/produce-outcome.ts'
 import { invalidField } from '../invalid-field.ts'
-import type { PartitionRecords, PlainRecords, RecordQuery, RecordRequest, RecordResult } from './record-types.ts'
+import type { PartitionRecords, PlainProduceRequest, RecordQuery, RecordRequest, RecordResult } from './record-types.ts'
 
 const v1 = stratalog.v1
-const { Isolation: Isolations, OffsetAnchor, ReadClass } = v1
+const { Isolation: IsolationEnum, OffsetAnchor, ReadClass } = v1
 /** The default limit on record bytes in a response. */
-const BYTES_DEFAULT = 1024 * 1024
+const RESPONSE_BYTES_DEFAULT = 1024 * 1024
 
 /** Errors: INVALID_REQUEST. */
-export function plainRecordsOf(message: stratalog.v1.ProduceRecordsRequest): PlainRecords {
+export function plainRecordsOf(message: stratalog.v1.ProduceRecordsRequest): PlainProduceRequest {
   const { topic, partition, acks, timeoutMs, records } = message
   return { topic, partition: partition ?? null, acks: acksOf(acks), timeoutMs, records }
 }
 
-export function produceMessage(request: PlainRecords): stratalog.v1.ProduceRecordsRequest.$Properties {
+export function produceMessage(request: PlainProduceRequest): stratalog.v1.ProduceRecordsRequest.$Properties {
   const { topic, partition, acks, timeoutMs, records } = request
   return { topic, acks: ACKS[acks], timeoutMs, records: [...records], ...(partition === null ? {} : { partition }) }
 }
@@ -78,18 +81,21 @@ export function isReplay(readClass: stratalog.v1.ReadClass): boolean {
 
 /** Errors: INVALID_REQUEST for a number that this release does not know. */
 export function isolationOf(isolation: stratalog.v1.Isolation): Isolation {
-  if (Isolations[isolation] === undefined) {
+  if (IsolationEnum[isolation] === undefined) {
     throw invalidField('isolation', `isolation is ${isolation}; it is 1 (committed) or 2 (uncommitted)`)
   }
-  return isolation === Isolations.ISOLATION_UNCOMMITTED ? 'uncommitted' : 'committed'
+  return isolation === IsolationEnum.ISOLATION_UNCOMMITTED ? 'uncommitted' : 'committed'
 }
 
-/** Errors: INVALID_REQUEST for an anchor, class or isolation that this release does not know. */
+/**
+ * Converts a fetch request. Errors: INVALID_REQUEST for an anchor (`earliest` or `latest`), read class or isolation
+ * level that this release does not know.
+ */
 export function recordRequestOf(message: stratalog.v1.FetchRecordsRequest): RecordRequest {
   const { partitions, maxWaitMs, maxRecords, maxBytes, readClass, isolation } = message
   return {
     queries: partitions.map(recordQueryOf),
-    limits: { records: maxRecords || Number.POSITIVE_INFINITY, bytes: maxBytes || BYTES_DEFAULT },
+    limits: { records: maxRecords || Number.POSITIVE_INFINITY, bytes: maxBytes || RESPONSE_BYTES_DEFAULT },
     maxWaitMs,
     isReplay: isReplay(readClass),
     isolation: isolationOf(isolation),
@@ -117,7 +123,7 @@ export function fetchMessage(request: RecordRequest): stratalog.v1.FetchRecordsR
     maxRecords: Number.isFinite(limits.records) ? limits.records : 0,
     maxBytes: limits.bytes,
     readClass: request.isReplay ? ReadClass.READ_CLASS_REPLAY : ReadClass.READ_CLASS_LIVE,
-    ...(request.isolation === 'uncommitted' ? { isolation: Isolations.ISOLATION_UNCOMMITTED } : {}),
+    ...(request.isolation === 'uncommitted' ? { isolation: IsolationEnum.ISOLATION_UNCOMMITTED } : {}),
   }
 }
 

@@ -1,8 +1,8 @@
 /**
- * Converts record batches to the plain records of a response, within limits on records and bytes.
+ * Unpacks record batches into the individual ("plain") records of a response, within limits on records and bytes.
  *
- * A broker otherwise never decodes the batches that it serves, so this runs in small steps that yield to the event
- * loop. The broker checks CRC and compression here, because the client never sees the batches.
+ * A broker otherwise never decodes the batches that it serves. Decoding runs in small steps, so that it does not block
+ * the event loop. The broker checks CRC and compression here, because the client never sees the batches.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
@@ -35,7 +35,7 @@ export interface PackerOptions {
   readonly admit: (bytes: number) => boolean
 }
 
-/** The records of one partition in one response. */
+/** Collects the records of one partition for one response. */
 export class RecordPacker {
   /** The next offset to read: after the packed records, or at the record that did not fit. */
   position: number
@@ -47,7 +47,7 @@ export class RecordPacker {
   readonly pieces: Uint8Array[] = []
   /** The records, when they are not to be encoded. */
   readonly decoded: LogRecord[] | null
-  readonly #name: { readonly topic: string; readonly partition: number }
+  readonly #topicPartition: { readonly topic: string; readonly partition: number }
   readonly #limits: RecordLimits
   readonly #isOversizeAllowed: boolean
   readonly #admit: (bytes: number) => boolean
@@ -56,13 +56,13 @@ export class RecordPacker {
   #visitedCount = 0
 
   constructor(
-    name: { readonly topic: string; readonly partition: number },
+    topicPartition: { readonly topic: string; readonly partition: number },
     position: number,
     { limits, isOversizeAllowed, isDecoded, admit }: PackerOptions,
   ) {
     this.#admit = admit
     this.decoded = isDecoded ? [] : null
-    this.#name = name
+    this.#topicPartition = topicPartition
     this.position = position
     this.#limits = limits
     this.#isOversizeAllowed = isOversizeAllowed
@@ -93,7 +93,7 @@ export class RecordPacker {
       this.position = nextOffset
     } catch (error) {
       this.#endStep()
-      if (this.recordCount === 0) throw unreadableBatchError(this.#name, this.position, batchEnd, error)
+      if (this.recordCount === 0) throw unreadableBatchError(this.#topicPartition, this.position, batchEnd, error)
       this.isFull = true
     }
   }
@@ -114,8 +114,12 @@ export class RecordPacker {
   #addRecord(record: RecordView): boolean {
     const plain = plainRecord(record)
     const bytes = bytesOf(plain)
-    const isFirst = this.recordCount === 0 && this.#isOversizeAllowed
-    if (this.recordCount >= this.#limits.records || (bytes > this.bytesLeft && !isFirst) || !this.#admit(bytes)) {
+    const mayExceedLimit = this.recordCount === 0 && this.#isOversizeAllowed
+    if (
+      this.recordCount >= this.#limits.records ||
+      (bytes > this.bytesLeft && !mayExceedLimit) ||
+      !this.#admit(bytes)
+    ) {
       this.isFull = true
       return false
     }

@@ -1,4 +1,7 @@
-/** Request and response types for plain records, which clients without a client library write and read. */
+/**
+ * Request and response types for plain records: individual records rather than encoded batches, for clients that have
+ * no client library.
+ */
 import type { StratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 import type { Isolation } from '../../partition/partition-types.ts'
@@ -9,32 +12,32 @@ export interface PlainRecord {
   readonly key?: Uint8Array | null
   readonly value?: Uint8Array | null
   readonly headers?: { readonly key?: string | null; readonly value?: Uint8Array | null }[] | null
-  /** ms since 1970; 0 or none = now, -1 = the record has none. */
+  /** In ms since 1970. 0 or absent = the current time; -1 = the record has no timestamp. */
   readonly timestampMs?: number | null
   /** The record's partition, if the request specifies none. */
   readonly partition?: number
 }
 
-export interface PlainRecords {
+export interface PlainProduceRequest {
   readonly topic: string
   /** Null = partition by key. Records without a key rotate over the partitions that this broker leads. */
   readonly partition: number | null
   readonly acks: Acks
-  /** 0 = the default. */
+  /** 0 = the default timeout. */
   readonly timeoutMs: number
   readonly records: readonly PlainRecord[]
 }
 
 export interface RecordResult {
   readonly partition: number
-  /** -1 when the record was refused. */
+  /** -1 if the record was rejected. */
   readonly offset: number
   readonly timestampMs: number
   readonly durability: Durability | null
   readonly error: StratalogError | null
 }
 
-/** The maximum number of records and bytes in a response, or in the part of it that is still unfilled. */
+/** Limits on a response: either its total capacity, or the capacity that remains while it is being filled. */
 export interface RecordLimits {
   readonly records: number
   readonly bytes: number
@@ -48,7 +51,7 @@ export interface RecordQuery {
   readonly topicId: Uint8Array
   readonly offset: number | null
   readonly anchor: 'earliest' | 'latest' | null
-  /** Selects the first record at or after this time, or the visible end if there is none. */
+  /** Selects the first record at or after this time, or the end of the readable records if there is none. */
   readonly timestampMs: number | null
 }
 
@@ -63,7 +66,7 @@ export interface RecordRequest {
   readonly isolation?: Isolation
   /** If true, partitions that this broker leads return their records in `decoded` instead of `records`. */
   readonly isDecoded?: boolean
-  /** The read only validates positions. Its records are not sent to the client, and do not count against its quota. */
+  /** If true, the read only validates positions. Its records are neither sent to the client nor charged to a quota. */
   readonly isProbe?: boolean
 }
 
@@ -80,8 +83,8 @@ export interface PartitionRecords {
   readonly leaderEpoch: number
   readonly error: StratalogError | null
   /**
-   * Pieces of whole records (see `encodeRecords`), encoded as they are read so that a large response does not block the
-   * event loop.
+   * The encoded records, in chunks that each hold whole records (see `encodeRecords`). Each chunk is encoded as soon as
+   * it is read, so that a large response does not block the event loop.
    */
   readonly records: readonly Uint8Array[]
   /** Set instead of `records`; see {@link RecordRequest.isDecoded}. Keys and values are slices of larger buffers. */

@@ -1,10 +1,13 @@
-/** Charges responses with plain records to the fetch memory, and waits for memory when it is exhausted. */
+/**
+ * Memory accounting for responses that carry plain records (individual records rather than encoded batches). They count
+ * against the broker's fetch memory limit, and a read waits while that memory is exhausted.
+ */
 import { StratalogError } from '@stratalog/proto'
 import type { Reservation } from '../../runtime/fetch-memory.ts'
 import type { PartitionRecords, RecordQuery, RecordRequest } from './record-types.ts'
 
-/** A record is in memory three times: packed, in the serialized or decoded response, and in the transport frame. */
-export const RECORD_COPIES = 3
+/** A record is in memory three times: encoded, in the serialized or decoded response, and in the transport frame. */
+export const MEMORY_COPIES_PER_RECORD = 3
 /** How long a request waits for memory. A request with a longer `maxWaitMs` waits that long instead. */
 export const MEMORY_TIMEOUT_MS = 10_000
 
@@ -14,7 +17,7 @@ export const MEMORY_TIMEOUT_MS = 10_000
  *
  * @param read must not wait for memory itself, and returns null if it could not start.
  */
-export async function readWhenAdmitted(
+export async function readWhenMemoryAvailable(
   request: RecordRequest,
   reservation: Reservation,
   signal: AbortSignal,
@@ -59,7 +62,10 @@ export function recordBytesOf(responses: readonly PartitionRecords[]): number {
   return bytes
 }
 
-/** The same queries, continuing where the responses ended, so that an anchor or a timestamp is resolved only once. */
+/**
+ * Returns the queries with their start set to where the responses ended, so that `earliest`, `latest` or a timestamp is
+ * resolved to an offset only once.
+ */
 export function resumedQueries(queries: readonly RecordQuery[], responses: readonly PartitionRecords[]): RecordQuery[] {
   return queries.map((query, index) => {
     const { error, nextOffset } = responses[index]!

@@ -1,7 +1,8 @@
 /**
- * Appends the batches of one stream or connection, and charges their bytes to its budget until each append completes.
+ * Appends the batches of one stream or connection. Each batch counts against the connection's memory budget until its
+ * append completes.
  *
- * Invariant: a partition's results are reported in the order in which the partition produced them, even if an error is
+ * Invariant: a partition's results are reported in the order in which the partition returned them, even if an error is
  * delayed until a leader is elected. Clients rely on this order.
  */
 
@@ -124,15 +125,16 @@ export class BatchAppender {
       done(outcome)
       produceBudget.release(chargedBytes)
     }
-    const found =
+    const partitionOrError =
       validateBatchRequest(target, batch) ?? this.#authorizer.authorizationError(target.topic) ?? this.#find(target)
-    if (found instanceof StratalogError) {
-      this.#reject(target, found, finish)
+    if (partitionOrError instanceof StratalogError) {
+      this.#reject(target, partitionOrError, finish)
       return
     }
     const { clock } = this.#options
+    // `aheadMs` is nonzero only if a test has advanced the broker's clock.
     if (clock.aheadMs) applyPassedTime(batch, clock.nowMs(), clock.aheadMs)
-    found.produce(batch, options, (outcome) => {
+    partitionOrError.produce(batch, options, (outcome) => {
       if (outcome.kind === 'error') this.#reject(target, outcome.error, finish)
       else if (this.#delayed.size === 0) finish(outcome)
       else this.#deliverInOrder(target, () => finish(outcome))
@@ -181,7 +183,10 @@ export class BatchAppender {
   }
 }
 
-/** @param timeoutMs the timeout that the client requested; 0 = the default. */
+/**
+ * Returns the effective produce timeout.
+ * @param timeoutMs the timeout that the client requested; 0 = the default.
+ */
 export function timeoutOf(
   timeoutMs: number,
   {

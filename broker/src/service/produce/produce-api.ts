@@ -5,7 +5,7 @@ import type { Partition } from '../../partition/partition.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import { CLUSTER, type RequiredPermission } from '../../security/access-control.ts'
 import { PlainAppender, type PlainAppenderOptions } from '../plain-records/append-records.ts'
-import type { PlainRecords, RecordResult } from '../plain-records/record-types.ts'
+import type { PlainProduceRequest, RecordResult } from '../plain-records/record-types.ts'
 import { totalRecordBytes } from '../record-bytes.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { Quotas } from '../security/quotas.ts'
@@ -29,14 +29,14 @@ export const PRODUCER_PERMISSIONS: readonly RequiredPermission[] = [
 ]
 
 export class ProduceApi {
-  /** Batches rejected since startup, by error code. */
-  readonly refusals: Map<string, number> = new Map()
+  /** The number of batches rejected since startup, by error code. */
+  readonly rejectionCounts: Map<string, number> = new Map()
   readonly #options: ProduceApiOptions & BatchAppenderOptions
-  readonly #records: PlainAppender
+  readonly #plainAppender: PlainAppender
 
   constructor(options: ProduceApiOptions) {
-    this.#options = { ...options, refusals: this.refusals }
-    this.#records = new PlainAppender(options)
+    this.#options = { ...options, refusals: this.rejectionCounts }
+    this.#plainAppender = new PlainAppender(options)
   }
 
   /** Opens an appender for one stream or connection. It reports each partition's results in batch order. */
@@ -48,12 +48,12 @@ export class ProduceApi {
    * Returns results in record order. Request-level errors: TOPIC_AUTHORIZATION_FAILED, INVALID_TIMESTAMP,
    * UNKNOWN_TOPIC_OR_PARTITION, OVERLOADED, THROTTLING_QUOTA_EXCEEDED.
    */
-  async appendRecords(context: RequestContext, request: PlainRecords): Promise<readonly RecordResult[]> {
+  async appendRecords(context: RequestContext, request: PlainProduceRequest): Promise<readonly RecordResult[]> {
     const { produceBudget } = context.connection
     const { access, quotas } = this.#options
     access.assert(context, 'write', 'topic', request.topic)
     if (quotas.written.hasQuotas) await quotas.admitWrite(context, () => totalRecordBytes(request.records))
-    return await this.#records.append(produceBudget, request)
+    return await this.#plainAppender.append(produceBudget, request)
   }
 
   /**

@@ -1,8 +1,8 @@
 /**
  * Writes the batches of a backup at their original offsets.
  *
- * Requires Alter on the cluster, regardless of topic permissions, because such batches can have arbitrary timestamps
- * and can exhaust a partition's offsets.
+ * Requires the Alter permission on the cluster, regardless of topic permissions, because such batches can have
+ * arbitrary timestamps and can exhaust a partition's offsets.
  */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'

@@ -26,7 +26,7 @@ interface Chunk extends OffsetRange, BacklogCount {
   /** The earliest expiry time of the counted jobs. */
   readonly validUntilMs: number
   /** Whether the chunk has a record that is excluded from the count or can expire. */
-  readonly isSelective: boolean
+  readonly needsScan: boolean
 }
 
 /** Maximum reads per call, in addition to the first read of each partition. */
@@ -70,28 +70,28 @@ export class BacklogCounter {
       return chunk.startOffset >= startOffset && chunk.endOffset <= endOffset && nowMs < chunk.validUntilMs
     })
     const chunks: Chunk[] = []
-    let isSelective = this.#dispatch.policy.hasBindings
+    let needsScan = this.#dispatch.policy.hasBindings
     let count = 0
     let first: Omit<BacklogCount, 'count'> | null = null
     for (let position = startOffset, next = 0; position < endOffset; ) {
       const limit = cached[next]?.startOffset ?? endOffset
       let chunk: Chunk | null = limit === position ? cached[next++]! : null
-      if (chunk === null && (position === startOffset || (isSelective && budget.readCount-- > 0))) {
+      if (chunk === null && (position === startOffset || (needsScan && budget.readCount-- > 0))) {
         chunk = await this.#read(partition, { startOffset: position, endOffset: limit }, nowMs)
       }
       if (chunk === null) {
-        count += limit - position - this.#dispatch.ledgers[partition]!.finishedEarlyCount(position, limit)
+        count += limit - position - this.#dispatch.ledgers[partition]!.finishedAheadOfCursorCount(position, limit)
         first ??= { firstOffset: position, firstAtMs: null }
       } else {
         count += chunk.count
-        isSelective ||= chunk.isSelective
+        needsScan ||= chunk.needsScan
         if (chunk.count > 0) first ??= chunk
         // The last chunk is not cached: it may be short, and polling would accumulate short chunks.
         if (chunk.endOffset < endOffset) chunks.push(chunk)
       }
       position = chunk?.endOffset ?? limit
     }
-    cache.set(partition, isSelective ? chunks : [])
+    cache.set(partition, needsScan ? chunks : [])
     return { count, firstOffset: first?.firstOffset ?? endOffset, firstAtMs: first?.firstAtMs ?? null }
   }
 
@@ -105,7 +105,7 @@ export class BacklogCounter {
     const counted = jobs.filter(({ offset, content }) => {
       const options = policy.optionsOf(content)
       const expiryMs = policy.expiryMs(content.timestampMs, options)
-      if (nowMs >= expiryMs || ledgers[partition]!.isFinishedEarly(offset) || !policy.accepts(content, options))
+      if (nowMs >= expiryMs || ledgers[partition]!.isFinishedAheadOfCursor(offset) || !policy.accepts(content, options))
         return false
       validUntilMs = Math.min(validUntilMs, expiryMs)
       return true
@@ -117,7 +117,7 @@ export class BacklogCounter {
       firstOffset: counted[0]?.offset ?? endOffset,
       firstAtMs: counted[0]?.content.timestampMs ?? null,
       validUntilMs,
-      isSelective: counted.length < jobs.length || validUntilMs < Number.POSITIVE_INFINITY,
+      needsScan: counted.length < jobs.length || validUntilMs < Number.POSITIVE_INFINITY,
     }
   }
 }

@@ -1,6 +1,8 @@
 /**
- * Computes backlogs from the positions of groups and the ends of their partitions. Opens no queue and writes nothing,
- * so the result does not depend on a worker being connected.
+ * Computes the backlogs of queue groups from their positions and the end offsets of their partitions. Opens no queue
+ * and writes nothing, so the result does not depend on a worker being connected.
+ *
+ * A "fresh" job is one that was never dispatched to the group. A "foreign" job is one that is meant for other groups.
  */
 import type { LogPosition, LogPositions } from '../../cluster/log-positions.ts'
 import type { PartitionPosition, QueuePosition } from '../../coordinator/consumer-groups/queue-positions.ts'
@@ -22,18 +24,19 @@ export async function readBacklogs(
   const groupPartitions = groups.flatMap((group) =>
     group.partitions.map((position, partition) => ({ group, partition, position })),
   )
-  const logs = await positions.query(
+  const logPositions = await positions.query(
     groupPartitions.map(({ group, partition, position }) => {
       return { topicId: group.topic.topicId, partition, offset: position.firstOpenOffset, timestampMs: null }
     }),
   )
   const ranges = groupPartitions.map(({ group, partition, position }, i): FreshRange => {
-    const { logStartOffset = 0, visibleEnd = 0 } = logs[i] ?? {}
+    const { logStartOffset = 0, visibleEnd = 0 } = logPositions[i] ?? {}
     return {
       groupId: group.groupId,
       topic: group.topic,
       partition,
       bindings: group.controls.bindings,
+      // Jobs that were removed or expired before the group reached them.
       finishedEarly: group.finishedEarly[partition]!,
       startOffset: Math.max(position.nextOffset, logStartOffset),
       endOffset: visibleEnd,
@@ -44,7 +47,7 @@ export async function readBacklogs(
   return groups.map((group) => {
     const partitions = group.partitions.map((position) => {
       const i = nextIndex++
-      const log = logs[i] ?? null
+      const log = logPositions[i] ?? null
       return log === null ? null : partitionBacklog(position, log, fresh[i]!)
     })
     return groupBacklog(group, partitions)

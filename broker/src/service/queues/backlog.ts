@@ -4,20 +4,22 @@ import type { OutcomeCounts } from '../../coordinator/queues/queue-types.ts'
 export interface JobCounts {
   /** Jobs that wait for a worker, or for an earlier job with the same key. */
   readonly ready: number
+  /** Jobs that a worker is processing. */
   readonly taken: number
   /** Jobs that wait for their retry backoff. */
   readonly delayed: number
-  /** When the first unfinished job was put, ms since 1970; null if there is none, or its time is unknown. */
+  /** When the oldest unfinished job was enqueued, ms since 1970; null if there is none, or its time is unknown. */
   readonly oldestAtMs: number | null
 }
 
 export interface Backlog {
   readonly queue: string
-  /** The group with the queue's name is reported even before its first worker connects and creates it. */
+  /** The group. A queue's default group, which has the queue's name, is reported even before a worker creates it. */
   readonly groupId: string
   readonly isPaused: boolean
-  /** The number of open worker streams and waiting requests. */
+  /** The number of workers: open worker streams, plus requests that wait for a job. */
   readonly workerCount: number
+  /** The number of workers that are waiting for jobs. */
   readonly waitingWorkerCount: number
   /** Null while the leader of a partition is unavailable. */
   readonly counts: JobCounts | null
@@ -28,13 +30,13 @@ export interface PartitionBacklog extends JobCounts {
   readonly firstUnfinishedOffset: number
   readonly logStartOffset: number
   readonly endOffset: number
-  /** Whether the next record to dispatch is excluded by the group's bindings or addressed to another group. */
+  /** Whether the next record to dispatch is excluded by the group's bindings (filters) or is for another group. */
   readonly hasForeignJobNext: boolean
 }
 
 export interface DetailedBacklog extends Backlog {
   readonly topicId: string
-  /** Counted since the queue was opened on this broker. */
+  /** The numbers of jobs completed, retried and dead-lettered since the queue was opened on this broker. */
   readonly outcomes: OutcomeCounts
   /** By partition; null where the leader is unavailable. */
   readonly partitions: readonly (PartitionBacklog | null)[]

@@ -18,7 +18,7 @@ export interface TargetPartition {
   readonly extraBytes?: number | undefined
 }
 
-interface NamedBatch extends TargetPartition {
+interface AppendRequest extends TargetPartition {
   readonly batch: Buffer
 }
 
@@ -31,7 +31,7 @@ export interface BatchAppendOptions {
 }
 
 const TIMEOUT_MS = 10_000
-const LENGTH_BYTES = 4
+const LENGTH_PREFIX_BYTES = 4
 const targetSchema = v.object({
   topic: v.string(),
   topicId: v.string(),
@@ -40,21 +40,21 @@ const targetSchema = v.object({
 })
 
 /** Encoded as a length-prefixed JSON object followed by the batch. */
-const APPEND_BATCH: PeerRequestType<NamedBatch, { readonly baseOffset: number }> = {
+const APPEND_BATCH: PeerRequestType<AppendRequest, { readonly baseOffset: number }> = {
   kind: 'append-batch',
   timeoutMs: TIMEOUT_MS,
   request: {
     encode: ({ batch, ...target }) => {
       const head = jsonBody(targetSchema).encode(target)
-      const length = Buffer.alloc(LENGTH_BYTES)
+      const length = Buffer.alloc(LENGTH_PREFIX_BYTES)
       length.writeUInt32BE(head.length)
       return Buffer.concat([length, head, batch])
     },
     decode: (bytes) => {
-      const headEnd = LENGTH_BYTES + bytes.readUInt32BE(0)
+      const headEnd = LENGTH_PREFIX_BYTES + bytes.readUInt32BE(0)
       // The batch is copied, because the leader modifies it in place.
       return {
-        ...jsonBody(targetSchema).decode(bytes.subarray(LENGTH_BYTES, headEnd)),
+        ...jsonBody(targetSchema).decode(bytes.subarray(LENGTH_PREFIX_BYTES, headEnd)),
         batch: Buffer.from(bytes.subarray(headEnd)),
       }
     },
@@ -84,7 +84,7 @@ export class BatchAppend {
     partition,
     batch,
     extraBytes = 0,
-  }: NamedBatch): Promise<{ readonly baseOffset: number }> {
+  }: AppendRequest): Promise<{ readonly baseOffset: number }> {
     const { registry, errors } = this.#options
     const found = registry.get(topic, partition, Buffer.from(topicId, 'hex'))
     if (isStratalogError(found)) throw errors.of(found)

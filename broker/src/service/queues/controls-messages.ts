@@ -1,4 +1,7 @@
-/** The protobuf messages of AlterQueue and ListQueues, and the peer requests that implement them. */
+/**
+ * The protobuf messages of AlterQueue and ListQueues, and the peer requests that implement them. AlterQueue changes a
+ * group's controls: pause, rate limit and bindings.
+ */
 import * as v from '@badrap/valita'
 import { stratalog } from '@stratalog/proto'
 import { controlsMessage, controlsOf } from '../../coordinator/consumer-groups/controls-codec.ts'

@@ -37,8 +37,8 @@ export class CoordinatorRequests {
 
   /**
    * Sends a request to the group's coordinator. Errors: any error from the coordinator or the connection to it.
-   * @param options `isRepeatable` (default true) is whether the request may safely take effect twice. If it may not, an
-   * unknown outcome fails with NETWORK_EXCEPTION.
+   * @param options `isRepeatable` (default true) is whether the request may safely take effect twice. If it is false
+   * and the response is lost, the request is not retried, and the call fails with NETWORK_EXCEPTION.
    */
   async send<Request, Result>(
     groupId: string,
@@ -67,11 +67,11 @@ export class CoordinatorRequests {
   ): Promise<Result> {
     const endMs = performance.now() + RETRY_TIMEOUT_MS
     // The previous coordinator is the first to learn its successor, so prefer the leader that its error names.
-    let hintedId: number | null = null
+    let hintedLeaderId: number | null = null
     for (;;) {
       try {
-        const leaderId = hintedId ?? (await findLeader())
-        hintedId = null
+        const leaderId = hintedLeaderId ?? (await findLeader())
+        hintedLeaderId = null
         if (leaderId === null) throw new StratalogError('COORDINATOR_NOT_AVAILABLE')
         return await this.#requests.send(leaderId, type, request, timeoutMs)
       } catch (error) {
@@ -82,7 +82,7 @@ export class CoordinatorRequests {
           isStratalogError(error) &&
           (COORDINATOR_ERRORS.has(error.code) || (isRepeatable && error.code === 'NETWORK_EXCEPTION'))
         if (!mayRepeat || performance.now() >= endMs) throw error
-        hintedId = error.leader?.leaderId ?? null
+        hintedLeaderId = error.leader?.leaderId ?? null
         await pause(RETRY_MS)
       }
     }

@@ -1,8 +1,8 @@
 /**
  * Decides whether failed jobs may be written to `TOPIC.dead`.
  *
- * Any topic can be consumed as a queue with Read alone, so consuming must not be enough to create or write to another
- * topic. Dead letters are therefore authorized as follows:
+ * The Read permission is enough to consume any topic as a queue, but it must not allow a worker to create or write to
+ * another topic. Dead letters are therefore authorized as follows:
  *
  * - If the topic is configured as a queue, they are allowed. The user who configured it needed a permission on the
  *   dead-letter topic to do so.
@@ -46,23 +46,29 @@ export class DeadLetterAccess {
   /** Whether the caller's failed jobs may be dead-lettered. Used before any job has failed, so nothing is audited. */
   allows(caller: AccessCaller, topic: string): boolean {
     const { access } = this.#options
-    const name = topic + DEAD_SUFFIX
-    const mayWrite = access.allows(caller, 'write', 'topic', name)
-    return (mayWrite && (this.#exists(name) || this.#mayCreate(caller, name))) || this.isQueue(topic)
+    const deadLetterTopic = topic + DEAD_SUFFIX
+    const mayWrite = access.allows(caller, 'write', 'topic', deadLetterTopic)
+    return (
+      (mayWrite && (this.#exists(deadLetterTopic) || this.#mayCreate(caller, deadLetterTopic))) || this.isQueue(topic)
+    )
   }
 
   /** As {@link allows}, for a job that has failed. A denial is written to the audit log. */
   authorize(caller: AccessCaller, topic: string): boolean {
     if (this.isQueue(topic)) return true
     const { access } = this.#options
-    const name = topic + DEAD_SUFFIX
-    if (access.authorizationError(caller, 'write', 'topic', name) !== null) return false
-    return this.#exists(name) || access.authorizationErrorUnlessAny(caller, creationPermissions(name)) === null
+    const deadLetterTopic = topic + DEAD_SUFFIX
+    if (access.authorizationError(caller, 'write', 'topic', deadLetterTopic) !== null) return false
+    return (
+      this.#exists(deadLetterTopic) ||
+      access.authorizationErrorUnlessAny(caller, creationPermissions(deadLetterTopic)) === null
+    )
   }
 
   /**
-   * Checks the permission for a set of job results. If a result fails its job, uses {@link authorize}, which audits a
-   * denial. Otherwise uses {@link allows}: a retry can still cause a dead letter if it was the job's last attempt.
+   * Whether these job results may cause dead letters. If one of them is `fail`, uses {@link authorize}, which audits a
+   * denial. Otherwise uses {@link allows}. The check is needed even then, because a `retry` after the job's last
+   * attempt also causes a dead letter.
    */
   allowsResults(caller: AccessCaller, topic: string, results: readonly JobResult[]): boolean {
     const hasFailed = results.some(({ outcome }) => outcome.kind === 'fail')
@@ -75,18 +81,21 @@ export class DeadLetterAccess {
    */
   assertConfigurable(caller: AccessCaller, topic: string, configs: ReadonlyMap<string, string>): void {
     if (!hasQueueConfig(configs) || this.isQueue(topic)) return
-    const name = topic + DEAD_SUFFIX
-    const write = { operation: 'write', type: 'topic', name } as const
-    const alternatives = this.#exists(name) ? [...creationPermissions(name), write] : creationPermissions(name)
+    const deadLetterTopic = topic + DEAD_SUFFIX
+    const write = { operation: 'write', type: 'topic', name: deadLetterTopic } as const
+    const alternatives = this.#exists(deadLetterTopic)
+      ? [...creationPermissions(deadLetterTopic), write]
+      : creationPermissions(deadLetterTopic)
     const denial = this.#options.access.authorizationErrorUnlessAny(caller, alternatives)
     if (denial !== null) throw denial
   }
 
-  /** Whether {@link assertConfigurable} accepts queue settings. Writes nothing to the audit log. */
+  /** Whether {@link assertConfigurable} would accept queue settings from this caller. A denial is not audited. */
   allowsConfiguring(caller: AccessCaller, topic: string): boolean {
-    const name = topic + DEAD_SUFFIX
-    const mayWrite = this.#exists(name) && this.#options.access.allows(caller, 'write', 'topic', name)
-    return mayWrite || this.#mayCreate(caller, name) || this.isQueue(topic)
+    const deadLetterTopic = topic + DEAD_SUFFIX
+    const mayWrite =
+      this.#exists(deadLetterTopic) && this.#options.access.allows(caller, 'write', 'topic', deadLetterTopic)
+    return mayWrite || this.#mayCreate(caller, deadLetterTopic) || this.isQueue(topic)
   }
 
   #mayCreate(caller: AccessCaller, topic: string): boolean {

@@ -1,4 +1,4 @@
-/** Converts a failed job to a dead letter by adding headers, and converts it back for a redrive. */
+/** Converts a failed job to a dead letter by adding headers, and back for a redrive (a return to its queue). */
 import {
   DEAD_LETTER_HEADER_PREFIX,
   DEAD_LETTER_HEADERS,
@@ -11,7 +11,7 @@ import { PRIORITIES, PRIORITY_COUNT, type Priority } from '../../coordinator/que
 import type { DeadJob, JobContent } from '../../coordinator/queues/queue-types.ts'
 import { type JobRecord, withHeader } from './delayed-job-check.ts'
 
-/** The headers of a job's dead letter. They follow the job's own headers, in this order. */
+/** The names of the headers that a dead letter adds. They follow the job's own headers, in this order. */
 export const DEAD_HEADERS: typeof DEAD_LETTER_HEADERS & { readonly stack: string } = {
   ...DEAD_LETTER_HEADERS,
   stack: DEAD_LETTER_STACK_HEADER,
@@ -50,7 +50,7 @@ export function toDeadLetter({ queue, groupId, dead, content }: FailedJob): JobR
     const text = texts[name]
     return text === null ? [] : [{ key: DEAD_HEADERS[name], value: Buffer.from(text) }]
   })
-  // If a dead letter fails again in the dead-letter queue, keep its earlier headers. Its redrive needs them.
+  // If a dead letter fails again in the dead-letter queue, keep its earlier headers, which a redrive needs.
   const keptHeaders = isDeadLetterQueue(queue)
     ? content.headers
     : content.headers.filter(({ key }) => !key.startsWith(DEAD_LETTER_HEADER_PREFIX))
@@ -78,6 +78,7 @@ export function toRedrivenJob(queue: string, { key, value, headers }: JobRecord)
   const group = textOf(headers, DEAD_HEADERS.group)
   // A negative partition means that the queue rejected the job. No group has seen it, so it goes to all groups.
   if (!group || partition < 0) return job
+  // Deliver the job only to the group in which it failed. A group named after the queue follows the queue's new name.
   return withHeader(job, JOB_HEADERS.onlyGroup, group === textOf(headers, DEAD_HEADERS.topic) ? queue : group)
 }
 

@@ -21,12 +21,12 @@ function beginAll(fails: (offset: number) => boolean) {
     },
     read: async () => CONTENT,
     onWritten: ({ delivery }) => state.written.push(delivery.offset),
-    pause: (ms) => sleepOn(clock, ms),
-    isOver: () => state.isOver,
+    sleep: (ms) => sleepOn(clock, ms),
+    isStopped: () => state.isOver,
     warn: () => state.warningCount++,
   })
   for (const offset of OFFSETS) {
-    deadLetterWriter.begin({
+    deadLetterWriter.startWrite({
       delivery: { partition: 0, offset, attempt: 1, epoch: 1 },
       content: CONTENT,
       reason: 'rejected',

@@ -12,10 +12,10 @@ export interface DeadLetterWriterOptions {
    */
   readonly read: (position: JobPosition) => Promise<JobContent | null | undefined>
   readonly onWritten: (dead: DeadJob) => void
-  /** Waits for `ms`, or until {@link isOver} becomes true. */
-  readonly pause: (ms: number) => Promise<void>
+  /** Waits for `ms`, or until {@link isStopped} becomes true. */
+  readonly sleep: (ms: number) => Promise<void>
   /** Whether the writer must stop retrying. */
-  readonly isOver: () => boolean
+  readonly isStopped: () => boolean
   readonly warn: (error: unknown, text: string) => void
   readonly clock: Pick<Clock, 'monotonicMs'>
 }
@@ -26,12 +26,12 @@ export interface DeadLetterWriterOptions {
  */
 export const WRITES_IN_FLIGHT_MAX = 32
 const WARNING_INTERVAL_MS = 60_000
-const PAUSE_MIN_MS = 1000
-const PAUSE_MAX_MS = 60_000
+const BACKOFF_MIN_MS = 1000
+const BACKOFF_MAX_MS = 60_000
 
 export class DeadLetterWriter {
   readonly #options: DeadLetterWriterOptions
-  readonly #running = new Set<Promise<void>>()
+  readonly #pendingWrites = new Set<Promise<void>>()
   /** Callbacks that start the writes waiting for a slot, oldest first. */
   readonly #waiting = new Set<() => void>()
   #inFlightCount = 0
@@ -41,23 +41,24 @@ export class DeadLetterWriter {
     this.#options = options
   }
 
-  begin(dead: DeadJob): void {
-    const write = this.#writeDeadLetter(dead).finally(() => this.#running.delete(write))
-    this.#running.add(write)
+  startWrite(dead: DeadJob): void {
+    const write = this.#writeDeadLetter(dead).finally(() => this.#pendingWrites.delete(write))
+    this.#pendingWrites.add(write)
   }
 
   /** Resolves when the writes in progress have finished, or after `timeoutMs`. */
   async whenFinished(timeoutMs: number): Promise<void> {
-    if (this.#running.size > 0) await Promise.race([Promise.all(this.#running), this.#options.pause(timeoutMs)])
+    if (this.#pendingWrites.size > 0)
+      await Promise.race([Promise.all(this.#pendingWrites), this.#options.sleep(timeoutMs)])
   }
 
   async #writeDeadLetter(dead: DeadJob): Promise<void> {
-    const { writeDeadLetter, read, onWritten, pause, isOver } = this.#options
-    for (let pauseMs = PAUSE_MIN_MS; !isOver(); pauseMs = Math.min(PAUSE_MAX_MS, 2 * pauseMs)) {
+    const { writeDeadLetter, read, onWritten, sleep, isStopped } = this.#options
+    for (let backoffMs = BACKOFF_MIN_MS; !isStopped(); backoffMs = Math.min(BACKOFF_MAX_MS, 2 * backoffMs)) {
       if (this.#inFlightCount < WRITES_IN_FLIGHT_MAX) this.#inFlightCount++
       else await new Promise<void>((resolve) => this.#waiting.add(resolve))
       try {
-        if (isOver()) return
+        if (isStopped()) return
         const content = dead.content ?? (await read(dead.delivery))
         // Null means that retention has already deleted the job.
         if (content) await writeDeadLetter(dead, content)
@@ -72,7 +73,7 @@ export class DeadLetterWriter {
         // Release the slot before the backoff, so that jobs that keep failing do not block the others.
         this.#releaseSlot()
       }
-      await pause(pauseMs)
+      await sleep(backoffMs)
     }
   }
 
@@ -91,6 +92,6 @@ export class DeadLetterWriter {
     const { clock, warn } = this.#options
     if (clock.monotonicMs() < this.#nextWarningMs) return
     this.#nextWarningMs = clock.monotonicMs() + WARNING_INTERVAL_MS
-    warn(error, `a dead letter could not be written and will be retried; ${this.#running.size} are pending`)
+    warn(error, `a dead letter could not be written and will be retried; ${this.#pendingWrites.size} are pending`)
   }
 }

@@ -18,7 +18,7 @@ export { isDeadLetterQueue } from './dead-letter-format.ts'
  * The settings of a dead-letter topic. Retention is long, to give an operator time to act. Dead letters that the broker
  * writes may exceed `max.message.bytes`.
  */
-export const DEAD_CONFIGS: Readonly<Record<string, string>> = {
+export const DEAD_LETTER_TOPIC_CONFIGS: Readonly<Record<string, string>> = {
   'retention.ms': String(30 * 24 * 3_600_000),
   'max.message.bytes': String(8 * 1024 * 1024),
 }
@@ -65,7 +65,7 @@ export class DeadLetters {
     }
   }
 
-  /** Writes dead letters for jobs that the queue rejected when they were due. Errors: as {@link add}. */
+  /** Writes dead letters for delayed jobs that the queue rejected when they became due. Errors: as for {@link add}. */
   async addRejected(queue: string, jobs: readonly DueJob[], { code, message }: StratalogError): Promise<void> {
     for (const job of jobs) {
       const { priorityHeader } = jobPlacement(job.value.priority, true)
@@ -93,7 +93,8 @@ export class DeadLetters {
   /** Creates the topic. Concurrent callers share one request. */
   async #create(topic: string): Promise<void> {
     const creating =
-      this.#creating.get(topic) ?? this.#options.topics.ensure(topic, 1, new Map(Object.entries(DEAD_CONFIGS)))
+      this.#creating.get(topic) ??
+      this.#options.topics.ensure(topic, 1, new Map(Object.entries(DEAD_LETTER_TOPIC_CONFIGS)))
     this.#creating.set(topic, creating)
     try {
       await creating

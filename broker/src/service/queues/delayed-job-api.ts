@@ -1,6 +1,6 @@
 /**
- * Puts, cancels and lists delayed jobs and schedules for clients: checks and authorizes a request, and forwards it to
- * the coordinator.
+ * The client API that adds, cancels and lists delayed jobs and schedules (recurring jobs). It validates and authorizes
+ * each request, and forwards it to the queue's coordinator.
  */
 import { featureGate } from '../../config/feature-levels.ts'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
@@ -19,7 +19,7 @@ import { assertAcceptable, assertStorable } from './delayed-job-check.ts'
 import { isReservedId } from './delayed-job-ids.ts'
 import type { AddedJobs, NewDelayedJob } from './delayed-job-intake.ts'
 import type { DelayedJobList, DelayedJobStatus } from './delayed-job-listing.ts'
-import { CANCEL_JOB, type DelayRequest, delayJobs, LIST_DELAYED_JOBS, sendToUpgraded } from './delayed-job-messages.ts'
+import { CANCEL_JOB, type DelayRequest, delayJobs, LIST_DELAYED_JOBS, sendIfSupported } from './delayed-job-messages.ts'
 import { DUE_MS_MAX, firstRunMs } from './job-times.ts'
 import type { ScheduleOwners } from './schedule-owners.ts'
 
@@ -65,7 +65,7 @@ export class DelayedJobApi {
   }
 
   /**
-   * Puts delayed jobs, schedules and jobs with an id.
+   * Adds delayed jobs, schedules, and jobs that have a producer-assigned id.
    * Errors: TOPIC_AUTHORIZATION_FAILED, INVALID_REQUEST, and any error from {@link assertAcceptable} or
    * {@link Quotas.admitWrite}.
    */
@@ -80,15 +80,16 @@ export class DelayedJobApi {
       throw invalidField('request_id', `request_id has at most ${REQUEST_ID_LENGTH_MAX} characters`)
     }
     const checkedJobs = jobs.map((job) => scheduleOwners.assign(context, checkedJob(queue, job)))
-    await this.#assertAccepted(context, queue, jobs)
+    await this.#assertQueueAccepts(context, queue, jobs)
     await quotas.admitWrite(context, () =>
       jobs.reduce((sum, job) => sum + recordBytes(job) + Buffer.byteLength(job.jobId ?? ''), 0),
     )
-    // The request id makes retries safe only from this feature level on, when every coordinator supports it.
+    // The request id makes retries safe only once `job-sequences` is enabled, because then every coordinator supports
+    // it. A job with an id and `unlessPut` is deduplicated by that id.
     const isDeduplicatedByRequestId =
       requestId !== '' && featureGate(() => image().featureLevel).allows('job-sequences')
-    const isRepeatable = isDeduplicatedByRequestId || jobs.every(({ jobId, unlessPut }) => jobId !== null && unlessPut)
-    return await delayJobs(coordinators, { queue, jobs: checkedJobs, requestId }, isRepeatable)
+    const isSafeToRetry = isDeduplicatedByRequestId || jobs.every(({ jobId, unlessPut }) => jobId !== null && unlessPut)
+    return await delayJobs(coordinators, { queue, jobs: checkedJobs, requestId }, isSafeToRetry)
   }
 
   /** @returns whether the job was still waiting. Errors: TOPIC_AUTHORIZATION_FAILED, INVALID_REQUEST. */
@@ -112,13 +113,13 @@ export class DelayedJobApi {
     await lookup.topic(queue)
     const read = (quotaBytes: number): Promise<DelayedJobList> => {
       const bytesMax = Math.max(1, Math.min(PAGE_BYTES_MAX, quotaBytes))
-      return sendToUpgraded(coordinators, queue, LIST_DELAYED_JOBS, { ...query, bytesMax })
+      return sendIfSupported(coordinators, queue, LIST_DELAYED_JOBS, { ...query, bytesMax })
     }
     const { jobs, afterId } = await quotas.meterRead(context, read, (page) => totalRecordBytes(page.jobs))
-    return { jobs: jobs.map((job) => visibleTo(access, context, job)), nextPageToken: pageTokenOf(afterId) }
+    return { jobs: jobs.map((job) => withOwnerRedacted(access, context, job)), nextPageToken: pageTokenOf(afterId) }
   }
 
-  async #assertAccepted(context: RequestContext, queue: string, jobs: readonly NewDelayedJob[]): Promise<void> {
+  async #assertQueueAccepts(context: RequestContext, queue: string, jobs: readonly NewDelayedJob[]): Promise<void> {
     const { lookup, deadLetterAccess, topicDefaults } = this.#options
     const configOf = async () => resolveTopicConfig((await lookup.topic(queue)).configs, topicDefaults)
     const config = await configOf()
@@ -136,16 +137,20 @@ export class DelayedJobApi {
 }
 
 /**
- * Hides a job's owner unless the caller is that owner or may describe the cluster. Read on the topic does not authorize
- * the caller to see the names of other users.
+ * Hides a job's owner unless the caller is that owner or may describe the cluster. The Read permission on the topic
+ * does not authorize the caller to see the names of other users.
  */
-export function visibleTo(access: AccessControl, caller: AccessCaller, job: DelayedJobStatus): DelayedJobStatus {
+export function withOwnerRedacted(
+  access: AccessControl,
+  caller: AccessCaller,
+  job: DelayedJobStatus,
+): DelayedJobStatus {
   const isVisible =
     [caller.principal.name, ''].includes(job.owner) || access.allows(caller, 'describe', 'cluster', CLUSTER)
   return isVisible ? job : { ...job, owner: '' }
 }
 
-/** @returns the job with the time of its first run. Errors: INVALID_REQUEST, MESSAGE_TOO_LARGE. */
+/** Validates a job, and returns it with `dueMs` set to its first run. Errors: INVALID_REQUEST, MESSAGE_TOO_LARGE. */
 function checkedJob(queue: string, job: NewDelayedJob): NewDelayedJob {
   const { jobId, priority, dueMs, delayMs } = job
   if (jobId !== null && (jobId.length > ID_LENGTH_MAX || isReservedId(jobId))) {

@@ -1,27 +1,28 @@
 /**
  * Exports a queue's delayed jobs page by page, and plans their import.
  *
- * An import stores its progress in a marker entry among the jobs. The marker expires like a deduplication id. Without
- * it, a retried import would bring back jobs that have run or were cancelled in the meantime.
+ * An import stores the number of jobs imported so far in a "marker": an entry of the job store that is not a job, and
+ * that expires after a week. Without the marker, a retried import would bring back jobs that have run or were cancelled
+ * in the meantime.
  */
 import type { DueJob, GroupRecordStore } from '../../coordinator/group-host/group-record-store.ts'
 import { invalidField } from '../invalid-field.ts'
 import { storedBytes } from './delayed-job-check.ts'
 import { importMarkerId, isMarkerId } from './delayed-job-ids.ts'
-import { ID_ONLY } from './job-times.ts'
+import { ID_PLACEHOLDER } from './job-times.ts'
 
 export type StoredJob = Omit<DueJob, 'groupId'>
 
 export interface DelayedJobPage {
   readonly jobs: readonly StoredJob[]
-  /** Where the next page starts; null after the last one. */
+  /** The job id after which the next page starts; null if this is the last page. */
   readonly afterId: string | null
 }
 
 export interface DelayedJobImport {
-  /** Unique for the list of jobs and the topic that it is imported into. */
+  /** Identifies the import: the whole list of jobs, together with the target topic. */
   readonly importId: string
-  /** Position of the first job in that list. */
+  /** The index of `jobs[0]` in the whole list. */
   readonly firstIndex: number
   /** Whether a waiting job with the same id is replaced instead of kept. */
   readonly replacesWaiting: boolean
@@ -46,7 +47,7 @@ type JobStore = Pick<GroupRecordStore, 'delayedJob' | 'delayedEntries'>
 export const PAGE_JOBS_MAX = 1000
 /** A page ends once it reaches this size. */
 const PAGE_BYTES = 1024 * 1024
-const MARKER_KEPT_MS = 7 * 24 * 3_600_000
+const MARKER_RETENTION_MS = 7 * 24 * 3_600_000
 
 /** Reads one page of an export. No job may be rescheduled or removed while this runs. Errors: StoreError. */
 export async function readPage(store: JobStore, groupId: string, afterId: string): Promise<DelayedJobPage> {
@@ -75,31 +76,37 @@ export async function planImport(
 ): Promise<ImportPlan> {
   const markerId = importMarkerId(importId)
   const marker = await store.delayedJob({ groupId, jobId: markerId })
-  const doneCount = Number(marker?.value.value?.toString() ?? 0)
+  const previouslyImportedCount = Number(marker?.value.value?.toString() ?? 0)
   const importedCount = firstIndex + jobs.length
-  if (jobs.length === 0 || importedCount <= doneCount) {
-    return { removed: [], added: [], progress: { hasBegun: marker !== null, importedCount: doneCount } }
+  if (jobs.length === 0 || importedCount <= previouslyImportedCount) {
+    return { removed: [], added: [], progress: { hasBegun: marker !== null, importedCount: previouslyImportedCount } }
   }
-  if (firstIndex > doneCount) {
-    throw invalidField('first_index', `first_index is ${firstIndex}, but only ${doneCount} jobs have been imported`)
+  if (firstIndex > previouslyImportedCount) {
+    throw invalidField(
+      'first_index',
+      `first_index is ${firstIndex}, but only ${previouslyImportedCount} jobs have been imported`,
+    )
   }
-  const markerAt = (count: number): DueJob => ({
+  const markerWithCount = (count: number): DueJob => ({
     groupId,
     jobId: markerId,
-    dueMs: marker?.dueMs ?? nowMs + MARKER_KEPT_MS,
-    value: { ...ID_ONLY, value: Buffer.from(String(count)) },
+    dueMs: marker?.dueMs ?? nowMs + MARKER_RETENTION_MS,
+    value: { ...ID_PLACEHOLDER, value: Buffer.from(String(count)) },
   })
-  const remainingJobs = [...new Map(jobs.slice(doneCount - firstIndex).map((job) => [job.jobId, job])).values()]
+  const remainingJobs = [
+    ...new Map(jobs.slice(previouslyImportedCount - firstIndex).map((job) => [job.jobId, job])).values(),
+  ]
   const removed: DueJob[] = []
-  const added: DueJob[] = marker === null ? [markerAt(0)] : []
+  const added: DueJob[] = marker === null ? [markerWithCount(0)] : []
   for (const job of remainingJobs) {
     if (isMarkerId(job.jobId)) throw invalidField('id', `the id ${JSON.stringify(job.jobId)} is reserved`)
     const existing = await store.delayedJob({ groupId, jobId: job.jobId })
-    // A deduplication id left by an earlier topic with this name must not suppress a job.
+    // Keep the existing entry, unless it is only the deduplication id of an enqueued job and the imported job is still
+    // waiting. Such an id may be left from an earlier topic with this name, and must not suppress the job.
     if (existing !== null && !replacesWaiting && (!existing.value.isPut || job.value.isPut)) continue
     if (existing !== null) removed.push(existing)
     added.push({ groupId, ...job })
   }
-  added.push(markerAt(importedCount))
+  added.push(markerWithCount(importedCount))
   return { removed, added, progress: { hasBegun: true, importedCount } }
 }

@@ -5,9 +5,9 @@ import assert from 'node:assert/strict'
 import { afterEach, beforeEach, test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
 import { turn } from '../../testing/manual-clock.ts'
-import { active } from '../../testing/offsets-partition.ts'
-import { ID_ONLY } from './job-times.ts'
-import { DelayedJobsFixture, laterJob, QUEUE } from './test/later-jobs.ts'
+import { activeCoordinatorOf } from '../../testing/offsets-partition.ts'
+import { ID_PLACEHOLDER } from './job-times.ts'
+import { DelayedJobsFixture, delayedJob, QUEUE } from './test/later-jobs.ts'
 
 const DELAY_MS = 2000
 
@@ -21,49 +21,49 @@ beforeEach(async () => {
 afterEach(() => later.close())
 
 const pass = (ms: number): Promise<void> => later.clock.advance(ms, turn)
-const leader = () => active(later.replicas[later.cluster.leaderId! - 1]!.partition)
+const leader = () => activeCoordinatorOf(later.replicas[later.cluster.leaderId! - 1]!.partition)
 
 async function add(text: string): Promise<void> {
-  const adding = later.delayed.add(QUEUE, [laterJob(text, later.clock.nowMs() + DELAY_MS)])
+  const adding = later.delayed.add(QUEUE, [delayedJob(text, later.clock.nowMs() + DELAY_MS)])
   await pass(100)
   await adding
 }
 
 /** As a coordinator of release 0.2.0 does: without a marker or a sequence number. */
 async function addUnmarked(text: string): Promise<void> {
-  const value = { ...ID_ONLY, isPut: false, value: Buffer.from(text) }
+  const value = { ...ID_PLACEHOLDER, isPut: false, value: Buffer.from(text) }
   const dueMs = later.clock.nowMs() + DELAY_MS
   const record = { type: 'delayed-job', groupId: QUEUE, jobId: text, dueMs, value } as const
   await leader().run(QUEUE, (shard, nowMs) => shard.queues.save(QUEUE, [record], nowMs))
 }
 
 async function elect(brokerId: number): Promise<void> {
-  later.updateView()
+  later.refreshKnownTopicId()
   later.cluster.elect(brokerId)
   await pass(200)
 }
 
 async function putValues(): Promise<string[]> {
   await pass(DELAY_MS)
-  return later.put.map(({ value }) => value)
+  return later.enqueued.map(({ value }) => value)
 }
 
 test('nothing stays in the store when the topic is deleted', async () => {
   await add('old')
   later.deleteTopic()
-  later.updateView()
+  later.refreshKnownTopicId()
   await pass(200)
   assert.deepEqual(await leader().store.delayedGroups(), new Set())
-  await assert.rejects(later.delayed.add(QUEUE, [laterJob('late', 0)]), { code: 'UNKNOWN_TOPIC_OR_PARTITION' })
+  await assert.rejects(later.delayed.add(QUEUE, [delayedJob('late', 0)]), { code: 'UNKNOWN_TOPIC_OR_PARTITION' })
 })
 
 test('a batch that was in flight to a deleted topic does not reach the re-created one', async () => {
   await add('old')
-  later.fault = () => ({ error: new StratalogError('BROKER_NOT_AVAILABLE'), isWritten: false })
+  later.nextFault = () => ({ error: new StratalogError('BROKER_NOT_AVAILABLE'), isWritten: false })
   await pass(DELAY_MS)
   later.createTopic()
-  later.fault = () => null
-  const adding = later.delayed.add(QUEUE, [laterJob('new', later.clock.nowMs())])
+  later.nextFault = () => null
+  const adding = later.delayed.add(QUEUE, [delayedJob('new', later.clock.nowMs())])
   assert.deepEqual(await putValues(), ['new'])
   await adding
 })

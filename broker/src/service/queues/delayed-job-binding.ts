@@ -1,41 +1,42 @@
 /**
- * Ties a queue's stored jobs to the id of its topic, and removes them when that topic is deleted.
+ * Ties a queue's delayed jobs to the id of the queue's topic, and removes them when that topic is deleted.
  *
- * Jobs are stored under the queue's name, together with a marker that holds the topic id. Invariant: the marker is
- * written before the first job and removed after the last, and nothing is added while jobs of a deleted topic are left.
- * Jobs without a marker were stored by release 0.2.0, and belong to the topic that has their name.
+ * Jobs are stored under the queue's name. One additional pseudo-job, the *marker*, holds the topic id.
+ * Invariant: the marker is written before the first job and removed after the last, and nothing is added while jobs of
+ * a deleted topic are left.
+ * Jobs without a marker were stored by release 0.2.0, and belong to the topic that has the queue's name.
  *
  * Below feature level 3, a coordinator of release 0.2.0 may have added jobs for a new topic without changing the
- * marker. The marker therefore also holds the last term that maintained it. After a topic is re-created, the old jobs
- * are removed only if there has been no other coordinator between that term and the current one.
+ * marker. The marker therefore also holds the term of the last coordinator that kept it up to date. After a topic is
+ * re-created, the old jobs are removed only if there has been no other coordinator between that term and this one.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
 import { TOPIC_MARKER_ID } from './delayed-job-ids.ts'
 import type { DelayedJobTable, RemovedJob } from './delayed-job-table.ts'
-import { DUE_MS_MAX, ID_ONLY } from './job-times.ts'
+import { DUE_MS_MAX, ID_PLACEHOLDER } from './job-times.ts'
 import type { TopicView } from './topic-view.ts'
 
 interface Marker {
   readonly topicId: string
-  /** The last term that maintained the marker. Null at feature levels at which every coordinator maintains it. */
+  /** The term of the last coordinator that kept the marker up to date. Null if the feature level makes all do so. */
   readonly epoch: number | null
 }
 
-const REMOVED_COUNT_MAX = 2000
+const REMOVAL_BATCH_SIZE = 2000
 
 export class TopicBinding {
   readonly #table: DelayedJobTable
   readonly #topics: TopicView
-  readonly #isAlwaysMaintained: () => boolean
+  readonly #allCoordinatorsUpdateMarker: () => boolean
   /** The id of the topic that the stored jobs belong to; null if nothing is stored; undefined while unknown. */
   #topicId: string | null | undefined
 
-  /** @param isAlwaysMaintained whether the feature level rules out coordinators of release 0.2.0. */
-  constructor(table: DelayedJobTable, topics: TopicView, isAlwaysMaintained: () => boolean) {
+  /** @param allCoordinatorsUpdateMarker whether the feature level rules out coordinators of release 0.2.0. */
+  constructor(table: DelayedJobTable, topics: TopicView, allCoordinatorsUpdateMarker: () => boolean) {
     this.#table = table
     this.#topics = topics
-    this.#isAlwaysMaintained = isAlwaysMaintained
+    this.#allCoordinatorsUpdateMarker = allCoordinatorsUpdateMarker
   }
 
   /** The id of the existing topic to which the jobs belong; null if there is none, or if that is not known yet. */
@@ -61,7 +62,7 @@ export class TopicBinding {
     if (this.isCurrent) return
     const { queue, active } = this.#table
     this.#topicId = undefined
-    await this.#table.whenCurrent()
+    await this.#table.whenStoreCaughtUp()
     if (!(await active.store.hasDelayedJobs(queue))) {
       this.#topicId = null
       return
@@ -69,8 +70,8 @@ export class TopicBinding {
     const marker = markerOf(await this.#table.find(TOPIC_MARKER_ID))
     if (marker?.topicId !== this.#topics.topicIdOf(queue)) await this.#topics.catchUp()
     const topicId = this.#topics.topicIdOf(queue)
-    const isReliable = marker !== null && (marker.epoch === null || active.epoch <= marker.epoch + 1)
-    if (topicId === null || (isReliable && marker.topicId !== topicId)) {
+    const isMarkerReliable = marker !== null && (marker.epoch === null || active.epoch <= marker.epoch + 1)
+    if (topicId === null || (isMarkerReliable && marker.topicId !== topicId)) {
       // Clear the marker first, so that the next coordinator does not adopt the remaining jobs if this term ends
       // midway.
       await this.#writeMarker('')
@@ -82,7 +83,10 @@ export class TopicBinding {
     this.#topicId = topicId
   }
 
-  /** Prepares for adding jobs. Must run as a step. Errors: UNKNOWN_TOPIC_OR_PARTITION, or see {@link refresh}. */
+  /**
+   * Ensures that the marker exists, so that jobs can be added. Must run as a DelayedQueue step, like {@link refresh}.
+   * Errors: UNKNOWN_TOPIC_OR_PARTITION, or see {@link refresh}.
+   */
   async bind(): Promise<void> {
     const { queue } = this.#table
     if (this.#topics.topicIdOf(queue) === null) await this.#topics.catchUp()
@@ -98,12 +102,17 @@ export class TopicBinding {
   }
 
   async #writeMarker(topicId: string): Promise<void> {
-    const marker: Marker = { topicId, epoch: this.#isAlwaysMaintained() ? null : this.#table.active.epoch }
+    const marker: Marker = { topicId, epoch: this.#allCoordinatorsUpdateMarker() ? null : this.#table.active.epoch }
     await this.#table.save({ added: [this.#markerJob(Buffer.from(JSON.stringify(marker)))] })
   }
 
   #markerJob(value: Buffer | null): DueJob {
-    return { groupId: this.#table.queue, jobId: TOPIC_MARKER_ID, dueMs: DUE_MS_MAX, value: { ...ID_ONLY, value } }
+    return {
+      groupId: this.#table.queue,
+      jobId: TOPIC_MARKER_ID,
+      dueMs: DUE_MS_MAX,
+      value: { ...ID_PLACEHOLDER, value },
+    }
   }
 
   async #removeAll(): Promise<void> {
@@ -112,7 +121,7 @@ export class TopicBinding {
       const removed: RemovedJob[] = []
       for await (const { isPut, isSchedule: _, ...job } of active.store.delayedEntries(queue, afterId)) {
         if (job.jobId !== TOPIC_MARKER_ID) removed.push({ ...job, value: { isPut } })
-        if (removed.length === REMOVED_COUNT_MAX) break
+        if (removed.length === REMOVAL_BATCH_SIZE) break
       }
       if (removed.length === 0) break
       await this.#table.save({ removed })

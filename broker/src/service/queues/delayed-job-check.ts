@@ -8,8 +8,9 @@ export type JobRecord = Pick<DelayedJob, 'key' | 'value' | 'headers'>
 
 /** The size limit of a delayed job. It is stored as one record of the offsets topic, whose batch limit is 8 MiB. */
 export const STORED_BYTES_MAX: number = 8 * 1024 * 1024 - 16 * 1024
-/** Upper bounds for the framing of a header, and of a batch with one record. */
+/** An upper bound for the encoding overhead of one record header. */
 const HEADER_OVERHEAD_BYTES = 16
+/** An upper bound for the encoding overhead of a batch with one record. */
 const BATCH_OVERHEAD_BYTES = 96
 
 /** An upper bound for the size of a job, both in the offsets topic and as a batch of its own. */
@@ -21,7 +22,7 @@ export function storedBytes({ key, value, headers }: JobRecord): number {
   return bytes
 }
 
-/** Replaces the headers with this name. */
+/** Returns a copy of the job with the header `name` set to `text`. It replaces any existing headers of that name. */
 export function withHeader<Job extends JobRecord>(job: Job, name: string, text: string): Job {
   const others = job.headers.filter(({ key }) => key !== name)
   return { ...job, headers: [...others, { key: name, value: Buffer.from(text) }] }

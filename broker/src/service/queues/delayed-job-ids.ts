@@ -1,17 +1,18 @@
 /**
- * The ids under which a queue's delayed jobs are stored. Ids that begin with NUL belong to the broker:
+ * The ids under which a queue's delayed jobs are stored. Ids that begin with NUL are reserved for the broker. A
+ * "marker" is a bookkeeping entry that is not a job.
  *
  * | Id | Contents |
  * |---|---|
- * | `\0now/ID` | an undelayed job with this ID; kept separate from a schedule with the same ID |
- * | `\0redrive/...` | a redriven dead letter |
+ * | `\0now/ID` | a job without a delay; the prefix separates it from a schedule with the same ID |
+ * | `\0redrive/...` | a dead letter that is being returned to its queue (redriven) |
  * | `\0request/ID`, `\0import/ID` | a marker that makes a request idempotent |
  * | `\0topic` | a marker with the id of the topic to which the jobs belong |
  *
- * Once a job of the first two kinds is enqueued, its entry remains only as a deduplication id.
+ * After a `now` or `redrive` job has been enqueued, only its id is kept, for deduplication.
  *
- * Markers are stored in the same form as deduplication ids. Release 0.2.0 therefore keeps them until they expire, and
- * never enqueues them.
+ * Markers are stored in the same form as those deduplication ids. A broker of release 0.2.0 therefore keeps markers
+ * until they expire, and never enqueues them.
  */
 
 const RESERVED_PREFIX = '\0'
@@ -44,11 +45,11 @@ export function importMarkerId(importId: string): string {
   return IMPORT_PREFIX + importId
 }
 
-export function redriveId(letterId: string): string {
-  return `${RESERVED_PREFIX}redrive/${letterId}`
+export function redriveId(deadLetterId: string): string {
+  return `${RESERVED_PREFIX}redrive/${deadLetterId}`
 }
 
-/** The client-visible id of a stored job; null for an id that is internal to the broker. */
+/** Converts a stored id to the job id that clients see; null for an id that is internal to the broker. */
 export function publicId(storedId: string): string | null {
   const jobId = storedId.startsWith(IMMEDIATE_PREFIX) ? storedId.slice(IMMEDIATE_PREFIX.length) : storedId
   return isReservedId(jobId) ? null : jobId
@@ -59,7 +60,7 @@ export function publicId(storedId: string): string | null {
  * where sequence numbers are not stored.
  * @param suffix {@link ID_SUFFIX_BYTES} random bytes in hexadecimal.
  */
-export function generatedId(sequence: number, suffix: string): string {
+export function generateJobId(sequence: number, suffix: string): string {
   const digits = sequence.toString(16).padStart(SEQUENCE_DIGITS, '0') + suffix
   return digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
 }

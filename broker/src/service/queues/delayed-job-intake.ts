@@ -1,11 +1,11 @@
 /**
- * Stores the jobs of put requests, in the order in which the requests arrive.
+ * Stores the jobs that clients put into a queue's table of delayed jobs, in the order in which the requests arrive.
  *
  * Each job gets a sequence number, which orders jobs with the same due time. Sequence numbers follow the clock, in
  * microseconds, so that they also grow across coordinators and restored backups.
  *
- * A request with an id is stored together with a marker. A retry finds the marker, stores nothing and returns the same
- * job ids.
+ * A request with an id is made idempotent by a *request marker*: an extra table entry that is stored together with the
+ * request's jobs. A retry finds the marker, stores nothing and returns the same job ids.
  */
 import { randomBytes } from 'node:crypto'
 import { withResolvers } from '@stratalog/proto'
@@ -14,10 +14,10 @@ import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { TopicBinding } from './delayed-job-binding.ts'
 import { assertStorable, storedBytes } from './delayed-job-check.ts'
-import { generatedId, ID_SUFFIX_BYTES, immediateId, requestMarkerId } from './delayed-job-ids.ts'
+import { generateJobId, ID_SUFFIX_BYTES, immediateId, requestMarkerId } from './delayed-job-ids.ts'
 import { JobPlan } from './delayed-job-plan.ts'
 import type { DelayedJobTable } from './delayed-job-table.ts'
-import { ID_ONLY, ID_RETENTION_MS } from './job-times.ts'
+import { ID_PLACEHOLDER, ID_RETENTION_MS } from './job-times.ts'
 import type { TopicView } from './topic-view.ts'
 
 export interface NewDelayedJob extends Omit<DelayedJob, 'keepsId' | 'isPut'> {
@@ -36,24 +36,25 @@ export interface NewDelayedJob extends Omit<DelayedJob, 'keepsId' | 'isPut'> {
 
 export interface AddedJobs {
   readonly ids: readonly string[]
-  /** Whether a job that is due is not in the queue yet. */
+  /** Whether any of the jobs is already due but has not been enqueued yet. */
   readonly isPending: boolean
 }
 
 export interface JobIntakeOptions {
   readonly table: DelayedJobTable
+  /** Ties the stored jobs to the id of the queue's topic. */
   readonly binding: TopicBinding
   readonly topics: Pick<TopicView, 'tryCatchUp'>
   readonly clock: Pick<Clock, 'nowMs'>
   /** Whether the feature level allows storing sequence numbers. */
   readonly storesSequences: () => boolean
-  /** Runs a task while no job is enqueued or removed. */
-  readonly step: (task: () => Promise<void>) => Promise<void>
+  /** Runs a task exclusively, so that no job is enqueued or removed until it finishes. */
+  readonly runExclusively: (task: () => Promise<void>) => Promise<void>
 }
 
 interface PutRequest {
   readonly jobs: readonly NewDelayedJob[]
-  /** Null if the request needs no marker. */
+  /** The id of the request marker; null if the request needs none. */
   readonly markerId: string | null
   readonly bytes: number
   readonly resolve: (added: Promise<AddedJobs>) => void
@@ -67,7 +68,7 @@ interface IdSeed {
 }
 
 /** Maximum time that a request waits for its due jobs to be enqueued. */
-const PUT_WAIT_MS = 5000
+const ENQUEUE_WAIT_MS_MAX = 5000
 /** Requests are saved together up to this size. */
 const BATCH_BYTES_MAX = 1024 * 1024
 const SEQUENCES_PER_MS = 1000
@@ -75,7 +76,7 @@ const SEQUENCES_PER_MS = 1000
 export class JobIntake {
   readonly #options: JobIntakeOptions
   readonly #waiting: PutRequest[] = []
-  /** Markers that the store may not have applied yet. */
+  /** The ids of request markers that are being saved, and that a table lookup may not find yet. */
   readonly #unappliedMarkerIds = new Set<string>()
   #isDraining = false
   #nextSequence = 1
@@ -90,9 +91,9 @@ export class JobIntake {
 
   /**
    * Resolves when the jobs are committed and the due ones are in the queue. If enqueuing takes longer than
-   * {@link PUT_WAIT_MS}, it resolves with `isPending` set.
+   * {@link ENQUEUE_WAIT_MS_MAX}, it resolves with `isPending` set.
    * Errors: MESSAGE_TOO_LARGE, UNKNOWN_TOPIC_OR_PARTITION, and any error from {@link DelayedJobTable.save}.
-   * @param requestId empty = none.
+   * @param requestId identifies the request across retries; empty if it has no id.
    */
   async add(jobs: readonly NewDelayedJob[], requestId: string): Promise<AddedJobs> {
     if (jobs.length === 0) return { ids: [], isPending: false }
@@ -110,7 +111,7 @@ export class JobIntake {
     this.#isDraining = true
     while (this.#waiting.length > 0) {
       const requests = this.#takeBatch()
-      await this.#admit(requests).catch((error: unknown) => {
+      await this.#processBatch(requests).catch((error: unknown) => {
         for (const { reject } of requests) reject(error)
       })
     }
@@ -126,24 +127,24 @@ export class JobIntake {
     return this.#waiting.splice(0, end === -1 ? this.#waiting.length : end)
   }
 
-  async #admit(requests: readonly PutRequest[]): Promise<void> {
-    const { binding, topics, step } = this.#options
+  async #processBatch(requests: readonly PutRequest[]): Promise<void> {
+    const { binding, topics, runExclusively } = this.#options
     // The topic may just have been re-created through another broker. Catch up first, because jobs that are stored
     // for the old topic would be removed.
     await topics.tryCatchUp()
-    if ((await this.#areIndependent(requests)) && binding.topicId !== null) {
+    if ((await this.#areIndependentOfStoredJobs(requests)) && binding.topicId !== null) {
       // Not awaited, so that the next batch can start. `#store` passes any failure on to each request.
       this.#store(requests, new Map()).catch(() => undefined)
       return
     }
-    await step(async () => {
+    await runExclusively(async () => {
       await binding.bind()
       await this.#store(requests, await this.#storedJobsOf(requests))
     })
   }
 
   /** Whether no stored job can be affected: all ids are generated, and no request is a retry. */
-  async #areIndependent(requests: readonly PutRequest[]): Promise<boolean> {
+  async #areIndependentOfStoredJobs(requests: readonly PutRequest[]): Promise<boolean> {
     if (requests.some(({ jobs }) => jobs.some(({ jobId }) => jobId !== null))) return false
     const markerIds = requests.flatMap(({ markerId }) => markerId ?? [])
     return (
@@ -153,7 +154,7 @@ export class JobIntake {
   }
 
   async #storedJobsOf(requests: readonly PutRequest[]): Promise<ReadonlyMap<string, DueJob>> {
-    await this.#options.table.whenCurrent()
+    await this.#options.table.whenStoreCaughtUp()
     const markers = await this.#findAll(requests.flatMap(({ markerId }) => markerId ?? []))
     const ids = requests.flatMap(({ jobs, markerId }) => {
       const marker = markers.find(({ jobId }) => jobId === markerId)
@@ -179,13 +180,13 @@ export class JobIntake {
     const saved = table.save(plan.change)
     for (const [index, ids] of idLists.entries()) {
       const overdue = ids.flatMap((jobId) => plan.overdue(jobId))
-      const enqueued = table.whenRemoved(overdue, PUT_WAIT_MS)
+      const enqueued = table.whenRemoved(overdue, ENQUEUE_WAIT_MS_MAX)
       requests[index]!.resolve(saved.then(async () => ({ ids, isPending: !(await enqueued) })))
     }
     const forget = (): void => {
       for (const markerId of markerIds) this.#unappliedMarkerIds.delete(markerId)
     }
-    table.whenCurrent().then(forget, forget)
+    table.whenStoreCaughtUp().then(forget, forget)
     await saved
   }
 
@@ -211,7 +212,7 @@ export class JobIntake {
       else plan.put(job, { unlessPut, isRelative: delayMs !== undefined })
     }
     if (markerId !== null) {
-      const value = { ...ID_ONLY, value: Buffer.from(JSON.stringify(seed)) }
+      const value = { ...ID_PLACEHOLDER, value: Buffer.from(JSON.stringify(seed)) }
       plan.set({ groupId, jobId: markerId, dueMs: nowMs + ID_RETENTION_MS, value })
     }
     return ids
@@ -223,5 +224,5 @@ function seedOf(marker: DueJob): IdSeed {
 }
 
 function idsOf(jobs: readonly NewDelayedJob[], { sequence, suffix }: IdSeed): readonly string[] {
-  return jobs.map(({ jobId }, index) => jobId ?? generatedId(sequence + index, suffix))
+  return jobs.map(({ jobId }, index) => jobId ?? generateJobId(sequence + index, suffix))
 }

@@ -1,22 +1,23 @@
-/** Finds and lists a queue's delayed jobs and schedules as clients see them. Changes nothing. */
+/** Read-only lookups and listings of a queue's delayed jobs and schedules, in the form in which clients see them. */
 import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
 import { type JobRecord, storedBytes } from './delayed-job-check.ts'
 import { immediateId, publicId } from './delayed-job-ids.ts'
 import type { DelayedJobTable } from './delayed-job-table.ts'
-import { isSchedule, type RunTimes } from './job-times.ts'
+import { isSchedule, type Recurrence } from './job-times.ts'
 
-export interface DelayedJobStatus extends JobRecord, RunTimes {
+export interface DelayedJobStatus extends JobRecord, Recurrence {
   readonly jobId: string
-  /** Its next run, ms since 1970. */
+  /** The time of the job's next run, in ms since 1970. */
   readonly dueMs: number
   readonly priority: number
-  /** The user whose permissions the runs of a schedule use; empty = none. */
+  /** For a schedule, the user whose permissions apply to its runs; empty = none. */
   readonly owner: string
 }
 
 export interface DelayedJobQuery {
-  /** True = schedules; false = jobs that run once. */
+  /** If true, lists schedules. If false, lists delayed jobs that run once. */
   readonly schedules: boolean
+  /** The maximum number of jobs in a page. */
   readonly count: number
   /** A page ends once it reaches this size. */
   readonly bytesMax: number
@@ -41,7 +42,8 @@ const READ_COST = 20
  */
 export async function findWaiting(table: DelayedJobTable, jobId: string): Promise<DueJob | null> {
   if (publicId(jobId) !== jobId) return null
-  await table.whenCurrent()
+  await table.whenStoreCaughtUp()
+  // A job without a delay is stored under `immediateId`, to keep it separate from a schedule with the same id.
   for (const storedId of [jobId, immediateId(jobId)]) {
     const job = await table.find(storedId)
     if (job !== null && !job.value.isPut) return job
@@ -51,7 +53,7 @@ export async function findWaiting(table: DelayedJobTable, jobId: string): Promis
 
 export async function listWaiting(table: DelayedJobTable, query: DelayedJobQuery): Promise<DelayedJobList> {
   const { schedules, count, bytesMax } = query
-  await table.whenCurrent()
+  await table.whenStoreCaughtUp()
   const jobs: DelayedJobStatus[] = []
   let afterId = query.afterId
   let bytes = 0

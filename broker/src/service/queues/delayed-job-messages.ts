@@ -15,11 +15,11 @@ const v1 = stratalog.v1
 export interface DelayRequest {
   readonly queue: string
   readonly jobs: readonly NewDelayedJob[]
-  /** Empty = none. */
+  /** Identifies the request across retries; empty = none. */
   readonly requestId: string
 }
 
-interface JobName {
+interface JobRef {
   readonly queue: string
   readonly jobId: string
 }
@@ -30,7 +30,10 @@ type Coordinators = Pick<CoordinatorRequests, 'send'>
 
 const TIMEOUT_MS = 10_000
 
-/** In release 0.2.0 the response is only the list of ids. `readsPending` asks for the full AddedJobs instead. */
+/**
+ * Adds delayed jobs at the queue's coordinator. A sender that sets `readsPending` receives an AddedJobs, which includes
+ * `isPending`. In release 0.2.0, which does not know that flag, the response is only the list of job ids.
+ */
 const DELAY_JOBS: PeerRequestType<DelayRequest & { readonly readsPending: boolean }, AddedJobs | readonly string[]> = {
   kind: 'delay-jobs',
   timeoutMs: TIMEOUT_MS,
@@ -57,7 +60,7 @@ const DELAY_JOBS: PeerRequestType<DelayRequest & { readonly readsPending: boolea
   ),
 }
 
-const JOB_NAME: PeerRequestType<JobName, unknown>['request'] = {
+const JOB_REF_CODEC: PeerRequestType<JobRef, unknown>['request'] = {
   encode: ({ queue, jobId }) => bytesOf(v1.CancelJobRequest.encode({ queue, id: jobId })),
   decode: (bytes) => {
     const { queue, id } = v1.CancelJobRequest.decode(bytes)
@@ -65,17 +68,17 @@ const JOB_NAME: PeerRequestType<JobName, unknown>['request'] = {
   },
 }
 
-export const CANCEL_JOB: PeerRequestType<JobName, boolean> = {
+export const CANCEL_JOB: PeerRequestType<JobRef, boolean> = {
   kind: 'cancel-job',
   timeoutMs: TIMEOUT_MS,
-  request: JOB_NAME,
+  request: JOB_REF_CODEC,
   response: jsonBody(v.boolean()),
 }
 
-export const FIND_DELAYED_JOB: PeerRequestType<JobName, DelayedJobStatus | null> = {
+export const FIND_DELAYED_JOB: PeerRequestType<JobRef, DelayedJobStatus | null> = {
   kind: 'find-delayed-job',
   timeoutMs: TIMEOUT_MS,
-  request: JOB_NAME,
+  request: JOB_REF_CODEC,
   response: {
     encode: (status) => bytesOf(v1.GetJobResponse.encode({ delayed: status && delayedStatusMessage(status) })),
     decode: (bytes) => {
@@ -131,7 +134,7 @@ export async function delayJobs(
  * Sends a request that release 0.2.0 does not support. Errors: INVALID_REQUEST with the metadata `unsupported` if the
  * coordinator runs that release.
  */
-export async function sendToUpgraded<Request, Response>(
+export async function sendIfSupported<Request, Response>(
   coordinators: Coordinators,
   groupId: string,
   type: PeerRequestType<Request, Response>,
@@ -147,7 +150,11 @@ export async function sendToUpgraded<Request, Response>(
   }
 }
 
-/** @param nowMs the time from which the delay counts. */
+/**
+ * Converts a protobuf message to a delayed job. With `unlessPut`, the job is dropped as a duplicate if a job with its
+ * id was enqueued recently.
+ * @param nowMs the time from which the delay counts.
+ */
 export function delayedJobOf(message: JobMessage, nowMs: number): NewDelayedJob {
   const { id, delayMs, atMs, everyMs, cron, timeZone, priority, unlessPut } = v1.DelayedJob.create(message)
   return {

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import type { DelayedJob } from '../../coordinator/consumer-groups/group-records.ts'
 import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
 import { JobPlan } from './delayed-job-plan.ts'
-import { ID_ONLY } from './job-times.ts'
+import { ID_PLACEHOLDER } from './job-times.ts'
 
 const NOW_MS = Date.UTC(2027, 0, 1)
 const MINUTE_MS = 60_000
@@ -13,7 +13,7 @@ const AT = { unlessPut: false, isRelative: false }
 const PLAIN = { unlessPut: true, isRelative: true }
 
 function job(dueMinute: number, value: Partial<DelayedJob> = {}): DueJob {
-  const content = { ...ID_ONLY, keepsId: true, isPut: false, ...value }
+  const content = { ...ID_PLACEHOLDER, keepsId: true, isPut: false, ...value }
   return { groupId: 'reports', jobId: 'a', dueMs: NOW_MS + dueMinute * MINUTE_MS, sequence: 1, value: content }
 }
 
@@ -67,11 +67,11 @@ test('a plain put leaves a schedule or a delayed job alone, and is deduplicated 
 })
 
 test('an id deduplicates until it expires, also after a delayed job has taken it', () => {
-  const plan = planWith(job(3, ID_ONLY))
+  const plan = planWith(job(3, ID_PLACEHOLDER))
   plan.put(job(40), LATER)
   plan.put(job(0), PLAIN)
   assert.deepEqual(plan.overdue('a'), [])
-  const expired = planWith(job(0, ID_ONLY))
+  const expired = planWith(job(0, ID_PLACEHOLDER))
   expired.put(job(0), PLAIN)
   assert.equal(expired.overdue('a').length, 1)
 })

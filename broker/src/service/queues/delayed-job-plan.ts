@@ -1,7 +1,9 @@
 /**
  * Decides how new jobs affect stored jobs with the same ids: deduplication, replacement, and redeclared schedules.
  *
- * An entry with `isPut` remains after its job was put (enqueued), and only deduplicates the id until its `dueMs`.
+ * After a job is enqueued, an entry with `isPut` can remain. It only serves to deduplicate the job's id, and expires at
+ * its `dueMs`. A job without a delay is stored under its {@link immediateId}, which separates it from a schedule (a
+ * recurring job) with the same id.
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
@@ -10,7 +12,7 @@ import type { Change } from './delayed-job-table.ts'
 import { isSchedule, nextRunMs } from './job-times.ts'
 
 export interface PutRules {
-  /** Whether the job is dropped if one with its id was put recently. */
+  /** Whether to drop the job if a job with the same id was enqueued recently. */
   readonly unlessPut: boolean
   /** Whether its due time was given as a delay instead of a date. */
   readonly isRelative: boolean
@@ -35,7 +37,7 @@ export class JobPlan {
     }
   }
 
-  /** The job with this stored id, once the change is saved. */
+  /** Returns the job that will be stored under this id once the planned change is saved. */
   find(storedId: string): DueJob | null {
     const changed = this.#changed.get(storedId)
     return changed === undefined ? (this.#stored.get(storedId) ?? null) : changed
@@ -46,7 +48,7 @@ export class JobPlan {
     return this.#entriesWithId(jobId).filter(({ dueMs, value }) => !value.isPut && dueMs <= this.#nowMs)
   }
 
-  /** Stores a job or a marker, replacing any entry with the same id. */
+  /** Plans to store a job or a bookkeeping entry, replacing any entry with the same id. */
   set(job: DueJob): void {
     this.#changed.set(job.jobId, job)
   }
@@ -55,15 +57,15 @@ export class JobPlan {
     if (unlessPut && this.#entriesWithId(job.jobId).some((other) => this.#isRecent(other))) return
     const former = this.find(job.jobId)
     if (unlessPut && job.dueMs <= this.#nowMs && !isSchedule(job.value)) {
-      // A coordinator of release 0.2.0 looks up only the plain id. Prefer that key while such a coordinator may still
-      // take over, which is as long as jobs have no sequence numbers.
+      // A coordinator of release 0.2.0 looks up only the plain id, not the immediate id. Prefer the plain id while such
+      // a coordinator may still take over, which is the case if the job has no sequence number.
       const usesPlainId = job.sequence === undefined && (former === null || former.value.isPut)
       this.set(usesPlainId ? job : { ...job, jobId: immediateId(job.jobId) })
     } else if (former !== null && isSchedule(former.value) && isSchedule(job.value)) {
       const dueMs = redeclaredRunMs(former, job, isRelative, this.#nowMs)
       if (dueMs !== former.dueMs || !isDeepStrictEqual(former.value, job.value)) this.set({ ...job, dueMs })
     } else {
-      if (former?.value.isPut) this.#keepId(former)
+      if (former?.value.isPut) this.#keepDeduplicationId(former)
       this.set(job)
     }
   }
@@ -78,7 +80,7 @@ export class JobPlan {
   }
 
   /** Keeps an enqueued job's id for deduplication after a delayed job with the same id has replaced its entry. */
-  #keepId(enqueued: DueJob): void {
+  #keepDeduplicationId(enqueued: DueJob): void {
     const jobId = immediateId(enqueued.jobId)
     const other = this.find(jobId)
     if (other === null || (other.value.isPut && other.dueMs < enqueued.dueMs)) this.set({ ...enqueued, jobId })
@@ -94,7 +96,7 @@ function redeclaredRunMs(former: DueJob, { dueMs, value }: DueJob, isRelative: b
   if (!isRelative) return dueMs > nowMs || isOverdue ? dueMs : (nextRunMs(value, dueMs, nowMs) ?? former.dueMs)
   const { everyMs, cron, timeZone } = former.value
   const hasSameTimes = everyMs === value.everyMs && cron === value.cron && timeZone === value.timeZone
-  // A delay counts from the first declaration.
+  // Keep the planned run, because a delay counts from the first declaration of the schedule.
   if (hasSameTimes || isOverdue) return former.dueMs
   if (dueMs > nowMs) return dueMs
   if (value.everyMs === 0) return nextRunMs(value, dueMs, nowMs) ?? former.dueMs

@@ -8,7 +8,8 @@
  * and the queue's partition deduplicates it by the producer's sequence. While more jobs are due, the final save of one
  * batch is combined with the first save of the next.
  *
- * Every method must run as a DelayedQueue step, so that nothing else changes the queue's delayed jobs concurrently.
+ * Every method must run as a DelayedQueue step. Steps run one at a time, so nothing else changes the queue's delayed
+ * jobs concurrently.
  */
 import { type ErrorName, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { ProducerIdentity } from '../../controller/controller-client.ts'
@@ -20,7 +21,7 @@ import { type JobBatch, nextBatch, withPriority, withPutId } from './delayed-job
 import type { TopicBinding } from './delayed-job-binding.ts'
 import { buildJobBatch, storedBytes } from './delayed-job-check.ts'
 import type { Change, DelayedJobTable } from './delayed-job-table.ts'
-import { ID_ONLY, ID_RETENTION_MS, nextRunMs } from './job-times.ts'
+import { ID_PLACEHOLDER, ID_RETENTION_MS, nextRunMs } from './job-times.ts'
 import type { ScheduleOwners } from './schedule-owners.ts'
 import type { TopicView } from './topic-view.ts'
 
@@ -50,7 +51,7 @@ export class JobSender {
   /** Producer ids and their next sequences, by topic id and partition. */
   readonly #producers = new Map<string, Pick<JobDispatch, 'producerId' | 'sequence'>>()
   /** Maximum jobs per batch. It drops to 1 when the queue rejects a batch, to isolate the offending job. */
-  #countMax = DUE_COUNT_MAX
+  #batchJobCountMax = DUE_COUNT_MAX
   #lastBatch = { partition: -1, timestampMs: -1 }
 
   constructor(table: DelayedJobTable, binding: TopicBinding, options: JobSenderOptions) {
@@ -62,8 +63,8 @@ export class JobSender {
   /** Retries the dispatch that a previous coordinator or a failure left incomplete. */
   async recover(): Promise<void> {
     const table = this.#table
-    await table.whenCurrent()
-    const dispatch = await table.active.store.dispatch(table.queue)
+    await table.whenStoreCaughtUp()
+    const dispatch = await table.active.store.dispatchInProgress(table.queue)
     if (dispatch === null) return
     const found = await Promise.all(dispatch.jobIds.map((jobId) => table.find(jobId)))
     const jobs = found.filter((job) => job !== null)
@@ -79,14 +80,16 @@ export class JobSender {
   }
 
   /**
+   * Sends the next batch of due jobs.
    * @param unsaved the unsaved changes of the previous batch.
    * @returns the unsaved changes of this batch.
    */
   async #sendNext(unsaved: Change): Promise<Change> {
     const table = this.#table
     const { clock, topicView, scheduleOwners } = this.#options
-    const due = await table.due(this.#countMax, unsaved.removed ?? [])
-    // An entry with `isPut` is a deduplication id or a marker, which expires when it is due.
+    const due = await table.findDue(this.#batchJobCountMax, unsaved.removed ?? [])
+    // An entry with `isPut` is not a job to send. It holds a deduplication id or the queue's topic id (see
+    // delayed-job-binding.ts), and it expires when it is due.
     const expiredIds = due.filter(({ value }) => value.isPut)
     const waiting = due.filter(({ value }) => !value.isPut)
     const change = { ...unsaved, removed: [...(unsaved.removed ?? []), ...expiredIds] }
@@ -97,14 +100,14 @@ export class JobSender {
       return change
     }
     const denied = waiting.filter(({ value }) => !scheduleOwners.mayRun(table.queue, value))
-    if (denied.length > 0) return await this.#skip(change, denied)
+    if (denied.length > 0) return await this.#skipRuns(change, denied)
     const batch = nextBatch(waiting, topicView.layoutOf(table.queue))
     if (batch.jobs.length < waiting.length) table.nextDueMs = clock.nowMs()
     return await this.#dispatch(change, topicId, batch)
   }
 
   /** Advances schedules to their next run without writing a job. */
-  async #skip(unsaved: Change, jobs: readonly DueJob[]): Promise<Change> {
+  async #skipRuns(unsaved: Change, jobs: readonly DueJob[]): Promise<Change> {
     await this.#table.save(unsaved)
     await this.#table.save(this.#changeAfterRun(jobs))
     this.#table.nextDueMs = this.#options.clock.nowMs()
@@ -112,14 +115,17 @@ export class JobSender {
   }
 
   /**
-   * Removes jobs that have run. A schedule whose owner is over quota skips runs until the owner is within quota again.
+   * Returns the change that removes the jobs that have run and stores their next runs. A schedule whose owner is over
+   * quota skips runs until the owner is within quota again.
    */
   #changeAfterRun(jobs: readonly DueJob[]): Change {
     const { clock, scheduleOwners } = this.#options
     const nowMs = clock.nowMs()
-    const added = jobs.map((job) => nextOf(job, nowMs + scheduleOwners.charge(job.value))).filter((job) => job !== null)
+    const added = jobs
+      .map((job) => entryAfterRun(job, nowMs + scheduleOwners.charge(job.value)))
+      .filter((job) => job !== null)
     const waitingIds = new Set(added.filter(({ value }) => !value.isPut).map(({ jobId }) => jobId))
-    for (const { jobId } of jobs) if (!waitingIds.has(jobId)) this.#table.count.put(jobId)
+    for (const { jobId } of jobs) if (!waitingIds.has(jobId)) this.#table.count.markEnqueued(jobId)
     return { removed: jobs, added }
   }
 
@@ -136,6 +142,7 @@ export class JobSender {
   }
 
   /**
+   * Writes the batch of a saved dispatch to the queue, and handles a rejection.
    * @param isRetry whether the jobs may already be in the queue.
    * @returns the change to save next.
    */
@@ -152,11 +159,11 @@ export class JobSender {
       return { dispatch: null }
     }
     if (error !== null && jobs.length > 1) {
-      this.#countMax = 1
+      this.#batchJobCountMax = 1
       table.nextDueMs = 0
       return { dispatch: null }
     }
-    this.#countMax = Math.min(DUE_COUNT_MAX, this.#countMax * 2)
+    this.#batchJobCountMax = Math.min(DUE_COUNT_MAX, this.#batchJobCountMax * 2)
     if (error !== null) {
       await deadLetterRejected(table.queue, jobs, error)
       await table.save({ ...this.#changeAfterRun(jobs), dispatch: null })
@@ -193,7 +200,7 @@ export class JobSender {
         if (!isStratalogError(error)) throw error
         if (error.code === 'DUPLICATE_SEQUENCE_NUMBER') return null
         if (!isTransient(error) || PRODUCER_ID_ERRORS.has(error.code)) return error
-        // QUEUE_FULL is final only if no earlier attempt may have been written. One may still be in flight.
+        // After an attempt with an unknown outcome, QUEUE_FULL is not final, because that attempt may be in flight.
         if (error.code === 'QUEUE_FULL' && !mayBeWritten) return error
         if (error.code !== 'QUEUE_FULL') mayBeWritten = true
         await sleepOn(clock, RETRY_MS)
@@ -217,7 +224,10 @@ export class JobSender {
   }
 }
 
-/** Unknown-topic errors are transient too, because the partition's leader may not have a new topic's metadata yet. */
+/**
+ * Whether an append may succeed if it is retried. This includes unknown-topic errors, because the partition's leader
+ * may not have a new topic's metadata yet.
+ */
 function isTransient({ code, retriable }: StratalogError): boolean {
   return retriable || code === 'UNKNOWN_TOPIC_ID' || code === 'UNKNOWN_TOPIC_OR_PARTITION'
 }
@@ -227,8 +237,8 @@ function partitionKeyOf({ topicId, partition }: Pick<JobDispatch, 'topicId' | 'p
 }
 
 /** The entry to store after a job has run: its next run, or its id for the deduplication window. */
-function nextOf({ value, ...job }: DueJob, nowMs: number): DueJob | null {
+function entryAfterRun({ value, ...job }: DueJob, nowMs: number): DueJob | null {
   const dueMs = nextRunMs(value, job.dueMs, nowMs)
   if (dueMs !== null) return { ...job, dueMs, value }
-  return value.keepsId ? { ...job, dueMs: nowMs + ID_RETENTION_MS, value: ID_ONLY } : null
+  return value.keepsId ? { ...job, dueMs: nowMs + ID_RETENTION_MS, value: ID_PLACEHOLDER } : null
 }

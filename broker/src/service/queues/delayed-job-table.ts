@@ -1,9 +1,9 @@
 /**
- * One queue's stored jobs during one term of its coordinator: writes changes to the groups' log and finds the jobs that
- * are due.
+ * One queue's delayed jobs during one leader term of its coordinator. Writes changes to the group coordinator's log,
+ * and finds the jobs that are due in the store, a local key-value store to which that log is applied.
  *
- * The store lags behind the log, so queries hide jobs whose removal is committed but not applied. In this file, a job's
- * "name" is a key made of its due time, sequence number and id (see `nameOf`).
+ * The store lags behind the log, so queries hide jobs whose removal is committed but not applied. A job's key consists
+ * of its due time, sequence number and id (see `keyOf`).
  */
 import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
 import type { DelayedJob, DelayedRecord, JobDispatch } from '../../coordinator/consumer-groups/group-records.ts'
@@ -26,7 +26,7 @@ export interface Change {
 }
 
 interface Removal {
-  readonly names: ReadonlySet<string>
+  readonly keys: ReadonlySet<string>
   isApplied: boolean
 }
 
@@ -38,7 +38,7 @@ export class DelayedJobTable {
   nextDueMs = 0
   readonly #clock: Clock
   readonly #onApplied: () => void
-  /** Callbacks for the removal of a job, by its name. */
+  /** Callbacks for the removal of a job, by its key. */
   readonly #waiters = new Map<string, Set<() => void>>()
   #removals: Removal[] = []
   #saving: Promise<unknown> = Promise.resolve()
@@ -56,43 +56,49 @@ export class DelayedJobTable {
     this.#clock = clock
     this.#onApplied = onApplied
     this.count = new JobCount(() => this.#storedIds())
-    this.count.begin()
+    this.count.startEagerCount()
   }
 
   /** Resolves when the store has every change that was begun before the call. Errors: NOT_COORDINATOR. */
-  async whenCurrent(): Promise<void> {
+  async whenStoreCaughtUp(): Promise<void> {
     await this.#saving
     await this.active.whenApplied()
     if (this.active.isOver) throw new StratalogError('NOT_COORDINATOR')
   }
 
-  /** Reads the store, which may lag behind the log; see {@link whenCurrent}. Errors: StoreError. */
+  /** Reads the store, which may lag behind the log; see {@link whenStoreCaughtUp}. Errors: StoreError. */
   find(jobId: string): Promise<DueJob | null> {
     return this.active.store.delayedJob({ groupId: this.queue, jobId })
   }
 
   /**
-   * Returns the first jobs that are due, in order. Calls must not overlap.
-   * @param unsaved removals that are still to be saved.
+   * Returns up to `countMax` jobs that are due, earliest first. Calls must not overlap.
+   * @param unsaved jobs to skip, because their removal is about to be saved.
    */
-  async due(countMax: number, unsaved: readonly RemovedJob[]): Promise<readonly DueJob[]> {
-    const unsavedNames = new Set(unsaved.map(nameOf))
+  async findDue(countMax: number, unsaved: readonly RemovedJob[]): Promise<readonly DueJob[]> {
+    const unsavedKeys = new Set(unsaved.map(keyOf))
     const nowMs = this.#clock.nowMs()
     const restartCountBefore = this.#scanRestartCount
     this.#isScanning = true
     this.#scannedUntilMs = Math.max(nowMs, this.#scannedUntilMs)
     this.nextDueMs = Number.POSITIVE_INFINITY
-    const isOver = (job: DelayedJobTime): boolean =>
-      unsavedNames.has(nameOf(job)) || this.#removals.some(({ names }) => names.has(nameOf(job)))
+    const isRemoved = (job: DelayedJobTime): boolean =>
+      unsavedKeys.has(keyOf(job)) || this.#removals.some(({ keys }) => keys.has(keyOf(job)))
     try {
-      const query = { groupId: this.queue, untilMs: nowMs, countMax, from: this.#scanPosition, isOver }
+      const query = {
+        groupId: this.queue,
+        untilMs: nowMs,
+        countMax,
+        from: this.#scanPosition,
+        isBeingRemoved: isRemoved,
+      }
       const { jobs, from, nextDueMs } = await this.active.store.dueJobs(query)
       if (this.#scanRestartCount === restartCountBefore) this.#scanPosition = from
       this.nextDueMs = Math.min(this.nextDueMs, nextDueMs ?? Number.POSITIVE_INFINITY)
       return jobs
     } finally {
       this.#isScanning = false
-      this.#forgetRemovals()
+      this.#dropAppliedRemovals()
     }
   }
 
@@ -101,20 +107,20 @@ export class DelayedJobTable {
    * `timeoutMs`.
    */
   async whenRemoved(jobs: readonly DelayedJobTime[], timeoutMs: number): Promise<boolean> {
-    const names = new Set(jobs.map(nameOf))
-    if (names.size === 0) return true
+    const keys = new Set(jobs.map(keyOf))
+    if (keys.size === 0) return true
     const { promise, resolve } = withResolvers<boolean>()
-    let remainingCount = names.size
+    let remainingCount = keys.size
     const onRemoved = (): void => {
       if (--remainingCount === 0) resolve(true)
     }
-    for (const name of names) this.#waiters.set(name, (this.#waiters.get(name) ?? new Set()).add(onRemoved))
+    for (const key of keys) this.#waiters.set(key, (this.#waiters.get(key) ?? new Set()).add(onRemoved))
     const cancel = this.#clock.schedule(timeoutMs, () => resolve(false))
     const areRemoved = await promise
     cancel()
-    for (const name of names) {
-      const waiters = this.#waiters.get(name)
-      if (waiters?.delete(onRemoved) && waiters.size === 0) this.#waiters.delete(name)
+    for (const key of keys) {
+      const waiters = this.#waiters.get(key)
+      if (waiters?.delete(onRemoved) && waiters.size === 0) this.#waiters.delete(key)
     }
     return areRemoved
   }
@@ -149,29 +155,29 @@ export class DelayedJobTable {
   }
 
   #onCommitted(removed: readonly RemovedJob[], added: readonly DueJob[]): void {
-    const removal = { names: new Set(removed.map(nameOf)), isApplied: false }
+    const removal = { keys: new Set(removed.map(keyOf)), isApplied: false }
     if (removed.length > 0) this.#removals.push(removal)
-    for (const { jobId, value } of removed) if (!value.isPut) this.count.changed(jobId, false)
-    for (const { jobId, value } of added) if (!value.isPut) this.count.changed(jobId, true)
-    // A replacement without a sequence number may have the name of the job that it replaces.
-    const addedNames = new Set(added.map(nameOf))
-    for (const name of removal.names) {
-      if (addedNames.has(name)) continue
-      for (const onRemoved of this.#waiters.get(name) ?? []) onRemoved()
-      this.#waiters.delete(name)
+    for (const { jobId, value } of removed) if (!value.isPut) this.count.recordChange(jobId, false)
+    for (const { jobId, value } of added) if (!value.isPut) this.count.recordChange(jobId, true)
+    // A replacement without a sequence number may have the same key as the job that it replaces.
+    const addedKeys = new Set(added.map(keyOf))
+    for (const key of removal.keys) {
+      if (addedKeys.has(key)) continue
+      for (const onRemoved of this.#waiters.get(key) ?? []) onRemoved()
+      this.#waiters.delete(key)
     }
-    const firstDueMs = Math.min(...added.map(({ dueMs }) => dueMs))
+    const earliestDueMs = Math.min(...added.map(({ dueMs }) => dueMs))
     void this.active.whenApplied().then(() => {
       removal.isApplied = true
-      this.#forgetRemovals()
-      if (firstDueMs <= this.#scannedUntilMs) this.#restartScan()
-      this.nextDueMs = Math.min(this.nextDueMs, firstDueMs)
+      this.#dropAppliedRemovals()
+      if (earliestDueMs <= this.#scannedUntilMs) this.#restartScan()
+      this.nextDueMs = Math.min(this.nextDueMs, earliestDueMs)
       this.#onApplied()
     })
   }
 
   /** Drops applied removals. Keeps them during a scan, which may have started before they were applied. */
-  #forgetRemovals(): void {
+  #dropAppliedRemovals(): void {
     if (!this.#isScanning) this.#removals = this.#removals.filter(({ isApplied }) => !isApplied)
   }
 
@@ -186,6 +192,6 @@ export class DelayedJobTable {
   }
 }
 
-function nameOf({ dueMs, sequence = 0, jobId }: DelayedJobTime): string {
+function keyOf({ dueMs, sequence = 0, jobId }: DelayedJobTime): string {
   return `${dueMs}/${sequence}/${jobId}`
 }

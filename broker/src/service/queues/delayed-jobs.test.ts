@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { afterEach, beforeEach, test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
 import { turn } from '../../testing/manual-clock.ts'
-import { DelayedJobsFixture, laterJob, QUEUE } from './test/later-jobs.ts'
+import { DelayedJobsFixture, delayedJob, QUEUE } from './test/later-jobs.ts'
 
 const DAY_MS = 24 * 3_600_000
 const LATE_MS_MAX = 1000
@@ -25,16 +25,16 @@ const passes = (byMs: number): Promise<void> => later.clock.advance(byMs, turn)
 
 /** Jobs that are due together; their values are numbers. */
 async function putLater(count: number, delayMs: number): Promise<void> {
-  const jobs = Array.from({ length: count }, (_, n) => laterJob(String(n), startMs + delayMs))
+  const jobs = Array.from({ length: count }, (_, n) => delayedJob(String(n), startMs + delayMs))
   const added = later.delayed.add(QUEUE, jobs)
   await passes(100)
   assert.equal((await added).ids.length, count)
 }
 
 function assertPut(count: number, fromMs: number): void {
-  const values = new Set(later.put.map(({ value }) => value))
-  assert.deepEqual([later.put.length, values.size], [count, count], 'each is put once')
-  for (const { value, atMs } of later.put) {
+  const values = new Set(later.enqueued.map(({ value }) => value))
+  assert.deepEqual([later.enqueued.length, values.size], [count, count], 'each is put once')
+  for (const { value, atMs } of later.enqueued) {
     const lateMs = atMs - startMs - fromMs
     assert.ok(lateMs >= 0 && lateMs <= LATE_MS_MAX, `job ${value} is ${lateMs} ms late`)
   }
@@ -67,20 +67,20 @@ test('the time that a restart takes is not added to the delay', async () => {
   await passes(30_000)
   later.cluster.elect(2)
   await passes(1000)
-  assert.equal(later.put.length, 1)
+  assert.equal(later.enqueued.length, 1)
   await passes(30_000)
-  assert.ok(later.put[1]!.atMs - startMs - 60_000 <= LATE_MS_MAX)
+  assert.ok(later.enqueued[1]!.atMs - startMs - 60_000 <= LATE_MS_MAX)
 })
 
 test('an enqueued job is not counted as delayed, even before its removal is written', async () => {
   await putLater(3, 1000)
   assert.equal(await later.delayed.count(QUEUE), 3)
-  later.onPut = () => {
-    later.cluster.holdsCommits = true
+  later.onEnqueue = () => {
+    later.cluster.commitsManually = true
   }
   await passes(1100)
-  assert.deepEqual([later.put.length, await later.delayed.count(QUEUE)], [3, 0])
-  later.cluster.holdsCommits = false
+  assert.deepEqual([later.enqueued.length, await later.delayed.count(QUEUE)], [3, 0])
+  later.cluster.commitsManually = false
   await passes(1000)
   assert.equal(await later.delayed.count(QUEUE), 0)
 })
@@ -88,10 +88,10 @@ test('an enqueued job is not counted as delayed, even before its removal is writ
 // rocketmq#10668
 test('jobs are enqueued once if the log of a new coordinator lacks the last steps of the previous one', async () => {
   await putLater(20, 1000)
-  later.cluster.holdsCommits = true
+  later.cluster.commitsManually = true
   await passes(2000)
   later.cluster.elect(2, 'lost')
-  later.cluster.holdsCommits = false
+  later.cluster.commitsManually = false
   await passes(1000)
   assertPut(20, 2100)
 })
@@ -100,7 +100,7 @@ test('jobs are enqueued once if the log of a new coordinator lacks the last step
 test('jobs are enqueued once if the partition of the queue was unreachable for a minute', async () => {
   await putLater(20, 1000)
   let isFirst = true
-  later.fault = () => {
+  later.nextFault = () => {
     // The first batch is written, but the response is lost.
     const fault = { error: new StratalogError('BROKER_NOT_AVAILABLE'), isWritten: isFirst }
     isFirst = false
@@ -109,7 +109,7 @@ test('jobs are enqueued once if the partition of the queue was unreachable for a
   await passes(30_000)
   later.cluster.elect(3)
   await passes(30_000)
-  later.fault = () => null
+  later.nextFault = () => null
   await passes(2000)
   assertPut(20, 1000)
   assert.equal(await later.delayed.count(QUEUE), 0)
@@ -123,6 +123,6 @@ test('a thousand jobs that are due together are enqueued once and not early whil
     await passes(130)
   }
   await passes(1000)
-  assert.equal(later.put.length, 1000)
+  assert.equal(later.enqueued.length, 1000)
   assertPut(1000, 2000)
 })

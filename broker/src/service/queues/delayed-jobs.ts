@@ -1,7 +1,7 @@
 /**
- * Delayed jobs and schedules. The coordinator of the group with the queue's name stores them on all replicas of the
- * groups' log, and enqueues them when they are due (delayed-queue.ts). Until then they take no memory and do not
- * prevent any log from being trimmed.
+ * Manages delayed jobs and schedules. Each queue uses the coordinator of the group that has the same name as the queue.
+ * That coordinator stores the jobs on all replicas of the offsets topic, and enqueues them when they are due
+ * (delayed-queue.ts). Until then they take no memory and do not prevent any log from being trimmed.
  */
 import { isStratalogError } from '@stratalog/proto'
 import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
@@ -12,10 +12,10 @@ import type { DelayedJobList, DelayedJobQuery, DelayedJobStatus } from './delaye
 import { DelayedQueue, type DelayedQueueOptions } from './delayed-queue.ts'
 
 export interface DelayedJobsOptions extends DelayedQueueOptions {
-  readonly coordinator: Pick<GroupCoordinator, 'activeOf' | 'actives'>
+  readonly coordinator: Pick<GroupCoordinator, 'activeOf' | 'activeCoordinators'>
 }
 
-/** The queues of one partition of the groups' log, while this broker leads it. */
+/** The queues of one partition of the offsets topic, while this broker leads it. */
 interface HostedQueues {
   readonly queues: Map<string, DelayedQueue>
   /** Whether the queues that have stored jobs were loaded, or are being loaded. */
@@ -66,7 +66,7 @@ export class DelayedJobs {
     const active = this.#options.coordinator.activeOf(queue)
     const page = await this.#queueIn(active, queue).export(afterId)
     // The store of a deposed coordinator may be stale.
-    await active.whenConfirmed()
+    await active.whenLeadershipConfirmed()
     return page
   }
 
@@ -97,7 +97,7 @@ export class DelayedJobs {
     hosted.isLoaded = true
     try {
       await active.whenApplied()
-      for (const queue of await active.store.delayedGroups()) void this.#queueIn(active, queue).putDue()
+      for (const queue of await active.store.delayedGroups()) void this.#queueIn(active, queue).enqueueDue()
     } catch (error) {
       if (!isStratalogError(error)) this.#options.warn(error, 'the delayed jobs could not be loaded')
       hosted.isLoaded = false
@@ -105,12 +105,12 @@ export class DelayedJobs {
   }
 
   #tick(): void {
-    for (const active of this.#options.coordinator.actives()) {
+    for (const active of this.#options.coordinator.activeCoordinators()) {
       const hosted = this.#hostedBy(active)
       if (!hosted.isLoaded) void this.#load(active, hosted)
       for (const [name, queue] of hosted.queues) {
         if (queue.isUnused) hosted.queues.delete(name)
-        else void queue.putDue()
+        else void queue.enqueueDue()
       }
     }
   }

@@ -1,10 +1,10 @@
 /**
- * One queue's delayed jobs, schedules and deduplication ids, while this broker coordinates the group with the queue's
- * name.
+ * Manages one queue's delayed jobs, schedules and deduplication ids. They are kept by the broker that coordinates the
+ * group named after the queue.
  *
  * A step is a task that runs exclusively. Every change to a job that may be due runs as a step, so no job is enqueued
- * after it was cancelled or replaced. Each step first removes the jobs of a deleted topic and completes the work of a
- * failed step.
+ * after it was cancelled or replaced. Each step starts with two cleanups: it removes the jobs if their topic was
+ * deleted, and it completes any work that a failed step left unfinished (recovery).
  */
 import { isStratalogError, messageOf } from '@stratalog/proto'
 import type { FeatureGate } from '../../config/feature-levels.ts'
@@ -38,13 +38,14 @@ export interface DelayedQueueOptions extends JobSenderOptions {
 export class DelayedQueue {
   readonly #options: DelayedQueueOptions
   readonly #table: DelayedJobTable
+  /** Ties the stored jobs to the id of their topic, so that a deletion of the topic is detected. */
   readonly #binding: TopicBinding
   readonly #intake: JobIntake
   readonly #sender: JobSender
   #lastStep: Promise<unknown> = Promise.resolve()
   /** Steps that are running or waiting. */
   #stepCount = 0
-  /** False until a step has succeeded, and after one has failed. */
+  /** Whether the last step succeeded. If not, or if there was none, the next step must run recovery. */
   #isRecovered = false
   #isEnqueuing = false
   #retryAtMs = 0
@@ -53,7 +54,7 @@ export class DelayedQueue {
   constructor(queue: string, active: ActiveCoordinator, options: DelayedQueueOptions) {
     const { clock, topicView: topics } = options
     const storesSequences = (): boolean => this.#storesSequences
-    const table = new DelayedJobTable(queue, active, clock, () => void this.putDue())
+    const table = new DelayedJobTable(queue, active, clock, () => void this.enqueueDue())
     const binding = new TopicBinding(table, topics, storesSequences)
     this.#options = options
     this.#table = table
@@ -64,7 +65,7 @@ export class DelayedQueue {
       topics,
       clock,
       storesSequences,
-      step: (task) => this.#runStep(task),
+      runExclusively: (task) => this.#runStep(task),
     })
     this.#sender = new JobSender(table, binding, options)
   }
@@ -90,18 +91,18 @@ export class DelayedQueue {
 
   /** Counts the waiting jobs. Errors (also for `find` and `list`): StoreError, or any coordinator error. */
   async count(): Promise<number> {
-    await this.#whenCurrent()
+    await this.#prepareForQuery()
     return await this.#table.count.get()
   }
 
   async find(jobId: string): Promise<DelayedJobStatus | null> {
-    await this.#whenCurrent()
+    await this.#prepareForQuery()
     const job = await findWaiting(this.#table, jobId)
     return job === null ? null : statusOf(jobId, job)
   }
 
   async list(query: DelayedJobQuery): Promise<DelayedJobList> {
-    await this.#whenCurrent()
+    await this.#prepareForQuery()
     return await listWaiting(this.#table, query)
   }
 
@@ -112,7 +113,7 @@ export class DelayedQueue {
   async export(afterId: string): Promise<DelayedJobPage> {
     const { active, queue } = this.#table
     return await this.#runStep(async () => {
-      await this.#table.whenCurrent()
+      await this.#table.whenStoreCaughtUp()
       return await readPage(active.store, queue, afterId)
     })
   }
@@ -128,7 +129,7 @@ export class DelayedQueue {
         await this.#options.topicView.tryCatchUp()
         await this.#binding.bind()
       }
-      await this.#table.whenCurrent()
+      await this.#table.whenStoreCaughtUp()
       const plan = await planImport(active.store, queue, { ...request, jobs }, this.#options.clock.nowMs())
       await this.#table.save(plan)
       return plan.progress
@@ -136,7 +137,7 @@ export class DelayedQueue {
   }
 
   /** Enqueues the jobs that are due, and removes the jobs of a deleted topic. Never rejects. */
-  async putDue(): Promise<void> {
+  async enqueueDue(): Promise<void> {
     const { clock } = this.#options
     const hasWork = (): boolean =>
       !this.#binding.isCurrent || (!this.#binding.isEmpty && this.#table.nextDueMs <= clock.nowMs())
@@ -158,7 +159,7 @@ export class DelayedQueue {
     return this.#options.features.allows('job-sequences')
   }
 
-  /** Logs a failure that a retry will not fix, once. */
+  /** Logs a failure, unless it is transient or repeats the previous warning. */
   #warnOnce(error: unknown): void {
     const isTransient = this.#table.active.isOver || (isStratalogError(error) && error.retriable)
     if (isTransient || messageOf(error) === this.#lastWarning) return
@@ -166,13 +167,16 @@ export class DelayedQueue {
     this.#options.warn(error, `due jobs could not be put into the queue ${this.#table.queue}`)
   }
 
-  /** Prepares for a query. Skips a step's recovery, which would block while the queue's partition is unavailable. */
-  async #whenCurrent(): Promise<void> {
-    if (!this.#binding.isCurrent) await this.#exclusively(() => this.#binding.refresh())
+  /**
+   * Prepares for a query by removing the jobs of a deleted topic. Unlike a step, it does not run recovery, which would
+   * block while the queue's partition is unavailable.
+   */
+  async #prepareForQuery(): Promise<void> {
+    if (!this.#binding.isCurrent) await this.#runExclusively(() => this.#binding.refresh())
   }
 
   #runStep<Result>(task: () => Promise<Result>): Promise<Result> {
-    return this.#exclusively(async () => {
+    return this.#runExclusively(async () => {
       const wasRecovered = this.#isRecovered
       this.#isRecovered = false
       await this.#binding.refresh()
@@ -183,7 +187,7 @@ export class DelayedQueue {
     })
   }
 
-  #exclusively<Result>(task: () => Promise<Result>): Promise<Result> {
+  #runExclusively<Result>(task: () => Promise<Result>): Promise<Result> {
     this.#stepCount++
     const run = this.#lastStep.then(task).finally(() => this.#stepCount--)
     this.#lastStep = run.catch(() => undefined)

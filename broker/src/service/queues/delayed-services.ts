@@ -28,12 +28,12 @@ export interface DelayedServices {
 
 export function openDelayedServices(options: DelayedServicesOptions): DelayedServices {
   const { image, controller, requests } = options
-  const producing = { appender: new BatchAppend(options), newProducer: () => controller().allocateProducerId() }
-  const writer = new JobWriter({ ...options, ...producing })
+  const producerOptions = { appender: new BatchAppend(options), newProducer: () => controller().allocateProducerId() }
+  const writer = new JobWriter({ ...options, ...producerOptions })
   const deadLetters = new DeadLetters({ ...options, writer })
   const delayed = new DelayedJobs({
     ...options,
-    ...producing,
+    ...producerOptions,
     features: featureGate(() => image().featureLevel),
     topicView: topicViewOf(options),
     deadLetterRejected: (queue, jobs, error) => deadLetters.addRejected(queue, jobs, error),

@@ -2,8 +2,9 @@
  * Determines which jobs every group has finished. Deletes them (`queue.done.jobs=delete`), or releases them to
  * retention and compaction (`queue.unfinished.jobs=keep`).
  *
- * Invariant: nothing is deleted unless the coordinators' responses cover every partition of the offsets topic. The
- * leader table alone does not ensure that, because a broker that has just lost a partition omits its groups.
+ * Invariant: nothing is deleted unless the coordinators' responses cover every partition of the offsets topic. Querying
+ * all known leaders is not enough, because a broker that has just lost the leadership of such a partition omits that
+ * partition's groups from its response.
  */
 import { isStratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
@@ -22,7 +23,7 @@ export interface DoneJobsOptions {
   readonly cluster: Pick<ClusterView, 'deleteRecords'>
   readonly coordinator: Pick<
     GroupCoordinator,
-    'queueStarts' | 'hasStartedOn' | 'loadingPartitions' | 'activePartitions'
+    'firstUnfinishedOffsets' | 'hasStartedOn' | 'loadingPartitions' | 'activePartitions'
   >
   readonly locator: Pick<GroupLocator, 'coordinatorsByPartition'>
   readonly requests: Pick<PeerRequests, 'send' | 'serve'>
@@ -31,11 +32,11 @@ export interface DoneJobsOptions {
   readonly logger: EventLog
 }
 
-/** The progress of all groups that have started on a topic. */
-interface GroupStarts {
-  /** By group and partition: the first unfinished job; null where the group has not started. */
+/** The progress of all queue groups that have started consuming a topic. */
+interface QueueProgress {
+  /** By group and partition: the offset of the first unfinished job; null where the group has not started. */
   readonly groups: readonly (readonly (number | null)[])[]
-  /** Whether the group with the queue's name is among them. */
+  /** Whether these groups include the queue's own (default) group, which has the same name as the queue. */
   readonly hasOwn: boolean
 }
 
@@ -46,7 +47,7 @@ const WARNING_INTERVAL_MS = 3_600_000
 export class DoneJobs {
   readonly #options: DoneJobsOptions
   /** The groups' cached progress, by topic id. */
-  readonly #recentStarts = new Map<string, Promise<GroupStarts | null>>()
+  readonly #progressCache = new Map<string, Promise<QueueProgress | null>>()
   /** The ids of topics for which a warning was recently logged. */
   readonly #recentlyWarned = new Set<string>()
 
@@ -54,7 +55,7 @@ export class DoneJobs {
     const { requests, coordinator } = options
     this.#options = options
     requests.serve(QUEUE_STARTS, ({ queue, topicId, partitionCount }) => ({
-      groups: coordinator.queueStarts(topicId, partitionCount),
+      groups: coordinator.firstUnfinishedOffsets(topicId, partitionCount),
       hasOwn: coordinator.hasStartedOn(queue, topicId),
       isComplete: coordinator.loadingPartitions().length === 0,
       partitions: coordinator.activePartitions(),
@@ -69,12 +70,12 @@ export class DoneJobs {
   async delete(topic: QueueTopic, deletedEnds: readonly number[]): Promise<readonly number[]> {
     const { cluster } = this.#options
     const { topicId } = topic
-    const starts = await this.#queryStarts(topic)
+    const progress = await this.#queryProgress(topic)
     // Until the group with the queue's name has started, all jobs are still waiting for it.
-    if (starts === null || !starts.hasOwn) return deletedEnds
+    if (progress === null || !progress.hasOwn) return deletedEnds
     return await Promise.all(
       deletedEnds.map(async (deletedEnd, partition) => {
-        const finishedEnd = firstUnfinished(starts, partition)
+        const finishedEnd = firstUnfinished(progress, partition)
         if (!Number.isFinite(finishedEnd) || finishedEnd <= deletedEnd) return deletedEnd
         try {
           await cluster.deleteRecords({ topicId, partition, beforeOffset: finishedEnd, validateOnly: false })
@@ -100,29 +101,29 @@ export class DoneJobs {
     const topic = topicsById.get(topicId)
     if (topic === undefined) return 0
     if (isInternalTopic(topic.name)) return wantedEnd
-    const starts = topicsByName.has(OFFSETS_TOPIC) ? await this.#cachedStarts(topic) : { groups: [], hasOwn: false }
-    if (starts === null) return 0
-    const end = Math.min(wantedEnd, awaitsFirstWorker(topic, starts) ? 0 : firstUnfinished(starts, partition))
-    if (end < wantedEnd) this.#warnOfRetainedJobs(topic, partition, starts)
+    const progress = topicsByName.has(OFFSETS_TOPIC) ? await this.#cachedProgress(topic) : { groups: [], hasOwn: false }
+    if (progress === null) return 0
+    const end = Math.min(wantedEnd, awaitsFirstWorker(topic, progress) ? 0 : firstUnfinished(progress, partition))
+    if (end < wantedEnd) this.#warnOfRetainedJobs(topic, partition, progress)
     return end
   }
 
-  #cachedStarts({ name, topicId, partitions }: TopicImage): Promise<GroupStarts | null> {
+  #cachedProgress({ name, topicId, partitions }: TopicImage): Promise<QueueProgress | null> {
     const { clock, logger } = this.#options
-    const recent = this.#recentStarts.get(topicId)
+    const recent = this.#progressCache.get(topicId)
     if (recent !== undefined) return recent
-    const starts = this.#queryStarts({ name, topicId, partitionCount: partitions.length })
+    const progress = this.#queryProgress({ name, topicId, partitionCount: partitions.length })
       .catch((err: unknown) => {
         if (!isStratalogError(err)) logger.error({ topic: name, err }, 'the progress of queue groups could not be read')
         return null
       })
-      .finally(() => clock.schedule(CACHE_TTL_MS, () => this.#recentStarts.delete(topicId)))
-    this.#recentStarts.set(topicId, starts)
-    return starts
+      .finally(() => clock.schedule(CACHE_TTL_MS, () => this.#progressCache.delete(topicId)))
+    this.#progressCache.set(topicId, progress)
+    return progress
   }
 
   /** Queries the coordinators for the groups' progress; null unless all groups are covered. Throws if a query fails. */
-  async #queryStarts({ name, topicId, partitionCount }: QueueTopic): Promise<GroupStarts | null> {
+  async #queryProgress({ name, topicId, partitionCount }: QueueTopic): Promise<QueueProgress | null> {
     const { locator, requests } = this.#options
     const coordinators = locator.coordinatorsByPartition()
     if (coordinators === null) return null
@@ -138,7 +139,7 @@ export class DoneJobs {
     return { groups: responses.flatMap(({ groups }) => groups), hasOwn: responses.some(({ hasOwn }) => hasOwn) }
   }
 
-  #warnOfRetainedJobs({ name, topicId }: TopicImage, partition: number, { groups }: GroupStarts): void {
+  #warnOfRetainedJobs({ name, topicId }: TopicImage, partition: number, { groups }: QueueProgress): void {
     const { clock, logger } = this.#options
     if (this.#recentlyWarned.has(topicId)) return
     this.#recentlyWarned.add(topicId)
@@ -150,8 +151,8 @@ export class DoneJobs {
 }
 
 /** The lowest unfinished offset of all groups; Infinity if there are no groups. */
-function firstUnfinished({ groups }: GroupStarts, partition: number): number {
-  return groups.reduce((first, starts) => Math.min(first, starts[partition] ?? 0), Number.POSITIVE_INFINITY)
+function firstUnfinished({ groups }: QueueProgress, partition: number): number {
+  return groups.reduce((first, firstOffsets) => Math.min(first, firstOffsets[partition] ?? 0), Number.POSITIVE_INFINITY)
 }
 
 /**
@@ -160,7 +161,7 @@ function firstUnfinished({ groups }: GroupStarts, partition: number): number {
  * A topic that only inherits `queue.unfinished.jobs` from the broker default does not wait, because that default also
  * applies to topics that are not queues.
  */
-function awaitsFirstWorker({ configs }: TopicImage, { groups, hasOwn }: GroupStarts): boolean {
+function awaitsFirstWorker({ configs }: TopicImage, { groups, hasOwn }: QueueProgress): boolean {
   if (configs.get('queue.done.jobs') === 'delete') return !hasOwn
   return groups.length === 0 && configs.has('queue.unfinished.jobs')
 }

@@ -18,6 +18,7 @@ export interface FreshRange {
   readonly groupId: string
   readonly topic: QueueTopic
   readonly partition: number
+  /** The group's filters, which select the jobs that it receives; empty = all jobs. */
   readonly bindings: GroupControls['bindings']
   /** Offsets of jobs that were finished before they were dispatched. They are not counted. */
   readonly finishedEarly: ReadonlySet<number>
@@ -37,7 +38,7 @@ export interface FreshCount {
 interface Scan {
   readonly startOffset: number
   readonly bindings: GroupControls['bindings']
-  readonly finishedEarlyCount: number
+  readonly finishedBeforeDispatchCount: number
   /** Monotonic time of its last read. */
   readAtMs: number
   usedAtMs: number
@@ -52,7 +53,7 @@ export interface FreshJobsOptions {
   readonly clock: Clock
 }
 
-/** The size of one read. The scan of a group without bindings also stops after finding this many jobs. */
+/** The maximum number of jobs per read. The scan of a group without bindings also stops after finding this many. */
 const JOB_COUNT_MAX = 1000
 /** Limits for one call of `count`. Ranges that one call does not reach are read first in the next. */
 const READS_MAX = 256
@@ -75,11 +76,13 @@ export class FreshJobs {
     const scans = ranges.map((range) => ({ range, scan: this.#scanOf(range) }))
     const pending = scans.filter(needsRead).sort((a, b) => a.scan.readAtMs - b.scan.readAtMs)
     if (pending.length > 0) await this.#readAll(pending)
-    return scans.map(({ range, scan: { jobCount, endOffset, first, startsWithForeignJob } }) => {
-      let unreadCount = Math.max(0, range.endOffset - endOffset)
-      for (const offset of range.finishedEarly) if (offset >= endOffset && offset < range.endOffset) unreadCount--
-      return { count: jobCount + unreadCount, first, startsWithForeignJob }
-    })
+    return scans.map(
+      ({ range, scan: { jobCount, endOffset, first, startsWithForeignJob: startsWithOtherGroupsJob } }) => {
+        let unreadCount = Math.max(0, range.endOffset - endOffset)
+        for (const offset of range.finishedEarly) if (offset >= endOffset && offset < range.endOffset) unreadCount--
+        return { count: jobCount + unreadCount, first, startsWithForeignJob: startsWithOtherGroupsJob }
+      },
+    )
   }
 
   /** Drops scans that have long been unused, such as those of deleted groups. To be called periodically. */
@@ -93,11 +96,11 @@ export class FreshJobs {
     const usedAtMs = this.#options.clock.monotonicMs()
     const cached = this.#scans.get(key)
     const isSame = cached?.startOffset === startOffset && cached.bindings === bindings
-    if (isSame && cached.finishedEarlyCount === finishedEarly.size) return Object.assign(cached, { usedAtMs })
+    if (isSame && cached.finishedBeforeDispatchCount === finishedEarly.size) return Object.assign(cached, { usedAtMs })
     const scan = {
       startOffset,
       bindings,
-      finishedEarlyCount: finishedEarly.size,
+      finishedBeforeDispatchCount: finishedEarly.size,
       readAtMs: cached?.readAtMs ?? 0,
       usedAtMs,
       endOffset: startOffset,
@@ -158,17 +161,23 @@ interface RangeScan {
   readonly scan: Scan
 }
 
-/** A group without bindings stops at JOB_COUNT_MAX jobs, because counting the remaining offsets is a good estimate. */
+/**
+ * Whether a scan must read more records. For a group without bindings it stops at JOB_COUNT_MAX jobs, because the
+ * number of remaining offsets is then a good estimate.
+ */
 function needsRead({ range, scan }: RangeScan): boolean {
   return scan.endOffset < range.endOffset && (scan.jobCount < JOB_COUNT_MAX || range.bindings.length > 0)
 }
 
-/** Matches like JobPolicy.accepts. A dead letter's headers belong to the original job, so its options are ignored. */
+/**
+ * Returns a function that tests whether a job is for the group, as JobPolicy.accepts does. The options in a dead
+ * letter's headers are ignored, because they belong to the original job.
+ */
 function matcherOf({ groupId, topic, bindings }: FreshRange): (content: JobContent) => boolean {
-  const isBound = compileBindings(bindings)
-  if (isDeadLetterQueue(topic.name)) return isBound
+  const matchesBindings = compileBindings(bindings)
+  if (isDeadLetterQueue(topic.name)) return matchesBindings
   return (content) => {
     const onlyGroup = optionsOf(content, topic.name)?.onlyGroup ?? null
-    return onlyGroup === null ? isBound(content) : onlyGroup === groupId
+    return onlyGroup === null ? matchesBindings(content) : onlyGroup === groupId
   }
 }

@@ -1,4 +1,4 @@
-/** Lists, finds and removes single jobs of a queue. Any broker serves these requests; they require feature level 3. */
+/** Lists, finds and removes individual jobs of a queue. Any broker serves these requests, from feature level 3 on. */
 import type { JobState, JobStatus } from '../../coordinator/queues/queue-types.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { AccessControl } from '../../security/access-control.ts'
@@ -9,12 +9,12 @@ import type { RequestContext } from '../request-context.ts'
 import type { Quotas } from '../security/quotas.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
 import type { CoordinatorRequests } from './coordinator-requests.ts'
-import { visibleTo } from './delayed-job-api.ts'
+import { withOwnerRedacted } from './delayed-job-api.ts'
 import type { DelayedJobStatus } from './delayed-job-listing.ts'
 import { FIND_DELAYED_JOB } from './delayed-job-messages.ts'
-import { FIND_JOB, type JobName, LIST_JOBS, positionId, positionOf, REMOVE_JOB } from './job-messages.ts'
+import { FIND_JOB, type JobRef, LIST_JOBS, positionId, positionOf, REMOVE_JOB } from './job-messages.ts'
 import type { QueueApi } from './queue-api.ts'
-import { assertQueueControls, authorizeQueue, firstWithin, type NamedQueue } from './queue-checks.ts'
+import { assertQueueControlsEnabled, authorizeQueue, type NamedQueue, takeUpToBytes } from './queue-checks.ts'
 
 export interface JobApiOptions {
   readonly access: AccessControl
@@ -41,7 +41,7 @@ export interface ListedJobs {
 }
 
 export interface NamedJob extends NamedQueue {
-  /** `PARTITION@OFFSET`, or the id with which the job was put. */
+  /** `PARTITION@OFFSET`, or the id that the producer gave to the job. */
   readonly id: string
 }
 
@@ -66,7 +66,7 @@ export class JobApi {
     const { access, coordinators, quotas, image } = this.#options
     const { state, count, pageToken } = request
     const name = authorizeQueue(access, context, request)
-    assertQueueControls(image())
+    assertQueueControlsEnabled(image())
     if (count > PAGE_SIZE.max) throw invalidField('count', `count is ${count}; at most ${PAGE_SIZE.max} is allowed`)
     const after = positionOf(pageToken)
     if (after === null && pageToken !== '')
@@ -78,7 +78,7 @@ export class JobApi {
         count: count || PAGE_SIZE.default,
         after,
       })
-      const jobs = firstWithin(page.jobs, Math.max(1, bytesMax), ({ job }) => job.content)
+      const jobs = takeUpToBytes(page.jobs, Math.max(1, bytesMax), ({ job }) => job.content)
       const next = jobs.length < page.jobs.length ? jobs.at(-1)!.job : page.next
       return { jobs, nextPageToken: next && positionId(next) }
     }
@@ -92,14 +92,15 @@ export class JobApi {
     const find = async (): Promise<FoundJob> => {
       // Check the delayed jobs before the queue, so that a job that becomes due in between is still found.
       const delayed = await this.#findDelayed(name)
-      if (delayed !== null) return { job: null, delayed: visibleTo(access, context, delayed) }
+      if (delayed !== null) return { job: null, delayed: withOwnerRedacted(access, context, delayed) }
       return { job: await coordinators.send(name.groupId, FIND_JOB, name), delayed: null }
     }
     return await whileAuthorized(context, quotas.meterRead(context, find, foundBytes))
   }
 
   /**
-   * Cancels a delayed job or a schedule, which requires Write on the topic; otherwise finishes the job for the group.
+   * Removes a job. A delayed job or a schedule is cancelled, which requires the Write permission on the topic. Any
+   * other job is marked as finished for the group.
    * Errors: as {@link list}; NETWORK_EXCEPTION if it is unknown whether the job was removed.
    * @returns false for a job that is finished or unknown.
    */
@@ -107,15 +108,15 @@ export class JobApi {
     const { coordinators, queues } = this.#options
     const name = await this.#authorizeJob(context, request)
     if ((await this.#findDelayed(name)) !== null && (await queues.cancel(context, name.queue, name.jobId))) return true
-    // The request is not retried, because a retry could remove another job that was put with the same id.
+    // The request is not retried, because a retry could remove another job that has the same id.
     return await coordinators.send(name.groupId, REMOVE_JOB, name, { isRepeatable: false })
   }
 
-  async #authorizeJob(context: RequestContext, request: NamedJob): Promise<JobName> {
+  async #authorizeJob(context: RequestContext, request: NamedJob): Promise<JobRef> {
     const { access, image, lookup } = this.#options
     const { id } = request
     const name = authorizeQueue(access, context, request)
-    assertQueueControls(image())
+    assertQueueControlsEnabled(image())
     if (id === '' || id.length > ID_LENGTH_MAX) {
       throw invalidField('id', `id has ${id.length} characters; it must have 1 to ${ID_LENGTH_MAX}`)
     }
@@ -124,7 +125,7 @@ export class JobApi {
   }
 
   /** Returns null for an id of the form `PARTITION@OFFSET`, which always refers to a job in the log. */
-  async #findDelayed({ queue, jobId }: JobName): Promise<DelayedJobStatus | null> {
+  async #findDelayed({ queue, jobId }: JobRef): Promise<DelayedJobStatus | null> {
     if (positionOf(jobId) !== null) return null
     return await this.#options.coordinators.send(queue, FIND_DELAYED_JOB, { queue, jobId })
   }

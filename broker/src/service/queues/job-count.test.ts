@@ -22,29 +22,29 @@ class StoredJobs {
 test('a few jobs are counted eagerly, and later changes are tracked without a scan', async () => {
   const stored = new StoredJobs(3)
   const count = new JobCount(() => stored.read())
-  count.begin()
-  count.changed('new', true)
-  count.changed('1', false)
+  count.startEagerCount()
+  count.recordChange('new', true)
+  count.recordChange('1', false)
   assert.equal(await count.get(), 3)
-  for (let n = 0; n < 5000; n++) count.changed(`later ${n}`, true)
+  for (let n = 0; n < 5000; n++) count.recordChange(`later ${n}`, true)
   assert.deepEqual([await count.get(), stored.readCount], [5003, 3])
 })
 
 test('many jobs are counted on request', async () => {
   const stored = new StoredJobs(20_000)
   const count = new JobCount(() => stored.read())
-  count.begin()
+  count.startEagerCount()
   await new Promise((resolve) => setImmediate(resolve))
   assert.ok(stored.readCount < 2000, `${stored.readCount} were read`)
   const asked = [count.get(), count.get()]
-  count.changed('0', false)
+  count.recordChange('0', false)
   assert.deepEqual(await Promise.all(asked), [19_999, 19_999])
 })
 
 test('an enqueued job is not counted, although the store still has it', async () => {
   const count = new JobCount(() => new StoredJobs(3).read())
-  for (let i = 0; i < 2; i++) count.put('1')
+  for (let i = 0; i < 2; i++) count.markEnqueued('1')
   assert.equal(await count.get(), 2)
-  count.changed('1', false)
+  count.recordChange('1', false)
   assert.equal(await count.get(), 2)
 })

@@ -14,11 +14,11 @@ export class JobCount {
   }
 
   /**
-   * Starts counting immediately, but gives up if there are many jobs. A queue that starts small is tracked from then
-   * on, so its queries never wait for a large scan.
+   * Starts the scan immediately, but abandons it if there are more than EAGER_COUNT_MAX jobs. If it completes, the
+   * count is kept up to date from then on, so queries never wait for a scan, however large the queue grows.
    */
-  begin(): void {
-    // The error surfaces when the count is requested.
+  startEagerCount(): void {
+    // Errors are ignored here, because `get` repeats the scan and reports them.
     this.#countUpTo(EAGER_COUNT_MAX).catch(() => undefined)
   }
 
@@ -28,12 +28,12 @@ export class JobCount {
   }
 
   /** Excludes a job from the count. Must be called when its last run is enqueued, before it leaves the store. */
-  put(jobId: string): void {
+  markEnqueued(jobId: string): void {
     this.#enqueuedIds.add(jobId)
   }
 
   /** Must be called for each added or removed job, in the order of the changes. */
-  changed(jobId: string, exists: boolean): void {
+  recordChange(jobId: string, exists: boolean): void {
     if (!exists) this.#enqueuedIds.delete(jobId)
     this.#changes?.set(jobId, exists)
     if (this.#count !== null) this.#count += exists ? 1 : -1

@@ -1,11 +1,11 @@
 /**
- * Reads the log for a JobDispatch: prefetches new jobs, loads missing job contents, and finds the end offsets of the
- * partitions.
+ * Reads a queue's log for its JobDispatch, which delivers the jobs to workers. It prefetches new jobs, loads job
+ * contents that are not in memory, and finds the end offsets of the partitions.
  */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
 import type { JobContent, JobPosition } from '../../coordinator/queues/queue-types.ts'
-import { type JobReader, READ_COUNT_MAX, type ReadJobs } from './job-reader.ts'
+import { type JobReader, type PartitionJobs, READ_COUNT_MAX } from './job-reader.ts'
 
 export interface JobFeedOptions {
   readonly dispatch: JobDispatch
@@ -14,7 +14,7 @@ export interface JobFeedOptions {
   readonly onRead: () => void
   readonly onTopicDeleted: (error: StratalogError) => void
   /** Sleeps for `ms`, or until the queue closes. */
-  readonly pause: (ms: number) => Promise<void>
+  readonly sleep: (ms: number) => Promise<void>
   readonly isClosed: () => boolean
   readonly warn: (error: unknown, text: string) => void
 }
@@ -75,7 +75,7 @@ export class JobFeed {
   }
 
   /** Records a partition's log start offset, and drops the jobs below it. */
-  noteLogStart(partition: number, offset: number): void {
+  updateLogStart(partition: number, offset: number): void {
     const feed = this.#partitions[partition]!
     if (offset <= feed.logStartOffset) return
     feed.logStartOffset = offset
@@ -96,19 +96,22 @@ export class JobFeed {
     if (caughtUp.length > 0) void this.#read(caughtUp, 'isPolling')
   }
 
-  /** Reads all partitions' end offsets, then confirms the job order for `ticket`. See DispatchEffects.confirmation. */
-  async confirm(ticket: number): Promise<void> {
-    const { dispatch, reader, onRead, pause, isClosed } = this.#options
+  /**
+   * Performs a check for unread jobs that the dispatch has requested: reads the end offsets of all partitions, then
+   * returns `ticket`, which identifies the request, to the dispatch. See DispatchEffects.confirmation.
+   */
+  async checkForUnreadJobs(ticket: number): Promise<void> {
+    const { dispatch, reader, onRead, sleep, isClosed } = this.#options
     while (!isClosed()) {
       try {
-        for (const [partition, end] of (await reader.ends()).entries()) this.#updateEndOffset(partition, end)
+        for (const [partition, end] of (await reader.endOffsets()).entries()) this.#updateEndOffset(partition, end)
         dispatch.confirmOrder(ticket)
         onRead()
         return
       } catch (error) {
         if (!isStratalogError(error)) throw error
         this.#handleError(error)
-        await pause(RETRY_PAUSE_MS)
+        await sleep(RETRY_PAUSE_MS)
       }
     }
   }
@@ -129,27 +132,28 @@ export class JobFeed {
     return found === null ? undefined : (found.contents.get(offset) ?? null)
   }
 
-  async #read(partitions: readonly number[], state: 'isReading' | 'isPolling'): Promise<void> {
-    const { dispatch, reader, onRead, pause } = this.#options
-    for (const partition of partitions) this.#partitions[partition]![state] = true
+  async #read(partitions: readonly number[], inFlightFlag: 'isReading' | 'isPolling'): Promise<void> {
+    const { dispatch, reader, onRead, sleep } = this.#options
+    for (const partition of partitions) this.#partitions[partition]![inFlightFlag] = true
     const positions = this.#partitions.map(({ position }) => position)
-    const limits = { count: READ_COUNT_MAX, waitMs: state === 'isPolling' ? POLL_MS : 0 }
+    const limits = { count: READ_COUNT_MAX, waitMs: inFlightFlag === 'isPolling' ? POLL_MS : 0 }
     const responses = await reader.read(partitions, positions, limits)
     const hasMoved = partitions.some((partition, i) => responses[i]!.nextOffset > positions[partition]!)
     const failed = partitions.filter((partition, i) => {
       const isAccepted = this.#applyResponse(partition, positions[partition]!, responses[i]!)
       // A new leader may not have reached the end that its predecessor reported.
-      const isStuck = responses[i]!.error === null && state === 'isReading' && !hasMoved && this.isBehind(partition)
+      const isStuck =
+        responses[i]!.error === null && inFlightFlag === 'isReading' && !hasMoved && this.isBehind(partition)
       return !isAccepted || isStuck
     })
-    for (const partition of partitions) this.#partitions[partition]![state] = failed.includes(partition)
+    for (const partition of partitions) this.#partitions[partition]![inFlightFlag] = failed.includes(partition)
     // A forwarded long poll returns few bytes. Read the rest before dispatching, so that a batch is delivered whole.
     const isTruncated = (partition: number): boolean => this.isBehind(partition) && dispatch.needsMore(partition)
-    if (state === 'isPolling' && failed.length === 0 && partitions.some(isTruncated)) this.readAhead()
+    if (inFlightFlag === 'isPolling' && failed.length === 0 && partitions.some(isTruncated)) this.readAhead()
     else onRead()
     if (failed.length === 0) return
-    await pause(RETRY_PAUSE_MS)
-    for (const partition of failed) this.#partitions[partition]![state] = false
+    await sleep(RETRY_PAUSE_MS)
+    for (const partition of failed) this.#partitions[partition]![inFlightFlag] = false
     onRead()
   }
 
@@ -161,7 +165,7 @@ export class JobFeed {
   #applyResponse(
     partition: number,
     offset: number,
-    { jobs, nextOffset, logStartOffset, visibleEnd, error }: ReadJobs,
+    { jobs, nextOffset, logStartOffset, visibleEnd, error }: PartitionJobs,
   ): boolean {
     const feed = this.#partitions[partition]!
     const isDeleted = error?.code === 'OFFSET_OUT_OF_RANGE' && logStartOffset > offset
@@ -169,7 +173,7 @@ export class JobFeed {
       this.#handleError(error)
       return false
     }
-    this.noteLogStart(partition, logStartOffset)
+    this.updateLogStart(partition, logStartOffset)
     if (isDeleted) return true
     const { position } = feed
     this.#options.dispatch.addNewJobs(
@@ -193,14 +197,14 @@ export class JobFeed {
   }
 
   async #load(partition: number, offsets: number[]): Promise<void> {
-    const { dispatch, onRead, pause, isClosed } = this.#options
+    const { dispatch, onRead, sleep, isClosed } = this.#options
     offsets.sort((a, b) => a - b)
     for (let next = 0; next < offsets.length && !isClosed(); ) {
       const first = offsets[next]!
       const last = offsets.slice(next, next + READ_COUNT_MAX).findLast((each) => each < first + READ_COUNT_MAX)!
       const found = await this.#contentsFrom(partition, first, last - first + 1)
       if (found === null) {
-        await pause(RETRY_PAUSE_MS)
+        await sleep(RETRY_PAUSE_MS)
         continue
       }
       for (; next < offsets.length && offsets[next]! < found.endOffset; next++) {

@@ -1,4 +1,4 @@
-/** Serves the requests about single jobs on the group's coordinator. */
+/** Handles other brokers' requests to list, find and remove jobs. Runs on the queue group's coordinator. */
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import { FIND_JOB, LIST_JOBS, positionId, REMOVE_JOB } from './job-messages.ts'
 import type { JobResponses } from './job-responses.ts'
@@ -7,7 +7,7 @@ import type { QueueHost } from './queue-host.ts'
 export interface JobHostOptions {
   readonly requests: Pick<PeerRequests, 'serve'>
   readonly queues: Pick<QueueHost, 'open'>
-  readonly jobResponses: Pick<JobResponses, 'failed'>
+  readonly jobResponses: Pick<JobResponses, 'reportFailure'>
 }
 
 export function serveJobRequests({ requests, queues, jobResponses }: JobHostOptions): void {
@@ -16,12 +16,13 @@ export function serveJobRequests({ requests, queues, jobResponses }: JobHostOpti
   requests.serve(REMOVE_JOB, async (request) => {
     const queue = await queues.open(request)
     const found = await queue.findJob(request.jobId)
-    // Check before `begin`, so that an unknown id does not create a group.
+    // Check this first, so that an unknown job id does not create a group, as `queue.begin` would.
     if (found === null) return false
     await queue.begin()
     const isRemoved = await queue.removeJob(positionId(found.job))
+    // If the job was removed for the queue's default group, notify a client that waits for the job's response.
     if (isRemoved && request.groupId === request.queue) {
-      void jobResponses.failed(request.queue, found.job.content.headers, 'the job was removed')
+      void jobResponses.reportFailure(request.queue, found.job.content.headers, 'the job was removed')
     }
     return isRemoved
   })

@@ -13,7 +13,7 @@ import type {
   JobState,
   JobStatus,
 } from '../../coordinator/queues/queue-types.ts'
-import { countedAttempts, isCondemned, type Job } from '../../coordinator/queues/stored-job.ts'
+import { awaitsDeadLetter, countedAttempts, type Job } from '../../coordinator/queues/stored-job.ts'
 import { positionOf } from './job-messages.ts'
 import { type JobReader, READ_COUNT_MAX } from './job-reader.ts'
 
@@ -35,7 +35,7 @@ interface Chunk {
 const READS_MAX = 100
 /** The page size limit, which one job may exceed. Keeps pages below the 4 MiB that gRPC clients accept by default. */
 const PAGE_BYTES_MAX = 2 * 1024 * 1024
-/** The number of new jobs per partition that `hasExpired` inspects. */
+/** The number of never-dispatched jobs per partition that `hasExpiredJob` inspects. */
 const INSPECTED_COUNT = 100
 const PEEK_BYTES_MAX = 16 * 1024 * 1024
 /** The time limit of a search by id. Shorter than the timeout of a forwarded request. */
@@ -93,7 +93,8 @@ export class JobListing {
   }
 
   /**
-   * @param id `PARTITION@OFFSET`, or the id with which the job was put, which selects the first job with that id.
+   * @param id `PARTITION@OFFSET`, or an id that the producer gave the job. If several jobs have that id, the first one
+   * found is returned.
    * Errors: REQUEST_TIMED_OUT if the backlog is too long to search; any error from reading a partition.
    */
   async find(id: string): Promise<JobStatus | null> {
@@ -102,8 +103,8 @@ export class JobListing {
     return await this.#findAtPosition(position)
   }
 
-  /** Whether one of the first new jobs of a partition has expired. Throws if a partition cannot be read. */
-  async hasExpired(): Promise<boolean> {
+  /** Whether any partition has an expired job among its oldest never-dispatched jobs. Throws if a read fails. */
+  async hasExpiredJob(): Promise<boolean> {
     const { dispatch, reader, nowMs } = this.#options
     const { policy } = dispatch
     for (const [partition, { nextOffset }] of dispatch.ledgers.entries()) {
@@ -145,13 +146,13 @@ export class JobListing {
   /**
    * Yields a partition's unfinished jobs, one chunk per read. Reads only the ranges that have open jobs (dispatched
    * but unfinished) or new jobs (never dispatched).
-   * @param firstCount the number of records in the first read.
+   * @param firstReadCount the number of records in the first read.
    */
   async *#scan(
     partition: number,
     startOffset: number,
     state: JobState | null,
-    firstCount: number = READ_COUNT_MAX,
+    firstReadCount: number = READ_COUNT_MAX,
   ): AsyncGenerator<Chunk, void> {
     const { dispatch, reader, nowMs } = this.#options
     const ledger = dispatch.ledgers[partition]!
@@ -159,11 +160,11 @@ export class JobListing {
     const open = [...ledger.openJobs()].filter((job) => state === null || stateOf(job, startMs) === state)
     const offsets = open.map(({ offset }) => offset).sort((a, b) => a - b)
     const includesNewJobs = state === null || state === 'ready'
-    let [position, next, count] = [startOffset, 0, firstCount]
+    let [position, offsetIndex, count] = [startOffset, 0, firstReadCount]
     for (;;) {
-      while (next < offsets.length && offsets[next]! < position) next++
-      if (next === offsets.length && !includesNewJobs) return
-      position = offsets[next] ?? Math.max(position, firstNewOffset)
+      while (offsetIndex < offsets.length && offsets[offsetIndex]! < position) offsetIndex++
+      if (offsetIndex === offsets.length && !includesNewJobs) return
+      position = offsets[offsetIndex] ?? Math.max(position, firstNewOffset)
       const read = await reader.readFrom(partition, position, count)
       if (read.nextOffset <= position) return
       const jobs = read.jobs.flatMap(({ offset, content }) => this.#statusOf({ partition, offset }, content) ?? [])
@@ -181,7 +182,10 @@ export class JobListing {
     const ledger = dispatch.ledgers[partition]!
     const tracked = dispatch.openJob(jobPosition)
     const job = tracked?.job
-    if (job === undefined ? offset < ledger.nextOffset || ledger.isFinishedEarly(offset) : isCondemned(job)) return null
+    if (
+      job === undefined ? offset < ledger.nextOffset || ledger.isFinishedAheadOfCursor(offset) : awaitsDeadLetter(job)
+    )
+      return null
     const nowMs = this.#options.nowMs()
     const state = job === undefined ? 'ready' : stateOf(job, nowMs)
     const options = policy.optionsOf(content)

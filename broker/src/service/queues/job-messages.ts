@@ -13,34 +13,34 @@ export type { JobState, JobStatus } from '../../coordinator/queues/queue-types.t
 
 const v1 = stratalog.v1
 
-export interface JobName extends QueueName {
+export interface JobRef extends QueueName {
   /** `PARTITION@OFFSET`, or the id with which the job was put. */
   readonly jobId: string
 }
 
 const TIMEOUT_MS = 10_000
-const POSITION = /^(\d{1,9})@(\d{1,15})$/
+const POSITION_PATTERN = /^(\d{1,9})@(\d{1,15})$/
 const STATES: Readonly<Record<JobState, stratalog.v1.JobState>> = {
   ready: v1.JobState.JOB_STATE_READY,
   taken: v1.JobState.JOB_STATE_TAKEN,
   delayed: v1.JobState.JOB_STATE_DELAYED,
 }
 
-/** Null for JOB_STATE_UNSPECIFIED. Errors: INVALID_REQUEST. */
+/** Converts a protobuf job state to its name; null for JOB_STATE_UNSPECIFIED. Errors: INVALID_REQUEST. */
 export function jobStateOf(code: stratalog.v1.JobState): JobState | null {
   const state = (Object.keys(STATES) as JobState[]).find((name) => STATES[name] === code)
   if (state !== undefined || code === v1.JobState.JOB_STATE_UNSPECIFIED) return state ?? null
   throw invalidField('state', `state is ${code}; it must be ready (1), taken (2), delayed (3), or 0 for any`)
 }
 
-/** `PARTITION@OFFSET`. The position of the last job of a page is also its page token. */
+/** Formats a position as `PARTITION@OFFSET`. In a listing, the position of a page's last job is the page token. */
 export function positionId({ partition, offset }: JobPosition): string {
   return `${partition}@${offset}`
 }
 
 /** Parses `PARTITION@OFFSET`; returns null for any other text. */
 export function positionOf(id: string): JobPosition | null {
-  const [, partition, offset] = POSITION.exec(id) ?? []
+  const [, partition, offset] = POSITION_PATTERN.exec(id) ?? []
   return offset === undefined ? null : { partition: Number(partition), offset: Number(offset) }
 }
 
@@ -60,7 +60,7 @@ function jobStatusOf(message: stratalog.v1.JobStatus.$Properties): JobStatus {
 }
 
 const nameFields = { queue: v.string(), groupId: v.string() }
-const JOB_NAME = jsonBody<JobName>(v.object({ ...nameFields, jobId: v.string() }))
+const JOB_REF_BODY = jsonBody<JobRef>(v.object({ ...nameFields, jobId: v.string() }))
 
 export const LIST_JOBS: PeerRequestType<QueueName & JobQuery, JobPage> = {
   kind: 'list-jobs',
@@ -85,10 +85,10 @@ export const LIST_JOBS: PeerRequestType<QueueName & JobQuery, JobPage> = {
   },
 }
 
-export const FIND_JOB: PeerRequestType<JobName, JobStatus | null> = {
+export const FIND_JOB: PeerRequestType<JobRef, JobStatus | null> = {
   kind: 'find-job',
   timeoutMs: TIMEOUT_MS,
-  request: JOB_NAME,
+  request: JOB_REF_BODY,
   response: {
     encode: (status) => bytesOf(v1.GetJobResponse.encode({ job: status && jobStatusMessage(status) })),
     decode: (bytes) => {
@@ -98,9 +98,9 @@ export const FIND_JOB: PeerRequestType<JobName, JobStatus | null> = {
   },
 }
 
-export const REMOVE_JOB: PeerRequestType<JobName, boolean> = {
+export const REMOVE_JOB: PeerRequestType<JobRef, boolean> = {
   kind: 'remove-job',
   timeoutMs: 2 * TIMEOUT_MS,
-  request: JOB_NAME,
+  request: JOB_REF_BODY,
   response: jsonBody(v.boolean()),
 }

@@ -30,7 +30,8 @@ export interface ReadJob {
   readonly content: JobContent
 }
 
-export interface ReadJobs extends Pick<PartitionRecords, 'nextOffset' | 'logStartOffset' | 'visibleEnd' | 'error'> {
+export interface PartitionJobs
+  extends Pick<PartitionRecords, 'nextOffset' | 'logStartOffset' | 'visibleEnd' | 'error'> {
   readonly jobs: readonly ReadJob[]
 }
 
@@ -39,7 +40,7 @@ export const READ_COUNT_MAX = 1000
 const READ_BYTES_MAX = 1024 * 1024
 /** Time to wait for partition leader elections. */
 const RETRY_TIMEOUT_MS = 5000
-const RETRY_MS = 50
+const RETRY_DELAY_MS = 50
 /** The abort reason with which a completed read releases its memory. */
 const READ_FINISHED = new StratalogError('CANCELLED')
 
@@ -49,7 +50,7 @@ export class JobReader {
   /** Updated by the reader's owner when partitions are added to the topic. */
   partitionCount: number
 
-  /** @param closing aborts reads that are waiting. */
+  /** @param closing a signal that cancels waiting reads. */
   constructor(options: JobReaderOptions, closing: AbortSignal) {
     this.#options = options
     this.#closing = closing
@@ -64,7 +65,7 @@ export class JobReader {
     partitions: readonly number[],
     positions: readonly number[],
     { count, waitMs }: { readonly count: number; readonly waitMs: number },
-  ): Promise<readonly ReadJobs[]> {
+  ): Promise<readonly PartitionJobs[]> {
     const queries = partitions.map((partition) => this.#queryOf(partition, { offset: positions[partition]! }))
     for (;;) {
       try {
@@ -81,13 +82,13 @@ export class JobReader {
             error,
           }))
         }
-        await sleepOn(this.#options.clock, RETRY_MS)
+        await sleepOn(this.#options.clock, RETRY_DELAY_MS)
       }
     }
   }
 
   /** As {@link read}, for one partition and without waiting. */
-  async readAt(partition: number, offset: number, count: number): Promise<ReadJobs> {
+  async readAt(partition: number, offset: number, count: number): Promise<PartitionJobs> {
     const positions: number[] = []
     positions[partition] = offset
     return (await this.read([partition], positions, { count, waitMs: 0 }))[0]!
@@ -97,7 +98,7 @@ export class JobReader {
    * Reads the first jobs at or after `offset`, skipping deleted records. Returns no jobs if `offset` is beyond the end
    * of the log. Retries during a leader change, and throws any other error of the partition.
    */
-  async readFrom(partition: number, offset: number, count: number): Promise<ReadJobs> {
+  async readFrom(partition: number, offset: number, count: number): Promise<PartitionJobs> {
     const { clock } = this.#options
     const untilMs = clock.monotonicMs() + RETRY_TIMEOUT_MS
     for (let position = offset; ; ) {
@@ -108,12 +109,12 @@ export class JobReader {
         if (logStartOffset <= position) return { ...response, jobs: [], nextOffset: position, error: null }
         position = logStartOffset
       } else if (!error.retriable || clock.monotonicMs() >= untilMs || this.#closing.aborted) throw error
-      else await sleepOn(clock, RETRY_MS)
+      else await sleepOn(clock, RETRY_DELAY_MS)
     }
   }
 
-  /** One past the last record of each partition. Errors: as for {@link bounds}. */
-  async ends(): Promise<readonly number[]> {
+  /** The offset after the last record of each partition. Errors: as for {@link bounds}. */
+  async endOffsets(): Promise<readonly number[]> {
     return (await this.bounds()).map(({ endOffset }) => endOffset)
   }
 
@@ -122,23 +123,27 @@ export class JobReader {
    */
   async bounds(): Promise<readonly { readonly startOffset: number; readonly endOffset: number }[]> {
     const queries = this.#partitions().map((partition) => this.#queryOf(partition, { anchor: 'latest' }))
-    const responses = await this.#queryAll({ queries, limits: { records: 1, bytes: 1 }, maxWaitMs: 0 })
+    const responses = await this.#queryWithRetries({ queries, limits: { records: 1, bytes: 1 }, maxWaitMs: 0 })
     return responses.map(({ logStartOffset, visibleEnd }) => ({ startOffset: logStartOffset, endOffset: visibleEnd }))
   }
 
   /**
-   * For each partition, the offset of the first record that is at most `lastMs` old, or the end offset if there is
-   * none. Errors: as for {@link ends}.
+   * For each partition, the offset of the first record that is at most `ageMsMax` old, or the end offset if there is
+   * none. Errors: as for {@link endOffsets}.
    */
-  async offsetsSince(lastMs: number): Promise<readonly number[]> {
-    const timestampMs = Math.max(0, this.#options.clock.nowMs() - lastMs)
+  async offsetsSince(ageMsMax: number): Promise<readonly number[]> {
+    const timestampMs = Math.max(0, this.#options.clock.nowMs() - ageMsMax)
     const queries = this.#partitions().map((partition) => this.#queryOf(partition, { timestampMs }))
-    const responses = await this.#queryAll({ queries, limits: { records: 1, bytes: READ_BYTES_MAX }, maxWaitMs: 0 })
+    const responses = await this.#queryWithRetries({
+      queries,
+      limits: { records: 1, bytes: READ_BYTES_MAX },
+      maxWaitMs: 0,
+    })
     return responses.map(({ jobs, visibleEnd }) => jobs[0]?.offset ?? visibleEnd)
   }
 
   /** Runs a query, retrying during leader changes. Throws the error of the first partition that fails. */
-  async #queryAll(request: Omit<RecordRequest, 'isReplay'>): Promise<readonly ReadJobs[]> {
+  async #queryWithRetries(request: Omit<RecordRequest, 'isReplay'>): Promise<readonly PartitionJobs[]> {
     const { clock } = this.#options
     const untilMs = clock.monotonicMs() + RETRY_TIMEOUT_MS
     for (;;) {
@@ -146,11 +151,11 @@ export class JobReader {
       const error = responses.find((partitionResponse) => partitionResponse.error !== null)?.error
       if (!error) return responses
       if (!error.retriable || clock.monotonicMs() >= untilMs || this.#closing.aborted) throw error
-      await sleepOn(clock, RETRY_MS)
+      await sleepOn(clock, RETRY_DELAY_MS)
     }
   }
 
-  async #query(request: Omit<RecordRequest, 'isReplay'>): Promise<readonly ReadJobs[]> {
+  async #query(request: Omit<RecordRequest, 'isReplay'>): Promise<readonly PartitionJobs[]> {
     const done = new AbortController()
     // A shared abort reason avoids creating an error and a stack trace for every read.
     const end = (): void => done.abort(READ_FINISHED)

@@ -6,9 +6,9 @@
  *              ▲ waits                                                                            │
  *              └──── that broker ◄───────────── any broker ◄────────── response ──────────────────┘
  * ```
- * The broker that received the request keeps the caller in memory under an unguessable id, and returns the first
- * response to it. Responses are not stored: if that broker fails, the call fails, but the job is still processed. If
- * the job is dead-lettered, the caller receives the reason.
+ * The broker that received the request keeps the waiting caller in memory under an unguessable correlation id. The
+ * caller receives the first response with that id. Responses are not stored: if that broker fails, the call fails, but
+ * the job is still processed. If the job is dead-lettered, the caller receives the reason.
  *
  * Every reader of the topic sees the correlation id, so knowing it does not authorize a response. The id ends with the
  * name of the queue that the request was sent to, and only a user who is authorized for that queue's own group (the
@@ -22,7 +22,7 @@ import { type Clock, sleepOn } from '../../runtime/clock.ts'
 import type { AccessControl } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
 import { LEADERSHIP_ERRORS } from '../leader-errors.ts'
-import type { PlainRecord, PlainRecords, RecordResult } from '../plain-records/record-types.ts'
+import type { PlainProduceRequest, PlainRecord, RecordResult } from '../plain-records/record-types.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { Quotas } from '../security/quotas.ts'
 import { ANSWER_JOB, type JobResponse } from './response-messages.ts'
@@ -39,7 +39,7 @@ export interface JobResponsesOptions {
   readonly access: Pick<AccessControl, 'assert' | 'isEnforced'>
   readonly quotas: Pick<Quotas, 'admitWrite'>
   readonly produce: {
-    appendRecords(context: RequestContext, request: PlainRecords): Promise<readonly RecordResult[]>
+    appendRecords(context: RequestContext, request: PlainProduceRequest): Promise<readonly RecordResult[]>
   }
   readonly requests: Pick<PeerRequests, 'send' | 'serve'>
   readonly clock: Pick<Clock, 'schedule'>
@@ -70,7 +70,7 @@ export class JobResponses {
 
   constructor(options: JobResponsesOptions) {
     this.#options = options
-    options.requests.serve(ANSWER_JOB, (answer) => this.#receive(answer))
+    options.requests.serve(ANSWER_JOB, (response) => this.#receive(response))
   }
 
   /**
@@ -124,23 +124,23 @@ export class JobResponses {
    * Errors: TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED, INVALID_REQUEST; any error from
    * {@link Quotas.admitWrite}.
    */
-  async answer(context: RequestContext, queue: string, answer: JobResponse): Promise<void> {
+  async respond(context: RequestContext, queue: string, response: JobResponse): Promise<void> {
     const { access, quotas } = this.#options
-    const requestQueue = queueOf(answer.correlationId) ?? queue
+    const requestQueue = queueOf(response.correlationId) ?? queue
     access.assert(context, 'read', 'topic', requestQueue)
     access.assert(context, 'read', 'group', requestQueue)
-    if ((answer.value?.length ?? 0) > RESPONSE_BYTES_MAX) {
+    if ((response.value?.length ?? 0) > RESPONSE_BYTES_MAX) {
       throw invalidField(
         'value',
-        `the response has ${answer.value?.length} bytes; at most ${RESPONSE_BYTES_MAX} are allowed`,
+        `the response has ${response.value?.length} bytes; at most ${RESPONSE_BYTES_MAX} are allowed`,
       )
     }
-    await quotas.admitWrite(context, () => (answer.value?.length ?? 0) + Buffer.byteLength(answer.failure ?? ''))
-    await this.#forward(answer)
+    await quotas.admitWrite(context, () => (response.value?.length ?? 0) + Buffer.byteLength(response.failure ?? ''))
+    await this.#forward(response)
   }
 
   /** Reports a job's permanent failure to the caller that is waiting for its response, if any. */
-  async failed(queue: string, headers: readonly RecordHeader[], reason: string): Promise<void> {
+  async reportFailure(queue: string, headers: readonly RecordHeader[], reason: string): Promise<void> {
     const [replyTo, correlationId] = [REPLY_TO, CORRELATION_ID].map((name) => textOf(headers, name))
     if (!replyTo || !correlationId) return
     // Ignore failures in another queue: any writer could copy these headers into a job there and fail it.
@@ -149,7 +149,7 @@ export class JobResponses {
   }
 
   /** Enqueues the job, waiting for a partition leader as long as the caller is waiting. */
-  async #put(context: RequestContext, request: PlainRecords, isAwaited: () => boolean): Promise<void> {
+  async #put(context: RequestContext, request: PlainProduceRequest, isAwaited: () => boolean): Promise<void> {
     const { produce, clock } = this.#options
     for (;;) {
       const [result] = await produce.appendRecords(context, request)
@@ -160,14 +160,14 @@ export class JobResponses {
     }
   }
 
-  async #forward(answer: JobResponse): Promise<void> {
+  async #forward(response: JobResponse): Promise<void> {
     const { requests, clock } = this.#options
-    const [, brokerId] = BROKER_ADDRESS.exec(answer.replyTo) ?? []
-    // An application may use these header names for its own purposes.
+    const [, brokerId] = BROKER_ADDRESS.exec(response.replyTo) ?? []
+    // A `reply-to` header that names no broker was set by an application for its own purposes, and is ignored.
     if (brokerId === undefined) return
     for (let attempt = 1; ; attempt++) {
       try {
-        await requests.send(Number(brokerId), ANSWER_JOB, answer)
+        await requests.send(Number(brokerId), ANSWER_JOB, response)
         return
       } catch (error) {
         if (!isStratalogError(error)) throw error

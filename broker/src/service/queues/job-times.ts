@@ -3,10 +3,10 @@ import { Cron } from 'croner'
 import type { DelayedJob } from '../../coordinator/consumer-groups/group-records.ts'
 import { invalidField } from '../invalid-field.ts'
 
-export type RunTimes = Pick<DelayedJob, 'everyMs' | 'cron' | 'timeZone'>
+export type Recurrence = Pick<DelayedJob, 'everyMs' | 'cron' | 'timeZone'>
 
-/** The placeholder that is stored for an enqueued job until its id expires. */
-export const ID_ONLY: DelayedJob = {
+/** The placeholder that replaces a job once it is enqueued. It keeps the job's id stored for deduplication. */
+export const ID_PLACEHOLDER: DelayedJob = {
   everyMs: 0,
   cron: '',
   timeZone: '',
@@ -21,16 +21,16 @@ export const ID_ONLY: DelayedJob = {
 /** The deduplication window for the ids of enqueued jobs and of requests. */
 export const ID_RETENTION_MS: number = 5 * 60_000
 const INTERVAL_MS_MIN = 1000
-/** The latest due time that sorts correctly in the store's keys: about the year 33,000. */
+/** The largest due time that sorts correctly in the store's keys: about the year 33,000. */
 export const DUE_MS_MAX = 999_999_999_999_999
 const UTC = 'UTC'
 
-export function isSchedule({ everyMs, cron }: RunTimes): boolean {
+export function isSchedule({ everyMs, cron }: Recurrence): boolean {
   return everyMs !== 0 || cron !== ''
 }
 
 /** The first run at or after `fromMs`. Errors: INVALID_REQUEST. */
-export function firstRunMs({ everyMs, cron, timeZone }: RunTimes, fromMs: number): number {
+export function firstRunMs({ everyMs, cron, timeZone }: Recurrence, fromMs: number): number {
   if (everyMs !== 0 && everyMs < INTERVAL_MS_MIN) {
     throw invalidField('every_ms', `every_ms is ${everyMs}; it must be 0, or ${INTERVAL_MS_MIN} or more`)
   }
@@ -49,7 +49,7 @@ export function firstRunMs({ everyMs, cron, timeZone }: RunTimes, fromMs: number
   } catch (error) {
     throw invalidField('cron', `cron '${cron}' is not valid: ${(error as Error).message}`)
   }
-  if (next === null) throw invalidField('cron', `cron '${cron}' specifies a time that never comes`)
+  if (next === null) throw invalidField('cron', `cron '${cron}' never matches a date`)
   return next
 }
 
@@ -57,19 +57,22 @@ export function firstRunMs({ everyMs, cron, timeZone }: RunTimes, fromMs: number
  * The next run after `dueMs`, or null if there is none. Runs that were missed while the cluster was down collapse into
  * one.
  */
-export function nextRunMs({ everyMs, cron, timeZone }: RunTimes, dueMs: number, nowMs: number): number | null {
+export function nextRunMs({ everyMs, cron, timeZone }: Recurrence, dueMs: number, nowMs: number): number | null {
   if (cron !== '') return nextByCron({ cron, timeZone }, Math.max(dueMs, nowMs))
   if (everyMs === 0) return null
   const missedCount = Math.max(0, Math.floor((nowMs - dueMs) / everyMs))
   return dueMs + (missedCount + 1) * everyMs
 }
 
-function nextByCron({ cron, timeZone }: Pick<RunTimes, 'cron' | 'timeZone'>, fromMs: number): number | null {
-  return new Cron(withListedLastDay(cron), { timezone: timeZone || UTC }).nextRun(new Date(fromMs))?.getTime() ?? null
+function nextByCron({ cron, timeZone }: Pick<Recurrence, 'cron' | 'timeZone'>, fromMs: number): number | null {
+  return new Cron(normalizeLastDay(cron), { timezone: timeZone || UTC }).nextRun(new Date(fromMs))?.getTime() ?? null
 }
 
-/** Release 0.2.0 accepted `5L` as a day of the month, for the fifth and the last day. croner now requires `5,L`. */
-function withListedLastDay(cron: string): string {
+/**
+ * Rewrites a day of the month such as `5L` (the fifth and the last day) to `5,L`. Release 0.2.0 accepted the first
+ * form, but the croner package now requires the second.
+ */
+function normalizeLastDay(cron: string): string {
   const fields = cron.trim().split(/\s+/)
   const dayIndex = fields.length === 5 ? 2 : 3
   return fields.map((field, index) => (index === dayIndex ? field.replace(/(\d)L/gi, '$1,L') : field)).join(' ')

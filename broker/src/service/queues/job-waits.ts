@@ -1,4 +1,4 @@
-/** Long polls for jobs. An empty response means that the queue had no job for the worker. */
+/** Serves workers' long polls for jobs. An empty response means that the queue had no job for the worker. */
 import type { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
 import type { Delivery } from '../../coordinator/queues/queue-types.ts'
 import type { Worker } from '../../coordinator/queues/waiting-workers.ts'
@@ -22,8 +22,8 @@ export interface WaitingQueue {
 const CATCH_UP_MS_MAX = 2000
 const CATCH_UP_STEP_MS = 5
 /**
- * The wait of a worker that is over its quota is extended by at most this time. An empty response would wrongly
- * suggest that the queue is empty.
+ * The wait of a worker that is over its quota is extended by at most this time, because an empty response would
+ * wrongly suggest that the queue is empty.
  */
 const THROTTLED_MS_MAX = 30_000
 const THROTTLED_STEP_MS = 250
@@ -47,27 +47,29 @@ export function waitForJobs(
     cancelTimer?.()
     respond(deliveries)
   }
+  // The claim is the worker's pending request. It has "unsent" jobs if they are assigned to it but not saved yet.
   const claim = dispatch.take(worker, count, respondOnce, partitions)
-  const end = (): void => {
+  const endWait = (): void => {
     if (hasResponded) return
     const releasesJobs = dispatch.hasUnsent(claim)
     dispatch.withdraw(claim)
     respondOnce([])
     if (releasesJobs) run()
   }
-  const endAfter = (delayMs: number, extendedMs: number): void => {
+  const scheduleEnd = (delayMs: number, extendedMs: number): void => {
     cancelTimer = clock.schedule(delayMs, () => {
       const isThrottled = worker.options.budget?.hasCapacity() === false
       // The worker's quota may have recovered since the last dispatch.
       if (worker.options.budget !== undefined) run()
-      if (hasResponded || isClosed()) end()
-      else if (dispatch.hasUnsent(claim)) endAfter(CATCH_UP_STEP_MS, extendedMs)
-      else if (isThrottled && extendedMs < THROTTLED_MS_MAX) endAfter(THROTTLED_STEP_MS, extendedMs + THROTTLED_STEP_MS)
-      else if (isCaughtUp() || extendedMs >= CATCH_UP_MS_MAX) end()
-      else endAfter(CATCH_UP_STEP_MS, extendedMs + CATCH_UP_STEP_MS)
+      if (hasResponded || isClosed()) endWait()
+      else if (dispatch.hasUnsent(claim)) scheduleEnd(CATCH_UP_STEP_MS, extendedMs)
+      else if (isThrottled && extendedMs < THROTTLED_MS_MAX)
+        scheduleEnd(THROTTLED_STEP_MS, extendedMs + THROTTLED_STEP_MS)
+      else if (isCaughtUp() || extendedMs >= CATCH_UP_MS_MAX) endWait()
+      else scheduleEnd(CATCH_UP_STEP_MS, extendedMs + CATCH_UP_STEP_MS)
     })
   }
   run()
-  if (!hasResponded) endAfter(waitMs, 0)
-  return end
+  if (!hasResponded) scheduleEnd(waitMs, 0)
+  return endWait
 }

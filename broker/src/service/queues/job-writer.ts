@@ -45,7 +45,7 @@ export class JobWriter {
 
   /** Whether the job needs {@link append} instead of {@link put}. */
   isOversized(topic: TopicImage, job: JobRecord): boolean {
-    return storedBytes(job) > Math.min(STORED_BYTES_MAX, this.#bytesMaxOf(topic))
+    return storedBytes(job) > Math.min(STORED_BYTES_MAX, this.#maxMessageBytesOf(topic))
   }
 
   /**
@@ -54,6 +54,7 @@ export class JobWriter {
    */
   async put({ name }: TopicImage, jobs: readonly MovedJob[]): Promise<void> {
     const { coordinators, clock } = this.#options
+    // With `unlessPut`, the coordinator drops a job whose id was enqueued recently.
     const dueNow = { everyMs: 0, cron: '', timeZone: '', dueMs: clock.nowMs(), delayMs: 0, unlessPut: true }
     const request = { queue: name, jobs: jobs.map((job) => ({ ...job, ...dueNow })), requestId: '' }
     await delayJobs(coordinators, request, true)
@@ -62,13 +63,13 @@ export class JobWriter {
   /**
    * Appends a job directly to its partition, and resolves when it is committed.
    * Errors: MESSAGE_TOO_LARGE, QUEUE_FULL, and any other error from the partition.
-   * @param allowedExcess bytes by which its batch may exceed `max.message.bytes`.
+   * @param allowedExcessBytes bytes by which its batch may exceed `max.message.bytes`.
    */
-  async append(topic: TopicImage, job: PrioritizedJob, allowedExcess: number): Promise<void> {
+  async append(topic: TopicImage, job: PrioritizedJob, allowedExcessBytes: number): Promise<void> {
     const { appender, newProducer, topicDefaults, clock } = this.#options
     const layout = layoutOf(topic, topicDefaults)
-    const bytesMax = this.#bytesMaxOf(topic)
-    const extraBytes = Math.min(allowedExcess, APPENDED_BYTES_MAX - bytesMax)
+    const bytesMax = this.#maxMessageBytesOf(topic)
+    const extraBytes = Math.min(allowedExcessBytes, APPENDED_BYTES_MAX - bytesMax)
     const batch = await this.#batchOf(withPriority(job, layout), (await newProducer()).producerId, bytesMax)
     if (batch === null || batch.length > bytesMax + extraBytes) {
       const text = `the job has ${storedBytes(job)} bytes; max.message.bytes of ${topic.name} is ${bytesMax}`
@@ -101,7 +102,7 @@ export class JobWriter {
     return compressed.length < bytes ? compressed : buildJobBatch([job], timestamp, producerId, 0)
   }
 
-  #bytesMaxOf({ configs }: TopicImage): number {
+  #maxMessageBytesOf({ configs }: TopicImage): number {
     return resolveTopicConfig(configs, this.#options.topicDefaults).maxMessageBytes
   }
 }

@@ -14,7 +14,7 @@ const LEASE_MS = 100
  */
 const CONFIRMATION_AGE_MS_MAX = 700
 /** Retry interval, because confirmation requests can be dropped. */
-const RETRY_MS = 500
+const RETRY_INTERVAL_MS = 500
 
 export class LeadershipLease {
   readonly #requestConfirmation: (confirmed: () => void) => void
@@ -28,7 +28,8 @@ export class LeadershipLease {
 
   /**
    * @param requestConfirmation see ReplicatedLog.confirmLeadership.
-   * @param onConfirmed called when leadership is confirmed after {@link isValid} was false.
+   * @param onConfirmed called after {@link isValid} has returned false, once the confirmation arrives or its request
+   * times out. The caller must then call {@link isValid} again.
    */
   constructor(
     requestConfirmation: (confirmed: () => void) => void,
@@ -52,17 +53,17 @@ export class LeadershipLease {
 
   #confirm(requestedMs: number): void {
     this.#isConfirming = true
-    let isOver = false
+    let isFinished = false
     const end = (): void => {
-      if (isOver) return
-      isOver = true
+      if (isFinished) return
+      isFinished = true
       cancel()
       this.#isConfirming = false
       if (!this.#hasWaitingCaller) return
       this.#hasWaitingCaller = false
       this.#onConfirmed()
     }
-    const cancel = this.#clock.schedule(RETRY_MS, end)
+    const cancel = this.#clock.schedule(RETRY_INTERVAL_MS, end)
     this.#requestConfirmation(() => {
       this.#expiresAtMs = Math.max(this.#expiresAtMs, requestedMs + LEASE_MS)
       this.#isJustConfirmed = this.#clock.monotonicMs() < requestedMs + CONFIRMATION_AGE_MS_MAX

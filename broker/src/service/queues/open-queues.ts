@@ -1,4 +1,4 @@
-/** The queues that are open on this broker. Keeps them in step with changes to the records of their groups. */
+/** The queues that are open on this broker. Applies changes of their groups' stored state to them. */
 import { StratalogError } from '@stratalog/proto'
 import type { GroupRecord } from '../../coordinator/consumer-groups/group-records.ts'
 import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
@@ -6,7 +6,7 @@ import { NO_CONTROLS } from '../../coordinator/queues/queue-types.ts'
 import type { Queue } from './queue.ts'
 
 export class OpenQueues {
-  /** Keyed by the active coordinator, of which there is one per leadership term, then by topic id and group. */
+  /** Keyed first by active coordinator, then by topic id and group. Each leadership term has its own coordinator. */
   readonly #queues = new Map<ActiveCoordinator, Map<string, Queue>>()
 
   /**
@@ -49,7 +49,8 @@ export class OpenQueues {
       this.find(active, record.groupId, record.topicId)?.close(error)
     } else if (record.type === 'queue-controls') {
       const queue = this.find(active, record.groupId, record.topicId)
-      // A group that is being deleted must not receive the jobs that its controls held back.
+      // Deleting a group also deletes its controls. Ignore that change, or the group would receive the jobs that its
+      // controls held back.
       if (active.hasStartedOn(record.groupId, record.topicId)) queue?.setControls(record.value ?? NO_CONTROLS)
     }
   }

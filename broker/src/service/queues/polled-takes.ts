@@ -1,5 +1,6 @@
 /**
- * Serves polling workers (HTTP, TakeJobs) on the broker that the client is connected to.
+ * Serves workers that poll for jobs, over HTTP or with the TakeJobs RPC. This code runs on the broker that the client
+ * is connected to, and forwards each poll to the group's coordinator.
  *
  * Invariant: jobs that are known not to have reached the client are released, so that the failed delivery does
  * not count as an attempt.
@@ -10,15 +11,15 @@ import { interruptionOf, whileAuthorized } from '../../security/call-authorizati
 import type { RequestContext } from '../request-context.ts'
 import type { DeadLetterAccess } from './dead-letter-access.ts'
 import { type QueueName, SETTLE_JOBS, TAKE_JOBS, type TakeRequest } from './queue-messages.ts'
-import { cancellableTake, type TakeSender } from './take-cancellation.ts'
+import { cancellableTake, type TakeDependencies } from './take-cancellation.ts'
 
-export interface PolledTakeOptions extends TakeSender {
+export interface PolledTakeOptions extends TakeDependencies {
   readonly deadLetterAccess: Pick<DeadLetterAccess, 'allows'>
 }
 
 /**
- * Takes jobs from the coordinator. Returns none if the caller disconnects or loses its dead-letter permission.
- * Throws if the caller's access is revoked during the wait.
+ * Takes jobs from the coordinator. Returns none if the caller disconnects or loses its permission to write
+ * dead letters. Throws if the caller's access is revoked during the wait.
  */
 export async function pollJobs(
   options: PolledTakeOptions,
@@ -34,15 +35,15 @@ export async function pollJobs(
   const pendingTake = cancellableTake(options, caller, async (takeId) => {
     const timeoutMs = TAKE_JOBS.timeoutMs + waitMs
     const taken = await coordinators.send(groupId, TAKE_JOBS, { ...request, takeId }, { timeoutMs })
-    if (taken.length > 0) await pollSockets()
+    if (taken.length > 0) await waitForSocketEvents()
     return taken
   })
-  const deliveries = await whileAuthorized(context, pendingTake, (unsent) => giveBack(options, request, unsent))
+  const deliveries = await whileAuthorized(context, pendingTake, (unsent) => releaseJobs(options, request, unsent))
   if (signal.aborted || hasLostDeadLetterAccess()) {
-    giveBack(options, request, deliveries)
+    releaseJobs(options, request, deliveries)
     return []
   }
-  if (deliveries.length > 0) context.onResponseLost?.(() => giveBack(options, request, deliveries))
+  if (deliveries.length > 0) context.onResponseLost?.(() => releaseJobs(options, request, deliveries))
   return deliveries
 }
 
@@ -50,16 +51,20 @@ export async function pollJobs(
  * Waits until the event loop has processed pending socket closes. Until then, a write to a closed socket appears to
  * succeed. Two turns are needed to be sure that the event loop's poll phase has run.
  */
-export async function pollSockets(): Promise<void> {
+export async function waitForSocketEvents(): Promise<void> {
   await nextTurn()
   await nextTurn()
 }
 
-function giveBack({ coordinators }: TakeSender, { queue, groupId }: QueueName, deliveries: readonly Delivery[]): void {
+function releaseJobs(
+  { coordinators }: TakeDependencies,
+  { queue, groupId }: QueueName,
+  deliveries: readonly Delivery[],
+): void {
   if (deliveries.length === 0) return
   const results = deliveries.map(({ partition, offset, attempt, epoch }): JobResult => {
     return { delivery: { partition, offset, attempt, epoch }, outcome: { kind: 'give-back' } }
   })
-  // If this fails, their locks expire.
+  // If this request fails, the jobs are released anyway when their locks expire.
   coordinators.send(groupId, SETTLE_JOBS, { queue, groupId, results, mayDeadLetter: false }).catch(() => undefined)
 }

@@ -1,4 +1,4 @@
-/** The services with which operators observe and control queues, and their periodic work. */
+/** Creates the services with which operators observe and control queues, and runs their periodic maintenance. */
 import { isStratalogError } from '@stratalog/proto'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { EventLog } from '../../runtime/event-log.ts'
@@ -20,7 +20,7 @@ export type QueueAdminOptions = FreshJobsOptions &
     readonly logger: EventLog
   }
 
-const SWEEP_MS = 5000
+const SWEEP_INTERVAL_MS = 5000
 
 export class QueueAdminServices {
   readonly controls: QueueControlsApi
@@ -36,10 +36,10 @@ export class QueueAdminServices {
     this.controls = new QueueControlsApi(options)
     this.backlogs = new QueueBacklogs({ ...options, freshJobs })
     this.list = new QueueList({ ...options, backlogs: this.backlogs })
-    this.#stopSweeping = options.clock.every(SWEEP_MS, () => {
+    this.#stopSweeping = options.clock.every(SWEEP_INTERVAL_MS, () => {
       options.openQueues.prune()
       freshJobs.prune()
-      void this.#advanceBoundGroups()
+      void this.#skipExcludedJobs()
     })
   }
 
@@ -51,7 +51,7 @@ export class QueueAdminServices {
    * Advances each group that has bindings (job filters) past the jobs that its bindings exclude. Jobs are skipped only
    * while the queue is open, so a group without workers would otherwise block the deletion of those jobs.
    */
-  async #advanceBoundGroups(): Promise<void> {
+  async #skipExcludedJobs(): Promise<void> {
     if (this.#isAdvancing) return
     const { logger } = this.#options
     const report = (err: unknown): void => {
@@ -61,6 +61,7 @@ export class QueueAdminServices {
     this.#isAdvancing = true
     try {
       for (const backlog of await this.backlogs.ofBoundGroups()) {
+        // A foreign job is one that the group's bindings exclude.
         if (backlog.partitions.some((each) => each?.hasForeignJobNext)) await this.#advance(backlog).catch(report)
       }
     } catch (error) {

@@ -34,7 +34,10 @@ export interface QueueAdoptionOptions {
   readonly logger: EventLog
 }
 
-/** The options of a queue. 0 and false select the default for a new queue, and match any value of an existing one. */
+/**
+ * The options that a client requests for a queue. 0 and false mean no preference: a new queue gets the default, and an
+ * existing queue may have any value.
+ */
 export interface QueueShape {
   readonly partitionCount: number
   readonly replicationFactor: number
@@ -54,13 +57,13 @@ export interface AdoptedTopic {
 type Obstacle = string | null
 
 const UNFINISHED_JOBS = 'queue.unfinished.jobs'
-const LOGGED_COUNT_MAX = 1000
+const REMEMBERED_WARNINGS_MAX = 1000
 const PROPAGATION_MS_MAX = 1000
 const PROPAGATION_POLL_MS = 10
 
 export class QueueAdoption {
   readonly #options: QueueAdoptionOptions
-  /** Warnings that were logged. Each is logged only once, because HTTP clients would trigger it on every request. */
+  /** Warnings that were already logged. They are not repeated, because HTTP clients trigger them on every request. */
   readonly #logged = new Set<string>()
 
   constructor(options: QueueAdoptionOptions) {
@@ -133,14 +136,15 @@ export class QueueAdoption {
   }
 
   /**
-   * Resizes only a topic without records, because resizing moves keys to other partitions and cannot be undone.
-   * @param mayHaveJobs skips the check for records. Used for topics in which keys do not select the partition.
+   * Adds partitions until the topic has `partitionCount`. The topic must have no records, because resizing moves keys
+   * to other partitions and cannot be undone.
+   * @param allowsExistingJobs skips the check for records. Used for topics in which keys do not select the partition.
    */
   async #resize(
     context: RequestContext,
     topic: TopicImage,
     partitionCount: number,
-    mayHaveJobs = false,
+    allowsExistingJobs = false,
   ): Promise<Obstacle> {
     const { access, topics } = this.#options
     const { name, topicId, partitions } = topic
@@ -149,15 +153,15 @@ export class QueueAdoption {
     if (mustGrow && !access.allows(context, 'alter', 'topic', name)) return 'the user has no Alter permission on it'
     try {
       const queueTopic = { name, topicId, partitionCount: partitions.length }
-      const ends = mayHaveJobs
+      const ends = allowsExistingJobs
         ? []
-        : await new JobReader({ ...this.#options, topic: queueTopic }, context.signal).ends()
+        : await new JobReader({ ...this.#options, topic: queueTopic }, context.signal).endOffsets()
       if (ends.some((end) => end > 0)) return 'it has already received jobs'
       if (mustGrow) await topics.addPartitions(context, { name, partitionCount, validateOnly: false, commandId: '' })
       return null
     } catch (error) {
       if (!isStratalogError(error)) throw error
-      return this.#latestImageOf(topic).partitions.length === partitionCount && mustGrow ? null : failureOf(error)
+      return this.#latestImageOf(topic).partitions.length === partitionCount && mustGrow ? null : describeFailure(error)
     }
   }
 
@@ -172,7 +176,7 @@ export class QueueAdoption {
       return null
     } catch (error) {
       if (!isStratalogError(error)) throw error
-      return failureOf(error)
+      return describeFailure(error)
     }
   }
 
@@ -211,7 +215,7 @@ export class QueueAdoption {
   #warnOnce({ name, topicId }: TopicImage, warning: string): void {
     const key = `${topicId} ${warning}`
     if (this.#logged.has(key)) return
-    if (this.#logged.size >= LOGGED_COUNT_MAX) this.#logged.clear()
+    if (this.#logged.size >= REMEMBERED_WARNINGS_MAX) this.#logged.clear()
     this.#logged.add(key)
     this.#options.logger.warn({ topic: name }, warning)
   }
@@ -223,6 +227,6 @@ function replicationWarning({ name, partitions }: TopicImage, wanted: number): s
   return `the replication factor of queue ${name} stays ${actual}, not ${wanted}, because only a reassignment changes it`
 }
 
-function failureOf({ code, message }: Error & { readonly code: string }): string {
+function describeFailure({ code, message }: Error & { readonly code: string }): string {
   return `the change failed with ${code}: ${message}`
 }

@@ -1,5 +1,5 @@
 /**
- * Work queues: a topic whose records are jobs, and a group whose workers share them.
+ * The API of work queues. A queue is a topic whose records are jobs. The workers of a group share those jobs.
  *
  * A streaming worker connects directly to the group's coordinator. Other requests are forwarded to the coordinator.
  */
@@ -26,7 +26,7 @@ import type { AddedJobs, NewDelayedJob } from './delayed-job-intake.ts'
 import type { JobRequest, JobResponses } from './job-responses.ts'
 import { pollJobs } from './polled-takes.ts'
 import type { Queue } from './queue.ts'
-import { assertQueueControls, authorizeQueue, firstWithin } from './queue-checks.ts'
+import { assertQueueControlsEnabled, authorizeQueue, takeUpToBytes } from './queue-checks.ts'
 import type { QueueHost } from './queue-host.ts'
 import {
   COUNT_DELAYED_JOBS,
@@ -38,9 +38,9 @@ import {
   SETTLE_JOBS,
 } from './queue-messages.ts'
 import type { QueueTopics } from './queue-topics.ts'
-import type { TakeSender } from './take-cancellation.ts'
+import type { TakeDependencies } from './take-cancellation.ts'
 
-export interface QueueApiOptions extends TakeSender {
+export interface QueueApiOptions extends TakeDependencies {
   readonly access: AccessControl
   readonly groups: GroupApi
   readonly queueTopics: QueueTopics
@@ -57,10 +57,11 @@ export interface QueueApiOptions extends TakeSender {
 /** The partition of each priority, in queues that have priorities. */
 export { PRIORITIES } from '../../coordinator/queues/priorities.ts'
 
-/** A worker's start options. Null and 0 select the defaults. */
+/** The options with which a worker starts. A `lockMs` of 0 selects the default. */
 export interface WorkStart {
   readonly queue: string
   readonly group: string
+  /** How long a delivered job stays locked to the worker. */
   readonly lockMs: number
   /** Whether a queue that does not exist is an error instead of being created. */
   readonly existingOnly?: boolean
@@ -133,13 +134,17 @@ export class QueueApi {
     const name = authorizeQueue(this.#options.access, context, start)
     const lockMs = lockMsOf(start)
     await this.topics.ensureExistsForWorker(context, name.queue, start.existingOnly)
-    const queue = await this.#options.groups.withCoordinator(context, name.groupId, this.#options.host.openToWork(name))
+    const queue = await this.#options.groups.withCoordinatorHint(
+      context,
+      name.groupId,
+      this.#options.host.openForWorkers(name),
+    )
     const mayDeadLetter = (): boolean => this.#options.deadLetterAccess.authorize(context, name.queue)
     const budget = this.#readBudget(context, queue)
     return { queue, worker: queue.join({ lockMs, isBound: true, mayDeadLetter, budget, ...handlers }) }
   }
 
-  /** Holds back jobs from a worker that is over its read quota. */
+  /** Creates a delivery budget that holds back jobs while the worker is over its read quota. */
   #readBudget(context: RequestContext, queue: Queue): DeliveryBudget {
     const { quotas, clock } = this.#options
     const limit = new ReadLimit(context, quotas.read, clock)
@@ -158,7 +163,7 @@ export class QueueApi {
    */
   async take(context: RequestContext, start: WorkStart, count: number, waitMs: number): Promise<TakenJobs> {
     const name = authorizeQueue(this.#options.access, context, start)
-    checkTake(count, waitMs)
+    checkTakeLimits(count, waitMs)
     const { deadLetterAccess, quotas } = this.#options
     const lockMs = lockMsOf(start)
     const { warnings } = await this.topics.ensureExistsForWorker(context, name.queue, start.existingOnly)
@@ -171,14 +176,14 @@ export class QueueApi {
   }
 
   /** Applies a worker's job results. Returns for each result null (success), LOCK_LOST or INVALID_REQUEST. */
-  async settle(
+  async applyResults(
     context: RequestContext,
     queue: string,
     group: string,
     results: readonly JobResult[],
   ): Promise<readonly (StratalogError | null)[]> {
     const name = authorizeQueue(this.#options.access, context, { queue, group })
-    if (results.some(({ outcome }) => outcome.kind === 'progress')) assertQueueControls(this.#options.image())
+    if (results.some(({ outcome }) => outcome.kind === 'progress')) assertQueueControlsEnabled(this.#options.image())
     const mayDeadLetter = this.#options.deadLetterAccess.allowsResults(context, queue, results)
     return await this.#forward(SETTLE_JOBS, { ...name, results, mayDeadLetter })
   }
@@ -214,13 +219,13 @@ export class QueueApi {
 
   /** Returns the first unfinished jobs without taking them. A `count` of 0 selects the default of 10. */
   async peek(context: RequestContext, queue: string, group: string, count: number): Promise<readonly Delivery[]> {
-    checkTake(count, 0)
+    checkTakeLimits(count, 0)
     const request = {
       ...authorizeQueue(this.#options.access, context, { queue, group }),
       count: count || DEFAULT_PEEK_COUNT,
     }
     const peek = async (bytesMax: number): Promise<readonly Delivery[]> =>
-      firstWithin(await this.#forward(PEEK_JOBS, request), bytesMax, ({ content }) => content)
+      takeUpToBytes(await this.#forward(PEEK_JOBS, request), bytesMax, ({ content }) => content)
     return await this.#options.quotas.meterRead(context, peek, sizeOf)
   }
 
@@ -230,7 +235,7 @@ export class QueueApi {
   }
 
   /** Called when the broker stops. Workers receive SHUTTING_DOWN and reconnect to the next coordinator. */
-  endWork(): void {
+  disconnectWorkers(): void {
     this.#options.host.close()
   }
 
@@ -244,12 +249,15 @@ export class QueueApi {
 }
 
 /** Errors: INVALID_REQUEST. */
-export function checkTake(count: number, waitMs: number): void {
+export function checkTakeLimits(count: number, waitMs: number): void {
   if (count > COUNT_MAX) throw invalidField('count', `count is ${count}; at most ${COUNT_MAX} is allowed`)
   if (waitMs > WAIT_MS_MAX) throw invalidField('wait_ms', `wait_ms is ${waitMs}; at most ${WAIT_MS_MAX} is allowed`)
 }
 
-/** Marks SESSION_ENDED as in flight, because clients otherwise retry the call, which would put the job twice. */
+/**
+ * Rethrows an error, adding `inFlight` metadata to SESSION_ENDED. Without it, clients would retry the call and enqueue
+ * the job twice.
+ */
 function markInFlight(error: unknown): never {
   if (!isStratalogError(error, 'SESSION_ENDED')) throw error
   const hint = 'The job may still be processed, but its response is lost. Authenticate again for further requests.'

@@ -3,7 +3,7 @@
  * the queue's name), even before its first worker connects.
  *
  * Invariant: each pair of queue and group is reported by one broker. Until the offsets topic exists there are no
- * coordinators, and the leader of the queue's first partition reports it.
+ * coordinators, so the leader of a queue's first partition reports the queue's backlog.
  */
 import { DEAD_SUFFIX } from '@stratalog/proto'
 import type { PartitionLeaders } from '../../cluster/cluster-types.ts'
@@ -28,7 +28,7 @@ export interface QueueBacklogsOptions extends BacklogReaderOptions {
   readonly brokerId: number
   readonly image: () => MetadataImage
   readonly cluster: Pick<PartitionLeaders, 'leaderOf'>
-  readonly coordinator: Pick<GroupCoordinator, 'actives' | 'activeOf' | 'activePartitions'>
+  readonly coordinator: Pick<GroupCoordinator, 'activeCoordinators' | 'activeOf' | 'activePartitions'>
   readonly locator: Pick<GroupLocator, 'locate' | 'coordinatorsByPartition'>
   readonly openQueues: Pick<OpenQueues, 'find'>
   readonly deadLetterAccess: Pick<DeadLetterAccess, 'isQueue'>
@@ -42,30 +42,32 @@ const NO_OUTCOMES: OutcomeCounts = { completed: 0, retried: 0, deadLettered: 0 }
 
 export class QueueBacklogs {
   readonly #options: QueueBacklogsOptions
-  #latest: readonly DetailedBacklog[] = []
-  readonly #reads = new CoalescedTask(async () => {
+  #latestBacklogs: readonly DetailedBacklog[] = []
+  readonly #refreshTask = new CoalescedTask(async () => {
     const started = this.#startedGroups()
     const partitions = new Set(this.#options.coordinator.activePartitions())
     const unstarted = await this.#unstartedGroups(started, (topic) => this.#isReportedHere(topic, partitions))
-    this.#latest = await readBacklogs(this.#options, [...started, ...unstarted])
+    this.#latestBacklogs = await readBacklogs(this.#options, [...started, ...unstarted])
   })
 
   constructor(options: QueueBacklogsOptions) {
     const { requests, coordinator, clock } = options
     this.#options = options
     requests.serve(QUEUE_BACKLOGS, async () =>
-      (await this.own()).map(({ partitions: _, outcomes: __, ...backlog }) => backlog),
+      (await this.reportedHere()).map(({ partitions: _, outcomes: __, ...backlog }) => backlog),
     )
     requests.serve(CONSUMED_TOPICS, () => {
-      const positions = [...coordinator.actives()].flatMap((active) => active.queuePositions(null, clock.nowMs()))
+      const positions = [...coordinator.activeCoordinators()].flatMap((active) =>
+        active.queuePositions(null, clock.nowMs()),
+      )
       return [...new Set(positions.map(({ topic }) => topic.name))]
     })
   }
 
   /** The backlogs that this broker reports, read no earlier than the call. Concurrent calls share one read. */
-  async own(): Promise<readonly DetailedBacklog[]> {
-    await this.#reads.run()
-    return this.#latest
+  async reportedHere(): Promise<readonly DetailedBacklog[]> {
+    await this.#refreshTask.run()
+    return this.#latestBacklogs
   }
 
   /** The backlogs of all queues in a cluster that has no offsets topic, and therefore no group. */
@@ -73,17 +75,17 @@ export class QueueBacklogs {
     return await readBacklogs(this.#options, await this.#unstartedGroups([], () => true))
   }
 
-  /** The backlogs of one group; empty for a consumer group. Throws any error from the coordinator. */
-  async ofGroup(groupId: string): Promise<readonly DetailedBacklog[]> {
+  /** The backlogs of one queue group; empty for an ordinary consumer group. Throws any error from the coordinator. */
+  async backlogsOf(groupId: string): Promise<readonly DetailedBacklog[]> {
     return await readBacklogs(this.#options, this.#positions(this.#options.coordinator.activeOf(groupId), groupId))
   }
 
-  /** The backlogs of the groups that this broker coordinates. */
-  async ofAllGroups(): Promise<readonly DetailedBacklog[]> {
+  /** The backlogs of the existing groups that this broker coordinates. */
+  async allBacklogs(): Promise<readonly DetailedBacklog[]> {
     return await readBacklogs(this.#options, this.#startedGroups())
   }
 
-  /** The backlogs of the groups with bindings that this broker coordinates. */
+  /** Like {@link allBacklogs}, but only for groups that have bindings (filters on the jobs that they receive). */
   async ofBoundGroups(): Promise<readonly DetailedBacklog[]> {
     const bound = this.#startedGroups().filter(({ controls }) => controls.bindings.length > 0)
     return await readBacklogs(this.#options, bound)
@@ -98,7 +100,7 @@ export class QueueBacklogs {
   }
 
   #startedGroups(): GroupOnQueue[] {
-    return [...this.#options.coordinator.actives()].flatMap((active) => this.#positions(active, null))
+    return [...this.#options.coordinator.activeCoordinators()].flatMap((active) => this.#positions(active, null))
   }
 
   /**
@@ -112,29 +114,29 @@ export class QueueBacklogs {
       const live = openQueues.find(active, stored.groupId, stored.topic.topicId)?.snapshot()
       const memberCount = shareMemberCount(stored.groupId)
       // The members of a share group are counted once, although they work on all of its topics.
-      const members = counted.has(stored.groupId) ? 0 : memberCount
+      const uncountedMembers = counted.has(stored.groupId) ? 0 : memberCount
       counted.add(stored.groupId)
       return {
         ...stored,
         partitions: stored.partitions.map((position, partition) => live?.partitions[partition] ?? position),
-        workerCount: memberCount > 0 ? members : (live?.workerCount ?? 0),
+        workerCount: memberCount > 0 ? uncountedMembers : (live?.workerCount ?? 0),
         outcomes: live?.outcomes ?? NO_OUTCOMES,
         waitingWorkerCount: live?.waitingWorkerCount ?? 0,
       }
     })
   }
 
-  /** The queues' own groups that have not started yet, for topics that keep their jobs until that group starts. */
+  /** Returns a placeholder for each queue whose own group does not exist yet, but is expected to process its jobs. */
   async #unstartedGroups(
     started: readonly GroupOnQueue[],
     isSelected: (topic: TopicImage) => boolean,
   ): Promise<GroupOnQueue[]> {
     const { image, deadLetterAccess } = this.#options
     const withOwnGroup = new Set(started.flatMap(({ groupId, topic }) => (groupId === topic.name ? [groupId] : [])))
-    let lookup: Promise<ReadonlySet<string>> | null = null
+    let consumedTopics: Promise<ReadonlySet<string>> | null = null
     const isConsumed = async (name: string): Promise<boolean> => {
-      lookup ??= this.#consumedTopics()
-      return (await lookup).has(name)
+      consumedTopics ??= this.#consumedTopics()
+      return (await consumedTopics).has(name)
     }
     const unstarted: GroupOnQueue[] = []
     for (const topic of image().topicsByName.values()) {
@@ -143,12 +145,13 @@ export class QueueBacklogs {
       if (isInternalTopic(name) || withOwnGroup.has(name) || !(isDeadLetterTopic || deadLetterAccess.isQueue(name)))
         continue
       if (!isSelected(topic)) continue
-      const source = name.slice(0, -DEAD_SUFFIX.length)
-      // Ordinary consumers have dead-letter topics too, so report one only if its source is used as a queue. A topic
-      // that is not a dedicated queue may never get its own group, so report that group only until another group
-      // starts on the topic.
+      const sourceTopic = name.slice(0, -DEAD_SUFFIX.length)
+      // - A dead-letter topic is reported only if its source topic is used as a queue, because ordinary consumers have
+      //   dead-letter topics too.
+      // - A topic that keeps its finished jobs may never get its own group. That group is therefore reported only until
+      //   another group starts on the topic.
       const isGroupExpected = isDeadLetterTopic
-        ? deadLetterAccess.isQueue(source) || (await isConsumed(source))
+        ? deadLetterAccess.isQueue(sourceTopic) || (await isConsumed(sourceTopic))
         : configs.get('queue.done.jobs') === 'delete' || !(await isConsumed(name))
       if (isGroupExpected) unstarted.push(unstartedGroupOf(topic))
     }

@@ -1,4 +1,4 @@
-/** Checks and limits that the requests about a queue share. */
+/** Authorization checks and limits that are shared by the handlers of queue requests. */
 import { featureGate, featureNotEnabledError } from '../../config/feature-levels.ts'
 import type { JobContent } from '../../coordinator/queues/queue-types.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
@@ -15,7 +15,10 @@ export interface NamedQueue {
   readonly group: string
 }
 
-/** Errors: INVALID_REQUEST, TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED. */
+/**
+ * Authorizes `operation` on both the queue's topic and its group, and returns their names.
+ * Errors: INVALID_REQUEST, TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED.
+ */
 export function authorizeQueue(
   access: Pick<AccessControl, 'assert'>,
   context: RequestContext,
@@ -29,13 +32,13 @@ export function authorizeQueue(
   return { queue, groupId }
 }
 
-/** Throws INVALID_REQUEST if the cluster's feature level does not allow queue controls. */
-export function assertQueueControls({ featureLevel }: Pick<MetadataImage, 'featureLevel'>): void {
+/** Throws INVALID_REQUEST if the cluster's feature level does not allow queue controls, such as pausing. */
+export function assertQueueControlsEnabled({ featureLevel }: Pick<MetadataImage, 'featureLevel'>): void {
   if (!featureGate(() => featureLevel).allows('queue-controls')) throw featureNotEnabledError('queue-controls')
 }
 
-/** The first jobs, up to and including the one that reaches `bytesMax`. */
-export function firstWithin<Job>(
+/** Returns the leading jobs, up to and including the one with which their total size reaches `bytesMax`. */
+export function takeUpToBytes<Job>(
   jobs: readonly Job[],
   bytesMax: number,
   contentOf: (job: Job) => JobContent,

@@ -45,7 +45,7 @@ export class QueueControlsApi {
 
   /**
    * @param group empty = the group with the queue's name.
-   * @returns the controls afterwards, once they are committed.
+   * @returns the group's controls (pause state, rate limit and bindings) after the change, once it is committed.
    * Errors: TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED, INVALID_REQUEST, INVALID_GROUP_ID,
    * UNKNOWN_TOPIC_OR_PARTITION; INCONSISTENT_GROUP_PROTOCOL for a consumer group; any error from the coordinator.
    */
@@ -64,7 +64,10 @@ export class QueueControlsApi {
     return await coordinators.send(groupId, ALTER_QUEUE, { queue, groupId, change })
   }
 
-  /** Catches up on metadata before it fails, because the level may just have been raised through another broker. */
+  /**
+   * Throws unless the cluster's feature level supports queue controls. Before throwing, it catches up on metadata,
+   * because the level may just have been raised through another broker.
+   */
   async #assertFeatureLevel(): Promise<void> {
     const { image, lookup } = this.#options
     const gate = featureGate(() => image().featureLevel)

@@ -1,6 +1,6 @@
 /**
- * Runs queues that have no worker, so that their expired jobs become dead letters and release capacity. A queue that
- * has been started expires jobs by its own timer for as long as it is open.
+ * Starts queues that have no worker, so that their expired jobs become dead letters and stop counting against the
+ * queue's length limit. Once started, a queue expires jobs by its own timer for as long as it is open.
  *
  * Invariant: expiry creates a group only for a dedicated queue (`queue.done.jobs=delete`) that has an expired job, and
  * only the group with the queue's name.
@@ -16,7 +16,7 @@ import type { Queue } from './queue.ts'
 import type { QueueName } from './queue-messages.ts'
 
 export interface QueueExpiryOptions {
-  readonly coordinator: Pick<GroupCoordinator, 'actives' | 'hasStartedOn'>
+  readonly coordinator: Pick<GroupCoordinator, 'activeCoordinators' | 'hasStartedOn'>
   readonly brokerId: number
   readonly locator: Pick<GroupLocator, 'findCoordinator'>
   readonly image: () => Pick<MetadataImage, 'topicsByName'>
@@ -25,13 +25,13 @@ export interface QueueExpiryOptions {
   readonly warn: (error: unknown, text: string) => void
 }
 
-const SWEEP_MS = 1000
+const SWEEP_INTERVAL_MS = 1000
 /** Queues without a length limit are checked only in every tenth sweep, because no producer waits for capacity. */
-const UNBOUNDED_INTERVAL_SWEEPS = 10
+const SWEEPS_PER_UNBOUNDED_CHECK = 10
 
 export class QueueExpiry {
   readonly #options: QueueExpiryOptions
-  readonly #open: (name: QueueName) => Promise<Queue>
+  readonly #openQueue: (name: QueueName) => Promise<Queue>
   readonly #stopSweeping: () => void
   /** The checks in progress, as `GROUP/QUEUE`. */
   readonly #checking = new Set<string>()
@@ -39,8 +39,8 @@ export class QueueExpiry {
 
   constructor(options: QueueExpiryOptions, open: (name: QueueName) => Promise<Queue>) {
     this.#options = options
-    this.#open = open
-    this.#stopSweeping = options.clock.every(SWEEP_MS, () => this.#sweep())
+    this.#openQueue = open
+    this.#stopSweeping = options.clock.every(SWEEP_INTERVAL_MS, () => this.#sweep())
   }
 
   close(): void {
@@ -65,20 +65,20 @@ export class QueueExpiry {
     const topic = image().topicsByName.get(name.queue)
     if (topic === undefined) return
     if (coordinator.hasStartedOn(name.groupId, topic.topicId)) {
-      await (await this.#open(name)).begin()
+      await (await this.#openQueue(name)).begin()
       return
     }
     const { queueDoneJobs } = resolveTopicConfig(topic.configs, topicDefaults)
     if (name.groupId !== name.queue || queueDoneJobs !== 'delete') return
-    // Also creates the offsets topic in a cluster that has had producers only.
+    // This lookup also creates the offsets topic, which does not exist yet if the cluster has had only producers.
     if ((await locator.findCoordinator(name.groupId)).leaderId !== brokerId) return
-    const queue = await this.#open(name)
+    const queue = await this.#openQueue(name)
     if (await queue.hasExpiredJobs()) await queue.begin()
   }
 
   #sweep(): void {
     const { coordinator, image } = this.#options
-    const includesUnbounded = this.#sweepCount++ % UNBOUNDED_INTERVAL_SWEEPS === 0
+    const includesUnbounded = this.#sweepCount++ % SWEEPS_PER_UNBOUNDED_CHECK === 0
     /** The names of the queues to check, keyed by topic id. */
     const names = new Map<string, string>()
     for (const topic of image().topicsByName.values()) {
@@ -88,7 +88,7 @@ export class QueueExpiry {
     }
     if (names.size === 0) return
     for (const queue of names.values()) this.check({ queue, groupId: queue })
-    for (const active of coordinator.actives()) {
+    for (const active of coordinator.activeCoordinators()) {
       for (const { groupId, topicId } of active.queueGroups()) {
         const queue = names.get(topicId)
         if (queue !== undefined) this.check({ queue, groupId })

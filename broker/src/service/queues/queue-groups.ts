@@ -1,6 +1,6 @@
 /**
- * Presents the groups that work on queues in the terms of consumer groups: workers as members, and unfinished jobs as
- * lag.
+ * Describes groups of queue workers as if they were consumer groups: workers appear as members, and unfinished jobs
+ * as lag.
  */
 import type { GroupStateName, GroupSummary } from '../../coordinator/consumer-groups/group-types.ts'
 import type { GroupDetails, GroupPartition } from '../groups/group-descriptions.ts'
@@ -16,8 +16,8 @@ import {
 
 /** The queue groups that this broker coordinates: see QueueBacklogs. */
 export interface QueueGroups {
-  ofAllGroups(): Promise<readonly Backlog[]>
-  ofGroup(groupId: string): Promise<readonly DetailedBacklog[]>
+  allBacklogs(): Promise<readonly Backlog[]>
+  backlogsOf(groupId: string): Promise<readonly DetailedBacklog[]>
   workerCounts(): ReadonlyMap<string, number>
 }
 
@@ -68,7 +68,7 @@ export function queueGroupDetails(groupId: string, backlogs: readonly DetailedBa
     members: [],
     workerCount,
     partitions: sorted.flatMap((backlog) => partitionsOf(backlog, nowMs)),
-    reasons: [...(workerCount === 0 ? ['The group has no connected workers.'] : []), ...sorted.flatMap(reasonsOf)],
+    reasons: [...(workerCount === 0 ? ['The group has no connected workers.'] : []), ...sorted.flatMap(stallReasonsOf)],
   }
 }
 
@@ -92,7 +92,7 @@ function partitionsOf({ queue, topicId, partitions }: DetailedBacklog, nowMs: nu
   })
 }
 
-function reasonsOf({ queue, isPaused, partitions }: DetailedBacklog): string[] {
+function stallReasonsOf({ queue, isPaused, partitions }: DetailedBacklog): string[] {
   return [
     ...(isPaused ? [`The group is paused on queue ${queue}.`] : []),
     ...partitions.flatMap((each, partition) =>

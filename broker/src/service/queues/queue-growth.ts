@@ -9,6 +9,7 @@ export interface GrowingQueue {
   readonly dispatch: JobDispatch
   readonly feed: JobFeed
   readonly reader: JobReader
+  /** Loads the ledgers (the stored job state) of all partitions, one ledger per partition. */
   readonly load: (partitionCount: number) => Promise<JobLedger[]>
   readonly onGrown: () => void
   readonly close: (error: StratalogError) => void

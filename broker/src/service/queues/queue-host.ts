@@ -39,7 +39,7 @@ import type { QueueOptions } from './queue-options.ts'
 import { PendingTakes } from './take-cancellation.ts'
 
 export interface QueueHostOptions
-  extends Pick<QueueOptions, 'read' | 'warn' | 'savesDeliveries'>,
+  extends Pick<QueueOptions, 'read' | 'warn' | 'persistsDeliveryState'>,
     Pick<QueueExpiryOptions, 'brokerId' | 'locator'> {
   readonly coordinator: GroupCoordinator
   readonly requests: Pick<PeerRequests, 'serve'>
@@ -48,7 +48,7 @@ export interface QueueHostOptions
   readonly image: () => Pick<MetadataImage, 'topicsById' | 'topicsByName'>
   readonly deadLetters: DeadLetters
   readonly deadLetterAccess: Pick<DeadLetterAccess, 'isQueue'>
-  readonly jobResponses: Pick<JobResponses, 'failed'>
+  readonly jobResponses: Pick<JobResponses, 'reportFailure'>
   readonly doneJobs: DoneJobs
   readonly openQueues: Pick<OpenQueues, 'add'>
   readonly delayed: DelayedJobs
@@ -58,6 +58,7 @@ export interface QueueHostOptions
 }
 
 interface HostedQueue {
+  /** The coordinator of the queue's group, for the leader term in which the queue was opened. */
   readonly active: ActiveCoordinator
   readonly queue: Promise<Queue>
   readonly topic: QueueTopic
@@ -67,16 +68,16 @@ interface HostedQueue {
   /** The group's `share.delivery.count.limit` from which the rules were derived. */
   deliveryLimit: number | null
   isolation: ShareGroupConfig['isolation']
-  /** For each partition, the offset below which jobs are deleted. */
-  deletedEnds: readonly number[]
+  /** For each partition, the offset below which jobs have been deleted. */
+  deletedBeforeOffsets: readonly number[]
   /** The earliest time of the next deletion. */
   nextDeletionMs: number
 }
 
-const IDLE_MS = 60_000
-const SWEEP_MS = 10_000
+const IDLE_TIMEOUT_MS = 60_000
+const IDLE_CHECK_INTERVAL_MS = 10_000
 const DELETION_INTERVAL_MS = 10_000
-/** The deletion interval for a bounded queue, whose producers may be waiting for capacity. */
+/** The deletion interval for a bounded queue (one with a job limit), whose producers may be waiting for capacity. */
 const BOUNDED_DELETION_INTERVAL_MS = 100
 /**
  * A bounded queue deletes finished jobs once they reach this fraction of a partition's job limit. Deletions are batched
@@ -91,17 +92,17 @@ export class QueueHost {
   /** Keyed by group and topic id. */
   readonly #hosted = new Map<string, HostedQueue>()
   readonly #expiry: QueueExpiry
-  readonly #stopSweeping: () => void
+  readonly #stopTimers: () => void
 
   constructor(options: QueueHostOptions) {
     const { requests, clock } = options
     this.#options = options
-    const stops = [
-      clock.every(SWEEP_MS, () => void this.#closeIdle()),
+    const timerCancellers = [
+      clock.every(IDLE_CHECK_INTERVAL_MS, () => void this.#closeIdle()),
       clock.every(BOUNDED_DELETION_INTERVAL_MS, () => void this.#deleteFinishedJobs()),
     ]
-    this.#stopSweeping = () => {
-      for (const stop of stops) stop()
+    this.#stopTimers = () => {
+      for (const stop of timerCancellers) stop()
     }
     this.#expiry = new QueueExpiry(options, (name) => this.open(name))
     this.takes = new PendingTakes(requests, options.cluster)
@@ -109,7 +110,7 @@ export class QueueHost {
       this.takes.run(request.takeId, from, ({ signal }) => this.take(request, signal)),
     )
     requests.serve(SETTLE_JOBS, async (request) => {
-      return (await this.openToWork(request)).settle(request.results, this.deadLetterCheck(request))
+      return (await this.openForWorkers(request)).applyResults(request.results, this.deadLetterCheck(request))
     })
     requests.serve(DESCRIBE_QUEUE, async (name) => {
       this.#expiry.check(name)
@@ -120,7 +121,7 @@ export class QueueHost {
     requests.serve(PEEK_JOBS, async ({ count, ...name }) => (await this.open(name)).peek(count))
     requests.serve(COUNT_DELAYED_JOBS, ({ queue }) => options.delayed.count(queue))
     requests.serve(PURGE_QUEUE, async (name) => {
-      await (await this.openToWork(name)).purge()
+      await (await this.openForWorkers(name)).purge()
       return null
     })
   }
@@ -156,16 +157,16 @@ export class QueueHost {
       isolation,
       rules: rulesOf(name, resolveTopicConfig(configs, this.#options.topicDefaults), deliveryLimit),
       isQueue: () => this.#options.deadLetterAccess.isQueue(name),
-      savesDeliveries: this.#options.savesDeliveries ?? false,
+      persistsDeliveryState: this.#options.persistsDeliveryState ?? false,
       writeDeadLetter: async (dead, content) => {
         const { partition, offset } = dead.delivery
         await deadLetters.add({ queue: name, groupId, id: `${topicId}/${partition}@${offset}`, dead, content })
-        // Only the queue's own group responds to callers; other groups process copies of the job.
-        if (groupId === name) void jobResponses.failed(name, content.headers, dead.reason)
+        // Only the default group (named like the queue) responds to the job's producer; others process copies.
+        if (groupId === name) void jobResponses.reportFailure(name, content.headers, dead.reason)
       },
       onDiscarded: this.#discardReporter({ queue: name, groupId }),
     }).then((opened) => this.#options.openQueues.add(active, groupId, topicId, opened))
-    const deletedEnds = partitions.map(() => 0)
+    const deletedBeforeOffsets = partitions.map(() => 0)
     this.#hosted.set(key, {
       active,
       queue,
@@ -174,7 +175,7 @@ export class QueueHost {
       groupId,
       deliveryLimit,
       isolation,
-      deletedEnds,
+      deletedBeforeOffsets,
       nextDeletionMs: 0,
     })
     queue.catch(() => {
@@ -191,7 +192,7 @@ export class QueueHost {
     const { jobResponses, warn } = this.#options
     let hasWarned = false
     return ({ delivery, content, reason }) => {
-      if (groupId === queue && content !== null) void jobResponses.failed(queue, content.headers, reason)
+      if (groupId === queue && content !== null) void jobResponses.reportFailure(queue, content.headers, reason)
       if (hasWarned) return
       hasWarned = true
       const text = `${queue} is not configured as a queue, and a worker of group ${groupId} is not authorized to create or write to ${queue}${DEAD_SUFFIX}`
@@ -212,11 +213,11 @@ export class QueueHost {
   }
 
   /**
-   * Opens a queue and starts the group on it.
+   * Opens a queue and prepares it for workers, which registers the group as a queue group if it is not one yet.
    * Errors: as for {@link open}; INVALID_REQUEST if the cluster's feature level is too low.
-   * @param start see {@link Queue.begin}.
+   * @param start the initial position, if the group has not consumed from the topic before.
    */
-  async openToWork(name: QueueName, start?: GroupStart): Promise<Queue> {
+  async openForWorkers(name: QueueName, start?: GroupStart): Promise<Queue> {
     const queue = await this.open(name)
     await queue.begin(start)
     return queue
@@ -228,7 +229,7 @@ export class QueueHost {
     await this.discard(groupId, topicId)
   }
 
-  /** As {@link reopen}. Later requests get a new Queue, even before the returned promise resolves. */
+  /** Like {@link reopen}, by topic id. Later requests get a new Queue, even before the returned promise resolves. */
   async discard(groupId: string, topicId: string): Promise<void> {
     const hosted = this.#hosted.get(`${groupId}/${topicId}`)
     this.#hosted.delete(`${groupId}/${topicId}`)
@@ -237,24 +238,25 @@ export class QueueHost {
   }
 
   /**
-   * Takes jobs whose locks are not tied to a connection and end only by timeout. Returns no jobs if the wait times out.
+   * Locks up to `count` jobs and returns them; returns none if the wait times out. The locks are not tied to a
+   * connection, so they last until their timeout even if the worker disconnects.
    * @param signal aborts the wait.
    */
   async take(
     { lockMs, count, waitMs, bytesMax, ...name }: TakeRequest,
     signal: AbortSignal,
   ): Promise<readonly Delivery[]> {
-    const queue = await this.openToWork(name)
+    const queue = await this.openForWorkers(name)
     if (signal.aborted) return []
     const ended = new AbortController()
     const worker = queue.join({
       lockMs,
       isBound: false,
       deliver: () => undefined,
-      lost: () => undefined,
+      onLost: () => undefined,
       mayDeadLetter: this.deadLetterCheck(name),
       ...(Number.isFinite(bytesMax) && { budget: fixedBudget(bytesMax) }),
-      end: (error) => ended.abort(error),
+      onEnd: (error) => ended.abort(error),
     })
     try {
       const deliveries = await queue.take(worker, count, waitMs, AbortSignal.any([ended.signal, signal]))
@@ -267,7 +269,7 @@ export class QueueHost {
 
   /** Closes all queues. Workers receive SHUTTING_DOWN. */
   close(): void {
-    this.#stopSweeping()
+    this.#stopTimers()
     this.takes.close()
     this.#expiry.close()
     this.#options.delayed.close()
@@ -306,7 +308,7 @@ export class QueueHost {
   async #closeIdle(): Promise<void> {
     for (const [key, hosted] of this.#hosted) {
       const queue = await hosted.queue.catch(() => null)
-      if (queue === null || (!queue.isClosed && queue.idleMs < IDLE_MS)) continue
+      if (queue === null || (!queue.isClosed && queue.idleMs < IDLE_TIMEOUT_MS)) continue
       if (this.#hosted.get(key) === hosted) this.#hosted.delete(key)
       queue.close(new StratalogError('NOT_COORDINATOR', 'the queue was closed because it was idle'))
     }
@@ -329,12 +331,17 @@ export class QueueHost {
       const { queueDoneJobs, recordCountMax } = this.#applyConfig(hosted, queue)
       isBounded = queueDoneJobs === 'delete' && recordCountMax >= 0
       const countMin = isBounded ? Math.max(1, recordCountMax * BOUNDED_DELETION_FRACTION) : 1
-      const deletedEnds = hosted.topicImage.partitions.map(({ partition }) => hosted.deletedEnds[partition] ?? 0)
+      const deletedBeforeOffsets = hosted.topicImage.partitions.map(
+        ({ partition }) => hosted.deletedBeforeOffsets[partition] ?? 0,
+      )
       const hasFinishedJobs = queue
-        .firstOpenOffsets()
-        .some((offset, partition) => offset - deletedEnds[partition]! >= countMin)
+        .firstUnfinishedOffsets()
+        .some((offset, partition) => offset - deletedBeforeOffsets[partition]! >= countMin)
       if (queueDoneJobs === 'delete' && hasFinishedJobs && !queue.isClosed) {
-        hosted.deletedEnds = await doneJobs.delete({ ...hosted.topic, partitionCount: deletedEnds.length }, deletedEnds)
+        hosted.deletedBeforeOffsets = await doneJobs.delete(
+          { ...hosted.topic, partitionCount: deletedBeforeOffsets.length },
+          deletedBeforeOffsets,
+        )
       }
     } catch (error) {
       // The deletion is retried soon.

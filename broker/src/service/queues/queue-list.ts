@@ -1,6 +1,6 @@
 /**
- * Lists the queues of the cluster with the backlogs of their groups, on any broker. Creates nothing, not even the
- * offsets topic.
+ * Lists the queues of the cluster with the backlogs of their groups. Any broker can serve the list. Listing creates
+ * nothing, not even the offsets topic.
  */
 import { DEAD_SUFFIX, isStratalogError, type StratalogError } from '@stratalog/proto'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
@@ -39,7 +39,9 @@ export interface ListedGroup extends Pick<Backlog, 'groupId' | 'isPaused' | 'cou
 export interface ListedQueue {
   readonly queue: string
   readonly partitionCount: number
+  /** Whether jobs with the same key are delivered in order. */
   readonly byKey: boolean
+  /** Whether the queue has job priorities. */
   readonly priorities: boolean
   /** The number of delayed jobs and schedules; null = unknown. */
   readonly scheduled: number | null
@@ -67,15 +69,15 @@ export class QueueList {
   }
 
   /**
-   * Lists the topics that are configured as queues or have a queue group, with their groups. Omits those that the
-   * caller may not describe.
+   * Lists the topics that are configured as queues or have a queue group, with their groups. Omits the topics and
+   * groups that the caller may not describe.
    */
   async list(context: RequestContext): Promise<ListedQueues> {
     const { access, image, lookup, deadLetterAccess, topicDefaults } = this.#options
     // A queue may have been created through another broker a moment ago.
     await lookup.catchUp()
-    const hasGroups = image().topicsByName.has(OFFSETS_TOPIC)
-    const survey = await this.#survey(hasGroups)
+    const hasOffsetsTopic = image().topicsByName.has(OFFSETS_TOPIC)
+    const survey = await this.#collectBacklogs(hasOffsetsTopic)
     const byQueue = new Map<string, Backlog[]>()
     for (const backlog of survey.groups) byQueue.set(backlog.queue, [...(byQueue.get(backlog.queue) ?? []), backlog])
     const topics = [...image().topicsByName.values()]
@@ -83,11 +85,14 @@ export class QueueList {
       .filter(({ name }) => byQueue.has(name) || deadLetterAccess.isQueue(name))
       .filter(({ name }) => access.allows(context, 'describe', 'topic', name))
       .sort((a, b) => (a.name < b.name ? -1 : 1))
-    const scheduled = hasGroups ? await this.#countScheduled(topics, survey) : null
+    const scheduled = hasOffsetsTopic ? await this.#countScheduled(topics, survey) : null
     const queues = topics.map(({ name, partitions, configs }): ListedQueue => {
       const { queueOrder, queuePriorities } = resolveTopicConfig(configs, topicDefaults)
-      const isUnavailable = hasGroups && survey.coordinatorOf(name) === null
-      const groups = [...(byQueue.get(name) ?? []), ...(isUnavailable ? [unknownGroup(name)] : [])]
+      const isCoordinatorUnavailable = hasOffsetsTopic && survey.coordinatorOf(name) === null
+      const groups = [
+        ...(byQueue.get(name) ?? []),
+        ...(isCoordinatorUnavailable ? [groupWithUnknownBacklog(name)] : []),
+      ]
       return {
         queue: name,
         partitionCount: partitions.length,
@@ -101,9 +106,9 @@ export class QueueList {
     return { queues, errors: survey.errors }
   }
 
-  async #survey(hasGroups: boolean): Promise<Survey<Backlog>> {
+  async #collectBacklogs(hasOffsetsTopic: boolean): Promise<Survey<Backlog>> {
     const { survey, backlogs, requests } = this.#options
-    if (!hasGroups) return { groups: await backlogs.beforeFirstGroup(), errors: [], coordinatorOf: () => null }
+    if (!hasOffsetsTopic) return { groups: await backlogs.beforeFirstGroup(), errors: [], coordinatorOf: () => null }
     return await survey.groups((brokerId) => requests.send(brokerId, QUEUE_BACKLOGS, null))
   }
 
@@ -144,6 +149,6 @@ export class QueueList {
   }
 }
 
-function unknownGroup(groupId: string): ListedGroup {
+function groupWithUnknownBacklog(groupId: string): ListedGroup {
   return { groupId, isPaused: false, counts: null, waitingWorkerCount: null }
 }

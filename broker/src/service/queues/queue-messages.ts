@@ -1,4 +1,7 @@
-/** Jobs as protobuf messages, shared by the client and peer protocols, and the queue requests that brokers forward. */
+/**
+ * Converts jobs to and from the protobuf messages that the client and peer protocols share. Also defines the peer
+ * requests with which brokers forward queue operations to the coordinator.
+ */
 import * as v from '@badrap/valita'
 import { bufferOf, fromErrorDetail, type StratalogError, stratalog, toErrorDetail } from '@stratalog/proto'
 import { controlsMessage, controlsOf } from '../../coordinator/consumer-groups/controls-codec.ts'
@@ -29,10 +32,11 @@ export interface QueueName {
  * know the user of a forwarded request.
  */
 export interface WorkerPermissions {
-  /** See DeadLetterAccess.allows. */
+  /** Whether the worker's failed jobs may be written to the dead-letter topic; see DeadLetterAccess.allows. */
   readonly mayDeadLetter: boolean
 }
 
+/** A worker's report of its jobs' results, such as done, retry or fail. */
 export interface SettleRequest extends QueueName, WorkerPermissions {
   readonly results: readonly JobResult[]
 }
@@ -172,7 +176,7 @@ function resultMessage({ delivery, outcome }: JobResult): stratalog.v1.JobResult
   }
 }
 
-export function refusalMessages(errors: ResultErrors): stratalog.v1.JobRefusal.$Properties[] {
+export function rejectionMessages(errors: ResultErrors): stratalog.v1.JobRefusal.$Properties[] {
   return errors.flatMap((error, index) => (error === null ? [] : [{ index, error: toErrorDetail(error) }]))
 }
 
@@ -320,8 +324,9 @@ export const COUNT_DELAYED_JOBS: PeerRequestType<QueueName, number> = {
 export const QUEUE_STARTS: PeerRequestType<
   { readonly queue: string; readonly topicId: string; readonly partitionCount: number },
   {
+    /** For each group, its first unfinished offset in each partition. */
     readonly groups: readonly (readonly (number | null)[])[]
-    /** Whether the queue's own group is among them. */
+    /** Whether `groups` includes the queue's default group, which has the queue's name. */
     readonly hasOwn: boolean
     /** False while the broker is still loading a partition of the offsets topic, so that groups may be missing. */
     readonly isComplete: boolean

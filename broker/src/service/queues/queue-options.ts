@@ -10,15 +10,19 @@ export interface QueueOptions
     Pick<JobReaderOptions, 'isolation'> {
   readonly topic: QueueTopic
   readonly groupId: string
+  /** The group's coordinator for the current leader term. */
   readonly active: ActiveCoordinator
   readonly rules: QueueRules
   /** The group's pause state, rate limit and bindings. Default: none. */
   readonly controls?: GroupControls
   readonly read: ReadRecords
-  /** Whether the topic is a configured queue, whose jobs expire without a worker's authorization. Default: false. */
+  /**
+   * Whether the topic is configured as a queue. Only then may expired jobs be dead-lettered without an authorized
+   * worker. Default: false.
+   */
   readonly isQueue?: () => boolean
-  /** See the broker setting `queue.deliveries.durable`. Default: false. */
-  readonly savesDeliveries?: boolean
+  /** Whether deliveries are persisted; see the broker setting `queue.deliveries.durable`. Default: false. */
+  readonly persistsDeliveryState?: boolean
   /** Called when a failed job is finished without a dead letter. */
   readonly onDiscarded?: (job: DeadJob) => void
   readonly clock: Clock

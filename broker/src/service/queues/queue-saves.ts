@@ -7,7 +7,7 @@ const IN_FLIGHT_MAX = 2
 export class QueueSaves {
   readonly #write: () => Promise<void>
   readonly #onSaved: () => void
-  readonly #runs = new CoalescedTask(() => this.#save(), IN_FLIGHT_MAX)
+  readonly #saveTask = new CoalescedTask(() => this.#save(), IN_FLIGHT_MAX)
   #lastSave: Promise<void> = Promise.resolve()
 
   /**
@@ -20,12 +20,12 @@ export class QueueSaves {
   }
 
   get isRunning(): boolean {
-    return this.#runs.isRunning
+    return this.#saveTask.isRunning
   }
 
   /** Resolves when all changes made before the call are in the log. Rejects if `write` fails. */
   run(): Promise<void> {
-    return this.#runs.run()
+    return this.#saveTask.run()
   }
 
   async #save(): Promise<void> {

@@ -14,10 +14,12 @@ export interface QueueStats {
   readonly ready: number
   readonly taken: number
   readonly delayed: number
+  /** When the oldest unfinished job was enqueued, in ms since 1970; null if there is none or its time is unknown. */
   readonly oldestAtMs: number | null
   readonly waitingWorkers: number
   readonly partitions: readonly {
     readonly partition: number
+    /** The offset of the first unfinished job. */
     readonly firstOpenOffset: number
     readonly endOffset: number
   }[]
@@ -34,7 +36,7 @@ export interface PollRequest {
 export interface PartitionProgress {
   /** All jobs below this offset are finished; -1 if the group has not started on the partition. */
   readonly startOffset: number
-  /** The number of unfinished records from that offset on, or -1. */
+  /** The number of unfinished jobs from `startOffset` on; -1 if the group has not started on the partition. */
   readonly openCount: number
   readonly endOffset: number
 }

@@ -1,4 +1,7 @@
-/** Loads a queue's ledgers from its group's log, and writes their changes back. */
+/**
+ * Loads a queue's ledgers from the coordinator's log, and writes their changes back. A ledger holds the delivery state
+ * of the jobs in one partition.
+ */
 import { InvariantError, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
 import { JobLedger } from '../../coordinator/queues/job-ledger.ts'

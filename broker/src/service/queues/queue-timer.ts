@@ -1,8 +1,8 @@
 /**
  * A queue's clock, and the timer for its next deadline.
  *
- * Locks do not expire while the broker's event loop is blocked, because renewals cannot be read during that time. Time
- * that a test skips with `passTime` does not expire locks either.
+ * Job locks do not expire while the broker's event loop is blocked, because the workers' renewals cannot be read during
+ * that time. They also do not expire when a test advances the clock with `passTime`.
  */
 import type { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
 import { type Clock, MonotonicTime } from '../../runtime/clock.ts'
@@ -45,7 +45,7 @@ export class QueueTimer {
     return nowMs
   }
 
-  /** Makes sure that `onDue` is called by the next deadline of the dispatch. */
+  /** Sets the timer so that `onDue` is called no later than the job dispatcher's next deadline. */
   arm(): void {
     const atMs = this.#dispatch.nextDeadlineMs ?? Number.POSITIVE_INFINITY
     if (atMs >= this.#timerAtMs) return

@@ -1,4 +1,4 @@
-/** Creates a queue's topic on first use, or adopts it if it exists (queue-adoption.ts). */
+/** Creates a queue's topic on first use. If the topic exists, it is adopted for use as a queue (queue-adoption.ts). */
 import { DEAD_SUFFIX, isStratalogError, StratalogError } from '@stratalog/proto'
 import { featureGate } from '../../config/feature-levels.ts'
 import { resolveTopicConfig } from '../../config/topic-config.ts'
@@ -9,7 +9,7 @@ import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { TopicApi } from '../topics/topic-api.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
-import { DEAD_CONFIGS, isDeadLetterQueue } from './dead-letters.ts'
+import { DEAD_LETTER_TOPIC_CONFIGS, isDeadLetterQueue } from './dead-letters.ts'
 import { QueueAdoption, type QueueAdoptionOptions, type QueueShape } from './queue-adoption.ts'
 
 export interface QueueTopicsOptions extends QueueAdoptionOptions {
@@ -21,7 +21,7 @@ export interface CreateQueue extends QueueShape {
   readonly queue: string
 }
 
-/** A queue as it is after the request. */
+/** Describes a queue after it was created or adopted. */
 export interface EnsuredQueue {
   readonly created: boolean
   readonly priorities: boolean
@@ -32,7 +32,8 @@ export interface EnsuredQueue {
   readonly warnings: string[]
 }
 
-const ANY_SHAPE: QueueShape = { partitionCount: 0, replicationFactor: 0, byKey: false, priorities: false }
+/** Queue options that select the defaults for a new queue, and match any existing queue. */
+const UNSPECIFIED_OPTIONS: QueueShape = { partitionCount: 0, replicationFactor: 0, byKey: false, priorities: false }
 /** Caps the segment size, because the disk space of finished jobs is freed only in whole segments. */
 const SEGMENT_BYTES_MAX = 64 * 1024 * 1024
 
@@ -45,7 +46,10 @@ export class QueueTopics {
     this.#adoption = new QueueAdoption(options)
   }
 
-  /** Errors: INVALID_REQUEST; TOPIC_AUTHORIZATION_FAILED; any error from {@link TopicApi.create}. */
+  /**
+   * Creates the queue, or adopts its existing topic.
+   * Errors: INVALID_REQUEST; TOPIC_AUTHORIZATION_FAILED; any error from {@link TopicApi.create}.
+   */
   async create(context: RequestContext, request: CreateQueue): Promise<EnsuredQueue> {
     const topic = await this.find(request.queue)
     if (topic === null) return await this.#create(context, request)
@@ -54,27 +58,27 @@ export class QueueTopics {
   }
 
   /** Ensures that the queue exists, for a user who is about to put a job. Errors: as {@link create}. */
-  async ensureToPut(context: RequestContext, queue: string, priorities: boolean): Promise<EnsuredQueue> {
+  async ensureExistsForPut(context: RequestContext, queue: string, priorities: boolean): Promise<EnsuredQueue> {
     this.#options.access.assert(context, 'write', 'topic', queue)
-    const request = { ...ANY_SHAPE, queue, priorities }
+    const request = { ...UNSPECIFIED_OPTIONS, queue, priorities }
     const topic = await this.find(queue)
     return await (topic === null ? this.#create(context, request) : this.#adopt(context, topic, request))
   }
 
   /**
-   * Ensures that the queue exists, for an authorized worker, which may start before the first job.
+   * Ensures that the queue exists for an authorized worker. A worker may start before the first job is enqueued.
    * Errors: UNKNOWN_TOPIC_OR_PARTITION if the queue does not exist and the worker may not create it; any error from
    * {@link TopicApi.create}.
    */
   async ensureExistsForWorker(context: RequestContext, queue: string, existingOnly = false): Promise<EnsuredQueue> {
     const topic = existingOnly ? await this.#options.lookup.topic(queue) : await this.find(queue)
-    if (topic !== null) return await this.#adopt(context, topic, ANY_SHAPE)
+    if (topic !== null) return await this.#adopt(context, topic, UNSPECIFIED_OPTIONS)
     const { access } = this.#options
     const names = isDeadLetterQueue(queue) ? [queue] : [queue, queue + DEAD_SUFFIX]
     const mayCreate =
       access.allows(context, 'create', 'cluster', CLUSTER) ||
       names.every((name) => access.allows(context, 'create', 'topic', name))
-    if (mayCreate) return await this.#create(context, { ...ANY_SHAPE, queue })
+    if (mayCreate) return await this.#create(context, { ...UNSPECIFIED_OPTIONS, queue })
     const text = `queue ${queue} does not exist, and the user is not authorized to create it`
     const hint = `Retry after the first job has been put, or grant Create on ${names.join(' and ')}.`
     throw new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', text, { topic: queue, hint })
@@ -104,9 +108,10 @@ export class QueueTopics {
       )
     }
     // Create the dead-letter topic first, so that a failed job always has a destination.
-    if (!isDeadLetterQueue(queue)) await this.#createTopic(context, request, queue + DEAD_SUFFIX, 1, DEAD_CONFIGS)
+    if (!isDeadLetterQueue(queue))
+      await this.#createTopic(context, request, queue + DEAD_SUFFIX, 1, DEAD_LETTER_TOPIC_CONFIGS)
     const configs = {
-      ...(isDeadLetterQueue(queue) ? DEAD_CONFIGS : this.#newQueueConfigs()),
+      ...(isDeadLetterQueue(queue) ? DEAD_LETTER_TOPIC_CONFIGS : this.#newQueueConfigs()),
       ...(byKey && { 'queue.order': 'key' }),
       ...(priorities && { 'queue.priorities': 'yes' }),
     }

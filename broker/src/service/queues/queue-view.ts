@@ -24,6 +24,7 @@ interface OpenCount extends Record<JobState, number> {
 
 interface PartitionCount {
   readonly open: OpenCount
+  /** The jobs that have not been dispatched yet. */
   readonly fresh: BacklogCount
   readonly endOffset: number
 }
@@ -37,19 +38,19 @@ export class QueueView {
     this.#backlog = new BacklogCounter(options.dispatch, options.reader)
   }
 
-  /** See {@link BacklogCounter.invalidate}. */
+  /** Discards the cached counts; see {@link BacklogCounter.invalidate}. */
   invalidate(): void {
     this.#backlog.invalidate()
   }
 
   /** The group's progress, indexed by partition. */
   async progress(): Promise<readonly PartitionProgress[]> {
-    return (await this.#count()).map(({ open, fresh, endOffset }, partition) => {
+    return (await this.#count()).map(({ open, fresh: newJobs, endOffset }, partition) => {
       const { isNew, firstOpenOffset } = this.#options.dispatch.ledgers[partition]!
       if (isNew) return { startOffset: -1, openCount: -1, endOffset }
       return {
         startOffset: firstOpenOffset,
-        openCount: fresh.count + open.ready + open.taken + open.delayed,
+        openCount: newJobs.count + open.ready + open.taken + open.delayed,
         endOffset,
       }
     })
@@ -58,16 +59,16 @@ export class QueueView {
   async describe(): Promise<QueueStats> {
     const counts = await this.#count()
     const sum = (of: (count: PartitionCount) => number): number => counts.reduce((total, each) => total + of(each), 0)
-    const times = await Promise.all(counts.map((count, partition) => this.#firstAtMs(partition, count)))
+    const times = await Promise.all(counts.map((count, partition) => this.#firstUnfinishedJobTimeMs(partition, count)))
     const knownTimes = times.filter((atMs) => atMs !== null)
     return {
-      ready: sum(({ open, fresh }) => open.ready + fresh.count),
+      ready: sum(({ open, fresh: newJobs }) => open.ready + newJobs.count),
       taken: sum(({ open }) => open.taken),
       delayed: sum(({ open }) => open.delayed),
       oldestAtMs: knownTimes.length === 0 ? null : Math.min(...knownTimes),
-      waitingWorkers: this.#options.dispatch.waitingCount,
-      partitions: counts.map(({ open, fresh, endOffset }, partition) => {
-        return { partition, firstOpenOffset: open.firstOffset ?? fresh.firstOffset, endOffset }
+      waitingWorkers: this.#options.dispatch.waitingWorkerCount,
+      partitions: counts.map(({ open, fresh: newJobs, endOffset }, partition) => {
+        return { partition, firstOpenOffset: open.firstOffset ?? newJobs.firstOffset, endOffset }
       }),
     }
   }
@@ -83,8 +84,8 @@ export class QueueView {
       const { nextOffset } = dispatch.ledgers[partition]!
       return { startOffset: Math.max(startOffset, nextOffset), endOffset: Math.max(endOffset, nextOffset) }
     })
-    const fresh = await this.#backlog.count(ranges, nowMs)
-    return ranges.map(({ endOffset }, partition) => ({ open: open[partition]!, fresh: fresh[partition]!, endOffset }))
+    const newJobs = await this.#backlog.count(ranges, nowMs)
+    return ranges.map(({ endOffset }, partition) => ({ open: open[partition]!, fresh: newJobs[partition]!, endOffset }))
   }
 
   #countOpen(partition: number, logStartOffset: number, nowMs: number): OpenCount {
@@ -101,11 +102,11 @@ export class QueueView {
     return count
   }
 
-  async #firstAtMs(partition: number, { open, fresh }: PartitionCount): Promise<number | null> {
+  async #firstUnfinishedJobTimeMs(partition: number, { open, fresh: newJobs }: PartitionCount): Promise<number | null> {
     const { dispatch, reader } = this.#options
     const offset = open.firstOffset
-    if (offset === null) return fresh.firstAtMs
+    if (offset === null) return newJobs.firstAtMs
     const atMs = dispatch.openJob({ partition, offset })?.timestampMs
-    return atMs ?? (await reader.readFrom(partition, offset, 1)).jobs[0]?.content.timestampMs ?? fresh.firstAtMs
+    return atMs ?? (await reader.readFrom(partition, offset, 1)).jobs[0]?.content.timestampMs ?? newJobs.firstAtMs
   }
 }

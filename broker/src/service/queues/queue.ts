@@ -8,6 +8,8 @@
  *                          │  └ ledgers' changes ─ save (group's log) ─► responses
  *                          └────────── settle ◄────┘
  * ```
+ * A *ledger* tracks the state of the jobs in one partition. A *save* writes the ledgers' changes to the group's log.
+ *
  * Results that arrive while a save is in flight are batched into the next save. If a save fails or the coordinator
  * changes, the queue closes: its workers reconnect to the next coordinator, and their unacknowledged jobs are
  * redelivered.
@@ -68,13 +70,13 @@ export class Queue {
   readonly #lease: LeadershipLease
   readonly #growth: QueueGrowth
   readonly #stored: StoredQueue
-  readonly #waits: WaitingQueue
+  readonly #waitContext: WaitingQueue
   #isDispatchDeferred = false
   /** False until {@link begin}, so that inspecting a queue writes nothing. */
   #hasBegun = false
   /** Whether delivery is waiting for a majority to confirm this coordinator. */
   #awaitsLease = false
-  #beginning: Promise<void> | null = null
+  #pendingBegin: Promise<void> | null = null
   /** Monotonic time at which the queue was last in use. */
   #lastUsedMs: number
 
@@ -82,7 +84,7 @@ export class Queue {
     const { active, groupId, topic, rules, random, clock, warn, isQueue = () => false } = options
     const { epoch } = active
     const { signal } = this.#closing
-    const run = (): void => this.#run()
+    const run = (): void => this.#runDispatch()
     const nowMs = (): number => this.#timer.nowMs()
     const isClosed = (): boolean => this.isClosed
     const pause = (ms: number): Promise<void> => abortablePause(clock, ms, signal)
@@ -100,7 +102,7 @@ export class Queue {
       mayExpire: isQueue,
       topicName: topic.name,
       holdsDeadLetters: isDeadLetterQueue(topic.name),
-      savesDeliveries: options.savesDeliveries ?? false,
+      persistsDeliveryState: options.persistsDeliveryState ?? false,
     })
     if (options.controls !== undefined) dispatch.setControls(options.controls)
     this.#options = options
@@ -109,7 +111,7 @@ export class Queue {
     this.#dispatch = dispatch
     this.#timer = new QueueTimer(clock, dispatch, run)
     const close = (error: StratalogError): void => this.close(error)
-    this.#feed = new JobFeed({ dispatch, reader, onRead: run, onTopicDeleted: close, pause, isClosed, warn })
+    this.#feed = new JobFeed({ dispatch, reader, onRead: run, onTopicDeleted: close, sleep: pause, isClosed, warn })
     const load = (partitionCount: number): Promise<JobLedger[]> => loadLedgers(options, partitionCount)
     this.#growth = new QueueGrowth({ dispatch, feed: this.#feed, reader, load, onGrown: run, close })
     this.#stored = { options, dispatch, nowMs, signal, close }
@@ -117,7 +119,7 @@ export class Queue {
     this.#view = new QueueView({ dispatch, reader, nowMs, onLogStart })
     this.#listing = new JobListing({ dispatch, reader, epoch, nowMs })
     this.#lease = new LeadershipLease((confirmed) => active.confirmLeadership(confirmed), clock, run)
-    this.#waits = { dispatch, clock, run, isCaughtUp: () => this.#isCaughtUp(), isClosed }
+    this.#waitContext = { dispatch, clock, run, isCaughtUp: () => this.#isCaughtUp(), isClosed }
     this.#deadLetterWriter = new DeadLetterWriter({
       ...options,
       read: (position) => this.#feed.contentAt(position),
@@ -125,50 +127,57 @@ export class Queue {
         dispatch.deadLettered(dead)
         run()
       },
-      pause,
-      isOver: isClosed,
+      sleep: pause,
+      isStopped: isClosed,
     })
     active.onEnd(close)
   }
 
-  /** Errors: INCONSISTENT_GROUP_PROTOCOL for a consumer group; any error from the coordinator. */
+  /**
+   * Loads the group's stored state for the queue.
+   * Errors: INCONSISTENT_GROUP_PROTOCOL for a consumer group; any error from the coordinator.
+   */
   static async open(options: QueueOptions): Promise<Queue> {
     return new Queue(options, await loadLedgers(options, options.topic.partitionCount))
   }
 
   /**
    * Starts the group on the queue, which makes it a queue group. Must be called before any worker uses the queue.
-   * Errors: as for {@link settle}; the error of any partition whose end offset is unavailable.
+   * Errors: as for {@link applyResults}; the error of any partition whose end offset is unavailable.
    * @param start the initial position, if the group has not started on the topic.
    */
   async begin(start: GroupStart = 'earliest'): Promise<void> {
     if (this.#hasBegun) return
-    this.#beginning ??= this.#begin(start).finally(() => {
-      this.#beginning = null
+    this.#pendingBegin ??= this.#begin(start).finally(() => {
+      this.#pendingBegin = null
     })
-    await this.#beginning
+    await this.#pendingBegin
   }
 
   async #begin(start: GroupStart): Promise<void> {
     // Partitions that were added later are read from their beginning.
     if (start !== 'earliest' && this.#dispatch.ledgers.every(({ isNew }) => isNew)) {
-      const offsets = start === 'latest' ? await this.#reader.ends() : await this.#reader.offsetsSince(start.lastMs)
+      const offsets =
+        start === 'latest' ? await this.#reader.endOffsets() : await this.#reader.offsetsSince(start.lastMs)
       for (const [partition, offset] of offsets.entries()) this.#feed.skipTo(partition, offset)
     }
     await this.#saves.run()
     this.#hasBegun = true
-    this.#run()
+    this.#runDispatch()
   }
 
   get isClosed(): boolean {
     return this.#closing.signal.aborted
   }
 
-  /** The time since the queue last had a connected worker, a taken job, or a delivery that its rate limit counts. */
+  /**
+   * The time since the queue was last in use. It is in use while it has a connected worker, a job that a worker has
+   * taken, or a delivery that still counts against its rate limit.
+   */
   get idleMs(): number {
     const dispatch = this.#dispatch
     const nowMs = this.#options.clock.monotonicMs()
-    const isUsed = this.#workers.size > 0 || dispatch.takenCount > 0 || dispatch.isLimiting(this.#timer.nowMs())
+    const isUsed = this.#workers.size > 0 || dispatch.takenCount > 0 || dispatch.hasRateLimitState(this.#timer.nowMs())
     if (isUsed) this.#lastUsedMs = nowMs
     return nowMs - this.#lastUsedMs
   }
@@ -182,32 +191,32 @@ export class Queue {
 
   leave(worker: Worker): void {
     if (!this.#workers.delete(worker)) return
-    this.#dispatch.remove(worker)
-    this.#run()
+    this.#dispatch.removeWorker(worker)
+    this.#runDispatch()
   }
 
   /** See {@link JobDispatch.grantCredit}. */
   grantCredit(worker: Worker, count: number, prefetchCount = 0): void {
     this.#dispatch.grantCredit(worker, count, prefetchCount)
-    this.#run()
+    this.#runDispatch()
   }
 
-  /** Resumes delivery after a worker's budget has regained capacity. */
+  /** Resumes delivery to a worker that had reached its byte limit and can receive more again. */
   resume(): void {
-    this.#run()
+    this.#runDispatch()
   }
 
   /** Stops delivering jobs to the worker. */
-  stop({ claim, prefetchClaim }: Worker): void {
+  stopDeliveryTo({ claim, prefetchClaim }: Worker): void {
     this.#dispatch.withdraw(claim)
     this.#dispatch.withdraw(prefetchClaim)
-    this.#run()
+    this.#runDispatch()
   }
 
   /**
    * Takes a batch of jobs; returns none if the wait times out.
    * @param signal aborts the wait.
-   * @param partitions null = any.
+   * @param partitions the partitions to take jobs from; null = any.
    */
   async take(
     worker: Worker,
@@ -232,20 +241,21 @@ export class Queue {
    * @returns a function that ends the wait.
    */
   request(worker: Worker, wanted: PollRequest, respond: (deliveries: readonly Delivery[]) => void): () => void {
-    return waitForJobs(this.#waits, worker, wanted, respond)
+    return waitForJobs(this.#waitContext, worker, wanted, respond)
   }
 
-  /** Runs several calls of a worker and dispatches jobs only once, afterwards. */
+  /** Runs `calls`, which may call several methods of this queue, and dispatches jobs only once, afterwards. */
   withDeferredDispatch(calls: () => void): void {
     this.#isDispatchDeferred = true
     try {
       calls()
     } finally {
       this.#isDispatchDeferred = false
-      this.#run()
+      this.#runDispatch()
     }
   }
 
+  /** Renews the locks on all jobs that the worker holds. */
   extendAll(worker: Worker): void {
     this.#dispatch.extendAll(worker, this.#timer.nowMs())
   }
@@ -256,7 +266,7 @@ export class Queue {
    * the queue closes.
    * @param mayDeadLetter see {@link JobDispatch.applyResult}.
    */
-  async settle(
+  async applyResults(
     results: readonly JobResult[],
     mayDeadLetter?: WorkerOptions['mayDeadLetter'],
   ): Promise<readonly (StratalogError | null)[]> {
@@ -268,12 +278,16 @@ export class Queue {
     return errors
   }
 
+  /** The reason why a job's acknowledgement cannot be added to its transaction; null for any other result. */
   #stagingErrorOf({ outcome }: JobResult): StratalogError | null {
     const { active, groupId } = this.#options
     return outcome.kind === 'stage' ? active.stagedJobs.check(groupId, outcome.transaction) : null
   }
 
-  /** See {@link JobDispatch.endStaged}. Resolves when the outcome of the jobs is committed. */
+  /**
+   * Commits or aborts the job acknowledgements of a transaction, and resolves when that outcome is committed to the
+   * group's log. See {@link JobDispatch.endStaged}.
+   */
   async endStaged(producerId: number, raisedEpoch: number, outcome: 'commit' | 'abort'): Promise<void> {
     this.#dispatch.endStaged(producerId, raisedEpoch, outcome)
     await this.#dispatchAndSave()
@@ -284,7 +298,7 @@ export class Queue {
     // A repeated result changes nothing, but the save of the original may still be in flight.
     const isUnsaved = this.#saves.isRunning || this.#dispatch.hasChanges
     const saved = isUnsaved ? this.#saves.run() : null
-    this.#run()
+    this.#runDispatch()
     await saved
   }
 
@@ -302,12 +316,12 @@ export class Queue {
     const partitions = this.#dispatch.ledgers.map((ledger) =>
       partitionPosition(ledger.nextOffset, ledger.openJobs(), nowMs),
     )
-    const { waitingCount: waitingWorkerCount, outcomes } = this.#dispatch
+    const { waitingWorkerCount, outcomes } = this.#dispatch
     return { partitions, workerCount: this.#workers.size, waitingWorkerCount, outcomes }
   }
 
   /** By partition: the offset below which all jobs are finished. */
-  firstOpenOffsets(): readonly number[] {
+  firstUnfinishedOffsets(): readonly number[] {
     return this.#dispatch.ledgers.map(({ firstOpenOffset }) => firstOpenOffset)
   }
 
@@ -328,9 +342,9 @@ export class Queue {
     return await this.#listing.peek(count)
   }
 
-  /** See {@link JobListing.hasExpired}. */
+  /** See {@link JobListing.hasExpiredJob}. */
   hasExpiredJobs(): Promise<boolean> {
-    return this.#listing.hasExpired()
+    return this.#listing.hasExpiredJob()
   }
 
   /** Returns one page of unfinished jobs. Read-only. Throws if a partition cannot be read. */
@@ -339,7 +353,7 @@ export class Queue {
     return await this.#listing.list(query)
   }
 
-  /** Null for a job that is finished or unknown. Changes nothing. Errors: see {@link JobListing.find}. */
+  /** Returns a job's status; null if it is finished or unknown. Read-only. Errors: see {@link JobListing.find}. */
   async findJob(id: string): Promise<JobStatus | null> {
     await this.#growth.done
     return await this.#listing.find(id)
@@ -347,7 +361,7 @@ export class Queue {
 
   /**
    * Finishes a job for this group without a dead letter. Call {@link begin} first.
-   * @returns false for a job that is finished or unknown. Errors: as for {@link findJob} and {@link settle}.
+   * @returns false for a job that is finished or unknown. Errors: as for {@link findJob} and {@link applyResults}.
    */
   async removeJob(id: string): Promise<boolean> {
     const found = await this.findJob(id)
@@ -368,16 +382,16 @@ export class Queue {
   setControls(controls: GroupControls): void {
     this.#dispatch.setControls(controls)
     this.#view.invalidate()
-    this.#run()
+    this.#runDispatch()
   }
 
   /** Drops all current jobs. */
   async purge(): Promise<void> {
     await this.#growth.done
-    const ends = await this.#reader.ends()
+    const ends = await this.#reader.endOffsets()
     for (const [partition, end] of ends.entries()) this.#feed.skipTo(partition, end)
     await this.#saves.run()
-    this.#run()
+    this.#runDispatch()
   }
 
   /**
@@ -396,7 +410,7 @@ export class Queue {
     this.#growth.growTo(partitionCount)
     if (rules.ttlMs === previousRules.ttlMs) return
     this.#view.invalidate()
-    this.#run()
+    this.#runDispatch()
   }
 
   /** Closes the queue. Workers receive the error. */
@@ -404,21 +418,21 @@ export class Queue {
     if (this.isClosed) return
     this.#closing.abort(error)
     this.#timer.close()
-    for (const { options } of this.#workers) options.end(error)
+    for (const { options } of this.#workers) options.onEnd(error)
     this.#workers.clear()
   }
 
-  #run(): void {
+  #runDispatch(): void {
     if (this.isClosed || !this.#hasBegun || this.#isDispatchDeferred || this.#growth.isPending) return
     this.#awaitsLease = !this.#lease.isValid()
     if (this.#awaitsLease) return
-    const { dead, discarded, missing, confirmation } = this.#dispatch.run(this.#timer.nowMs())
-    for (const job of dead) this.#deadLetterWriter.begin(job)
+    const { dead, discarded, needingContent, orderConfirmationTicket } = this.#dispatch.run(this.#timer.nowMs())
+    for (const job of dead) this.#deadLetterWriter.startWrite(job)
     for (const job of discarded) this.#options.onDiscarded?.(job)
     const { active, groupId } = this.#options
     for (const each of this.#dispatch.staged.takeAbandoned()) active.stagedJobs.abandon(groupId, each)
-    if (missing.length > 0) this.#feed.load(missing)
-    if (confirmation !== null) void this.#feed.confirm(confirmation)
+    if (needingContent.length > 0) this.#feed.load(needingContent)
+    if (orderConfirmationTicket !== null) void this.#feed.checkForUnreadJobs(orderConfirmationTicket)
     if (this.#dispatch.hasChanges) this.#saves.run().catch(() => undefined)
     if (this.isClosed) return
     this.#feed.readAhead()
@@ -431,11 +445,11 @@ export class Queue {
 
   #onLogStart(partition: number, offset: number): void {
     if (!this.#hasBegun) return
-    this.#feed.noteLogStart(partition, offset)
-    if (this.#dispatch.hasChanges) this.#run()
+    this.#feed.updateLogStart(partition, offset)
+    if (this.#dispatch.hasChanges) this.#runDispatch()
   }
 
   #onSaved(): void {
-    if (this.#dispatch.onSaved()) this.#run()
+    if (this.#dispatch.onSaved()) this.#runDispatch()
   }
 }

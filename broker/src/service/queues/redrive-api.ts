@@ -9,7 +9,7 @@ import type { RequestContext } from '../request-context.ts'
 import type { Quotas } from '../security/quotas.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
 import type { CoordinatorRequests } from './coordinator-requests.ts'
-import { sendToUpgraded } from './delayed-job-messages.ts'
+import { sendIfSupported } from './delayed-job-messages.ts'
 import { REDRIVE_JOBS, type RedriveProgress, type RedriveRound } from './redrive-host.ts'
 
 export interface RedriveApiOptions {
@@ -19,8 +19,9 @@ export interface RedriveApiOptions {
   readonly quotas: Pick<Quotas, 'admitWrite' | 'written'>
 }
 
+/** The maximum, and the default, number of dead letters that one request moves. */
 const COUNT_MAX = 1000
-const LETTER_ID = /^(0|[1-9]\d{0,8})@(0|[1-9]\d{0,14})$/
+const DEAD_LETTER_ID = /^(0|[1-9]\d{0,8})@(0|[1-9]\d{0,14})$/
 
 export class RedriveApi {
   readonly #options: RedriveApiOptions
@@ -46,7 +47,7 @@ export class RedriveApi {
     let count = 0
     try {
       while (count < wantedCount && !context.signal.aborted) {
-        const { redrivenCount, nextId } = await this.#round(context, { queue, ids, count: wantedCount - count })
+        const { redrivenCount, nextId } = await this.#redriveRound(context, { queue, ids, count: wantedCount - count })
         count += redrivenCount
         if (nextId === null) break
         if (ids.length > 0) ids = ids.slice(ids.indexOf(nextId))
@@ -57,12 +58,12 @@ export class RedriveApi {
     return count
   }
 
-  async #round(context: RequestContext, round: RedriveRound): Promise<RedriveProgress> {
+  async #redriveRound(context: RequestContext, round: RedriveRound): Promise<RedriveProgress> {
     const { coordinators, quotas } = this.#options
     // Admit with size 0 and charge the quota afterwards, because the size of the jobs is not known yet.
     await quotas.admitWrite(context, () => 0)
     this.#authorize(context, round.queue)
-    const progress = await sendToUpgraded(coordinators, round.queue + DEAD_SUFFIX, REDRIVE_JOBS, round)
+    const progress = await sendIfSupported(coordinators, round.queue + DEAD_SUFFIX, REDRIVE_JOBS, round)
     if (quotas.written.hasQuotas) quotas.written.spend(context, progress.bytes)
     return progress
   }
@@ -91,7 +92,7 @@ function checkRequest({ ids, count }: RedriveRound): void {
   if (ids.length > COUNT_MAX)
     throw invalidField('ids', `ids has ${ids.length} entries; at most ${COUNT_MAX} are allowed`)
   if (ids.length > 0 && count > 0) throw invalidField('count', 'count is given together with ids; give one of them')
-  const invalid = ids.find((id) => !LETTER_ID.test(id))
+  const invalid = ids.find((id) => !DEAD_LETTER_ID.test(id))
   if (invalid === undefined) return
   const text = `the id ${JSON.stringify(invalid.slice(0, 64))} is not valid; it must be PARTITION@OFFSET of a dead letter, such as 0@17`
   throw invalidField('ids', text)

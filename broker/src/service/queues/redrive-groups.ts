@@ -1,6 +1,7 @@
 /**
- * Prevents the redrive of a dead letter whose group no longer consumes the queue. A redriven job is addressed only to
- * the group in which it failed, so all other groups would skip it and it would be deleted unprocessed.
+ * Prevents a dead letter from being redriven (put back into its queue) if its group no longer consumes the queue. A
+ * redriven job is addressed only to the group in which it failed. All other groups would skip it, and it would be
+ * deleted unprocessed.
  */
 import * as v from '@badrap/valita'
 import { JOB_HEADERS, StratalogError } from '@stratalog/proto'
@@ -32,15 +33,16 @@ export function serveGroupChecks(
 }
 
 /**
- * Returns the dead letters that precede the first one whose group no longer exists. Throws GROUP_ID_NOT_FOUND if the
- * group of the very first letter does not exist.
+ * Returns the dead letters in order, and stops before the first letter whose group no longer exists. Throws
+ * GROUP_ID_NOT_FOUND if that is the first letter in the list.
  */
-export async function withExistingGroups<Letter extends AddressedLetter>(
+export async function takeWhileGroupExists<Letter extends AddressedLetter>(
   coordinators: Pick<CoordinatorRequests, 'send'>,
   { name, topicId }: TopicImage,
   letters: readonly Letter[],
 ): Promise<readonly Letter[]> {
-  // Jobs are kept for the queue's own group even before it has started.
+  // The default group, which is named after the queue, always counts as existing. Jobs are kept for that group even
+  // before it has started.
   const existing = new Set([name])
   for (const [index, { id, job }] of letters.entries()) {
     const groupId = job.headers.findLast(({ key }) => key === JOB_HEADERS.onlyGroup)?.value?.toString() || name

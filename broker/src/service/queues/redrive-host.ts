@@ -1,9 +1,10 @@
 /**
- * Moves dead letters back to their queue, on the coordinator of the dead letters' group.
+ * Redrives dead letters, that is, moves them back to their queue. Runs on the coordinator of the dead letters' group.
  *
- * A redrive does not lock the dead letter, so a failed redrive uses no attempt and leaves no lock behind. The letter is
- * removed only after its job is durable. The job's id is derived from the letter's offset, so a retry after a failover
- * does not duplicate the job (see JobWriter for the limits). A redrive runs in rounds, one at a time per queue.
+ * A redrive does not lock the dead letter, so a failed redrive does not count as a delivery attempt and leaves no lock
+ * behind. The letter is removed only after the redriven job is durable. The job's id is derived from the letter's
+ * offset, so a retry after a failover does not duplicate the job (see JobWriter for the limits of this guarantee).
+ * A redrive runs in rounds of limited size, one round at a time per queue.
  */
 
 import * as v from '@badrap/valita'
@@ -26,7 +27,7 @@ import { JobReader, type JobReaderOptions, READ_COUNT_MAX } from './job-reader.t
 import type { JobWriter, MovedJob } from './job-writer.ts'
 import type { Queue } from './queue.ts'
 import type { QueueHost } from './queue-host.ts'
-import { serveGroupChecks, withExistingGroups } from './redrive-groups.ts'
+import { serveGroupChecks, takeWhileGroupExists } from './redrive-groups.ts'
 import { layoutOf } from './topic-view.ts'
 
 export interface RedriveRound {
@@ -34,6 +35,7 @@ export interface RedriveRound {
   readonly queue: string
   /** `PARTITION@OFFSET` of the letters, without duplicates; empty = the oldest ones. */
   readonly ids: readonly string[]
+  /** The maximum number of letters to redrive in this round. */
   readonly count: number
 }
 
@@ -48,7 +50,7 @@ export interface RedriveProgress {
 export interface RedriveHostOptions extends Pick<JobReaderOptions, 'read' | 'clock'> {
   readonly requests: Pick<PeerRequests, 'serve'>
   readonly lookup: Pick<TopicLookup, 'topic'>
-  readonly host: Pick<QueueHost, 'open' | 'openToWork'>
+  readonly host: Pick<QueueHost, 'open' | 'openForWorkers'>
   readonly writer: JobWriter
   readonly coordinator: Pick<GroupCoordinator, 'read'>
   readonly coordinators: Pick<CoordinatorRequests, 'send'>
@@ -75,7 +77,7 @@ const ROUND_BYTES_MAX = 1024 * 1024
  * Allowance for the headers that the broker adds to a job that its queue has already accepted: two redrive headers, the
  * priority and the id.
  */
-const ADDED_BYTES_MAX = 2048
+const ADDED_HEADER_BYTES_MAX = 2048
 
 export class RedriveHost {
   readonly #options: RedriveHostOptions
@@ -90,30 +92,37 @@ export class RedriveHost {
   /** Errors: QUEUE_FULL if no letter fits; GROUP_ID_NOT_FOUND; errors from {@link JobWriter} or the coordinator. */
   async #run(round: RedriveRound): Promise<RedriveProgress> {
     const { lookup, host, writer } = this.#options
-    const name = { queue: round.queue + DEAD_SUFFIX, groupId: round.queue + DEAD_SUFFIX }
+    const deadQueueName = { queue: round.queue + DEAD_SUFFIX, groupId: round.queue + DEAD_SUFFIX }
     const topic = await lookup.topic(round.queue)
-    const { topicId } = await lookup.topic(name.queue)
-    const found: DeadLetterMove[] = []
+    const { topicId } = await lookup.topic(deadQueueName.queue)
+    const candidates: DeadLetterMove[] = []
     let bytes = 0
     let nextId: string | null = null
-    for await (const { partition, offset, content } of lettersOf(await host.open(name), round)) {
+    for await (const { partition, offset, content } of lettersOf(await host.open(deadQueueName), round)) {
       const id = positionId({ partition, offset })
       const job = { ...toRedrivenJob(topic.name, content), jobId: redriveId(`${topicId}/${id}`) }
       // An oversized job has a round of its own.
       bytes += writer.isOversized(topic, job) ? Number.POSITIVE_INFINITY : storedBytes(job)
-      if (found.length > 0 && bytes > ROUND_BYTES_MAX) {
+      if (candidates.length > 0 && bytes > ROUND_BYTES_MAX) {
         nextId = id
         break
       }
-      if (found.push({ id, letter: { partition, offset }, job }) === round.count) break
+      if (candidates.push({ id, letter: { partition, offset }, job }) === round.count) break
     }
-    if (found.length === 0) return { redrivenCount: 0, bytes: 0, nextId: null }
-    const moves = await this.#movesThatFit(topic, await withExistingGroups(this.#options.coordinators, topic, found))
-    const letters = await host.openToWork(name)
+    if (candidates.length === 0) return { redrivenCount: 0, bytes: 0, nextId: null }
+    const moves = await this.#movesThatFit(
+      topic,
+      await takeWhileGroupExists(this.#options.coordinators, topic, candidates),
+    )
+    const letters = await host.openForWorkers(deadQueueName)
     await this.#write(topic, moves)
     await letters.removeJobs(moves.map(({ letter }) => letter))
     const jobs = moves.map(({ job }) => job)
-    return { redrivenCount: moves.length, bytes: totalRecordBytes(jobs), nextId: found[moves.length]?.id ?? nextId }
+    return {
+      redrivenCount: moves.length,
+      bytes: totalRecordBytes(jobs),
+      nextId: candidates[moves.length]?.id ?? nextId,
+    }
   }
 
   async #write(topic: TopicImage, moves: readonly DeadLetterMove[]): Promise<void> {
@@ -122,7 +131,7 @@ export class RedriveHost {
     const jobs = moves.map((move) => move.job)
     if (!writer.isOversized(topic, job)) return await writer.put(topic, jobs)
     try {
-      await writer.append(topic, job, ADDED_BYTES_MAX)
+      await writer.append(topic, job, ADDED_HEADER_BYTES_MAX)
     } catch (error) {
       if (!isStratalogError(error, 'MESSAGE_TOO_LARGE')) throw error
       const hint = 'Raise max.message.bytes of the queue, or remove the dead letter.'
@@ -144,13 +153,16 @@ export class RedriveHost {
     throw new StratalogError('QUEUE_FULL', text, { topic: topic.name })
   }
 
-  /** Counts each partition's records. Beyond the first read, every offset is counted, even if it has no record. */
+  /**
+   * Estimates the number of records in each partition. The first `READ_COUNT_MAX` records are read and counted exactly.
+   * After those, every offset counts as a record, even if it holds none.
+   */
   async #recordCounts({ name, topicId, partitions }: TopicImage): Promise<number[]> {
     const { read, clock } = this.#options
     const topic = { name, topicId, partitionCount: partitions.length }
     const reader = new JobReader({ topic, read, clock }, new AbortController().signal)
     const allPartitions = [...partitions.keys()]
-    const ends = await reader.ends()
+    const ends = await reader.endOffsets()
     const starts = (await reader.read(allPartitions, ends, { count: 1, waitMs: 0 })).map(
       ({ logStartOffset }) => logStartOffset,
     )

@@ -1,9 +1,9 @@
-/** A worker's response to a job, as clients send it and brokers forward it. */
+/** Request-reply over queues: the message with a worker's response, as clients send it and brokers forward it. */
 import { stratalog } from '@stratalog/proto'
 import { EMPTY_BODY, type PeerRequestType } from '../../peer/peer-requests.ts'
 
 export interface JobResponse {
-  /** Copied from the job's headers. */
+  /** `replyTo` and `correlationId` are copied from the job's headers. */
   readonly replyTo: string
   readonly correlationId: string
   readonly value: Buffer | null
@@ -11,6 +11,7 @@ export interface JobResponse {
   readonly failure: string | null
 }
 
+/** The request that forwards a worker's response to another broker. */
 export const ANSWER_JOB: PeerRequestType<JobResponse, null> = {
   kind: 'answer-job',
   timeoutMs: 5000,

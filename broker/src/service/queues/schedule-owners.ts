@@ -1,6 +1,6 @@
 /**
- * Authorizes each run of a schedule as its owner and charges the owner's quota, because a schedule keeps writing long
- * after the request that created it.
+ * A schedule (a recurring job) keeps writing long after the request that created it. Each of its runs is therefore
+ * authorized as the user who created it, the owner, and is charged to that user's quota.
  *
  * Schedules that were created below feature level 3 have no owner, and run without either check.
  */
@@ -14,7 +14,7 @@ import { principalText } from '../../security/principal.ts'
 import { recordBytes } from '../record-bytes.ts'
 import type { LoginApi } from '../security/login-api.ts'
 import type { Quotas } from '../security/quotas.ts'
-import { isSchedule, type RunTimes } from './job-times.ts'
+import { isSchedule, type Recurrence } from './job-times.ts'
 
 export interface ScheduleOwnersOptions {
   readonly access: Pick<AccessControl, 'authorizationError' | 'isEnforced'>
@@ -40,7 +40,7 @@ export class ScheduleOwners {
   }
 
   /** Adds the caller as the owner if the job is a schedule. */
-  assign<Job extends RunTimes & Pick<DelayedJob, 'owner'>>(caller: AccessCaller, job: Job): Job {
+  assign<Job extends Recurrence & Pick<DelayedJob, 'owner'>>(caller: AccessCaller, job: Job): Job {
     if (!isSchedule(job) || !this.areStored) return job
     // An empty address exempts the schedule from ACL checks, so that turning authorization on later does not stop the
     // schedules that anonymous clients have created.
@@ -55,7 +55,7 @@ export class ScheduleOwners {
     if (owner === undefined) return true
     const { access, login, audit } = this.#options
     const caller = callerOf(owner)
-    // ACLs outlive a removed user, so checking only them would let its schedules keep running.
+    // ACLs outlive a removed user, so an ACL check alone would let that user's schedules keep running.
     if (owner.isStoredUser && !login.isOff && !login.hasUser(owner.user)) {
       audit.write({
         event: 'refused',

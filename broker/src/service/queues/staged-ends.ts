@@ -1,6 +1,6 @@
 /**
- * Commits or aborts the job acknowledgements that a transaction has staged, for the groups that this broker
- * coordinates. The queues apply the outcome first; then the groups drop the transaction.
+ * Commits or aborts the job acknowledgements that a transaction has staged (written but not yet committed), for the
+ * groups that this broker coordinates. The queues apply the outcome first; then the groups drop the transaction.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
@@ -10,7 +10,7 @@ import type { QueueHost } from './queue-host.ts'
 
 export interface StagedEndsOptions {
   readonly coordinator: GroupCoordinator
-  readonly queues: Pick<QueueHost, 'openToWork'>
+  readonly queues: Pick<QueueHost, 'openForWorkers'>
 }
 
 type TransactionEnd = Pick<Marker, 'producerId' | 'producerEpoch' | 'outcome'>
@@ -34,14 +34,15 @@ export class StagedEnds {
       await this.#removeStaged(groupId, end)
       return
     }
-    const opened = await Promise.all(
-      topicIds.map((topicId) => queues.openToWork({ queue: this.#nameOf(topicId), groupId })),
+    const openQueues = await Promise.all(
+      topicIds.map((topicId) => queues.openForWorkers({ queue: this.#topicNameOf(topicId), groupId })),
     )
     const isCommit = outcome === 'commit'
     // A commit applies only to the producer's latest transaction. Any earlier one that is still staged was aborted.
+    // `producerEpoch` is the end marker's epoch, which is one above the epoch of the transaction that it ends.
     const aborted = { producerId, producerEpoch: isCommit ? producerEpoch - 1 : producerEpoch }
-    const steps = [this.#abort(groupId, opened, aborted)]
-    if (isCommit) for (const queue of opened) steps.push(queue.endStaged(producerId, producerEpoch, 'commit'))
+    const steps = [this.#abort(groupId, openQueues, aborted)]
+    if (isCommit) for (const queue of openQueues) steps.push(queue.endStaged(producerId, producerEpoch, 'commit'))
     await Promise.all(steps)
     if (isCommit) await this.#removeStaged(groupId, end)
   }
@@ -50,10 +51,10 @@ export class StagedEnds {
    * Aborts the transaction in the queues and in the group within the same tick. Another transaction may stage the jobs
    * right afterwards, and its records must follow the abort in the log.
    */
-  async #abort(groupId: string, opened: readonly Queue[], aborted: Omit<TransactionEnd, 'outcome'>): Promise<void> {
+  async #abort(groupId: string, openQueues: readonly Queue[], aborted: Omit<TransactionEnd, 'outcome'>): Promise<void> {
     const { producerId, producerEpoch } = aborted
     const removal = this.#removeStaged(groupId, { ...aborted, outcome: 'abort' })
-    await Promise.all([removal, ...opened.map((queue) => queue.endStaged(producerId, producerEpoch, 'abort'))])
+    await Promise.all([removal, ...openQueues.map((queue) => queue.endStaged(producerId, producerEpoch, 'abort'))])
   }
 
   async #removeStaged(groupId: string, { producerId, producerEpoch, outcome }: TransactionEnd): Promise<void> {
@@ -62,7 +63,7 @@ export class StagedEnds {
     })
   }
 
-  #nameOf(topicId: string): string {
+  #topicNameOf(topicId: string): string {
     const topic = this.#options.coordinator.topics.byId.get(topicId)
     if (topic === undefined) throw new StratalogError('UNKNOWN_TOPIC_ID', `there is no topic with id ${topicId}`)
     return topic.name

@@ -2,8 +2,8 @@
  * Cancels a take (a long poll for jobs) that is waiting at the coordinator, when its caller loses access or
  * disconnects. This keeps jobs from being delivered to that caller.
  *
- * Cancellation is best effort: a job may be delivered first, or the coordinator may run an older release. The broker
- * that serves the client then releases the job.
+ * Cancellation is best effort: a job may be delivered first, or the coordinator may run an older release. If a job is
+ * delivered anyway, the broker that serves the client releases it.
  */
 import { randomUUID } from 'node:crypto'
 import * as v from '@badrap/valita'
@@ -24,7 +24,7 @@ const CANCEL_TAKE: PeerRequestType<{ readonly takeId: string }, null> = {
 
 const CANCELLED_COUNT_MAX = 1000
 
-export interface TakeSender {
+export interface TakeDependencies {
   readonly coordinators: CoordinatorRequests
   readonly image: () => Pick<MetadataImage, 'featureLevel'>
 }
@@ -38,11 +38,11 @@ export interface TakeCaller {
 }
 
 /**
- * Runs a take from the broker that serves the client.
+ * Sends a take from the broker that serves the client to the coordinator, and cancels it if the caller is interrupted.
  * @param take sends the request with the given id. The id is empty if the feature level does not allow cancellation.
  */
 export async function cancellableTake<Jobs>(
-  { coordinators, image }: TakeSender,
+  { coordinators, image }: TakeDependencies,
   { groupId, signal, interruptions }: TakeCaller,
   take: (takeId: string) => Promise<Jobs>,
 ): Promise<Jobs> {
@@ -50,7 +50,7 @@ export async function cancellableTake<Jobs>(
   const takeId = randomUUID()
   const cancel = (): void => void coordinators.send(groupId, CANCEL_TAKE, { takeId }).catch(() => undefined)
   const pendingTake = take(takeId)
-  const subscriptions = [abortOf(signal), ...interruptions].map((interruption) => interruption(cancel))
+  const subscriptions = [interruptionOfSignal(signal), ...interruptions].map((interruption) => interruption(cancel))
   try {
     return await pendingTake
   } finally {
@@ -58,7 +58,7 @@ export async function cancellableTake<Jobs>(
   }
 }
 
-function abortOf(signal: AbortSignal): Interruption {
+function interruptionOfSignal(signal: AbortSignal): Interruption {
   return (listener) => {
     if (signal.aborted) listener()
     else signal.addEventListener('abort', listener, { once: true })
@@ -67,7 +67,7 @@ function abortOf(signal: AbortSignal): Interruption {
 }
 
 interface PendingTake {
-  readonly end: AbortController
+  readonly abortController: AbortController
   /** The broker that serves the client. */
   readonly brokerId: number
 }
@@ -83,9 +83,9 @@ export class PendingTakes {
 
   constructor(requests: Pick<PeerRequests, 'serve'>, cluster: Pick<ClusterView, 'liveness' | 'onChange'>) {
     this.#cluster = cluster
-    this.#stopWatching = cluster.onChange(() => this.#endOrphans())
+    this.#stopWatching = cluster.onChange(() => this.#abortOrphanedTakes())
     requests.serve(CANCEL_TAKE, ({ takeId }) => {
-      this.#byId.get(takeId)?.end.abort()
+      this.#byId.get(takeId)?.abortController.abort()
       this.#cancelledIds.add(takeId)
       const [oldest] = this.#cancelledIds
       if (this.#cancelledIds.size > CANCELLED_COUNT_MAX) this.#cancelledIds.delete(oldest!)
@@ -93,22 +93,25 @@ export class PendingTakes {
     })
   }
 
-  /** @param take ends its wait when the AbortController is aborted, which may already have happened. */
+  /**
+   * Runs a take at the coordinator, and keeps it registered for cancellation until it completes.
+   * @param take must stop waiting when the AbortController is aborted, which may already have happened.
+   */
   async run<Jobs>(
     takeId: string | undefined,
     { brokerId }: Pick<PeerIdentity, 'brokerId'>,
-    take: (end: AbortController) => Promise<Jobs>,
+    take: (abortController: AbortController) => Promise<Jobs>,
   ): Promise<Jobs> {
-    const pending = { end: new AbortController(), brokerId }
+    const pending = { abortController: new AbortController(), brokerId }
     this.#pending.add(pending)
     if (takeId) {
       // A retry has the same id. End the earlier request, because its response would be lost.
-      this.#byId.get(takeId)?.end.abort()
+      this.#byId.get(takeId)?.abortController.abort()
       this.#byId.set(takeId, pending)
-      if (this.#cancelledIds.has(takeId)) pending.end.abort()
+      if (this.#cancelledIds.has(takeId)) pending.abortController.abort()
     }
     try {
-      return await take(pending.end)
+      return await take(pending.abortController)
     } finally {
       this.#pending.delete(pending)
       if (takeId && this.#byId.get(takeId) === pending) this.#byId.delete(takeId)
@@ -120,9 +123,10 @@ export class PendingTakes {
   }
 
   /** Ends the takes forwarded by brokers that are down. Such a broker can neither cancel a take nor deliver jobs. */
-  #endOrphans(): void {
+  #abortOrphanedTakes(): void {
     if (this.#pending.size === 0) return
     const liveness = this.#cluster.liveness()
-    for (const { brokerId, end } of this.#pending) if (liveness.get(brokerId)?.isUp === false) end.abort()
+    for (const { brokerId, abortController } of this.#pending)
+      if (liveness.get(brokerId)?.isUp === false) abortController.abort()
   }
 }

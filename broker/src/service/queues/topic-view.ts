@@ -8,6 +8,7 @@ import type { TopicLookup } from '../topics/topic-lookup.ts'
 export interface QueueLayout {
   readonly partitionCount: number
   readonly hasPriorities: boolean
+  /** Whether jobs with the same key are processed in order. */
   readonly isByKey: boolean
 }
 
@@ -30,12 +31,12 @@ export interface TopicViewOptions {
 }
 
 export function topicViewOf({ image, lookup, controller, topicDefaults }: TopicViewOptions): TopicView {
-  const barriers = new CoalescedTask(async () => await controller().catchUp())
+  const coalescedCatchUp = new CoalescedTask(async () => await controller().catchUp())
   return {
     topicIdOf: (queue) => image().topicsByName.get(queue)?.topicId ?? null,
     layoutOf: (queue) => layoutOf(image().topicsByName.get(queue)!, topicDefaults),
     tryCatchUp: () => lookup.catchUp(),
-    catchUp: () => barriers.run(),
+    catchUp: () => coalescedCatchUp.run(),
   }
 }
 

@@ -11,10 +11,11 @@ export interface ActivityQuery extends TargetPartition {
 
 export interface PartitionActivity {
   readonly logStartOffset: number
+  /** The end offset that consumers can read up to. */
   readonly visibleEnd: number
   /** The timestamp of the first batch. Reported only for a query without `times`; null if there are no records. */
   readonly firstMs: number | null
-  /** For each timestamp, the first offset at or after it. */
+  /** For each of the query's `times`, the offset of the first record at or after that time. */
   readonly offsets: readonly number[]
 }
 

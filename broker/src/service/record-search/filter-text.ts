@@ -1,5 +1,5 @@
 /**
- * Parses record filters: space-separated terms that must all match. Pure.
+ * Parses record filters: space-separated terms that must all match.
  *
  * ```
  *  text   "two words"   key=C-20*   amount>500   depot.city="New York"   header.type=x   p=7   offset>=1000   .key=x
@@ -40,19 +40,19 @@ const NAME = /^[\p{L}\p{N}_$@:.-]+$/u
 const PATH_SEGMENTS_MAX = 20
 const QUOTING_HINT = 'enclose it in quotes to search for it as text'
 
-/** Errors: INVALID_REQUEST. */
+/** Parses a filter into its terms. Errors: INVALID_REQUEST. */
 export function parseFilter(text: string): Term[] {
   const terms: Term[] = []
-  let at = endOf(SPACE, text, 0)
+  let at = endOfMatch(SPACE, text, 0)
   while (at < text.length) {
     const condition = matchAt(CONDITION, text, at)
     if (condition === null) {
-      const content = contentAt(text, at)
+      const content = readStringAt(text, at)
       if (content.text !== '') terms.push({ kind: 'text', text: content.text })
       at = content.end
     } else {
       const [nameAndOperator, name = '', comparison = ''] = condition
-      const operand = contentAt(text, at + nameAndOperator.length)
+      const operand = readStringAt(text, at + nameAndOperator.length)
       if (operand.text === '' && !operand.isQuoted) {
         throw invalidFilter(`${JSON.stringify(nameAndOperator)} has no value after it`, 'write "" for an empty text')
       }
@@ -65,7 +65,7 @@ export function parseFilter(text: string): Term[] {
       })
       at = operand.end
     }
-    at = endOf(SPACE, text, at)
+    at = endOfMatch(SPACE, text, at)
   }
   return terms
 }
@@ -83,13 +83,13 @@ function subjectOf(name: string, nameAndOperator: string): Subject {
 }
 
 /** Reads a quoted string, or everything up to the next space. */
-function contentAt(
+function readStringAt(
   text: string,
   at: number,
 ): { readonly text: string; readonly isQuoted: boolean; readonly end: number } {
   const quoted = matchAt(QUOTED, text, at)
   const end = at + (quoted ?? matchAt(WORD, text, at) ?? [''])[0].length
-  if (text[end] === '"' || (quoted !== null && end < text.length && endOf(SPACE, text, end) === end)) {
+  if (text[end] === '"' || (quoted !== null && end < text.length && endOfMatch(SPACE, text, end) === end)) {
     const excerpt = JSON.stringify(text.slice(at, at + 20))
     throw invalidFilter(
       `the quotes at ${excerpt} do not enclose a whole text`,
@@ -105,7 +105,7 @@ function matchAt(pattern: RegExp, text: string, at: number): RegExpExecArray | n
   return pattern.exec(text)
 }
 
-function endOf(pattern: RegExp, text: string, at: number): number {
+function endOfMatch(pattern: RegExp, text: string, at: number): number {
   return at + (matchAt(pattern, text, at)?.[0].length ?? 0)
 }
 

@@ -3,6 +3,7 @@ import { isText } from '@stratalog/proto'
 import { copyRecord, type LogRecord } from '@stratalog/proto/records'
 import type { FoundRecord } from './search-progress.ts'
 
+/** Copies a record. In the result, `valueBytes` is the original size of a truncated value; null if it is complete. */
 export function copyTruncated(record: LogRecord, valueBytesMax: number): FoundRecord {
   const { offset, timestamp, key, value, headers } = record
   if (value === null || value.length <= valueBytesMax) return { record: copyRecord(record), valueBytes: null }

@@ -22,7 +22,7 @@ export interface TargetPartition {
 
 /** How long to wait for a leader if the caller gives no `waitMs`. */
 const RETRY_TIMEOUT_MS = 3_000
-const RETRY_MS = 100
+const RETRY_INTERVAL_MS = 100
 
 export class LeaderQueries {
   readonly #options: LeaderQueriesOptions
@@ -37,7 +37,7 @@ export class LeaderQueries {
    * @param execute runs on the leader.
    * @returns a function that runs the query and never rejects.
    */
-  serve<Query extends TargetPartition, Result>(
+  register<Query extends TargetPartition, Result>(
     type: PeerRequestType<Query, Result>,
     execute: (query: Query) => Promise<Result>,
   ): (query: Query, waitMs?: number) => Promise<Result | StratalogError> {
@@ -52,7 +52,7 @@ export class LeaderQueries {
         const result = await this.#runOnLeader(query, type, execute, waitMs)
         if (!isStratalogError(result) || !LEADERLESS_ERRORS.has(result.code) || performance.now() >= endMs)
           return result
-        await pause(RETRY_MS)
+        await pause(RETRY_INTERVAL_MS)
       }
     }
   }

@@ -45,7 +45,8 @@ const POLL_RECORDS_MAX = 5_000
 const POLL_BYTES_MAX = 1024 * 1024
 /** Maximum bytes of a value in an event. */
 const VALUE_BYTES_MAX = 16 * 1024
-const WAIT_MS = 10_000
+/** How long a poll waits for new records. */
+const POLL_WAIT_MS = 10_000
 const RETRY_MS = 500
 const PARTITIONS_MAX = 1_000
 const ANY_TOPIC_ID = new Uint8Array()
@@ -59,6 +60,7 @@ export class LiveRecords {
   readonly #terms: readonly Term[]
   readonly #isMatch: (record: LogRecord) => boolean
   readonly #positions = new Map<number, Position>()
+  /** Records committed since the previous event, and how many of them were skipped without being examined. */
   #committedCount = 0
   #skippedCount = 0
 
@@ -75,7 +77,7 @@ export class LiveRecords {
   async begin(): Promise<void> {
     // A partition that has no leader now has no known end offset, so it will start from this timestamp instead.
     const sinceMs = this.#options.nowMs()
-    for (const partition of this.#partitions()) {
+    for (const partition of this.#selectedPartitions()) {
       this.#positions.set(partition, { offset: null, anchor: 'latest', timestampMs: null })
     }
     for (const { partition, nextOffset, error } of await this.#fetch(0)) {
@@ -90,7 +92,7 @@ export class LiveRecords {
     const { signal } = this.#context
     while (!signal.aborted) {
       const startMs = performance.now()
-      const responses = await this.#fetch(WAIT_MS)
+      const responses = await this.#fetch(POLL_WAIT_MS)
       if (signal.aborted) return
       const found: Match[] = []
       for (const response of responses) found.push(...this.#consumeResponse(response))
@@ -102,7 +104,7 @@ export class LiveRecords {
     }
   }
 
-  #partitions(): number[] {
+  #selectedPartitions(): number[] {
     const { name, partitions } = orThrow(findTopic(this.#options.image(), this.#topic))
     const wanted = [...partitions.keys()].filter((partition) => mayHaveMatches(this.#terms, partition))
     if (wanted.length <= PARTITIONS_MAX) return wanted
@@ -114,9 +116,9 @@ export class LiveRecords {
   async #fetch(maxWaitMs: number): Promise<readonly PartitionRecords[]> {
     const { connection, principal, clientId, deadlineMs, signal } = this.#context
     const poll = new AbortController()
-    const end = (): void => poll.abort()
-    signal.addEventListener('abort', end, { once: true })
-    const queries = this.#partitions().map((partition) => {
+    const abortPoll = (): void => poll.abort()
+    signal.addEventListener('abort', abortPoll, { once: true })
+    const queries = this.#selectedPartitions().map((partition) => {
       // A partition that was added in the meantime is read from its start.
       const position = this.#positions.get(partition) ?? positionAt({ anchor: 'earliest' })
       return { topic: this.#topic, partition, topicId: ANY_TOPIC_ID, ...position }
@@ -132,7 +134,7 @@ export class LiveRecords {
       await pause(RETRY_MS)
       return []
     } finally {
-      signal.removeEventListener('abort', end)
+      signal.removeEventListener('abort', abortPoll)
       poll.abort()
     }
   }

@@ -5,7 +5,7 @@ import { type FoundRecord, type SearchLimits, sizeOf } from './search-progress.t
 
 interface KeptMatch extends FoundRecord {
   readonly bytes: number
-  /** The number of records scanned before this one. */
+  /** The number of records examined before this one. */
   readonly countBefore: number
 }
 
@@ -19,7 +19,7 @@ export class NewestMatches {
   #keptBytes = 0
   #hasDropped = false
   #examinedCount = 0
-  /** The timestamp of the first record. */
+  /** The timestamp of the first examined record. */
   #firstMs: number | null = null
 
   constructor(isMatch: (record: LogRecord) => boolean, limits: SearchLimits) {
@@ -43,10 +43,12 @@ export class NewestMatches {
     return this.#hasDropped ? this.#kept[0]!.record.offset : null
   }
 
+  /** The number of examined records, excluding those before {@link cutoffOffset}. */
   get recordCount(): number {
     return this.#examinedCount - (this.#hasDropped ? this.#kept[0]!.countBefore : 0)
   }
 
+  /** The timestamp of the first record that counts as examined; null if there is none. */
   get oldestMs(): number | null {
     return this.#hasDropped ? this.#kept[0]!.record.timestamp : this.#firstMs
   }
@@ -56,8 +58,8 @@ export class NewestMatches {
     const bytes = sizeOf(copy)
     this.#kept.push({ record: copy, valueBytes, bytes, countBefore: this.#examinedCount })
     this.#keptBytes += bytes
-    const { records, bytes: bytesMax } = this.#limits
-    while (this.#kept.length > records || (this.#keptBytes > bytesMax && this.#kept.length > 1)) {
+    const { records: recordsMax, bytes: bytesMax } = this.#limits
+    while (this.#kept.length > recordsMax || (this.#keptBytes > bytesMax && this.#kept.length > 1)) {
       this.#keptBytes -= this.#kept.shift()!.bytes
       this.#hasDropped = true
     }

@@ -2,8 +2,8 @@
  * Searches the newest records of a partition before an offset, on its leader.
  *
  * A log can only be read forward. The search therefore uses the offset index to step back by about one read, and scans
- * forward from there. Like any replay, it gives priority to live readers. It yields to the event loop every
- * {@link TURN_MS}.
+ * forward from there. Like any bulk read of old records (a replay), it gives priority to live consumers. It yields to
+ * the event loop every {@link YIELD_INTERVAL_MS}.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
@@ -19,7 +19,10 @@ import type { ScanResult, SearchLimits } from './search-progress.ts'
 
 export interface PartitionQuery extends TargetPartition {
   readonly filter: string
-  /** Exclusive; null = the end of the partition, or the first offset at or after `beforeMs`. */
+  /**
+   * The search covers offsets below this one. If null, it covers those below the first offset at or after `beforeMs`,
+   * or the whole partition if that is null too.
+   */
   readonly endOffset: number | null
   readonly beforeMs: number | null
   /** Maximum number of offsets to scan. */
@@ -30,15 +33,16 @@ export interface PartitionQuery extends TargetPartition {
 }
 
 export interface PartitionSearchOptions {
+  /** Creates a reader for a partition, starting at the given position. */
   readonly find: (start: FetchPosition) => PartitionReader | StratalogError
   readonly registry: {
     get(topic: string, partition: number, topicId: Uint8Array): SearchablePartition | StratalogError
   }
 }
 
-const TURN_MS = 2
+const YIELD_INTERVAL_MS = 2
 /** The number of records that are scanned between two checks of the elapsed time. */
-const TURN_RECORDS = 16
+const RECORDS_PER_TIME_CHECK = 16
 /** The factor by which the next scan's span grows after a scan that read few bytes. */
 const SPAN_GROWTH = 8
 const SPAN_MAX = 2 ** 40
@@ -53,41 +57,41 @@ export async function searchPartition(
 ): Promise<ScanResult | null> {
   const { topic, partition, span, limits, filter, waitMs } = query
   const topicId = Buffer.from(query.topicId, 'hex')
-  const searched = orThrow(registry.get(topic, partition, topicId))
-  const { logStartOffset } = searched.bounds()
-  const endOffset = await endOf(searched, query)
+  const replica = orThrow(registry.get(topic, partition, topicId))
+  const { logStartOffset } = replica.bounds()
+  const endOffset = await searchEndOffset(replica, query)
   const emptyResult = { matches: [], recordCount: 0, readBytes: 0, oldestMs: null, problem: null }
   if (endOffset <= logStartOffset) return { ...emptyResult, startOffset: endOffset, isDone: true, nextSpan: span }
   const start = { topic, partition, topicId, offset: 0, endOffset, lastEpoch: 0, anyReplica: false, isReplay: true }
   const reader = orThrow(find(start))
   const rangeBytes = reader.readBytesMax
-  const ranges = await searched.splits(Math.max(logStartOffset, endOffset - span), endOffset, rangeBytes)
+  const ranges = await replica.splits(Math.max(logStartOffset, endOffset - span), endOffset, rangeBytes)
   const { startOffset, sizeBytes } = ranges.at(-1)!
   reader.position = startOffset
   const matches = new NewestMatches(recordPredicate(parseFilter(filter)), limits)
-  const read = await scanRange(reader, endOffset, waitMs, matches)
-  if (read === null) return null
+  const rangeScan = await scanRange(reader, endOffset, waitMs, matches)
+  if (rangeScan === null) return null
   const isSmall = ranges.length === 1 && sizeBytes < rangeBytes / SPAN_GROWTH
   const { cutoffOffset } = matches
   return {
     matches: matches.newestFirst,
     startOffset: cutoffOffset ?? startOffset,
     recordCount: matches.recordCount,
-    readBytes: read.bytes,
+    readBytes: rangeScan.bytes,
     oldestMs: matches.oldestMs,
     isDone: cutoffOffset === null && startOffset <= logStartOffset,
     nextSpan: Math.min(SPAN_MAX, isSmall ? span * SPAN_GROWTH : 2 * (endOffset - startOffset)),
-    problem: read.problem && unreadableBatchError(topic, partition, read.problem),
+    problem: rangeScan.problem && unreadableBatchError(topic, partition, rangeScan.problem),
   }
 }
 
 /** The offset from which the backward search starts or resumes. */
-async function endOf(searched: SearchablePartition, { endOffset, beforeMs }: PartitionQuery): Promise<number> {
-  const state = searched.state()
+async function searchEndOffset(replica: SearchablePartition, { endOffset, beforeMs }: PartitionQuery): Promise<number> {
+  const state = replica.state()
   if (state.kind === 'unavailable') throw state.error
-  const { visibleEnd } = searched.bounds()
+  const { visibleEnd } = replica.bounds()
   if (endOffset !== null) return Math.min(endOffset, visibleEnd)
-  return (beforeMs === null ? null : await searched.offsetForTimestamp(beforeMs))?.offset ?? visibleEnd
+  return (beforeMs === null ? null : await replica.offsetForTimestamp(beforeMs))?.offset ?? visibleEnd
 }
 
 interface RangeScan {
@@ -136,7 +140,7 @@ async function scanRecords(
   for (let record = records.next(); record !== null; record = records.next()) {
     if (record.offset >= endOffset) return
     if (record.offset >= startOffset) matches.examine(record)
-    if (++count % TURN_RECORDS === 0 && performance.now() - turn.startMs > TURN_MS) {
+    if (++count % RECORDS_PER_TIME_CHECK === 0 && performance.now() - turn.startMs > YIELD_INTERVAL_MS) {
       await nextTurn()
       turn.startMs = performance.now()
     }
@@ -155,7 +159,7 @@ async function awaitReadPermission(reader: PartitionReader, timeoutMs: number): 
         clearTimeout(timer)
         resolve(false)
       }
-      if (reader.mayRead(wake)) {
+      if (reader.tryBeginRead(wake)) {
         clearTimeout(timer)
         resolve(true)
       } else if (remainingMs <= 0) resolve(false)

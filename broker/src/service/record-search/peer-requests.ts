@@ -12,8 +12,8 @@ import type { ScanResult } from './search-progress.ts'
 const nullable = <Value>(type: v.Type<Value>): v.Type<Value | null> => v.union(type, v.null())
 const partitionFields = { topic: v.string(), topicId: v.string(), partition: v.number() }
 
-/** Encodes a length-prefixed JSON object followed by records. */
-function headAndRecords<Head>(
+/** Returns a codec for a body that consists of a length-prefixed JSON object (the head), followed by records. */
+function headAndRecordsCodec<Head>(
   schema: v.Type<Head>,
 ): BodyCodec<{ readonly head: Head; readonly records: readonly LogRecord[] }> {
   const headBody = jsonBody(schema)
@@ -38,7 +38,7 @@ function plainRecord({ offset, timestamp, key, value, headers }: LogRecord): Pla
   return { offset, timestampMs: timestamp, key, value, headers: [...headers] }
 }
 
-const scanResultBody = headAndRecords(
+const scanResultBody = headAndRecordsCodec(
   v.object({
     startOffset: v.number(),
     recordCount: v.number(),
@@ -47,14 +47,14 @@ const scanResultBody = headAndRecords(
     isDone: v.boolean(),
     nextSpan: v.number(),
     problem: nullable(v.object({ code: v.string(), message: v.string() })),
-    /** The `valueBytes` of each match. */
+    /** The full size of each match's value, which may be truncated in the record that is sent. */
     valueBytes: v.array(nullable(v.number())),
   }),
 )
 
 /**
- * Searches one partition. The timeout is added to the query's `waitMs`. The response is null if live readers had
- * priority for all of that time.
+ * Searches one partition. The sender must add the query's `waitMs` to the timeout. The response is null if the scan
+ * could not start within `waitMs`, because live consumers had priority.
  */
 export const SEARCH_PARTITION: PeerRequestType<PartitionQuery, ScanResult | null> = {
   kind: 'search-partition',
@@ -96,7 +96,7 @@ export const SEARCH_PARTITION: PeerRequestType<PartitionQuery, ScanResult | null
   },
 }
 
-const recordDetailsBody = headAndRecords(
+const recordDetailsBody = headAndRecordsCodec(
   v.object({
     valueBytes: nullable(v.number()),
     previousOffset: nullable(v.number()),
@@ -126,6 +126,7 @@ export const DESCRIBE_RECORD: PeerRequestType<RecordAddress, RecordDetails> = {
   },
 }
 
+/** Looks up a partition's offsets at the given timestamps, for a histogram of its records over time. */
 export const PARTITION_ACTIVITY: PeerRequestType<ActivityQuery, PartitionActivity> = {
   kind: 'partition-activity',
   timeoutMs: 10_000,

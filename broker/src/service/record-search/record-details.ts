@@ -31,7 +31,7 @@ export interface RecordDetails extends FoundRecord {
 
 /** Maximum bytes of a value in the response. A larger value is truncated, and must be downloaded separately. */
 export const VALUE_BYTES_MAX: number = 1024 * 1024
-const WAIT_MS = 2_000
+const SEARCH_WAIT_MS = 2_000
 
 /** The requested record and the offsets of its neighbours. */
 interface RecordLookup {
@@ -41,6 +41,7 @@ interface RecordLookup {
 }
 
 /**
+ * Describes the record at an offset.
  * Errors: RESOURCE_NOT_FOUND, OFFSET_OUT_OF_RANGE, CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE; any error from the
  * partition.
  */
@@ -51,34 +52,34 @@ export async function describeRecord(wanted: RecordAddress, options: PartitionSe
   const reader = orThrow(options.find(start))
   const fault = reader.startFault()
   if (fault !== null) throw fault
-  const target: RecordLookup = { found: null, previousOffset: null, nextOffset: null }
-  const header = await readBatch(reader, offset, target)
-  if (header !== null && target.nextOffset === null) await readBatch(reader, offset, target)
-  if (header === null || target.found === null) throw recordNotFoundError(wanted, target.nextOffset)
+  const lookup: RecordLookup = { found: null, previousOffset: null, nextOffset: null }
+  const header = await readBatch(reader, offset, lookup)
+  if (header !== null && lookup.nextOffset === null) await readBatch(reader, offset, lookup)
+  if (header === null || lookup.found === null) throw recordNotFoundError(wanted, lookup.nextOffset)
   return {
-    ...target.found,
+    ...lookup.found,
     batch: batchDetailsOf(header),
-    previousOffset: target.previousOffset ?? (await lastOffsetBefore(wanted, header.baseOffset, options)),
-    nextOffset: target.nextOffset,
+    previousOffset: lookup.previousOffset ?? (await lastOffsetBefore(wanted, header.baseOffset, options)),
+    nextOffset: lookup.nextOffset,
   }
 }
 
-/** Scans the next batch; returns null if there is none. */
-async function readBatch(reader: PartitionReader, offset: number, target: RecordLookup): Promise<BatchHeader | null> {
+/** Scans the next batch for the record at `offset` and its neighbours. Returns the batch's header; null at the end. */
+async function readBatch(reader: PartitionReader, offset: number, lookup: RecordLookup): Promise<BatchHeader | null> {
   const bytes = reader.hasMore ? await reader.read(1) : null
   if (bytes === null) return null
   const [first] = iterateBatches(bytes)
   const { position, header } = first!
   await withRecords(bytes, position, header, async (records) => {
-    for (const record of records) examine(record, offset, target)
+    for (const record of records) updateLookup(record, offset, lookup)
   })
   return header
 }
 
-function examine(record: LogRecord, offset: number, target: RecordLookup): void {
-  if (record.offset < offset) target.previousOffset = record.offset
-  else if (record.offset === offset) target.found = copyTruncated(record, VALUE_BYTES_MAX)
-  else target.nextOffset ??= record.offset
+function updateLookup(record: LogRecord, offset: number, lookup: RecordLookup): void {
+  if (record.offset < offset) lookup.previousOffset = record.offset
+  else if (record.offset === offset) lookup.found = copyTruncated(record, VALUE_BYTES_MAX)
+  else lookup.nextOffset ??= record.offset
 }
 
 async function lastOffsetBefore(
@@ -86,7 +87,7 @@ async function lastOffsetBefore(
   endOffset: number,
   options: PartitionSearchOptions,
 ): Promise<number | null> {
-  const query = { ...target, filter: '', beforeMs: null, limits: { records: 1, bytes: 1 }, waitMs: WAIT_MS }
+  const query = { ...target, filter: '', beforeMs: null, limits: { records: 1, bytes: 1 }, waitMs: SEARCH_WAIT_MS }
   for (let next = { endOffset, span: 1 }; ; ) {
     const scanResult = await searchPartition({ ...query, ...next }, options)
     const offset = scanResult?.matches[0]?.record.offset

@@ -10,7 +10,7 @@ type Test = (record: SearchedRecord) => boolean
 /** A value to compare with a condition: a string, or the JSON text of a number, boolean, null, array or object. */
 interface Candidate {
   readonly text: string
-  readonly isText: boolean
+  readonly isString: boolean
 }
 
 /** Term kinds in evaluation order, cheapest first. The cheap ones do not need the record's value. */
@@ -26,7 +26,7 @@ const EVALUATION_ORDER: readonly (Term['kind'] | Condition['subject']['kind'])[]
 export function mayHaveMatches(terms: readonly Term[], partition: number): boolean {
   return terms.every((term) => {
     if (term.kind !== 'condition' || term.subject.kind !== 'partition') return true
-    return satisfiesCondition(term, [{ text: String(partition), isText: false }])
+    return satisfiesCondition(term, [{ text: String(partition), isString: false }])
   })
 }
 
@@ -71,7 +71,7 @@ function testOf(term: Term): Test {
     case 'partition':
       return () => true
     case 'offset':
-      return ({ record }) => satisfiesCondition(term, [{ text: String(record.offset), isText: false }])
+      return ({ record }) => satisfiesCondition(term, [{ text: String(record.offset), isString: false }])
     case 'key':
       return ({ record }) => satisfiesCondition(term, textsOf([record.key]))
     case 'header': {
@@ -81,11 +81,12 @@ function testOf(term: Term): Test {
     }
     case 'field': {
       const { name } = subject
-      const lastName = name.split('.').at(-1)!
+      const lastPathSegment = name.split('.').at(-1)!
       return (searched) => {
         const { valueText } = searched
-        // Skip parsing if the text lacks the name. It may still match with an escaped spelling or as an array index.
-        const mayHaveName = valueText.includes(lastName) || valueText.includes('\\u') || /^\d+$/.test(lastName)
+        // Skip parsing if the text lacks the field name, unless the name may be escaped there or is an array index.
+        const mayHaveName =
+          valueText.includes(lastPathSegment) || valueText.includes('\\u') || /^\d+$/.test(lastPathSegment)
         return mayHaveName && searched.isJson && satisfiesCondition(term, jsonCandidates(valueText, name))
       }
     }
@@ -112,13 +113,13 @@ function unescapeJson(text: string): string {
 }
 
 function textsOf(contents: readonly (Buffer | null)[]): Candidate[] {
-  return contents.flatMap((content) => (content === null ? [] : { text: content.toString(), isText: true }))
+  return contents.flatMap((content) => (content === null ? [] : { text: content.toString(), isString: true }))
 }
 
 function* jsonCandidates(text: string, path: string): Generator<Candidate, void, undefined> {
   for (const value of valuesAt(text, path)) {
     const isText = value.startsWith('"')
-    yield { text: isText ? String(JSON.parse(value)) : value, isText }
+    yield { text: isText ? String(JSON.parse(value)) : value, isString: isText }
   }
 }
 
@@ -129,7 +130,7 @@ function satisfiesCondition(condition: Condition, candidates: Iterable<Candidate
     for (const candidate of candidates) if (satisfiesOrdering(condition, comparison, candidate)) return true
     return false
   }
-  const isEqual = equalityOf(condition)
+  const isEqual = equalityTestOf(condition)
   let hasAny = false
   for (const candidate of candidates) {
     hasAny = true
@@ -138,19 +139,19 @@ function satisfiesCondition(condition: Condition, candidates: Iterable<Candidate
   return hasAny && comparison === '!='
 }
 
-function equalityOf({ operand, isQuoted }: Condition): (candidate: Candidate) => boolean {
-  if (isQuoted) return ({ text, isText }) => isText && text === operand
+function equalityTestOf({ operand, isQuoted }: Condition): (candidate: Candidate) => boolean {
+  if (isQuoted) return ({ text, isString }) => isString && text === operand
   if (operand.includes('*')) {
     const pieces = operand.split('*')
-    return ({ text }) => matchesPieces(text, pieces)
+    return ({ text }) => matchesWildcard(text, pieces)
   }
   const isNumber = isDecimal(operand)
-  return ({ text, isText }) =>
-    text === operand || (isNumber && !isText && isDecimal(text) && compareDecimals(text, operand) === 0)
+  return ({ text, isString }) =>
+    text === operand || (isNumber && !isString && isDecimal(text) && compareDecimals(text, operand) === 0)
 }
 
 /** Matches a wildcard pattern, given as the literal pieces between its `*` characters. */
-function matchesPieces(text: string, pieces: readonly string[]): boolean {
+function matchesWildcard(text: string, pieces: readonly string[]): boolean {
   const first = pieces[0]!
   const last = pieces.at(-1)!
   if (!text.startsWith(first)) return false
@@ -167,10 +168,10 @@ function matchesPieces(text: string, pieces: readonly string[]): boolean {
 function satisfiesOrdering(
   { operand, isQuoted }: Condition,
   comparison: Exclude<Comparison, '=' | '!='>,
-  { text, isText }: Candidate,
+  { text, isString }: Candidate,
 ): boolean {
   const isNumber = !isQuoted && isDecimal(operand)
-  if (isNumber ? !isDecimal(text) : !isText) return false
+  if (isNumber ? !isDecimal(text) : !isString) return false
   const order = isNumber ? compareDecimals(text, operand) : text < operand ? -1 : text > operand ? 1 : 0
   switch (comparison) {
     case '<':

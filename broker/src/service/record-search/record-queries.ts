@@ -1,6 +1,6 @@
 /**
- * Search, activity and single-record queries on a topic. Any broker accepts them and forwards them to the partition
- * leaders.
+ * Queries on a topic: record search, the details of one record, and activity (a histogram of records over time). Any
+ * broker accepts these queries and forwards them to the partition leaders.
  */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import { findPartition, findTopic } from '../../controller/commands.ts'
@@ -12,7 +12,7 @@ import { LeaderQueries, type LeaderQueriesOptions } from './leader-queries.ts'
 import { orThrow, type PartitionSearchOptions, searchPartition } from './partition-search.ts'
 import { DESCRIBE_RECORD, PARTITION_ACTIVITY, SEARCH_PARTITION } from './peer-requests.ts'
 import { describeRecord, type RecordAddress, type RecordDetails } from './record-details.ts'
-import { countsOf, type TopicActivity, timesBetween } from './topic-activity.ts'
+import { bucketBoundaries, bucketCounts, type TopicActivity } from './topic-activity.ts'
 import { type SearchRequest, type SearchResponse, TopicSearch } from './topic-search.ts'
 
 export interface RecordQueriesOptions extends PartitionSearchOptions, LeaderQueriesOptions {
@@ -27,7 +27,8 @@ export interface PartialActivity extends TopicActivity {
 
 /** Maximum timestamp lookups per response across all partitions, because each may read from disk. */
 const TIMESTAMP_LOOKUPS_MAX = 4_000
-const CONCURRENT_LEADER_QUERIES = 8
+/** Number of partitions that one activity request queries concurrently. */
+const ACTIVITY_FAN_OUT = 8
 /**
  * Maximum concurrent queries of each kind on a leader, across all clients and brokers. The limit exists because each
  * query holds batches in memory.
@@ -38,7 +39,7 @@ export class RecordQueries {
   readonly #options: RecordQueriesOptions
   readonly #search: TopicSearch
   readonly #describe: (address: RecordAddress) => Promise<RecordDetails | StratalogError>
-  readonly #activity: (query: ActivityQuery) => Promise<PartitionActivity | StratalogError>
+  readonly #queryPartitionActivity: (query: ActivityQuery) => Promise<PartitionActivity | StratalogError>
 
   constructor(options: RecordQueriesOptions) {
     const leaders = new LeaderQueries(options)
@@ -46,15 +47,17 @@ export class RecordQueries {
     const searches = new Semaphore(CONCURRENT_QUERIES_MAX)
     const descriptions = new Semaphore(CONCURRENT_QUERIES_MAX)
     const activities = new Semaphore(CONCURRENT_QUERIES_MAX)
-    const search = leaders.serve(SEARCH_PARTITION, (query) => {
-      const endMs = performance.now() + query.waitMs
-      return searches.run(() => searchPartition({ ...query, waitMs: Math.max(0, endMs - performance.now()) }, options))
+    const search = leaders.register(SEARCH_PARTITION, (query) => {
+      const deadlineMs = performance.now() + query.waitMs
+      return searches.run(() =>
+        searchPartition({ ...query, waitMs: Math.max(0, deadlineMs - performance.now()) }, options),
+      )
     })
     this.#search = new TopicSearch(search)
-    this.#describe = leaders.serve(DESCRIBE_RECORD, (address) =>
+    this.#describe = leaders.register(DESCRIBE_RECORD, (address) =>
       descriptions.run(() => describeRecord(address, options)),
     )
-    this.#activity = leaders.serve(PARTITION_ACTIVITY, (query) =>
+    this.#queryPartitionActivity = leaders.register(PARTITION_ACTIVITY, (query) =>
       activities.run(() => partitionActivity(query, options)),
     )
   }
@@ -77,7 +80,7 @@ export class RecordQueries {
    */
   async activity(name: string, bucketCount: number): Promise<PartialActivity> {
     const topic = this.#topic(name)
-    const partitionBounds = await this.#activities(topic, [])
+    const partitionBounds = await this.#queryAllPartitions(topic, [])
     const firstTimestamps = partitionBounds.found.flatMap(({ firstMs }) => firstMs ?? [])
     const nowMs = this.#options.nowMs()
     if (firstTimestamps.length === 0) {
@@ -88,18 +91,18 @@ export class RecordQueries {
     const startAtMs = Math.min(...firstTimestamps)
     const endAtMs = Math.max(startAtMs, nowMs)
     const buckets = Math.max(1, Math.min(bucketCount, Math.floor(TIMESTAMP_LOOKUPS_MAX / topic.partitions.length)))
-    const { found, problems } = await this.#activities(topic, timesBetween(startAtMs, endAtMs, buckets))
-    return { startAtMs, endAtMs, counts: countsOf(found, buckets), problems }
+    const { found, problems } = await this.#queryAllPartitions(topic, bucketBoundaries(startAtMs, endAtMs, buckets))
+    return { startAtMs, endAtMs, counts: bucketCounts(found, buckets), problems }
   }
 
-  async #activities(
+  async #queryAllPartitions(
     { name, topicId, partitions }: TopicImage,
     times: readonly number[],
   ): Promise<{ readonly found: readonly PartitionActivity[]; readonly problems: readonly StratalogError[] }> {
     const found: PartitionActivity[] = []
     const problems: StratalogError[] = []
-    await runBounded(partitions.keys(), CONCURRENT_LEADER_QUERIES, async (partition) => {
-      const result = await this.#activity({ topic: name, topicId, partition, times })
+    await runBounded(partitions.keys(), ACTIVITY_FAN_OUT, async (partition) => {
+      const result = await this.#queryPartitionActivity({ topic: name, topicId, partition, times })
       if (isStratalogError(result)) problems.push(result)
       else found.push(result)
     })

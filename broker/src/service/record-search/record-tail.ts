@@ -2,10 +2,10 @@
  * Streams all records of a topic from a position, indefinitely or up to the topic's current end.
  *
  * ```
- *  fetch ── a piece for each partition ── the reader consumes them ── fetch ...
+ *  fetch ── yield one TailPiece per partition ── the reader consumes the pieces ── fetch ...
  * ```
- * Nothing is prefetched. A slow reader holds one response, which counts against its connection's budget until it
- * requests the next.
+ * Nothing is prefetched. A slow reader holds one response, which counts against its connection's memory budget
+ * until the reader requests the next one.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
@@ -26,7 +26,7 @@ export type TailPosition = Pick<RecordQuery, 'offset' | 'anchor' | 'timestampMs'
 
 export interface TailRequest {
   readonly topic: string
-  /** A filter, as in a search. */
+  /** A filter expression, in the syntax of a record search. */
   readonly filter: string
   /**
    * One position for all partitions, or one per partition. Omitted and newly added partitions are read from their
@@ -51,10 +51,10 @@ export type TailPiece =
 const PARTITIONS_MAX = 200
 const RESPONSE_LIMITS: RecordLimits = { records: 5_000, bytes: 512 * 1024 }
 const ONE_RECORD: RecordLimits = { records: 1, bytes: 1 }
-const WAIT_MS = 10_000
-const RETRY_MS = 500
+const LONG_POLL_MS = 10_000
+const RETRY_BACKOFF_MS = 500
 /** Maximum time that a bounded read waits for leaderless partitions. */
-const FAILING_MS_MAX = 30_000
+const LEADER_WAIT_MS_MAX = 30_000
 const ANY_TOPIC_ID = new Uint8Array()
 const LATEST = positionAt({ anchor: 'latest' })
 const EARLIEST = positionAt({ anchor: 'earliest' })
@@ -66,7 +66,7 @@ export class RecordTail {
   readonly #terms: readonly Term[]
   readonly #isMatch: (record: LogRecord) => boolean
   readonly #positions = new Map<number, TailPosition>()
-  /** The end offset of each partition for this reader; null = unbounded. */
+  /** The offset at which reading stops in each partition; null if the reader follows the log indefinitely. */
   #ends: ReadonlyMap<number, number> | null = null
 
   /** Errors: INVALID_REQUEST. */
@@ -107,7 +107,7 @@ export class RecordTail {
     if (partitionsWithOffset.length === 0) return
     const { responses, release } = await this.#fetch(partitionsWithOffset, ONE_RECORD, 0)
     release()
-    for (const { error } of responses) if (error !== null && !error.retriable && !isDeleted(error)) throw error
+    for (const { error } of responses) if (error !== null && !error.retriable && !isBelowLogStart(error)) throw error
   }
 
   /** Yields pieces until the client disconnects or the end is reached. Errors: as for {@link begin}. */
@@ -117,7 +117,11 @@ export class RecordTail {
     while (!signal.aborted) {
       const partitions = this.#unfinishedPartitions()
       if (partitions.length === 0) return
-      const { responses, release } = await this.#fetch(partitions, RESPONSE_LIMITS, this.#ends === null ? WAIT_MS : 0)
+      const { responses, release } = await this.#fetch(
+        partitions,
+        RESPONSE_LIMITS,
+        this.#ends === null ? LONG_POLL_MS : 0,
+      )
       try {
         for (const response of responses) {
           const piece = this.#consumeResponse(response)
@@ -128,9 +132,9 @@ export class RecordTail {
       }
       const errors = responses.flatMap(({ error }) => (error?.retriable ? error : []))
       if (responses.length > errors.length) lastSuccessMs = performance.now()
-      else if (this.#ends !== null && performance.now() - lastSuccessMs > FAILING_MS_MAX && errors.length > 0)
+      else if (this.#ends !== null && performance.now() - lastSuccessMs > LEADER_WAIT_MS_MAX && errors.length > 0)
         throw errors[0]!
-      if (errors.length > 0 || responses.length === 0) await pause(RETRY_MS)
+      if (errors.length > 0 || responses.length === 0) await pause(RETRY_BACKOFF_MS)
     }
   }
 
@@ -159,7 +163,7 @@ export class RecordTail {
   /** Finds the partitions' end offsets. A bounded read retries until all are known; an endless one tries once. */
   async #findEnds(partitions: readonly number[]): Promise<ReadonlyMap<number, number>> {
     const ends = new Map<number, number>()
-    const untilMs = performance.now() + FAILING_MS_MAX
+    const untilMs = performance.now() + LEADER_WAIT_MS_MAX
     for (const partition of partitions) this.#positions.set(partition, LATEST)
     for (;;) {
       const missing = partitions.filter((partition) => !ends.has(partition))
@@ -172,7 +176,7 @@ export class RecordTail {
       if (ends.size === partitions.length || this.#request.isEndless || this.#context.signal.aborted) return ends
       const failure = responses.find(({ error }) => error !== null)?.error ?? null
       if (performance.now() > untilMs && failure !== null) throw failure
-      await pause(RETRY_MS)
+      await pause(RETRY_BACKOFF_MS)
     }
   }
 
@@ -207,7 +211,7 @@ export class RecordTail {
 
   #consumeResponse({ partition, error, records, nextOffset, logStartOffset }: PartitionRecords): TailPiece | null {
     const offset = this.#positions.get(partition)?.offset ?? null
-    if (error !== null && isDeleted(error) && offset !== null) {
+    if (error !== null && isBelowLogStart(error) && offset !== null) {
       this.#positions.set(partition, positionAt({ offset: logStartOffset }))
       return { kind: 'gap', partition, offset, nextOffset: logStartOffset }
     }
@@ -221,7 +225,7 @@ export class RecordTail {
 }
 
 /** Whether the offset was removed by retention or on request, as opposed to lying beyond the log's end. */
-function isDeleted({ code, metadata }: StratalogError): boolean {
+function isBelowLogStart({ code, metadata }: StratalogError): boolean {
   return code === 'OFFSET_OUT_OF_RANGE' && Number(metadata['offset']) < Number(metadata['logStartOffset'])
 }
 

@@ -1,10 +1,10 @@
-/** Encodes a search's resume position as a cursor, kept short because it is part of a URL. Pure. */
+/** Encodes the resume position of a newest-first record search as a cursor, kept short because it is part of a URL. */
 import { crc32c } from '@stratalog/proto/records'
 import { invalidField } from '../invalid-field.ts'
 import type { SearchPosition } from './search-progress.ts'
 
 /** The parameters that all requests of a search share. */
-export interface SearchSubject {
+export interface SearchParameters {
   /** 32 hexadecimal digits. */
   readonly topicId: string
   readonly filter: string
@@ -12,39 +12,42 @@ export interface SearchSubject {
 }
 
 export interface SearchCursor {
-  /** All records after this time were scanned; null if there is no such time. */
+  /** How far back the search has come: all records after this time were scanned. Null if no such time is known. */
   readonly reachedMs: number | null
+  /** The resume position of each partition, by partition number. */
   readonly positions: ReadonlyMap<number, SearchPosition>
 }
 
 /** The special positions, encoded as their index in this list. An offset is encoded as `offset + CODES.length`. */
-const CODES = ['end', 'done'] as const
+const SPECIAL_POSITIONS = ['end', 'done'] as const
 const CHECKSUM_BYTES = 4
 
-export function encodeCursor(subject: SearchSubject, { reachedMs, positions }: SearchCursor): string {
+export function encodeCursor(subject: SearchParameters, { reachedMs, positions }: SearchCursor): string {
   const count = positions.size === 0 ? 0 : Math.max(...positions.keys()) + 1
   const codes = Array.from({ length: count }, (_, partition) => {
     const position = positions.get(partition) ?? 'done'
-    return typeof position === 'number' ? position + CODES.length : CODES.indexOf(position)
+    return typeof position === 'number' ? position + SPECIAL_POSITIONS.length : SPECIAL_POSITIONS.indexOf(position)
   })
-  const numbers = [reachedMs === null ? 0 : reachedMs + 1, ...codes].flatMap(varint)
+  const numbers = [reachedMs === null ? 0 : reachedMs + 1, ...codes].flatMap(encodeVarint)
   return Buffer.concat([checksumOf(subject), Buffer.from(numbers)]).toString('base64url')
 }
 
 /** Errors: INVALID_REQUEST. */
-export function decodeCursor(subject: SearchSubject, text: string): SearchCursor {
+export function decodeCursor(subject: SearchParameters, text: string): SearchCursor {
   const bytes = Buffer.from(text, 'base64url')
-  const numbers = bytes.toString('base64url') === text ? varintsIn(bytes.subarray(CHECKSUM_BYTES)) : null
+  const numbers = bytes.toString('base64url') === text ? decodeVarints(bytes.subarray(CHECKSUM_BYTES)) : null
   if (numbers === null || numbers.length === 0) throw invalidField('cursor', 'cursor is not from a previous response')
   if (!bytes.subarray(0, CHECKSUM_BYTES).equals(checksumOf(subject))) {
     throw invalidField('cursor', 'cursor belongs to another search: topic, filter and before must stay the same')
   }
   const [reached = 0, ...codes] = numbers
-  const positions = codes.map((code, partition) => [partition, CODES[code] ?? code - CODES.length] as const)
+  const positions = codes.map(
+    (code, partition) => [partition, SPECIAL_POSITIONS[code] ?? code - SPECIAL_POSITIONS.length] as const,
+  )
   return { reachedMs: reached === 0 ? null : reached - 1, positions: new Map(positions) }
 }
 
-function checksumOf({ topicId, filter, beforeMs }: SearchSubject): Buffer {
+function checksumOf({ topicId, filter, beforeMs }: SearchParameters): Buffer {
   const checksum = Buffer.alloc(CHECKSUM_BYTES)
   const text = Buffer.from(JSON.stringify([topicId, filter, beforeMs]))
   checksum.writeUInt32BE(crc32c(text, 0))
@@ -52,7 +55,7 @@ function checksumOf({ topicId, filter, beforeMs }: SearchSubject): Buffer {
 }
 
 /** Encodes seven bits per byte, least significant first. */
-function varint(number: number): number[] {
+function encodeVarint(number: number): number[] {
   const bytes: number[] = []
   for (let remaining = number; ; remaining = Math.floor(remaining / 128)) {
     if (remaining < 128) return [...bytes, remaining]
@@ -61,7 +64,7 @@ function varint(number: number): number[] {
 }
 
 /** Returns null if the last varint is truncated or too large. */
-function varintsIn(bytes: Uint8Array): number[] | null {
+function decodeVarints(bytes: Uint8Array): number[] | null {
   const numbers: number[] = []
   let number = 0
   let factor = 1

@@ -3,9 +3,12 @@
  * and the resume position. Pure.
  *
  * ```
- *  partition 0   ......m.......m..|<-- searched ---->|          `reachedMs`: every unsearched record is this old or older
- *  partition 1   ..m........|<-- searched ------m--->|          next: the partition that reaches back the least
+ *  partition 0   ......m.......m..|<-- searched ---->|          m: a matching record
+ *  partition 1   ..m........|<-- searched ------m--->|
  * ```
+ * A partition's `reachedMs` is the time back to which it has been searched: every unsearched record is that old or
+ * older. The partition with the latest `reachedMs` is scanned next.
+ *
  * Each partition is searched backward without gaps, and its matches are returned newest first. One offset per partition
  * is therefore enough to resume. A match that does not fit in the response is found again by the next request.
  */
@@ -13,7 +16,7 @@ import type { StratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 
 export interface FoundRecord {
-  /** Its value may be truncated. */
+  /** The record's value may be truncated. */
   readonly record: LogRecord
   /** The size of the whole value; null if it is not truncated. */
   readonly valueBytes: number | null
@@ -41,7 +44,7 @@ export interface ScanResult {
   readonly problem: StratalogError | null
 }
 
-/** The resume position in a partition: before an offset, at its end, or finished. */
+/** Where the search of a partition resumes: just before an offset, at the partition's end, or not at all (`done`). */
 export type SearchPosition = number | 'end' | 'done'
 
 export interface PartitionTask {
@@ -54,7 +57,7 @@ export interface PartitionTask {
 
 export interface SearchLimits {
   readonly records: number
-  /** Total bytes of keys, values and headers. Only the first match may exceed it. */
+  /** Maximum total bytes of keys, values and headers. The first match is returned even if it exceeds this limit. */
   readonly bytes: number
 }
 
@@ -66,7 +69,7 @@ interface PartitionState {
   span: number
   isScanning: boolean
   /** Whether this request has finished scanning the partition. */
-  isPaused: boolean
+  isDoneForRequest: boolean
 }
 
 interface SortedMatch extends Match {
@@ -82,8 +85,8 @@ const FIRST_SPAN_OFFSETS = 100
 export class SearchProgress {
   readonly #limits: SearchLimits
   readonly #partitions: Map<number, PartitionState>
-  #found: SortedMatch[] = []
-  #hasDropped = false
+  #matches: SortedMatch[] = []
+  #hasDroppedMatches = false
   #hasSearched = false
   #recordCount = 0
   #oldestMs = Number.POSITIVE_INFINITY
@@ -102,7 +105,7 @@ export class SearchProgress {
           position,
           span: FIRST_SPAN_OFFSETS,
           isScanning: false,
-          isPaused: position === 'done',
+          isDoneForRequest: position === 'done',
         }
         // Partitions that have not been scanned yet come first.
         const newestMs = position === 'end' ? Number.POSITIVE_INFINITY : Number.MAX_VALUE
@@ -115,9 +118,10 @@ export class SearchProgress {
   next(): PartitionTask | null {
     let next: PartitionState | null = null
     for (const state of this.#partitions.values()) {
-      if (!state.isScanning && !state.isPaused && (next === null || state.reachedMs > next.reachedMs)) next = state
+      if (!state.isScanning && !state.isDoneForRequest && (next === null || state.reachedMs > next.reachedMs))
+        next = state
     }
-    if (next === null || (this.#isFull && next.reachedMs <= this.#found.at(-1)!.sortMs)) return null
+    if (next === null || (this.#isFull && next.reachedMs <= this.#matches.at(-1)!.sortMs)) return null
     next.isScanning = true
     const { partition, position, span } = next
     return { partition, endOffset: typeof position === 'number' ? position : null, span }
@@ -129,16 +133,16 @@ export class SearchProgress {
     state.isScanning = false
     this.#hasSearched = true
     // A newer match of this partition was dropped during the scan. Discard these older ones, to keep the order.
-    if (state.isPaused) return
+    if (state.isDoneForRequest) return
     state.position = isDone ? 'done' : startOffset
-    state.isPaused = isDone
+    state.isDoneForRequest = isDone
     state.span = nextSpan
     this.#recordCount += recordCount
     if (problem !== null) this.#problems.push(problem)
     let sortMs = state.reachedMs
     for (const match of matches) {
       sortMs = Math.min(sortMs, match.record.timestamp)
-      this.#found.push({ ...match, partition, sortMs })
+      this.#matches.push({ ...match, partition, sortMs })
     }
     if (oldestMs !== null) {
       this.#oldestMs = Math.min(this.#oldestMs, oldestMs)
@@ -151,7 +155,7 @@ export class SearchProgress {
   fail(partition: number, error: StratalogError): void {
     const state = this.#partitions.get(partition)!
     state.isScanning = false
-    state.isPaused = true
+    state.isDoneForRequest = true
     if (!error.retriable) state.position = 'done'
     this.#problems.push(error)
   }
@@ -176,7 +180,7 @@ export class SearchProgress {
 
   /** Sorted newest first. The records of one partition are in descending offset order. */
   get matches(): readonly Match[] {
-    return this.#found
+    return this.#matches
   }
 
   get positions(): ReadonlyMap<number, SearchPosition> {
@@ -195,27 +199,27 @@ export class SearchProgress {
   }
 
   get #isFull(): boolean {
-    return this.#hasDropped || this.#found.length >= this.#limits.records
+    return this.#hasDroppedMatches || this.#matches.length >= this.#limits.records
   }
 
   /** Drops matches beyond the limits. The next request finds them again. */
   #keepNewest(): void {
-    this.#found.sort((a, b) => b.sortMs - a.sortMs || a.partition - b.partition || b.record.offset - a.record.offset)
+    this.#matches.sort((a, b) => b.sortMs - a.sortMs || a.partition - b.partition || b.record.offset - a.record.offset)
     let bytes = 0
-    const isWithin = (match: Match, index: number): boolean => {
+    const fitsLimits = (match: Match, index: number): boolean => {
       bytes += sizeOf(match.record)
       return index === 0 || (index < this.#limits.records && bytes <= this.#limits.bytes)
     }
-    const end = this.#found.findIndex((match, index) => !isWithin(match, index))
+    const end = this.#matches.findIndex((match, index) => !fitsLimits(match, index))
     if (end === -1) return
-    const dropped = this.#found.splice(end)
-    this.#hasDropped = true
+    const dropped = this.#matches.splice(end)
+    this.#hasDroppedMatches = true
     // Iterate oldest first, so that each partition resumes at its newest dropped match.
     for (const { partition, record, sortMs } of dropped.reverse()) {
       const state = this.#partitions.get(partition)!
       state.position = record.offset + 1
       state.reachedMs = sortMs
-      state.isPaused = true
+      state.isDoneForRequest = true
     }
   }
 }

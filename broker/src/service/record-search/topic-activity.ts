@@ -1,4 +1,4 @@
-/** Computes a histogram of a topic's records over its time span. Pure. */
+/** Pure functions that compute a histogram of a topic's record counts over time. */
 import type { PartitionActivity } from './activity.ts'
 
 export interface TopicActivity {
@@ -10,13 +10,13 @@ export interface TopicActivity {
 }
 
 /** The boundaries between the histogram's buckets. */
-export function timesBetween(startAtMs: number, endAtMs: number, bucketCount: number): number[] {
+export function bucketBoundaries(startAtMs: number, endAtMs: number, bucketCount: number): number[] {
   const bucketMs = (endAtMs - startAtMs) / bucketCount
   return Array.from({ length: bucketCount - 1 }, (_, i) => Math.round(startAtMs + (i + 1) * bucketMs))
 }
 
 /** Counts the offsets in each bucket. The counts include control entries and records that compaction has removed. */
-export function countsOf(activities: readonly PartitionActivity[], bucketCount: number): number[] {
+export function bucketCounts(activities: readonly PartitionActivity[], bucketCount: number): number[] {
   const counts = new Array<number>(bucketCount).fill(0)
   for (const { logStartOffset, visibleEnd, offsets } of activities) {
     const ends = [...offsets, visibleEnd]

@@ -38,8 +38,8 @@ const SEARCH_MS_MAX = 2_000
 const READ_BYTES_MAX = 64 * 1024 * 1024
 /** Maximum bytes of matches in a response. */
 export const MATCH_BYTES_MAX: number = 4 * 1024 * 1024
-/** Maximum size of another broker's response, because the connection also carries heartbeats. */
-const LEADER_BYTES_MAX = 512 * 1024
+/** Maximum bytes of matches from one scan. It is small because the peer connection also carries heartbeats. */
+const SCAN_RESPONSE_BYTES_MAX = 512 * 1024
 /** Maximum scans in flight. Typically one reads the local disk while the others run on other brokers. */
 const CONCURRENT_SCANS = 4
 /** Maximum partitions per search. The cursor holds a number for each partition and must fit in a URL. */
@@ -57,9 +57,9 @@ export class TopicSearch {
   async search(topic: TopicImage, request: SearchRequest, signal: AbortSignal): Promise<SearchResponse> {
     const { filter, beforeMs, limit } = request
     const subject = { topicId: topic.topicId, filter, beforeMs }
-    const start = startOf(request, topic)
+    const start = startCursorOf(request, topic)
     const progress = new SearchProgress(start.positions, start.reachedMs, { records: limit, bytes: MATCH_BYTES_MAX })
-    const limits = { records: limit, bytes: LEADER_BYTES_MAX }
+    const limits = { records: limit, bytes: SCAN_RESPONSE_BYTES_MAX }
     await this.#run(progress, { ...subject, topic: topic.name, limits }, signal)
     const { matches, recordCount, reachedMs, positions, problems } = progress
     const [problem] = problems
@@ -94,13 +94,16 @@ export class TopicSearch {
 }
 
 /** Computes the start positions of the search. Errors: INVALID_REQUEST. */
-function startOf({ filter, cursor, beforeMs }: SearchRequest, { name, topicId, partitions }: TopicImage): SearchCursor {
+function startCursorOf(
+  { filter, cursor, beforeMs }: SearchRequest,
+  { name, topicId, partitions }: TopicImage,
+): SearchCursor {
   const terms = parseFilter(filter)
   const previousCursor = cursor === null ? null : decodeCursor({ topicId, filter, beforeMs }, cursor)
   const positions = new Map<number, SearchPosition>(
     partitions.map((_, partition) => {
-      const first = mayHaveMatches(terms, partition) ? 'end' : 'done'
-      return [partition, previousCursor?.positions.get(partition) ?? first]
+      const initialPosition = mayHaveMatches(terms, partition) ? 'end' : 'done'
+      return [partition, previousCursor?.positions.get(partition) ?? initialPosition]
     }),
   )
   const count = [...positions.values()].filter((position) => position !== 'done').length

@@ -21,7 +21,7 @@ export class AclApi {
     this.#logger = logger
   }
 
-  /** Sorted by resource, then principal. Errors: CLUSTER_AUTHORIZATION_FAILED. */
+  /** Lists the matching ACLs, sorted by resource, then principal. Errors: CLUSTER_AUTHORIZATION_FAILED. */
   async list(context: RequestContext, filter: AclFilter): Promise<readonly Acl[]> {
     const { acls } = await this.#changes.read(context, 'describe')
     return matchingAcls(acls, filter)
@@ -61,7 +61,7 @@ export class AclApi {
   /**
    * Atomically deletes the ACLs that match the filters.
    *
-   * @param read as for {@link create}.
+   * @param read converts a request item to a filter; throws if the item is invalid.
    * @returns for each filter, the deleted ACLs, or an error if the filter is invalid.
    */
   async delete<Item>(

@@ -1,5 +1,5 @@
 /**
- * Tracks the console sessions that were ended by a logout and have not expired yet. The list is kept in memory only.
+ * Tracks the web console sessions that were ended by a logout and have not expired yet. The list is not persisted.
  *
  * A logout is sent to all brokers, but a broker that is down or unreachable misses it. So each broker fetches the other
  * brokers' lists before it verifies its first session. Later verifications refresh the lists in the background, at most
@@ -22,8 +22,9 @@ const SESSION_ID: v.Type<SessionId> = v.object({ user: v.string(), id: v.string(
 const TIMEOUT_MS = 2_000
 const REFRESH_MS = 30_000
 /**
- * Maximum logouts kept per user. At the limit, the logout that expires first is dropped. Its session must not become
- * valid again, so each session of that user that expires no later than the earliest kept logout counts as logged out.
+ * Maximum logouts kept per user. Beyond the limit, the logout with the earliest expiry is dropped, but its session must
+ * not become valid again. So while a user is at the limit, any session of that user counts as logged out unless it
+ * expires after the earliest logout in the list.
  */
 export const USER_LOGOUTS_MAX = 100
 
@@ -51,7 +52,7 @@ export interface ConsoleLogoutsOptions {
 export class ConsoleLogouts {
   readonly #options: ConsoleLogoutsOptions
   readonly #onLogout: () => void
-  /** By user, in order of expiry. */
+  /** The logged-out sessions of each user, in order of expiry. */
   readonly #logouts = new Map<string, readonly SessionId[]>()
   #firstFetch: Promise<void> | null = null
   #fetchedAtMs = Number.NEGATIVE_INFINITY

@@ -1,5 +1,5 @@
 /**
- * Sessions of the console, which are valid at every broker of the cluster without being stored.
+ * Login sessions of the web console. A session is valid at every broker of the cluster without being stored.
  *
  * A session token is signed with a key derived from the cluster's secret and the user's credential. Both are
  * replicated, so any broker can verify a token. A token becomes invalid when its user's password changes or the user is
@@ -41,8 +41,9 @@ export class ConsoleSessions {
   }
 
   /**
+   * Creates a session token.
    * @param credential the credential that the user's password matched.
-   * @param endsAtMs null for the maximum lifetime.
+   * @param endsAtMs the latest time at which the session may expire; null for the maximum lifetime.
    */
   issue(credential: Credential, endsAtMs: number | null): { readonly token: string; readonly lifetimeMs: number } {
     const { user, mechanism } = credential
@@ -53,7 +54,7 @@ export class ConsoleSessions {
     return { token: `${payload}.${this.#sign(payload, credential)}`, lifetimeMs: expiresAtMs - nowMs }
   }
 
-  /** @returns null if the token is invalid or its session has ended. */
+  /** Returns the session of a token; null if the token is invalid or its session has ended. */
   async resume(token: string): Promise<Session | null> {
     const verified = this.#verify(token)
     if (verified === null) return null

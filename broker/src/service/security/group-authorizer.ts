@@ -1,7 +1,7 @@
 /**
  * Authorizes group requests, including the topics that they refer to by name or by id.
  *
- * Unauthorized topics are rejected before their existence is checked.
+ * Authorization for a topic is checked before its existence.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
@@ -11,11 +11,11 @@ import {
   findTopic,
   hexOf,
   type OffsetResult,
-  type TopicName,
   type TopicPartitions,
+  type TopicRef,
 } from '../groups/group-topics.ts'
 import type { RequestContext } from '../request-context.ts'
-import { awaitTopics } from '../topics/known-topics.ts'
+import { catchUpIfTopicsUnknown } from '../topics/known-topics.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
 import { authorizationErrorById } from '../topics/topic-names.ts'
 
@@ -25,9 +25,9 @@ export interface GroupAuthorizerOptions {
   readonly lookup: TopicLookup
 }
 
-export interface TopicsByAuthorization<Named> {
-  readonly allowed: readonly Named[]
-  readonly refused: ReadonlyMap<Named, StratalogError>
+export interface TopicsByAuthorization<Topic> {
+  readonly allowed: readonly Topic[]
+  readonly denied: ReadonlyMap<Topic, StratalogError>
 }
 
 export class GroupAuthorizer {
@@ -56,30 +56,30 @@ export class GroupAuthorizer {
    * Separates allowed from denied topics. Waits for the metadata if an allowed topic is unknown, because another broker
    * may have just created it.
    */
-  async splitByAuthorization<Named extends TopicName>(
+  async splitByAuthorization<Topic extends TopicRef>(
     context: RequestContext,
     operation: 'read' | 'describe',
-    named: readonly Named[],
-  ): Promise<TopicsByAuthorization<Named>> {
+    topics: readonly Topic[],
+  ): Promise<TopicsByAuthorization<Topic>> {
     const { access, coordinator, lookup } = this.#options
-    const shouldAwait = ({ topic, topicId }: TopicName): boolean =>
+    const shouldAwait = ({ topic, topicId }: TopicRef): boolean =>
       topicId.length > 0 || access.allows(context, operation, 'topic', topic)
-    await awaitTopics(coordinator, lookup, access.isEnabled ? named.filter(shouldAwait) : named)
-    const refused = new Map<Named, StratalogError>()
-    if (!access.isEnabled) return { allowed: named, refused }
+    await catchUpIfTopicsUnknown(coordinator, lookup, access.isEnabled ? topics.filter(shouldAwait) : topics)
+    const denied = new Map<Topic, StratalogError>()
+    if (!access.isEnabled) return { allowed: topics, denied }
     const errorsByTopic = new Map<string, StratalogError | null>()
-    for (const each of named) {
+    for (const each of topics) {
       const key = each.topicId.length > 0 ? hexOf(each.topicId) : `name ${each.topic}`
       const error = errorsByTopic.has(key)
         ? errorsByTopic.get(key)!
         : this.#authorizationError(context, operation, each)
       errorsByTopic.set(key, error)
-      if (error !== null) refused.set(each, error)
+      if (error !== null) denied.set(each, error)
     }
-    return { allowed: named.filter((each) => !refused.has(each)), refused }
+    return { allowed: topics.filter((each) => !denied.has(each)), denied }
   }
 
-  /** Returns an error if the caller may not read a topic for which a group has offsets; otherwise null. */
+  /** Returns an error if the caller may not read the topic with this id; null if it may, or if the id is unknown. */
   readAuthorizationError(context: RequestContext, topicId: string): StratalogError | null {
     const { access, coordinator } = this.#options
     const name = coordinator.topics.byId.get(topicId)?.name
@@ -87,35 +87,34 @@ export class GroupAuthorizer {
   }
 
   /** Whether the caller may see the topic. True for a deleted topic, which has no name to hide. */
-  isVisible(context: RequestContext, { topicId }: Pick<TopicName, 'topicId'>): boolean {
+  isVisible(context: RequestContext, { topicId }: Pick<TopicRef, 'topicId'>): boolean {
     const { access, coordinator } = this.#options
     if (!access.isEnforced) return true
     const name = coordinator.topics.byId.get(hexOf(topicId))?.name
     return name === undefined || access.allows(context, 'describe', 'topic', name)
   }
 
-  /** A group is described with all of its topics, or not at all. Errors: TOPIC_AUTHORIZATION_FAILED. */
-  assertVisible(context: RequestContext, groupId: string, topics: readonly Pick<TopicName, 'topicId'>[]): void {
+  /**
+   * Throws TOPIC_AUTHORIZATION_FAILED unless the caller may see all of the group's topics. A group is never described
+   * with some of its topics omitted.
+   */
+  assertVisible(context: RequestContext, groupId: string, topics: readonly Pick<TopicRef, 'topicId'>[]): void {
     if (topics.every((topic) => this.isVisible(context, topic))) return
     const text = `group ${groupId} reads topics that the user is not authorized to describe`
     throw new StratalogError('TOPIC_AUTHORIZATION_FAILED', text)
   }
 
-  /** Errors: TOPIC_AUTHORIZATION_FAILED for any of the names. */
+  /** Throws TOPIC_AUTHORIZATION_FAILED unless the caller may describe all of the named topics. */
   assertSubscribable(context: RequestContext, names: readonly string[]): void {
     for (const name of names) this.#options.access.assert(context, 'describe', 'topic', name)
   }
 
-  /** Errors: TOPIC_AUTHORIZATION_FAILED for any of the topics. */
-  assertReadable(context: RequestContext, topics: readonly Pick<TopicName, 'topic'>[]): void {
+  /** Throws TOPIC_AUTHORIZATION_FAILED unless the caller may read all of the topics. */
+  assertReadable(context: RequestContext, topics: readonly Pick<TopicRef, 'topic'>[]): void {
     for (const { topic } of topics) this.#options.access.assert(context, 'read', 'topic', topic)
   }
 
-  #authorizationError(
-    context: RequestContext,
-    operation: 'read' | 'describe',
-    named: TopicName,
-  ): StratalogError | null {
+  #authorizationError(context: RequestContext, operation: 'read' | 'describe', named: TopicRef): StratalogError | null {
     const { access, coordinator } = this.#options
     if (named.topicId.length === 0) return access.authorizationError(context, operation, 'topic', named.topic)
     const topic = findTopic(coordinator.topics, named)
@@ -123,8 +122,8 @@ export class GroupAuthorizer {
   }
 }
 
-export function refusedOffsets(refused: ReadonlyMap<TopicPartitions, StratalogError>): OffsetResult[] {
-  return [...refused].flatMap(([topic, error]) =>
+export function deniedOffsetResults(denied: ReadonlyMap<TopicPartitions, StratalogError>): OffsetResult[] {
+  return [...denied].flatMap(([topic, error]) =>
     topic.partitions.map((partition) => failedOffset(topic, partition, error)),
   )
 }

@@ -11,7 +11,7 @@ import type { Clock } from '../../runtime/clock.ts'
 import type { ClientConnection } from '../request-context.ts'
 import {
   AuthenticationError,
-  isPrivate,
+  isEncryptedOrLocal,
   type Login,
   type LoginApi,
   type LoginCaller,
@@ -21,7 +21,7 @@ import type { Session } from './session.ts'
 
 const CACHE_TTL_MS = 5 * 60_000
 /** Maximum cached headers per connection. More concurrent verifications than this are rejected. */
-const HEADERS_MAX = 16
+const CACHED_HEADERS_MAX = 16
 
 interface CachedSession {
   /** A promise while verification is in progress. */
@@ -50,7 +50,7 @@ export class HeaderAuthenticator {
    * ANONYMOUS.
    *
    * Errors: SASL_AUTHENTICATION_FAILED, after the delay for a failed authentication.
-   * @param header null for none.
+   * @param header the value of the `authorization` header; null if the call has none.
    */
   sessionOf(caller: LoginCaller, header: string | null): Session | Promise<Session> {
     if (header === null || this.#logins.isOff) {
@@ -61,12 +61,12 @@ export class HeaderAuthenticator {
       }
       return this.#fail(caller, 'none', new AuthenticationError('this call requires authentication'))
     }
-    const headers = this.#headersOf(caller.connection)
+    const cache = this.#cacheOf(caller.connection)
     const key = createHmac('sha256', this.#secret).update(header).digest('base64')
-    const known = headers.get(key)
+    const known = cache.get(key)
     if (known !== undefined && (known.session instanceof Promise || this.#isValid(known))) return known.session
-    headers.delete(key)
-    if (headers.size >= HEADERS_MAX && !this.#evictOne(headers)) {
+    cache.delete(key)
+    if (cache.size >= CACHED_HEADERS_MAX && !this.#evictOne(cache)) {
       return this.#fail(
         caller,
         'none',
@@ -76,23 +76,23 @@ export class HeaderAuthenticator {
     const session = this.#authenticate(caller, header)
     const { tokenKeysVersion } = this.#logins
     const entry: CachedSession = { session, cachedUntilMs: this.#clock.monotonicMs() + CACHE_TTL_MS, tokenKeysVersion }
-    headers.set(key, entry)
+    cache.set(key, entry)
     session.then(
       (known) => {
         entry.session = known
       },
-      () => headers.delete(key),
+      () => cache.delete(key),
     )
     return session
   }
 
-  #headersOf(connection: ClientConnection): Map<string, CachedSession> {
-    let headers = this.#cacheByConnection.get(connection)
-    if (headers === undefined) {
-      headers = new Map()
-      this.#cacheByConnection.set(connection, headers)
+  #cacheOf(connection: ClientConnection): Map<string, CachedSession> {
+    let cache = this.#cacheByConnection.get(connection)
+    if (cache === undefined) {
+      cache = new Map()
+      this.#cacheByConnection.set(connection, cache)
     }
-    return headers
+    return cache
   }
 
   #isValid({ session, cachedUntilMs, tokenKeysVersion }: CachedSession): boolean {
@@ -104,8 +104,8 @@ export class HeaderAuthenticator {
    * Evicts one cached header.
    * @returns false if all are still being verified.
    */
-  #evictOne(headers: Map<string, CachedSession>): boolean {
-    for (const [key, { session }] of headers) if (!(session instanceof Promise)) return headers.delete(key)
+  #evictOne(cache: Map<string, CachedSession>): boolean {
+    for (const [key, { session }] of cache) if (!(session instanceof Promise)) return cache.delete(key)
     return false
   }
 
@@ -140,5 +140,5 @@ export class HeaderAuthenticator {
 
 function rejectionMessageOf(mechanism: Mechanism, connection: ClientConnection): string {
   if (mechanism !== 'PLAIN') return 'tokens are not accepted here'
-  return isPrivate(connection) ? 'passwords are not accepted here' : 'passwords are accepted over TLS only'
+  return isEncryptedOrLocal(connection) ? 'passwords are not accepted here' : 'passwords are accepted over TLS only'
 }

@@ -62,6 +62,7 @@ const MECHANISMS: readonly Mechanism[] = ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'OAU
 export class LoginApi {
   /** Re-checks authenticated calls and connections while they stay open. */
   readonly reauthorizer: Reauthorizer
+  /** Rejects client requests while this broker's metadata is stale. */
   readonly staleGate: StaleMetadataGate
   readonly #options: LoginApiOptions
   readonly #passwords: UserPasswords
@@ -100,7 +101,7 @@ export class LoginApi {
     const { auth, mechanisms } = this.#options.rules
     if (auth === 'off') return []
     return MECHANISMS.filter((mechanism) => {
-      if (mechanism === 'PLAIN' && !isPrivate(connection)) return false
+      if (mechanism === 'PLAIN' && !isEncryptedOrLocal(connection)) return false
       return mechanisms.includes(mechanism) && (mechanism !== 'OAUTHBEARER' || this.#tokens !== null)
     })
   }
@@ -120,7 +121,7 @@ export class LoginApi {
    * Starts a SASL exchange, whose steps fail with AuthenticationError.
    * @param mechanism one of {@link mechanismsFor}.
    */
-  begin(mechanism: Mechanism): SaslExchange {
+  beginSasl(mechanism: Mechanism): SaslExchange {
     return beginSaslExchange(mechanism, { passwords: this.#passwords, tokens: this.#tokens })
   }
 
@@ -162,7 +163,7 @@ export class LoginApi {
   }
 
   /**
-   * Records a rejected client.
+   * Writes an audit event for a rejected client.
    * @param details written to the broker's log, and not sent to the client.
    */
   recordRejection(caller: LoginCaller, details: Readonly<Record<string, string>>): void {
@@ -175,8 +176,8 @@ export class LoginApi {
   }
 
   /**
-   * Counts a failed authentication. Resolves when the error may be sent; until then nothing more is read from the
-   * client.
+   * Records a failed authentication, and resolves after a delay that slows down repeated attempts. Until then, the
+   * error is not sent and nothing more is read from the client.
    */
   recordFailure(caller: LoginCaller, mechanism: string, { message: reason, user }: AuthenticationError): Promise<void> {
     const { clock } = this.#options
@@ -201,7 +202,7 @@ export class LoginApi {
  * Whether the connection is safe from eavesdropping: it is encrypted, at least up to a trusted proxy, or does not leave
  * the host.
  */
-export function isPrivate(connection: ClientConnection): boolean {
+export function isEncryptedOrLocal(connection: ClientConnection): boolean {
   if (connection.isEncrypted || connection.isTlsProxied === true) return true
   return /^(::1|(::ffff:)?127\.[\d.]+)$/.test(hostOf(connection.clientAddress))
 }

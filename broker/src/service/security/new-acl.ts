@@ -7,8 +7,8 @@ import { checkName } from './checked-name.ts'
 
 export type NewAcl = Omit<Acl, 'id'>
 
-/** The operations that requests need on each type of resource. */
-const OPERATIONS_OF: Readonly<Record<ResourceType, readonly Operation[]>> = {
+/** The operations that apply to each resource type, meaning that some request requires them. */
+const APPLICABLE_OPERATIONS: Readonly<Record<ResourceType, readonly Operation[]>> = {
   topic: ['read', 'write', 'create', 'delete', 'alter', 'describe', 'describe-configs', 'alter-configs'],
   group: ['read', 'delete', 'describe', 'describe-configs', 'alter-configs'],
   cluster: [
@@ -36,7 +36,7 @@ export function checkAcl({ resourceType, name, principal, host }: NewAcl): void 
 
 /** Returns a warning if a valid ACL has no effect; otherwise null. */
 export function warningOf({ resourceType, operation }: NewAcl): string | null {
-  const applicable = OPERATIONS_OF[resourceType]
+  const applicable = APPLICABLE_OPERATIONS[resourceType]
   if (operation === 'all' || applicable.includes(operation)) return null
   return `no request needs ${operation} on a ${resourceType}, so this ACL has no effect; the operations that apply are ${applicable.join(', ')}`
 }

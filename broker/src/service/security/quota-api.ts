@@ -1,6 +1,6 @@
 /**
  * Lists and alters quotas: per-broker limits on the rates at which users and client ids may write, read and make
- * changes.
+ * administrative changes. An *entity* is what a quota applies to: a user, a client id, both, or an address.
  */
 import type { StratalogError } from '@stratalog/proto'
 import { type Quota, type QuotaEntity, quotaKey, type SecurityRecord } from '../../metadata/security-image.ts'
@@ -33,7 +33,7 @@ export interface QuotaFilter {
   readonly isStrict: boolean
 }
 
-const KINDS = ['user', 'clientId', 'address'] as const
+const ENTITY_KINDS = ['user', 'clientId', 'address'] as const
 
 export class QuotaApi {
   readonly #changes: SecurityChanges
@@ -57,21 +57,22 @@ export class QuotaApi {
   }
 
   /**
-   * @param read converts a request item to a change.
+   * Applies one quota change for each item of a request.
+   * @param toChange converts a request item to a change.
    * @returns the error for each item, or null.
    */
   async change<Item>(
     context: RequestContext,
     items: readonly Item[],
-    read: (item: Item) => QuotaChange,
+    toChange: (item: Item) => QuotaChange,
     options: ChangeOptions = {},
   ): Promise<(StratalogError | null)[]> {
     const seen = new Set<string>()
     const recordsOf = (item: Item): SecurityRecord[] => {
-      const { entity, quotas } = read(item)
-      for (const kind of KINDS) if (typeof entity[kind] === 'string') checkName('entity', entity[kind])
+      const { entity, quotas } = toChange(item)
+      for (const kind of ENTITY_KINDS) if (typeof entity[kind] === 'string') checkName('entity', entity[kind])
       const id = entityKey(entity)
-      if (seen.has(id)) throw invalidField('entity', 'the request names the same user and client id twice')
+      if (seen.has(id)) throw invalidField('entity', 'the request names the same quota entity twice')
       seen.add(id)
       const keys = quotas.map(({ key }) => key)
       if (new Set(keys).size < keys.length) throw invalidField('key', 'the request names a quota twice')
@@ -87,7 +88,7 @@ export class QuotaApi {
 }
 
 function matchesFilter({ names, isStrict }: QuotaFilter, entity: QuotaEntity): boolean {
-  return KINDS.every((kind) => {
+  return ENTITY_KINDS.every((kind) => {
     const wanted = names[kind]
     const name = entity[kind]
     if (wanted === undefined) return name === undefined || !isStrict

@@ -29,7 +29,7 @@ test('a call waits until its client is within the quota, if its deadline allows'
   quotas.set('producer_byte_rate', EVERYBODY, 1_000)
   quotas.written.spend(context, 15_000)
   let isOver = false
-  const wait = quotas.whenWithin(quotas.written, context).then(() => {
+  const wait = quotas.waitForQuota(quotas.written, context).then(() => {
     isOver = true
   })
   await clock.advance(4_999)
@@ -38,13 +38,13 @@ test('a call waits until its client is within the quota, if its deadline allows'
   await wait
   quotas.written.spend(context, 5_000)
   const hurried = { ...context, deadlineMs: clock.nowMs() + 5_000 }
-  await assert.rejects(quotas.whenWithin(quotas.written, hurried), (error: StratalogError) => {
+  await assert.rejects(quotas.waitForQuota(quotas.written, hurried), (error: StratalogError) => {
     assert.equal(error.code, 'THROTTLING_QUOTA_EXCEEDED')
     assert.equal(error.metadata['throttleMs'], '5000')
     return true
   })
   quotas.written.spend(context, 26_000)
-  await assert.rejects(quotas.whenWithin(quotas.written, context), { code: 'THROTTLING_QUOTA_EXCEEDED' })
+  await assert.rejects(quotas.waitForQuota(quotas.written, context), { code: 'THROTTLING_QUOTA_EXCEEDED' })
 })
 
 test('changes over the quota are rejected if the client supports the error, and otherwise applied and throttled', async () => {

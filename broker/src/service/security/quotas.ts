@@ -8,7 +8,7 @@ import { StratalogError } from '@stratalog/proto'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { type Clock, sleepOn } from '../../runtime/clock.ts'
 import { whileAuthorized } from '../../security/call-authorization.ts'
-import { QuotaMeters, type QuotaUser } from '../../security/quota-meters.ts'
+import { type QuotaClient, QuotaMeters } from '../../security/quota-meters.ts'
 import type { RequestContext } from '../request-context.ts'
 
 export interface QuotasOptions {
@@ -22,8 +22,9 @@ const CALL_WAIT_MS_MAX = 30_000
 const CONNECTION_WAIT_MS_MAX = 5_000
 
 export class Quotas {
-  /** Meters the bytes of batches and records that clients write; `read` meters the bytes that they read. */
+  /** Meters the bytes of batches and records that clients write. */
   readonly written: QuotaMeters
+  /** Meters the bytes that clients read. */
   readonly read: QuotaMeters
   /** Meters the partitions that clients create and delete. */
   readonly #partitionChanges: QuotaMeters
@@ -47,7 +48,7 @@ export class Quotas {
    * Resolves when the client of a unary call is within its quota. Errors: THROTTLING_QUOTA_EXCEEDED if the wait would
    * exceed the call's deadline or {@link CALL_WAIT_MS_MAX}.
    */
-  async whenWithin(meters: QuotaMeters, context: RequestContext): Promise<void> {
+  async waitForQuota(meters: QuotaMeters, context: RequestContext): Promise<void> {
     const { deadlineMs, signal } = context
     const startMs = this.#clock.monotonicMs()
     for (let waitMs = meters.waitMs(context); waitMs > 0 && !signal.aborted; waitMs = meters.waitMs(context)) {
@@ -74,7 +75,7 @@ export class Quotas {
     while (written.waitMs(context) > 0) {
       if (produceBudget.isExhausted) throw new StratalogError('OVERLOADED')
       produceBudget.acquire(bytes)
-      await this.whenWithin(written, context).finally(() => produceBudget.release(bytes))
+      await this.waitForQuota(written, context).finally(() => produceBudget.release(bytes))
       if (context.signal.aborted) throw cancellation(context.signal)
     }
     written.spend(context, bytes)
@@ -92,7 +93,7 @@ export class Quotas {
   ): Promise<Result> {
     const meters = this.read
     if (meters.waitMs(context) > 0) {
-      await this.whenWithin(meters, context)
+      await this.waitForQuota(meters, context)
       if (context.signal.aborted) throw cancellation(context.signal)
     }
     const result = await read(Math.ceil(meters.burstMax(context)))
@@ -112,7 +113,7 @@ export class Quotas {
     const meters = this.#partitionChanges
     if (!meters.hasQuotas) return await change()
     if (context.throttle === undefined) {
-      await this.whenWithin(meters, context)
+      await this.waitForQuota(meters, context)
     } else if (context.takesQuotaErrors) {
       const waitMs = meters.waitMs(context)
       context.throttle(waitMs)
@@ -130,12 +131,12 @@ export class Quotas {
 
   /**
    * The delay in ms before a new connection is served; null if it must be refused.
-   * @param address without a port.
+   * @param address the client's address, without a port.
    */
   connectionWaitMs(address: string): number | null {
     const meters = this.#newConnections
     if (!meters.hasQuotas) return 0
-    const client: QuotaUser = { principal: { kind: 'User', name: address }, clientId: '' }
+    const client: QuotaClient = { principal: { kind: 'User', name: address }, clientId: '' }
     if (meters.waitMs(client) > CONNECTION_WAIT_MS_MAX) return null
     return meters.spend(client, 1)
   }

@@ -6,8 +6,8 @@
  *  session expired ─────┼─► recheck ─► each open call: vetoes, session, recorded permissions ─► revoked ─► its protocol ends it
  *  another component ───┘
  * ```
- * A veto is a check that another component registers to reject clients. A re-check is synchronous, so no call runs
- * between a change and its effect. Nothing is checked per message.
+ * A veto is a check that another component registers to reject clients. A re-check is synchronous, so a change takes
+ * effect before any call can run again. Individual messages therefore need no check.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
@@ -54,6 +54,7 @@ export class Reauthorizer {
     this.#open.delete(authorization)
     this.#renewable.get(call.connection)?.delete(call)
   }
+  /** The users and ACLs as of the last {@link onMetadataChanged}; compared by identity to detect a change. */
   #checkedSecurity: object | null = null
   #timerAtMs = Number.POSITIVE_INFINITY
   #cancelTimer: (() => void) | null = null
@@ -91,8 +92,8 @@ export class Reauthorizer {
   }
 
   /**
-   * Extends the connection's open calls with this key by moving them to `session`, if it ends later. A call whose
-   * session has already ended stays revoked.
+   * Moves the connection's open calls that have this renewal key to `session`, if it expires later than their current
+   * session. A call whose session has already expired stays revoked.
    */
   renew(connection: ClientConnection, renewalKey: string, session: WatchedSession): void {
     if (session.isOver) return
@@ -103,8 +104,8 @@ export class Reauthorizer {
   }
 
   /**
-   * Lets another component refuse clients. It applies to new calls immediately, and to open ones at the next
-   * {@link recheck}.
+   * Registers a check with which another component rejects clients. The check applies to new calls immediately, and to
+   * open calls at the next {@link recheck}.
    */
   addVeto(veto: Veto): void {
     this.#vetoes.push(veto)
@@ -116,7 +117,7 @@ export class Reauthorizer {
   }
 
   /** To be called synchronously after each change of the metadata. */
-  metadataChanged(): void {
+  onMetadataChanged(): void {
     const { security } = this.#options.image()
     if (security === this.#checkedSecurity) return
     this.#checkedSecurity = security
@@ -154,10 +155,10 @@ export class Reauthorizer {
     const delayMs = Math.max(1, Math.min(endsAtMs - nowMs, EXPIRY_CHECK_MS_MAX))
     this.#cancelTimer?.()
     this.#timerAtMs = nowMs + delayMs
-    this.#cancelTimer = clock.schedule(delayMs, () => this.#expire())
+    this.#cancelTimer = clock.schedule(delayMs, () => this.#recheckExpiredCalls())
   }
 
-  #expire(): void {
+  #recheckExpiredCalls(): void {
     this.#timerAtMs = Number.POSITIVE_INFINITY
     const nowMs = this.#options.clock.nowMs()
     let nextMs = Number.POSITIVE_INFINITY

@@ -1,7 +1,7 @@
 /**
  * Rejects a change to the revoked certificates that would lock out its caller or break a quorum.
  *
- * A revocation that splits the controllers could not be undone, because undoing it needs their quorum.
+ * A revocation that breaks the controllers' quorum could not be undone, because undoing it needs that quorum.
  */
 import { StratalogError } from '@stratalog/proto'
 import { nullOnError } from '../../cluster/leader-requests.ts'
@@ -40,6 +40,7 @@ export class RevocationGuard {
   }
 
   /**
+   * Throws if the change is unsafe.
    * @param text the new value of the setting. A malformed value passes here; the controller rejects it with details.
    * Errors: INVALID_CONFIG, QUORUM_WOULD_BE_LOST; INVALID_REQUEST below the feature level; NOT_CONTROLLER.
    */
@@ -72,11 +73,14 @@ export class RevocationGuard {
   }
 }
 
-/** Checks the feature level. The controller does too, but release 0.2.0 would report only an unknown setting. */
+/**
+ * Checks the feature level. The controller checks it too, but a controller of release 0.2.0 would only report that the
+ * setting is unknown.
+ */
 function assertFeatureLevel({ featureLevel }: MetadataImage): void {
   if (featureGate(() => featureLevel).allows('revoked-certificates')) return
-  const { what, level } = FEATURES['revoked-certificates']
-  const text = `${what} needs feature level ${level}, and the cluster is at ${featureLevel}`
+  const { description, level } = FEATURES['revoked-certificates']
+  const text = `${description} needs feature level ${level}, and the cluster is at ${featureLevel}`
   throw new StratalogError('INVALID_REQUEST', `${text}: see \`stratalog cluster upgrade\``)
 }
 
@@ -85,15 +89,15 @@ function assertFeatureLevel({ featureLevel }: MetadataImage): void {
  */
 function assertQuorums(image: MetadataImage, revokedIds: readonly number[], liveIds: ReadonlySet<number>): void {
   const { controllers, brokers } = image
-  const remains = ({ brokerId }: ReplicaId): boolean => liveIds.has(brokerId) && !revokedIds.includes(brokerId)
-  if (controllers.filter(remains).length < quorumOf(controllers.length)) {
+  const staysReachable = ({ brokerId }: ReplicaId): boolean => liveIds.has(brokerId) && !revokedIds.includes(brokerId)
+  if (controllers.filter(staysReachable).length < quorumOf(controllers.length)) {
     const unreachableIds = controllers.map(({ brokerId }) => brokerId).filter((brokerId) => !liveIds.has(brokerId))
     const unreachable = unreachableIds.length > 0 ? `, and broker ${unreachableIds.join(', ')} is unreachable` : ''
     const text = `the certificate is in use by broker ${revokedIds.join(', ')}${unreachable}; the controllers would lose their quorum`
     throw new StratalogError('QUORUM_WOULD_BE_LOST', text, { hint: REPLACE_FIRST_HINT })
   }
   for (const brokerId of revokedIds.filter((id) => !brokers.get(id)?.isDrained)) {
-    const error = checkQuorums(image, brokerId, remains, `the certificate of broker ${brokerId} is revoked`)
+    const error = checkQuorums(image, brokerId, staysReachable, `the certificate of broker ${brokerId} is revoked`)
     if (error === null) continue
     const hint = `${REPLACE_FIRST_HINT} To take these partitions offline instead, first run \`stratalog broker drain ${brokerId} --force\`.`
     throw new StratalogError(error.code, error.message, { hint })

@@ -19,7 +19,7 @@ import { userOf } from '../user-of.ts'
 export interface SecurityChangesOptions {
   readonly access: AccessControl
   readonly audit: Pick<AuditLog, 'write'>
-  /** Available once the broker has opened its metadata replica. */
+  /** Returns the controller client, which is available once the broker has opened its metadata replica. */
   readonly controller: () => ControllerClient
   readonly lookup: Pick<TopicLookup, 'catchUp'>
 }
@@ -42,7 +42,8 @@ export class SecurityChanges {
   }
 
   /**
-   * Returns an image with everything that was committed before the call. Errors: CLUSTER_AUTHORIZATION_FAILED.
+   * Returns the users, ACLs and quotas, including every change that was committed before the call.
+   * Errors: CLUSTER_AUTHORIZATION_FAILED.
    * @param permission the required permission on the cluster.
    */
   async read(context: RequestContext, permission: Operation): Promise<SecurityImage> {

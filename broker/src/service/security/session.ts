@@ -31,7 +31,7 @@ export class Session {
   readonly #properties: SessionProperties
   readonly #passwords: UserPasswords
   readonly #clock: Pick<Clock, 'nowMs'>
-  /** The version of the credentials against which the user's credential was last checked. */
+  /** The version of the password store at the last check that `credential` is still current. */
   #checkedVersion: object | null = null
 
   constructor(properties: SessionProperties, passwords: UserPasswords, clock: Pick<Clock, 'nowMs'>) {
@@ -46,9 +46,9 @@ export class Session {
   }
 
   /**
-   * Returns a session with a renewed expiry, for a request that has just presented these credentials. Sessions are
-   * cached. Without the renewal, a request that arrives just before the cached session reaches
-   * `connections.max.reauth.ms` would be revoked although its credentials are valid.
+   * Returns a session with a renewed expiry, for a request that has just presented these credentials. The renewal is
+   * needed because sessions are cached: a request that arrives just before the cached session reaches
+   * `connections.max.reauth.ms` would otherwise be revoked although its credentials are valid.
    */
   forRequest(): Session {
     const { renewedEndMs } = this.#properties
@@ -67,8 +67,8 @@ export class Session {
   }
 
   /**
-   * Whether the user's password was changed, the user was removed, or the session was logged out. A client can
-   * anticipate an expiry, but not a revocation.
+   * Whether the user's password was changed, the user was removed, or the session was logged out. Unlike an expiry,
+   * a revocation is something that the client cannot anticipate.
    */
   get isRevoked(): boolean {
     if (this.#isLoggedOut?.()) return true

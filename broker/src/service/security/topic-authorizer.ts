@@ -18,7 +18,10 @@ export class TopicAuthorizer {
   readonly #access: AccessControl
   readonly #context: RequestContext
   readonly #operation: 'read' | 'write' | 'describe'
-  /** Null entries are allowed topics. Allocated on first use, because it is not needed when authorization is off. */
+  /**
+   * The cached result for each topic: its authorization error, or null if it is allowed. The map is allocated on first
+   * use, because it is not needed when authorization is off.
+   */
   #errorsByTopic: Map<string, StratalogError | null> | null = null
   #aclVersion: object | null = null
   #lastTopic: string | null = null
@@ -52,8 +55,8 @@ export class TopicAuthorizer {
   }
 
   /**
-   * An interruption that fires when the caller loses its permission on one of these topics, or its whole call is
-   * revoked.
+   * Returns an Interruption, which cancels a waiting request when the caller loses its permission on one of these
+   * topics, or its authorization for the whole call.
    */
   interruption(queries: readonly TopicQuery[]): Interruption {
     return interruptionOf(this.#context, () => queries.some(({ topic }) => this.authorizationError(topic) !== null))
@@ -64,13 +67,14 @@ export class TopicAuthorizer {
    * response is being prepared, any wait is interrupted and that topic is rejected too.
    *
    * @param serve receives the allowed queries. `isPartial` is true if others were rejected, in which case `serve`
-   * should not wait.
+   * should not wait for data.
+   * @param deniedResult creates the result for an unauthorized query.
    * @returns results in query order.
    */
   async serveAllowed<Query extends TopicQuery, Result>(
     queries: readonly Query[],
     serve: (allowed: readonly Query[], isPartial: boolean, interruption: Interruption) => Promise<readonly Result[]>,
-    refuse: (query: Query, error: StratalogError) => Result,
+    deniedResult: (query: Query, error: StratalogError) => Result,
   ): Promise<readonly Result[]> {
     if (!this.#access.isEnabled) return await serve(queries, false, this.interruption([]))
     const initialErrors = queries.map(({ topic }) => this.authorizationError(topic))
@@ -81,10 +85,10 @@ export class TopicAuthorizer {
     ).values()
     return queries.map((query, index) => {
       const initialError = initialErrors[index]!
-      if (initialError !== null) return refuse(query, initialError)
+      if (initialError !== null) return deniedResult(query, initialError)
       const result = results.next().value!
       const currentError = this.authorizationError(query.topic)
-      return currentError === null ? result : refuse(query, currentError)
+      return currentError === null ? result : deniedResult(query, currentError)
     })
   }
 }

@@ -13,7 +13,7 @@ import {
 import { ITERATIONS_MAX, ITERATIONS_MIN } from '../../security/scram.ts'
 import type { RequestContext } from '../request-context.ts'
 import { checkName } from './checked-name.ts'
-import { isPrivate } from './login-api.ts'
+import { isEncryptedOrLocal } from './login-api.ts'
 import type { ChangeOptions, SecurityChanges } from './security-changes.ts'
 
 export type { Credential, ScramMechanism } from '../../metadata/security-image.ts'
@@ -108,7 +108,7 @@ export class UserApi {
    */
   async setPassword(context: RequestContext, user: string, password: string, validateOnly = false): Promise<void> {
     await this.#changes.read(context, 'alter')
-    if (!isPrivate(context.connection)) {
+    if (!isEncryptedOrLocal(context.connection)) {
       const text = 'passwords are not accepted over a connection without TLS, where others can read them'
       const hint = 'Use https or a broker on this host, and choose another password: this one was sent in the clear.'
       throw new StratalogError('UNACCEPTABLE_CREDENTIAL', text, { hint })
@@ -136,10 +136,10 @@ export class UserApi {
 }
 
 /**
- * Derives a verifier from a salted password, which must be kept as secret as the password. As in Kafka, any non-empty
- * length is accepted. Errors: UNACCEPTABLE_CREDENTIAL.
+ * Derives a verifier from a salted password, which must be kept as secret as the password itself. As in Kafka, the
+ * salted password may have any length except 0. Errors: UNACCEPTABLE_CREDENTIAL.
  */
-export function verifierOfSalted(
+export function verifierOfSaltedPassword(
   mechanism: ScramMechanism,
   saltedPassword: Buffer,
   salted: Pick<ScramVerifier, 'salt' | 'iterations'>,
@@ -168,17 +168,17 @@ function recordsOf({ user, credentials }: UserChange, image: SecurityImage): Sec
 }
 
 function checkVerifier(mechanism: ScramMechanism, { salt, storedKey, serverKey, iterations }: ScramVerifier): void {
-  const refuse = (text: string): never => {
+  const reject = (text: string): never => {
     throw new StratalogError('UNACCEPTABLE_CREDENTIAL', text)
   }
   if (!(iterations >= ITERATIONS_MIN && iterations <= ITERATIONS_MAX)) {
-    refuse(`the credential has ${iterations} iterations; it must have ${ITERATIONS_MIN} to ${ITERATIONS_MAX}`)
+    reject(`the credential has ${iterations} iterations; it must have ${ITERATIONS_MIN} to ${ITERATIONS_MAX}`)
   }
   if (salt.length === 0 || salt.length > SALT_BYTES_MAX) {
-    refuse(`the salt has ${salt.length} bytes; it must have 1 to ${SALT_BYTES_MAX}`)
+    reject(`the salt has ${salt.length} bytes; it must have 1 to ${SALT_BYTES_MAX}`)
   }
   const bytes = KEY_BYTES[mechanism]
-  if (storedKey.length !== bytes || serverKey.length !== bytes) refuse(`keys of ${mechanism} have ${bytes} bytes`)
+  if (storedKey.length !== bytes || serverKey.length !== bytes) reject(`keys of ${mechanism} have ${bytes} bytes`)
 }
 
 function unknownUser(user: string, mechanism?: ScramMechanism): StratalogError {

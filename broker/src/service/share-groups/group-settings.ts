@@ -27,7 +27,7 @@ import type { CoordinatorRequests } from '../queues/coordinator-requests.ts'
 type SettingValues = Readonly<Record<string, string>>
 
 export interface GroupSettingsOptions {
-  readonly coordinator: Pick<GroupCoordinator, 'read' | 'run' | 'actives' | 'config'>
+  readonly coordinator: Pick<GroupCoordinator, 'read' | 'run' | 'activeCoordinators' | 'config'>
   readonly image: () => MetadataImage
   readonly coordinators: CoordinatorRequests
   readonly locator: Pick<GroupLocator, 'locate' | 'survey'>
@@ -74,7 +74,7 @@ export class GroupSettings {
       return coordinator.read(groupId, (shard) => shard.queues.settings(groupId))
     })
     requests.serve(GROUPS_WITH_SETTINGS, () => {
-      return [...coordinator.actives()].flatMap((active) => active.groupsWithSettings())
+      return [...coordinator.activeCoordinators()].flatMap((active) => active.groupsWithSettings())
     })
     requests.serve(CHANGE_GROUP_SETTINGS, ({ groupId, ...change }) => {
       return coordinator.run(groupId, (shard, nowMs) => shard.queues.changeSettings(groupId, change, nowMs))
@@ -105,7 +105,7 @@ export class GroupSettings {
    * Errors: coordinator errors.
    */
   async overrides(groupId: string): Promise<SettingValues> {
-    // The empty group id is valid for offsets only.
+    // A group with the empty id can commit offsets, but cannot have settings.
     if (groupId === '') return {}
     try {
       return Object.fromEntries(Object.entries(await this.of(groupId)).sort(([a], [b]) => (a < b ? -1 : 1)))
@@ -129,14 +129,15 @@ export class GroupSettings {
     return groups.map(({ groupId }) => groupId)
   }
 
-  /** Applies all operations or none. Errors: INVALID_CONFIG, INVALID_REQUEST; see {@link of}. */
+  /** Applies all operations or none. Errors: INVALID_CONFIG, INVALID_REQUEST, and any error from {@link of}. */
   async change(groupId: string, operations: readonly Operation[], validateOnly: boolean): Promise<void> {
     const { coordinator, coordinators, image } = this.#options
     const { set, unset } = changeOf(operations)
     const before = await this.of(groupId)
     const kept = Object.entries(before).filter(([name]) => !unset.includes(name))
     checkGroupTiming(before, { ...Object.fromEntries(kept), ...set }, coordinator.config)
-    // The feature level is checked here because the coordinator may run release 0.2.0.
+    // Check the feature level on this broker, because the coordinator may run release 0.2.0, which would ignore or
+    // misread the newer settings.
     const gatedSetting = featureGate(() => image().featureLevel).allows('kafka-settings')
       ? null
       : firstLevel3Setting(set)

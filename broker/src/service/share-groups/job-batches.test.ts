@@ -35,14 +35,14 @@ async function read(
 ): Promise<[number[], number, ...number[]]> {
   const reservation = new FetchAccount(new FetchMemory(1_000_000)).open()
   const newCharge = (): ReadCharge => new ReadCharge(reservation, true, socketCost(false))
-  const { chunks, sizeBytes, endOffset, removed } = await readJobBatches(
+  const { chunks, sizeBytes, endOffset, removedOffsets } = await readJobBatches(
     records,
     offsets,
-    { maxBytes, isFirst },
+    { maxBytes, isResponseEmpty: isFirst },
     newCharge,
   )
   assert.equal(sizeBytes, Buffer.concat([...chunks]).length)
-  return [chunks.map((chunk) => baseOffsetOf(chunk, 0)), endOffset, ...removed]
+  return [chunks.map((chunk) => baseOffsetOf(chunk, 0)), endOffset, ...removedOffsets]
 }
 
 test('the batches of the records are read, each once, and no others', async () => {

@@ -7,37 +7,38 @@ export interface JobBatches {
   /** Whole batches, ascending. */
   readonly chunks: readonly Buffer[]
   readonly sizeBytes: number
-  /** Records from this offset on were not read, because the byte limit was reached or memory was refused. */
+  /** Records from this offset on were not read, because the byte limit was reached or no memory was available. */
   readonly endOffset: number
   /** Offsets below `endOffset` that are in no batch, because retention or compaction has removed them. */
-  readonly removed: readonly number[]
+  readonly removedOffsets: readonly number[]
 }
 
 export interface BatchLimit {
   readonly maxBytes: number
   /** Whether the response has no batch yet. Only its first batch may exceed `maxBytes`. */
-  readonly isFirst: boolean
+  readonly isResponseEmpty: boolean
 }
 
 /** The size of one read from a file. Most batches are smaller. */
 const READ_BYTES = 256 * 1024
 
 /**
- * @param offsets ascending.
- * @param newCharge creates the memory charge for one read. If any batch is kept, the whole read buffer stays charged.
- * Errors: as for {@link RecordReads.read}.
+ * Reads the batches that contain `offsets`, up to the byte limit. Errors: as for {@link RecordReads.read}.
+ * @param offsets in ascending order.
+ * @param newCharge creates the object that counts one read against the broker's memory limit. If any batch of that
+ * read is kept, the whole read buffer stays counted.
  */
 export async function readJobBatches(
   records: Pick<RecordReads, 'read' | 'range'>,
   offsets: readonly number[],
-  { maxBytes, isFirst }: BatchLimit,
+  { maxBytes, isResponseEmpty }: BatchLimit,
   newCharge: () => ReadCharge,
 ): Promise<JobBatches> {
   const chunks: Buffer[] = []
   const removed: number[] = []
   let sizeBytes = 0
   let nextIndex = 0
-  const fits = (bytes: number): boolean => sizeBytes + bytes <= maxBytes || (isFirst && sizeBytes === 0)
+  const fits = (bytes: number): boolean => sizeBytes + bytes <= maxBytes || (isResponseEmpty && sizeBytes === 0)
   const skipRemoved = (endOffset: number): void => {
     while (nextIndex < offsets.length && offsets[nextIndex]! < endOffset) removed.push(offsets[nextIndex++]!)
   }
@@ -57,14 +58,14 @@ export async function readJobBatches(
   skipRemoved(records.range().start)
   while (nextIndex < offsets.length && fits(1)) {
     const charge = newCharge()
-    const keptBytes = sizeBytes
+    const sizeBeforeRead = sizeBytes
     const readBytes = Math.max(1, Math.min(READ_BYTES, maxBytes - sizeBytes))
     const read = await records.read(offsets[nextIndex]!, readBytes, { admission: charge })
     const isFull = !read.chunks.every(keepBatchesOf)
-    if (sizeBytes === keptBytes) charge.reduceTo(0)
+    if (sizeBytes === sizeBeforeRead) charge.reduceTo(0)
     if (isFull) break
     skipRemoved(read.nextOffset)
     if (read.chunks.length === 0) break
   }
-  return { chunks, sizeBytes, endOffset: offsets[nextIndex] ?? Number.POSITIVE_INFINITY, removed }
+  return { chunks, sizeBytes, endOffset: offsets[nextIndex] ?? Number.POSITIVE_INFINITY, removedOffsets: removed }
 }

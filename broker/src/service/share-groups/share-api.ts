@@ -1,9 +1,9 @@
 /**
  * The share group API for Kafka's share consumers.
  *
- * Share consumers fetch from partition leaders, but in Stratalog a group's coordinator dispatches all of its jobs.
- * The leader therefore acquires records from the coordinator on the member's behalf, and sends the batches from its own
- * log.
+ * Share consumers fetch from partition leaders, but in Stratalog the group's coordinator dispatches all of the group's
+ * jobs (records). The leader therefore acquires records from the coordinator on the member's behalf, and sends the
+ * batches from its own log.
  *
  * With one dispatcher, job state is in one place and needs no fencing when a partition leader changes. Each worker,
  * whatever its protocol, also receives as many jobs as it has credit for.
@@ -22,19 +22,19 @@ import type { GroupApi } from '../groups/group-api.ts'
 import type { LeaderErrors } from '../leader-errors.ts'
 import type { DeadLetterAccess } from '../queues/dead-letter-access.ts'
 import { type JobResult, SETTLE_JOBS } from '../queues/queue-messages.ts'
-import { cancellableTake, type TakeSender } from '../queues/take-cancellation.ts'
+import { cancellableTake, type TakeDependencies } from '../queues/take-cancellation.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { Quotas } from '../security/quotas.ts'
 import { type BatchLimit, type JobBatches, readJobBatches } from './job-batches.ts'
 import type { DescribedShareGroup, HeartbeatResult, ShareHost, TopicProgress } from './share-host.ts'
-import { type SharedJobs, TAKE_SHARED, type TakeShared } from './share-messages.ts'
+import { TAKE_SHARED, type TakeSharedRequest, type TakeSharedResponse } from './share-messages.ts'
 
 export type { DeliveryId } from '../../coordinator/queues/queue-types.ts'
 export { MEMBER_ID_CHARS_MAX, type ShareMember } from '../../coordinator/share-groups/share-members.ts'
 export type { JobResult } from '../queues/queue-messages.ts'
-export type { SharedJobs } from './share-messages.ts'
+export type { TakeSharedResponse } from './share-messages.ts'
 
-export interface ShareApiOptions extends TakeSender {
+export interface ShareApiOptions extends TakeDependencies {
   readonly access: AccessControl
   readonly groups: GroupApi
   readonly host: ShareHost
@@ -74,7 +74,10 @@ export class ShareApi {
     this.#options = options
   }
 
-  /** Must be called on the group's coordinator. Errors: NOT_COORDINATOR; see {@link ShareHost.heartbeat}. */
+  /**
+   * Handles a member's heartbeat. Must be called on the group's coordinator.
+   * Errors: NOT_COORDINATOR; see {@link ShareHost.heartbeat}.
+   */
   async heartbeat(
     context: RequestContext,
     request: Omit<ShareHeartbeat, 'clientId' | 'address'>,
@@ -85,14 +88,14 @@ export class ShareApi {
     for (const topic of topics ?? []) access.assert(context, 'describe', 'topic', topic)
     const { clientId, connection } = context
     const heartbeat = { ...request, clientId, address: connection.clientAddress }
-    return await groups.withCoordinator(context, groupId, host.heartbeat(heartbeat))
+    return await groups.withCoordinatorHint(context, groupId, host.heartbeat(heartbeat))
   }
 
   /** Must be called on the group's coordinator. Errors: GROUP_ID_NOT_FOUND, NOT_COORDINATOR, authorization errors. */
   async describe(context: RequestContext, groupId: string): Promise<DescribedShareGroup> {
     const { access, groups, host } = this.#options
     access.assert(context, 'describe', 'group', groupId)
-    const described = await groups.withCoordinator(context, groupId, host.describe(groupId))
+    const described = await groups.withCoordinatorHint(context, groupId, host.describe(groupId))
     const topics = new Set(described.members.flatMap(({ assigned }) => assigned.map(({ name }) => name)))
     if ([...topics].every((name) => access.allows(context, 'describe', 'topic', name))) return described
     const text = `group ${groupId} reads topics that the user is not authorized to describe`
@@ -100,9 +103,9 @@ export class ShareApi {
   }
 
   /**
-   * Returns the group's offsets or an authorization error by topic name, and omits unknown topics. Must be called on
-   * the group's coordinator.
-   * @param names null = all that the caller may see.
+   * Returns a map from topic name to the group's offsets or to an authorization error. Unknown topics are omitted. Must
+   * be called on the group's coordinator.
+   * @param names the topics; null = all topics that the caller may describe.
    */
   async offsets(
     context: RequestContext,
@@ -111,16 +114,16 @@ export class ShareApi {
   ): Promise<ReadonlyMap<string, TopicProgress | StratalogError>> {
     const { access, groups, host } = this.#options
     access.assert(context, 'describe', 'group', groupId)
-    const refused = new Map<string, StratalogError>()
+    const authorizationErrors = new Map<string, StratalogError>()
     for (const name of names ?? []) {
       const error = access.authorizationError(context, 'describe', 'topic', name)
-      if (error !== null) refused.set(name, error)
+      if (error !== null) authorizationErrors.set(name, error)
     }
-    const wanted = names?.filter((name) => !refused.has(name)) ?? null
-    if (wanted?.length === 0) return refused
-    const found = await groups.withCoordinator(context, groupId, host.offsets(groupId, wanted))
+    const wanted = names?.filter((name) => !authorizationErrors.has(name)) ?? null
+    if (wanted?.length === 0) return authorizationErrors
+    const found = await groups.withCoordinatorHint(context, groupId, host.offsets(groupId, wanted))
     return new Map<string, TopicProgress | StratalogError>([
-      ...refused,
+      ...authorizationErrors,
       ...[...found].filter(([name]) => access.allows(context, 'describe', 'topic', name)),
     ])
   }
@@ -163,12 +166,12 @@ export class ShareApi {
     access.assert(context, operation, 'group', groupId)
     const authorizationErrors = topics.map(({ name }) => access.authorizationError(context, 'read', 'topic', name))
     if (topics.length === 0 || authorizationErrors.includes(null)) {
-      await groups.withCoordinator(context, groupId, host.assertInactive(groupId, operation === 'delete'))
+      await groups.withCoordinatorHint(context, groupId, host.assertInactive(groupId, operation === 'delete'))
     }
     const results: OffsetChange[] = []
     for (const [index, topic] of topics.entries()) {
       try {
-        results.push(authorizationErrors[index] ?? (await groups.withCoordinator(context, groupId, change(topic))))
+        results.push(authorizationErrors[index] ?? (await groups.withCoordinatorHint(context, groupId, change(topic))))
       } catch (error) {
         if (!isStratalogError(error)) throw error
         results.push(error)
@@ -210,7 +213,7 @@ export class ShareApi {
       const text = `share groups cannot read the internal topic ${name}`
       return new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', text, { topic: name, partition })
     }
-    const found = this.#partition(name, topicId, partition)
+    const found = this.#findPartition(name, topicId, partition)
     const fault = isStratalogError(found) ? found : found.records.fault()
     return fault === null ? null : this.#options.errors.of(fault)
   }
@@ -221,31 +224,31 @@ export class ShareApi {
    */
   async take(
     context: RequestContext,
-    { count, waitMs, ...request }: Omit<TakeShared, 'deadLettersDenied' | 'takeId'>,
+    { count, waitMs, ...request }: Omit<TakeSharedRequest, 'deadLettersDenied' | 'takeId'>,
     interruption: Interruption,
-  ): Promise<SharedJobs> {
+  ): Promise<TakeSharedResponse> {
     const { coordinators, deadLetterAccess } = this.#options
     const deadLettersDenied = request.topics
       .map(({ queue }) => queue)
       .filter((queue) => !deadLetterAccess.allows(context, queue))
-    const limited = {
+    const cappedRequest = {
       ...request,
       deadLettersDenied,
       count: Math.min(count, TAKE_RECORDS_MAX),
       waitMs: Math.min(waitMs, TAKE_WAIT_MS_MAX),
     }
-    const timeoutMs = TAKE_SHARED.timeoutMs + limited.waitMs
+    const timeoutMs = TAKE_SHARED.timeoutMs + cappedRequest.waitMs
     const { groupId } = request
     const hasLostDeadLetterPermission = (): boolean =>
       request.topics.some(({ queue }) => !deadLettersDenied.includes(queue) && !deadLetterAccess.allows(context, queue))
     const interruptions = [interruption, interruptionOf(context, hasLostDeadLetterPermission)]
     return await cancellableTake(this.#options, { groupId, signal: context.signal, interruptions }, (takeId) =>
-      coordinators.send(groupId, TAKE_SHARED, { ...limited, takeId }, { timeoutMs }),
+      coordinators.send(groupId, TAKE_SHARED, { ...cappedRequest, takeId }, { timeoutMs }),
     )
   }
 
   /** Reports job results to the coordinator. Returns null or LOCK_LOST for each. Errors: coordinator errors. */
-  async settle(
+  async reportResults(
     context: RequestContext,
     groupId: string,
     queue: string,
@@ -265,7 +268,7 @@ export class ShareApi {
     { topic, partition, offsets, ...limit }: ShareRead,
     reservation: Reservation,
   ): Promise<JobBatches> {
-    const found = this.#partition(topic.name, topic.topicId, partition)
+    const found = this.#findPartition(topic.name, topic.topicId, partition)
     const costOf = socketCost(connection.isEncrypted)
     const newCharge = (): ReadCharge => new ReadCharge(reservation, reservation.usedBytes === 0, costOf)
     const heldBytes = reservation.usedBytes
@@ -282,7 +285,7 @@ export class ShareApi {
 
   /**
    * Waits for memory after a {@link read} could not reserve enough.
-   * @param untilMs on the clock of {@link nowMs}.
+   * @param untilMs the deadline, on the same clock as {@link nowMs}.
    * @returns whether the memory was granted.
    */
   async waitForMemory({ signal }: RequestContext, reservation: Reservation, untilMs: number): Promise<boolean> {
@@ -294,7 +297,7 @@ export class ShareApi {
     return Math.ceil(this.#options.quotas.read.burstMax(context))
   }
 
-  /** Whether the client has exceeded its read quota. If so, it is sent the throttle time. */
+  /** Whether the client has exceeded its read quota. If so, the client is sent the throttle time. */
   isOverQuota(context: RequestContext): boolean {
     const { read } = this.#options.quotas
     const waitMs = read.hasQuotas ? read.waitMs(context) : 0
@@ -308,7 +311,7 @@ export class ShareApi {
     if (read.hasQuotas) context.throttle?.(read.spend(context, bytes))
   }
 
-  #partition(name: string, topicId: string, partition: number): FetchablePartition | StratalogError {
+  #findPartition(name: string, topicId: string, partition: number): FetchablePartition | StratalogError {
     return this.#options.registry.get(name, partition, Buffer.from(topicId, 'hex'))
   }
 }

@@ -2,8 +2,8 @@
  * Hosts the Kafka share groups that this broker coordinates: their members, and the records that partition leaders
  * acquire for them.
  *
- * A share group consumes its topics as queues, so each record goes to only one of the group's share consumers, workers
- * and HTTP clients.
+ * A share group consumes its topics as work queues, so it is a queue group and its records are jobs. Each record goes
+ * to only one of the group's consumers, whether that is a Kafka share consumer, a queue worker or an HTTP client.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { type GroupStart, shareGroupConfig } from '../../config/group-settings.ts'
@@ -25,7 +25,7 @@ import type { DeadLetterAccess } from '../queues/dead-letter-access.ts'
 import type { PartitionProgress, Queue } from '../queues/queue.ts'
 import type { QueueHost } from '../queues/queue-host.ts'
 import type { QueueName } from '../queues/queue-messages.ts'
-import { type JobRun, type SharedJobs, TAKE_SHARED, type TakeShared } from './share-messages.ts'
+import { type JobRun, TAKE_SHARED, type TakeSharedRequest, type TakeSharedResponse } from './share-messages.ts'
 
 export interface ShareHostOptions {
   readonly coordinator: GroupCoordinator
@@ -63,9 +63,9 @@ interface ShareGroup {
   readonly awaitedTopicNames: Set<string>
 }
 
-const SWEEP_MS = 1000
+const EXPIRY_CHECK_INTERVAL_MS = 1000
 const HEARTBEATS_PER_SESSION_MIN = 3
-const AWAITED_COUNT_MAX = 1000
+const AWAITED_TOPICS_MAX = 1000
 /** Once a request has locked its first records, it waits at most this long for records of other topics. */
 const GATHER_MS = 20
 
@@ -78,7 +78,7 @@ export class ShareHost {
   constructor(options: ShareHostOptions) {
     const { requests, clock } = options
     this.#options = options
-    this.#stopSweeping = clock.every(SWEEP_MS, () => this.#sweep())
+    this.#stopSweeping = clock.every(EXPIRY_CHECK_INTERVAL_MS, () => this.#removeExpired())
     requests.serve(TAKE_SHARED, (request, from) =>
       options.queues.takes.run(request.takeId, from, (end) => this.#take(request, end)),
     )
@@ -104,9 +104,9 @@ export class ShareHost {
         intervalMaxMs,
       )
       if (member === null) return { member, heartbeatIntervalMs, sessionTimeoutMs }
-      group.members.expireAt(memberId, clock.monotonicMs() + sessionTimeoutMs)
+      group.members.setSessionDeadline(memberId, clock.monotonicMs() + sessionTimeoutMs)
       if (request.memberEpoch === JOIN_EPOCH) await this.#assertNoConsumerGroup(groupId)
-      const topics = await this.#beginTopics(groupId, group, member)
+      const topics = await this.#startOnTopics(groupId, group, member)
       return { member: group.members.assign(memberId, topics), heartbeatIntervalMs, sessionTimeoutMs }
     } catch (error) {
       if (request.memberEpoch === JOIN_EPOCH) group.members.remove(memberId)
@@ -115,19 +115,19 @@ export class ShareHost {
   }
 
   /** Starts the group on the member's topics where necessary, and returns the topics that exist. */
-  async #beginTopics(groupId: string, group: ShareGroup, member: ShareMember): Promise<readonly AssignedTopic[]> {
+  async #startOnTopics(groupId: string, group: ShareGroup, member: ShareMember): Promise<readonly AssignedTopic[]> {
     const { topics } = this.#options.coordinator
     const assigned: AssignedTopic[] = []
     for (const name of [...member.topics].sort()) {
       if (isInternalTopic(name)) continue
       const topic = topics.byName.get(name)
       if (topic === undefined) {
-        if (group.awaitedTopicNames.size < AWAITED_COUNT_MAX) group.awaitedTopicNames.add(name)
+        if (group.awaitedTopicNames.size < AWAITED_TOPICS_MAX) group.awaitedTopicNames.add(name)
         continue
       }
       if (!group.startedTopicIds.has(topic.topicId)) {
         const start = this.#startOf({ queue: name, groupId }, await this.#settingsOf(groupId))
-        await this.#options.queues.openToWork({ queue: name, groupId }, start)
+        await this.#options.queues.openForWorkers({ queue: name, groupId }, start)
       }
       group.awaitedTopicNames.delete(name)
       group.startedTopicIds.add(topic.topicId)
@@ -151,8 +151,8 @@ export class ShareHost {
   }
 
   /**
-   * The group's progress in existing topics. Only queue groups have any.
-   * @param names null = all topics that it consumes.
+   * Returns the group's progress in each existing topic. A group that is not a queue group has no progress.
+   * @param names the topic names; null for all topics that the group consumes.
    * Errors: coordinator errors; see also {@link QueueHost.open}.
    */
   async offsets(groupId: string, names: readonly string[] | null): Promise<ReadonlyMap<string, TopicProgress>> {
@@ -181,8 +181,8 @@ export class ShareHost {
 
   /**
    * Sets the group's start offsets in a topic, and creates the group if necessary.
-   * @param starts offsets by partition. An offset beyond the end selects the end, a negative one means none, and
-   * unknown partitions are ignored.
+   * @param starts offsets by partition. An offset beyond the end selects the end, and a negative offset means that the
+   * partition has no start offset. Unknown partitions are ignored.
    * Errors: GROUP_NOT_EMPTY, UNKNOWN_TOPIC_OR_PARTITION; coordinator errors.
    */
   async alterOffsets(name: QueueName, starts: ReadonlyMap<number, number>): Promise<AssignedTopic> {
@@ -193,11 +193,12 @@ export class ShareHost {
       const offset = starts.get(partition)
       if (offset !== undefined) allowed.set(partition, Math.min(offset, endOffset))
     }
-    await this.#restart(name, topic, allowed)
+    await this.#resetProgress(name, topic, allowed)
     return { ...topic, partitionCount: progress.length }
   }
 
   /**
+   * Deletes the group's offsets in a topic.
    * Errors: as for {@link alterOffsets}; UNKNOWN_TOPIC_OR_PARTITION also for a topic in which the group has no offsets.
    */
   async deleteOffsets(name: QueueName): Promise<AssignedTopic> {
@@ -206,7 +207,7 @@ export class ShareHost {
       const text = `group ${name.groupId} has no offsets in topic ${name.queue}`
       throw new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', text, { topic: name.queue })
     }
-    await this.#restart(name, topic, null)
+    await this.#resetProgress(name, topic, null)
     return topic
   }
 
@@ -221,7 +222,7 @@ export class ShareHost {
     if (count > 0) throw new StratalogError('GROUP_NOT_EMPTY', `group ${groupId} has ${count} members`)
   }
 
-  async #restart(
+  async #resetProgress(
     name: QueueName,
     { topicId }: AssignedTopic,
     starts: ReadonlyMap<number, number> | null,
@@ -262,7 +263,8 @@ export class ShareHost {
   #startOf({ queue: topic, groupId }: QueueName, settings: Readonly<Record<string, string>>): GroupStart {
     // The topic was created after the subscription, so all of its records are new to the group.
     if (this.#groups.get(groupId)?.awaitedTopicNames.has(topic)) return 'earliest'
-    // The group with the queue's name starts at the beginning. Any jobs that it skipped would be deleted as finished.
+    // The group with the queue's name starts at the beginning, because any jobs that it skipped would count as finished
+    // and be deleted.
     const isOwnGroup = groupId === topic && this.#options.deadLetterAccess.isQueue(topic)
     return shareGroupConfig(settings, isOwnGroup ? 'earliest' : 'latest').start
   }
@@ -286,9 +288,9 @@ export class ShareHost {
     return group
   }
 
-  #sweep(): void {
+  #removeExpired(): void {
     const nowMs = this.#options.clock.monotonicMs()
-    const actives = new Set(this.#options.coordinator.actives())
+    const actives = new Set(this.#options.coordinator.activeCoordinators())
     for (const [groupId, { active, members }] of this.#groups) {
       members.expire(nowMs)
       if (members.size === 0 || !actives.has(active)) this.#groups.delete(groupId)
@@ -300,9 +302,9 @@ export class ShareHost {
    * @param waitController ends the wait in all queues.
    */
   async #take(
-    { groupId, topics: requested, deadLettersDenied = [], count, waitMs }: TakeShared,
+    { groupId, topics: requested, deadLettersDenied = [], count, waitMs }: TakeSharedRequest,
     waitController: AbortController,
-  ): Promise<SharedJobs> {
+  ): Promise<TakeSharedResponse> {
     const topics = requested.map(({ queue, partitions }) => {
       const mayDeadLetter = this.#options.queues.deadLetterCheck({
         queue,
@@ -313,7 +315,7 @@ export class ShareHost {
     const settings = await this.#settingsOf(groupId)
     const { lockMs, allowsRenew } = shareGroupConfig(settings)
     const open = ({ queue }: { readonly queue: string }): Promise<Queue> => {
-      return this.#options.queues.openToWork({ queue, groupId }, this.#startOf({ queue, groupId }, settings))
+      return this.#options.queues.openForWorkers({ queue, groupId }, this.#startOf({ queue, groupId }, settings))
     }
     const queues = await Promise.all(topics.map(open))
     const taken = topics.map((): readonly Delivery[] => [])
@@ -347,7 +349,8 @@ export class ShareHost {
       }
       await Promise.all(queues.map((_, index) => wait(index)))
     }
-    // Records that were taken must reach the leader even if another queue has failed, or their locks would expire.
+    // Throw only if no record was taken. Taken records must reach the partition leader even if another queue has
+    // failed, or they would stay locked until their locks expire.
     if (remainingCount === count && errors.length > 0) throw errors[0]
     return {
       lockMs,
@@ -357,7 +360,7 @@ export class ShareHost {
   }
 }
 
-interface QueueTake extends Pick<TakeShared, 'count' | 'waitMs'> {
+interface QueueTake extends Pick<TakeSharedRequest, 'count' | 'waitMs'> {
   readonly partitions: readonly number[]
   readonly lockMs: number
   readonly mayDeadLetter: () => boolean
@@ -379,11 +382,11 @@ async function takeFrom(
     lockMs,
     isBound: false,
     deliver: () => undefined,
-    lost: () => undefined,
+    onLost: () => undefined,
     // A member fetches from several topics and leaders, so it may hold jobs that this worker does not know of.
     mayHoldOthers: true,
     mayDeadLetter,
-    end: (error) => {
+    onEnd: (error) => {
       closeError = error
       waitController.abort()
     },
@@ -397,6 +400,7 @@ async function takeFrom(
   }
 }
 
+/** Merges deliveries with consecutive offsets and equal attempt counts into offset ranges. */
 function runsOf(deliveries: readonly Delivery[]): readonly JobRun[] {
   const runs: { -readonly [Field in keyof JobRun]: JobRun[Field] }[] = []
   for (const { partition, offset, attempt, countedAttempts: deliveryCount } of [...deliveries].sort(byPosition)) {

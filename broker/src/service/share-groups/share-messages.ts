@@ -1,8 +1,11 @@
-/** Peer requests from a partition leader to the coordinator of a share group. */
+/**
+ * The broker-to-broker request with which a partition leader acquires ("takes") records for a member of a share group
+ * from the group's coordinator. The coordinator treats a topic as a queue, and its records as jobs.
+ */
 import * as v from '@badrap/valita'
 import { jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
 
-export interface TakeShared {
+export interface TakeSharedRequest {
   readonly groupId: string
   readonly topics: readonly { readonly queue: string; readonly partitions: readonly number[] }[]
   /**
@@ -11,6 +14,7 @@ export interface TakeShared {
   readonly deadLettersDenied?: readonly string[] | undefined
   /** Identifies the request so that it can be cancelled; see take-cancellation.ts. */
   readonly takeId?: string | undefined
+  /** The maximum number of records to acquire. */
   readonly count: number
   /** The maximum wait for records, which is added to the request's timeout. */
   readonly waitMs: number
@@ -22,22 +26,22 @@ export interface JobRun {
   readonly firstOffset: number
   /** Inclusive. */
   readonly lastOffset: number
-  /** Identifies the delivery; 1 for the first. */
+  /** The number of this delivery attempt, starting at 1. It identifies the delivery. */
   readonly attempt: number
-  /** `attempt` minus the times that the jobs were released unsent. Release 0.2.0 does not know this field. */
+  /** `attempt` minus the attempts in which the jobs were released without being sent. Unknown to release 0.2.0. */
   readonly deliveryCount?: number | undefined
 }
 
-export interface SharedJobs {
-  /** The duration of the member's lock. */
+export interface TakeSharedResponse {
+  /** How long the jobs stay locked for the member. */
   readonly lockMs: number
   /** The group's `share.renew.acknowledge.enable`. Release 0.2.0 neither sends nor reads it. */
   readonly allowsRenew?: boolean | undefined
-  /** In the order of the request. */
+  /** One entry per topic, in the order of the request. */
   readonly topics: readonly {
     /** The coordinator's epoch. */
     readonly epoch: number
-    /** By partition and offset. */
+    /** The acquired jobs, sorted by partition and offset. */
     readonly runs: readonly JobRun[]
   }[]
 }
@@ -50,7 +54,7 @@ const run = v.object({
   deliveryCount: v.number().optional(),
 })
 
-export const TAKE_SHARED: PeerRequestType<TakeShared, SharedJobs> = {
+export const TAKE_SHARED: PeerRequestType<TakeSharedRequest, TakeSharedResponse> = {
   kind: 'take-shared-records',
   timeoutMs: 10_000,
   request: jsonBody(

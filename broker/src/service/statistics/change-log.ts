@@ -21,14 +21,15 @@ import { MetadataChanges } from './metadata-changes.ts'
 
 export interface ChangeLogOptions {
   readonly access: AccessControl
-  /** Available once the broker has opened its metadata replica. */
+  /** Returns the controller client, which is available once the broker has opened its metadata replica. */
   readonly controller: () => Pick<ControllerClient, 'image' | 'readBack'>
   readonly events: Pick<ClusterEvents, 'recent'>
   readonly clock: Pick<Clock, 'schedule'>
 }
 
-/** Maximum log records to scan: a few hundred milliseconds of work, in small steps. */
+/** How many records before the end of the log the first read starts. Reading them takes a few hundred milliseconds. */
 const LOOKBACK_COUNT = 50_000
+/** The log is read in steps of this size, and other work may run between the steps. */
 const READ_BYTES = 128 * 1024
 const JOURNAL_IDLE_MS = 10 * 60_000
 

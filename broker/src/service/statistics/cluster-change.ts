@@ -4,7 +4,7 @@ export interface ClusterChange {
   /** ms since 1970. */
   readonly atMs: number
   readonly text: string
-  /** Null for automatic changes, and for unauthenticated callers. */
+  /** The user who made the change; null for automatic changes and for unauthenticated callers. */
   readonly user: string | null
   /** The broker, topic or partition that the change concerns. */
   readonly place: { readonly brokerId?: number; readonly topic?: string; readonly partition?: number }
@@ -14,7 +14,10 @@ export const CHANGES_MAX = 200
 /** Changes of the same kind within this time are merged. */
 const MERGE_WINDOW_MS = 60_000
 
-/** A change that is merged with a count when it repeats, so that moving a broker's partitions appears as one entry. */
+/**
+ * A change that may occur many times in a row, such as a partition move. Repetitions are merged into one entry that
+ * shows their total count.
+ */
 export interface CountedChange extends Omit<ClusterChange, 'text'> {
   readonly kind: string
   readonly count: number

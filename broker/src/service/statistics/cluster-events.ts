@@ -1,6 +1,6 @@
 /**
- * Records events that this broker observes and that no log contains: brokers that were lost or came back, and the
- * number of leader changes.
+ * Records events that this broker observes and that no log contains: brokers that became unreachable or reachable
+ * again, and the number of leader changes.
  */
 import { counted } from '@stratalog/proto'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
@@ -8,7 +8,7 @@ import type { Clock } from '../../runtime/clock.ts'
 import { RecentChanges } from './cluster-change.ts'
 
 export interface ClusterEventsOptions {
-  readonly cluster: Pick<ClusterView, 'liveness' | 'onChange' | 'takeoverCount'>
+  readonly cluster: Pick<ClusterView, 'liveness' | 'onChange' | 'leaderChangeCount'>
   readonly clock: Pick<Clock, 'nowMs' | 'schedule'>
 }
 
@@ -20,15 +20,15 @@ export class ClusterEvents {
   readonly #options: ClusterEventsOptions
   /** Brokers that were up at the last check. */
   #up: ReadonlySet<number> = new Set()
-  /** Brokers that have been reported as lost. */
-  readonly #lost = new Set<number>()
-  #takeoverCount: number
+  /** Brokers that have been reported as unreachable. */
+  readonly #unreachable = new Set<number>()
+  #lastLeaderChangeCount: number
   #isCheckScheduled = false
   #unsubscribe: () => void = () => undefined
 
   constructor(options: ClusterEventsOptions) {
     this.#options = options
-    this.#takeoverCount = options.cluster.takeoverCount
+    this.#lastLeaderChangeCount = options.cluster.leaderChangeCount
   }
 
   begin(): void {
@@ -57,16 +57,16 @@ export class ClusterEvents {
       this.recent.add({ atMs, user: null, text: `Broker ${brokerId} ${text}`, place: { brokerId } })
     for (const brokerId of this.#up) {
       if (up.has(brokerId) || !liveness.has(brokerId)) continue
-      this.#lost.add(brokerId)
+      this.#unreachable.add(brokerId)
       addEvent(brokerId, 'became unreachable')
     }
-    for (const brokerId of this.#lost) {
+    for (const brokerId of this.#unreachable) {
       if (up.has(brokerId)) addEvent(brokerId, 'can be reached again')
-      if (up.has(brokerId) || !liveness.has(brokerId)) this.#lost.delete(brokerId)
+      if (up.has(brokerId) || !liveness.has(brokerId)) this.#unreachable.delete(brokerId)
     }
     this.#up = up
-    const count = cluster.takeoverCount - this.#takeoverCount
-    this.#takeoverCount = cluster.takeoverCount
+    const count = cluster.leaderChangeCount - this.#lastLeaderChangeCount
+    this.#lastLeaderChangeCount = cluster.leaderChangeCount
     if (count === 0) return
     const textOf = (sum: number): string => `${counted(sum, 'partition')} got a new leader`
     this.recent.addCounted({ kind: 'takeover', count, atMs, user: null, place: {}, textOf })

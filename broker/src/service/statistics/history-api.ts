@@ -1,12 +1,12 @@
-/** Serves the per-minute history to authorized callers. */
+/** Serves per-minute statistics of the cluster, a broker, a topic or a group to authorized callers. */
 import { StratalogError } from '@stratalog/proto'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { AccessControl } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
-import type { History, MinuteHistory, Values } from './history.ts'
-import { NAMED_MINUTES_MAX } from './history-recorder.ts'
+import type { History, MinuteHistory, MinuteValues } from './history.ts'
+import { TOPIC_OR_GROUP_MINUTES_MAX } from './history-recorder.ts'
 
 export interface HistoryQuery {
   /** The number of most recent minutes to return. */
@@ -18,11 +18,12 @@ export interface HistoryQuery {
 }
 
 export interface Trends {
+  /** The end of the last reported minute, in ms since 1970. */
   readonly endAtMs: number
   /** Records written per second, by topic name. */
-  readonly topics: ReadonlyMap<string, Values>
+  readonly topics: ReadonlyMap<string, MinuteValues>
   /** Lag in records, by group id. */
-  readonly groups: ReadonlyMap<string, Values>
+  readonly groups: ReadonlyMap<string, MinuteValues>
 }
 
 export interface HistoryApiOptions {
@@ -64,7 +65,10 @@ export class HistoryApi {
     return history.ofBrokers(minutes, brokerId ?? null)
   }
 
-  /** The last hour of each topic and group that the caller may see. Errors: INVALID_REQUEST for too many names. */
+  /**
+   * Returns each topic's write rate and each group's lag for the last hour. Omits the topics and groups that the caller
+   * may not describe. Errors: INVALID_REQUEST for too many names.
+   */
   async trends(context: RequestContext, topics: readonly string[], groups: readonly string[]): Promise<Trends> {
     const { access, history } = this.#options
     for (const [field, names] of Object.entries({ topics, groups })) {
@@ -74,8 +78,8 @@ export class HistoryApi {
     const visibleTopics = topics.filter((name) => access.allows(context, 'describe', 'topic', name))
     const visibleGroups = groups.filter((name) => access.allows(context, 'describe', 'group', name))
     const [ofTopics, ofGroups] = await Promise.all([
-      history.ofTopics(visibleTopics, NAMED_MINUTES_MAX),
-      history.ofGroups(visibleGroups, NAMED_MINUTES_MAX),
+      history.ofTopics(visibleTopics, TOPIC_OR_GROUP_MINUTES_MAX),
+      history.ofGroups(visibleGroups, TOPIC_OR_GROUP_MINUTES_MAX),
     ])
     return {
       endAtMs: history.endAtMs,

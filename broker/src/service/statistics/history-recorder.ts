@@ -17,7 +17,13 @@ import type { Histogram } from '../../runtime/histogram.ts'
 import type { GroupProgress, TopicLag } from '../groups/group-progress.ts'
 import { MinuteRing, type MinuteRow } from './minute-ring.ts'
 import { MinuteRings } from './minute-rings.ts'
-import { BROKER_MINUTES, type EncodedMinutes, type MinutesQuery, NAMED_MINUTES, rounded } from './peer-requests.ts'
+import {
+  BROKER_MINUTES,
+  type EncodedMinutes,
+  MINUTE_ROWS_BY_NAME,
+  type MinutesQuery,
+  rounded,
+} from './peer-requests.ts'
 import { type Rates, sumOfRates, type TrafficRates } from './traffic-rates.ts'
 
 export interface HistoryRecorderOptions
@@ -27,7 +33,7 @@ export interface HistoryRecorderOptions
   readonly traffic: BrokerTraffic
   readonly rates: TrafficRates
   /** Snapshots the counters as the baseline for the next minute's rates. */
-  readonly renewRates: (nowMs: number) => void
+  readonly resetRateBaseline: (nowMs: number) => void
   /** The groups that this broker coordinates. */
   readonly groups: { localProgress(): Promise<readonly GroupProgress[]> }
 }
@@ -38,19 +44,20 @@ export const BYTES_IN = 1
 export const BYTES_OUT = 2
 /** Column indexes of broker rows. Each `*_LAG` index is the lag in ms; the next column is the lag in records. */
 export const WRITE_P99_MS = 3
-export const BROKER_LAG = 4
+export const BROKER_LAG_MS = 4
 const BROKER_COLUMN_COUNT = 6
 /** The index of the lag in ms in topic rows. */
-export const TOPIC_LAG = 3
+export const TOPIC_LAG_MS = 3
 /** The index of the lag in ms in group rows. */
-export const GROUP_LAG = 0
+export const GROUP_LAG_MS = 0
 
 export const MINUTE_MS = 60_000
 export const BROKER_MINUTES_MAX: number = 24 * 60
 /** The minutes of history kept for each topic and group. */
-export const NAMED_MINUTES_MAX = 60
+export const TOPIC_OR_GROUP_MINUTES_MAX = 60
 /** The delay before peers are queried, so that a broker whose clock is behind can finish its minute first. */
 const PEER_QUERY_DELAY_MS = 5_000
+/** The rows for a minute without activity. */
 const IDLE_TOPIC: MinuteRow = [0, 0, 0, null, null]
 const IDLE_GROUP: MinuteRow = [null, null]
 const TOPICS_MAX = 800
@@ -60,10 +67,11 @@ export class HistoryRecorder {
   readonly #options: HistoryRecorderOptions
   readonly #brokers = new Map<number, MinuteRing>()
   readonly #ringsByKind = {
-    topics: new MinuteRings({ idle: IDLE_TOPIC, length: NAMED_MINUTES_MAX, countMax: TOPICS_MAX }),
-    groups: new MinuteRings({ idle: IDLE_GROUP, length: NAMED_MINUTES_MAX, countMax: GROUPS_MAX }),
+    topics: new MinuteRings({ idleRow: IDLE_TOPIC, length: TOPIC_OR_GROUP_MINUTES_MAX, countMax: TOPICS_MAX }),
+    groups: new MinuteRings({ idleRow: IDLE_GROUP, length: TOPIC_OR_GROUP_MINUTES_MAX, countMax: GROUPS_MAX }),
   }
   #ackLatencyBaseline: Histogram
+  /** Whether a peer has supplied the full history of all brokers since this broker started. */
   #hasFetchedAll = false
   #cancelMinute: () => void = () => undefined
   #cancelPeerQuery: () => void = () => undefined
@@ -71,8 +79,8 @@ export class HistoryRecorder {
   constructor(options: HistoryRecorderOptions) {
     this.#options = options
     this.#ackLatencyBaseline = options.traffic.acknowledgements.copy()
-    options.requests.serve(BROKER_MINUTES, ({ fromMinute, all }) => this.#encoded(fromMinute, all))
-    options.requests.serve(NAMED_MINUTES, (query) => this.#rowsOf(query))
+    options.requests.serve(BROKER_MINUTES, ({ fromMinute, all }) => this.#encodeBrokerHistory(fromMinute, all))
+    options.requests.serve(MINUTE_ROWS_BY_NAME, (query) => this.#rowsOf(query))
   }
 
   /** The history of each broker, merged from all reports. */
@@ -83,8 +91,8 @@ export class HistoryRecorder {
   /** Starts recording. */
   begin(): void {
     const { clock } = this.#options
-    // Rounding with this offset assigns the last 6 s of a minute to the next one. That covers timers that fire early,
-    // and lets a broker that starts in those seconds begin with the next minute.
+    // The current minute, rounded down, except that the last 6 s of a minute count as the next one. This tolerates
+    // timers that fire early, and lets a broker that starts in those seconds begin with the next minute.
     const minute = Math.round(clock.nowMs() / MINUTE_MS - 0.4)
     this.#cancelMinute = clock.schedule((minute + 1) * MINUTE_MS - clock.nowMs(), () => {
       this.begin()
@@ -99,27 +107,27 @@ export class HistoryRecorder {
   }
 
   async #endMinute(minute: number): Promise<void> {
-    const { clock, traffic, rates, renewRates, groups, brokerId } = this.#options
+    const { clock, traffic, rates, resetRateBaseline, groups, brokerId } = this.#options
     const nowMs = clock.monotonicMs()
-    const { recordsIn, bytesIn, bytesOut } = rates.since('minute', traffic, nowMs)
+    const { recordsIn, bytesIn, bytesOut } = rates.ratesSince('minute', traffic, nowMs)
     const p99 = traffic.acknowledgements.since(this.#ackLatencyBaseline).quantile(0.99)
     const topics = this.#activeTopics(nowMs)
     this.#ackLatencyBaseline = traffic.acknowledgements.copy()
-    renewRates(nowMs)
+    resetRateBaseline(nowMs)
     const lags = (await nullOnError(groups.localProgress())) ?? []
-    const row = [recordsIn, bytesIn, bytesOut, p99 === null ? null : p99 * 1000, ...worstOf(lags)]
+    const row = [recordsIn, bytesIn, bytesOut, p99 === null ? null : p99 * 1000, ...worstLagOf(lags)]
     this.#ringOf(brokerId).put(minute, row)
-    this.#ringsByKind.topics.put(minute, withLags(topics, lags))
+    this.#ringsByKind.topics.put(minute, topicRows(topics, lags))
     this.#ringsByKind.groups.put(
       minute,
-      new Map(lags.filter(isActive).map((group) => [group.groupId, worstOf([group])])),
+      new Map(lags.filter(isActive).map((group) => [group.groupId, worstLagOf([group])])),
     )
   }
 
   #activeTopics(nowMs: number): Map<string, Rates> {
     const topics = new Map<string, Rates>()
     for (const { topic, traffic } of this.#options.registry.all()) {
-      const rates = this.#options.rates.since('minute', traffic, nowMs)
+      const rates = this.#options.rates.ratesSince('minute', traffic, nowMs)
       if (rates.recordsIn === 0 && rates.bytesOut === 0) continue
       const known = topics.get(topic)
       topics.set(topic, known === undefined ? rates : sumOfRates([known, rates]))
@@ -137,8 +145,8 @@ export class HistoryRecorder {
       const fromMinute = all ? oldest : Math.max(oldest, this.#ringOf(id).end)
       const responses = await nullOnError(requests.send(id, BROKER_MINUTES, { fromMinute, all }))
       if (responses !== null) this.#hasFetchedAll = true
-      for (const { brokerId: subjectId, fromMinute: from, rows } of responses ?? []) {
-        const ring = this.#ringOf(subjectId)
+      for (const { brokerId: reportedBrokerId, fromMinute: from, rows } of responses ?? []) {
+        const ring = this.#ringOf(reportedBrokerId)
         ring.fillFrom(ring.decode(from, rows))
       }
     }
@@ -154,14 +162,14 @@ export class HistoryRecorder {
     return ring
   }
 
-  #encoded(fromMinute: number, all: boolean): EncodedMinutes[] {
+  #encodeBrokerHistory(fromMinute: number, all: boolean): EncodedMinutes[] {
     const included = [...this.#brokers].filter(([id]) => all || id === this.#options.brokerId)
     return included.map(([brokerId, ring]) => ({ brokerId, ...ring.encode(fromMinute) }))
   }
 
   #rowsOf({ kind, names, fromMinute, toMinute }: MinutesQuery): MinuteRow[][] {
     const rings = this.#ringsByKind[kind]
-    const from = Math.max(fromMinute, toMinute - NAMED_MINUTES_MAX)
+    const from = Math.max(fromMinute, toMinute - TOPIC_OR_GROUP_MINUTES_MAX)
     return names.map((name) =>
       Array.from({ length: Math.max(0, toMinute - from) }, (_, index) =>
         rings.row(name, from + index).map((value) => (value === null ? null : rounded(value))),
@@ -175,7 +183,7 @@ function isActive({ memberCount, lagRecords }: GroupProgress): boolean {
 }
 
 /** The largest lag in ms and in records; null where no lag is known. */
-function worstOf(
+function worstLagOf(
   lags: readonly Pick<TopicLag, 'lagMs' | 'lagRecords'>[],
 ): [lagMs: number | null, lagRecords: number | null] {
   return [greatest(lags.map(({ lagMs }) => lagMs)), greatest(lags.map(({ lagRecords }) => lagRecords))]
@@ -186,7 +194,7 @@ export function greatest(values: readonly (number | null)[]): number | null {
 }
 
 /** Builds a row of rates and worst lag for each topic that has traffic or an active group. */
-function withLags(topics: ReadonlyMap<string, Rates>, groups: readonly GroupProgress[]): Map<string, MinuteRow> {
+function topicRows(topics: ReadonlyMap<string, Rates>, groups: readonly GroupProgress[]): Map<string, MinuteRow> {
   const lags = new Map<string, TopicLag[]>()
   for (const lag of groups.filter(isActive).flatMap((group) => group.topics)) {
     lags.set(lag.topic, [...(lags.get(lag.topic) ?? []), lag])
@@ -195,7 +203,7 @@ function withLags(topics: ReadonlyMap<string, Rates>, groups: readonly GroupProg
   return new Map(
     Array.from(names, (name) => {
       const { recordsIn = 0, bytesIn = 0, bytesOut = 0 } = topics.get(name) ?? {}
-      return [name, [recordsIn, bytesIn, bytesOut, ...worstOf(lags.get(name) ?? [])]]
+      return [name, [recordsIn, bytesIn, bytesOut, ...worstLagOf(lags.get(name) ?? [])]]
     }),
   )
 }

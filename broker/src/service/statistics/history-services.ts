@@ -1,4 +1,4 @@
-/** Assembles the services that record and serve the cluster's history. */
+/** Assembles the services that record and serve the cluster's history: per-minute statistics and recent changes. */
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { AccessControl } from '../../security/access-control.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
@@ -7,19 +7,20 @@ import { ClusterEvents, type ClusterEventsOptions } from './cluster-events.ts'
 import { History } from './history.ts'
 import { HistoryApi } from './history-api.ts'
 import { HistoryRecorder, type HistoryRecorderOptions } from './history-recorder.ts'
-import type { OwnStatistics } from './own-statistics.ts'
+import type { LocalStatistics } from './own-statistics.ts'
 
 export interface HistoryServicesOptions
-  extends Omit<HistoryRecorderOptions, 'rates' | 'renewRates' | 'cluster' | 'clock'>,
+  extends Omit<HistoryRecorderOptions, 'rates' | 'resetRateBaseline' | 'cluster' | 'clock'>,
     ClusterEventsOptions {
   readonly clock: HistoryRecorderOptions['clock']
   readonly access: AccessControl
   readonly lookup: TopicLookup
   readonly controller: () => ControllerClient
-  readonly statistics: OwnStatistics
+  readonly statistics: LocalStatistics
 }
 
 export class HistoryServices {
+  /** Serves the per-minute statistics. */
   readonly minutes: HistoryApi
   readonly changes: ChangeLog
   readonly #recorder: HistoryRecorder
@@ -27,8 +28,9 @@ export class HistoryServices {
 
   constructor(options: HistoryServicesOptions) {
     const { rates } = options.statistics
-    const renewRates = (nowMs: number): void => rates.renew('minute', options.statistics.counts(), nowMs)
-    this.#recorder = new HistoryRecorder({ ...options, rates, renewRates })
+    // Takes a new snapshot of the counters, from which the next minute's rates are computed.
+    const renewRates = (nowMs: number): void => rates.setMark('minute', options.statistics.counts(), nowMs)
+    this.#recorder = new HistoryRecorder({ ...options, rates, resetRateBaseline: renewRates })
     this.#events = new ClusterEvents(options)
     this.minutes = new HistoryApi({ ...options, history: new History({ ...options, recorder: this.#recorder }) })
     this.changes = new ChangeLog({ ...options, events: this.#events })

@@ -25,12 +25,14 @@ export interface BaselineImage {
   readonly security: { readonly acls: ReadonlyMap<string, Acl> }
 }
 
+/** When a change was made, and by which user. */
 interface Origin {
   /** Null for records of releases that wrote no timestamp. Such records update the state, but are not listed. */
   readonly atMs: number | null
   readonly user: string | null
 }
 
+/** The description of a change, and the topic, partition or broker that it concerns. */
 type ChangeText = readonly [text: string, place?: ClusterChange['place']]
 
 export class MetadataChanges {
@@ -41,7 +43,7 @@ export class MetadataChanges {
   /** Whether `#baseline` is the state before the next records, rather than the state at the end of the log. */
   #isBaselineExact = false
 
-  /** @param current the state at the end of the log. It supplies names defined before the first record read. */
+  /** @param current the state at the end of the log. It supplies the names that unread earlier records defined. */
   constructor(current: BaselineImage) {
     this.#baseline = current
   }
@@ -80,15 +82,20 @@ export class MetadataChanges {
         return [[`The controllers are brokers ${record.controllers.map(({ brokerId }) => brokerId).join(', ')}`]]
       case 'broker-registered':
         return [
-          [`Broker ${record.brokerId} started${record.storageLost ? ' without its data' : ''}`, resourceOf(record)],
+          [
+            `Broker ${record.brokerId} started${record.storageLost ? ' without its data' : ''}`,
+            brokerResourceOf(record),
+          ],
         ]
       case 'broker-drained':
-        return [[`Broker ${record.brokerId}: maintenance ${record.drained ? 'begun' : 'ended'}`, resourceOf(record)]]
+        return [
+          [`Broker ${record.brokerId}: maintenance ${record.drained ? 'begun' : 'ended'}`, brokerResourceOf(record)],
+        ]
       case 'broker-decommissioned':
         return [
           [
             `Broker ${record.brokerId}: decommissioning ${record.decommissioning ? 'begun' : 'cancelled'}`,
-            resourceOf(record),
+            brokerResourceOf(record),
           ],
         ]
       case 'broker-removed':
@@ -221,10 +228,10 @@ function settingsText({ broker, set, unset }: RecordOf<'broker-settings-changed'
   ].join(', ')
   return broker === 'all'
     ? [`All brokers: ${changes}`]
-    : [`Broker ${broker}: ${changes}`, resourceOf({ brokerId: broker })]
+    : [`Broker ${broker}: ${changes}`, brokerResourceOf({ brokerId: broker })]
 }
 
-function resourceOf({ brokerId }: { readonly brokerId: number }): ClusterChange['place'] {
+function brokerResourceOf({ brokerId }: { readonly brokerId: number }): ClusterChange['place'] {
   return { brokerId }
 }
 

@@ -41,7 +41,7 @@ test('a decoded ring fills the gaps of another without replacing its values', ()
   assert.equal(own.at(12, 1), 7)
 })
 
-const options = { idle: [0], length: 3, countMax: 2 }
+const options = { idleRow: [0], length: 3, countMax: 2 }
 
 test('rings are created on activity, start with idle minutes, and are dropped after a full idle length', () => {
   const rings = new MinuteRings(options)

@@ -6,11 +6,13 @@
  */
 import { invariant } from '@stratalog/proto'
 
-/** Null = unknown. */
+/** The values of one minute, one per column; null = unknown. */
 export type MinuteRow = readonly (number | null)[]
 
 export class MinuteRing {
+  /** The number of minutes (rows). */
   readonly length: number
+  /** The number of values per row. */
   readonly width: number
   /** Row by row; NaN is unknown. */
   readonly #values: Float32Array
@@ -73,7 +75,7 @@ export class MinuteRing {
     return { fromMinute: from, rows }
   }
 
-  /** Creates a ring from the output of {@link encode}. Rows that exceed its length are dropped. */
+  /** Creates a ring of this ring's size from the output of {@link encode}. Rows that are too old for it are dropped. */
   decode(fromMinute: number, rows: Buffer): MinuteRing {
     const ring = new MinuteRing(this.width, this.length)
     const rowBytes = this.width * 4

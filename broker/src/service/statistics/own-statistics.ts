@@ -8,7 +8,7 @@ import {
   type BrokerStatistics,
   EXPIRING_BYTES,
   LEADER_LOG,
-  type LeaderLog,
+  type LeaderLogDetails,
   PARTITION_RATES,
   type PartitionRow,
   type RetentionQuery,
@@ -19,7 +19,7 @@ import {
 import { TopicSum } from './topic-sum.ts'
 import { TrafficRates } from './traffic-rates.ts'
 
-export interface OwnStatisticsOptions extends Pick<BrokerContext, 'registry' | 'requests' | 'image' | 'clock'> {
+export interface LocalStatisticsOptions extends Pick<BrokerContext, 'registry' | 'requests' | 'image' | 'clock'> {
   /** Client traffic, excluding internal topics. */
   readonly traffic: BrokerTraffic
   /** Topic defaults from the broker's settings. */
@@ -29,13 +29,13 @@ export interface OwnStatisticsOptions extends Pick<BrokerContext, 'registry' | '
 /** How long the topic statistics are cached. The cache helps because all brokers may request them at the same time. */
 const CACHE_TTL_MS = 2_000
 
-export class OwnStatistics {
+export class LocalStatistics {
   readonly rates: TrafficRates
-  readonly #options: OwnStatisticsOptions
+  readonly #options: LocalStatisticsOptions
   /** Cached for {@link CACHE_TTL_MS}. */
   #cachedStatistics: BrokerStatistics | null = null
 
-  constructor(options: OwnStatisticsOptions) {
+  constructor(options: LocalStatisticsOptions) {
     this.#options = options
     const { requests, clock } = options
     this.rates = new TrafficRates(clock.monotonicMs())
@@ -45,7 +45,7 @@ export class OwnStatistics {
     requests.serve(EXPIRING_BYTES, (query) => this.#expiringBytes(query))
   }
 
-  /** The counters of all local partitions, and their sum. */
+  /** Yields the traffic counters of the whole broker, and then those of each local partition. */
   *counts(): Generator<SampledCounts> {
     yield this.#options.traffic
     for (const { traffic } of this.#options.registry.all()) yield traffic
@@ -55,7 +55,7 @@ export class OwnStatistics {
     if (this.#cachedStatistics !== null) return this.#cachedStatistics
     const { clock } = this.#options
     const nowMs = clock.monotonicMs()
-    const mark = this.rates.baseline(nowMs)
+    const baseline = this.rates.baseline(nowMs)
     const topics: TopicRow[] = []
     let sum: TopicSum | null = null
     // The registry lists the partitions of a topic consecutively.
@@ -64,28 +64,28 @@ export class OwnStatistics {
         if (sum?.isEmpty === false) topics.push(sum.row())
         sum = new TopicSum(partition, this.#options.image())
       }
-      sum.add(partition, this.rates.since(mark, partition.traffic, nowMs))
+      sum.add(partition, this.rates.ratesSince(baseline, partition.traffic, nowMs))
     }
     if (sum?.isEmpty === false) topics.push(sum.row())
-    this.#cachedStatistics = { rates: rowOf(this.rates.since(mark, this.#options.traffic, nowMs)), topics }
+    this.#cachedStatistics = { rates: rowOf(this.rates.ratesSince(baseline, this.#options.traffic, nowMs)), topics }
     clock.schedule(CACHE_TTL_MS, () => {
       this.#cachedStatistics = null
     })
-    if (this.rates.isRecentDue(nowMs)) this.rates.renew('recent', this.counts(), nowMs)
+    if (this.rates.isRecentMarkDue(nowMs)) this.rates.setMark('recent', this.counts(), nowMs)
     return this.#cachedStatistics
   }
 
   #partitionRates(topicId: string): readonly PartitionRow[] {
     const nowMs = this.#options.clock.monotonicMs()
-    const mark = this.rates.baseline(nowMs)
+    const baseline = this.rates.baseline(nowMs)
     const rows = this.#replicasOf(topicId).map(({ partition, traffic }): PartitionRow => {
-      return [partition, ...rowOf(this.rates.since(mark, traffic, nowMs))]
+      return [partition, ...rowOf(this.rates.ratesSince(baseline, traffic, nowMs))]
     })
-    if (this.rates.isRecentDue(nowMs)) this.rates.renew('recent', this.counts(), nowMs)
+    if (this.rates.isRecentMarkDue(nowMs)) this.rates.setMark('recent', this.counts(), nowMs)
     return rows
   }
 
-  async #leaderLog(topicId: string, partition: number): Promise<LeaderLog> {
+  async #leaderLog(topicId: string, partition: number): Promise<LeaderLogDetails> {
     const replica = this.#replicasOf(topicId).find((each) => each.partition === partition)
     if (replica?.isServing !== true) throw new StratalogError('NOT_LEADER_OR_FOLLOWER')
     const { inspection } = replica

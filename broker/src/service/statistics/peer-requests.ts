@@ -1,5 +1,5 @@
 /**
- * Peer requests for topic statistics. Release 0.1.0 supports none of them, so such a broker's values are unknown.
+ * Peer requests for topic statistics. A broker of release 0.1.0 does not support them, so its statistics are unknown.
  *
  * Bodies are JSON. Rows are arrays of numbers, because there may be 10,000 of them.
  */
@@ -20,7 +20,7 @@ export type RateRow = readonly [recordsIn: number, bytesIn: number, bytesOut: nu
 
 export type TopicRow = readonly [
   topicId: string,
-  /** Partitions that the broker leads. */
+  /** The number of the topic's partitions that the broker leads. */
   leaderCount: number,
   /** The total size of those partitions. */
   logBytes: number,
@@ -38,7 +38,7 @@ export interface BrokerStatistics {
 
 const rateRow: v.Type<RateRow> = v.tuple([number, number, number])
 
-/** A broker's statistics for each topic. */
+/** Requests a broker's statistics for each topic. */
 export const TOPIC_STATISTICS: PeerRequestType<null, BrokerStatistics> = {
   kind: 'topic-figures',
   timeoutMs,
@@ -50,7 +50,7 @@ export const TOPIC_STATISTICS: PeerRequestType<null, BrokerStatistics> = {
 
 export type PartitionRow = readonly [partition: number, ...rates: RateRow]
 
-/** The rates of a topic's partitions on a broker. */
+/** Requests the traffic rates of a topic's partitions on a broker. */
 export const PARTITION_RATES: PeerRequestType<{ readonly topicId: string }, readonly PartitionRow[]> = {
   kind: 'partition-rates',
   timeoutMs,
@@ -58,13 +58,13 @@ export const PARTITION_RATES: PeerRequestType<{ readonly topicId: string }, read
   response: jsonBody(list(v.tuple([count, number, number, number]))),
 }
 
-export interface LeaderLog extends LogDetails {
+export interface LeaderLogDetails extends LogDetails {
   /** The time at which the broker became the leader, ms since 1970. */
   readonly leaderSinceMs: number
 }
 
 /** Requests the details of a partition's log from its leader. */
-export const LEADER_LOG: PeerRequestType<{ readonly topicId: string; readonly partition: number }, LeaderLog> = {
+export const LEADER_LOG: PeerRequestType<{ readonly topicId: string; readonly partition: number }, LeaderLogDetails> = {
   kind: 'leader-log',
   timeoutMs: 5000,
   request: jsonBody(v.object(partitionFields)),
@@ -85,7 +85,7 @@ export interface RetentionQuery {
   readonly configs: Readonly<Record<string, string>>
 }
 
-/** The additional bytes that retention would delete from a broker's replicas of a topic under different settings. */
+/** Requests how many more bytes retention would delete from a broker's replicas of a topic under proposed settings. */
 export const EXPIRING_BYTES: PeerRequestType<RetentionQuery, number> = {
   kind: 'expiring-bytes',
   timeoutMs,
@@ -93,7 +93,7 @@ export const EXPIRING_BYTES: PeerRequestType<RetentionQuery, number> = {
   response: jsonBody(count),
 }
 
-/** A broker's per-minute history, as encoded by MinuteRing.encode. */
+/** A broker's statistics, one row per minute from `fromMinute` on, as encoded by MinuteRing.encode. */
 export interface EncodedMinutes {
   readonly brokerId: number
   readonly fromMinute: number
@@ -106,7 +106,7 @@ const encodedMinutes: v.Type<EncodedMinutes> = v.object({
   rows: text.map((base64) => Buffer.from(base64, 'base64')),
 })
 
-/** A broker's recent per-minute history; with `all`, also its copy of the other brokers' history. */
+/** Requests a broker's recent per-minute statistics; with `all`, also its copy of the other brokers' statistics. */
 export const BROKER_MINUTES: PeerRequestType<
   { readonly fromMinute: number; readonly all: boolean },
   readonly EncodedMinutes[]
@@ -130,7 +130,7 @@ export interface MinutesQuery {
 }
 
 /** Requests a broker's recent per-minute rows for topics or groups. The response is indexed by name, then minute. */
-export const NAMED_MINUTES: PeerRequestType<MinutesQuery, readonly (readonly MinuteRow[])[]> = {
+export const MINUTE_ROWS_BY_NAME: PeerRequestType<MinutesQuery, readonly (readonly MinuteRow[])[]> = {
   kind: 'named-minutes',
   timeoutMs,
   request: jsonBody(

@@ -4,9 +4,9 @@
  * ```
  *  caller ── one request to each broker ── sums by topic ── refreshed after five seconds, dropped after fifteen
  * ```
- * During a refresh the previous sums are returned, so that frequent callers never wait. Nothing is requested, counted
- * or cached without a caller. A broker that does not respond, or runs release 0.1.0, is not waited for; values that
- * only it knows are null.
+ * During a refresh the previous sums are returned, so that frequent callers never wait. Statistics are collected only
+ * on demand. If a broker does not respond, or runs release 0.1.0, it is skipped, and the values that only it knows are
+ * null.
  */
 
 import type { PartitionLeader } from '../../cluster/cluster-types.ts'
@@ -14,28 +14,28 @@ import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { nullOnError } from '../../cluster/leader-requests.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import type { PeerRequestType } from '../../peer/peer-requests.ts'
-import { OwnStatistics, type OwnStatisticsOptions } from './own-statistics.ts'
+import { LocalStatistics, type LocalStatisticsOptions } from './own-statistics.ts'
 import {
   type BrokerStatistics,
   EXPIRING_BYTES,
   LEADER_LOG,
-  type LeaderLog,
+  type LeaderLogDetails,
   PARTITION_RATES,
   type RateRow,
   TOPIC_STATISTICS,
 } from './peer-requests.ts'
 import { NO_TRAFFIC, type Rates, sumOfRates } from './traffic-rates.ts'
 
-export interface StatisticsOptions extends OwnStatisticsOptions {
+export interface StatisticsOptions extends LocalStatisticsOptions {
   readonly cluster: Pick<ClusterView, 'liveness' | 'leaderOf' | 'leaderRequests'>
 }
 
 export interface TopicStatistics {
   /** Null if a broker that may lead some of its partitions does not respond. */
   readonly rates: Rates | null
-  /** The size on the leaders; null if one of them is unknown. */
+  /** The total size of the leader replicas; null if the size of any partition is unknown. */
   readonly logBytes: number | null
-  /** Whether a partition lacks a leader, a replica or free disk space. */
+  /** Whether any of its partitions lacks a leader, a replica or free disk space. */
   readonly hasProblem: boolean
 }
 
@@ -48,8 +48,10 @@ interface ClusterStatistics {
 }
 
 interface TopicSum {
+  /** The number of the topic's partitions whose leader has reported. */
   leaderCount: number
   logBytes: number
+  /** The number of partitions that lack a replica or free disk space. */
   faultyCount: number
   rates: Rates
 }
@@ -59,7 +61,7 @@ const EVICTION_MS = 15_000
 const EMPTY_SUM: TopicSum = { leaderCount: 0, logBytes: 0, faultyCount: 0, rates: NO_TRAFFIC }
 
 export class Statistics {
-  readonly own: OwnStatistics
+  readonly local: LocalStatistics
   readonly #options: StatisticsOptions
   #cached: ClusterStatistics | null = null
   #isStale = false
@@ -67,12 +69,12 @@ export class Statistics {
 
   constructor(options: StatisticsOptions) {
     this.#options = options
-    this.own = new OwnStatistics(options)
+    this.local = new LocalStatistics(options)
   }
 
   /** Returns a function that looks up the statistics of a topic. They may be a few seconds old. */
   async topics(): Promise<(topicId: string, partitionCount: number) => TopicStatistics> {
-    const { topics, isComplete } = await this.#gather()
+    const { topics, isComplete } = await this.#cachedOrRefreshed()
     return (topicId, partitionCount) => {
       const { leaderCount, logBytes, faultyCount, rates } = topics.get(topicId) ?? EMPTY_SUM
       const hasAllLeaders = leaderCount >= partitionCount
@@ -94,7 +96,7 @@ export class Statistics {
 
   /** The client traffic of each live broker; null if it does not report. May be a few seconds old. */
   async brokers(): Promise<ReadonlyMap<number, Rates | null>> {
-    const { brokers } = await this.#gather()
+    const { brokers } = await this.#cachedOrRefreshed()
     return new Map(
       Array.from(brokers, ([id, statistics]) => [id, statistics === null ? null : ratesOf(statistics.rates)]),
     )
@@ -114,8 +116,8 @@ export class Statistics {
     })
   }
 
-  /** The log of a partition's leader; null if there is no leader or it does not respond. */
-  async leaderLog(topicId: string, partition: number): Promise<(LeaderLog & PartitionLeader) | null> {
+  /** Describes the log of a partition's leader; null if there is no leader or it does not respond. */
+  async leaderLog(topicId: string, partition: number): Promise<(LeaderLogDetails & PartitionLeader) | null> {
     const { cluster } = this.#options
     const leader = cluster.leaderOf(topicId, partition)
     const name = { topicId, partition }
@@ -124,17 +126,19 @@ export class Statistics {
   }
 
   /**
-   * The bytes that retention would delete from all replicas of a topic with these settings; null if a broker with a
-   * replica does not respond.
+   * The bytes that retention would delete from all replicas of a topic if the topic had these settings. Null if a
+   * broker with a replica does not respond.
    */
   async expiringBytes(topic: TopicImage, configs: ReadonlyMap<string, string>): Promise<number | null> {
     const responses = await this.#queryAll(EXPIRING_BYTES, {
       topicId: topic.topicId,
       configs: Object.fromEntries(configs),
     })
-    const holders = new Set(topic.partitions.flatMap(({ replicas }) => replicas.map(({ brokerId }) => brokerId)))
+    const replicaBrokerIds = new Set(
+      topic.partitions.flatMap(({ replicas }) => replicas.map(({ brokerId }) => brokerId)),
+    )
     let sum = 0
-    for (const brokerId of holders) {
+    for (const brokerId of replicaBrokerIds) {
       const bytes = responses.get(brokerId) ?? null
       if (bytes === null) return null
       sum += bytes
@@ -142,7 +146,7 @@ export class Statistics {
     return sum
   }
 
-  async #gather(): Promise<ClusterStatistics> {
+  async #cachedOrRefreshed(): Promise<ClusterStatistics> {
     if (this.#cached === null || this.#isStale) {
       this.#pendingRefresh ??= this.#refresh().finally(() => {
         this.#pendingRefresh = null
@@ -153,7 +157,7 @@ export class Statistics {
 
   async #refresh(): Promise<ClusterStatistics> {
     const { clock } = this.#options
-    const gathered = summed(await this.#queryAll(TOPIC_STATISTICS, null))
+    const gathered = sumByTopic(await this.#queryAll(TOPIC_STATISTICS, null))
     const ifStillCurrent = (act: () => void) => () => {
       if (this.#cached === gathered) act()
     }
@@ -186,7 +190,7 @@ export class Statistics {
   }
 }
 
-function summed(brokers: ReadonlyMap<number, BrokerStatistics | null>): ClusterStatistics {
+function sumByTopic(brokers: ReadonlyMap<number, BrokerStatistics | null>): ClusterStatistics {
   const topics = new Map<string, TopicSum>()
   let isComplete = true
   for (const statistics of brokers.values()) {

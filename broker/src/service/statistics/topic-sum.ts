@@ -11,7 +11,7 @@ export class TopicSum {
   readonly #replicationFactor: number
   #leaderCount = 0
   #logBytes = 0
-  #faultyCount = 0
+  #unhealthyPartitionCount = 0
   #recordsIn = 0
   #bytesIn = 0
   #bytesOut = 0
@@ -35,11 +35,12 @@ export class TopicSum {
     const { underReplicated, diskFull, hasDiskSpace, replicas, logBytes } = partition.describe()
     this.#leaderCount++
     this.#logBytes += logBytes
-    if (underReplicated || diskFull || !hasDiskSpace || replicas.length < this.#replicationFactor) this.#faultyCount++
+    if (underReplicated || diskFull || !hasDiskSpace || replicas.length < this.#replicationFactor)
+      this.#unhealthyPartitionCount++
   }
 
   row(): TopicRow {
     const rates = [rounded(this.#recordsIn), rounded(this.#bytesIn), rounded(this.#bytesOut)] as const
-    return [this.#topicId.toString('hex'), this.#leaderCount, this.#logBytes, this.#faultyCount, ...rates]
+    return [this.#topicId.toString('hex'), this.#leaderCount, this.#logBytes, this.#unhealthyPartitionCount, ...rates]
   }
 }

@@ -7,27 +7,31 @@ test('rates are those since the newest mark that is old enough', () => {
   const rates = new TrafficRates(0)
   const traffic = new PartitionTraffic(new BrokerTraffic())
   traffic.recordWrite(600, 6000)
-  assert.deepEqual(rates.since(rates.baseline(60_000), traffic, 60_000), { recordsIn: 10, bytesIn: 100, bytesOut: 0 })
-  rates.renew('minute', [traffic], 60_000)
+  assert.deepEqual(rates.ratesSince(rates.baseline(60_000), traffic, 60_000), {
+    recordsIn: 10,
+    bytesIn: 100,
+    bytesOut: 0,
+  })
+  rates.setMark('minute', [traffic], 60_000)
   traffic.recordWrite(100, 1000)
   traffic.recordRead(50)
   assert.equal(rates.baseline(61_000), 'recent', 'the last minute is better than one second')
-  assert.deepEqual(rates.since('minute', traffic, 65_000), { recordsIn: 20, bytesIn: 200, bytesOut: 10 })
-  assert.equal(rates.isRecentDue(64_000), false)
-  assert.equal(rates.isRecentDue(65_000), true)
-  rates.renew('recent', [traffic], 65_000)
+  assert.deepEqual(rates.ratesSince('minute', traffic, 65_000), { recordsIn: 20, bytesIn: 200, bytesOut: 10 })
+  assert.equal(rates.isRecentMarkDue(64_000), false)
+  assert.equal(rates.isRecentMarkDue(65_000), true)
+  rates.setMark('recent', [traffic], 65_000)
   traffic.recordWrite(5, 50)
   assert.equal(rates.baseline(70_000), 'recent')
-  assert.deepEqual(rates.since('recent', traffic, 70_000), { recordsIn: 1, bytesIn: 10, bytesOut: 0 })
+  assert.deepEqual(rates.ratesSince('recent', traffic, 70_000), { recordsIn: 1, bytesIn: 10, bytesOut: 0 })
 })
 
 test('a partition without traffic keeps no marks, and a newly opened one counts from zero', () => {
   const rates = new TrafficRates(0)
   const total = new BrokerTraffic()
   const [idle, late] = [new PartitionTraffic(total), new PartitionTraffic(total)]
-  rates.renew('minute', [idle], 10_000)
+  rates.setMark('minute', [idle], 10_000)
   assert.equal(idle.samples, null)
-  assert.equal(rates.since('minute', idle, 20_000), NO_TRAFFIC)
+  assert.equal(rates.ratesSince('minute', idle, 20_000), NO_TRAFFIC)
   late.recordWrite(10, 100)
-  assert.equal(rates.since('minute', late, 20_000).recordsIn, 1)
+  assert.equal(rates.ratesSince('minute', late, 20_000).recordsIn, 1)
 })

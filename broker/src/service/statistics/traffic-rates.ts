@@ -1,17 +1,15 @@
 /**
- * Computes rates from monotonic counters. A mark is a snapshot of the counters. A rate is the increase since a mark,
- * divided by the elapsed time.
+ * Computes traffic rates from monotonic counters. A *mark* is a snapshot of the counters. A rate is the increase since
+ * a mark, divided by the elapsed time.
  *
- * ```
- *  minute mark      recent mark     now
- *      |--- without callers ---------|      a mark is set every minute, so that the first caller gets a rate immediately
- *                       |------------|      with callers, every few seconds
- * ```
- * Invariant: a counter without marks was 0 when the marks were set.
+ * There are two marks. The `minute` mark is renewed every minute, so that the first request for rates gets a result
+ * immediately. The `recent` mark is renewed every few seconds, but only while rates are being requested.
+ *
+ * Invariant: counters that have no stored snapshot (`samples`) were 0 when the marks were set.
  */
 import type { SampledCounts } from '../../partition/traffic.ts'
 
-/** Per second. */
+/** Records and bytes per second. */
 export interface Rates {
   readonly recordsIn: number
   readonly bytesIn: number
@@ -29,7 +27,7 @@ const MARKED_VALUE_COUNT = 6
 /** Rates over a shorter span would be noisy. */
 const SPAN_MS_MIN = 2_000
 /** A new recent mark is set when both marks are this old. */
-const RECENT_MS = 5_000
+const RENEWAL_INTERVAL_MS = 5_000
 
 export class TrafficRates {
   /** When each mark was set, on the monotonic clock. */
@@ -40,14 +38,14 @@ export class TrafficRates {
     this.#markedMs = { minute: nowMs, recent: nowMs }
   }
 
-  /** The newer mark, unless it is too recent to give a stable rate. */
+  /** Returns the mark to measure from: the newer one, unless it is too recent to give a stable rate. */
   baseline(nowMs: number): Mark {
     const { minute, recent } = this.#markedMs
     const [newer, older] = minute > recent ? (['minute', 'recent'] as const) : (['recent', 'minute'] as const)
     return nowMs - this.#markedMs[newer] >= SPAN_MS_MIN ? newer : older
   }
 
-  since(mark: Mark, counts: SampledCounts, nowMs: number): Rates {
+  ratesSince(mark: Mark, counts: SampledCounts, nowMs: number): Rates {
     const { recordsIn, bytesIn, bytesOut, samples } = counts
     if (recordsIn === 0 && bytesOut === 0) return NO_TRAFFIC
     const at = MARK_INDEXES[mark]
@@ -59,13 +57,13 @@ export class TrafficRates {
     }
   }
 
-  /** Whether the caller should {@link renew} the recent mark now. */
-  isRecentDue(nowMs: number): boolean {
-    return nowMs - Math.max(this.#markedMs.minute, this.#markedMs.recent) >= RECENT_MS
+  /** Whether the caller should {@link setMark} the recent mark now. */
+  isRecentMarkDue(nowMs: number): boolean {
+    return nowMs - Math.max(this.#markedMs.minute, this.#markedMs.recent) >= RENEWAL_INTERVAL_MS
   }
 
   /** Sets the mark to the current values of all counters. */
-  renew(mark: Mark, all: Iterable<SampledCounts>, nowMs: number): void {
+  setMark(mark: Mark, all: Iterable<SampledCounts>, nowMs: number): void {
     const at = MARK_INDEXES[mark]
     for (const counts of all) {
       const { recordsIn, bytesIn, bytesOut } = counts

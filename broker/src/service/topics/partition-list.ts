@@ -6,7 +6,7 @@ import type { PartitionLeader, ReplicaStatus } from '../../cluster/cluster-types
 import type { Leadership, SegmentDetails } from '../../partition/log-details.ts'
 import type { ClusterApi, PartitionDetails } from '../cluster/cluster-api.ts'
 import type { RequestContext } from '../request-context.ts'
-import type { LeaderLog } from '../statistics/peer-requests.ts'
+import type { LeaderLogDetails } from '../statistics/peer-requests.ts'
 import type { Statistics } from '../statistics/statistics.ts'
 import type { Rates } from '../statistics/traffic-rates.ts'
 import type { TopicLookup } from './topic-lookup.ts'
@@ -19,7 +19,7 @@ export interface ListedPartition extends PartitionDetails {
 export interface InspectedPartition extends ListedPartition {
   /** By broker: the offset up to which its replica is flushed to disk. */
   readonly flushedEndOffsets: Readonly<Record<string, number>>
-  /** Oldest first. */
+  /** The leader history, oldest first. `sinceAtMs` is when a leader took over; it is null for former leaders. */
   readonly leaders: ReadonlyArray<Leadership & { readonly sinceAtMs: number | null }>
   readonly segments: readonly SegmentDetails[]
   /** Null if the leader does not respond. */
@@ -66,20 +66,26 @@ export class PartitionList {
 }
 
 /**
- * The leader history. The current leader may have written nothing yet.
- * @param end the start offset to report for the current leader in that case.
+ * Returns the leader history, ending with the current leader.
+ * @param fallbackStartOffset the start offset to report for the current leader if it has written nothing yet.
  */
-function leadersOf(log: LeaderLog & PartitionLeader, end: number): InspectedPartition['leaders'] {
+function leadersOf(
+  log: LeaderLogDetails & PartitionLeader,
+  fallbackStartOffset: number,
+): InspectedPartition['leaders'] {
   const { leaderId, leaderEpoch, leaderSinceMs, leaders } = log
   const former = leaders.filter((each) => each.leaderEpoch < leaderEpoch)
-  const startOffset = leaders.find((each) => each.leaderEpoch === leaderEpoch)?.startOffset ?? end
+  const startOffset = leaders.find((each) => each.leaderEpoch === leaderEpoch)?.startOffset ?? fallbackStartOffset
   return [
     ...former.map((leadership) => ({ ...leadership, sinceAtMs: null })),
     { leaderId, leaderEpoch, startOffset, sinceAtMs: leaderSinceMs },
   ]
 }
 
-/** The flushed end offset of each replica. The leader knows a follower's log end only as far as it is flushed. */
+/**
+ * The flushed end offset of each replica. For a follower, this is its `logEndOffset`, because the leader learns only of
+ * the offsets that the follower has flushed.
+ */
 function flushedEnds(replicas: readonly ReplicaStatus[], leaderFlushedEnd: number | null): Record<string, number> {
   const ends: Record<string, number> = {}
   for (const { brokerId, role, logEndOffset } of replicas) {

@@ -8,7 +8,7 @@ import { describeTopicConfig, type TopicConfigEntry, type TopicDefaults } from '
 import { type StorableChange, storableChange } from '../../config/topic-config-levels.ts'
 import { type Assignments, findTopic, quorumOf } from '../../controller/commands.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
-import { takesReplicas } from '../../controller/placement.ts'
+import { acceptsNewReplicas } from '../../controller/placement.ts'
 import type { PartitionImage, TopicImage } from '../../metadata/metadata-image.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { Partition } from '../../partition/partition.ts'
@@ -34,7 +34,7 @@ export interface CreateTopic {
   /** Null = the broker's default, or derived from `assignments`. */
   readonly replicationFactor: number | null
   readonly configs: Readonly<Record<string, string>>
-  /** Without it the controller places the replicas. */
+  /** The replicas of each partition. If omitted, the controller places them. */
   readonly assignments?: Assignments
   readonly validateOnly: boolean
   /** An idempotency key from clients that may retry; empty = none. */
@@ -92,6 +92,7 @@ export interface PartitionDescription {
   /** The reason why no broker serves the partition; otherwise null. */
   readonly error: StratalogError | null
   readonly logStartOffset: number
+  /** The end of the data records that consumers can read (exclusive). */
   readonly visibleEnd: number
   readonly highWatermark: number
   readonly logBytes: number
@@ -127,11 +128,11 @@ export interface TopicApiOptions {
 
 /** The setting that is visible without DescribeConfigs, because producers need the batch size limit. */
 const PUBLIC_CONFIG = 'max.message.bytes'
-/** With three replicas a partition keeps its majority when any one broker is lost. */
+/** Caps the derived default. Three replicas suffice for a partition to keep its majority when one broker is lost. */
 const DEFAULT_REPLICATION_FACTOR_MAX = 3
 /** Maximum time that a response waits for the leaders of new partitions; longer than an election takes. */
 const LEADERS_TIMEOUT_MS = 5000
-const LEADERSHIP_CHECK_MS = 1000
+const LEADERSHIP_CHECK_INTERVAL_MS = 1000
 /**
  * Watchers are notified at most once per (partition count / this value) ms. This keeps the work of describing all
  * partitions for one watcher below a tenth of the broker's time.
@@ -151,7 +152,7 @@ export class TopicApi {
     this.#options = options
   }
 
-  /** Responds once the new partitions have leaders, so that the client can immediately write through any broker. */
+  /** Creates a topic. Responds once its partitions have leaders, so that the client can write through any broker. */
   async create(context: RequestContext, request: CreateTopic): Promise<TopicDescription> {
     const { controller, access, defaultPartitionCount, quotas } = this.#options
     const { name, assignments, validateOnly, commandId } = request
@@ -168,7 +169,7 @@ export class TopicApi {
     this.#options.deadLetterAccess.assertConfigurable(context, name, command.configs)
     const newPartitionCount = validateOnly ? 0 : command.partitionCount
     const create = (): Promise<TopicImage> =>
-      this.#changeAs(context, () => controller().createTopic(command, validateOnly, commandId))
+      this.#changeAsUser(context, () => controller().createTopic(command, validateOnly, commandId))
     const topic = await quotas.change(context, newPartitionCount, create)
     if (!validateOnly) await this.#waitForLeaders(topic)
     return this.#describeTopic(context, topic)
@@ -191,7 +192,7 @@ export class TopicApi {
     access.assert(context, 'alter', 'topic', name)
     const newPartitionCount = validateOnly ? 0 : Math.max(0, partitionCount - this.#partitionCount(name))
     const add = (): Promise<TopicImage> =>
-      this.#changeAs(context, () =>
+      this.#changeAsUser(context, () =>
         controller().addPartitions(name, partitionCount, validateOnly, commandId, assignments),
       )
     const topic = await quotas.change(context, newPartitionCount, add)
@@ -200,6 +201,7 @@ export class TopicApi {
   }
 
   /**
+   * Deletes a topic by name.
    * Errors: UNKNOWN_TOPIC_ID if the topic now has a different id; TOPIC_AUTHORIZATION_FAILED,
    * UNKNOWN_TOPIC_OR_PARTITION.
    */
@@ -207,19 +209,20 @@ export class TopicApi {
     const { controller, quotas } = this.#options
     const { name, commandId, validateOnly } = request
     await this.#assertDeletable(context, name)
-    const expectedId = idOf(request)
+    const expectedId = expectedTopicIdOf(request)
     const known = controller().image.topicsByName.get(name)
     // A controller of release 0.1.0 does not compare ids.
     if (known !== undefined && expectedId !== undefined && known.topicId !== expectedId) {
       throw new StratalogError('UNKNOWN_TOPIC_ID', `topic ${name} now has a different id`, { topic: name })
     }
     const remove = () =>
-      this.#changeAs(context, () => controller().deleteTopic(name, commandId, expectedId, validateOnly))
+      this.#changeAsUser(context, () => controller().deleteTopic(name, commandId, expectedId, validateOnly))
     const { topicId } = await quotas.change(context, validateOnly ? 0 : this.#partitionCount(name), remove)
     return { topicId: Buffer.from(topicId, 'hex') }
   }
 
   /**
+   * Deletes a topic by id.
    * Errors: UNKNOWN_TOPIC_ID; TOPIC_AUTHORIZATION_FAILED, which includes the name if the caller may describe the topic.
    * @param topicId 32 hexadecimal digits.
    */
@@ -229,7 +232,7 @@ export class TopicApi {
     if (access.allows(context, 'describe', 'topic', name)) access.assert(context, 'delete', 'topic', name)
     const authorizationError = authorizationErrorById(access, context, 'delete', { name, topicId })
     if (authorizationError !== null) throw authorizationError
-    const remove = () => this.#changeAs(context, () => controller().deleteTopic(name, '', topicId))
+    const remove = () => this.#changeAsUser(context, () => controller().deleteTopic(name, '', topicId))
     await quotas.change(context, partitions.length, remove)
     return { name }
   }
@@ -243,7 +246,7 @@ export class TopicApi {
     this.#options.deadLetterAccess.assertConfigurable(context, name, command.set)
     const { controller } = this.#options
     const alter = () => controller().alterTopicConfig(command, validateOnly, commandId)
-    const topic = await this.#changeAs(context, alter)
+    const topic = await this.#changeAsUser(context, alter)
     const description = this.#describeTopic(context, topic)
     return access.allows(context, 'describe', 'topic', name) ? description : { ...description, partitions: [] }
   }
@@ -264,7 +267,7 @@ export class TopicApi {
     const isMissing = (name: string): boolean =>
       !controller().image.topicsByName.has(name) && access.allows(context, 'describe', 'topic', name)
     if (filter.topics.some(isMissing)) await lookup.catchUp()
-    return this.#describeKnown(context, filter, new TopicAuthorizer(access, context, 'describe'))
+    return this.#describeFromLocalMetadata(context, filter, new TopicAuthorizer(access, context, 'describe'))
   }
 
   /**
@@ -272,12 +275,12 @@ export class TopicApi {
    * @returns a function that describes the topics from this broker's current metadata. It returns the filter's topics
    * in order or, if the filter names none, all topics sorted by name.
    */
-  describer(context: RequestContext, filter: TopicFilter): () => TopicsDescription {
+  createDescriber(context: RequestContext, filter: TopicFilter): () => TopicsDescription {
     const authorizer = new TopicAuthorizer(this.#options.access, context, 'describe')
-    return () => this.#describeKnown(context, filter, authorizer)
+    return () => this.#describeFromLocalMetadata(context, filter, authorizer)
   }
 
-  #describeKnown(
+  #describeFromLocalMetadata(
     context: RequestContext,
     { topics: names, includeInternal, partitions = [] }: TopicFilter,
     authorizer: TopicAuthorizer,
@@ -319,7 +322,7 @@ export class TopicApi {
       const notify = (): void => this.#notify()
       this.#stopWatching = [
         ...[controller(), cluster, registry].map((source) => source.onChange(notify)),
-        clock.every(LEADERSHIP_CHECK_MS, () => this.#checkLeadership()),
+        clock.every(LEADERSHIP_CHECK_INTERVAL_MS, () => this.#checkLeadership()),
       ]
     }
     this.#watchers.add(onChange)
@@ -353,17 +356,18 @@ export class TopicApi {
    * that event would slow commits.
    */
   #checkLeadership(): void {
-    let leadership = 0
+    let leadershipHash = 0
     for (const partition of this.#options.registry.all()) {
       const { leaderId, leaderEpoch } = partition.inspection
       const isServing = partition.isServing ? 1 : 0
-      for (const value of [leaderId ?? -1, leaderEpoch, isServing]) leadership = (Math.imul(leadership, 31) + value) | 0
+      for (const value of [leaderId ?? -1, leaderEpoch, isServing])
+        leadershipHash = (Math.imul(leadershipHash, 31) + value) | 0
     }
-    if (leadership !== this.#lastLeadershipHash) this.#notify()
-    this.#lastLeadershipHash = leadership
+    if (leadershipHash !== this.#lastLeadershipHash) this.#notify()
+    this.#lastLeadershipHash = leadershipHash
   }
 
-  #changeAs<Result>(context: RequestContext, change: () => Promise<Result>): Promise<Result> {
+  #changeAsUser<Result>(context: RequestContext, change: () => Promise<Result>): Promise<Result> {
     return this.#options.controller().changeAs(userOf(context), change)
   }
 
@@ -375,7 +379,7 @@ export class TopicApi {
   async #waitForLeaders({ topicId, partitions }: TopicImage): Promise<void> {
     const { cluster, clock } = this.#options
     let ledCount = 0
-    // Called on every change, and resumes at the partition where it stopped.
+    // `haveLeaders` is called on every cluster change. It resumes at the first partition that had no leader.
     const haveLeaders = (): boolean => {
       const isLed = ({ partition }: PartitionImage): boolean => cluster.leaderOf(topicId, partition).leaderId !== null
       while (ledCount < partitions.length && isLed(partitions[ledCount]!)) ledCount++
@@ -389,11 +393,11 @@ export class TopicApi {
     const { defaultReplicationFactor, cluster } = this.#options
     const configured = current(defaultReplicationFactor)
     if (configured > 0) return configured
-    const eligible = [...cluster.liveness().values()].filter((broker) => broker.isUp && takesReplicas(broker))
+    const eligible = [...cluster.liveness().values()].filter((broker) => broker.isUp && acceptsNewReplicas(broker))
     return Math.max(1, Math.min(DEFAULT_REPLICATION_FACTOR_MAX, eligible.length))
   }
 
-  /** Reveals that a topic does not exist only to a caller with Describe on it. */
+  /** Throws unless the caller may delete the topic. Only a caller with Describe learns whether the topic exists. */
   async #assertDeletable(context: RequestContext, name: string): Promise<void> {
     const { access, lookup } = this.#options
     const authorizationError = access.authorizationError(context, 'delete', 'topic', name)
@@ -405,7 +409,7 @@ export class TopicApi {
     throw authorizationError
   }
 
-  /** @param wanted partitions; null = all. */
+  /** @param wanted the partitions to describe; null = all. */
   #describeTopic(
     context: RequestContext,
     topic: TopicImage,
@@ -435,7 +439,7 @@ export class TopicApi {
   ): PartitionDescription {
     const { cluster, registry, addresses } = this.#options
     const { partition } = image
-    const leader = cluster.contactOf(topic.topicId, image)
+    const leader = cluster.brokerToContact(topic.topicId, image)
     const replicas = image.replicas.map(({ brokerId }) => brokerId)
     const replica = registry.get(topic.name, partition)
     return {
@@ -445,7 +449,7 @@ export class TopicApi {
       liveReplicas: replicas.filter((brokerId) => liveness.get(brokerId)?.isUp),
       targetReplicas: (image.target ?? []).map(({ brokerId }) => brokerId),
       error: this.#servingError(leader, replica),
-      ...(replica instanceof StratalogError ? NO_LOG : logOf(replica)),
+      ...(replica instanceof StratalogError ? NO_LOG : describeLog(replica)),
     }
   }
 
@@ -460,7 +464,7 @@ export class TopicApi {
   }
 }
 
-function idOf({ topicId }: DeleteTopic): string | undefined {
+function expectedTopicIdOf({ topicId }: DeleteTopic): string | undefined {
   if (topicId.length === 0) return undefined
   if (topicId.length === 16) return Buffer.from(topicId).toString('hex')
   throw invalidField('topic_id', `a topic id has 16 bytes, not ${topicId.length}`)
@@ -473,7 +477,7 @@ type LogDescription = Pick<
 
 const NO_LOG: LogDescription = { logStartOffset: -1, visibleEnd: -1, highWatermark: -1, logBytes: 0, segmentCount: 0 }
 
-function logOf(partition: Partition): LogDescription {
+function describeLog(partition: Partition): LogDescription {
   const { logStartOffset, visibleEnd, highWatermark } = partition.bounds()
   const { logBytes, inspection } = partition
   return { logStartOffset, visibleEnd, highWatermark, logBytes, segmentCount: inspection.segmentCount }

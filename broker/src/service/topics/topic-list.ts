@@ -45,7 +45,7 @@ export interface ListedTopic extends TopicStatistics {
   readonly replicationFactor: number
   /** Null = unlimited. */
   readonly retentionMs: number | null
-  /** Empty if the caller lacks DescribeConfigs, in which case `retentionMs` is null. */
+  /** Empty if the caller lacks the DescribeConfigs permission, in which case `retentionMs` is also null. */
   readonly cleanupPolicy: string
   /** The groups that read the topic, sorted by name. */
   readonly groups: readonly TopicReader[]
@@ -54,7 +54,7 @@ export interface ListedTopic extends TopicStatistics {
 export interface TopicPage {
   /** The number of topics that the caller may see. */
   readonly total: number
-  /** The number of those that match the search. */
+  /** The number of visible topics that match the search. */
   readonly matching: number
   readonly topics: readonly ListedTopic[]
 }
@@ -70,7 +70,7 @@ export interface TopicListOptions {
   readonly topicDefaults: TopicDefaults
 }
 
-interface KnownTopic extends Pick<TopicImage, 'name' | 'topicId' | 'configs'> {
+interface DescribableTopic extends Pick<TopicImage, 'name' | 'topicId' | 'configs'> {
   readonly partitions: ReadonlyArray<{ readonly replicas: readonly unknown[] }>
 }
 
@@ -93,17 +93,20 @@ export class TopicList {
     this.#options = options
   }
 
-  /** Omits topics that the caller may not describe. All orders are descending, except the order by name. */
+  /**
+   * Returns one page of the topics that the caller may describe. Sorting by name is ascending, and every other order is
+   * descending.
+   */
   async list(context: RequestContext, query: TopicQuery): Promise<TopicPage> {
     const { access, image } = this.#options
     const { words, order, offset, limit, includeInternal } = query
-    const describe = await this.#describer(context)
+    const describe = await this.#createDescriber(context)
     const visible = [...image().topicsByName.values()].filter(
       ({ name }) => (includeInternal || !isInternalTopic(name)) && access.allows(context, 'describe', 'topic', name),
     )
-    const wanted = words.toLowerCase().split(/\s+/)
+    const searchWords = words.toLowerCase().split(/\s+/)
     const matching = visible
-      .filter(({ name }) => wanted.every((word) => name.toLowerCase().includes(word)))
+      .filter(({ name }) => searchWords.every((word) => name.toLowerCase().includes(word)))
       .sort((a, b) => (a.name < b.name ? -1 : 1))
     const page = <Item>(items: readonly Item[]): readonly Item[] => items.slice(offset, offset + limit)
     const topics =
@@ -116,7 +119,7 @@ export class TopicList {
     const { access, lookup } = this.#options
     access.assert(context, 'describe', 'topic', name)
     const topic = await lookup.topic(name)
-    return (await this.#describer(context))(topic)
+    return (await this.#createDescriber(context))(topic)
   }
 
   /** Describes a topic that the caller has just created or changed, possibly in a dry run. */
@@ -124,18 +127,19 @@ export class TopicList {
     const { name, topicId, partitions, configs, replicationFactor } = topic
     const settings = new Map(Object.entries(configs))
     const replicas = Array.from({ length: replicationFactor })
-    const placed = partitions.map(() => ({ replicas }))
-    return (await this.#describer(context))({
+    const placeholderPartitions = partitions.map(() => ({ replicas }))
+    return (await this.#createDescriber(context))({
       name,
       topicId: topicId.toString('hex'),
-      partitions: placed,
+      partitions: placeholderPartitions,
       configs: settings,
     })
   }
 
-  async #describer(context: RequestContext): Promise<(topic: KnownTopic) => ListedTopic> {
+  /** Fetches the statistics and groups of all topics, and returns a function that describes one topic with them. */
+  async #createDescriber(context: RequestContext): Promise<(topic: DescribableTopic) => ListedTopic> {
     const { access, statistics, topicDefaults } = this.#options
-    const [statisticsOf, readers] = await Promise.all([statistics.topics(), this.#readers(context)])
+    const [statisticsOf, readers] = await Promise.all([statistics.topics(), this.#readersByTopic(context)])
     return ({ name, topicId, partitions, configs }) => {
       const { retentionMs, cleanupPolicy } = resolveTopicConfig(configs, topicDefaults)
       const hasRetention = retentionMs >= 0 && retentionMs < Number.MAX_SAFE_INTEGER
@@ -155,7 +159,7 @@ export class TopicList {
   }
 
   /** The groups that the caller may see, by topic. */
-  async #readers(context: RequestContext): Promise<ReadonlyMap<string, readonly TopicReader[]>> {
+  async #readersByTopic(context: RequestContext): Promise<ReadonlyMap<string, readonly TopicReader[]>> {
     const { groups } = await this.#options.groups.listProgress(context)
     const nowMs = this.#options.clock.nowMs()
     const readers = new Map<string, TopicReader[]>()

@@ -38,7 +38,7 @@ export interface LocatedTopic {
 /** A topic by its name, or by its id of 32 hexadecimal digits. */
 export type TopicReference = { readonly name: string } | { readonly topicId: string }
 
-/** A client's wait for a new leader; see metadata.proto. */
+/** A client's request to wait up to `maxMs` for a leader newer than `leaderEpoch`; see metadata.proto. */
 export interface LeaderWait {
   readonly topic: string
   readonly partition: number
@@ -69,10 +69,10 @@ export interface TopicLocatorOptions {
   readonly clock: Clock
   readonly logger: EventLog
   /** Whether topics are created at their first use. */
-  readonly createsTopics: Live<boolean>
+  readonly autoCreatesTopics: Live<boolean>
 }
 
-/** Maximum time that a response waits for new topics. Slower ones appear when the client retries. */
+/** Maximum time that a response waits for auto-created topics. A topic that takes longer appears in a retry. */
 const CREATION_WAIT_MS = 2000
 /** Maximum time that a response waits for a leader. */
 const LEADER_WAIT_MS_MAX = 1000
@@ -109,8 +109,9 @@ export class TopicLocator {
   }
 
   /**
-   * Returns one result per reference, in order. Per-topic errors: TOPIC_AUTHORIZATION_FAILED, whether it exists or not;
-   * UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, INVALID_TOPIC; errors from creating the topic.
+   * Locates topics, and returns one result per reference, in order. Per-topic errors: TOPIC_AUTHORIZATION_FAILED,
+   * whether or not the topic exists; UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, INVALID_TOPIC; errors from creating
+   * the topic.
    * @param mayCreate whether the client wants topics that do not exist to be created.
    */
   async find(
@@ -118,13 +119,13 @@ export class TopicLocator {
     references: readonly TopicReference[],
     mayCreate: boolean,
   ): Promise<(LocatedTopic | StratalogError)[]> {
-    const { access, lookup, createsTopics, cluster } = this.#options
+    const { access, lookup, autoCreatesTopics, cluster } = this.#options
     const authorizationErrors = references.map((reference) =>
       'name' in reference ? access.authorizationError(context, 'describe', 'topic', reference.name) : null,
     )
     const allowed = references.filter((_, index) => authorizationErrors[index] === null)
     if (allowed.some((reference) => this.#topic(reference) instanceof StratalogError)) await lookup.catchUp()
-    const failures = mayCreate && current(createsTopics) ? await this.#createMissing(context, allowed) : null
+    const failures = mayCreate && current(autoCreatesTopics) ? await this.#createMissing(context, allowed) : null
     const liveness = cluster.liveness()
     return references.map((reference, index) => {
       const authorizationError = authorizationErrors[index]!
@@ -142,7 +143,7 @@ export class TopicLocator {
    * Resolves when a newer leader than the one that the client knows serves the partition, or on timeout. Resolves
    * immediately if the topic does not exist or the client may not describe it.
    */
-  async nextLeader(context: RequestContext, { topic, partition, leaderEpoch, maxMs }: LeaderWait): Promise<void> {
+  async waitForNewLeader(context: RequestContext, { topic, partition, leaderEpoch, maxMs }: LeaderWait): Promise<void> {
     const { access, cluster, clock } = this.#options
     const isVisible = access.allows(context, 'describe', 'topic', topic)
     const topicId = isVisible ? this.#image.topicsByName.get(topic)?.topicId : undefined
@@ -175,7 +176,7 @@ export class TopicLocator {
       isInternal: isInternalTopic(name),
       partitions: partitions.map((assignment) => {
         const { partition, replicas } = assignment
-        const { leaderId, leaderEpoch } = this.#options.cluster.contactOf(topicId, assignment)
+        const { leaderId, leaderEpoch } = this.#options.cluster.brokerToContact(topicId, assignment)
         const ids = replicas.map(({ brokerId }) => brokerId)
         return { partition, leaderId, leaderEpoch, replicas: ids, liveReplicas: ids.filter(isUp) }
       }),
@@ -183,6 +184,7 @@ export class TopicLocator {
   }
 
   /**
+   * Creates the referenced topics that do not exist.
    * @param references the topics that the caller may describe.
    * @returns the creation errors, by topic name.
    */

@@ -7,11 +7,11 @@ import { CoalescedTask } from '../../runtime/coalesced-task.ts'
 
 export class TopicLookup {
   readonly #image: () => MetadataImage
-  readonly #catchUps: CoalescedTask
+  readonly #catchUpTask: CoalescedTask
 
-  constructor(image: () => MetadataImage, cluster: Pick<ClusterView, 'catchUp'>) {
+  constructor(image: () => MetadataImage, cluster: Pick<ClusterView, 'catchUpMetadata'>) {
     this.#image = image
-    this.#catchUps = new CoalescedTask(() => cluster.catchUp())
+    this.#catchUpTask = new CoalescedTask(() => cluster.catchUpMetadata())
   }
 
   /** Errors: UNKNOWN_TOPIC_OR_PARTITION. */
@@ -36,11 +36,11 @@ export class TopicLookup {
   }
 
   /**
-   * Applies the metadata that was committed before the call, or gives up after about a second. Concurrent calls are
-   * coalesced: at most one controller request is in flight and one is queued.
+   * Waits until this broker has applied all metadata committed before the call, or gives up after about a second.
+   * Concurrent calls are coalesced: at most one controller request is in flight and one is queued.
    */
   catchUp(): Promise<void> {
-    return this.#catchUps.run()
+    return this.#catchUpTask.run()
   }
 }
 

@@ -19,11 +19,11 @@ export class TopicNames {
   }
 
   /**
-   * Returns the name or an error: UNKNOWN_TOPIC_ID, which may also mean that this broker does not know the topic yet;
-   * TOPIC_AUTHORIZATION_FAILED, which does not reveal the name.
+   * Resolves a topic id to its name if the caller is authorized. Otherwise returns one of two errors. UNKNOWN_TOPIC_ID
+   * may also mean that this broker does not know the topic yet. TOPIC_AUTHORIZATION_FAILED does not reveal the name.
    * @param topicId 32 hexadecimal digits.
    */
-  of(context: RequestContext, operation: TopicOperation, topicId: string): string | StratalogError {
+  resolve(context: RequestContext, operation: TopicOperation, topicId: string): string | StratalogError {
     const name = this.#image().topicsById.get(topicId)?.name
     if (name === undefined) return unknownTopicId(topicId)
     return authorizationErrorById(this.#access, context, operation, { name, topicId }) ?? name
@@ -45,8 +45,10 @@ export function authorizationErrorById(
   operation: TopicOperation,
   { name, topicId }: { readonly name: string; readonly topicId: string },
 ): StratalogError | null {
-  // Nothing is audited here for an allowed request. It is authorized again by name, where `rights=log` records it.
+  // `allows` writes no audit log entry. An allowed request is later authorized again by name, and the setting
+  // `rights=log` records it then.
   if (access.allows(context, operation, 'topic', name)) return null
+  // Called only to write the denial to the audit log. Its error is discarded, because it would reveal the name.
   access.authorizationError(context, operation, 'topic', name)
   const text = `${principalText(context.principal)} is not authorized to ${operation} the topic with id ${topicId}`
   return new StratalogError('TOPIC_AUTHORIZATION_FAILED', text)

@@ -24,7 +24,7 @@ export interface TopicSetting {
   /** The setting's documentation. */
   readonly text: string
   readonly type: TopicConfigKey['type']['kind']
-  /** Null for none. */
+  /** Null if the value has no unit. */
   readonly unit: 'ms' | 'bytes' | null
   /** A description of the allowed values. */
   readonly allowed: string
@@ -35,8 +35,8 @@ export interface TopicSetting {
 export interface SettingsChange {
   readonly settings: readonly TopicSetting[]
   /**
-   * The estimated additional bytes that retention deletes from all replicas with the new settings; null if a broker
-   * does not respond.
+   * An estimate of how many more bytes retention deletes with the new settings than with the old ones, summed over all
+   * replicas; null if a broker does not respond.
    */
   readonly deletedBytes: number | null
 }
@@ -70,7 +70,7 @@ export class TopicSettings {
     return settingsOf((await lookup.topic(name)).configs, topicDefaults)
   }
 
-  /** Errors: as for TopicApi.alterConfig. */
+  /** Changes settings, and estimates how much data the change deletes. Errors: as for TopicApi.alterConfig. */
   async change(context: RequestContext, change: AlterTopicConfig): Promise<SettingsChange> {
     const { access, lookup, topics, statistics, topicDefaults } = this.#options
     const { name, set, unset } = change

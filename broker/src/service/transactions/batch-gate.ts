@@ -54,7 +54,7 @@ interface ConnectionState {
 
 export class BatchGate {
   readonly #options: BatchGateOptions
-  readonly #gates = new WeakMap<ClientConnection, ConnectionState>()
+  readonly #connectionStates = new WeakMap<ClientConnection, ConnectionState>()
 
   constructor(options: BatchGateOptions) {
     this.#options = options
@@ -64,14 +64,21 @@ export class BatchGate {
    * Holds a batch until it may be appended.
    * @param onDecided called once, synchronously or later, with an error or with null if the batch may be appended now.
    */
-  pass(context: RequestContext, batch: TransactionalBatch, onDecided: (error: StratalogError | null) => void): void {
+  holdUntilReady(
+    context: RequestContext,
+    batch: TransactionalBatch,
+    onDecided: (error: StratalogError | null) => void,
+  ): void {
     const { connection } = context
     const { produceBudget } = connection
     const { length } = batch.batch
-    const gate = this.#gates.get(connection) ?? { order: new OrderedResults(), translations: new Map() }
-    this.#gates.set(connection, gate)
+    const connectionState = this.#connectionStates.get(connection) ?? {
+      order: new OrderedResults(),
+      translations: new Map(),
+    }
+    this.#connectionStates.set(connection, connectionState)
     produceBudget.acquire(length)
-    gate.order.deliver(this.#admit(context, gate, batch), (error) => {
+    connectionState.order.deliver(this.#admit(context, connectionState, batch), (error) => {
       produceBudget.release(length)
       onDecided(error)
     })
@@ -79,7 +86,7 @@ export class BatchGate {
 
   #admit(
     context: RequestContext,
-    gate: ConnectionState,
+    connectionState: ConnectionState,
     { transactionalId, topic, partition, batch, isTransactionV1 }: TransactionalBatch,
   ): StratalogError | null | Promise<StratalogError | null> {
     const { access, image, joins } = this.#options
@@ -97,8 +104,8 @@ export class BatchGate {
     const transaction = { producerId, producerEpoch: producerEpochOf(batch, 0)! }
     const participant = { kind: 'partition', topicId: found.topicId, partition } as const
     if (isTransactionV1) {
-      const translated = this.#translateNext(
-        gate,
+      const translated = this.#translateInOrder(
+        connectionState,
         { transactionalId, transaction, participant, baseSequence: 0 },
         batch,
       )
@@ -110,12 +117,13 @@ export class BatchGate {
     return joined?.then((reason) => reason ?? this.#awaitMarker(topic, partition, transaction)) ?? null
   }
 
-  #translateNext(
-    gate: ConnectionState,
+  /** Translates a batch once the connection's earlier batches for the same partition are translated. */
+  #translateInOrder(
+    connectionState: ConnectionState,
     request: TranslateRequest,
     batch: Buffer,
   ): Promise<TransactionId | StratalogError> {
-    const { translations } = gate
+    const { translations } = connectionState
     const key = participantKey(request.participant)
     const translated = Promise.resolve(translations.get(key)).then(() => this.#translate(request, batch))
     translations.set(key, translated)
@@ -140,7 +148,10 @@ export class BatchGate {
     return transaction
   }
 
-  /** Waits for the marker of the producer's previous transaction. Until then, the partition rejects the next one. */
+  /**
+   * Waits for the marker that ends the producer's previous transaction. Until that marker is written, the partition
+   * rejects batches of the next transaction.
+   */
   async #awaitMarker(topic: string, partition: number, transaction: TransactionId): Promise<null> {
     const { registry, clock } = this.#options
     const endMs = clock.monotonicMs() + MARKER_WAIT_MS_MAX

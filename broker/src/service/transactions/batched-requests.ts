@@ -3,7 +3,7 @@ import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { PeerRequests, PeerRequestType } from '../../peer/peer-requests.ts'
 import type { Results } from './peer-requests.ts'
 
-interface Waiting<Item, Result> {
+interface QueuedItem<Item, Result> {
   readonly item: Item
   readonly resolve: (resolve: Result | StratalogError) => void
 }
@@ -14,8 +14,8 @@ const ITEMS_MAX = 1000
 export class BatchedRequests<Item, Result> {
   readonly #requests: Pick<PeerRequests, 'send'>
   readonly #type: PeerRequestType<readonly Item[], Results<Result>>
-  /** By broker. */
-  readonly #waiting = new Map<number, Waiting<Item, Result>[]>()
+  /** The items for the next request to each broker, by broker id. */
+  readonly #waiting = new Map<number, QueuedItem<Item, Result>[]>()
 
   constructor(requests: Pick<PeerRequests, 'send'>, type: PeerRequestType<readonly Item[], Results<Result>>) {
     this.#requests = requests
@@ -41,7 +41,7 @@ export class BatchedRequests<Item, Result> {
     for (let at = 0; at < waiting.length; at += ITEMS_MAX) void this.#send(brokerId, waiting.slice(at, at + ITEMS_MAX))
   }
 
-  async #send(brokerId: number, waiting: readonly Waiting<Item, Result>[]): Promise<void> {
+  async #send(brokerId: number, waiting: readonly QueuedItem<Item, Result>[]): Promise<void> {
     const items = waiting.map(({ item }) => item)
     try {
       const results = await this.#requests.send(brokerId, this.#type, items)

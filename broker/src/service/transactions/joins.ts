@@ -1,5 +1,6 @@
 /**
- * Adds partitions and groups to the transaction of a client with a `transactional.id` before they accept its writes.
+ * Adds participants (partitions and groups) to the transaction of a client with a `transactional.id`. A participant
+ * must *join* the transaction in this way before it accepts the client's writes.
  *
  * ```
  *  first batch ─> joins ─> coordinator: committed to its log ─> the batch is appended
@@ -64,14 +65,14 @@ export class Joins {
   }
 
   /**
-   * Returns null if the participant has already joined. Otherwise resolves with null once it has joined, or with the
-   * error.
+   * Adds a participant to a transaction. Returns null if it has already joined. Otherwise returns a promise that
+   * resolves with null once it has joined, or with the error.
    */
   join(transactionalId: string, transaction: TransactionId, participant: Participant): Promise<JoinError> | null {
-    const joined = this.#joinedOf(transactionalId, transaction)
+    const joined = this.#cachedJoinsOf(transactionalId, transaction)
     const key = participantKey(participant)
-    const known = joined?.get(key)
-    if (known !== undefined) return known
+    const cached = joined?.get(key)
+    if (cached !== undefined) return cached
     const request = { transactionalId, transaction, participants: [participant] }
     const pending = this.#send(this.#joins, request).then((result) => {
       const error = isStratalogError(result) ? result : null
@@ -91,11 +92,18 @@ export class Joins {
     return this.#send(this.#translations, request)
   }
 
-  /** The cached joins of a transaction. Null for an outdated epoch, which only the coordinator can decide on. */
-  #joinedOf(transactionalId: string, { producerId, producerEpoch }: TransactionId): CachedTransaction['joined'] | null {
-    const known = this.#cachedTransactions.get(producerId)
-    if (known !== undefined && known.producerEpoch > producerEpoch) return null
-    if (known?.producerEpoch === producerEpoch) return known.transactionalId === transactionalId ? known.joined : null
+  /**
+   * Returns the cached joins of a transaction. Returns null if its epoch is outdated or its `transactionalId` differs
+   * from the cached one, because only the coordinator can decide such a request.
+   */
+  #cachedJoinsOf(
+    transactionalId: string,
+    { producerId, producerEpoch }: TransactionId,
+  ): CachedTransaction['joined'] | null {
+    const cached = this.#cachedTransactions.get(producerId)
+    if (cached !== undefined && cached.producerEpoch > producerEpoch) return null
+    if (cached?.producerEpoch === producerEpoch)
+      return cached.transactionalId === transactionalId ? cached.joined : null
     this.#cachedTransactions.delete(producerId)
     if (this.#cachedTransactions.size >= PRODUCERS_MAX)
       this.#cachedTransactions.delete(this.#cachedTransactions.keys().next().value!)
@@ -109,8 +117,8 @@ export class Joins {
     item: Item,
   ): Promise<Result | StratalogError> {
     const { clock, transactionLocator } = this.#options
-    const fault = checkProducerIdentity(item.transactionalId, item.transaction)
-    if (fault !== null) return Promise.resolve(fault)
+    const identityError = checkProducerIdentity(item.transactionalId, item.transaction)
+    if (identityError !== null) return Promise.resolve(identityError)
     const attempt = async (): Promise<Result | StratalogError> => {
       return await requests.enqueue(transactionLocator.coordinatorOf(item.transaction.producerId), item)
     }

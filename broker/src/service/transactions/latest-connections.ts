@@ -2,12 +2,13 @@
  * Detects requests that a client has abandoned, by the connection on which they arrived.
  *
  * A client that gives up on a connection resends its request on a new one. If the original request is processed late,
- * it must not end the next transaction: pre-KIP-890 clients do not specify which transaction they mean.
+ * it could wrongly end the client's next transaction, because pre-KIP-890 clients do not specify which one they mean.
  */
 import { hostOf } from '../../config/host-port.ts'
 import type { ClientConnection, RequestContext } from '../request-context.ts'
 
 interface LatestConnection {
+  /** The connection's position in the order of first requests; a newer connection has a higher number. */
   readonly number: number
   /** Identifies the connection's client. */
   readonly identity: string
@@ -31,8 +32,8 @@ export class LatestConnections {
   }
 
   /**
-   * Whether the same client has since used the transactional id on a newer connection. Other processes may still end
-   * its transaction.
+   * Whether the request was abandoned, that is, the same client has since used the transactional id on a newer
+   * connection. Requests from other clients never count as abandoned, so that they can still end the transaction.
    */
   isAbandoned(context: RequestContext, transactionalId: string): boolean {
     const latest = this.#latest.get(transactionalId)

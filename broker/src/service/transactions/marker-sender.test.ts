@@ -4,7 +4,7 @@ import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { partition, TestCoordinator } from '../../coordinator/transactions/test/shard-fixture.ts'
 import type { Marker } from '../../coordinator/transactions/transaction-types.ts'
 import { ManualClock, settled } from '../../testing/manual-clock.ts'
-import { MarkerSender, type MarkerSource } from './marker-sender.ts'
+import { type DecidingCoordinator, MarkerSender } from './marker-sender.ts'
 
 /** A coordinator whose view of a partition is controlled by the test. */
 class Bench {
@@ -38,7 +38,7 @@ class Bench {
         },
       },
     })
-    const source: MarkerSource = {
+    const source: DecidingCoordinator = {
       epoch: 1,
       isOver: false,
       batched: (work) => work(),

@@ -19,8 +19,8 @@ import { resultOrError } from '../result-or-error.ts'
 import { WRITE_MARKERS } from './peer-requests.ts'
 import type { TransactionLocator } from './transaction-locator.ts'
 
-/** The coordinator term that decided the transaction. */
-export type MarkerSource = Pick<ActiveTransactions, 'epoch' | 'isOver' | 'run' | 'batched'>
+/** The transaction coordinator that decided the transaction. `isOver` is true once its leader term has ended. */
+export type DecidingCoordinator = Pick<ActiveTransactions, 'epoch' | 'isOver' | 'run' | 'batched'>
 
 export interface MarkerSenderOptions {
   readonly transactionLocator: Pick<TransactionLocator, 'brokerOf' | 'isMissing'>
@@ -30,9 +30,9 @@ export interface MarkerSenderOptions {
 
 interface Delivery {
   readonly marker: Marker
-  readonly source: MarkerSource
+  readonly coordinator: DecidingCoordinator
   failureCount: number
-  /** The time since which the topic has been missing; null if it exists. */
+  /** The time since which the participant's topic has been missing from the metadata; null if it exists. */
   missingSinceMs: number | null
 }
 
@@ -55,12 +55,12 @@ export class MarkerSender {
     this.#options = options
   }
 
-  send(markers: readonly Marker[], source: MarkerSource): void {
-    for (const marker of markers) this.#enqueue({ marker, source, failureCount: 0, missingSinceMs: null })
+  send(markers: readonly Marker[], coordinator: DecidingCoordinator): void {
+    for (const marker of markers) this.#enqueue({ marker, coordinator, failureCount: 0, missingSinceMs: null })
   }
 
   #enqueue(delivery: Delivery): void {
-    if (delivery.source.isOver) return
+    if (delivery.coordinator.isOver) return
     const brokerId = this.#options.transactionLocator.brokerOf(delivery.marker.participant)
     if (brokerId === null) {
       this.#handleFailure(delivery)
@@ -78,40 +78,44 @@ export class MarkerSender {
   async #drain(brokerId: number, queue: BrokerQueue): Promise<void> {
     while (queue.waiting.length > 0) {
       // A request carries one coordinator epoch, so it can hold markers of only one term.
-      const [{ source }] = queue.waiting as [Delivery]
-      const deliveries = queue.waiting.filter((each) => each.source === source).slice(0, MARKERS_MAX)
+      const [{ coordinator }] = queue.waiting as [Delivery]
+      const deliveries = queue.waiting.filter((each) => each.coordinator === coordinator).slice(0, MARKERS_MAX)
       const taken = new Set(deliveries)
       queue.waiting = queue.waiting.filter((each) => !taken.has(each))
-      if (!source.isOver) await this.#deliver(brokerId, source, deliveries)
+      if (!coordinator.isOver) await this.#deliver(brokerId, coordinator, deliveries)
     }
     queue.isBusy = false
   }
 
-  async #deliver(brokerId: number, source: MarkerSource, deliveries: readonly Delivery[]): Promise<void> {
+  async #deliver(brokerId: number, coordinator: DecidingCoordinator, deliveries: readonly Delivery[]): Promise<void> {
     const { requests } = this.#options
     const markers = deliveries.map(({ marker }) => marker)
     try {
-      const results = await requests.send(brokerId, WRITE_MARKERS, { coordinatorEpoch: source.epoch, markers })
+      const results = await requests.send(brokerId, WRITE_MARKERS, { coordinatorEpoch: coordinator.epoch, markers })
       const written = deliveries.filter((_, index) => results[index] === true)
       for (const [index, delivery] of deliveries.entries()) if (results[index] !== true) this.#handleFailure(delivery)
-      this.#confirm(source, written)
+      this.#confirm(coordinator, written)
     } catch (error) {
       if (!isStratalogError(error)) throw error
       for (const delivery of deliveries) this.#handleFailure(delivery)
     }
   }
 
-  /** Does not wait for the confirmation to be committed: if it is lost, the next coordinator resends the markers. */
-  #confirm(source: MarkerSource, written: readonly Delivery[]): void {
-    if (written.length === 0 || source.isOver) return
-    source.batched(() => {
-      for (const { marker } of written) void resultOrError(() => source.run((shard) => shard.markerWritten(marker)))
+  /**
+   * Reports written markers to the coordinator. Does not wait until this is committed, because if the report is lost,
+   * the next coordinator resends the markers.
+   */
+  #confirm(coordinator: DecidingCoordinator, written: readonly Delivery[]): void {
+    if (written.length === 0 || coordinator.isOver) return
+    coordinator.batched(() => {
+      for (const { marker } of written)
+        void resultOrError(() => coordinator.run((shard) => shard.onMarkerWritten(marker)))
     })
   }
 
   #handleFailure(delivery: Delivery): void {
     const { clock, transactionLocator } = this.#options
-    const { marker, source } = delivery
+    const { marker, coordinator } = delivery
     delivery.failureCount++
     if (marker.outcome === 'abort' && delivery.failureCount >= ABORT_TRIES_MAX) return
     const nowMs = clock.monotonicMs()
@@ -119,7 +123,7 @@ export class MarkerSender {
       ? (delivery.missingSinceMs ?? nowMs)
       : null
     if (delivery.missingSinceMs !== null && nowMs - delivery.missingSinceMs >= TOPIC_DELETED_AFTER_MS) {
-      this.#confirm(source, [delivery])
+      this.#confirm(coordinator, [delivery])
       return
     }
     const waitMs = Math.min(RETRY_MS_MAX, FIRST_RETRY_MS * 2 ** (delivery.failureCount - 1))

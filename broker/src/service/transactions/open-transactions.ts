@@ -1,6 +1,7 @@
 /**
  * Finds long-open transactions in the partitions that this broker leads and the groups that it coordinates, and asks
- * the transaction coordinators for their outcome. No transaction stays open indefinitely, even if markers are lost.
+ * the transaction coordinators for their outcome. As a result, no transaction stays open indefinitely, even if its
+ * commit or abort markers are lost.
  *
  * There is no cost without transactions: a partition is tracked only from its first transactional batch.
  */
@@ -23,38 +24,38 @@ export interface OpenTransactionsOptions {
   readonly coordinator: GroupCoordinator
   readonly participants: Participants
   readonly transactionLocator: TransactionLocator
-  readonly topic: Pick<TransactionsTopic, 'ready'>
+  readonly topic: Pick<TransactionsTopic, 'ensureReady'>
   readonly requests: Pick<PeerRequests, 'send'>
   readonly clock: Pick<Clock, 'monotonicMs' | 'every'>
 }
 
 /** The time at which a transaction was first seen here, and the time of the next query. */
 interface Observation {
-  readonly sinceMs: number
+  readonly firstSeenMs: number
   queryAtMs: number
 }
 
 const CHECK_INTERVAL_MS = 500
 /** The delay before the first query. A completed transaction's marker arrives within this time unless it is lost. */
-const FIRST_QUERY_MS = 1000
+const FIRST_QUERY_DELAY_MS = 1000
 const QUERY_INTERVAL_MS_MAX = 10_000
 /** Retry delay after a query without a response. */
 const RETRY_MS = 1000
-const QUERIES_MAX = 1000
+const QUERIES_PER_REQUEST_MAX = 1000
 
 export class OpenTransactions {
   readonly #options: OpenTransactionsOptions
   #observations = new Map<string, Observation>()
-  readonly #stop: () => void
+  readonly #stopChecking: () => void
   #isQuerying = false
 
   constructor(options: OpenTransactionsOptions) {
     this.#options = options
-    this.#stop = options.clock.every(CHECK_INTERVAL_MS, () => void this.#check())
+    this.#stopChecking = options.clock.every(CHECK_INTERVAL_MS, () => void this.#check())
   }
 
   close(): void {
-    this.#stop()
+    this.#stopChecking()
   }
 
   async #check(): Promise<void> {
@@ -79,7 +80,7 @@ export class OpenTransactions {
       if (brokerId === null) continue
       const queries = due.get(brokerId) ?? []
       due.set(brokerId, queries)
-      if (queries.length >= QUERIES_MAX) continue
+      if (queries.length >= QUERIES_PER_REQUEST_MAX) continue
       queries.push(query)
       seen.get(keyOf(query))!.queryAtMs = nowMs + RETRY_MS
     }
@@ -105,7 +106,7 @@ export class OpenTransactions {
         )
       }
     }
-    for (const active of coordinator.actives()) {
+    for (const active of coordinator.activeCoordinators()) {
       for (const { groupId, producerId, producerEpoch, ageMs, isAbandoned } of active.staged()) {
         const participant = { kind: 'group', groupId } as const
         yield* this.#queryIfDue(
@@ -119,17 +120,18 @@ export class OpenTransactions {
 
   *#queryIfDue(query: OutcomeQuery, nowMs: number, seen: Map<string, Observation>): Generator<OutcomeQuery> {
     const key = keyOf(query)
-    const observation = this.#observations.get(key) ?? { sinceMs: nowMs, queryAtMs: nowMs + FIRST_QUERY_MS }
+    const observation = this.#observations.get(key) ?? { firstSeenMs: nowMs, queryAtMs: nowMs + FIRST_QUERY_DELAY_MS }
     seen.set(key, observation)
     if (nowMs < observation.queryAtMs && !query.isAbandoned) return
-    yield { ...query, ageMs: Math.max(query.ageMs, nowMs - observation.sinceMs) }
+    yield { ...query, ageMs: Math.max(query.ageMs, nowMs - observation.firstSeenMs) }
   }
 
   #coordinatorOf({ transaction }: OutcomeQuery): number | null {
     const { transactionLocator, topic } = this.#options
-    // Without the state topic, the producer id was never issued. Create the topic so a coordinator can confirm that.
+    // If the transaction state topic does not exist, the producer id was never issued. Create the topic, so that a
+    // coordinator can confirm this.
     if (transactionLocator.topic === null)
-      void resultOrError(() => topic.ready(() => transactionLocator.coordinatorIds().length > 0))
+      void resultOrError(() => topic.ensureReady(() => transactionLocator.coordinatorIds().length > 0))
     try {
       return transactionLocator.coordinatorOf(transaction.producerId)
     } catch (error) {

@@ -21,8 +21,8 @@ export class Participants {
   }
 
   /**
-   * Returns one result per marker, in order.
-   * @param coordinatorEpoch the term of the coordinator that decided.
+   * Applies each commit or abort marker to its participant. Returns one result per marker, in order.
+   * @param coordinatorEpoch the term of the coordinator that decided the outcomes.
    */
   end(markers: readonly Marker[], coordinatorEpoch: number): Promise<(true | StratalogError)[]> {
     const ended = this.#options.coordinator.batched(() => markers.map((marker) => this.#end(marker, coordinatorEpoch)))
@@ -30,6 +30,7 @@ export class Participants {
   }
 
   async #end(marker: Marker, coordinatorEpoch: number): Promise<true | StratalogError> {
+    // A marker's epoch is its transaction's epoch plus one.
     const { producerId, producerEpoch: nextEpoch, outcome, participant } = marker
     try {
       if (participant.kind === 'group') {

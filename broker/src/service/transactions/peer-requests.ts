@@ -1,6 +1,7 @@
 /**
- * Peer requests for transactions, with JSON bodies. Brokers forward client requests to the coordinator. The coordinator
- * sends outcomes to the participants (partitions and groups). Participants query it about transactions that stay open.
+ * The broker-to-broker requests for transactions, with JSON bodies. Brokers forward client requests to the coordinator.
+ * The coordinator sends outcomes to the participants (partitions and groups). Participants query the coordinator about
+ * transactions that stay open.
  */
 import * as v from '@badrap/valita'
 import { ERRORS, type ErrorName, StratalogError } from '@stratalog/proto'
@@ -22,14 +23,22 @@ import { EMPTY_BODY, jsonBody, type PeerRequestType } from '../../peer/peer-requ
 const TIMEOUT_MS = 5000
 const MARKERS_TIMEOUT_MS = 15_000
 
-const number = wholeNumber(0)
+const nonNegativeInteger = wholeNumber(0)
 const outcome = v.union(v.literal('commit'), v.literal('abort'))
-const transaction: v.Type<TransactionId> = v.object({ producerId: number, producerEpoch: number })
+const transaction: v.Type<TransactionId> = v.object({
+  producerId: nonNegativeInteger,
+  producerEpoch: nonNegativeInteger,
+})
 const participant: v.Type<Participant> = v.union(
-  v.object({ kind: v.literal('partition'), topicId: v.string(), partition: number }),
+  v.object({ kind: v.literal('partition'), topicId: v.string(), partition: nonNegativeInteger }),
   v.object({ kind: v.literal('group'), groupId: v.string() }),
 )
-const marker: v.Type<Marker> = v.object({ producerId: number, producerEpoch: number, outcome, participant })
+const marker: v.Type<Marker> = v.object({
+  producerId: nonNegativeInteger,
+  producerEpoch: nonNegativeInteger,
+  outcome,
+  participant,
+})
 
 /** An error code that this release does not know becomes UNKNOWN_SERVER_ERROR, with its original message. */
 const error: v.Type<StratalogError> = v
@@ -61,10 +70,13 @@ function resultsCodec<Result>(answer: v.Type<Result>): PeerRequestType<never, Re
   }
 }
 
+/** Creates `count` transactional producers, and returns the id and epoch of each. */
 export const INIT_TRANSACTIONS: PeerRequestType<InitRequest, readonly TransactionId[]> = {
   kind: 'init-transactions',
   timeoutMs: TIMEOUT_MS,
-  request: jsonBody<InitRequest>(v.object({ principal: v.string(), count: number, timeoutMs: number })),
+  request: jsonBody<InitRequest>(
+    v.object({ principal: v.string(), count: nonNegativeInteger, timeoutMs: nonNegativeInteger }),
+  ),
   response: jsonBody<readonly TransactionId[]>(v.array(transaction)),
 }
 
@@ -110,12 +122,12 @@ export const TRANSLATE_TRANSACTIONS: PeerRequestType<readonly TranslateRequest[]
   kind: 'translate-transactions',
   timeoutMs: TIMEOUT_MS,
   request: jsonBody<readonly TranslateRequest[]>(
-    v.array(v.object({ transactionalId: v.string(), transaction, participant, baseSequence: number })),
+    v.array(v.object({ transactionalId: v.string(), transaction, participant, baseSequence: nonNegativeInteger })),
   ),
-  response: resultsCodec(v.object({ transaction, firstSequence: number }) as v.Type<Translation>),
+  response: resultsCodec(v.object({ transaction, firstSequence: nonNegativeInteger }) as v.Type<Translation>),
 }
 
-export interface Markers {
+export interface WriteMarkersRequest {
   /** The coordinator's term. */
   readonly coordinatorEpoch: number
   readonly markers: readonly Marker[]
@@ -125,10 +137,10 @@ export interface Markers {
  * Asks the broker that leads the partitions or coordinates the groups to write transaction markers. A result of true
  * means that the marker is written, by this request or an earlier one.
  */
-export const WRITE_MARKERS: PeerRequestType<Markers, Results<true>> = {
+export const WRITE_MARKERS: PeerRequestType<WriteMarkersRequest, Results<true>> = {
   kind: 'write-markers',
   timeoutMs: MARKERS_TIMEOUT_MS,
-  request: jsonBody<Markers>(v.object({ coordinatorEpoch: number, markers: list(marker) })),
+  request: jsonBody<WriteMarkersRequest>(v.object({ coordinatorEpoch: nonNegativeInteger, markers: list(marker) })),
   response: resultsCodec<true>(v.literal(true)),
 }
 
@@ -146,7 +158,7 @@ export const QUERY_OUTCOMES: PeerRequestType<readonly OutcomeQuery[], Results<Ve
   response: resultsCodec(verdict),
 }
 
-/** The transactions that a broker coordinates. */
+/** Lists the transactions that a broker coordinates. */
 export const LIST_TRANSACTIONS: PeerRequestType<null, readonly TransactionSummary[]> = {
   kind: 'list-transactions',
   timeoutMs: TIMEOUT_MS,

@@ -26,6 +26,7 @@ export interface RegisteredTransactionsOptions {
   readonly transactions: TransactionCoordinator
   readonly transactionLocator: TransactionLocator
   readonly topic: TransactionsTopic
+  /** Adds participants (partitions and groups) to transactions. */
   readonly joins: Joins
   readonly connections: LatestConnections
   readonly requests: Pick<PeerRequests, 'serve'>
@@ -50,17 +51,21 @@ export class RegisteredTransactions {
 
   /** Whether the cluster's feature level supports transactions. */
   get isAvailable(): boolean {
-    return this.#options.topic.fault === null
+    return this.#options.topic.unavailableError === null
   }
 
   /**
-   * Errors: TRANSACTIONAL_ID_AUTHORIZATION_FAILED, INVALID_REQUEST below the feature level, COORDINATOR_NOT_AVAILABLE.
+   * Returns the address of the transactional id's coordinator.
+   * Errors: TRANSACTIONAL_ID_AUTHORIZATION_FAILED; INVALID_REQUEST if the cluster's feature level is too low for
+   * transactions; COORDINATOR_NOT_AVAILABLE.
    */
   async findCoordinator(context: RequestContext, transactionalId: string): Promise<LeaderEndpoint> {
     const { access, topic, transactionLocator, addresses } = this.#options
     access.assert(context, 'describe', 'transactional-id', transactionalId)
-    await topic.ready(() => (transactionLocator.ofId(transactionalId)?.leaderId ?? null) !== null)
-    return addresses.leader(context, transactionLocator.ofId(transactionalId)!)
+    await topic.ensureReady(
+      () => (transactionLocator.locateTransactionalId(transactionalId)?.leaderId ?? null) !== null,
+    )
+    return addresses.leader(context, transactionLocator.locateTransactionalId(transactionalId)!)
   }
 
   /**
@@ -77,7 +82,7 @@ export class RegisteredTransactions {
     timeoutMs: number,
     known: TransactionId | null,
   ): Promise<TransactionId> {
-    const active = this.#activeFor(context, transactionalId)
+    const active = this.#activeCoordinatorFor(context, transactionalId)
     this.#options.connections.recordRequest(context, transactionalId)
     await active.ensureFreshIds(1)
     const request = { transactionalId, principal: userOf(context) ?? '', timeoutMs, known }
@@ -85,6 +90,7 @@ export class RegisteredTransactions {
   }
 
   /**
+   * Commits or aborts a transaction.
    * Errors: as for {@link register}, INVALID_TXN_STATE, UNKNOWN_PRODUCER_ID, TRANSACTION_ABORTED.
    * @returns the producer id and epoch for the client's next transaction.
    */
@@ -94,7 +100,7 @@ export class RegisteredTransactions {
     transaction: TransactionId,
     outcome: Outcome,
   ): Promise<TransactionId> {
-    const active = this.#activeFor(context, transactionalId)
+    const active = this.#activeCoordinatorFor(context, transactionalId)
     orThrow(checkProducerIdentity(transactionalId, transaction))
     const run = (): Promise<EndResponse> => {
       return active.run((shard, nowMs) => shard.registered.end({ transactionalId, transaction, outcome }, nowMs))
@@ -107,11 +113,11 @@ export class RegisteredTransactions {
     throw new StratalogError('PRODUCER_FENCED', `another client has taken over ${JSON.stringify(transactionalId)}`)
   }
 
-  /** Errors: TRANSACTIONAL_ID_AUTHORIZATION_FAILED, INVALID_REQUEST below the feature level. */
+  /** Errors: TRANSACTIONAL_ID_AUTHORIZATION_FAILED; INVALID_REQUEST if the cluster's feature level is too low. */
   assertUsable(context: RequestContext, transactionalId: string): void {
     const { access, topic } = this.#options
     access.assert(context, 'write', 'transactional-id', transactionalId)
-    if (topic.fault !== null) throw topic.fault
+    if (topic.unavailableError !== null) throw topic.unavailableError
   }
 
   /**
@@ -122,7 +128,7 @@ export class RegisteredTransactions {
     orThrow(await this.#options.joins.join(transactionalId, transaction, { kind: 'group', groupId }))
   }
 
-  #activeFor(context: RequestContext, transactionalId: string): ActiveTransactions {
+  #activeCoordinatorFor(context: RequestContext, transactionalId: string): ActiveTransactions {
     this.assertUsable(context, transactionalId)
     return this.#options.transactions.activeOfTransactionalId(transactionalId)
   }

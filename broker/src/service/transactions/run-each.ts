@@ -13,12 +13,13 @@ import type { Results } from './peer-requests.ts'
 export function runEach<Item extends { readonly transaction: TransactionId }, Result>(
   transactions: TransactionCoordinator,
   items: readonly Item[],
-  run: (item: Item, active: ActiveTransactions) => Promise<Result>,
+  run: (item: Item, coordinator: ActiveTransactions) => Promise<Result>,
 ): Promise<Results<Result>> {
   const work = (): Promise<Result | StratalogError>[] =>
     items.map((item) => resultOrError(() => run(item, transactions.activeOf(item.transaction.producerId))))
+  // Nest `work` inside `batched` of each coordinator on this broker, so that each commits its commands in one batch.
   const runBatched = [...transactions.actives()].reduceRight<() => Promise<Result | StratalogError>[]>(
-    (inner, active) => () => active.batched(inner),
+    (inner, coordinator) => () => coordinator.batched(inner),
     work,
   )
   return Promise.all(runBatched())

@@ -56,6 +56,7 @@ export interface NamedPartition {
   readonly topicId: Uint8Array
 }
 
+/** A client's request to commit or abort one transaction. */
 export interface TransactionEnding {
   readonly transaction: TransactionId
   readonly outcome: Outcome
@@ -69,7 +70,7 @@ export interface NewTransactions {
 }
 
 export interface EndedTransactions {
-  /** In request order. */
+  /** One result for each transaction, in request order. */
   readonly ended: readonly EndResponse[]
   /** One of the coordinators that handled the request. */
   readonly coordinatorId: number
@@ -95,14 +96,14 @@ export class TransactionApi {
   }
 
   /**
-   * Allocates ids for new transactions. Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST (also below the feature
-   * level), INVALID_TRANSACTION_TIMEOUT, OVERLOADED, COORDINATOR_NOT_AVAILABLE.
+   * Allocates ids for new transactions. Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST (also if the cluster's
+   * feature level is too low for transactions), INVALID_TRANSACTION_TIMEOUT, OVERLOADED, COORDINATOR_NOT_AVAILABLE.
    */
   async init(context: RequestContext, count: number, timeoutMs: number): Promise<NewTransactions> {
     const { access, requests, brokerId, transactionLocator, topic } = this.#options
-    const error = access.authorizationErrorUnlessAny(context, PRODUCER_PERMISSIONS) ?? topic.fault
+    const error = access.authorizationErrorUnlessAny(context, PRODUCER_PERMISSIONS) ?? topic.unavailableError
     if (error !== null) throw error
-    await topic.ready(() => transactionLocator.coordinatorIds().length > 0)
+    await topic.ensureReady(() => transactionLocator.coordinatorIds().length > 0)
     const coordinatorIds = transactionLocator.coordinatorIds()
     // Prefer this broker as the coordinator, which avoids forwarding.
     const coordinatorId = coordinatorIds.includes(brokerId)
@@ -112,7 +113,10 @@ export class TransactionApi {
     return { transactions: await requests.send(coordinatorId, INIT_TRANSACTIONS, request), coordinatorId }
   }
 
-  /** Request-level errors: INVALID_REQUEST. Errors for a single transaction are returned in its result. */
+  /**
+   * Commits or aborts each transaction. An error that concerns a single transaction is returned in its result.
+   * Errors: INVALID_REQUEST.
+   */
   async end(context: RequestContext, endings: readonly TransactionEnding[]): Promise<EndedTransactions> {
     if (endings.length === 0 || endings.length > ENDS_PER_REQUEST_MAX) {
       throw invalidField('endings', `endings has ${endings.length} entries; it must have 1 to ${ENDS_PER_REQUEST_MAX}`)
@@ -166,7 +170,7 @@ export class TransactionApi {
     await requests.send(transactionLocator.coordinatorOf(transaction.producerId), ABORT_TRANSACTION, transaction)
   }
 
-  /** Empty for a topic that was deleted. */
+  /** Returns the topic's name, or an empty string if the topic was deleted. */
   topicName(topicId: string): string {
     return this.#options.image().topicsById.get(topicId)?.name ?? ''
   }
@@ -216,14 +220,14 @@ export class TransactionApi {
   }
 
   async #initLocally(request: InitRequest): Promise<readonly TransactionId[]> {
-    const actives = [...this.#options.transactions.actives()]
-    const active = actives[this.#roundRobinIndex++ % actives.length]
+    const activePartitions = [...this.#options.transactions.actives()]
+    const active = activePartitions[this.#roundRobinIndex++ % activePartitions.length]
     if (active === undefined) throw new StratalogError('COORDINATOR_LOAD_IN_PROGRESS')
     await active.ensureFreshIds(request.count)
     return await active.run((shard, nowMs) => shard.init(request, nowMs))
   }
 
-  /** Ends transactions on this coordinator. Those in the same state partition are committed together. */
+  /** Ends transactions on this coordinator. Changes to the same state partition are written together. */
   #endLocally(endings: readonly EndRequest[]): Promise<Results<EndResponse>> {
     return runEach(this.#options.transactions, endings, (ending, active) =>
       active.run((shard, nowMs) => shard.end(ending, nowMs)),

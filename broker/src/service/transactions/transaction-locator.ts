@@ -38,7 +38,10 @@ export class TransactionLocator {
     return [...new Set(ids.filter((id) => id !== null))]
   }
 
-  /** Errors: UNKNOWN_PRODUCER_ID before the first transaction; COORDINATOR_NOT_AVAILABLE. */
+  /**
+   * Returns the id of the broker that coordinates a producer's transactions.
+   * Errors: UNKNOWN_PRODUCER_ID before the cluster's first transaction; COORDINATOR_NOT_AVAILABLE.
+   */
   coordinatorOf(producerId: number): number {
     const { topic } = this
     if (topic === null) throw new StratalogError('UNKNOWN_PRODUCER_ID', `producer id ${producerId} was never issued`)
@@ -50,7 +53,7 @@ export class TransactionLocator {
   }
 
   /** The partition whose leader coordinates this transactional id. Null before the first transaction. */
-  ofId(transactionalId: string): CoordinatorPartitionLeader | null {
+  locateTransactionalId(transactionalId: string): CoordinatorPartitionLeader | null {
     const { topic } = this
     if (topic === null) return null
     const partition = partitionOfTransactionalId(transactionalId, topic.partitions.length)

@@ -24,7 +24,7 @@ export interface TransactionServicesOptions
     Pick<TransactionLocatorOptions, 'locator'> {
   readonly registry: ReplicaRegistry
   readonly coordinator: GroupCoordinator
-  readonly queues: Pick<QueueHost, 'openToWork'>
+  readonly queues: Pick<QueueHost, 'openForWorkers'>
   readonly addresses: BrokerAddresses
   readonly clock: Clock
   /** Replicas that may have open transactions. */
@@ -39,8 +39,9 @@ export class TransactionServices {
   readonly v1: TransactionsV1
   readonly connections: LatestConnections = new LatestConnections()
   readonly descriptions: TransactionDescriptions
+  /** Holds each transactional batch until its partition has joined the transaction. */
   readonly batches: BatchGate
-  readonly #open: OpenTransactions
+  readonly #openTransactions: OpenTransactions
 
   constructor(options: TransactionServicesOptions) {
     const transactionLocator = new TransactionLocator(options)
@@ -54,10 +55,14 @@ export class TransactionServices {
     this.v1 = new TransactionsV1({ ...shared, joins, connections: this.connections })
     this.descriptions = new TransactionDescriptions(options)
     this.batches = new BatchGate({ ...options, joins })
-    this.#open = new OpenTransactions({ ...shared, partitions: options.transactionalReplicas, participants })
+    this.#openTransactions = new OpenTransactions({
+      ...shared,
+      partitions: options.transactionalReplicas,
+      participants,
+    })
   }
 
   close(): void {
-    this.#open.close()
+    this.#openTransactions.close()
   }
 }

@@ -1,4 +1,4 @@
-/** The transaction state topic, which is created for the first transaction. */
+/** Creates the transaction state topic on demand, when the cluster's first transaction needs it. */
 import { StratalogError } from '@stratalog/proto'
 import type { PartitionLeaders } from '../../cluster/cluster-types.ts'
 import { waitForCluster } from '../../cluster/cluster-wait.ts'
@@ -28,18 +28,18 @@ export class TransactionsTopic {
   }
 
   /** The reason why transactions are unavailable in this cluster; null if they are available. */
-  get fault(): StratalogError | null {
+  get unavailableError(): StratalogError | null {
     const features = featureGate(() => this.#options.image().featureLevel)
     return features.allows('transactions') ? null : featureNotEnabledError('transactions')
   }
 
   /**
-   * Creates the topic if necessary, and waits until `isReady` finds the partition leaders that the caller needs.
-   * Errors: {@link fault}, COORDINATOR_NOT_AVAILABLE; controller errors.
+   * Creates the topic if necessary, and waits until `isReady` reports that the partitions it needs have leaders.
+   * Errors: {@link unavailableError}, COORDINATOR_NOT_AVAILABLE; controller errors.
    */
-  async ready(isReady: () => boolean): Promise<void> {
-    const { fault } = this
-    if (fault !== null) throw fault
+  async ensureReady(isReady: () => boolean): Promise<void> {
+    const { unavailableError } = this
+    if (unavailableError !== null) throw unavailableError
     const { transactionLocator, controller, cluster, clock } = this.#options
     if (transactionLocator.topic === null) {
       this.#creating ??= controller()

@@ -1,6 +1,7 @@
 /**
  * Serves pre-KIP-890 clients, which add participants to a transaction before writing to them and keep one epoch for all
- * transactions. As in RegisteredTransactions, the coordinator serves these requests.
+ * transactions. Their producer id and epoch are translated to an internal id, which differs for each transaction. As in
+ * RegisteredTransactions, the coordinator serves these requests.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { TransactionCommand } from '../../coordinator/transaction-host/active-transactions.ts'
@@ -43,8 +44,8 @@ export class TransactionsV1 {
   constructor(options: TransactionsV1Options) {
     this.#options = options
     const { requests, transactions } = options
-    requests.serve(TRANSLATE_TRANSACTIONS, (all) =>
-      runEach(transactions, all, async (translateRequest, active) => {
+    requests.serve(TRANSLATE_TRANSACTIONS, (translateRequests) =>
+      runEach(transactions, translateRequests, async (translateRequest, active) => {
         const translation = await active.run((shard, nowMs) => shard.v1Clients.translate(translateRequest, nowMs))
         if (translation instanceof StratalogError) throw translation
         return translation
@@ -62,7 +63,7 @@ export class TransactionsV1 {
     request: V1Request,
     partitions: readonly { readonly topic: string; readonly partition: number }[],
   ): Promise<readonly (StratalogError | null)[]> {
-    this.#assertUsable(context, request)
+    this.#authorizeAndRecord(context, request)
     const found = await Promise.all(
       partitions.map(({ topic, partition }) => this.#participantOf(context, topic, partition)),
     )
@@ -73,14 +74,14 @@ export class TransactionsV1 {
 
   /** Errors: as for {@link addPartitions}, GROUP_AUTHORIZATION_FAILED. */
   async addGroup(context: RequestContext, request: V1Request, groupId: string): Promise<void> {
-    this.#assertUsable(context, request)
+    this.#authorizeAndRecord(context, request)
     this.#options.access.assert(context, 'read', 'group', groupId)
     await this.#join(request, [{ kind: 'group', groupId }])
   }
 
   /** Errors: as for {@link addPartitions}, INVALID_TXN_STATE. */
   async end(context: RequestContext, request: V1Request, outcome: Outcome): Promise<void> {
-    this.#assertUsable(context, request)
+    this.#authorizeAndRecord(context, request)
     await this.#run(request, (shard, nowMs) => shard.v1Clients.end({ ...request, outcome }, nowMs))
   }
 
@@ -95,7 +96,7 @@ export class TransactionsV1 {
     return translation.transaction
   }
 
-  #assertUsable(context: RequestContext, { transactionalId }: V1Request): void {
+  #authorizeAndRecord(context: RequestContext, { transactionalId }: V1Request): void {
     const { access, connections } = this.#options
     access.assert(context, 'write', 'transactional-id', transactionalId)
     connections.recordRequest(context, transactionalId)
@@ -123,8 +124,8 @@ export class TransactionsV1 {
     command: TransactionCommand<StratalogError | null>,
   ): Promise<void> {
     const { transactions, clock } = this.#options
-    const fault = checkProducerIdentity(transactionalId, transaction)
-    if (fault !== null) throw fault
+    const identityError = checkProducerIdentity(transactionalId, transaction)
+    if (identityError !== null) throw identityError
     const run = async (): Promise<StratalogError | null> => {
       const active = transactions.activeOfTransactionalId(transactionalId)
       await active.ensureFreshIds(1)

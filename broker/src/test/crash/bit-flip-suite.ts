@@ -24,7 +24,7 @@ function headerBytePositions(content: Buffer): Set<number> {
 type Outcome = 'found at open' | 'found by a read' | 'no effect'
 
 /** Builds a disk with a log that was closed if `clean` is true, or else crashed right after its last flush. */
-export async function prepare(clean: boolean): Promise<{ disk: FakeFileSystem; model: LogModel }> {
+export async function buildDiskWithLog(clean: boolean): Promise<{ disk: FakeFileSystem; model: LogModel }> {
   const fileSystem = new FakeFileSystem()
   const workload = new LogWorkload(fileSystem, 3)
   await workload.run()
@@ -90,14 +90,14 @@ export interface FlipTask {
   readonly stride: number
 }
 
-/** @returns the number of flips for each combination of file type and outcome. */
+/** Flips one bit at a time, and returns the number of flips for each combination of file type and outcome. */
 export async function flipBits({ clean, stride }: FlipTask): Promise<ReadonlyMap<string, number>> {
-  const { disk, model } = await prepare(clean)
+  const { disk, model } = await buildDiskWithLog(clean)
   const outcomes = new Map<string, number>()
   for (const path of disk.paths) {
-    const kind = path.slice(path.lastIndexOf('/') + 1).replace(/^\d+/, '')
+    const fileType = path.slice(path.lastIndexOf('/') + 1).replace(/^\d+/, '')
     const { length } = disk.contentOf(path)
-    const headers = kind === '.log' ? headerBytePositions(disk.contentOf(path)) : null
+    const headers = fileType === '.log' ? headerBytePositions(disk.contentOf(path)) : null
     for (let position = 0; position < length; position++) {
       if (headers !== null && position % stride !== 0 && !headers.has(position)) continue
       const corrupted = disk.crash({ keep: 'all' })
@@ -105,8 +105,8 @@ export async function flipBits({ clean, stride }: FlipTask): Promise<ReadonlyMap
       const outcome = await flipOutcome(corrupted, model).catch((cause: unknown) => {
         throw new Error(`bit ${position % 8} of byte ${position} of ${path}: ${cause}`, { cause })
       })
-      if (kind === '.log') assert.notEqual(outcome, 'no effect', `byte ${position} of ${path} went unnoticed`)
-      const key = `${kind}: ${outcome}`
+      if (fileType === '.log') assert.notEqual(outcome, 'no effect', `byte ${position} of ${path} went unnoticed`)
+      const key = `${fileType}: ${outcome}`
       outcomes.set(key, (outcomes.get(key) ?? 0) + 1)
     }
   }

@@ -1,7 +1,8 @@
 /**
  * Damage of a partition's files is found or does no harm; see bit-flip-suite.ts.
  *
- * Prints its figures. Outside of headers it flips every 17th byte, another bit each time; `TEST_DEPTH=17` flips every byte.
+ * Prints its figures. Outside of headers it flips every 17th byte, another bit each time; `TEST_DEPTH=17` flips every
+ * byte.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -9,7 +10,7 @@ import { TEST_DEPTH } from '@stratalog/test-support'
 import { verifySegment } from '../../log/segment-verify.ts'
 import { readAll } from '../../testing/log-model.ts'
 import { runInThread } from '../../testing/suite-thread.ts'
-import { type flipBits, prepare } from './bit-flip-suite.ts'
+import { buildDiskWithLog, type flipBits } from './bit-flip-suite.ts'
 import { DIRECTORY, openLog } from './log-workload.ts'
 
 const STRIDE = Math.ceil(17 / TEST_DEPTH)
@@ -23,7 +24,7 @@ for (const clean of [true, false]) {
 }
 
 test('segment verify names the damage', async () => {
-  const { disk } = await prepare(true)
+  const { disk } = await buildDiskWithLog(true)
   const logs = disk.paths.filter((path) => path.endsWith('.log'))
   for (const path of logs) {
     if (disk.contentOf(path).length === 0) continue
@@ -38,7 +39,7 @@ test('segment verify names the damage', async () => {
 })
 
 test('missing and cut segments are damage with a name', async () => {
-  const { disk } = await prepare(true)
+  const { disk } = await buildDiskWithLog(true)
   for (const path of disk.paths.filter((name) => name.endsWith('.log'))) {
     const { length } = disk.contentOf(path)
     if (length === 0) continue
@@ -53,14 +54,14 @@ test('missing and cut segments are damage with a name', async () => {
 })
 
 test('missing indexes are rebuilt or done without', async () => {
-  const { disk, model } = await prepare(true)
+  const { disk, model } = await buildDiskWithLog(true)
   for (const path of disk.paths.filter((name) => name.endsWith('index'))) await disk.remove(path)
   const { log } = await openLog(disk)
   assert.ok((await readAll(log)).equals(model.bytesBetween(log.logStartOffset, log.logEndOffset)))
 })
 
 test('a folder with nothing but segment files, as copied from Kafka, is opened whole', async () => {
-  const { disk, model } = await prepare(true)
+  const { disk, model } = await buildDiskWithLog(true)
   for (const path of disk.paths.filter((name) => !name.endsWith('.log'))) await disk.remove(path)
   const { log } = await openLog(disk)
   assert.equal(log.logEndOffset, model.endOffset)

@@ -16,9 +16,9 @@ interface ExpectedState {
   acknowledgedEnd: number
 }
 
-async function runWorkload(disk: FakeFileSystem, written: ExpectedState): Promise<void> {
+async function runWorkload(disk: FakeFileSystem, expected: ExpectedState): Promise<void> {
   const random = seededRandom(3)
-  const subject = await CompactedLog.open(disk, written.model)
+  const compactedLog = await CompactedLog.open(disk, expected.model)
   let epoch = 1
   let producerEpoch = 0
   const append = async (batchCount: number): Promise<void> => {
@@ -28,60 +28,60 @@ async function runWorkload(disk: FakeFileSystem, written: ExpectedState): Promis
         value: random() < 0.2 ? null : 'x'.repeat(Math.floor(random() * 80)),
       }))
       if (index % 2 === 0) {
-        subject.push(records, epoch)
+        compactedLog.push(records, epoch)
         continue
       }
-      const firstOffset = subject.log.logEndOffset
-      subject.pushTransactional(7, producerEpoch, records, epoch)
-      subject.pushMarker(
+      const firstOffset = compactedLog.log.logEndOffset
+      compactedLog.pushTransactional(7, producerEpoch, records, epoch)
+      compactedLog.pushMarker(
         { producerId: 7, producerEpoch: ++producerEpoch, isCommit: index % 4 === 1, firstOffset },
         epoch,
       )
     }
-    written.acknowledgedEnd = await subject.log.flush()
+    expected.acknowledgedEnd = await compactedLog.log.flush()
   }
   await append(12)
-  subject.pushLeaderChange(++epoch)
+  compactedLog.pushLeaderChange(++epoch)
   await append(6)
-  await subject.compact()
+  await compactedLog.compact()
   await append(8)
   // Compact in rounds of a few keys, with appends in between.
   for (let hasMore = true; hasMore; ) {
-    hasMore = (await subject.compact({ mapBytesMax: 32 * 5 })).hasMore
+    hasMore = (await compactedLog.compact({ mapBytesMax: 32 * 5 })).hasMore
     await append(1)
   }
-  subject.advance(1000)
-  await subject.log.roll()
-  await subject.compact()
+  compactedLog.advance(1000)
+  await compactedLog.log.roll()
+  await compactedLog.compact()
   await append(2)
-  await subject.log.close()
+  await compactedLog.log.close()
 }
 
 async function runUntil(
   crashPoint: number,
-): Promise<{ disk: FakeFileSystem; written: ExpectedState; operations: string[] }> {
+): Promise<{ disk: FakeFileSystem; expected: ExpectedState; operations: string[] }> {
   const disk = new FakeFileSystem()
-  const written: ExpectedState = { model: new CompactedModel(), acknowledgedEnd: 0 }
+  const expected: ExpectedState = { model: new CompactedModel(), acknowledgedEnd: 0 }
   const operations: string[] = []
   disk.onMutation = (_number, operation) => operations.push(operation)
   disk.stopAtOperation(crashPoint)
   try {
-    await runWorkload(disk, written)
+    await runWorkload(disk, expected)
   } catch (error) {
     if (!disk.stopped) throw error
   }
-  return { disk, written, operations }
+  return { disk, expected, operations }
 }
 
 async function checkRecovery(disk: FakeFileSystem, { model, acknowledgedEnd }: ExpectedState): Promise<void> {
-  const subject = await CompactedLog.open(disk, model)
-  const { log } = subject
+  const compactedLog = await CompactedLog.open(disk, model)
+  const { log } = compactedLog
   assert.ok(log.logEndOffset >= acknowledgedEnd, `${log.logEndOffset} < ${acknowledgedEnd}`)
-  await subject.check()
+  await compactedLog.check()
   const bytes = await readAll(log)
-  for (let at = 1_000; at < 1_000 + log.logEndOffset; at += 13) {
-    const hit = await log.offsetForTimestamp(at, log.logEndOffset)
-    assert.equal(hit?.offset ?? null, CompactedModel.firstOffsetAt(bytes, at), `first record at ${at}`)
+  for (let timestamp = 1_000; timestamp < 1_000 + log.logEndOffset; timestamp += 13) {
+    const hit = await log.offsetForTimestamp(timestamp, log.logEndOffset)
+    assert.equal(hit?.offset ?? null, CompactedModel.firstOffsetAt(bytes, timestamp), `first record at ${timestamp}`)
   }
   assert.deepEqual((await verifySegment(COMPACTED_DIRECTORY, { fileSystem: disk })).problems, [])
   assert.deepEqual(
@@ -95,11 +95,11 @@ async function checkRecovery(disk: FakeFileSystem, { model, acknowledgedEnd }: E
   await reopened.log.roll()
   while ((await reopened.compact()).hasMore);
   assert.equal((await reopened.check()).replacedCount, 0)
-  assert.deepEqual([...subject.corruptions, ...reopened.corruptions], [])
+  assert.deepEqual([...compactedLog.corruptions, ...reopened.corruptions], [])
 }
 
 /** The crash outcomes to test. `killed` is a crash of the process only. */
-function losses(crashPoint: number, all: boolean): (CrashLoss | 'killed')[] {
+function crashOutcomes(crashPoint: number, all: boolean): (CrashLoss | 'killed')[] {
   const others: (CrashLoss | 'killed')[] = [
     'killed',
     { keep: 'all' },
@@ -112,26 +112,26 @@ function losses(crashPoint: number, all: boolean): (CrashLoss | 'killed')[] {
 }
 
 /** Runs the suite and returns a one-line summary. Throws at the first failed check. */
-export async function crashCompaction(allLosses: boolean): Promise<string> {
+export async function runCompactionCrashSuite(testsAllOutcomes: boolean): Promise<string> {
   const { operations } = await runUntil(Number.POSITIVE_INFINITY)
-  let cases = 0
+  let caseCount = 0
   for (let crashPoint = 1; crashPoint <= operations.length + 1; crashPoint++) {
-    const { disk, written } = await runUntil(crashPoint)
+    const { disk, expected } = await runUntil(crashPoint)
     // A crash before the first append leaves nothing to check.
-    if (written.model.endOffset === 0) continue
-    const at = `${crashPoint}, before "${operations[crashPoint - 1] ?? 'the end'}"`
-    for (const loss of losses(crashPoint, allLosses)) {
-      cases++
+    if (expected.model.endOffset === 0) continue
+    const crashDescription = `${crashPoint}, before "${operations[crashPoint - 1] ?? 'the end'}"`
+    for (const loss of crashOutcomes(crashPoint, testsAllOutcomes)) {
+      caseCount++
       const crashedDisk = loss === 'killed' ? disk.kill() : disk.crash(loss)
-      await checkRecovery(crashedDisk, written).catch((cause: unknown) => {
+      await checkRecovery(crashedDisk, expected).catch((cause: unknown) => {
         throw new Error(
-          `after a stop at ${at}, ${JSON.stringify(loss)}: ${cause instanceof Error ? cause.stack : cause}`,
+          `after a stop at ${crashDescription}, ${JSON.stringify(loss)}: ${cause instanceof Error ? cause.stack : cause}`,
           { cause },
         )
       })
     }
   }
-  const renames = operations.filter((operation) => /rename .*\.log\.tmp/.test(operation)).length
-  assert.ok(renames > 6, `${renames} segments were replaced`)
-  return `${operations.length} crash points, ${renames} replacements, ${cases} cases`
+  const renameCount = operations.filter((operation) => /rename .*\.log\.tmp/.test(operation)).length
+  assert.ok(renameCount > 6, `${renameCount} segments were replaced`)
+  return `${operations.length} crash points, ${renameCount} replacements, ${caseCount} cases`
 }

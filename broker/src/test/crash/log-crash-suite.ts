@@ -12,6 +12,7 @@ import { DIRECTORY, LogWorkload, openLog } from './log-workload.ts'
 
 /** One task of the suite. */
 export interface CrashTask {
+  /** Whether the crashes interrupt the workload, or the recovery that follows an earlier crash. */
   readonly kind: 'workload' | 'recovery'
   /** One workload runs for each seed. */
   readonly seeds: readonly number[]
@@ -23,7 +24,7 @@ export interface CrashTask {
 }
 
 /** The crash outcomes to test. `killed` is a crash of the process only. */
-function losses(operation: number, all: boolean): (CrashLoss | 'killed')[] {
+function crashOutcomes(operation: number, all: boolean): (CrashLoss | 'killed')[] {
   const others: (CrashLoss | 'killed')[] = [
     'killed',
     { keep: 'all' },
@@ -37,6 +38,7 @@ function losses(operation: number, all: boolean): (CrashLoss | 'killed')[] {
   return [{ keep: 'none' }, ...(all ? others : [others[operation % others.length]!])]
 }
 
+/** Runs the seed's workload without a crash, and returns the file system operations that it performs. */
 async function operationsOf(seed: number): Promise<string[]> {
   const operations: string[] = []
   const fileSystem = new FakeFileSystem()
@@ -47,9 +49,9 @@ async function operationsOf(seed: number): Promise<string[]> {
   return operations
 }
 
-/** Checks the recovered log, that it keeps working, and that a second recovery finds the same state. */
+/** Checks that the recovered log is correct, that it accepts writes, and that a second recovery has the same result. */
 async function checkRecovery(disk: FakeFileSystem, workload: LogWorkload): Promise<void> {
-  const { log, recent } = await openLog(disk)
+  const { log, recentBatches } = await openLog(disk)
   let { model } = workload
   if (workload.pendingReset !== null && log.logStartOffset === workload.pendingReset) {
     model = new LogModel()
@@ -60,7 +62,7 @@ async function checkRecovery(disk: FakeFileSystem, workload: LogWorkload): Promi
     assert.ok(log.logEndOffset <= model.endOffset, 'the log has more than was appended')
   }
   await assertMatchesModel(log, model)
-  recent.assertMatches(model, log)
+  recentBatches.assertMatches(model, log)
   assert.equal(log.flushedEndOffset, log.logEndOffset)
   await checkFiles(disk)
 
@@ -79,14 +81,14 @@ async function checkRecovery(disk: FakeFileSystem, workload: LogWorkload): Promi
     const batch = dataBatch({ baseOffset: survivors.endOffset, epoch: 20, recordCount: 5, salt: 99 })
     log.append([batch])
     survivors.append(batch)
-    recent.applyBytes(batch)
+    recentBatches.applyBytes(batch)
   }
   assert.equal(await log.flush(), survivors.endOffset)
   await assertMatchesModel(log, survivors)
   const last = await openLog(disk.crash({ keep: 'none' }))
   assert.equal(last.log.logEndOffset, survivors.endOffset)
   await assertMatchesModel(last.log, survivors)
-  last.recent.assertMatches(survivors, last.log)
+  last.recentBatches.assertMatches(survivors, last.log)
 }
 
 async function checkFiles(disk: FakeFileSystem): Promise<void> {
@@ -97,10 +99,10 @@ async function checkFiles(disk: FakeFileSystem): Promise<void> {
 
 /** Runs the task and returns a one-line summary. Throws at the first failed check. */
 export function runCrashTask(task: CrashTask): Promise<string> {
-  return task.kind === 'workload' ? crashEverywhere(task) : crashRecoveries()
+  return task.kind === 'workload' ? crashAtEveryOperation(task) : crashDuringRecovery()
 }
 
-async function crashEverywhere(task: CrashTask): Promise<string> {
+async function crashAtEveryOperation(task: CrashTask): Promise<string> {
   let points = 0
   let cases = 0
   const kinds = new Map<string, number>()
@@ -111,11 +113,11 @@ async function crashEverywhere(task: CrashTask): Promise<string> {
       kinds.set(kind, (kinds.get(kind) ?? 0) + 1)
     }
     for (let crashPoint = 1; crashPoint <= operations.length + 1; crashPoint++) {
-      const { fileSystem, workload } = await runUntil(crashPoint, seed)
+      const { fileSystem, workload } = await runUntilCrash(crashPoint, seed)
       points++
-      for (const loss of losses(crashPoint, task.allLosses)) {
-        const at = `stop ${crashPoint} before "${operations[crashPoint - 1] ?? 'end'}", ${JSON.stringify(loss)}, seed ${seed}`
-        await checkDisk(loss === 'killed' ? fileSystem.kill() : fileSystem.crash(loss), workload, at)
+      for (const loss of crashOutcomes(crashPoint, task.allLosses)) {
+        const crashDescription = `stop ${crashPoint} before "${operations[crashPoint - 1] ?? 'end'}", ${JSON.stringify(loss)}, seed ${seed}`
+        await checkDisk(loss === 'killed' ? fileSystem.kill() : fileSystem.crash(loss), workload, crashDescription)
         cases++
       }
     }
@@ -124,13 +126,13 @@ async function crashEverywhere(task: CrashTask): Promise<string> {
   return `${points} crash points (${countsByKind}), ${cases} cases, ${cases * 3} recoveries checked`
 }
 
-/** Stops recovery itself at each of its operations. */
-async function crashRecoveries(): Promise<string> {
+/** Crashes the host again during recovery, at each file system operation that recovery performs. */
+async function crashDuringRecovery(): Promise<string> {
   const random = seededRandom(5)
   let cases = 0
   const operations = await operationsOf(1)
   for (let crashPoint = 5; crashPoint <= operations.length; crashPoint += 11) {
-    const { fileSystem, workload } = await runUntil(crashPoint, 1)
+    const { fileSystem, workload } = await runUntilCrash(crashPoint, 1)
     for (let recoveryCrashPoint = 1; ; recoveryCrashPoint++) {
       const disk = fileSystem.crash({ keep: 'random', seed: crashPoint })
       disk.stopAtOperation(recoveryCrashPoint)
@@ -143,7 +145,7 @@ async function crashRecoveries(): Promise<string> {
   return `${cases} crashes during recovery`
 }
 
-async function runUntil(
+async function runUntilCrash(
   crashPoint: number,
   seed: number,
 ): Promise<{ fileSystem: FakeFileSystem; workload: LogWorkload }> {
@@ -166,11 +168,13 @@ async function tryOpen(disk: FakeFileSystem): Promise<boolean> {
   }
 }
 
-async function checkDisk(disk: FakeFileSystem, workload: LogWorkload, at: string): Promise<void> {
+async function checkDisk(disk: FakeFileSystem, workload: LogWorkload, crashDescription: string): Promise<void> {
   try {
     await disk.makeDirectory('/data/topics')
     await checkRecovery(disk, workload)
   } catch (cause) {
-    throw new Error(`recovery after ${at} failed: ${cause instanceof Error ? cause.stack : cause}`, { cause })
+    throw new Error(`recovery after ${crashDescription} failed: ${cause instanceof Error ? cause.stack : cause}`, {
+      cause,
+    })
   }
 }

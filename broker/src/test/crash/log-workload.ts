@@ -18,7 +18,7 @@ import { LogModel, RecentBatches } from '../../testing/log-model.ts'
 /** Directory of the partition in the fake file system. */
 export const DIRECTORY = '/data/topics/t-0'
 
-/** Small enough that a hundred batches roll, checkpoint and index several times. */
+/** The limits are so small that a hundred batches cause several segment rolls, checkpoints and index entries. */
 export const CRASH_CONFIG: LogConfig = {
   ...DEFAULT_LOG_CONFIG,
   segmentBytesMax: 3_000,
@@ -35,14 +35,14 @@ const MARKER_CHANCE = 0.3
 /** The maximum number of batches that one truncation removes. */
 const TRUNCATED_BATCHES_MAX = 9
 
-/** An open log, the state that its owner derives from it, and its recovery report. */
+/** An open log, the state derived from its batches (a stand-in for producer state), and its recovery report. */
 export interface LogUnderTest {
   readonly log: PartitionLog
-  readonly recent: RecentBatches
+  readonly recentBatches: RecentBatches
   readonly report: RecoveryReport | null
 }
 
-/** Opens the partition with a fresh cache and owner state. */
+/** Opens the partition with a new file cache and empty derived state. */
 export async function openLog(fileSystem: FakeFileSystem, config: LogConfig = CRASH_CONFIG): Promise<LogUnderTest> {
   const recent = new RecentBatches()
   let report: RecoveryReport | null = null
@@ -64,19 +64,20 @@ export async function openLog(fileSystem: FakeFileSystem, config: LogConfig = CR
       takeSnapshot: () => recent.snapshot(),
     },
   })
-  return { log, recent, report }
+  return { log, recentBatches: recent, report }
 }
 
-/** Runs the workload until its end or until the file system stops; the model then says what must survive. */
+/** Runs the workload until it ends or a simulated crash stops the file system. `model` then holds what must survive. */
 export class LogWorkload {
   readonly model: LogModel = new LogModel()
-  /** The possible log starts: the last durable one, and one that may have become durable. */
+  /** The log start offsets that recovery may find: the last durable one, and that of a deletion in progress. */
   possibleStartOffsets: number[] = [0]
-  /** A reset that was in progress: the log may also be empty at this offset. */
+  /** The target offset of a reset in progress. After a crash, the log may then also be empty and start there. */
   pendingReset: number | null = null
   readonly #fileSystem: FakeFileSystem
   readonly #random: () => number
   #epoch = 1
+  /** Varies the record values, so that two batches at the same offset differ. */
   #salt = 0
 
   constructor(fileSystem: FakeFileSystem, seed: number) {
@@ -84,7 +85,7 @@ export class LogWorkload {
     this.#random = seededRandom(seed)
   }
 
-  /** Runs all steps. An error after the host has stopped is caused by the simulated crash, and is ignored. */
+  /** Runs all steps. An error after the file system has stopped is caused by the simulated crash, and is ignored. */
   async run(): Promise<void> {
     try {
       await this.#run()
@@ -135,10 +136,10 @@ export class LogWorkload {
     await this.#close(subject)
   }
 
-  #append({ log, recent }: LogUnderTest, batch: Buffer): void {
+  #append({ log, recentBatches }: LogUnderTest, batch: Buffer): void {
     log.append([batch])
     this.model.append(batch)
-    recent.applyBytes(batch)
+    recentBatches.applyBytes(batch)
   }
 
   #appendSome(subject: LogUnderTest, count: number): void {
@@ -168,7 +169,7 @@ export class LogWorkload {
     await this.#appendAndFlush(subject, 1)
   }
 
-  /** Sometimes returns a marker that ends the oldest open transaction; otherwise null. */
+  /** Sometimes returns a transaction marker that ends the oldest open transaction; otherwise null. */
   #maybeMarker(): Buffer | null {
     const { endOffset: baseOffset } = this.model
     const [oldest] = this.model.transactionsUpTo(baseOffset).open
@@ -184,10 +185,10 @@ export class LogWorkload {
       this.#appendSome(subject, roundCount)
       remainingCount -= roundCount
       const flushes = [subject.log.flush()]
-      // It may reject before it is awaited.
+      // Prevent an unhandled rejection, because the flush may fail before it is awaited.
       flushes[0]!.catch(() => undefined)
       if (this.#random() < 0.4 && remainingCount > 0) {
-        // A batch that is pending while the flush, and perhaps a checkpoint, is in flight.
+        // Append a batch while the flush, and perhaps a checkpoint, is still in flight.
         for (let turns = Math.floor(this.#random() * 60); turns > 0; turns--) await null
         this.#appendSome(subject, 1)
         remainingCount--
@@ -199,7 +200,7 @@ export class LogWorkload {
       }
     }
     this.model.acknowledgedEnd = Math.max(this.model.acknowledgedEnd, await subject.log.flush())
-    // Batches this far back are no longer truncated.
+    // Mark as committed the batches that are too old for any truncation to remove.
     const committedEnd = this.model.batches.at(-TRUNCATED_BATCHES_MAX)?.baseOffset ?? subject.log.logStartOffset
     subject.log.transactions.markCommitted(toOffset(committedEnd))
   }
@@ -225,7 +226,7 @@ export class LogWorkload {
     this.pendingReset = null
     this.model.reset(offset)
     this.possibleStartOffsets = [offset]
-    subject.recent.restore(null)
+    subject.recentBatches.restore(null)
   }
 
   async #close({ log }: LogUnderTest): Promise<void> {

@@ -10,10 +10,11 @@ import { MemoryStore } from '../../testing/disk/memory-store.ts'
 import { ReplicaSet } from '../../testing/replica-set.ts'
 import { SetWorkload } from '../../testing/set-workload.ts'
 
+/** The brokers that host the replicas at the start. */
 const BROKERS = [1, 2, 3]
 const ALL_BROKERS = [1, 2, 3, 4, 5]
 
-function randomLoss(random: () => number): CrashLoss | null {
+function randomCrashLoss(random: () => number): CrashLoss | null {
   const seed = Math.floor(random() * 1e9)
   const losses: (CrashLoss | null)[] = [
     { keep: 'none' },
@@ -36,11 +37,11 @@ class Nemesis {
     this.#brokerIds = brokerIds
   }
 
-  /** Injects a fault or removes one, at random; crashes hosts that have stopped at a disk operation. */
+  /** Injects or removes a fault at random. Also crashes the hosts whose disk has reached its injected crash point. */
   async step(): Promise<void> {
     const { random, hosts } = this.#set
     for (const { brokerId, environment, fileSystem } of hosts.values()) {
-      if (environment !== null && fileSystem.stopped) this.#set.crash(brokerId, randomLoss(random))
+      if (environment !== null && fileSystem.stopped) this.#set.crash(brokerId, randomCrashLoss(random))
     }
     const brokerId = this.#brokerIds[Math.floor(random() * this.#brokerIds.length)]!
     const host = this.#set.host(brokerId)
@@ -68,7 +69,7 @@ class Nemesis {
   }
 
   #crash(brokerId: number): void {
-    if (this.#set.host(brokerId).environment !== null) this.#set.crash(brokerId, randomLoss(this.#set.random))
+    if (this.#set.host(brokerId).environment !== null) this.#set.crash(brokerId, randomCrashLoss(this.#set.random))
   }
 }
 
@@ -97,7 +98,7 @@ async function injectFaults({ set, workload, nemesis }: FaultRun, afterEachStep:
   }
 }
 
-async function finish({ set, workload }: FaultRun, brokerIds: readonly number[]): Promise<void> {
+async function finishAndVerify({ set, workload }: FaultRun, brokerIds: readonly number[]): Promise<void> {
   await set.until(() => {
     workload.step()
     return workload.isDone
@@ -138,16 +139,16 @@ export async function runFaults(seeds: readonly number[]): Promise<number> {
     await injectFaults(run, async () => undefined)
     const { acknowledgedCount } = run.workload
     await run.nemesis.repair()
-    await finish(run, BROKERS)
+    await finishAndVerify(run, BROKERS)
     return acknowledgedCount
   })
 }
 
-/** Changes the brokers of the partition, and replaces disks by empty ones, one at a time. */
+/** Reassigns the partition to other brokers, and replaces disks by empty ones, one disk at a time. */
 class Operator {
   readonly #set: ReplicaSet
   #target: readonly number[] = BROKERS
-  lostCount = 0
+  lostDiskCount = 0
 
   constructor(set: ReplicaSet) {
     this.#set = set
@@ -175,11 +176,11 @@ class Operator {
     return leaderId !== null && this.#set.at(leaderId).reconcile(this.target) === 'done'
   }
 
-  /** Called only after the last lost replica was replaced. */
+  /** Wipes the disk of a random broker. Called only after the previous lost replica was replaced. */
   #loseDisk(): void {
     const host = this.#set.host(ALL_BROKERS[Math.floor(this.#set.random() * ALL_BROKERS.length)]!)
     if (host.environment === null) return
-    this.lostCount++
+    this.lostDiskCount++
     this.#set.crash(host.brokerId, { keep: 'none' })
     host.fileSystem = new FakeFileSystem()
     host.store = new MemoryStore()
@@ -204,8 +205,8 @@ export async function runMemberChanges(
     const { acknowledgedCount } = run.workload
     await run.nemesis.repair()
     await run.set.until(() => operator.reconcile(), 'the members')
-    lostCount += operator.lostCount
-    await finish(run, operator.targetIds)
+    lostCount += operator.lostDiskCount
+    await finishAndVerify(run, operator.targetIds)
     return acknowledgedCount
   })
   return { acknowledged, lostCount }

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { mountSmallDisk, unmountSmallDisk } from '../../testing/disk/small-disk.ts'
 import { startTestBroker } from '../../testing/test-broker.ts'
-import { runFullDiskScenario } from './full-disk-story.ts'
+import { runFullDiskScenario } from './full-disk-scenario.ts'
 
 const DISK_BYTES = 24 * 1024 * 1024
 

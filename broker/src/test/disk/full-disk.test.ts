@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import { FakeFileSystem } from '../../testing/disk/fake-file-system.ts'
 import { spawnWithSmallDisks, whyNoSmallDisks } from '../../testing/disk/small-disk.ts'
 import { startTestBroker } from '../../testing/test-broker.ts'
-import { runFullDiskScenario } from './full-disk-story.ts'
+import { runFullDiskScenario } from './full-disk-scenario.ts'
 
 const EXTENSION = import.meta.filename.slice(-3)
 const DISK_BYTES = 24 * 1024 * 1024

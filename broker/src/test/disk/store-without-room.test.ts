@@ -19,7 +19,7 @@ test('records are accepted, metadata changes fail immediately, and all resumes o
   const { clock, fileSystem, core } = await startOn(store)
   await core.createTopic('t')
   let isFull = true
-  store.fails = (step) => isFull && step !== 'read'
+  store.shouldFail = (step) => isFull && step !== 'read'
   const waiting = core.createTopic('waiting')
   await settled()
   await clock.advance(500)
@@ -45,7 +45,7 @@ test('a broker stops though its store refuses writes, and ends for nothing else'
   const store = new MemoryStore()
   const { clock, core } = await startOn(store)
   await core.createTopic('t')
-  store.fails = (step) => step !== 'read'
+  store.shouldFail = (step) => step !== 'read'
   core.createTopic('waiting').catch(() => undefined)
   await settled()
   await clock.advance(500)

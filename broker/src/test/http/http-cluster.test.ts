@@ -1,4 +1,7 @@
-/** The cluster, its brokers and its groups over HTTP, on three brokers: answers are as described, whichever broker is asked. */
+/**
+ * The cluster, its brokers and its groups over HTTP, on three brokers: answers are as described, whichever broker is
+ * asked.
+ */
 import assert from 'node:assert/strict'
 import { get } from 'node:http'
 import { after, before, test } from 'node:test'
@@ -8,7 +11,7 @@ import type { Cluster, Group, GroupDetails, GroupList, Problem, ResetAnswer } fr
 import { GroupsClient } from '../../testing/clients/groups-client.ts'
 import type { HttpRequest } from '../../testing/clients/http-request.ts'
 import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
-import { callDescribed } from '../../testing/described-api.ts'
+import { callAndValidate } from '../../testing/described-api.ts'
 import { startTestCluster, type TestCluster } from '../../testing/test-cluster.ts'
 
 const GROUP_COUNT = 200
@@ -35,7 +38,7 @@ after(async () => {
 /** @param broker of 0, 1, 2. */
 async function send(method: string, path: string, body?: unknown, broker = 0, status = 200): Promise<unknown> {
   const request: HttpRequest = { method, ...(body === undefined ? {} : { body }) }
-  const answer = await callDescribed(cluster.brokers[broker]!.bootstrap, path, request)
+  const answer = await callAndValidate(cluster.brokers[broker]!.bootstrap, path, request)
   assert.equal(answer.status, status, `${method} ${path}: ${answer.text.slice(0, 500)}`)
   return answer.json
 }

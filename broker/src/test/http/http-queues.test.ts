@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import type { JobList, PutAnswer, QueueState } from '@stratalog/proto/http-api'
-import { callDescribed } from '../../testing/described-api.ts'
+import { callAndValidate } from '../../testing/described-api.ts'
 import { startTestCluster, type TestCluster } from '../../testing/test-cluster.ts'
 
 let cluster: TestCluster
@@ -18,7 +18,7 @@ let turn = 0
 async function ask<Answer>(method: string, path: string, body?: string, status = 200): Promise<Answer> {
   const broker = cluster.brokers[turn++ % 3]!
   const request = { method, ...(body === undefined ? {} : { body }) }
-  const answer = await callDescribed(broker.bootstrap, `/v1/queues/${path}`, request)
+  const answer = await callAndValidate(broker.bootstrap, `/v1/queues/${path}`, request)
   assert.equal(answer.status, status, `${method} ${path}: ${answer.text.slice(0, 500)}`)
   return answer.json as Answer
 }
@@ -77,7 +77,7 @@ test('the options, headers and trace of a job reach the worker, also when it is 
   const options = 'ttlMs=600000&attempts=2&backoffMs=10&backoffMaxMs=20&header=region=eu&header=filter=a=b'
   for (const timing of ['', '&delayMs=1&id=traced']) {
     const request = { method: 'POST', body: 'job', headers: { traceparent } }
-    await callDescribed(cluster.brokers[0]!.bootstrap, `/v1/queues/options?${options}${timing}`, request)
+    await callAndValidate(cluster.brokers[0]!.bootstrap, `/v1/queues/options?${options}${timing}`, request)
     const [job] = (await ask<JobList>('POST', 'options/take?waitMs=10000')).jobs
     const headers = Object.fromEntries(job!.headers!.map(({ key, value }) => [key, value]))
     const { 'stratalog.job-id': putId, ...rest } = headers

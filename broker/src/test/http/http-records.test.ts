@@ -96,7 +96,7 @@ test('what would be changed or guessed is refused with its field, and nothing is
     ['{"value": "", "timestamp": 0}', 'records.1.timestamp', /from 1 to/],
     ['{"value": "", "partition": 1.5}', 'records.1.partition', /1\.5/],
     ['{"value": "", "headers": {"a": "b"}}', 'records.1.headers', /must be a list/],
-    ['{"value": "", "headers": [{"value": "b"}]}', 'records.1.headers.0.key', /must be a text/],
+    ['{"value": "", "headers": [{"value": "b"}]}', 'records.1.headers.0.key', /must be a string/],
     ['"text"', 'records.1', /must be an object/],
   ]
   for (const [record, field, message] of refusals) {

@@ -9,7 +9,14 @@ import type { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts
 import { waitFor } from '../../testing/clients/wire-client.ts'
 import { startServedCore } from '../../testing/served-core.ts'
 import { startTestBroker } from '../../testing/test-broker.ts'
-import { ADMIN, ADMIN_CREDENTIALS, LONG_WAIT_MS, Scene, securedSettings, setAcl } from '../revocation/scene.ts'
+import {
+  ADMIN_CREDENTIALS,
+  ADMIN_HEADERS,
+  CaseContext,
+  LONG_WAIT_MS,
+  securedSettings,
+  setAcl,
+} from '../revocation/scene.ts'
 
 const ALICE = { user: 'alice', password: 'the first password' }
 const ALL = { 0: 0, 1: 0, 2: 0 }
@@ -59,14 +66,14 @@ class Session {
 test('fetch sessions', { timeout: 120_000 }, async (t) => {
   const limits = { 'max.incremental.fetch.session.cache.slots': 2, 'limits.fetch.session.partitions.max': 7 }
   await using broker = await startTestBroker({ settings: { ...(await securedSettings(t)), ...limits } })
-  const admin = new ApiClient(broker.bootstrap, ADMIN)
+  const admin = new ApiClient(broker.bootstrap, ADMIN_HEADERS)
   await admin.call('setPassword', { user: ALICE.user }, { password: ALICE.password })
   await setAcl(admin, 'allow', ['topic'])
-  const scene = new Scene(broker, 'sessions', ALICE)
+  const scene = new CaseContext(broker, 'sessions', ALICE)
   t.after(() => scene.close())
   const writer = await scene.connectKafka(ADMIN_CREDENTIALS)
   const metric = async (name: string): Promise<number> => {
-    const { text } = await requestHttp(broker.bootstrap, '/metrics', { headers: ADMIN })
+    const { text } = await requestHttp(broker.bootstrap, '/metrics', { headers: ADMIN_HEADERS })
     return Number(new RegExp(`^stratalog_${name} (.*)$`, 'm').exec(text)![1])
   }
   const produce = async (name: string, ...indexes: number[]): Promise<void> => {

@@ -165,7 +165,7 @@ test('a member gets what it has room for, and says what becomes of each record',
   assert.equal(await member.acknowledge({ 4: ACCEPT! }), 0)
   let third = await member.fetch(5)
   while (third.runs.length === 0) third = await member.fetch(5)
-  assert.deepEqual(third.runs, [[1, 1, 2]], 'a released record comes again, and no other')
+  assert.deepEqual(third.runs, [[1, 1, 2]], 'a released record is redelivered, and no other')
   assert.equal(await member.acknowledge({ 1: ACCEPT! }), 0)
   const client = await coordinatorOf(t, 'outcomes')
   const groups = [{ groupId: 'outcomes', topics: null }]

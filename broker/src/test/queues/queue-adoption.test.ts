@@ -1,10 +1,13 @@
-/** Queues on topics that existed first, options that differ from an existing queue's, and workers that start before the first job. */
+/**
+ * Queues on topics that existed first, options that differ from an existing queue's, and workers that start before the
+ * first job.
+ */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { AdminService, GroupsService, QueuesService } from '@stratalog/proto'
 import type { JobList, PutAnswer, QueueState } from '@stratalog/proto/http-api'
 import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
-import { callDescribed } from '../../testing/described-api.ts'
+import { callAndValidate } from '../../testing/described-api.ts'
 import { startTestBroker, type TestBroker } from '../../testing/index.ts'
 
 const TIMEOUT = { timeout: 60_000 }
@@ -26,7 +29,10 @@ after(async () => {
 })
 
 async function http<Response>(method: string, path: string, body?: unknown): Promise<Response> {
-  const response = await callDescribed(broker.bootstrap, `/v1/${path}`, { method, ...(body !== undefined && { body }) })
+  const response = await callAndValidate(broker.bootstrap, `/v1/${path}`, {
+    method,
+    ...(body !== undefined && { body }),
+  })
   assert.ok(response.status < 300, `${method} ${path}: ${response.text.slice(0, 500)}`)
   return response.json as Response
 }
@@ -200,7 +206,7 @@ test('read-only requests create and configure nothing', TIMEOUT, async () => {
   await createTopic('observed')
   await http('POST', 'topics/observed/records', { records: [{ value: 'record' }] })
   for (const path of ['', '/jobs']) {
-    assert.equal((await callDescribed(broker.bootstrap, `/v1/queues/unknown${path}`)).status, 404)
+    assert.equal((await callAndValidate(broker.bootstrap, `/v1/queues/unknown${path}`)).status, 404)
     await http('GET', `queues/observed${path}`)
   }
   const { groups } = await client.call(GroupsService.listGroups, {})
@@ -208,7 +214,7 @@ test('read-only requests create and configure nothing', TIMEOUT, async () => {
     groups.filter(({ groupId }) => /^(observed|unknown)/.test(groupId!)),
     [],
   )
-  assert.equal((await callDescribed(broker.bootstrap, '/v1/topics/unknown')).status, 404)
+  assert.equal((await callAndValidate(broker.bootstrap, '/v1/topics/unknown')).status, 404)
   const { entries } = await client.call(AdminService.describeTopicConfig, { name: 'observed' })
   assert.equal(entries.find(({ key }) => key === 'queue.unfinished.jobs')?.value, 'expire')
 })

@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test'
 import { AdminService, QueueAdminService, stratalog } from '@stratalog/proto'
 import type { FoundJob, JobEntryPage, JobList, PutAnswer, QueueState } from '@stratalog/proto/http-api'
 import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
-import { callDescribed } from '../../testing/described-api.ts'
+import { callAndValidate } from '../../testing/described-api.ts'
 import { startTestCluster, type TestCluster } from '../../testing/test-cluster.ts'
 
 const TIMEOUT = { timeout: 60_000 }
@@ -19,7 +19,10 @@ after(() => cluster?.close())
 
 async function http<Response>(method: string, path: string, body?: unknown, status?: number): Promise<Response> {
   const { bootstrap } = cluster.brokers[turn++ % 3]!
-  const response = await callDescribed(bootstrap, `/v1/queues/${path}`, { method, ...(body !== undefined && { body }) })
+  const response = await callAndValidate(bootstrap, `/v1/queues/${path}`, {
+    method,
+    ...(body !== undefined && { body }),
+  })
   assert.ok(
     status ? response.status === status : response.status < 300,
     `${method} ${path}: ${response.text.slice(0, 500)}`,
@@ -109,7 +112,7 @@ test('invalid requests name their field, and reads or misses create nothing', TI
   for (const path of ['entries', 'entries/x']) await http('GET', `unknown/${path}`, undefined, 404)
   await http('GET', 'inspected/entries')
   assert.deepEqual(await http('DELETE', 'inspected/entries/7@7'), { removed: false })
-  const { text } = await callDescribed(cluster.brokers[0]!.bootstrap, '/v1/groups')
+  const { text } = await callAndValidate(cluster.brokers[0]!.bootstrap, '/v1/groups')
   assert.doesNotMatch(text, /inspected|unknown/)
 })
 
@@ -132,7 +135,7 @@ test('expired jobs of a full queue release capacity although no worker has ever 
     'the dead letter',
   )
   const isAccepted = async (): Promise<boolean> =>
-    (await callDescribed(cluster.brokers[0]!.bootstrap, '/v1/queues/bounded', { method: 'POST', body: 'job' }))
+    (await callAndValidate(cluster.brokers[0]!.bootstrap, '/v1/queues/bounded', { method: 'POST', body: 'job' }))
       .status === 200
   await waitFor(isAccepted, 'capacity')
 })

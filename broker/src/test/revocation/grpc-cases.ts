@@ -1,4 +1,7 @@
-/** Revocation test cases for the gRPC methods that stream or wait. */
+/**
+ * Test cases that revoke a user's access during a gRPC call that streams or waits. `needs` lists the resources on which
+ * a deny ACL must end the call. A `CaseContext` holds the broker and the clients of one case.
+ */
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { type ClientDuplexStream, Metadata } from '@grpc/grpc-js'
@@ -18,7 +21,15 @@ import {
 } from '@stratalog/proto'
 import { clientBatch } from '../../testing/client-batches.ts'
 import { WireStream, waitFor } from '../../testing/clients/wire-client.ts'
-import { ADMIN, errorNameOf, LONG_WAIT_MS, outcomeOf, type Resource, type RevocationCase, type Scene } from './scene.ts'
+import {
+  ADMIN_HEADERS,
+  type CaseContext,
+  errorNameOf,
+  LONG_WAIT_MS,
+  outcomeOf,
+  type Resource,
+  type RevocationCase,
+} from './scene.ts'
 
 type ErrorDetail = stratalog.v1.ErrorDetail.$Properties | null | undefined
 type FetchStream = WireStream<stratalog.v1.FetchRequest.$Properties, stratalog.v1.FetchResponse>
@@ -50,7 +61,7 @@ async function startFetch(stream: FetchStream, topic: string): Promise<{ outcome
 }
 
 /** Opens a data connection. The returned `closed` resolves when the broker has closed it. */
-async function connectData(scene: Scene, ticket: Uint8Array): Promise<{ closed: Promise<unknown> }> {
+async function connectData(scene: CaseContext, ticket: Uint8Array): Promise<{ closed: Promise<unknown> }> {
   const socket = connect(Number(scene.broker.bootstrap.split(':')[1]), '127.0.0.1').on('error', () => undefined)
   scene.defer(() => socket.destroy())
   await once(socket, 'connect')
@@ -61,7 +72,7 @@ async function connectData(scene: Scene, ticket: Uint8Array): Promise<{ closed: 
 function unaryCase<In>(
   method: RpcMethod<In, unknown, never, unknown>,
   needs: readonly Resource[],
-  prepareRequest: (scene: Scene) => NoInfer<In> | Promise<NoInfer<In>>,
+  prepareRequest: (scene: CaseContext) => NoInfer<In> | Promise<NoInfer<In>>,
 ): RevocationCase {
   return {
     operation: method.path,
@@ -74,14 +85,14 @@ function unaryCase<In>(
 }
 
 /** Stages an offset in a transaction that stays open. */
-async function stageOffset({ grpc, name }: Scene): Promise<void> {
-  const { transactions } = await grpc.call(TransactionsService.init, { timeoutMs: LONG_WAIT_MS }, ADMIN)
+async function stageOffset({ grpc, name }: CaseContext): Promise<void> {
+  const { transactions } = await grpc.call(TransactionsService.init, { timeoutMs: LONG_WAIT_MS }, ADMIN_HEADERS)
   const offsets = [{ topic: name, partition: 0, offset: 0 }]
   const commit = { groupId: name, memberEpoch: -1, offsets, transaction: transactions[0]! }
-  await grpc.call(GroupsService.commitGroups, { commits: [commit] }, ADMIN)
+  await grpc.call(GroupsService.commitGroups, { commits: [commit] }, ADMIN_HEADERS)
 }
 
-const RECORDS: readonly RevocationCase[] = [
+const RECORD_CASES: readonly RevocationCase[] = [
   {
     operation: FetchService.fetchStream.path,
     needs: ['topic'],
@@ -173,7 +184,7 @@ const RECORDS: readonly RevocationCase[] = [
   }),
 ]
 
-const QUEUES: readonly RevocationCase[] = [
+const QUEUE_CASES: readonly RevocationCase[] = [
   {
     operation: QueuesService.work.path,
     needs: ['topic', 'group'],
@@ -221,7 +232,7 @@ const QUEUES: readonly RevocationCase[] = [
   }),
 ]
 
-const GROUPS: readonly RevocationCase[] = [
+const GROUP_CASES: readonly RevocationCase[] = [
   unaryCase(GroupsService.fetchOffsets, ['group'], async (scene) => {
     await stageOffset(scene)
     return { groupId: scene.name, partitions: [{ topic: scene.name, partitions: [0] }] }
@@ -242,7 +253,7 @@ const GROUPS: readonly RevocationCase[] = [
     },
   },
   {
-    // Its response is filtered by the ACLs after the wait.
+    // A deny ACL does not end this call. The broker filters the response by the ACLs after the wait instead.
     operation: BackupService.exportGroups.path,
     needs: [],
     prepare: async (scene) => {
@@ -253,7 +264,7 @@ const GROUPS: readonly RevocationCase[] = [
   },
 ]
 
-const METADATA: readonly RevocationCase[] = [
+const METADATA_CASES: readonly RevocationCase[] = [
   {
     operation: MetadataService.watchTopics.path,
     needs: ['topic'],
@@ -266,7 +277,7 @@ const METADATA: readonly RevocationCase[] = [
       },
   },
   {
-    // Its response is filtered by the ACLs after the wait.
+    // A deny ACL does not end this call. The broker filters the response by the ACLs after the wait instead.
     operation: MetadataService.describeTopics.path,
     needs: [],
     prepare: async (scene) => {
@@ -300,4 +311,9 @@ const METADATA: readonly RevocationCase[] = [
   }),
 ]
 
-export const GRPC_CASES: readonly RevocationCase[] = [...RECORDS, ...QUEUES, ...METADATA, ...GROUPS]
+export const GRPC_CASES: readonly RevocationCase[] = [
+  ...RECORD_CASES,
+  ...QUEUE_CASES,
+  ...METADATA_CASES,
+  ...GROUP_CASES,
+]

@@ -1,11 +1,14 @@
-/** Revocation test cases for the HTTP operations that stream, wait, or read a slowly uploaded body. */
+/**
+ * Test cases that revoke a client's access while its HTTP request is in flight. They cover the operations that stream,
+ * wait, or read a slowly uploaded body. A `CaseContext` is the context of one case: its broker, clients and cleanup.
+ */
 import { once } from 'node:events'
 import { type ClientRequest, type IncomingMessage, request } from 'node:http'
 import { WebSocket } from 'ws'
 import { ROUTES } from '../../testing/described-api.ts'
-import { LONG_WAIT_MS, type Resource, type RevocationCase, type Scene } from './scene.ts'
+import { type CaseContext, LONG_WAIT_MS, type Resource, type RevocationCase } from './scene.ts'
 
-function urlOf({ broker, name }: Scene, operation: string, query: string): string {
+function urlOf({ broker, name }: CaseContext, operation: string, query: string): string {
   const path = ROUTES.get(operation)!
     .path.replace(/\{(topic|queue)\}/, name)
     .replace(/\{(partition|offset|id)\}/g, '0')
@@ -14,12 +17,16 @@ function urlOf({ broker, name }: Scene, operation: string, query: string): strin
 }
 
 /** The code of the first error in a JSON response, an event, a line or a WebSocket message. */
-function errorIn(text: string): string {
+function errorCodeIn(text: string): string {
   return /"code":"(\w+)"/.exec(text)?.[1] ?? `no error in: ${text}`
 }
 
-/** Sends the headers. The outcome is known when the response has ended or broken off. */
-function send(scene: Scene, operation: string, query = ''): { clientRequest: ClientRequest; outcome: Promise<string> } {
+/** Starts a request without ending it. `outcome` resolves with the error code when the response ends or is aborted. */
+function send(
+  scene: CaseContext,
+  operation: string,
+  query = '',
+): { clientRequest: ClientRequest; outcome: Promise<string> } {
   const headers = { ...scene.headers, 'content-type': 'application/json' }
   const clientRequest = request(`http://${urlOf(scene, operation, query)}`, {
     method: ROUTES.get(operation)!.method,
@@ -29,13 +36,13 @@ function send(scene: Scene, operation: string, query = ''): { clientRequest: Cli
   scene.defer(() => clientRequest.destroy())
   const outcome = new Promise<string>((resolve) => {
     let text: string | null = null
-    clientRequest.on('error', (error) => resolve(text === null ? String(error) : errorIn(text)))
+    clientRequest.on('error', (error) => resolve(text === null ? String(error) : errorCodeIn(text)))
     clientRequest.once('response', (response: IncomingMessage) => {
       text = ''
       response.on('data', (chunk: Buffer) => {
         text += chunk.toString()
       })
-      response.on('error', () => undefined).once('close', () => resolve(errorIn(text ?? '')))
+      response.on('error', () => undefined).once('close', () => resolve(errorCodeIn(text ?? '')))
     })
   })
   return { clientRequest, outcome }
@@ -117,7 +124,7 @@ export const HTTP_CASES: readonly RevocationCase[] = [
         text += String(message)
       })
       await once(socket, 'open')
-      return { outcome: once(socket, 'close').then(() => errorIn(text)) }
+      return { outcome: once(socket, 'close').then(() => errorCodeIn(text)) }
     },
   },
   uploadingCase('writeLines', ['topic']),

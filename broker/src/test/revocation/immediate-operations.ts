@@ -1,15 +1,16 @@
 /**
- * The operations that need no revocation test case. They are authorized when they begin, and wait only for the cluster
- * to carry them out. A change that was authorized is completed and acknowledged, even if the permission is revoked.
+ * Lists the operations that need no test of what happens if a permission is revoked while they run. They are authorized
+ * when they begin, and wait only for the cluster to carry them out. A change that was authorized is completed and
+ * acknowledged, even if the permission is revoked.
  *
- * An operation that streams, or waits for records, jobs or other clients, does not belong here. It needs a case.
+ * An operation that streams, or waits for records, jobs or other clients, does not belong here. It needs a test.
  */
 
-function names(text: string): readonly string[] {
+function splitNames(text: string): readonly string[] {
   return text.trim().split(/\s+/)
 }
 
-export const IMMEDIATE_GRPC: readonly string[] = names(`
+export const IMMEDIATE_GRPC: readonly string[] = splitNames(`
   QueueAdmin.RedriveJobs
   Admin.CreateTopic Admin.DeleteTopic Admin.AlterTopicConfig Admin.AddPartitions Admin.DeleteRecords
   Admin.DescribeTopicConfig Admin.DescribePartitions Admin.MovePartition Admin.CancelMove Admin.TransferLeader
@@ -25,7 +26,7 @@ export const IMMEDIATE_GRPC: readonly string[] = names(`
   QueueAdmin.ListQueues QueueAdmin.AlterQueue
 `)
 
-export const IMMEDIATE_KAFKA: readonly string[] = names(`
+export const IMMEDIATE_KAFKA: readonly string[] = splitNames(`
   DescribeAcls CreateAcls DeleteAcls ApiVersions DescribeConfigs AlterConfigs IncrementalAlterConfigs
   ListConfigResources ConsumerGroupHeartbeat ConsumerGroupDescribe Heartbeat LeaveGroup OffsetCommit OffsetFetch
   OffsetDelete FindCoordinator ListGroups DescribeGroups DeleteGroups Metadata DescribeCluster
@@ -38,7 +39,7 @@ export const IMMEDIATE_KAFKA: readonly string[] = names(`
   AlterReplicaLogDirs
 `)
 
-export const IMMEDIATE_HTTP: readonly string[] = names(`
+export const IMMEDIATE_HTTP: readonly string[] = splitNames(`
   redriveJobs
   describeSession logIn logOut listUsers setPassword removeUser listAcls createAcls deleteAcls checkAccess
   listQuotas changeQuotas describeBalance startBalancing pauseBalancing resumeBalancing isLive isReady readMetrics
@@ -51,7 +52,7 @@ export const IMMEDIATE_HTTP: readonly string[] = names(`
   listQueues alterQueue
 `)
 
-/** Operations whose schema suggests a stream or a wait, and why they need no case. */
+/** Operations whose schema suggests a stream or a wait, each with the reason why it needs no test. */
 export const EXEMPT: Readonly<Record<string, string>> = {
   'Health.Watch': 'needs no authentication',
 }

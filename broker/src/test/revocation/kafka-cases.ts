@@ -1,4 +1,4 @@
-/** Revocation test cases for the Kafka APIs that wait. */
+/** Test cases that revoke a user's access while one of its Kafka requests, such as a long poll, is waiting. */
 import {
   Fetch,
   Heartbeat,
@@ -11,15 +11,16 @@ import {
 } from '@stratalog/kafka'
 import type { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
 import { waitFor } from '../../testing/clients/wire-client.ts'
-import { ADMIN_CREDENTIALS, LONG_WAIT_MS, type OpenCall, type RevocationCase, type Scene } from './scene.ts'
+import { ADMIN_CREDENTIALS, type CaseContext, LONG_WAIT_MS, type OpenCall, type RevocationCase } from './scene.ts'
 
 const FETCH_BYTES_MAX = 1_000_000
 /** The last version in which a new member joins with one request. */
 const JOIN_VERSION = 3
 
 /**
- * Derives a call's outcome from its error code. Kafka has no error for an ended session. Instead, the response is empty
- * or retriable and further requests on the connection fail, which is reported here as SESSION_ENDED.
+ * Derives a call's outcome from its error code. Kafka has no error code for an authenticated session that was revoked.
+ * Instead, the response is empty or retriable and further requests on the connection fail, which is reported here as
+ * SESSION_ENDED.
  */
 function openCallOf(client: KafkaWireClient, errorCode: Promise<number>): OpenCall {
   const classify = async (code: number): Promise<string> => {
@@ -39,7 +40,7 @@ function join(client: KafkaWireClient, groupId: string, memberId = '') {
 }
 
 /** Creates the group with a leader that then sends no more requests on its own. */
-async function startLeader(scene: Scene) {
+async function startLeader(scene: CaseContext) {
   const leader = await scene.connectKafka(ADMIN_CREDENTIALS)
   const { memberId, generationId } = await join(leader, scene.name)
   const identity = { groupId: scene.name, memberId, generationId }
@@ -47,7 +48,7 @@ async function startLeader(scene: Scene) {
   return { leader, identity }
 }
 
-export async function prepareShareFetch(scene: Scene): Promise<() => OpenCall> {
+export async function prepareShareFetch(scene: CaseContext): Promise<() => OpenCall> {
   const client = await scene.connectKafka()
   const { topicId } = (await client.call(Metadata, 12, { topics: [{ name: scene.name }] })).topics[0]!
   const fetch = (shareSessionEpoch: number, maxWaitMs: number) =>

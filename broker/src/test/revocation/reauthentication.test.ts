@@ -6,7 +6,7 @@ import { ApiClient } from '../../testing/clients/api-client.ts'
 import { basicLogin } from '../../testing/clients/http-request.ts'
 import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
 import { startTestBroker } from '../../testing/test-broker.ts'
-import { ADMIN, ISSUER, securedSettings } from './scene.ts'
+import { ADMIN_HEADERS, ISSUER, securedSettings } from './scene.ts'
 
 const SESSION_MS = 600_000
 const TIMEOUT = { timeout: 60_000 }
@@ -27,7 +27,7 @@ async function start(t: TestContext, settings: Record<string, number> = {}) {
     otherConnection[Symbol.dispose]()
     await broker.close()
   })
-  const admin = new ApiClient(broker.bootstrap, ADMIN)
+  const admin = new ApiClient(broker.bootstrap, ADMIN_HEADERS)
   await admin.call('setPassword', { user: 'alice' }, { password: PASSWORD })
   const openStreams = (count: number) =>
     waitFor(() => broker.broker.watchedCallCount === count, `${count} open streams`)

@@ -1,4 +1,6 @@
-/** Opens every streaming or waiting operation of every protocol on a real broker, and then revokes the user's access. */
+/**
+ * Opens every streaming or waiting operation of every protocol on a real broker, and then revokes the user's access.
+ */
 import assert from 'node:assert/strict'
 import { request } from 'node:http'
 import { type TestContext, test } from 'node:test'
@@ -11,7 +13,15 @@ import { startTestCluster } from '../../testing/test-cluster.ts'
 import { GRPC_CASES } from './grpc-cases.ts'
 import { HTTP_CASES, HTTP_TAKE } from './http-cases.ts'
 import { KAFKA_CASES, prepareShareFetch } from './kafka-cases.ts'
-import { ADMIN, type Credentials, ISSUER, type RevocationCase, Scene, securedSettings, setAcl } from './scene.ts'
+import {
+  ADMIN_HEADERS,
+  CaseContext,
+  type Credentials,
+  ISSUER,
+  type RevocationCase,
+  securedSettings,
+  setAcl,
+} from './scene.ts'
 
 const CASES = [...HTTP_CASES, ...KAFKA_CASES, ...GRPC_CASES]
 const PASSWORD_CASES = CASES.filter(({ needsToken }) => !needsToken)
@@ -30,18 +40,23 @@ interface Trigger {
 
 /** Creates the user, with every permission, and waits for the group coordinator. */
 async function setUp(broker: TestBroker): Promise<ApiClient> {
-  const admin = new ApiClient(broker.bootstrap, ADMIN)
+  const admin = new ApiClient(broker.bootstrap, ADMIN_HEADERS)
   await admin.call('setPassword', { user: ALICE.user }, { password: ALICE.password })
   await setAcl(admin, 'allow', ['topic', 'group', 'cluster'])
   using grpc = new WireClient(broker.bootstrap)
-  await grpc.call(GroupsService.findCoordinator, { groupId: 'any' }, ADMIN)
+  await grpc.call(GroupsService.findCoordinator, { groupId: 'any' }, ADMIN_HEADERS)
   await admin.call('createTopic', {}, { name: 'first' })
   await admin.call('describeQueue', { queue: 'first' })
   return admin
 }
 
-async function newScene(t: TestContext, broker: TestBroker, name: string, credentials: Credentials): Promise<Scene> {
-  const scene = new Scene(broker, name, credentials)
+async function newScene(
+  t: TestContext,
+  broker: TestBroker,
+  name: string,
+  credentials: Credentials,
+): Promise<CaseContext> {
+  const scene = new CaseContext(broker, name, credentials)
   t.after(() => scene.close())
   await scene.admin.call('createTopic', {}, { name, partitionCount: 1 })
   return scene
@@ -54,7 +69,7 @@ function inTime(outcome: Promise<string>): Promise<string> {
   ])
 }
 
-async function assertJobIsNotLost({ admin, name }: Scene): Promise<void> {
+async function assertJobIsNotLost({ admin, name }: CaseContext): Promise<void> {
   await waitFor(async () => (await admin.call('describeQueue', { queue: name })).waitingWorkerCount === 0, 'no waiter')
   await admin.call('putJob', { queue: name })
   const { jobs } = await admin.call('takeJobs', { queue: name, waitMs: OUTCOME_MS })
@@ -168,7 +183,7 @@ test('a JSON body that is completed after its user was removed has no effect', T
 test('a revocation also ends the wait at a coordinator on another broker', TIMEOUT, async (t) => {
   await using cluster = await startTestCluster({ settings: await securedSettings(t) })
   const admin = await setUp(cluster.brokers[0]!)
-  const scenes: Scene[] = []
+  const scenes: CaseContext[] = []
   const outcomes: Promise<string>[] = []
   for (const [i, broker] of cluster.brokers.entries()) {
     for (const prepare of [HTTP_TAKE.prepare, prepareShareFetch]) {

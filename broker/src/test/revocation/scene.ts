@@ -1,4 +1,7 @@
-/** Fixtures of the revocation test: a secured broker's settings, ACL helpers, and the context of each test case. */
+/**
+ * Fixtures of the test which checks that open calls end when their access is revoked: a secured broker's settings, ACL
+ * helpers, and the context of each test case.
+ */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -31,16 +34,19 @@ export interface RevocationCase {
   readonly takesJobs?: true
   /** Whether the call's connection accepts only tokens, not passwords. */
   readonly needsToken?: true
-  /** @returns the function that opens exactly one call. */
-  prepare(scene: Scene): Promise<() => OpenCall | Promise<OpenCall>>
+  /** Sets up the case, and returns a function that opens exactly one call. */
+  prepare(scene: CaseContext): Promise<() => OpenCall | Promise<OpenCall>>
 }
 
 export const ADMIN_CREDENTIALS: Credentials = { user: 'admin', password: 'secret' }
-export const ADMIN: Headers = basicLogin('admin', 'secret')
+export const ADMIN_HEADERS: Headers = basicLogin('admin', 'secret')
 /** Longer than the test's timeout. */
 export const LONG_WAIT_MS = 60_000
 export const ISSUER: TokenIssuer = new TokenIssuer()
-/** With the quota of {@link Scene.exhaustQuotas}, the next call waits for 25 s. */
+/**
+ * The quota that {@link CaseContext.exhaustQuotas} sets and the bytes that it uses. The next call is throttled for 25
+ * s.
+ */
 const QUOTA = { bytesPerSecond: 100, spentBytes: 3500 }
 
 export async function securedSettings(t: TestContext): Promise<Record<string, string | number | boolean>> {
@@ -67,8 +73,8 @@ export async function setAcl(
 ): Promise<void> {
   const acls = resources.map((resourceType) => {
     const resourceName = resourceType === 'cluster' ? 'kafka-cluster' : '*'
-    const who = { principal: 'User:alice', host: '*', permission }
-    return { ...who, pattern: 'literal', operation: 'all', resourceType, resourceName } as const
+    const aclFields = { principal: 'User:alice', host: '*', permission }
+    return { ...aclFields, pattern: 'literal', operation: 'all', resourceType, resourceName } as const
   })
   await admin.call('createAcls', {}, { acls })
 }
@@ -82,7 +88,7 @@ export function errorNameOf(error: unknown): string {
 }
 
 /** The context of one test case: the broker, the user's clients, and their cleanup. */
-export class Scene {
+export class CaseContext {
   readonly broker: TestBroker
   /** Used as the case's topic name, group id and client id. */
   readonly name: string
@@ -105,7 +111,7 @@ export class Scene {
         ? { authorization: `Bearer ${credentials.token}` }
         : basicLogin(credentials.user, credentials.password)
     this.headers = { ...authorization, 'x-client-id': name }
-    this.admin = new ApiClient(broker.bootstrap, ADMIN)
+    this.admin = new ApiClient(broker.bootstrap, ADMIN_HEADERS)
     this.grpc = new WireClient(broker.bootstrap, { 'grpc.primary_user_agent': name })
     this.defer(() => this.grpc[Symbol.dispose]())
   }
@@ -133,13 +139,13 @@ export class Scene {
     return client
   }
 
-  async write(value: string, headers: Headers = ADMIN): Promise<void> {
+  async write(value: string, headers: Headers = ADMIN_HEADERS): Promise<void> {
     const request = { method: 'POST', headers, body: value }
     const { status, text } = await requestHttp(this.broker.bootstrap, `/v1/topics/${this.name}/value`, request)
     if (status !== 200) throw new Error(text)
   }
 
-  /** Makes the user's next read or write wait. */
+  /** Exceeds the user's quotas, so that the next read or write is throttled. */
   async exhaustQuotas(): Promise<void> {
     const quotas = ['producer_byte_rate', 'consumer_byte_rate'].map((key) => ({
       clientId: this.name,
@@ -152,7 +158,7 @@ export class Scene {
     await reader.call('readRecords', { topic: this.name, partition: 0, from: 'earliest' })
   }
 
-  /** Repeats a call until it fails or is revoked. For calls whose wait the broker limits to a few seconds. */
+  /** Repeats a call until it fails or is revoked. Use it for calls that the broker keeps open only for seconds. */
   async repeat(call: () => Promise<unknown>): Promise<string> {
     for (let isFirst = true; ; isFirst = false) {
       const outcome = await outcomeOf(call())

@@ -15,7 +15,7 @@ import { newCredential } from '../../security/new-credential.ts'
 import { CertificateFolder, newAuthority, newServerCertificate } from '../../testing/certificates.ts'
 import type { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
 import { waitFor } from '../../testing/clients/wire-client.ts'
-import { NO_LOGINS } from '../../testing/logins.ts'
+import { AUTH_OFF_RULES } from '../../testing/logins.ts'
 import { ManualClock, settled } from '../../testing/manual-clock.ts'
 import { startServedCore } from '../../testing/served-core.ts'
 
@@ -38,7 +38,7 @@ async function start(t: TestContext, unauthenticatedMax = 50) {
   t.after(() => files.close())
   const served = await startServedCore(t, {
     unauthenticatedMax,
-    clients: { login: { ...NO_LOGINS, auth: 'required', failureDelayMs: 100 } },
+    clients: { login: { ...AUTH_OFF_RULES, auth: 'required', failureDelayMs: 100 } },
     tls: { isRequired: false, clientCertificates: 'none', files, principalOf: () => null },
   })
   const credential = await newCredential('alice', 'SCRAM-SHA-256', 'secret')

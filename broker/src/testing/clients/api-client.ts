@@ -11,7 +11,7 @@ import type {
   RecordsOperations,
   TopicsOperations,
 } from '@stratalog/proto/http-api'
-import { callDescribed, ROUTES } from '../described-api.ts'
+import { callAndValidate, ROUTES } from '../described-api.ts'
 import type { HttpAnswer } from './http-request.ts'
 
 type Operations = QueuesOperations &
@@ -65,13 +65,14 @@ export class ApiClient {
   #send(operationId: string, parameters: object, body: unknown): Promise<HttpAnswer> {
     const { method, path } = ROUTES.get(operationId)!
     const query = new URLSearchParams()
-    let filled = path
+    let filledPath = path
     for (const [name, value] of Object.entries(parameters)) {
       const placeholder = `{${name}}`
-      if (filled.includes(placeholder)) filled = filled.replace(placeholder, encodeURIComponent(String(value)))
+      if (filledPath.includes(placeholder))
+        filledPath = filledPath.replace(placeholder, encodeURIComponent(String(value)))
       else query.set(name, String(value))
     }
     const request = { method, headers: this.#headers, ...(body === undefined ? {} : { body }) }
-    return callDescribed(this.#bootstrap, query.size === 0 ? filled : `${filled}?${query}`, request)
+    return callAndValidate(this.#bootstrap, query.size === 0 ? filledPath : `${filledPath}?${query}`, request)
   }
 }

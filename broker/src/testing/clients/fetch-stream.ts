@@ -23,7 +23,7 @@ export type Data = stratalog.v1.FetchData.$Properties
 
 export const REPLAY: stratalog.v1.ReadClass = stratalog.v1.ReadClass.READ_CLASS_REPLAY
 
-interface Read {
+interface ReadResult {
   readonly bytes: Buffer | null
   readonly nextOffset: number
 }
@@ -37,7 +37,9 @@ export class MemoryPartition implements ReadablePartition, SearchablePartition {
   uncommittedCount = 0
   batchBytes = 100
   readonly controlOffsets: Set<number> = new Set()
+  /** If set, `state` reports the partition as unavailable with this error. */
   unavailable: StratalogError | null = null
+  /** If set, reads throw this error. */
   failure: unknown = null
   readCount = 0
   readonly #listeners = new Set<() => void>()
@@ -60,7 +62,11 @@ export class MemoryPartition implements ReadablePartition, SearchablePartition {
     }
   }
 
-  async read(offset: number, maxBytes: number, { enoughBytes = maxBytes, admission }: ReadOptions = {}): Promise<Read> {
+  async read(
+    offset: number,
+    maxBytes: number,
+    { enoughBytes = maxBytes, admission }: ReadOptions = {},
+  ): Promise<ReadResult> {
     this.readCount++
     if (this.failure !== null) throw this.failure
     let next = offset
@@ -92,7 +98,7 @@ export class MemoryPartition implements ReadablePartition, SearchablePartition {
     return this.bounds()
   }
 
-  readCommitted(offset: number, maxBytes: number, options?: ReadOptions): Promise<Read> {
+  readCommitted(offset: number, maxBytes: number, options?: ReadOptions): Promise<ReadResult> {
     return this.read(offset, maxBytes, options)
   }
 
@@ -155,25 +161,25 @@ export interface TestFetchStream {
   readonly partition: (topic: string, records: number) => MemoryPartition
   readonly request: (request: stratalog.v1.FetchRequest.$Properties) => void
   /** Runs all pending work without backpressure, and returns the data that was sent. */
-  readonly settle: () => Promise<Data[]>
+  readonly runPending: () => Promise<Data[]>
   readonly clock: { nowMs: number; writeCount: number }
   readonly advanceClock: (ms: number) => void
   readonly budget: FetchMemory
   readonly quotas: TestQuotas
 }
 
-export function open(
+export function openFetchStream(
   options: {
     outstandingBytes?: number
     memoryBytes?: number
     replayBytesPerSecond?: number
-    besideLiveBytesPerSecond?: number
+    replayBytesPerSecondUnderLoad?: number
     access?: AccessControl
   } = {},
 ): TestFetchStream {
   const partitions = new Map<string, MemoryPartition>()
   const clock = { nowMs: 0, writeCount: 0 }
-  const { time, advanceClock } = timersOf(clock)
+  const { time, advanceClock } = createManualTimers(clock)
   const budget = new FetchMemory(options.memoryBytes ?? 1e9, time)
   const call = new MemoryStreamCall<stratalog.v1.FetchRequest, stratalog.v1.FetchResponse.$Properties>(
     memoryConnection(options.outstandingBytes ?? 1e9, null, budget),
@@ -197,7 +203,7 @@ export function open(
     clock: time,
     fetchMemory: budget,
     replayBytesPerSecond: options.replayBytesPerSecond ?? 0,
-    replayBesideLiveBytesPerSecond: options.besideLiveBytesPerSecond ?? 0,
+    replayBytesPerSecondUnderLoad: options.replayBytesPerSecondUnderLoad ?? 0,
     writeCount: () => clock.writeCount,
   })
   const session = new FetchStreamHandler(call, fetch, {
@@ -217,7 +223,7 @@ export function open(
     const messages = starts?.map((start) => new stratalog.v1.FetchStart(start)) ?? []
     call.send(new stratalog.v1.FetchRequest({ ...rest, starts: messages }))
   }
-  const settle = async (): Promise<Data[]> => {
+  const runPending = async (): Promise<Data[]> => {
     const data: Data[] = []
     for (let turn = 0; turn < 20; turn++) {
       await nextTurn()
@@ -225,11 +231,11 @@ export function open(
     }
     return data
   }
-  return { call, session, fetch, partition, request, settle, clock, advanceClock, budget, quotas }
+  return { call, session, fetch, partition, request, runPending, clock, advanceClock, budget, quotas }
 }
 
 /** Timers that run when `advanceClock` moves the clock. */
-function timersOf(clock: { nowMs: number }): {
+function createManualTimers(clock: { nowMs: number }): {
   readonly time: QuotasOptions['clock']
   readonly advanceClock: (ms: number) => void
 } {

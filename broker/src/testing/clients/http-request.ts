@@ -20,36 +20,40 @@ export interface HttpAnswer {
 
 /** Sends a request to `bootstrap` (`HOST:PORT`). `path` may include a query. */
 export function requestHttp(bootstrap: string, path: string, request: HttpRequest = {}): Promise<HttpAnswer> {
-  const { method = 'GET', headers: given = {}, body } = request
+  const { method = 'GET', headers: extraHeaders = {}, body } = request
   const payload =
     body === undefined || typeof body === 'string' || body instanceof Uint8Array ? body : JSON.stringify(body)
   return new Promise((resolve, reject) => {
     // Node omits content-length for methods that usually have no body.
-    const length = payload === undefined ? {} : { 'content-length': Buffer.byteLength(payload) }
+    const lengthHeader = payload === undefined ? {} : { 'content-length': Buffer.byteLength(payload) }
     const options = {
       method,
       ...(request.isRawPath === true && { path }),
-      headers: { ...length, ...given },
+      headers: { ...lengthHeader, ...extraHeaders },
       agent: false,
     }
-    const sent = sendRequest(`http://${bootstrap}${request.isRawPath === true ? '' : path}`, options, (response) => {
-      const { statusCode: status = 0, headers } = response
-      if (headers['content-type'] === 'text/event-stream') {
-        // The stream never ends.
-        response.destroy()
-        resolve({ status, headers, text: '', json: null })
-        return
-      }
-      const chunks: Buffer[] = []
-      response.on('data', (chunk: Buffer) => chunks.push(chunk))
-      response.once('error', reject)
-      response.once('end', () => {
-        const text = Buffer.concat(chunks).toString()
-        resolve({ status, headers, text, json: tryParseJson(text) })
-      })
-    })
-    sent.once('error', reject)
-    sent.end(payload)
+    const outgoing = sendRequest(
+      `http://${bootstrap}${request.isRawPath === true ? '' : path}`,
+      options,
+      (response) => {
+        const { statusCode: status = 0, headers } = response
+        if (headers['content-type'] === 'text/event-stream') {
+          // The stream never ends.
+          response.destroy()
+          resolve({ status, headers, text: '', json: null })
+          return
+        }
+        const chunks: Buffer[] = []
+        response.on('data', (chunk: Buffer) => chunks.push(chunk))
+        response.once('error', reject)
+        response.once('end', () => {
+          const text = Buffer.concat(chunks).toString()
+          resolve({ status, headers, text, json: tryParseJson(text) })
+        })
+      },
+    )
+    outgoing.once('error', reject)
+    outgoing.end(payload)
   })
 }
 

@@ -59,7 +59,7 @@ function contextOf({ clientId, apiVersion }: ReturnType<typeof readRequestHeader
       destroy: () => undefined,
     },
     principal,
-    login: { handshake: noConnection, authenticate: noConnection },
+    login: { handshake: rejectAuthentication, authenticate: rejectAuthentication },
     shareSessions: new ShareSessions(),
     clientId: clientId ?? '',
     apiVersion,
@@ -71,6 +71,6 @@ function contextOf({ clientId, apiVersion }: ReturnType<typeof readRequestHeader
   }
 }
 
-function noConnection(): Promise<never> {
+function rejectAuthentication(): Promise<never> {
   return Promise.reject(new Error('authentication needs a connection'))
 }

@@ -59,7 +59,7 @@ export class KafkaWireClient implements Disposable {
     this.socket.write(Buffer.concat(pieces))
   }
 
-  /** Waits for the next response that no earlier caller is waiting for. Resolves without the size prefix. */
+  /** Resolves with the next response frame, without its size prefix. Concurrent callers get frames in call order. */
   nextFrame(): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       if (this.socket.destroyed) reject(new Error('the connection is closed'))

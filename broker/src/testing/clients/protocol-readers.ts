@@ -15,7 +15,7 @@ export interface ReadTarget {
   /** `HOST:PORT`. */
   readonly address: string
   readonly topic: string
-  /** The size of the first record's value. */
+  /** The size of the value of the record that is read. */
   readonly valueBytes: number
   /** A group id for the protocols that need one. Each reader must have its own. */
   readonly group: string

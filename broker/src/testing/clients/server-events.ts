@@ -1,4 +1,4 @@
-/** Server-sent events as a browser's EventSource reads them. */
+/** A test client that reads server-sent events the way a browser's EventSource does. */
 
 export interface ServerEvent {
   /** The event's id. An event without an `id` field inherits the previous id. */
@@ -17,8 +17,8 @@ export async function* serverEvents(
   path: string,
   headers: Readonly<Record<string, string>> = {},
 ): AsyncGenerator<ServerEvent, void, undefined> {
-  const end = new AbortController()
-  const response = await fetch(`http://${address}${path}`, { headers, signal: end.signal })
+  const abortController = new AbortController()
+  const response = await fetch(`http://${address}${path}`, { headers, signal: abortController.signal })
   if (response.headers.get('content-type') !== 'text/event-stream') {
     throw new Error(`${response.status}: ${await response.text()}`)
   }
@@ -37,6 +37,6 @@ export async function* serverEvents(
       }
     }
   } finally {
-    end.abort()
+    abortController.abort()
   }
 }

@@ -16,7 +16,7 @@ import { decodeStatusDetails, type RpcMethod, STATUS_DETAILS_KEY, StratalogError
 
 const WAIT_MS = 60_000
 
-/** Waits until `condition` holds. Throws after a minute, naming what did not happen. */
+/** Waits until `condition` holds. Throws after a minute; `what` describes the awaited event in the error. */
 export async function waitFor(condition: () => boolean | Promise<boolean>, what: string): Promise<void> {
   const deadline = performance.now() + WAIT_MS
   while (!(await condition())) {

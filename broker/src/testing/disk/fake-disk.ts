@@ -1,10 +1,13 @@
 /**
  * Models the data that a disk keeps when its host crashes. Used by {@link FakeFileSystem}.
  *
- * A file has durable bytes and an ordered list of changes that exist only in the page cache. A crash keeps a subset of
- * those changes, in order: none, all, a random part, or with the last one torn. As on Linux, a later sync does not
- * persist the changes of a failed sync. Directory entries are journaled, and a crash keeps a prefix of the journal.
- * Each change has a *serial*, its sequence number among all changes to the disk. Deterministic by seed.
+ * A file has durable bytes and an ordered list of changes that exist only in the page cache. A crash keeps none of
+ * those changes, all of them, a random subset, or all with the last write torn. Kept changes stay in order. As on
+ * Linux, a later sync does not persist the changes of a failed sync.
+ *
+ * Directory entries are journaled, and a crash keeps a prefix of the journal.
+ *
+ * Each change has a *serial*, its sequence number among all changes to the disk. The model is deterministic.
  */
 import { FileBytes } from './file-bytes.ts'
 
@@ -16,7 +19,7 @@ export type CrashLoss =
   | { readonly keep: 'random'; readonly seed: number }
   /** Only the last unsynced write is damaged: it is cut to `bytes`. A value below 1 is a fraction of its length. */
   | { readonly keep: 'torn'; readonly bytes: number }
-  /** Only the last unsynced write is damaged: it loses random 512-byte sectors. `each` applies this to every file. */
+  /** The last unsynced write loses random 512-byte sectors. With `each`, the last one of every file does. */
   | { readonly keep: 'sectors'; readonly seed: number; readonly each?: boolean }
 
 const SECTOR_BYTES = 512
@@ -25,7 +28,7 @@ type Change =
   | { readonly kind: 'write'; readonly position: number; readonly bytes: Buffer; readonly serial: number }
   | { readonly kind: 'truncate'; readonly length: number; readonly serial: number }
 
-/** A file's content. File names are kept separately, in {@link FakeNames}. */
+/** A file's content. File names are kept separately, in {@link FakeDirectoryEntries}. */
 export class FakeInode {
   readonly #content: FileBytes
   readonly #durable: FileBytes
@@ -104,7 +107,7 @@ export class FakeInode {
     this.loseUpTo(serial)
   }
 
-  /** Whether the file has lost changes that no sync has reported yet. Each sync must call it. */
+  /** Returns whether the file lost changes that no sync has reported, and clears the flag. Each sync calls it. */
   takeUnreportedLoss(): boolean {
     const hasLoss = this.#hasUnreportedLoss
     this.#hasUnreportedLoss = false
@@ -119,10 +122,10 @@ export class FakeInode {
   /** Returns the file as it is after a crash. `tornSerial` identifies the write that `loss` may tear. */
   afterCrash(loss: CrashLoss, random: () => number, tornSerial: number): FakeInode {
     const kept = this.#durable.clone()
-    const last = loss.keep === 'sectors' && loss.each === true ? this.lastWriteSerial : tornSerial
+    const serialToTear = loss.keep === 'sectors' && loss.each === true ? this.lastWriteSerial : tornSerial
     for (const change of this.#changes) {
       if (loss.keep === 'none' || (loss.keep === 'random' && random() < 0.5)) continue
-      const torn = change.kind === 'write' && change.serial === last
+      const torn = change.kind === 'write' && change.serial === serialToTear
       for (const part of torn ? tear(change, loss, random) : [change]) applyChange(kept, part)
     }
     return new FakeInode(kept)
@@ -143,7 +146,7 @@ export class FakeInode {
   }
 
   /** Removes all bytes from `length` on, synced or not, as a faulty disk may do. */
-  cut(length: number): void {
+  truncateDurably(length: number): void {
     this.#rewriteCount++
     this.#changes = []
     for (const bytes of [this.#content, this.#durable]) if (bytes.length > length) bytes.resize(length)
@@ -189,7 +192,7 @@ interface JournalEntry {
 }
 
 /** The directory entries of files and directories, with a journal of unsynced changes. A directory's inode is null. */
-export class FakeNames {
+export class FakeDirectoryEntries {
   /** The entries that a reader sees. */
   readonly current: Map<string, FakeInode | null> = new Map()
   /** Number of entry changes, by directory. */
@@ -249,25 +252,25 @@ export class FakeNames {
     for (const { change } of this.#journal.splice(0, last + 1)) applyNameChange(this.#durable, change)
   }
 
-  /** Returns the entries after a crash, with each inode mapped by `successor`. */
-  afterCrash(loss: CrashLoss, random: () => number, successor: (inode: FakeInode) => FakeInode): FakeNames {
-    const kept =
+  /** Returns the entries after a crash. `mapInode` returns the replacement for each inode. */
+  afterCrash(loss: CrashLoss, random: () => number, mapInode: (inode: FakeInode) => FakeInode): FakeDirectoryEntries {
+    const keptEntryCount =
       loss.keep === 'none' ? 0 : loss.keep === 'random' ? Math.floor(random() * (this.#journal.length + 1)) : Infinity
     const names = new Map(this.#durable)
-    for (const { change } of this.#journal.slice(0, kept)) applyNameChange(names, change)
-    const result = new FakeNames()
+    for (const { change } of this.#journal.slice(0, keptEntryCount)) applyNameChange(names, change)
+    const result = new FakeDirectoryEntries()
     for (const [path, inode] of names) {
-      const next = inode === null ? null : successor(inode)
+      const next = inode === null ? null : mapInode(inode)
       result.current.set(path, next)
       result.#durable.set(path, next)
     }
     return result
   }
 
-  /** Copies the entries and the journal, with each inode mapped by `successor`. */
-  clone(successor: (inode: FakeInode) => FakeInode): FakeNames {
-    const next = (inode: FakeInode | null): FakeInode | null => (inode === null ? null : successor(inode))
-    const result = new FakeNames()
+  /** Copies the entries and the journal. `mapInode` returns the replacement for each inode. */
+  clone(mapInode: (inode: FakeInode) => FakeInode): FakeDirectoryEntries {
+    const next = (inode: FakeInode | null): FakeInode | null => (inode === null ? null : mapInode(inode))
+    const result = new FakeDirectoryEntries()
     for (const [path, inode] of this.current) result.current.set(path, next(inode))
     for (const [path, inode] of this.#durable) result.#durable.set(path, next(inode))
     result.#journal = this.#journal.map(({ directories, change }) => ({

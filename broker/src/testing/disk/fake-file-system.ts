@@ -17,7 +17,7 @@ import {
   TEMPORARY_SUFFIX,
 } from '../../storage/file-system.ts'
 import { type Sync, SyncQueue, type SyncQueueOptions } from '../../storage/sync-queue.ts'
-import { type CrashLoss, FakeInode, FakeNames, parentOf, seededRandom } from './fake-disk.ts'
+import { type CrashLoss, FakeDirectoryEntries, FakeInode, parentOf, seededRandom } from './fake-disk.ts'
 
 /** The host has stopped: all operations fail. */
 export class CrashError extends Error {
@@ -60,14 +60,15 @@ export class FakeFileSystem implements FileSystem {
   fails: ((operation: DiskOperation, path: string) => boolean | 'ENOSPC') | null = null
   /** The boot id, which changes with each {@link crash}. */
   boot = '1'
-  #names = new FakeNames()
-  #stopAt = Number.POSITIVE_INFINITY
+  #names = new FakeDirectoryEntries()
+  #stopAtMutation = Number.POSITIVE_INFINITY
+  /** The serial number of the next write or truncation. A sync covers all changes up to a serial number. */
   #serial = 0
   #freeBytes = Number.POSITIVE_INFINITY
   #diskBytes = Number.POSITIVE_INFINITY
-  #failingDatasyncs: string[] = []
+  #queuedDatasyncErrors: string[] = []
   #heldSyncs: Promise<void> | null = null
-  #openCount = 0
+  #openFileCount = 0
   #syncQueue: SyncQueue | null = null
   /** Whether a write-back has failed since the last shared sync. The next shared sync reports the error. */
   #hasUnreportedError = false
@@ -81,18 +82,18 @@ export class FakeFileSystem implements FileSystem {
     return this.#syncQueue !== null
   }
 
-  get openCount(): number {
-    return this.#openCount
+  get openFileCount(): number {
+    return this.#openFileCount
   }
 
   /** Whether the operation chosen by {@link stopAtOperation} has been reached. */
   get stopped(): boolean {
-    return this.counters.mutations >= this.#stopAt
+    return this.counters.mutations >= this.#stopAtMutation
   }
 
   /** Makes the mutating operation with this number, counted from 1, and all later operations throw CrashError. */
   stopAtOperation(number: number): void {
-    this.#stopAt = number
+    this.#stopAtMutation = number
   }
 
   /**
@@ -100,7 +101,7 @@ export class FakeFileSystem implements FileSystem {
    * @param code The error code. Use ENOSPC to simulate a file system that allocates space only on sync.
    */
   failNextDatasync(code: 'EIO' | 'ENOSPC' | 'ENOMEM' = 'EIO'): void {
-    this.#failingDatasyncs.push(code)
+    this.#queuedDatasyncErrors.push(code)
   }
 
   /**
@@ -144,7 +145,7 @@ export class FakeFileSystem implements FileSystem {
 
   /** Removes all bytes of a file from `length` on, synced or not. */
   cutFile(path: string, length: number): void {
-    this.#file(path).cut(length)
+    this.#file(path).truncateDurably(length)
   }
 
   /** Returns a file's content, which is valid until the next change. */
@@ -172,6 +173,7 @@ export class FakeFileSystem implements FileSystem {
     return Array.from(this.#names.pathsIn(directory), baseName).sort()
   }
 
+  /** The sorted paths of all files, without directories. */
   get paths(): string[] {
     return [...this.#names.current]
       .filter(([, inode]) => inode !== null)
@@ -207,10 +209,10 @@ export class FakeFileSystem implements FileSystem {
     if (!this.#names.current.has(path)) {
       if (options.create !== true || options.readonly === true) throw fileError('ENOENT', 'open', path)
       this.#requireDirectory(parentOf(path), 'open')
-      this.#mutate(`create ${path}`)
+      this.#recordMutation(`create ${path}`)
       this.#names.link(path, new FakeInode())
     }
-    this.#openCount++
+    this.#openFileCount++
     return new FakeFileHandle(path, this.#file(path), options.readonly === true, this.#disk())
   }
 
@@ -225,14 +227,14 @@ export class FakeFileSystem implements FileSystem {
     if (path === '/' || this.#names.current.get(path) === null) return
     if (this.#names.current.has(path)) throw fileError('EEXIST', 'mkdir', path)
     await this.makeDirectory(parentOf(path))
-    this.#mutate(`mkdir ${path}`)
+    this.#recordMutation(`mkdir ${path}`)
     this.#names.link(path, null)
   }
 
   async remove(path: string): Promise<void> {
     await this.#awaitDisk('names')
     this.#file(path, 'unlink')
-    this.#mutate(`remove ${path}`)
+    this.#recordMutation(`remove ${path}`)
     this.#names.unlink(path)
   }
 
@@ -240,7 +242,7 @@ export class FakeFileSystem implements FileSystem {
     await this.#awaitDisk('names')
     const removed = [...this.#names.current.keys()].filter((name) => name === path || name.startsWith(`${path}/`))
     for (const name of removed.toReversed()) {
-      this.#mutate(`remove ${name}`)
+      this.#recordMutation(`remove ${name}`)
       this.#names.unlink(name)
     }
   }
@@ -249,7 +251,7 @@ export class FakeFileSystem implements FileSystem {
     await this.#awaitDisk('names')
     if (!this.#names.current.has(from)) throw fileError('ENOENT', 'rename', from)
     this.#requireDirectory(parentOf(to), 'rename')
-    this.#mutate(`rename ${from} ${to}`)
+    this.#recordMutation(`rename ${from} ${to}`)
     this.#names.rename(from, to)
   }
 
@@ -289,7 +291,7 @@ export class FakeFileSystem implements FileSystem {
     await this.#awaitDisk('sync')
     this.#requireDirectory(path, 'fsync')
     this.#injectFailure('sync', path)
-    this.#mutate(`syncdir ${path}`)
+    this.#recordMutation(`syncdir ${path}`)
     this.counters.syncs++
     this.#names.sync(path)
   }
@@ -308,7 +310,7 @@ export class FakeFileSystem implements FileSystem {
         this.counters.reads++
         this.counters.readBytes += bytes
       },
-      mutate: (operation) => this.#mutate(operation),
+      recordMutation: (operation) => this.#recordMutation(operation),
       nextSerial: () => this.#serial++,
       throughSyncQueue: (sync) => this.#syncQueue?.register(sync) ?? sync,
       takeSpace: (bytes) => this.#takeSpace(bytes),
@@ -317,18 +319,18 @@ export class FakeFileSystem implements FileSystem {
         await this.#awaitDisk('sync')
         this.counters.syncs++
         this.#injectFailure('sync', path)
-        const code = this.#failingDatasyncs.shift()
+        const code = this.#queuedDatasyncErrors.shift()
         if (code !== undefined) throw fileError(code, 'fdatasync', path)
       },
       onClosed: () => {
-        this.#openCount--
+        this.#openFileCount--
       },
     }
   }
 
   async #syncAll(): Promise<boolean> {
     await this.#awaitDisk()
-    this.#mutate('syncfs')
+    this.#recordMutation('syncfs')
     const serial = this.#serial - 1
     const inodes = [...this.#names.current.values()].filter((inode) => inode !== null)
     const { newestChange } = this.#names
@@ -359,7 +361,7 @@ export class FakeFileSystem implements FileSystem {
     if (failure !== false) throw fileError(failure === true ? 'EIO' : failure, operation, path)
   }
 
-  #mutate(operation: string): void {
+  #recordMutation(operation: string): void {
     this.counters.mutations++
     this.onMutation?.(this.counters.mutations, operation)
     if (this.stopped) throw new CrashError(`stopped before ${operation}`)
@@ -398,7 +400,7 @@ interface HandleDisk {
   awaitDisk(operation?: DiskOperation, bytes?: number): Promise<void>
   injectFailure(operation: DiskOperation, path: string): void
   countRead(bytes: number): void
-  mutate(operation: string): void
+  recordMutation(operation: string): void
   nextSerial(): number
   takeSpace(bytes: number): number
   /** Routes the syncs of one handle through the sync queue, if there is one. */
@@ -446,19 +448,19 @@ class FakeFileHandle implements FileHandle {
     this.#assertUsable(true, 'write')
     this.#disk.injectFailure('write', this.path)
     const bytes = Buffer.concat(buffers)
-    this.#disk.mutate(`write ${this.path} ${position}+${bytes.length}`)
+    this.#disk.recordMutation(`write ${this.path} ${position}+${bytes.length}`)
     // Overwriting takes no space on a disk; only growth does.
     const grownBytes = Math.max(0, position + bytes.length - this.#inode.content.length)
-    const lackingBytes = grownBytes - this.#disk.takeSpace(grownBytes)
-    const fitting = bytes.subarray(0, bytes.length - lackingBytes)
+    const missingBytes = grownBytes - this.#disk.takeSpace(grownBytes)
+    const fitting = bytes.subarray(0, bytes.length - missingBytes)
     if (fitting.length > 0) this.#inode.write(position, fitting, this.#disk.nextSerial())
-    if (lackingBytes > 0) throw fileError('ENOSPC', 'write', this.path)
+    if (missingBytes > 0) throw fileError('ENOSPC', 'write', this.path)
   }
 
   async #datasync(): Promise<void> {
     await this.#disk.awaitDisk()
     this.#assertUsable(false, 'fdatasync')
-    this.#disk.mutate(`datasync ${this.path}`)
+    this.#disk.recordMutation(`datasync ${this.path}`)
     const { lastSerial } = this.#inode
     try {
       await this.#disk.sync(this.path)
@@ -475,7 +477,7 @@ class FakeFileHandle implements FileHandle {
     await this.#disk.awaitDisk()
     this.#assertUsable(true, 'ftruncate')
     if (length === this.#inode.content.length) return
-    this.#disk.mutate(`truncate ${this.path} ${length}`)
+    this.#disk.recordMutation(`truncate ${this.path} ${length}`)
     this.#inode.truncate(length, this.#disk.nextSerial())
   }
 
@@ -491,8 +493,8 @@ class FakeFileHandle implements FileHandle {
     await null
   }
 
-  #assertUsable(writable: boolean, operation: string): void {
-    if (!this.#open || (writable && this.#readonly)) throw fileError('EBADF', operation, this.path)
+  #assertUsable(needsWrite: boolean, operation: string): void {
+    if (!this.#open || (needsWrite && this.#readonly)) throw fileError('EBADF', operation, this.path)
   }
 }
 

@@ -60,7 +60,7 @@ export class FaultyFileSystem implements FileSystem {
     this.refuseHandle(path)
     if (options.create === true && !(await this.#disk.exists(path))) this.refuseGrowth(path)
     const file = await this.#disk.open(path, options)
-    return new FaultyHandle(this, await this.#hanging.adopt(file))
+    return new FaultyHandle(this, await this.#hanging.wrapFile(file))
   }
 
   readDirectory(path: string): Promise<string[]> {

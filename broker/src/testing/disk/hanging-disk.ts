@@ -47,10 +47,10 @@ export class HangingDisk {
   }
 
   /** Wraps an open file so that hangs and failed write-backs affect it. */
-  async adopt(handle: FileHandle): Promise<FileHandle> {
+  async wrapFile(handle: FileHandle): Promise<FileHandle> {
     const syncSeparately: Sync = async () => {
       await this.whenResponsive()
-      file.reportLoss()
+      file.throwUnreportedLoss()
       await file.writeBack()
     }
     const queued = this.#queue.register(syncSeparately)
@@ -147,8 +147,8 @@ class HangingFile implements FileHandle {
     this.#hasUnreportedLoss = true
   }
 
-  /** Throws EIO once after a loss. */
-  reportLoss(): void {
+  /** Throws EIO if unsynced data was lost and no sync has reported that yet. */
+  throwUnreportedLoss(): void {
     if (!this.#hasUnreportedLoss) return
     this.#hasUnreportedLoss = false
     throw writeBackError('fdatasync', this.path)

@@ -31,7 +31,8 @@ export interface PowerLossReport {
   readonly undoneNameCount: number
 }
 
-interface NameChange {
+/** A creation, rename or removal of a directory entry that is not durable yet. */
+interface DirectoryChange {
   /** Syncing any of these directories makes the change durable. */
   readonly directories: readonly string[]
   undo(): Promise<void>
@@ -46,7 +47,7 @@ export class LossyFileSystem implements FileSystem {
   /** The directory that holds removed and replaced files until their removal is durable. */
   readonly #trashDirectory: string
   readonly #files = new Map<string, LossyFile>()
-  #journal: NameChange[] = []
+  #journal: DirectoryChange[] = []
   #trashCount = 0
   #stopped = false
 
@@ -72,7 +73,7 @@ export class LossyFileSystem implements FileSystem {
     let lostBytes = 0
     const tornPaths: string[] = []
     for (const file of new Set(this.#files.values())) {
-      const lost = await file.lose(random)
+      const lost = await file.simulatePowerLoss(random)
       lostChangeCount += lost.changeCount
       lostBytes += lost.bytes
       if (lost.isTorn) tornPaths.push(file.path)
@@ -146,10 +147,10 @@ export class LossyFileSystem implements FileSystem {
 
   async rename(from: string, to: string): Promise<void> {
     await this.#blockIfStopped()
-    const replaces = (await this.#isDirectory(to)) === false && (await this.#disk.exists(from))
+    const replacesFile = (await this.#isDirectory(to)) === false && (await this.#disk.exists(from))
     const trashPath = this.#nextTrashPath()
     // Hard-link the old file first, so that the replacement stays atomic even if the process is killed.
-    if (replaces) await link(to, trashPath)
+    if (replacesFile) await link(to, trashPath)
     await this.#disk.rename(from, to)
     this.#detach(to)
     for (const [name, file] of [...this.#files]) {
@@ -162,10 +163,10 @@ export class LossyFileSystem implements FileSystem {
       [dirname(from), dirname(to)],
       async () => {
         await rename(to, from)
-        if (replaces) await rename(trashPath, to)
+        if (replacesFile) await rename(trashPath, to)
       },
       async () => {
-        if (replaces) await rm(trashPath, { force: true })
+        if (replacesFile) await rm(trashPath, { force: true })
       },
     )
   }
@@ -238,7 +239,7 @@ export class LossyFileSystem implements FileSystem {
 
   /** Removes the mapping from a path to its file. Open handles can still use the file. */
   #detach(path: string): void {
-    this.#files.get(path)?.abandon()
+    this.#files.get(path)?.markUnlinked()
     this.#files.delete(path)
   }
 

@@ -10,7 +10,7 @@ type Change =
   | { readonly kind: 'write'; readonly position: number; readonly bytes: Buffer }
   | { readonly kind: 'truncate'; readonly length: number }
 
-/** The data that a file lost. */
+/** The data that a file lost in a simulated power loss. */
 export interface FileLoss {
   readonly changeCount: number
   readonly bytes: number
@@ -57,7 +57,7 @@ export class LossyFile {
   }
 
   /** Marks the file as unlinked, so its unsynced changes are dropped when the last handle closes. */
-  abandon(): void {
+  markUnlinked(): void {
     this.#isLinked = false
     void this.#closeIfUnused().catch(() => {})
   }
@@ -84,19 +84,19 @@ export class LossyFile {
 
   /** Writes and syncs the changes made so far. On a disk error they stay in memory. */
   sync(): Promise<void> {
-    const upTo = this.#changes.at(-1)
-    const sync = this.#syncing.then(() => this.#syncTo(upTo))
+    const lastChange = this.#changes.at(-1)
+    const sync = this.#syncing.then(() => this.#syncTo(lastChange))
     this.#syncing = sync.catch(() => {})
     return sync
   }
 
   /** Simulates a power loss: writes a prefix of the changes and part of the next one, and drops the rest. */
-  async lose(random: () => number): Promise<FileLoss> {
+  async simulatePowerLoss(random: () => number): Promise<FileLoss> {
     await this.#syncing
-    const kept = Math.floor(random() * (this.#changes.length + 1))
+    const keptCount = Math.floor(random() * (this.#changes.length + 1))
     const changes = this.#changes
-    for (const change of changes.slice(0, kept)) await this.#apply(change)
-    const lost = changes.slice(kept)
+    for (const change of changes.slice(0, keptCount)) await this.#apply(change)
+    const lost = changes.slice(keptCount)
     const next = lost[0]
     const tornBytes = next?.kind === 'write' ? Math.floor(random() * next.bytes.length) : 0
     if (next?.kind === 'write' && tornBytes > 0) {
@@ -106,8 +106,8 @@ export class LossyFile {
     return { changeCount: lost.length, bytes: bytes - tornBytes, isTorn: tornBytes > 0 }
   }
 
-  async #syncTo(upTo: Change | undefined): Promise<void> {
-    const count = upTo === undefined ? 0 : this.#changes.indexOf(upTo) + 1
+  async #syncTo(lastChange: Change | undefined): Promise<void> {
+    const count = lastChange === undefined ? 0 : this.#changes.indexOf(lastChange) + 1
     for (const change of this.#changes.slice(0, count)) await this.#apply(change)
     await this.#handle.datasync()
     this.#changes.splice(0, count)

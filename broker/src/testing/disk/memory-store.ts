@@ -15,7 +15,7 @@ export type StoreStep = 'append' | 'sync' | 'reopen' | 'read'
 export class MemoryStore implements KeyValueStore {
   readonly #visible: Map<string, Buffer>
   readonly #durable: Map<string, Buffer>
-  /** Batches that are not durable, oldest first; the first one has the serial `#journalStart`. */
+  /** Batches that are not durable, oldest first; the first one has the serial number `#journalStart`. */
   #journal: (readonly StoreOperation[])[] = []
   #journalStart = 0
   /** An append has failed, so later batches are lost when the store is next opened. */
@@ -24,14 +24,14 @@ export class MemoryStore implements KeyValueStore {
   #isRejecting = false
   #closed = false
   /** Called at each step. Return true to make the step fail. */
-  fails: (step: StoreStep) => boolean = () => false
+  shouldFail: (step: StoreStep) => boolean = () => false
   /** The fraction of unsynced batches that survives a failed sync, 0 to 1. */
-  keptAfterFailedSync: () => number = () => 1
+  keptFractionAfterFailedSync: () => number = () => 1
   /**
    * Simulates latency. A batch waits for the returned promise; null means no delay. For a dead process, the promise
    * never resolves.
    */
-  pace: ((sync: boolean) => Promise<void> | null) | null = null
+  injectLatency: ((sync: boolean) => Promise<void> | null) | null = null
   /** Number of batches that were written with a successful sync. */
   syncCount = 0
   /** Number of batches written, with or without a sync. */
@@ -44,18 +44,18 @@ export class MemoryStore implements KeyValueStore {
 
   /** Makes all further appends, syncs and reopens fail, as on a broken disk. Reads still succeed. */
   failWrites(): void {
-    this.fails = (step) => step !== 'read'
+    this.shouldFail = (step) => step !== 'read'
   }
 
   /**
    * Returns the store as it is after a power loss. This instance then rejects every operation.
    *
-   * @param kept the fraction of unsynced batches that survives, 0 to 1.
+   * @param keptFraction the fraction of unsynced batches that survives, 0 to 1.
    */
-  crash(kept = 0): MemoryStore {
+  crash(keptFraction = 0): MemoryStore {
     this.#closed = true
     const next = new MemoryStore(this.#durable)
-    for (const operations of this.#journal.slice(0, Math.round(kept * this.#journal.length))) {
+    for (const operations of this.#journal.slice(0, Math.round(keptFraction * this.#journal.length))) {
       applyTo(next.#durable, operations)
       applyTo(next.#visible, operations)
     }
@@ -65,14 +65,14 @@ export class MemoryStore implements KeyValueStore {
   /** Returns the store as it is after a process crash: the whole journal survives, still unsynced. */
   kill(): MemoryStore {
     this.#closed = true
-    const next = this.copy()
+    const next = this.durableCopy()
     next.#journal = [...this.#journal]
     for (const operations of next.#journal) applyTo(next.#visible, operations)
     return next
   }
 
   /** Returns a new store that holds only the durable state. */
-  copy(): MemoryStore {
+  durableCopy(): MemoryStore {
     return new MemoryStore(this.#durable)
   }
 
@@ -83,14 +83,14 @@ export class MemoryStore implements KeyValueStore {
 
   async get(key: string): Promise<Buffer | null> {
     this.#assertOpen()
-    if (this.fails('read')) throw failure('this store cannot be read')
+    if (this.shouldFail('read')) throw failure('this store cannot be read')
     return this.#visible.get(key) ?? null
   }
 
   async batch(operations: readonly StoreOperation[], options: { readonly sync: boolean }): Promise<void> {
     this.#assertOpen()
     if (this.#isRejecting) throw failure('a sync of this store has failed')
-    if (this.fails('append')) {
+    if (this.shouldFail('append')) {
       this.#isTorn = true
       throw failure('an append to this store has failed')
     }
@@ -98,24 +98,24 @@ export class MemoryStore implements KeyValueStore {
       operation.kind === 'put' ? { ...operation, value: Buffer.from(operation.value) } : operation,
     )
     applyTo(this.#visible, copiedOperations)
-    const isInLog = !this.#isTorn
-    if (isInLog) this.#journal.push(copiedOperations)
+    const isJournaled = !this.#isTorn
+    if (isJournaled) this.#journal.push(copiedOperations)
     const serial = this.#journalStart + this.#journal.length
     this.batchCount++
-    await (this.pace?.(options.sync) ?? null)
+    await (this.injectLatency?.(options.sync) ?? null)
     if (!options.sync) return
     this.#assertOpen()
-    if (this.fails('sync')) {
+    if (this.shouldFail('sync')) {
       this.#isRejecting = true
       throw failure('a sync of this store has failed')
     }
     this.syncCount++
-    if (isInLog) this.#makeDurable(serial)
+    if (isJournaled) this.#makeDurable(serial)
   }
 
   async *iterate(range: KeyRange): AsyncGenerator<readonly [string, Buffer]> {
     this.#assertOpen()
-    if (this.fails('read')) throw failure('this store cannot be read')
+    if (this.shouldFail('read')) throw failure('this store cannot be read')
     const keys = [...this.#visible.keys()].filter((key) => key >= range.from && key < range.to).sort()
     const rows = keys.map((key) => [key, this.#visible.get(key)!] as const)
     yield* rows
@@ -123,10 +123,10 @@ export class MemoryStore implements KeyValueStore {
 
   async reopen(): Promise<void> {
     this.#assertOpen()
-    await (this.pace?.(true) ?? null)
+    await (this.injectLatency?.(true) ?? null)
     this.#assertOpen()
-    if (this.fails('reopen')) throw failure('this store cannot be reopened')
-    if (this.#isRejecting) this.#journal.length = Math.round(this.keptAfterFailedSync() * this.#journal.length)
+    if (this.shouldFail('reopen')) throw failure('this store cannot be reopened')
+    if (this.#isRejecting) this.#journal.length = Math.round(this.keptFractionAfterFailedSync() * this.#journal.length)
     this.#isTorn = false
     this.#isRejecting = false
     this.#makeDurable(Number.POSITIVE_INFINITY)

@@ -1,6 +1,7 @@
 /**
- * Small real disks, each a tmpfs in the process's private mount namespace. Linux allows this without privileges where
- * user namespaces are enabled. The disks are invisible to other processes, and disappear when the process exits.
+ * Creates small real file systems for disk-full tests. Each is a tmpfs in a process's private mount namespace. Linux
+ * allows this without privileges where user namespaces are enabled. The disks are not mounted for other processes, and
+ * disappear when the process exits.
  */
 import { type ChildProcess, execFile, type SpawnOptions, spawn, spawnSync } from 'node:child_process'
 import { mkdir } from 'node:fs/promises'

@@ -24,13 +24,13 @@ async function rowsOf(store: KeyValueStore, prefix: string): Promise<[string, st
 const put = (key: string, value: string) => ({ kind: 'put' as const, key, value: Buffer.from(value) })
 
 /** Registers the suite. */
-export function storeConformance(name: string, open: () => Promise<StoreUnderTest>): void {
-  basicConformance(name, open)
-  failureConformance(name, open)
+export function registerStoreTests(name: string, open: () => Promise<StoreUnderTest>): void {
+  registerBasicStoreTests(name, open)
+  registerWriteFailureTests(name, open)
 }
 
 /** Registers the tests that apply to every store, including one whose writes wait instead of failing. */
-export function basicConformance(name: string, open: () => Promise<StoreUnderTest>): void {
+export function registerBasicStoreTests(name: string, open: () => Promise<StoreUnderTest>): void {
   test(`${name}: values can be read back; missing ones are null`, async () => {
     const { store, dispose } = await open()
     await store.batch([put('a/1', 'one'), put('a/2', '')], { sync: true })
@@ -62,15 +62,15 @@ export function basicConformance(name: string, open: () => Promise<StoreUnderTes
       Array.from({ length: 2500 }, (_, i) => put(`k/${String(i).padStart(5, '0')}`, String(i))),
       { sync: true },
     )
-    const again = await reopen()
-    const rows = await rowsOf(again, 'k/')
+    const reopened = await reopen()
+    const rows = await rowsOf(reopened, 'k/')
     assert.equal(rows.length, 2500)
     assert.deepEqual(rows[2499], ['k/02499', '2499'])
     await dispose()
   })
 }
 
-function failureConformance(name: string, open: () => Promise<StoreUnderTest>): void {
+function registerWriteFailureTests(name: string, open: () => Promise<StoreUnderTest>): void {
   test(`${name}: after a failed write and a reopen, acknowledged writes survive the next start`, async (t) => {
     const { store, reopen, failWrites, dispose } = await open()
     await store.batch([put('k/before', '1')], { sync: true })

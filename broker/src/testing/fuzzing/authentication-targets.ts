@@ -11,8 +11,8 @@ import { TokenIssuer } from '../token-issuer.ts'
 
 const MECHANISM = 'SCRAM-SHA-256'
 const SALT = { salt: Buffer.from('salt'), iterations: ITERATIONS_MIN }
-const salted = pbkdf2Sync('secret', SALT.salt, SALT.iterations, 32, 'sha256')
-const verifier = scramVerifierOf(MECHANISM, salted, SALT)
+const saltedPassword = pbkdf2Sync('secret', SALT.salt, SALT.iterations, 32, 'sha256')
+const verifier = scramVerifierOf(MECHANISM, saltedPassword, SALT)
 const CLIENT_FIRST_BARE = 'n=alice,r=client'
 const CLIENT_FINAL_WITHOUT_PROOF = 'c=biws,r=clientserver'
 /** Separates the client's first and final SCRAM messages within a fuzz input. */
@@ -20,7 +20,7 @@ const SEPARATOR = '\n'
 
 function sampleScramExchange(): Buffer {
   const serverFirst = `r=clientserver,s=${SALT.salt.toString('base64')},i=${SALT.iterations}`
-  const clientKey = scramHmac(MECHANISM, salted, 'Client Key')
+  const clientKey = scramHmac(MECHANISM, saltedPassword, 'Client Key')
   const signature = scramHmac(
     MECHANISM,
     scramDigest(MECHANISM, clientKey),
@@ -41,9 +41,9 @@ export const authenticationTargets: readonly FuzzTarget[] = [
     samples: () => [sampleScramExchange()],
     parse: (input) => {
       const end = input.indexOf(SEPARATOR)
-      const login = new ScramServer({ mechanism: MECHANISM, serverNonce: 'server', verifierOfUser: () => verifier })
-      login.begin(input.subarray(0, end < 0 ? input.length : end))
-      return end < 0 ? null : login.finish(input.subarray(end + SEPARATOR.length))
+      const server = new ScramServer({ mechanism: MECHANISM, serverNonce: 'server', verifierOfUser: () => verifier })
+      server.begin(input.subarray(0, end < 0 ? input.length : end))
+      return end < 0 ? null : server.finish(input.subarray(end + SEPARATOR.length))
     },
     isRefusal: isAuthenticationError,
   },
@@ -57,7 +57,7 @@ export const authenticationTargets: readonly FuzzTarget[] = [
     name: 'network/token',
     samples: () => [Buffer.from(issuer.tokenFor('alice'))],
     parse: (input) => keys.verify(input.toString(), RULES, Date.now()),
-    // Verification returns its result, so any thrown error is a failure.
+    // `verify` reports an invalid token in its return value, so any thrown error is a bug.
     isRefusal: () => false,
   },
   {

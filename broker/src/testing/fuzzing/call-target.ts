@@ -59,7 +59,7 @@ const TOPIC = 'orders'
 
 let running: { readonly broker: TestBroker; readonly client: WireClient } | null = null
 
-async function start(): Promise<WireClient> {
+async function ensureBrokerStarted(): Promise<WireClient> {
   if (running !== null) return running.client
   const broker = await startTestBroker({ settings: { 'offsets.topic.partitions': 1 } })
   running = { broker, client: new WireClient(broker.bootstrap) }
@@ -92,7 +92,7 @@ function sampleOf(method: AnyMethod, index: number): Buffer {
 }
 
 async function call(input: Buffer): Promise<void> {
-  const client = await start()
+  const client = await ensureBrokerStarted()
   const method = METHODS[(input[0] ?? 0) % METHODS.length]!
   let request: Fields
   try {
@@ -102,7 +102,7 @@ async function call(input: Buffer): Promise<void> {
   }
   const partitionCount = Number(request['partitionCount'] ?? 0)
   if (partitionCount > PARTITION_COUNT_MAX) request['partitionCount'] = PARTITION_COUNT_MAX
-  for (const wait of ['maxWaitMs', 'timeoutMs']) if (wait in request) request[wait] = 1
+  for (const waitField of ['maxWaitMs', 'timeoutMs']) if (waitField in request) request[waitField] = 1
   const response = JSON.stringify(await client.call(method, request))
   if (response.includes('UNKNOWN_SERVER_ERROR'))
     throw new Error(`${method.path} responded with ${response.slice(0, 1_000)}`)

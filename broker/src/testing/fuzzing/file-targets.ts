@@ -1,4 +1,4 @@
-/** Fuzz targets for the individual small files of a data directory. `logDirectoryTarget` covers them together. */
+/** Fuzz targets for the individual small files of a data directory. `logDirectoryTarget` opens a whole log. */
 import { toLeaderEpoch, toOffset } from '@stratalog/proto'
 import type { FuzzTarget } from '@stratalog/proto/fuzzing'
 import { decodeEpochCheckpoint, encodeEpochCheckpoint } from '@stratalog/proto/segment-files'

@@ -58,14 +58,14 @@ async function writeSample(): Promise<SampleFile[]> {
   return fileSystem.namesIn(DIRECTORY).map((name) => [name, fileSystem.contentOf(`${DIRECTORY}/${name}`)])
 }
 
-async function openChanged(input: Buffer): Promise<void> {
+async function openWithReplacedFile(input: Buffer): Promise<void> {
   files ??= await writeSample()
-  const changed = (input[0] ?? 0) % files.length
+  const replacedIndex = (input[0] ?? 0) % files.length
   const fileSystem = new FakeFileSystem()
   await fileSystem.makeDirectory('/data')
   await fileSystem.makeDirectory(DIRECTORY)
   for (const [index, [name, content]] of files.entries()) {
-    await fileSystem.writeFileAtomic(`${DIRECTORY}/${name}`, index === changed ? input.subarray(1) : content)
+    await fileSystem.writeFileAtomic(`${DIRECTORY}/${name}`, index === replacedIndex ? input.subarray(1) : content)
   }
   const log = await openLog(fileSystem, new ProducerStateUpdater(100, CLOCK))
   try {
@@ -81,7 +81,7 @@ export const logDirectoryTarget: FuzzTarget = {
     files ??= await writeSample()
     return files.map(([, content], index) => Buffer.concat([Buffer.of(index), content]))
   },
-  parse: openChanged,
+  parse: openWithReplacedFile,
   isRefusal: (error) => error instanceof LogError,
   weight: 50,
 }

@@ -13,7 +13,7 @@ import {
 } from '@stratalog/proto'
 import { type FuzzTarget, repairBatch } from '@stratalog/proto/fuzzing'
 import type { Message } from 'raft-ts'
-import { CONTROLLER } from '../../controller/peer-requests.ts'
+import { CONTROLLER_REQUEST } from '../../controller/peer-requests.ts'
 import { decodeFrame, encodeFrame, FRAME_PREFIX_BYTES, type PeerFrame } from '../../peer/frame-codec.ts'
 import { PROTOCOL_VERSIONS } from '../../peer/protocol-version.ts'
 import { FrameReader } from '../../peer/tcp/frame-reader.ts'
@@ -87,25 +87,25 @@ const controllerRequests: FuzzTarget = {
     const request = { commandId: 'c1', validateOnly: false, timeoutMs: 1_000, mayForward: true } as const
     const topic = { name: 'orders', partitionCount: 3, replicationFactor: 1, configs: { 'retention.ms': '5' } }
     return [
-      CONTROLLER.request.encode({ ...request, command: { type: 'create-topic', ...topic } }),
-      CONTROLLER.request.encode({ ...request, command: { type: 'barrier' } }),
+      CONTROLLER_REQUEST.request.encode({ ...request, command: { type: 'create-topic', ...topic } }),
+      CONTROLLER_REQUEST.request.encode({ ...request, command: { type: 'barrier' } }),
     ]
   },
-  parse: CONTROLLER.request.decode,
+  parse: CONTROLLER_REQUEST.request.decode,
   isRefusal: isInvalidRequest,
 }
 
 const controllerResponses: FuzzTarget = {
   name: 'network/controller-answer',
   samples: () => [
-    CONTROLLER.response.encode({
+    CONTROLLER_REQUEST.response.encode({
       clusterId: 'c',
       metadataOffset: 5,
       result: { topicId: 'ab'.repeat(16) },
       topic: null,
     }),
   ],
-  parse: CONTROLLER.response.decode,
+  parse: CONTROLLER_REQUEST.response.decode,
   isRefusal: isInvalidRequest,
 }
 
@@ -115,7 +115,7 @@ const METHODS = [ProduceService, FetchService, MetadataService, AdminService, Gr
 )
 
 /** Fuzzes the decoding of gRPC requests. The first byte of an input selects the method. */
-const requests: FuzzTarget = {
+const grpcRequests: FuzzTarget = {
   name: 'network/grpc-request',
   samples: () => {
     const fields = { topic: 'orders', name: 'orders', partition: 1, groupId: 'g', configs: { a: 'b' }, records: [{}] }
@@ -134,4 +134,4 @@ const requests: FuzzTarget = {
   isRefusal: (error) => error instanceof Error && !(error instanceof InvariantError),
 }
 
-export const networkTargets: readonly FuzzTarget[] = [peerFrames, controllerRequests, controllerResponses, requests]
+export const networkTargets: readonly FuzzTarget[] = [peerFrames, controllerRequests, controllerResponses, grpcRequests]

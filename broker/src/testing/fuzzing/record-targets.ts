@@ -72,8 +72,8 @@ const transactionRecords: FuzzTarget = {
   name: 'state/transaction-record',
   samples: () => {
     const participants = [{ kind: 'partition', topicId: TOPIC_ID, partition: 3 } as const]
-    const names = { alias: { producerId: 5, producerEpoch: 2, sequences: { a: 7 } }, renewedFrom: null }
-    const registration = { transactionalId: 'ledger', firstEpoch: 2, joined: participants, ...names }
+    const aliasFields = { alias: { producerId: 5, producerEpoch: 2, sequences: { a: 7 } }, renewedFrom: null }
+    const registration = { transactionalId: 'ledger', firstEpoch: 2, joined: participants, ...aliasFields }
     const value = {
       principal: 'User:ann',
       timeoutMs: 10_000,

@@ -18,7 +18,7 @@ import {
 import type { PeerStats } from '../../peer/peer-stats.ts'
 import { brokerOfNode } from '../../replication/raft-ids.ts'
 
-export class CutPeers implements PeerNetwork {
+export class CuttablePeerNetwork implements PeerNetwork {
   readonly #inner: PeerNetwork
   readonly #isCut: (brokerId: number) => boolean
   #listener: PeerListener | null = null
@@ -56,9 +56,9 @@ export class CutPeers implements PeerNetwork {
       },
       onPeerUp: (peer) => {
         this.#identities.set(peer.brokerId, peer)
-        this.update()
+        this.reportPeerChanges()
       },
-      onPeerDown: () => this.update(),
+      onPeerDown: () => this.reportPeerChanges(),
       onForeignPeer: (peer) => {
         if (!this.#isCut(peer.brokerId)) listener.onForeignPeer?.(peer)
       },
@@ -70,7 +70,7 @@ export class CutPeers implements PeerNetwork {
   }
 
   /** Tells the listener which peers have gone up or down. Must be called after links were cut or restored. */
-  update(): void {
+  reportPeerChanges(): void {
     for (const [brokerId, identity] of this.#identities) {
       const isUp = this.isUp(brokerId)
       if (isUp === this.#up.has(brokerId)) continue

@@ -12,13 +12,14 @@ export interface DistantBroker extends AsyncDisposable {
   readonly line: SlowLine
 }
 
-/** Starts the broker and the link. Dispose of it (`await using`) to stop both. */
+/** Starts the broker and the link. Dispose of the result (`await using`) to stop both. */
 export async function startDistantBroker(
   linkOptions: SlowLineOptions,
   options: TestBrokerOptions = {},
 ): Promise<DistantBroker> {
   const line = new SlowLine(linkOptions)
   let brokerPort = 0
+  // The link listens on a port of its own, and forwards connections to the broker's port.
   const port = await line.leadTo(() => brokerPort)
   const bootstrap = `127.0.0.1:${port}`
   const near = await startTestBroker({ ...options, settings: { ...options.settings, advertised: bootstrap } })

@@ -1,8 +1,9 @@
 /**
  * A TCP proxy between clients and a broker that interferes with data connections, as a firewall might.
  *
- * It recognizes a data connection by its first bytes, and applies a {@link DataTreatment}: `pass` forwards it, `refuse`
- * closes it, `cut` closes it after 2 MiB, and `cut at once` closes it when the broker sends its first byte.
+ * A data connection is an extra connection that a client opens for bulk records, alongside gRPC. The proxy recognizes
+ * it by its first bytes, and applies a {@link DataTreatment}: `pass` forwards it, `refuse` closes it, `cut` closes it
+ * after 2 MiB, and `cut at once` closes it when the broker sends its first byte.
  */
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
@@ -11,7 +12,7 @@ import { startTestBroker } from '../test-broker.ts'
 
 export type DataTreatment = 'pass' | 'refuse' | 'cut' | 'cut at once'
 
-export interface BrokerBehindHost extends AsyncDisposable {
+export interface BrokerBehindProxy extends AsyncDisposable {
   readonly bootstrap: string
   /** Data connections that clients have opened. */
   readonly connectionCount: () => number
@@ -22,29 +23,29 @@ export interface BrokerBehindHost extends AsyncDisposable {
 const CUT_BYTES = 2 * 1024 * 1024
 
 /** Starts a test broker that advertises the address of the proxy in front of it. */
-export async function startBrokerBehindHost(treatment: DataTreatment): Promise<BrokerBehindHost> {
+export async function startBrokerBehindHost(treatment: DataTreatment): Promise<BrokerBehindProxy> {
   let connectionCount = 0
   let dataBytes = 0
   const open = new Set<Socket>()
   const server = createServer((clientSocket) => {
     const brokerSocket = connect(broker.broker.address.port, '127.0.0.1')
-    const end = (): void => {
+    const closeBoth = (): void => {
       clientSocket.destroy()
       brokerSocket.destroy()
     }
-    const count = ({ length }: Buffer): void => {
+    const onData = ({ length }: Buffer): void => {
       dataBytes += length
-      if (treatment === 'cut' && clientSocket.bytesRead + brokerSocket.bytesRead > CUT_BYTES) end()
-      if (treatment === 'cut at once' && brokerSocket.bytesRead > 0) end()
+      if (treatment === 'cut' && clientSocket.bytesRead + brokerSocket.bytesRead > CUT_BYTES) closeBoth()
+      if (treatment === 'cut at once' && brokerSocket.bytesRead > 0) closeBoth()
     }
     open.add(clientSocket)
-    for (const socket of [clientSocket, brokerSocket]) socket.on('error', end).on('close', end)
+    for (const socket of [clientSocket, brokerSocket]) socket.on('error', closeBoth).on('close', closeBoth)
     clientSocket.once('data', (start: Buffer) => {
       clientSocket.pause()
       if (start.toString('latin1').startsWith(DATA_CONNECTION_START)) {
         connectionCount++
-        if (treatment === 'refuse') end()
-        for (const socket of [clientSocket, brokerSocket]) socket.on('data', count)
+        if (treatment === 'refuse') closeBoth()
+        for (const socket of [clientSocket, brokerSocket]) socket.on('data', onData)
       }
       brokerSocket.write(start)
       clientSocket.pipe(brokerSocket)

@@ -7,13 +7,13 @@ import { adoptMemory, releaseMemory } from '../../runtime/frame-memory.ts'
 import { dataBatch } from '../batches.ts'
 import { appendMessage, groupOf, heartbeat } from '../raft-messages.ts'
 import { RecordingPeerListener } from './recording-peer-listener.ts'
-import { inOwnMemory } from './sim-wire.ts'
+import { concatUnpooled } from './sim-wire.ts'
 
 /** A network under test, with control over its clock. */
 export interface PeersSubject {
   /** Creates a broker's endpoint without starting it. */
   create(identity: () => PeerIdentity): Promise<PeerNetwork>
-  /** Advances time until the condition holds. Fails after 10 s. */
+  /** Advances time until the condition holds. Fails after 10 s. `what` describes the condition. */
   until(what: string, condition: () => boolean): Promise<void>
   /** Advances time until the promise settles. */
   runUntilSettled<T>(promise: Promise<T>): Promise<T>
@@ -79,7 +79,7 @@ class Cluster {
   }
 }
 
-function identityOf(brokerId: number, parts: Partial<PeerIdentity> = {}): PeerIdentity {
+function identityOf(brokerId: number, overrides: Partial<PeerIdentity> = {}): PeerIdentity {
   return {
     clusterId: 'c',
     brokerId,
@@ -89,7 +89,7 @@ function identityOf(brokerId: number, parts: Partial<PeerIdentity> = {}): PeerId
     foundingId: null,
     version: '0.1.0',
     featureLevelMax: 1,
-    ...parts,
+    ...overrides,
   }
 }
 
@@ -113,7 +113,7 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
     const [one, two] = await cluster.pair()
     // The batch is larger than a socket accepts in one write.
     const original = dataBatch({ baseOffset: 3, valueBytes: 12_000_000 })
-    const batch = inOwnMemory([original])
+    const batch = concatUnpooled([original])
     adoptMemory(batch, batch.length)
     one.peers.send(appendMessage(GROUP, ROUTE, [batch], { prev: 3, term: 1 }))
     await cluster.subject.until(
@@ -156,7 +156,7 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
     assert.equal(two.listener.messages.length, 1_000)
     assert.deepEqual(
       { sent: raftFrameCount(one) - before.sent, answered: raftFrameCount(two) - before.answered },
-      ONE_FRAME_EACH,
+      ONE_FRAME_PER_DIRECTION,
     )
   },
 
@@ -175,7 +175,7 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
 
   'messages of a peer that must not replicate are dropped; its requests are served': async (cluster) => {
     const [one, two] = await cluster.pair()
-    two.listener.mayReplicateNow = false
+    two.listener.allowsReplication = false
     one.peers.send(heartbeat(GROUP, ROUTE))
     await cluster.subject.until('it is refused', () => two.peers.stats.messagesRefused === 1)
     assert.deepEqual(two.listener.messages, [])
@@ -312,7 +312,7 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
   "the expected responder at an address is checked, and the listener's refusal is reported": async (cluster) => {
     const [one, two] = [await cluster.add(1), await cluster.add(2)]
     one.peers.setPeers(new Map([[3, two.peers.address]]))
-    two.listener.refuse = ({ brokerId }) => `broker ${brokerId} was removed from the cluster`
+    two.listener.rejectionReasonOf = ({ brokerId }) => `broker ${brokerId} was removed from the cluster`
     const pending = one.peers.requestAt(two.peers.address, 'echo', body(''), 5_000)
     await rejectsWith(cluster.subject.runUntilSettled(pending), 'BROKER_NOT_AVAILABLE', /was removed from the cluster/)
     assert.equal(one.peers.isUp(3), false)
@@ -378,4 +378,4 @@ function raftFrameCount({ peers }: Member): number {
   return peers.stats.raftFramesSent
 }
 
-const ONE_FRAME_EACH = { sent: 1, answered: 1 }
+const ONE_FRAME_PER_DIRECTION = { sent: 1, answered: 1 }

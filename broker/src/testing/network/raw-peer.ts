@@ -12,7 +12,7 @@ import { waitFor } from '../clients/wire-client.ts'
 const LIMITS = { frameBytesMax: 512 * 1024 * 1024, headerBytesMax: 64 * 1024 * 1024 }
 
 /** The identity that a raw peer claims. */
-export function rawIdentity(brokerId: number, parts: Partial<PeerIdentity> = {}): PeerIdentity {
+export function rawIdentity(brokerId: number, overrides: Partial<PeerIdentity> = {}): PeerIdentity {
   return {
     clusterId: 'c',
     brokerId,
@@ -22,7 +22,7 @@ export function rawIdentity(brokerId: number, parts: Partial<PeerIdentity> = {})
     foundingId: null,
     version: '0.1.0',
     featureLevelMax: 1,
-    ...parts,
+    ...overrides,
   }
 }
 
@@ -76,7 +76,7 @@ export class RawPeer {
   }
 
   /** Resolves when the connection has closed. */
-  closed(): Promise<void> {
+  waitForClose(): Promise<void> {
     return waitFor(() => this.isClosed, 'the end of the connection')
   }
 }

@@ -5,9 +5,10 @@ import type { PeerIdentity, PeerListener, Rejection } from '../../peer/peer-netw
 
 export type RequestHandler = (body: Buffer, from: PeerIdentity) => Promise<Buffer>
 
-/** Echoes `echo` requests. Handlers for other request kinds can be added. */
+/** Records messages and events, and responds to `echo` requests. Tests can add handlers for other request kinds. */
 export class RecordingPeerListener implements PeerListener {
   readonly messages: Message<Buffer>[] = []
+  /** The outgoing messages that could not be sent. */
   readonly unsent: Message<Buffer>[] = []
   /** The announcements received, as `[kind, body, senderId]`. */
   readonly announcements: [string, string, number][] = []
@@ -15,11 +16,11 @@ export class RecordingPeerListener implements PeerListener {
   readonly events: string[] = []
   readonly handlers: Map<string, RequestHandler> = new Map([['echo', async (body) => body]])
   /** Set to false to make `mayReplicate` reject every peer. */
-  mayReplicateNow = true
+  allowsReplication = true
   /** `mayReplicate` rejects the peers for which this returns false. */
-  knows: (peer: PeerIdentity) => boolean = () => true
+  isKnownPeer: (peer: PeerIdentity) => boolean = () => true
   /** Returns the reason to reject a peer's connection, or null to accept it. */
-  refuse: (peer: PeerIdentity) => string | null = () => null
+  rejectionReasonOf: (peer: PeerIdentity) => string | null = () => null
   /** Called for each message after it is recorded. */
   afterMessage: ((message: Message<Buffer>) => void) | null = null
   #checkedPeers: PeerIdentity[] = []
@@ -31,11 +32,11 @@ export class RecordingPeerListener implements PeerListener {
 
   mayReplicate(peer: PeerIdentity): boolean {
     this.#checkedPeers.push(peer)
-    return this.mayReplicateNow && this.knows(peer)
+    return this.allowsReplication && this.isKnownPeer(peer)
   }
 
   rejectionOf(peer: PeerIdentity): Rejection | null {
-    const reason = this.refuse(peer)
+    const reason = this.rejectionReasonOf(peer)
     return reason === null ? null : { reason, code: 'BROKER_NOT_AVAILABLE' }
   }
 

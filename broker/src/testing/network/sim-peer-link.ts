@@ -3,7 +3,8 @@
  *
  * As on the real network, a link has a control channel and a bulk channel. The Raft messages sent in one event loop
  * turn form one frame per channel. A channel's frames arrive in order, but individual Raft messages may be lost,
- * duplicated or delayed. Announcements are delivered reliably and in order for as long as the connection lasts.
+ * duplicated or delayed. Announcements (one-way messages outside Raft) are delivered reliably and in order for as long
+ * as the connection lasts.
  */
 import type { Message } from 'raft-ts'
 import type { PeerFrame } from '../../peer/frame-codec.ts'
@@ -11,19 +12,19 @@ import { isBulk } from '../../peer/message-codec.ts'
 import { addressesOf, type PeerAddress, type PeerIdentity, type PeerRoute } from '../../peer/peer-network.ts'
 import { PendingRequests } from '../../peer/pending-requests.ts'
 import { ResponseLostError } from '../../peer/request-errors.ts'
-import { releaseSent } from '../../replication/entry-memory.ts'
-import type { SimMedium, SimPeerEnd } from './sim-peer-types.ts'
-import { overTheWire } from './sim-wire.ts'
+import { releaseMessageBatches } from '../../replication/entry-memory.ts'
+import type { SimMedium, SimPeerEndpoint } from './sim-peer-types.ts'
+import { roundTripFrame } from './sim-wire.ts'
 
 const RECONNECT_MIN_MS = 50
 const RECONNECT_MAX_MS = 2_000
 /** The maximum extra delay of a reordered message, as a multiple of the normal delay. */
-const REORDER_DELAYS_MAX = 10
+const REORDER_DELAY_FACTOR_MAX = 10
 
 /** A frame in flight and its receiver. */
 interface Delivery {
   readonly frame: PeerFrame
-  readonly other: SimPeerEnd | null
+  readonly receiver: SimPeerEndpoint | null
 }
 
 /** The messages of the current turn, and the frames in flight, oldest first. */
@@ -38,7 +39,7 @@ class Channel {
 export class SimLink {
   readonly brokerId: number
   readonly #network: SimMedium
-  readonly #local: SimPeerEnd
+  readonly #local: SimPeerEndpoint
   readonly #requests: PendingRequests
   #control = new Channel()
   #bulk = new Channel()
@@ -48,7 +49,7 @@ export class SimLink {
   #addresses: readonly PeerAddress[]
   #address: PeerAddress
   /** The connected peer; null while disconnected. */
-  #remote: SimPeerEnd | null = null
+  #remote: SimPeerEndpoint | null = null
   /** The identity that this broker last sent. */
   #sentIdentity: PeerIdentity
   #silentMs = 0
@@ -56,7 +57,11 @@ export class SimLink {
   #cancelConnect: () => void
   #isClosed = false
 
-  constructor(network: SimMedium, local: SimPeerEnd, peer: { readonly brokerId: number; readonly route: PeerRoute }) {
+  constructor(
+    network: SimMedium,
+    local: SimPeerEndpoint,
+    peer: { readonly brokerId: number; readonly route: PeerRoute },
+  ) {
     this.#network = network
     this.#local = local
     this.brokerId = peer.brokerId
@@ -71,7 +76,7 @@ export class SimLink {
     return this.#remote !== null && !this.#isClosed
   }
 
-  isConnectedTo(other: SimPeerEnd): boolean {
+  isConnectedTo(other: SimPeerEndpoint): boolean {
     return this.#remote === other
   }
 
@@ -208,13 +213,13 @@ export class SimLink {
     const sent = channel.messages.splice(0)
     this.#local.stats.messagesSent += sent.length
     for (const message of sent) {
-      if (this.#network.happens(faults.lossRate)) continue
-      if (this.#network.happens(faults.duplicationRate)) this.#deliverLate(message)
-      if (this.#network.happens(faults.reorderRate)) this.#deliverLate(message)
+      if (this.#network.chance(faults.lossRate)) continue
+      if (this.#network.chance(faults.duplicationRate)) this.#deliverLate(message)
+      if (this.#network.chance(faults.reorderRate)) this.#deliverLate(message)
       else inOrder.push(message)
     }
     if (inOrder.length > 0) this.#deliver(channel, { kind: 'raft', messages: inOrder })
-    sent.forEach(releaseSent)
+    sent.forEach(releaseMessageBatches)
   }
 
   /** Frames of a channel are delivered in order, so on a slow link a large frame delays the next. */
@@ -223,7 +228,7 @@ export class SimLink {
     const nowMs = clock.nowMs()
     channel.busyUntilMs = Math.max(nowMs, channel.busyUntilMs) + (1000 * sizeOf(frame)) / faults.bytesPerSecond
     channel.lastArrivalMs = Math.max(channel.busyUntilMs + this.#network.delayMs(), channel.lastArrivalMs)
-    channel.inFlight.push({ frame: this.#encoded(frame), other: this.#remote })
+    channel.inFlight.push({ frame: this.#countAndEncode(frame), receiver: this.#remote })
     clock.schedule(channel.lastArrivalMs - nowMs, () => {
       const first = channel.inFlight.shift()
       if (first !== undefined) this.#arrive(first)
@@ -232,45 +237,45 @@ export class SimLink {
 
   /** Delivers a message out of order. */
   #deliverLate(message: Message<Buffer>): void {
-    const delivery = { frame: this.#encoded({ kind: 'raft', messages: [message] }), other: this.#remote }
-    const delayMs = this.#network.delayMs() * (1 + this.#network.random() * REORDER_DELAYS_MAX)
+    const delivery = { frame: this.#countAndEncode({ kind: 'raft', messages: [message] }), receiver: this.#remote }
+    const delayMs = this.#network.delayMs() * (1 + this.#network.random() * REORDER_DELAY_FACTOR_MAX)
     this.#network.clock.schedule(delayMs, () => this.#arrive(delivery))
   }
 
-  #encoded(frame: PeerFrame): PeerFrame {
+  #countAndEncode(frame: PeerFrame): PeerFrame {
     this.#local.stats.framesSent++
     if (frame.kind === 'raft') this.#local.stats.raftFramesSent++
-    return overTheWire(frame)
+    return roundTripFrame(frame)
   }
 
   #deliverAnnouncements(): void {
     while (this.#announcements.length > 0) {
-      const [{ frame, other }] = this.#announcements as [Delivery]
-      if (other === null || this.#network.isCut(this.#local.brokerId, other.brokerId)) return
+      const [{ frame, receiver }] = this.#announcements as [Delivery]
+      if (receiver === null || this.#network.isCut(this.#local.brokerId, receiver.brokerId)) return
       this.#announcements.shift()
-      other.stats.framesReceived++
+      receiver.stats.framesReceived++
       if (frame.kind !== 'announcement') continue
-      other.listener?.onAnnouncement(frame.announcement, frame.body, this.#local.brokerId)
+      receiver.listener?.onAnnouncement(frame.announcement, frame.body, this.#local.brokerId)
     }
   }
 
   #arrive(delivery: Delivery): void {
-    const { frame, other } = delivery
-    const listener = other?.listener ?? null
+    const { frame, receiver } = delivery
+    const listener = receiver?.listener ?? null
     if (frame.kind === 'announcement') {
-      if (other === this.#remote) this.#announcements.push(delivery)
+      if (receiver === this.#remote) this.#announcements.push(delivery)
       this.#deliverAnnouncements()
       return
     }
-    if (other === null || listener === null || this.#network.isCut(this.#local.brokerId, other.brokerId)) return
-    other.stats.framesReceived++
+    if (receiver === null || listener === null || this.#network.isCut(this.#local.brokerId, receiver.brokerId)) return
+    receiver.stats.framesReceived++
     if (frame.kind !== 'raft') return
     if (!listener.mayReplicate(this.#sentIdentity)) {
-      other.stats.messagesRefused += frame.messages.length
+      receiver.stats.messagesRefused += frame.messages.length
       return
     }
     for (const message of frame.messages) {
-      other.stats.messagesReceived++
+      receiver.stats.messagesReceived++
       listener.onMessage(message)
     }
   }

@@ -7,7 +7,7 @@
 import { invariant } from '@stratalog/proto'
 import type { PeerAddress, PeerIdentity } from '../../peer/peer-network.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import type { SimMedium, SimNetworkFaults, SimPeerEnd } from './sim-peer-types.ts'
+import type { SimMedium, SimNetworkFaults, SimPeerEndpoint } from './sim-peer-types.ts'
 import { SimPeers } from './sim-peers.ts'
 
 /** A network without faults. */
@@ -17,7 +17,7 @@ export const GOOD_NETWORK: SimNetworkFaults = {
   lossRate: 0,
   duplicationRate: 0,
   reorderRate: 0,
-  refusalRate: 0,
+  sendRejectionRate: 0,
   requestLossRate: 0,
   bytesPerSecond: Number.POSITIVE_INFINITY,
 }
@@ -43,7 +43,7 @@ export class SimPeerNetwork implements SimMedium {
   /** The active faults. They may be changed at any time. */
   faults: SimNetworkFaults = GOOD_NETWORK
   readonly #brokers = new Map<number, SimPeers>()
-  readonly #cuts = new Set<string>()
+  readonly #cutLinks = new Set<string>()
   #nextPort = 1
 
   constructor(options: SimNetworkOptions) {
@@ -64,13 +64,14 @@ export class SimPeerNetwork implements SimMedium {
     return peers
   }
 
+  /** Returns the endpoint of the broker that listens at the address; null if there is none. */
   at({ port }: PeerAddress): SimPeers | null {
     return this.#brokers.get(port) ?? null
   }
 
   /** Silently drops all traffic from one broker to another, including messages in flight. */
   cut(from: number, to: number): void {
-    this.#cuts.add(`${from}>${to}`)
+    this.#cutLinks.add(`${from}>${to}`)
   }
 
   cutBoth(a: number, b: number): void {
@@ -80,34 +81,34 @@ export class SimPeerNetwork implements SimMedium {
 
   /** Restores one direction of a link. */
   heal(from: number, to: number): void {
-    this.#cuts.delete(`${from}>${to}`)
+    this.#cutLinks.delete(`${from}>${to}`)
   }
 
   healAll(): void {
-    this.#cuts.clear()
+    this.#cutLinks.clear()
   }
 
   /** Whether traffic from `from` to `to` is being dropped. */
   isCut(from: number, to: number): boolean {
-    return this.#cuts.has(`${from}>${to}`)
+    return this.#cutLinks.has(`${from}>${to}`)
   }
 
-  /** The delay of the next message. */
+  /** Draws a random delay for a message. */
   delayMs(): number {
     const { delayMinMs, delayMaxMs } = this.faults
     return delayMinMs + this.random() * (delayMaxMs - delayMinMs)
   }
 
   /**
-   * Returns true with probability `rate`. A rate of 0 draws no number, so a disabled fault does not change a seed's
-   * run.
+   * Returns true with probability `rate`. A rate of 0 consumes no random number, so a disabled fault does not change
+   * the run that a seed produces.
    */
-  happens(rate: number): boolean {
+  chance(rate: number): boolean {
     return rate > 0 && this.random() < rate
   }
 
   /** Removes a broker whose process has exited. Its peers are notified after a delay, unless the link is cut. */
-  leave(broker: SimPeerEnd): void {
+  leave(broker: SimPeerEndpoint): void {
     this.#brokers.delete(broker.address.port)
     for (const other of this.#brokers.values()) {
       this.clock.schedule(this.delayMs(), () => {

@@ -17,7 +17,7 @@ export interface SimNetworkFaults {
   /** The rate of reordered Raft messages, which get up to ten times the normal delay in addition. */
   readonly reorderRate: number
   /** The rate of Raft messages that are rejected as if the send queue were full. The sender is notified. */
-  readonly refusalRate: number
+  readonly sendRejectionRate: number
   /** The rate of lost requests and responses, which make the sender time out. */
   readonly requestLossRate: number
   /** The bandwidth of each of a link's two channels. Excess data is queued. */
@@ -25,37 +25,46 @@ export interface SimNetworkFaults {
 }
 
 /** One broker's endpoint on the simulated network. */
-export interface SimPeerEnd {
+export interface SimPeerEndpoint {
   readonly brokerId: number
   readonly address: PeerAddress
   readonly identity: () => PeerIdentity
   readonly stats: PeerStats
   /** Null before the endpoint is started and after it is closed. */
   readonly listener: PeerListener | null
-  /** Called when the process of `gone` has exited and its host resets the connection. */
-  onReset(gone: SimPeerEnd): void
+  /** Called when the process of `exitedPeer` has exited and its host resets the connection. */
+  onReset(exitedPeer: SimPeerEndpoint): void
   /** Called when another broker has connected to this broker. */
   onPeerConnected(brokerId: number): void
-  handshake(other: SimPeerEnd | null, brokerId: number | null): Rejection | null
-  isCutOff(other: SimPeerEnd): boolean
+  /**
+   * Simulates the handshake with `other`. Returns why it fails, or null if it succeeds.
+   * @param brokerId the id that `other` must have; null for any.
+   */
+  handshake(other: SimPeerEndpoint | null, brokerId: number | null): Rejection | null
+  /** Whether the link to `other` is cut in either direction. */
+  isCutOff(other: SimPeerEndpoint): boolean
+  /** Delivers a request to `other` and passes the response to `onResponse`, unless the network loses either message. */
   deliverRequest(
-    other: SimPeerEnd,
+    other: SimPeerEndpoint,
     request: string,
     body: Buffer,
-    settle: (response: Buffer | StratalogError) => void,
+    onResponse: (response: Buffer | StratalogError) => void,
   ): void
 }
 
-/** The simulated network, as its endpoints and links use it. Implemented and documented by SimPeerNetwork. */
+/** The simulated network, as its endpoints and links use it. SimPeerNetwork implements it. */
 export interface SimMedium {
   readonly clock: Clock
   readonly random: () => number
   readonly peerTimeoutMs: number
   readonly pingIntervalMs: number
   readonly faults: SimNetworkFaults
-  at(address: PeerAddress): SimPeerEnd | null
+  /** Returns the endpoint that listens at `address`; null if there is none. */
+  at(address: PeerAddress): SimPeerEndpoint | null
   isCut(from: number, to: number): boolean
   delayMs(): number
-  happens(rate: number): boolean
-  leave(broker: SimPeerEnd): void
+  /** Returns true with probability `rate`. */
+  chance(rate: number): boolean
+  /** Removes a broker whose process has exited. */
+  leave(broker: SimPeerEndpoint): void
 }

@@ -161,7 +161,7 @@ test('messages are lost, duplicated and reordered at the configured rates; annou
 test('the same seed gives the same run, and a different seed a different one', async () => {
   const course = async (seed: number) => {
     const { clock, network, ends, listeners } = await pair(seed)
-    network.faults = { ...GOOD_NETWORK, lossRate: 0.2, duplicationRate: 0.2, reorderRate: 0.2, refusalRate: 0.1 }
+    network.faults = { ...GOOD_NETWORK, lossRate: 0.2, duplicationRate: 0.2, reorderRate: 0.2, sendRejectionRate: 0.1 }
     for (let term = 1; term <= 100; term++) {
       ends[0].send(numbered(term))
       if (term % 7 === 0) await pass(clock, 0.3)

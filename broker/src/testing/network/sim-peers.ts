@@ -18,13 +18,13 @@ import type {
 import { PeerStats } from '../../peer/peer-stats.ts'
 import { PendingRequests } from '../../peer/pending-requests.ts'
 import { PROTOCOL_VERSIONS } from '../../peer/protocol-version.ts'
-import { errorToSend, unreachable } from '../../peer/request-errors.ts'
+import { errorToSend, unreachableError } from '../../peer/request-errors.ts'
 import { brokerOfNode } from '../../replication/raft-ids.ts'
 import { SimLink } from './sim-peer-link.ts'
-import type { SimMedium, SimPeerEnd } from './sim-peer-types.ts'
-import { overTheWire } from './sim-wire.ts'
+import type { SimMedium, SimPeerEndpoint } from './sim-peer-types.ts'
+import { roundTripFrame } from './sim-wire.ts'
 
-export class SimPeers implements PeerNetwork, SimPeerEnd {
+export class SimPeers implements PeerNetwork, SimPeerEndpoint {
   readonly address: PeerAddress
   readonly brokerId: number
   readonly stats: PeerStats = new PeerStats()
@@ -68,8 +68,8 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
     if (this.listener === null) return
     for (const link of [...this.#links.values()]) {
       const route = this.#routes.get(link.brokerId)
-      if (route === undefined) this.#drop(link)
-      else queueMicrotask(() => this.#update(link, route))
+      if (route === undefined) this.#dropLink(link)
+      else queueMicrotask(() => this.#updateLink(link, route))
     }
     for (const [brokerId, route] of this.#routes) {
       if (!this.#links.has(brokerId)) this.#links.set(brokerId, new SimLink(this.#network, this, { brokerId, route }))
@@ -79,7 +79,7 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
   send(message: Message<Buffer>): void {
     if (this.#isClosed) return
     const link = this.#links.get(brokerOfNode(message.to))
-    if (link?.isUp !== true || this.#network.happens(this.#network.faults.refusalRate)) this.#unsent.push(message)
+    if (link?.isUp !== true || this.#network.chance(this.#network.faults.sendRejectionRate)) this.#unsent.push(message)
     else link.send(message)
     this.#flushLater()
   }
@@ -97,14 +97,14 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
     const target = `the broker at ${address.host}:${address.port}`
     let responder: PeerIdentity | null = null
     const response = this.#requests.begin(target, kind, timeoutMs, (id) => {
-      const settle = (result: Buffer | StratalogError): void => this.#requests.settle(id, result)
+      const onResponse = (result: Buffer | StratalogError): void => this.#requests.settle(id, result)
       this.#network.clock.schedule(this.#network.delayMs(), () => {
         const other = this.#network.at(address)
         const rejection = this.handshake(other, null)
-        if (rejection !== null) settle(unreachable(target, rejection, address))
+        if (rejection !== null) onResponse(unreachableError(target, rejection, address))
         else if (other !== null && rejection === null) {
           responder = other.identity()
-          this.deliverRequest(other, kind, body, settle)
+          this.deliverRequest(other, kind, body, onResponse)
         }
       })
     })
@@ -151,10 +151,10 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
     this.#network.leave(this)
   }
 
-  /** Called when the process of `gone` has exited and its host resets the connection. */
-  onReset(gone: SimPeerEnd): void {
+  /** Called when the process of `exitedPeer` has exited and its host resets the connection. */
+  onReset(exitedPeer: SimPeerEndpoint): void {
     for (const link of this.#links.values())
-      if (link.isConnectedTo(gone)) link.onConnectionLost('the other side closed it')
+      if (link.isConnectedTo(exitedPeer)) link.onConnectionLost('the other side closed it')
   }
 
   /** Called when another broker has connected to this broker. */
@@ -163,12 +163,12 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
   }
 
   /**
-   * Runs the handshake in both directions, and returns the rejection or null. A peer without a listener refuses like a
-   * closed port. A cut link also yields null, because no response arrives.
+   * Runs the handshake in both directions. Returns the rejection, or null if neither side rejects the other. The result
+   * is also null on a cut link, because no response arrives. A peer without a listener refuses like a closed port.
    *
    * @param brokerId the expected broker; null for any
    */
-  handshake(other: SimPeerEnd | null, brokerId: number | null): Rejection | null {
+  handshake(other: SimPeerEndpoint | null, brokerId: number | null): Rejection | null {
     const remoteListener = other?.listener ?? null
     const localListener = this.listener
     if (other === null || remoteListener === null || localListener === null)
@@ -184,31 +184,31 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
     })
     if (remoteRejection !== null)
       return { ...remoteRejection, reason: `rejected by the peer: ${remoteRejection.reason}` }
-    const refusal = (peer: PeerIdentity): Rejection | null =>
+    const localRejectionOf = (peer: PeerIdentity): Rejection | null =>
       brokerId === null ? localListener.rejectionOf(peer) : rejectionOfDialled(localListener, peer)
     const rejection = rejectionOf(hello(remoteIdentity), {
       local: localIdentity,
       brokerId,
       certificate: null,
-      extraCheck: refusal,
+      extraCheck: localRejectionOf,
     })
     return rejection === null ? null : asLocalRejection(rejection)
   }
 
   /** Whether the link is cut in either direction. A TCP connection needs both directions. */
-  isCutOff(other: SimPeerEnd): boolean {
+  isCutOff(other: SimPeerEndpoint): boolean {
     return this.#network.isCut(this.brokerId, other.brokerId) || this.#network.isCut(other.brokerId, this.brokerId)
   }
 
-  /** Delivers a request and its response, unless the network loses one. */
+  /** Delivers a request and its response, unless the network loses either. `settle` receives the response. */
   deliverRequest(
-    other: SimPeerEnd,
+    other: SimPeerEndpoint,
     request: string,
     body: Buffer,
-    settle: (response: Buffer | StratalogError) => void,
+    onResponse: (response: Buffer | StratalogError) => void,
   ): void {
     const from = this.identity()
-    const sent = overTheWire({ kind: 'request', id: 1, request, body })
+    const sent = roundTripFrame({ kind: 'request', id: 1, request, body })
     this.#network.clock.schedule(this.#network.delayMs(), () => {
       const { listener } = other
       if (listener === null || this.#losesMessage(other)) return
@@ -217,33 +217,33 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
       void listener
         .onRequest(sent.request, sent.body, from)
         .catch((error: unknown) => errorToSend(error, request))
-        .then((response) => this.#deliverResponse(other, response, settle))
+        .then((response) => this.#deliverResponse(other, response, onResponse))
     })
   }
 
   #deliverResponse(
-    other: SimPeerEnd,
+    other: SimPeerEndpoint,
     response: Buffer | StratalogError,
-    settle: (response: Buffer | StratalogError) => void,
+    onResponse: (response: Buffer | StratalogError) => void,
   ): void {
-    const frame = overTheWire(
+    const frame = roundTripFrame(
       response instanceof StratalogError
         ? { kind: 'error', id: 1, error: response }
         : { kind: 'answer', id: 1, body: response },
     )
     this.#network.clock.schedule(this.#network.delayMs(), () => {
       if (other.listener === null || this.#isClosed || this.#losesMessage(other)) return
-      if (frame.kind === 'error') settle(frame.error)
-      else if (frame.kind === 'answer') settle(frame.body)
+      if (frame.kind === 'error') onResponse(frame.error)
+      else if (frame.kind === 'answer') onResponse(frame.body)
     })
   }
 
-  #losesMessage(other: SimPeerEnd): boolean {
-    return this.isCutOff(other) || this.#network.happens(this.#network.faults.requestLossRate)
+  #losesMessage(other: SimPeerEndpoint): boolean {
+    return this.isCutOff(other) || this.#network.chance(this.#network.faults.requestLossRate)
   }
 
   /** Applies a new route, and drops the connection if another process is now registered under the peer's id. */
-  #update(link: SimLink, route: PeerRoute): void {
+  #updateLink(link: SimLink, route: PeerRoute): void {
     if (this.#links.get(link.brokerId) !== link) return
     link.reroute(route)
     if (link.peer !== null && this.listener?.mayReplicate(link.peer) === false)
@@ -251,7 +251,7 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
   }
 
   /** Removes a link. The listener is notified asynchronously, after the caller has finished. */
-  #drop(link: SimLink): void {
+  #dropLink(link: SimLink): void {
     this.#links.delete(link.brokerId)
     queueMicrotask(() => link.close('it is no longer a peer'))
   }

@@ -20,11 +20,11 @@ export interface SlowLineOptions {
 }
 
 /**
- * A connection may queue `WAITING_BYTES_MIN` bytes or the amount that the link sends in `WAITING_MS`, whichever is
+ * A connection may queue `QUEUE_BYTES_MIN` bytes or the amount that the link sends in `QUEUE_MS`, whichever is
  * larger. Above that limit, the relay stops reading from the connection.
  */
-const WAITING_BYTES_MIN = 64 * 1024
-const WAITING_MS = 50
+const QUEUE_BYTES_MIN = 64 * 1024
+const QUEUE_MS = 50
 /** Bytes sent for one connection at a time, so that another connection's small message waits only briefly. */
 const PACKET_BYTES = 4 * 1024
 /** Maximum bytes that the receiver may leave unread. */
@@ -84,8 +84,8 @@ export class SlowLine implements AsyncDisposable {
       socket.on('error', () => socket.destroy())
       socket.once('close', () => this.#sockets.delete(socket))
     }
-    this.#up.join(clientSocket, targetSocket)
-    this.#down.join(targetSocket, clientSocket)
+    this.#up.addFlow(clientSocket, targetSocket)
+    this.#down.addFlow(targetSocket, clientSocket)
   }
 }
 
@@ -93,7 +93,7 @@ export class SlowLine implements AsyncDisposable {
 interface Flow {
   readonly from: Socket
   readonly to: Socket
-  waitingBytes: number
+  queuedBytes: number
 }
 
 interface Packet {
@@ -101,7 +101,7 @@ interface Packet {
   /** Null marks the end of the connection, which is delivered after its bytes. */
   readonly bytes: Buffer | null
   /** The time at which the packet's last byte leaves the queue. */
-  readonly leavesMs: number
+  readonly departsAtMs: number
 }
 
 /** One direction of the link. */
@@ -110,19 +110,20 @@ class Direction {
   readonly #queue: Packet[] = []
   /** Packets before this index have left the queue and are in flight. */
   #departedCount = 0
+  /** The time at which the link will have transmitted all queued packets. */
   #freeAtMs = 0
   #timer: NodeJS.Timeout | null = null
   #isCut = false
   carriedBytes = 0
-  readonly #waitingBytesMax: number
+  readonly #queuedBytesMax: number
 
   constructor(options: SlowLineOptions) {
     this.#options = options
-    this.#waitingBytesMax = Math.max(WAITING_BYTES_MIN, (options.bytesPerSecond * WAITING_MS) / 1000)
+    this.#queuedBytesMax = Math.max(QUEUE_BYTES_MIN, (options.bytesPerSecond * QUEUE_MS) / 1000)
   }
 
-  join(from: Socket, to: Socket): void {
-    const flow: Flow = { from, to, waitingBytes: 0 }
+  addFlow(from: Socket, to: Socket): void {
+    const flow: Flow = { from, to, queuedBytes: 0 }
     from.on('data', (bytes: Buffer) => this.#onData(flow, bytes))
     from.once('end', () => this.#enqueue(flow, null))
     from.once('close', () => this.#enqueue(flow, null))
@@ -138,7 +139,7 @@ class Direction {
     for (let start = 0; start < bytes.length; start += PACKET_BYTES) {
       this.#enqueue(flow, bytes.subarray(start, start + PACKET_BYTES))
     }
-    if (flow.waitingBytes >= this.#waitingBytesMax) flow.from.pause()
+    if (flow.queuedBytes >= this.#queuedBytesMax) flow.from.pause()
   }
 
   #enqueue(flow: Flow, bytes: Buffer | null): void {
@@ -147,9 +148,9 @@ class Direction {
     const count = bytes?.length ?? 0
     const transmitMs = bytesPerSecond === 0 ? 0 : (count * 1000) / bytesPerSecond
     this.#freeAtMs = Math.max(performance.now(), this.#freeAtMs) + transmitMs
-    flow.waitingBytes += count
+    flow.queuedBytes += count
     this.carriedBytes += count
-    this.#queue.push({ flow, bytes, leavesMs: this.#freeAtMs })
+    this.#queue.push({ flow, bytes, departsAtMs: this.#freeAtMs })
     this.#scheduleTimer()
   }
 
@@ -157,8 +158,8 @@ class Direction {
     if (this.#timer !== null || this.#isCut) return
     const next = this.#queue[0]
     if (next === undefined) return
-    const nextDepartureMs = this.#queue[this.#departedCount]?.leavesMs ?? Number.POSITIVE_INFINITY
-    const dueMs = Math.min(nextDepartureMs, next.leavesMs + this.#options.delayMs)
+    const nextDepartureMs = this.#queue[this.#departedCount]?.departsAtMs ?? Number.POSITIVE_INFINITY
+    const dueMs = Math.min(nextDepartureMs, next.departsAtMs + this.#options.delayMs)
     this.#timer = setTimeout(
       () => {
         this.#timer = null
@@ -170,14 +171,17 @@ class Direction {
 
   #advancePackets(): void {
     const nowMs = performance.now()
-    while (this.#departedCount < this.#queue.length && this.#queue[this.#departedCount]!.leavesMs <= nowMs) {
+    while (this.#departedCount < this.#queue.length && this.#queue[this.#departedCount]!.departsAtMs <= nowMs) {
       const { flow, bytes } = this.#queue[this.#departedCount++]!
-      flow.waitingBytes -= bytes?.length ?? 0
-      invariant(flow.waitingBytes >= 0, 'a packet leaves the queue once')
+      flow.queuedBytes -= bytes?.length ?? 0
+      invariant(flow.queuedBytes >= 0, 'a packet leaves the queue once')
       this.#updateFlowControl(flow)
     }
     let arrivedCount = 0
-    while (arrivedCount < this.#departedCount && this.#queue[arrivedCount]!.leavesMs + this.#options.delayMs <= nowMs) {
+    while (
+      arrivedCount < this.#departedCount &&
+      this.#queue[arrivedCount]!.departsAtMs + this.#options.delayMs <= nowMs
+    ) {
       const { flow, bytes } = this.#queue[arrivedCount++]!
       if (bytes === null) flow.to.destroySoon()
       else if (flow.to.writable) flow.to.write(bytes)
@@ -188,7 +192,7 @@ class Direction {
   }
 
   #updateFlowControl(flow: Flow): void {
-    if (flow.waitingBytes < this.#waitingBytesMax && flow.to.writableLength < UNREAD_BYTES_MAX) flow.from.resume()
+    if (flow.queuedBytes < this.#queuedBytesMax && flow.to.writableLength < UNREAD_BYTES_MAX) flow.from.resume()
     else flow.from.pause()
   }
 }

@@ -28,17 +28,17 @@ const ADMIN: Principal = { kind: 'User', name: 'admin' }
 const ALICE: Principal = { kind: 'User', name: 'alice' }
 /** A queue that always exists, so that an unfiltered list of queues is never empty. */
 const QUEUE = 'jobs'
-const BUDGET_BYTES = 2 ** 30
+const CONNECTION_BUDGET_BYTES = 2 ** 30
 
 type AnyMethod = RpcMethod<never, unknown, never, unknown>
 
 export class AclCluster implements KafkaTarget, GrpcTarget {
   readonly core: BrokerCore
   readonly kafkaHandlers: readonly KafkaHandler[]
-  /** Sends a request as alice. */
+  /** Sends a Kafka request as the user alice, whose permissions `grant` sets. */
   readonly kafka: KafkaCall
   readonly #asAdmin: KafkaCall
-  readonly #grpc = new Map<string, (request: unknown) => Promise<unknown>>()
+  readonly #grpcHandlers = new Map<string, (request: unknown) => Promise<unknown>>()
   #aclIds: readonly string[] = []
 
   private constructor(core: BrokerCore) {
@@ -51,7 +51,7 @@ export class AclCluster implements KafkaTarget, GrpcTarget {
       server: this.#recordingServer() as unknown as GrpcServer,
       services: core.clients,
       dataConnections: {
-        expect: () => Buffer.alloc(0),
+        issueTicket: () => Buffer.alloc(0),
         pool: new BufferPool({ clock: SYSTEM_CLOCK }),
         clock: SYSTEM_CLOCK,
       },
@@ -68,7 +68,7 @@ export class AclCluster implements KafkaTarget, GrpcTarget {
 
   /** Paths of all gRPC methods that have a handler. */
   get grpcPaths(): readonly string[] {
-    return [...this.#grpc.keys()]
+    return [...this.#grpcHandlers.keys()]
   }
 
   get topicId(): string {
@@ -76,7 +76,7 @@ export class AclCluster implements KafkaTarget, GrpcTarget {
   }
 
   async grpc<In>(method: RpcMethod<In, unknown, never, unknown>, request: In): Promise<unknown> {
-    const call = this.#grpc.get(method.path)
+    const call = this.#grpcHandlers.get(method.path)
     if (call === undefined) throw new Error(`${method.path} is not bound`)
     try {
       // Some encoders return a list of chunks instead of a buffer, so copy the result into one.
@@ -127,19 +127,19 @@ export class AclCluster implements KafkaTarget, GrpcTarget {
     return this.core.stop()
   }
 
-  /** Returns a fake gRPC server that stores each registered handler in `#grpc`. */
+  /** Returns a fake gRPC server that stores each registered handler in `#grpcHandlers`. */
   #recordingServer() {
     type Outbound = OutboundStream<unknown>
     return {
       toClientError: (error: unknown) => error,
       unary: ({ path }: AnyMethod, handle: (request: unknown, context: RequestContext) => unknown) => {
-        this.#grpc.set(path, async (request) => await handle(request, contextOf(ALICE)))
+        this.#grpcHandlers.set(path, async (request) => await handle(request, contextOf(ALICE)))
       },
       serverStream: ({ path }: AnyMethod, handle: (request: unknown, stream: Outbound) => void) => {
-        this.#grpc.set(path, (request) => firstMessage((call) => handle(request, call)))
+        this.#grpcHandlers.set(path, (request) => firstMessage((call) => handle(request, call)))
       },
       bidirectional: ({ path }: AnyMethod, handle: (call: StreamCall<unknown, unknown>) => void) => {
-        this.#grpc.set(path, (request) =>
+        this.#grpcHandlers.set(path, (request) =>
           firstMessage((call) => {
             handle(call)
             call.send(request)
@@ -151,15 +151,15 @@ export class AclCluster implements KafkaTarget, GrpcTarget {
 }
 
 function contextOf(principal: Principal): RequestContext {
-  return memoryContext(memoryConnection(BUDGET_BYTES), undefined, principal)
+  return memoryContext(memoryConnection(CONNECTION_BUDGET_BYTES), undefined, principal)
 }
 
 async function firstMessage(begin: (call: MemoryStreamCall<unknown, unknown>) => void): Promise<unknown> {
-  const call = new MemoryStreamCall<unknown, unknown>(memoryConnection(BUDGET_BYTES), ALICE)
+  const call = new MemoryStreamCall<unknown, unknown>(memoryConnection(CONNECTION_BUDGET_BYTES), ALICE)
   begin(call)
-  await waitFor(() => call.written.length > 0 || call.ending !== null, 'a message')
+  await waitFor(() => call.written.length > 0 || call.outcome !== null, 'a message')
   const [first] = call.flush()
   call.disconnect()
-  if (first === undefined && isStratalogError(call.ending)) throw call.ending
+  if (first === undefined && isStratalogError(call.outcome)) throw call.outcome
   return first
 }

@@ -51,8 +51,8 @@ const { OffsetAnchor } = stratalog.v1
 const PARTITION = { topic: TOPIC, partition: 0 }
 const PARTITIONS = [{ topic: TOPIC, partitions: [0] }]
 const FROM_START = { ...PARTITION, anchor: OffsetAnchor.OFFSET_ANCHOR_EARLIEST }
-const ALTERS_CLUSTER = [need(31, 'alter cluster')]
-const DESCRIBES_CLUSTER = [need(31, 'describe cluster')]
+const NEEDS_ALTER_CLUSTER = [need(31, 'alter cluster')]
+const NEEDS_DESCRIBE_CLUSTER = [need(31, 'describe cluster')]
 
 const RECORDS: readonly GrpcRow[] = [
   row([ProduceService.produceStream], { batches: [{ ...PARTITION, recordBatch: dataBatch({ baseOffset: 0 }) }] }, [
@@ -64,7 +64,7 @@ const RECORDS: readonly GrpcRow[] = [
   row([ProduceService.initProducerId], { producerId: -1, producerEpoch: -1 }, [
     need(31, 'write topic', 'idempotent-write cluster'),
   ]),
-  row([ProduceService.restoreBatches], PARTITION, ALTERS_CLUSTER),
+  row([ProduceService.restoreBatches], PARTITION, NEEDS_ALTER_CLUSTER),
   row([FetchService.fetchStream], { starts: [{ handle: 1, ...PARTITION, creditBytes: 1000 }] }, [
     need(29, 'read topic'),
   ]),
@@ -79,7 +79,7 @@ const METADATA: readonly GrpcRow[] = [
   row([HealthService.check], {}, []),
   row([HealthService.watch], {}, []),
   row([MetadataService.describeCluster], {}, []),
-  row([MetadataService.describeHosts], {}, DESCRIBES_CLUSTER),
+  row([MetadataService.describeHosts], {}, NEEDS_DESCRIBE_CLUSTER),
   row(
     [MetadataService.describeCluster, 'process details'],
     {},
@@ -111,15 +111,15 @@ const ADMIN: readonly GrpcRow[] = [
     [need('left out', 'describe topic')],
     ({ partitions }) => partitions.length > 0,
   ),
-  row([AdminService.movePartition], { ...PARTITION, replicas: [1], validateOnly: true }, ALTERS_CLUSTER),
-  row([AdminService.cancelMove], PARTITION, ALTERS_CLUSTER),
-  row([AdminService.transferLeader], PARTITION, ALTERS_CLUSTER),
-  row([AdminService.drainBroker], { brokerId: 1, validateOnly: true }, ALTERS_CLUSTER),
-  row([AdminService.decommissionBroker], { brokerId: 1, validateOnly: true }, ALTERS_CLUSTER),
-  row([AdminService.upgradeCluster], { validateOnly: true }, ALTERS_CLUSTER),
-  row([AdminService.describeQuorum], {}, DESCRIBES_CLUSTER),
-  row([AdminService.describeBalance], {}, DESCRIBES_CLUSTER),
-  row([AdminService.changeBalance], { action: stratalog.v1.BalanceAction.BALANCE_ACTION_RESUME }, ALTERS_CLUSTER),
+  row([AdminService.movePartition], { ...PARTITION, replicas: [1], validateOnly: true }, NEEDS_ALTER_CLUSTER),
+  row([AdminService.cancelMove], PARTITION, NEEDS_ALTER_CLUSTER),
+  row([AdminService.transferLeader], PARTITION, NEEDS_ALTER_CLUSTER),
+  row([AdminService.drainBroker], { brokerId: 1, validateOnly: true }, NEEDS_ALTER_CLUSTER),
+  row([AdminService.decommissionBroker], { brokerId: 1, validateOnly: true }, NEEDS_ALTER_CLUSTER),
+  row([AdminService.upgradeCluster], { validateOnly: true }, NEEDS_ALTER_CLUSTER),
+  row([AdminService.describeQuorum], {}, NEEDS_DESCRIBE_CLUSTER),
+  row([AdminService.describeBalance], {}, NEEDS_DESCRIBE_CLUSTER),
+  row([AdminService.changeBalance], { action: stratalog.v1.BalanceAction.BALANCE_ACTION_RESUME }, NEEDS_ALTER_CLUSTER),
 ]
 
 const ACL = {
@@ -128,7 +128,7 @@ const ACL = {
   principal: 'User:bob',
   operation: ACL_OPERATIONS.read,
 }
-const VERIFIER = {
+const SCRAM_VERIFIER = {
   mechanism: SCRAM_MECHANISMS['SCRAM-SHA-256'],
   iterations: 4096,
   salt: Buffer.from('salt'),
@@ -137,13 +137,17 @@ const VERIFIER = {
 }
 
 const SECURITY: readonly GrpcRow[] = [
-  row([AdminService.setPassword], { user: 'bob', verifiers: [VERIFIER], validateOnly: true }, ALTERS_CLUSTER),
-  row([AdminService.removeUser], { user: 'bob', validateOnly: true }, ALTERS_CLUSTER),
-  row([AdminService.listUsers], {}, DESCRIBES_CLUSTER),
-  row([AdminService.exportUsers], {}, ALTERS_CLUSTER),
-  row([AdminService.createAcls], { acls: [ACL], validateOnly: true }, ALTERS_CLUSTER),
-  row([AdminService.deleteAcls], { filters: [{ principal: 'User:bob' }], validateOnly: true }, ALTERS_CLUSTER),
-  row([AdminService.listAcls], {}, DESCRIBES_CLUSTER),
+  row(
+    [AdminService.setPassword],
+    { user: 'bob', verifiers: [SCRAM_VERIFIER], validateOnly: true },
+    NEEDS_ALTER_CLUSTER,
+  ),
+  row([AdminService.removeUser], { user: 'bob', validateOnly: true }, NEEDS_ALTER_CLUSTER),
+  row([AdminService.listUsers], {}, NEEDS_DESCRIBE_CLUSTER),
+  row([AdminService.exportUsers], {}, NEEDS_ALTER_CLUSTER),
+  row([AdminService.createAcls], { acls: [ACL], validateOnly: true }, NEEDS_ALTER_CLUSTER),
+  row([AdminService.deleteAcls], { filters: [{ principal: 'User:bob' }], validateOnly: true }, NEEDS_ALTER_CLUSTER),
+  row([AdminService.listAcls], {}, NEEDS_DESCRIBE_CLUSTER),
   row([AdminService.setQuotas], { entity: { user: 'bob' }, set: { producer_byte_rate: 1000 }, validateOnly: true }, [
     need(31, 'alter-configs cluster'),
   ]),
@@ -237,8 +241,8 @@ const END_REQUEST = { transaction: TRANSACTION, partitions: [PARTITION], groupId
 const TRANSACTIONS: readonly GrpcRow[] = [
   row([TransactionsService.init], {}, [need(31, 'write topic', 'idempotent-write cluster')]),
   row([TransactionsService.end], { endings: [END_REQUEST] }, [need(29, 'write topic'), need(30, 'read group')]),
-  row([TransactionsService.list], {}, DESCRIBES_CLUSTER),
-  row([TransactionsService.abort], { transaction: TRANSACTION }, ALTERS_CLUSTER),
+  row([TransactionsService.list], {}, NEEDS_DESCRIBE_CLUSTER),
+  row([TransactionsService.abort], { transaction: TRANSACTION }, NEEDS_ALTER_CLUSTER),
 ]
 
 const BACKUP: readonly GrpcRow[] = [
@@ -248,9 +252,9 @@ const BACKUP: readonly GrpcRow[] = [
     [need('left out', 'describe group'), need('left out', 'describe topic')],
     ({ entries }) => entries.some(({ offset }) => offset),
   ),
-  row([BackupService.importGroupState], { groupId: GROUP, settings: {} }, ALTERS_CLUSTER),
+  row([BackupService.importGroupState], { groupId: GROUP, settings: {} }, NEEDS_ALTER_CLUSTER),
   row([BackupService.exportDelayedJobs], { queue: TOPIC }, [need(29, 'read topic')]),
-  row([BackupService.importDelayedJobs], { queue: TOPIC, importId: 'x' }, ALTERS_CLUSTER),
+  row([BackupService.importDelayedJobs], { queue: TOPIC, importId: 'x' }, NEEDS_ALTER_CLUSTER),
   row([BackupService.exportSettings], {}, [need(31, 'describe-configs cluster')]),
 ]
 

@@ -1,6 +1,7 @@
 /**
- * The permissions that each HTTP operation requires. If an operation's `x-rights` in the OpenAPI description names a
- * single permission, that permission is used. Otherwise the permissions are listed here.
+ * A table for authorization tests: the permissions that each HTTP operation requires, and a request to test it with.
+ * If an operation's `x-rights` in the OpenAPI description names a single permission, that permission is used. Otherwise
+ * the permissions are listed here.
  *
  * A new operation with required fields or parameters needs an entry in {@link REQUESTS} that makes its request valid.
  * Requests that change state are sent with `dryRun` if the operation supports it.
@@ -36,12 +37,14 @@ type Schemas = Readonly<Record<string, { readonly required?: readonly string[] }
 type Json = Readonly<Record<string, unknown>>
 
 interface Request {
+  /** Distinguishes several requests for the same operation. */
   readonly remark?: string
   /** A group to use instead of {@link GROUP}, for requests that would delete state that other requests need. */
   readonly group?: string
   readonly query?: string
   readonly body?: unknown
   readonly needs?: readonly Requirement[]
+  /** Whether the response has all requested data, with nothing omitted for lack of permission. */
   readonly isComplete?: (response: Json) => boolean
 }
 
@@ -73,20 +76,23 @@ const ACL = {
   resourceName: 'x',
 }
 
-/** Requires one of `anyOf`. A numeric `denial` is the authorization error code otherwise; see {@link DENIAL_CODES}. */
+/**
+ * Requires one of the permissions in `anyOf`. `denial` is the result for a user who has none of them: an error code
+ * from {@link DENIAL_CODES}, or `left out` if the data is omitted from the response.
+ */
 function need(denial: Denial, ...anyOf: RightName[]): Requirement {
   return { anyOf, denial }
 }
 
-const isListed =
+const hasNonEmptyList =
   (name: string) =>
   (response: Json): boolean =>
     (response[name] as readonly unknown[]).length > 0
 
 /** A group that does not exist. */
-const OTHER_GROUP = 'others'
-const SEES_TOPIC = [need('left out', 'describe topic')]
-const SEES_GROUP = [need('left out', 'describe group', 'describe cluster')]
+const NONEXISTENT_GROUP = 'others'
+const TOPIC_LIST_NEEDS = [need('left out', 'describe topic')]
+const GROUP_LIST_NEEDS = [need('left out', 'describe group', 'describe cluster')]
 
 const WORKER_GROUP_QUERY = 'group=workers'
 const WORKER_NEEDS = [need(29, 'read topic'), need(30, 'read group')]
@@ -113,24 +119,24 @@ const REQUESTS: Readonly<Record<string, Request | readonly Request[]>> = {
   ],
   listTrends: { needs: [] },
   watchChanges: { needs: [] },
-  listGroups: { needs: SEES_GROUP, isComplete: isListed('groups') },
+  listGroups: { needs: GROUP_LIST_NEEDS, isComplete: hasNonEmptyList('groups') },
   describeGroup: { needs: [need(30, 'describe group'), need(29, 'describe topic')] },
   resetOffsets: {
     body: { to: 'earliest', partitions: [{ topic: TOPIC }] },
     needs: [need(30, 'read group'), need(29, 'read topic')],
   },
-  deleteGroup: { group: OTHER_GROUP },
+  deleteGroup: { group: NONEXISTENT_GROUP },
   deleteOffsets: {
-    group: OTHER_GROUP,
+    group: NONEXISTENT_GROUP,
     query: `topic=${TOPIC}`,
     needs: [need(30, 'delete group'), need(29, 'read topic')],
   },
   writeRecords: { body: { records: [{ value: 'x' }] } },
-  listTopics: { needs: SEES_TOPIC, isComplete: isListed('topics') },
+  listTopics: { needs: TOPIC_LIST_NEEDS, isComplete: hasNonEmptyList('topics') },
   createTopic: { body: { name: NEW_TOPIC }, needs: [need(29, 'create cluster', 'create topic')] },
   changeTopicSettings: { body: { set: { 'retention.ms': '1000' } } },
   addPartitions: { body: { total: 9 } },
-  listQueues: { needs: SEES_TOPIC, isComplete: isListed('queues') },
+  listQueues: { needs: TOPIC_LIST_NEEDS, isComplete: hasNonEmptyList('queues') },
   alterQueue: { query: WORKER_GROUP_QUERY, body: { paused: false }, needs: WORKER_NEEDS },
   describeQueue: { query: WORKER_GROUP_QUERY, needs: [need(29, 'describe topic'), need(30, 'describe group')] },
   takeJobs: { query: WORKER_GROUP_QUERY, needs: WORKER_NEEDS },

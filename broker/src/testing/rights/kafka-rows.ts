@@ -1,7 +1,7 @@
 /**
  * The permissions that each Kafka request requires. In `need(denial, ...anyOf)`, `denial` is what a caller without the
  * permissions gets: the authorization error for a topic (29), group (30), cluster (31) or transactional id (53), or a
- * filtered response.
+ * filtered response (`left out`). One permission of `anyOf` is enough; if `anyOf` is empty, every caller is denied.
  */
 import {
   AddOffsetsToTxn,
@@ -82,6 +82,10 @@ import {
 
 type KafkaRow = PermissionRow<KafkaTarget>
 
+/**
+ * Creates one test case of the permission table.
+ * @param isComplete returns whether the response omits nothing for lack of permission.
+ */
 function row<Request, Response>(
   [api, version, remark = '']: readonly [Api<Request, Response>, number, string?],
   request: Draft<Request> | ((target: KafkaTarget) => Draft<Request>),

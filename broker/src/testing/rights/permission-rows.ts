@@ -46,7 +46,7 @@ export interface PermissionRow<Target = KafkaTarget & GrpcTarget> {
   /** The requirements, all of which must be met. The first one that the caller does not meet determines the denial. */
   readonly needs: readonly Requirement[]
   readonly send: (target: Target) => Promise<unknown>
-  /** Whether the response is unfiltered. */
+  /** Whether the response has all requested data, that is, nothing was omitted for lack of permission. */
   readonly isComplete: (response: never) => boolean
 }
 
@@ -68,7 +68,7 @@ export const RIGHTS: readonly RightName[] = [
   ...permissionsOn('transactional-id', ['write', 'describe']),
 ]
 
-const IMPLIED: Partial<Record<Operation, Operation>> = {
+const IMPLIED_OPERATIONS: Partial<Record<Operation, Operation>> = {
   read: 'describe',
   write: 'describe',
   delete: 'describe',
@@ -95,7 +95,7 @@ function permissionsOn(type: ResourceType, operations: readonly Operation[]): Ri
 
 function impliedBy(permission: RightName): RightName[] {
   const [operation, type] = permission.split(' ') as [Operation, ResourceType]
-  const implied = IMPLIED[operation]
+  const implied = IMPLIED_OPERATIONS[operation]
   return implied === undefined ? [] : [`${implied} ${type}`]
 }
 

@@ -5,7 +5,7 @@ import { httpRows } from './http-rows.ts'
 import { KAFKA_ROWS } from './kafka-rows.ts'
 import type { Denial, PermissionRow, Requirement } from './permission-rows.ts'
 
-const TEXT = `# ACL reference
+const INTRODUCTION = `# ACL reference
 
 This page lists the ACL rules and the permissions that each request requires. They are the same for all protocols. To set up
 authorization, see [Security](security.md).
@@ -71,11 +71,16 @@ This page is generated from the tables in \`broker/src/testing/rights\`, which e
 `
 
 /** The authorization error code of each resource type. */
-const TYPE_ERRORS: Readonly<Record<string, Denial>> = { topic: 29, group: 30, cluster: 31, 'transactional-id': 53 }
+const ERROR_BY_RESOURCE_TYPE: Readonly<Record<string, Denial>> = {
+  topic: 29,
+  group: 30,
+  cluster: 31,
+  'transactional-id': 53,
+}
 
 export function rightsPage(): string {
   return [
-    TEXT,
+    INTRODUCTION,
     '### Kafka\n',
     tableOf(KAFKA_ROWS, (name) => name),
     '### gRPC\n',
@@ -107,7 +112,7 @@ function tableOf(
 function requirementText({ anyOf, denial }: Requirement): string {
   const text = anyOf.map(toKafkaNotation).join(' or ') || 'always denied'
   const isUsualError =
-    anyOf.length > 0 && anyOf.every((permission) => TYPE_ERRORS[permission.split(' ')[1]!] === denial)
+    anyOf.length > 0 && anyOf.every((permission) => ERROR_BY_RESOURCE_TYPE[permission.split(' ')[1]!] === denial)
   return isUsualError ? text : `${text} (${denialText(denial)})`
 }
 

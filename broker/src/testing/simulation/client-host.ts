@@ -9,10 +9,10 @@ export interface ClientPartition {
   readonly topic: string
   readonly topicId: Buffer
   readonly partition: number
-  /** The partition's number in the history, unique across topics. */
+  /** Identifies the partition in the history (the recorded client events). It is unique across topics. */
   readonly number: number
   /** Whether its events are recorded in the history. False for temporary and compacted topics. */
-  readonly recorded: boolean
+  readonly isRecordedInHistory: boolean
   /** Whether the partition is written and read only occasionally. */
   readonly isIdle: boolean
   /** Whether the partition belongs to a compacted topic. */
@@ -23,7 +23,9 @@ export interface ClientHost {
   readonly world: World
   readonly observer: Observer
   readonly link: ClientLink
+  /** The number of records that were acknowledged to producers. */
   acknowledgedCount: number
+  /** The number of runs of consecutive records that consumers have read. */
   readCount: number
   /** Adds an event to the history. */
   record(partition: ClientPartition, event: ClientEvent): void
@@ -31,8 +33,10 @@ export interface ClientHost {
   countError(error: string): void
   /** Whether the topic was deleted. */
   isDeleted(partition: ClientPartition): boolean
-  anyBroker(): number
+  randomBrokerId(): number
   leaderOf(partition: ClientPartition): number | null
+  /** Returns a random delay before a retry. */
   backoffMs(): number
+  /** Returns a random delay before the next read of the partition. */
   readPauseMs(partition: ClientPartition): number
 }

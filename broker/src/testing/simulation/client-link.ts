@@ -26,7 +26,7 @@ export interface ClientCall<T> {
 }
 
 /** The time until a client notices that its broker is down. */
-const REFUSED_MS = 2
+const FAILURE_DETECTION_MS = 2
 
 export class ClientLink {
   /** The probability that a request or a response is lost. */
@@ -45,29 +45,29 @@ export class ClientLink {
   call<T>({ brokerId, connection, timeoutMs, handle, onResponse }: ClientCall<T>): void {
     const { world } = this.#cluster
     let isPending = true
-    const end = (response: T | null): void => {
+    const complete = (response: T | null): void => {
       if (!isPending) return
       isPending = false
       onResponse(response)
     }
-    world.after(timeoutMs, () => end(null))
+    world.after(timeoutMs, () => complete(null))
     if (this.#random.chance(this.lossRate)) return
     connection.requestArrivalMs = Math.max(world.now + this.#delayMs(), connection.requestArrivalMs)
     world.after(connection.requestArrivalMs - world.now, () => {
       const broker = this.#cluster.brokers.get(brokerId)!
       const { process, core } = broker
       if (process === null || core === null) {
-        world.after(REFUSED_MS, () => end(null))
+        world.after(FAILURE_DETECTION_MS, () => complete(null))
         return
       }
-      const unsubscribe = process.onDeath(() => world.after(REFUSED_MS, () => end(null)))
+      const unsubscribe = process.onDeath(() => world.after(FAILURE_DETECTION_MS, () => complete(null)))
       const respond = (response: T): void => {
         unsubscribe()
         if (this.#random.chance(this.lossRate)) return
         connection.responseArrivalMs = Math.max(world.now + this.#delayMs(), connection.responseArrivalMs)
-        world.after(connection.responseArrivalMs - world.now, () => end(response))
+        world.after(connection.responseArrivalMs - world.now, () => complete(response))
       }
-      process.enter(() => handle(core, respond))
+      process.runEvent(() => handle(core, respond))
     })
   }
 
@@ -76,6 +76,6 @@ export class ClientLink {
   }
 }
 
-export function connect(): Connection {
+export function newConnection(): Connection {
   return { requestArrivalMs: 0, responseArrivalMs: 0 }
 }

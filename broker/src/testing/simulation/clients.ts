@@ -6,7 +6,7 @@
  */
 import type { Random } from 'raft-ts/testing'
 import type { ClientHost, ClientPartition } from './client-host.ts'
-import { ClientLink, connect } from './client-link.ts'
+import { ClientLink, newConnection } from './client-link.ts'
 import type { ClientEvent, ClientHistory } from './history.ts'
 import type { Observer } from './observer.ts'
 import type { SimCluster } from './sim-cluster.ts'
@@ -23,11 +23,13 @@ const IDLE_READ_EVERY_MS = 5000
 const TRANSACTION_CLIENTS = 3
 
 /** A topic as its clients use it. */
-export interface UsedTopic {
+export interface ClientTopic {
   readonly name: string
   readonly topicId: Buffer
   readonly partitionCount: number
+  /** Whether operations on the topic are recorded in the history. */
   readonly recorded: boolean
+  /** Whether the topic is only rarely written and read. */
   readonly isIdle: boolean
   readonly isCompacted: boolean
 }
@@ -49,7 +51,7 @@ export class Clients implements ClientHost {
   readonly #partitions: ClientPartition[] = []
   /** The producer ids that have been allocated so far. */
   readonly #producerIds: number[] = []
-  #producing = false
+  #isProducing = false
   acknowledgedCount = 0
   readCount = 0
 
@@ -84,7 +86,7 @@ export class Clients implements ClientHost {
   }
 
   start(): void {
-    this.#producing = true
+    this.#isProducing = true
     const { producerCount, idlePartitionCount, transactionEveryMs, compactedPartitionCount } = this.#cluster.options
     for (let i = 0; i < producerCount; i++) this.#startProducer((producerId) => this.#runProducer(producerId))
     for (let i = 0; i < (transactionEveryMs > 0 ? TRANSACTION_CLIENTS : 0); i++) {
@@ -92,19 +94,27 @@ export class Clients implements ClientHost {
       if (compactedPartitionCount === 0) continue
       this.#startProducer((producerId) => this.#runTransactions(producerId, this.world.random(130 + i), true))
     }
-    if (idlePartitionCount > 0) this.#writeIdle()
+    if (idlePartitionCount > 0) this.#scheduleIdleWrites()
   }
 
   /** Stops new writes. Batches in flight and reads continue. */
   stopProducing(): void {
-    this.#producing = false
+    this.#isProducing = false
   }
 
   /** Starts producing to and consuming from a new topic. */
-  addTopic({ name: topic, topicId, partitionCount, recorded, isIdle, isCompacted }: UsedTopic): void {
+  addTopic({ name: topic, topicId, partitionCount, recorded, isIdle, isCompacted }: ClientTopic): void {
     for (let partition = 0; partition < partitionCount; partition++) {
       const number = this.#partitions.length
-      const added: ClientPartition = { topic, topicId, partition, number, recorded, isIdle, isCompacted }
+      const added: ClientPartition = {
+        topic,
+        topicId,
+        partition,
+        number,
+        isRecordedInHistory: recorded,
+        isIdle,
+        isCompacted,
+      }
       this.#partitions.push(added)
       this.consumers.push(new SimConsumer(this, added, number))
       for (const [index, producerId] of this.#producerIds.entries()) {
@@ -113,14 +123,14 @@ export class Clients implements ClientHost {
     }
   }
 
-  /** Writes one batch to each partition, to test that all partitions accept writes. */
-  probe(): void {
+  /** Produces one batch to each partition, to test that all partitions accept writes. */
+  produceToAllPartitions(): void {
     for (const partitionProducer of this.partitionProducers[0] ?? [])
       partitionProducer.produce(1, this.#cluster.options.valueBytesMax)
   }
 
   record(partition: ClientPartition, event: ClientEvent): void {
-    if (partition.recorded) this.#history?.(event)
+    if (partition.isRecordedInHistory) this.#history?.(event)
   }
 
   countError(error: string): void {
@@ -132,13 +142,13 @@ export class Clients implements ClientHost {
     return this.#cluster.deletedTopicIds.has(topicId.toString('hex'))
   }
 
-  anyBroker(): number {
+  randomBrokerId(): number {
     return this.#random.between(1, this.#cluster.options.brokerCount)
   }
 
   /** Returns the partition's leader according to a random broker; null if that broker is down or knows no leader. */
   leaderOf({ topicId, partition }: ClientPartition): number | null {
-    const broker = this.#cluster.brokers.get(this.anyBroker())!
+    const broker = this.#cluster.brokers.get(this.randomBrokerId())!
     return broker.core?.status.leaderOf(topicId.toString('hex'), partition).leaderId ?? null
   }
 
@@ -153,8 +163,8 @@ export class Clients implements ClientHost {
 
   #startProducer(run: (producerId: number) => void): void {
     this.link.call<number>({
-      brokerId: this.anyBroker(),
-      connection: connect(),
+      brokerId: this.randomBrokerId(),
+      connection: newConnection(),
       timeoutMs: 5000,
       handle: (core, respond) => {
         core.controller.allocateProducerId().then(
@@ -176,7 +186,7 @@ export class Clients implements ClientHost {
     const { produceEveryMs, recordsMax, valueBytesMax } = this.#cluster.options
     const scheduleNextBatch = (): void => {
       this.world.after(this.#random.between(1, 2 * produceEveryMs), () => {
-        if (!this.#producing) return
+        if (!this.#isProducing) return
         const busyProducers = partitionProducers.filter(({ partition }) => !partition.isIdle)
         const partitionProducer = busyProducers[this.#random.below(busyProducers.length)]
         partitionProducer?.produce(this.#random.between(1, recordsMax), this.#random.between(24, valueBytesMax))
@@ -197,19 +207,19 @@ export class Clients implements ClientHost {
       everyMs: this.#cluster.options.transactionEveryMs,
       random,
       partitions: this.#partitions.filter((each) =>
-        isCompacted ? each.isCompacted : each.recorded && !each.isIdle && !each.isCompacted,
+        isCompacted ? each.isCompacted : each.isRecordedInHistory && !each.isIdle && !each.isCompacted,
       ),
-      isOver: () => !this.#producing,
+      isOver: () => !this.#isProducing,
     })
     this.#transactions.push(transactions)
     void transactions.run()
   }
 
   /** Periodically writes a record to a random subset of the idle partitions, from one to all. */
-  #writeIdle(): void {
+  #scheduleIdleWrites(): void {
     const random = this.#idleRandom
     this.world.after(random.between(1, 2 * IDLE_WRITE_EVERY_MS), () => {
-      if (!this.#producing) return
+      if (!this.#isProducing) return
       const partitionProducers =
         this.partitionProducers.length === 0
           ? []
@@ -217,7 +227,7 @@ export class Clients implements ClientHost {
       const count = Math.ceil(partitionProducers.length * random.pick([0, 0.05, 0.3, 1])) || 1
       for (const partitionProducer of random.shuffled(partitionProducers).slice(0, count))
         partitionProducer.produce(1, this.#cluster.options.valueBytesMax)
-      this.#writeIdle()
+      this.#scheduleIdleWrites()
     })
   }
 }

@@ -20,7 +20,7 @@ import type { FakeFileSystem } from '../disk/fake-file-system.ts'
 export const COMPACTED_TOPIC = 'compacted'
 const KEY_COUNT = 6
 
-/** Returns the key for a client's record. Only records of compacted partitions have one; the others get null. */
+/** Returns the key for a client's record; null unless the partition is compacted. */
 export function keyFor({ isCompacted }: { readonly isCompacted: boolean }, sequence: number): string | null {
   return isCompacted ? `key ${sequence % KEY_COUNT}` : null
 }
@@ -50,7 +50,7 @@ export class CompactedLedger {
       this.end = lastOffset + 1
       if (epoch !== this.#epochs.at(-1)?.epoch) this.#epochs.push({ epoch, start: baseOffset })
       if (control) {
-        this.#abort(abortedTransactionIn(bytes, position))
+        this.#markAborted(abortedTransactionIn(bytes, position))
         continue
       }
       for (const { offset, key, value } of decodeBatchSync(bytes, position)) {
@@ -61,10 +61,10 @@ export class CompactedLedger {
   }
 
   /**
-   * Checks a replica's files below `decidedEnd`, where all transactions are decided. Returns a description of the first
-   * defect, or null.
+   * Checks a replica's files up to `decidedEnd`, the offset below which all transactions are decided. Returns a
+   * description of the first defect, or null.
    */
-  defectOf(fileSystem: FakeFileSystem, directory: string, decidedEnd: number): string | null {
+  findDefect(fileSystem: FakeFileSystem, directory: string, decidedEnd: number): string | null {
     const bytes = batchesFrom(fileSystem, directory, 0)
     const aborted: AbortedTransaction[] = []
     const batches = [...iterateBatches(bytes)].filter(({ header }) => header.lastOffset < decidedEnd)
@@ -106,7 +106,7 @@ export class CompactedLedger {
     return null
   }
 
-  #abort(aborted: AbortedTransaction | null): void {
+  #markAborted(aborted: AbortedTransaction | null): void {
     if (aborted === null) return
     for (const [offset, record] of this.#records) {
       if (offset >= aborted.firstOffset && record.producerId === aborted.producerId) record.isAborted = true

@@ -23,11 +23,11 @@ export class GroupLedger {
   readonly batches: BatchInfo[] = []
   /** Claims for batches that no replica has added yet, by base offset. */
   readonly #claims = new Map<number, Claim>()
-  readonly #indexByBase = new Map<number, number>()
+  readonly #indexByBaseOffset = new Map<number, number>()
   /** Next sequence of each producer and epoch. */
   readonly #sequences = new Map<string, number>()
   acknowledgedCount = 0
-  /** The highest end offset exposed to read-committed consumers, and the highest term in which a leader served. */
+  /** The highest end offset that a leader has exposed to read-committed consumers, and the highest term reported. */
   #readable = { term: 0, end: 0 }
 
   constructor(name: string) {
@@ -41,9 +41,9 @@ export class GroupLedger {
 
   /** Records a batch that a replica holds below its high watermark. */
   record(batch: BatchInfo, reportedBy: string): void {
-    const known = this.#indexByBase.get(batch.base)
+    const known = this.#indexByBaseOffset.get(batch.base)
     if (known !== undefined) {
-      this.#compare(batch, this.batches[known]!, reportedBy)
+      this.#assertSameBatch(batch, this.batches[known]!, reportedBy)
       return
     }
     assertInvariant(
@@ -51,7 +51,7 @@ export class GroupLedger {
       'committed-immutable',
       () => `${this.name}: ${reportedBy} has a batch at ${batch.base} where none begins; committed up to ${this.end}`,
     )
-    this.#indexByBase.set(batch.base, this.batches.length)
+    this.#indexByBaseOffset.set(batch.base, this.batches.length)
     this.batches.push(batch)
     this.#checkSequence(batch, reportedBy)
     const claim = this.#claims.get(batch.base)
@@ -67,7 +67,7 @@ export class GroupLedger {
 
   /** Records that a consumer read this batch, or that a producer received its acknowledgement. */
   claim(base: number, crc: number, epoch: number, reportedBy: string): void {
-    const index = this.#indexByBase.get(base)
+    const index = this.#indexByBaseOffset.get(base)
     if (index !== undefined) {
       const batch = this.batches[index]!
       assertInvariant(
@@ -93,8 +93,8 @@ export class GroupLedger {
   }
 
   /**
-   * Records a leader's readable end. Later leaders must not expose less, because those records are committed and
-   * decided.
+   * Records the offset up to which a leader exposes records to read-committed consumers. Later leaders must not expose
+   * less, because those records are committed and their transactions have ended.
    */
   recordReadableEnd(term: number, end: number, reportedBy: string): void {
     const known = this.#readable
@@ -118,7 +118,7 @@ export class GroupLedger {
     )
   }
 
-  #compare(batch: BatchInfo, known: BatchInfo, reportedBy: string): void {
+  #assertSameBatch(batch: BatchInfo, known: BatchInfo, reportedBy: string): void {
     assertInvariant(
       batch.crc === known.crc && batch.epoch === known.epoch && batch.end === known.end,
       'committed-immutable',

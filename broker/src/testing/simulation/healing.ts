@@ -1,6 +1,6 @@
 /**
- * The second phase of a run: all faults end, and the cluster must recover. It must then keep working without one of its
- * brokers.
+ * The second phase of a simulation run: all faults end, and the cluster must recover. It must then keep working without
+ * one of its brokers.
  *
  * The cluster has recovered when every partition has a serving leader, everything produced is acknowledged, moves and
  * drains are complete, all replicas are equal, consumers have read to the end, and all brokers have the same metadata.
@@ -21,10 +21,10 @@ const RECOVERY_MS = 120_000
 const RECOVERY_MS_PER_IDLE_PARTITION = 1000
 /** Time limit for all partitions to accept writes again after a broker is lost, virtual ms. */
 const FAILOVER_TIMEOUT_MS = 15_000
-const STEP_MS = 200
+const CHECK_INTERVAL_MS = 200
 
 /** A time limit, and the invariant that is violated if it is exceeded. */
-interface Limit {
+interface TimeLimit {
   readonly invariant: InvariantName
   readonly withinMs: number
 }
@@ -34,7 +34,7 @@ export class Healing {
   readonly #operator: Operator
   readonly #clients: Clients
   readonly #observer: Observer
-  readonly #recovery: Limit
+  readonly #recovery: TimeLimit
 
   constructor(cluster: SimCluster, operator: Operator, clients: Clients, observer: Observer) {
     this.#cluster = cluster
@@ -68,19 +68,19 @@ export class Healing {
    */
   async #loseOneBroker(): Promise<void> {
     const { world, brokers } = this.#cluster
-    const [lost] = [...brokers.values()].sort((a, b) => b.leadCount() - a.leadCount())
-    if (world.random(114).chance(0.5)) lost!.kill()
-    else lost!.losePower()
+    const [victim] = [...brokers.values()].sort((a, b) => b.leaderCount() - a.leaderCount())
+    if (world.random(114).chance(0.5)) victim!.kill()
+    else victim!.losePower()
     const limit = { invariant: 'progress-without-a-broker', withinMs: FAILOVER_TIMEOUT_MS } as const
     await this.#runUntilResolved(() => this.#operator.leaderlessProblem(), limit)
-    this.#clients.probe()
+    this.#clients.produceToAllPartitions()
     await this.#runUntilResolved(() => this.#acknowledgementProblem(), limit)
-    lost!.start()
+    victim!.start()
   }
 
   #endFaults(): void {
     const { network, brokers, options } = this.#cluster
-    this.#cluster.healed = true
+    this.#cluster.isHealed = true
     network.heal()
     const { delayMaxMs, bytesPerSecond } = options.link
     network.setConditions({
@@ -99,20 +99,21 @@ export class Healing {
 
   async #runUntilResolved(
     problem: () => string | null,
-    { invariant, withinMs }: Limit = this.#recovery,
+    { invariant, withinMs }: TimeLimit = this.#recovery,
   ): Promise<void> {
     const { world } = this.#cluster
     const deadlineMs = world.now + withinMs
-    let nextMs = world.now + STEP_MS
-    let last: string | null = null
+    let nextMs = world.now + CHECK_INTERVAL_MS
+    let previousProblem: string | null = null
     await world.run(() => {
       if (world.now < nextMs) return false
-      nextMs = world.now + STEP_MS
-      const found = problem()
-      if (found !== null && found !== last) world.addTrace(null, () => `not yet: ${found}`)
-      last = found
-      if (found !== null && world.now > deadlineMs) world.violate(invariant, found)
-      return found === null
+      nextMs = world.now + CHECK_INTERVAL_MS
+      const currentProblem = problem()
+      if (currentProblem !== null && currentProblem !== previousProblem)
+        world.addTrace(null, () => `not yet: ${currentProblem}`)
+      previousProblem = currentProblem
+      if (currentProblem !== null && world.now > deadlineMs) world.violate(invariant, currentProblem)
+      return currentProblem === null
     })
   }
 
@@ -121,12 +122,12 @@ export class Healing {
     return pendingCount > 0 ? `${pendingCount} batches are not acknowledged` : null
   }
 
-  /** Describes a transaction that is still open in a client or undecided in a log; null if there is none. */
+  /** Describes a transaction that is still open in a client or in a log; null if there is none. */
   #transactionProblem(): string | null {
     const { openTransactionCount, partitions } = this.#clients
     if (openTransactionCount > 0) return `${openTransactionCount} transactions are not ended`
     for (const partition of partitions) {
-      if (!partition.recorded || this.#clients.isDeleted(partition)) continue
+      if (!partition.isRecordedInHistory || this.#clients.isDeleted(partition)) continue
       const bounds = this.#operator.boundsOf(partition)
       if (bounds === null || bounds.readableEnd === bounds.highWatermark) continue
       return `${partition.topic}-${partition.partition} is decided up to ${bounds.readableEnd} of ${bounds.highWatermark}`
@@ -158,10 +159,10 @@ export class Healing {
     const { world } = this.#cluster
     try {
       this.#observer.finish((group) => this.#operator.isDeleted(group))
-      const open = this.#openGroups()
+      const openGroups = this.#openGroups()
       for (const [group, ledger] of this.#observer.ledgers) {
         if (this.#operator.isDeleted(group)) continue
-        for (const [broker, groups] of open) {
+        for (const [broker, groups] of openGroups) {
           if (!groups.has(group)) continue
           const end = this.#observer.contentOf(broker, group)?.end ?? 0
           assertInvariant(
@@ -170,11 +171,11 @@ export class Healing {
             () => `broker ${broker.id} has ${group} up to ${end} after healing; committed is ${ledger.end}`,
           )
         }
-        const difference = this.#replicaDifference(group, open)
+        const difference = this.#replicaDifference(group, openGroups)
         assertInvariant(difference === null, 'replicas-identical', () => `${group}: ${difference}`)
       }
       for (const partition of this.#clients.partitions) {
-        if (!partition.recorded || this.#clients.isDeleted(partition)) continue
+        if (!partition.isRecordedInHistory || this.#clients.isDeleted(partition)) continue
         const { number, topicId } = partition
         const ledger = this.#observer.ledgers.get(`raft/${topicId.toString('hex')}-${partition.partition}`)
         const end = this.#operator.boundsOf(partition)?.visibleEnd ?? 0
@@ -189,11 +190,11 @@ export class Healing {
 
   /** Describes a deliberately corrupted replica that has not been repaired yet; null if there is none. */
   #corruptionProblem(): string | null {
-    const open = this.#openGroups()
-    for (const [broker, groups] of open) {
+    const openGroups = this.#openGroups()
+    for (const [broker, groups] of openGroups) {
       for (const group of broker.corruptGroups) {
         const difference =
-          this.#operator.isDeleted(group) || !groups.has(group) ? null : this.#replicaDifference(group, open)
+          this.#operator.isDeleted(group) || !groups.has(group) ? null : this.#replicaDifference(group, openGroups)
         if (difference !== null)
           return `the corruption of ${group} on broker ${broker.id} is not repaired: ${difference}`
       }
@@ -201,9 +202,9 @@ export class Healing {
     return null
   }
 
-  #replicaDifference(group: string, open: OpenGroups): string | null {
-    if (!this.#observer.isCompacted(group)) return byteDifference(group, open)
-    for (const [broker, groups] of open) {
+  #replicaDifference(group: string, openGroups: OpenGroups): string | null {
+    if (!this.#observer.isCompacted(group)) return byteDifference(group, openGroups)
+    for (const [broker, groups] of openGroups) {
       const replica = groups.has(group) ? [...broker.partitions()].find((each) => groupOf(each) === group) : undefined
       if (replica === undefined) continue
       const defect = this.#observer.compactionDefect(broker, group, replica.decidedEnd)
@@ -222,9 +223,9 @@ export class Healing {
 type OpenGroups = ReadonlyMap<SimBroker, ReadonlySet<string>>
 
 /** Compares the replicas' bytes regardless of segment boundaries. Describes a difference, or returns null. */
-function byteDifference(group: string, open: OpenGroups): string | null {
+function byteDifference(group: string, openGroups: OpenGroups): string | null {
   let first: { readonly id: number; readonly bytes: Buffer } | null = null
-  for (const [broker, groups] of open) {
+  for (const [broker, groups] of openGroups) {
     const directory = broker.directoryOf(group)
     if (directory === null || !groups.has(group)) continue
     const { fileSystem } = broker.disk

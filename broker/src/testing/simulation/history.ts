@@ -7,7 +7,7 @@
  */
 
 /** `count` consecutive values that a producer writes to a partition, starting at sequence `first`. */
-interface Values {
+interface ValueRange {
   readonly at: number
   readonly producer: number
   readonly partition: number
@@ -22,19 +22,26 @@ interface Transaction {
 }
 
 /**
- * A write begins with `invoke`. `ok` acknowledges it, and `info` reports an error that leaves its outcome unknown. A
- * consumer starts at an offset (`place`) and reads values (`poll`); `strange` is a record that no producer wrote.
- * `commit` and `ended` are a transaction's commit request and outcome. `final` is a partition's state after the run.
+ * An event of the history, by `kind`:
+ * - `invoke`: a write begins;
+ * - `ok`: a write is acknowledged;
+ * - `info`: a write fails with an error that leaves its outcome unknown;
+ * - `place`: a consumer starts at an offset;
+ * - `poll`: a consumer reads values, given as `runs` of consecutive values;
+ * - `strange`: a consumer reads a record that no producer wrote;
+ * - `commit`: a producer requests the commit of a transaction;
+ * - `ended`: the outcome of a transaction;
+ * - `final`: a partition's state after the simulation.
  */
 export type ClientEvent =
-  | (Values & { readonly kind: 'invoke'; readonly transaction?: number })
-  | (Values & {
+  | (ValueRange & { readonly kind: 'invoke'; readonly transaction?: number })
+  | (ValueRange & {
       readonly kind: 'ok'
       readonly offset: number
       readonly acks: 'all'
       readonly durability: string
     })
-  | (Values & { readonly kind: 'info'; readonly error: string })
+  | (ValueRange & { readonly kind: 'info'; readonly error: string })
   | {
       readonly kind: 'poll'
       readonly at: number
@@ -90,7 +97,7 @@ export function encodeValueName({ producer, partition, sequence }: ValueName, si
 }
 
 /** Parses the identity from a record value. Returns null if the value does not have that format. */
-export function decodeValueName(bytes: Uint8Array | null): ValueName | null {
+export function decodeValueIdentity(bytes: Uint8Array | null): ValueName | null {
   const match = bytes === null ? null : VALUE_PATTERN.exec(Buffer.from(bytes).toString())
   if (match === null) return null
   const [, producer, partition, sequence] = match.map(Number)

@@ -1,4 +1,9 @@
-/** The deterministic simulation of whole brokers. A given seed always produces the same run. */
+/**
+ * The deterministic simulation of whole brokers. A given seed always produces the same run.
+ *
+ * The exports of `raft-ts/testing` include mutation testing. A "planted bug" is a mutant, and a "hunt" is the search
+ * for a seed that detects it.
+ */
 
 export {
   type BugHunt,

@@ -1,5 +1,5 @@
 /**
- * The batches in a partition directory, read directly from its segment files.
+ * An in-memory list (the *image*) of the batches in a partition directory, read directly from its segment files.
  *
  * The image is updated incrementally as files grow, and is rebuilt if bytes were truncated or changed. It reads one of
  * two layers: `durable` is the data that is sure to survive a power loss, and `content` is the data that a reader sees.
@@ -56,7 +56,9 @@ export function readBatchInfo(bytes: Buffer, position: number): BatchInfo {
 interface SegmentFile {
   readonly path: string
   readonly inode: FakeInode
+  /** The inode's `rewriteCount` when the file was found. It changes if bytes are truncated or overwritten. */
   readonly rewriteCount: number
+  /** The byte position up to which the file has been read. */
   position: number
 }
 
@@ -67,6 +69,7 @@ export class LogImage {
   readonly #fileSystem: FakeFileSystem
   readonly #layer: 'content' | 'durable'
   #files: SegmentFile[] = []
+  /** The directory's count of changed file names at the last scan; -1 forces a new scan. */
   #nameChangeCount = -1
 
   constructor(fileSystem: FakeFileSystem, directory: string, layer: 'content' | 'durable') {
@@ -87,8 +90,8 @@ export class LogImage {
 
   /** Reads new batches. Returns false if the image had to be rebuilt because bytes were truncated or changed. */
   refresh(): boolean {
-    const grown = this.#hasOnlyGrown()
-    if (!grown) {
+    const hasOnlyGrown = this.#hasOnlyGrown()
+    if (!hasOnlyGrown) {
       this.#files = []
       this.#nameChangeCount = -1
       this.batches.length = 0
@@ -102,7 +105,7 @@ export class LogImage {
     )) {
       this.#read(file)
     }
-    return grown
+    return hasOnlyGrown
   }
 
   /** The batch that begins at that offset. */

@@ -1,5 +1,6 @@
 /**
- * Injects faults one after another, of the kinds that the seed allows, each for a limited time.
+ * Injects faults into a simulated cluster, one after another and each for a limited time. The simulation's seed
+ * determines which kinds of faults are enabled.
  *
  * Invariant: the cluster must survive every fault. Disks lose only unsynced data, except on one chosen broker, whose
  * synced data may be corrupted too. That broker holds a minority of every partition's replicas, and its disk is not
@@ -70,7 +71,7 @@ export class Nemesis {
   #inject(kind: BrokerFaultKind): boolean {
     switch (kind) {
       case 'power-loss-all':
-        return this.#powerLossOfAll()
+        return this.#cutPowerToAll()
       case 'wipe':
       case 'old-copy':
       case 'bit-flip':
@@ -90,11 +91,11 @@ export class Nemesis {
       case 'topics':
         return this.#operator.changeTopics()
       case 'move':
-        return this.#operator.move()
+        return this.#operator.moveRandomPartition()
       case 'drain':
-        return this.#operator.drain()
+        return this.#operator.toggleDrain()
       case 'transfer':
-        return this.#operator.transfer()
+        return this.#operator.transferRandomLeadership()
       case 'balance':
         return this.#operator.balance()
       case 'flapping':
@@ -104,7 +105,7 @@ export class Nemesis {
       case 'ring':
       case 'bridge':
       case 'one-way':
-        return this.#partitionAs(kind, this.#random.between(500, 6000))
+        return this.#partitionNetwork(kind, this.#random.between(500, 6000))
       default:
         return this.#injectBrokerFault(kind)
     }
@@ -112,9 +113,9 @@ export class Nemesis {
 
   /** Picks a random broker that is running and not paused, with a preference for leaders. */
   #pickVictim(): SimBroker | null {
-    const brokers = this.#cluster.running().filter(({ process }) => process?.isStalled === false)
+    const brokers = this.#cluster.running().filter(({ process }) => process?.isPaused === false)
     if (brokers.length === 0) return null
-    const leading = brokers.filter((broker) => broker.leadCount() > 0)
+    const leading = brokers.filter((broker) => broker.leaderCount() > 0)
     return leading.length > 0 && this.#random.chance(0.4) ? this.#random.pick(leading) : this.#random.pick(brokers)
   }
 
@@ -135,7 +136,7 @@ export class Nemesis {
         broker.losePower()
         break
       case 'stall':
-        broker.process?.stall()
+        broker.process?.pause()
         world.after(random.between(100, 5000), () => broker.process?.resume())
         return true
       case 'slow-disk':
@@ -157,20 +158,20 @@ export class Nemesis {
         })
         return true
       case 'hanging-disk':
-        // The range covers hangs that end before a shared sync times out, soon after it, and after the subsequent
-        // pause in shared syncs.
+        // The range covers three cases: the hang ends before a shared sync (`syncfs`) times out, soon after that
+        // timeout, or after the period in which the broker then avoids shared syncs.
         return broker.disk.hangThenFail(random.between(500, 10_000))
       case 'full-disk':
         // Either writes start failing without warning, or the broker sees the free space shrink and keeps a reserve.
         if (random.chance(0.5)) broker.disk.fill(random.pick([0, 1, 500, 20_000]))
-        else broker.disk.fillUpTo(random.pick([0.01, 0.1, 0.2, 0.35]))
-        world.after(random.between(500, 5000), () => broker.disk.freeSpace())
+        else broker.disk.shrinkToFreeFraction(random.pick([0.01, 0.1, 0.2, 0.35]))
+        world.after(random.between(500, 5000), () => broker.disk.clearDiskFull())
         return true
       case 'failing-store':
         broker.disk.failStore(random.between(0, 3000))
         return true
       case 'skew':
-        this.#skew(broker)
+        this.#skewClock(broker)
         return true
     }
     this.#startLater(broker, downMs)
@@ -181,7 +182,7 @@ export class Nemesis {
     this.#cluster.world.after(delayMs, () => broker.start())
   }
 
-  #powerLossOfAll(): boolean {
+  #cutPowerToAll(): boolean {
     const running = this.#cluster.running()
     for (const broker of running) {
       broker.losePower()
@@ -190,7 +191,7 @@ export class Nemesis {
     return running.length > 0
   }
 
-  #skew(broker: SimBroker): void {
+  #skewClock(broker: SimBroker): void {
     const { world } = this.#cluster
     broker.clock.setRate(this.#random.pick([0.5, 0.8, 1.25, 2]))
     if (this.#random.chance(0.5)) broker.clock.shift(this.#random.pick([-3_600_000, -5000, 5000, 3_600_000]))
@@ -213,7 +214,7 @@ export class Nemesis {
         broker.disk.wipe()
         break
       case 'old-copy':
-        if (!this.#isKnownToBeOld(this.#backup!)) return false
+        if (!this.#isBackupDetectablyStale(this.#backup!)) return false
         broker.kill()
         broker.markAllCorrupt()
         broker.disk.restore(this.#backup!.copy)
@@ -243,8 +244,8 @@ export class Nemesis {
   }
 
   /**
-   * Whether the broker holds a replica of a partition with fewer than three replicas, which cannot afford to lose one.
-   * The coordinators' internal topics can be that small, because they are created on the brokers that are up.
+   * Whether the broker holds a replica of a partition that has fewer than three replicas and so must not lose any.
+   * The coordinators' internal topics can have so few, because they are created on the brokers that are up.
    */
   #holdsIrreplaceableReplica({ id }: SimBroker): boolean {
     return this.#cluster.running().some((other) => {
@@ -257,7 +258,7 @@ export class Nemesis {
    * Whether every broker is running and has seen the corruptible broker register again since the backup. Otherwise the
    * restored broker could form a majority with an earlier state of the cluster, and no broker could detect that.
    */
-  #isKnownToBeOld({ runs }: { readonly runs: readonly string[] }): boolean {
+  #isBackupDetectablyStale({ runs }: { readonly runs: readonly string[] }): boolean {
     const known = this.#registeredRuns(this.#corruptibleBroker)
     return known.length === this.#cluster.options.brokerCount && known.every((run) => !runs.includes(run))
   }
@@ -306,13 +307,13 @@ export class Nemesis {
     const periodMs = Math.round(1000 * (0.5 + 1.5 * this.#random.next()))
     for (let i = 0; i < times; i++) {
       this.#cluster.world.after(i * periodMs, () => {
-        if (this.#running) this.#partitionAs(shape, periodMs >> 1)
+        if (this.#running) this.#partitionNetwork(shape, periodMs >> 1)
       })
     }
     return true
   }
 
-  #partitionAs(kind: 'isolate' | 'halves' | 'ring' | 'bridge' | 'one-way', durationMs: number): boolean {
+  #partitionNetwork(kind: 'isolate' | 'halves' | 'ring' | 'bridge' | 'one-way', durationMs: number): boolean {
     const { network, world, brokers } = this.#cluster
     const random = this.#random
     const ids = [...brokers.keys()]

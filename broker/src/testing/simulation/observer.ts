@@ -1,9 +1,13 @@
 /**
- * Checks every broker from outside: the data that it serves, its promises to other brokers, and its disk contents.
+ * Checks the invariants of every simulated broker from outside: the data that it serves, the votes and acknowledgements
+ * that it sends to other brokers, and its disk contents.
  *
  * After each event, only the partitions that reported a change are checked, so idle partitions cost nothing. The set of
  * open replicas is refreshed when a broker reports a change, or when an unknown replica sends a message. A deliberately
- * corrupted replica is skipped until it is replaced. In this file, *group* means a partition's Raft group.
+ * corrupted replica is skipped until it is replaced.
+ *
+ * In this file, *group* means a partition's Raft group. A *ledger* lists the batches known to be committed in a group.
+ * A *log image* lists the batches in a replica's files.
  */
 
 import { isStratalogError } from '@stratalog/proto'
@@ -32,7 +36,7 @@ export interface ObservedBroker {
   /** Directory of its replica in a Raft group. */
   directoryOf(group: string): string | null
   /** Called when the observer finds a newly opened replica. */
-  opened(partition: Partition): void
+  onReplicaOpened(partition: Partition): void
   isCorrupt(group: string): boolean
   wasCorrupted(group: string, generation: number): boolean
   logStartOf(group: string): number
@@ -50,17 +54,19 @@ interface WatchedReplica {
   highWatermark: number
   /** The Raft membership at the last check. Later commits may have changed it. */
   members: ConfState
-  /** The membership before the last change, which committed the offsets below `end`. Null if there was no change. */
+  /** The previous membership, whose voters committed the offsets below `end`. Null if the membership never changed. */
   previous: { readonly members: ConfState; readonly end: number } | null
   /** Index of the next batch of the content image to compare. */
   nextBatchIndex: number
   /** When the compacted content was last checked, virtual ms. */
   compactionCheckedAtMs: number
-  readonly stop: () => void
+  readonly unsubscribe: () => void
 }
 
 interface ReplicaImages {
+  /** The batches that a reader of the files sees. */
   readonly content: LogImage
+  /** The batches that would survive a power loss. */
   readonly durable: LogImage
 }
 
@@ -76,7 +82,7 @@ const CLOSED_REPLICA_ERRORS: ReadonlySet<string> = new Set([
 
 export class Observer {
   readonly ledgers: Map<string, GroupLedger> = new Map()
-  /** The ledgers of compacted partitions, whose batches change. */
+  /** Separate ledgers for compacted partitions, because compaction rewrites their batches. */
   readonly #compacted = new Map<string, CompactedLedger>()
   readonly #world: World
   readonly #brokers = new Map<number, ObservedBroker>()
@@ -84,8 +90,8 @@ export class Observer {
   /** The groups of the watched replicas, by broker. */
   readonly #groups = new Map<ObservedBroker, Set<string>>()
   /** Brokers whose set of replicas may have changed since the last check. */
-  readonly #changed = new Set<ObservedBroker>()
-  readonly #dirty = new Set<WatchedReplica>()
+  readonly #changedBrokers = new Set<ObservedBroker>()
+  readonly #changedReplicas = new Set<WatchedReplica>()
   /** The serving leader, by group and term. */
   readonly #leaders = new Map<string, string>()
   /** The log images, by broker and directory. */
@@ -94,7 +100,7 @@ export class Observer {
   readonly #lastMetadataImages = new Map<ObservedBroker, unknown>()
   /** End offsets of the membership changes that each leader has sent, by group and term. */
   readonly #membershipChangeEnds = new Map<string, Set<number>>()
-  /** The serialized metadata image at each metadata offset, as the first broker to reach that offset had it. */
+  /** The serialized metadata image at each metadata offset, taken from the first broker that reached the offset. */
   readonly #metadata = new Map<number, string>()
   electionCount = 0
   /** The ids of deleted topics, for which no guarantees are checked. */
@@ -112,7 +118,7 @@ export class Observer {
 
   /** Called when a broker has opened or closed replicas, or its process has exited. */
   replicasChanged(broker: ObservedBroker): void {
-    this.#changed.add(broker)
+    this.#changedBrokers.add(broker)
   }
 
   /** Called when the leader acknowledges a batch as durable. */
@@ -148,7 +154,7 @@ export class Observer {
     if (message.type === 'append') this.#recordMembershipChanges(message)
     if (broker.isCorrupt(group)) return
     if (message.type === 'append-accepted') {
-      this.#assertChangesKnown(broker, message)
+      this.#assertMembershipChangesDurable(broker, message)
       const images = this.#imagesOf(broker, group)
       if (images === null) return
       images.durable.refresh()
@@ -178,7 +184,10 @@ export class Observer {
   }
 
   /** Checks that the broker has durably stored every membership change in the part of the log that it acknowledges. */
-  #assertChangesKnown(broker: ObservedBroker, message: Message<Buffer> & { readonly type: 'append-accepted' }): void {
+  #assertMembershipChangesDurable(
+    broker: ObservedBroker,
+    message: Message<Buffer> & { readonly type: 'append-accepted' },
+  ): void {
     const group = String(message.group)
     for (const end of this.#membershipChangeEnds.get(`${group}@${message.term}`) ?? []) {
       assertInvariant(
@@ -209,7 +218,7 @@ export class Observer {
 
   /** Checks after the run that replicas hold every batch that was acknowledged or read. Skips deleted topics. */
   finish(isDeleted: (group: string) => boolean): void {
-    for (const watched of this.#watched.values()) this.#compare(watched)
+    for (const watched of this.#watched.values()) this.#compareWithLedger(watched)
     for (const [group, ledger] of this.ledgers) if (!isDeleted(group)) ledger.finish()
   }
 
@@ -218,14 +227,14 @@ export class Observer {
     const open = new Set(broker.partitions())
     for (const [partition, watched] of this.#watched) {
       if (watched.broker !== broker || open.has(partition)) continue
-      watched.stop()
+      watched.unsubscribe()
       this.#watched.delete(partition)
-      this.#dirty.delete(watched)
+      this.#changedReplicas.delete(watched)
       this.#groups.get(broker)!.delete(watched.group)
     }
     for (const partition of open) {
       if (this.#watched.has(partition)) continue
-      broker.opened(partition)
+      broker.onReplicaOpened(partition)
       this.#watch(broker, partition)
     }
   }
@@ -246,29 +255,30 @@ export class Observer {
       previous: null,
       nextBatchIndex: 0,
       compactionCheckedAtMs: 0,
-      stop: partition.onAdvance(() => this.#dirty.add(watched)),
+      unsubscribe: partition.onAdvance(() => this.#changedReplicas.add(watched)),
     }
     this.#watched.set(partition, watched)
-    this.#dirty.add(watched)
+    this.#changedReplicas.add(watched)
   }
 
   #checkAfterEvent(): void {
     const { current } = this.#world
     if (current !== null) {
       const broker = this.#brokers.get(current.brokerId)!
-      // The first partition is the metadata replica. The broker does not report replacing it, so detect that here.
+      // The first partition is the metadata replica. The broker does not report when it replaces that replica, so the
+      // replacement is detected here.
       const [first] = broker.partitions()
-      if (first !== undefined && !this.#watched.has(first)) this.#changed.add(broker)
-      this.#followMetadata(broker)
+      if (first !== undefined && !this.#watched.has(first)) this.#changedBrokers.add(broker)
+      this.#checkMetadataIfChanged(broker)
     }
-    for (const broker of this.#changed) this.#refreshWatchedReplicas(broker)
-    this.#changed.clear()
-    if (this.#dirty.size === 0) return
-    for (const watched of this.#dirty) this.#check(watched)
-    this.#dirty.clear()
+    for (const broker of this.#changedBrokers) this.#refreshWatchedReplicas(broker)
+    this.#changedBrokers.clear()
+    if (this.#changedReplicas.size === 0) return
+    for (const watched of this.#changedReplicas) this.#check(watched)
+    this.#changedReplicas.clear()
   }
 
-  #followMetadata(broker: ObservedBroker): void {
+  #checkMetadataIfChanged(broker: ObservedBroker): void {
     const image = broker.image()
     if (image === null || this.#lastMetadataImages.get(broker) === image) return
     this.#lastMetadataImages.set(broker, image)
@@ -303,7 +313,7 @@ export class Observer {
     watched.members = members
     if (broker.isCorrupt(group)) return
     this.#checkWithinFlushed(watched)
-    this.#compare(watched)
+    this.#compareWithLedger(watched)
   }
 
   #checkLeader({ broker, partition, group, highWatermark }: WatchedReplica, term: number, advanced: boolean): void {
@@ -343,7 +353,7 @@ export class Observer {
   }
 
   /** Checks that the replica's batches below its high watermark equal the committed batches in the ledger. */
-  #compare(watched: WatchedReplica): void {
+  #compareWithLedger(watched: WatchedReplica): void {
     const { broker, group, ledger, highWatermark } = watched
     if (broker.isCorrupt(group)) return
     if (this.#compacted.has(group)) {
@@ -381,7 +391,7 @@ export class Observer {
     const directory = broker.directoryOf(group)
     if (ledger === undefined || directory === null || decidedEnd > ledger.end) return null
     try {
-      return ledger.defectOf(broker.disk.fileSystem, directory, decidedEnd)
+      return ledger.findDefect(broker.disk.fileSystem, directory, decidedEnd)
     } catch (error) {
       if (isStratalogError(error)) return error.message
       throw error
@@ -409,7 +419,8 @@ export class Observer {
   }
 
   /**
-   * Checks whether a majority of the leader's voters, or of the earlier voters `committers`, satisfy `holds` on disk.
+   * Checks whether the durable logs of a majority of voters satisfy the predicate `holds`. A majority of the leader's
+   * voters is enough, and so is a majority of `committers`, an earlier membership.
    */
   #checkQuorum(
     partition: Partition,

@@ -5,7 +5,7 @@ import { InlineCompactionEngine } from '../../log/compaction/compaction-work.ts'
 import type { PeerIdentity } from '../../peer/peer-network.ts'
 import type { BrokerCoreLimits, BrokerCoreOptions } from '../../startup/broker-core-options.ts'
 import { newIncarnation } from '../../storage/incarnations.ts'
-import { TEST_GROUPS, testClients } from '../group-settings.ts'
+import { TEST_GROUP_SETTINGS, testClientSettings } from '../group-settings.ts'
 import type { BrokerSimOptions } from './options.ts'
 import type { HostClock } from './sim-clock.ts'
 import { METADATA_DIRECTORY, TOPICS_DIRECTORY } from './sim-directories.ts'
@@ -39,7 +39,7 @@ export interface SimEnvironment {
   readonly network: SimNetwork
 }
 
-/** A host as its broker sees it. */
+/** The simulated machine on which a broker core runs. */
 export interface CoreHost extends NetworkHost {
   readonly cluster: SimEnvironment
   readonly clock: HostClock
@@ -62,9 +62,11 @@ export async function openCore(
   const { fileSystem, store } = disk
   const random = world.random(10_000 * id + startCount)
   const randomBytes = (count: number) => Buffer.from(Array.from({ length: count }, () => random.below(256)))
+  // The ids of this broker's most recent starts, ending with this one.
   const runs = await newIncarnation(store, randomBytes)
   let registeredAt: number | null = null
-  // The founding id is not stored on the simulated disk, so that every start recovers it from the metadata log.
+  // The founding id is the random id chosen when the cluster was first formed. It is not stored on the simulated disk,
+  // so that every start recovers it from the metadata log.
   let foundingId: string | null = null
   const identity = (): PeerIdentity => ({
     clusterId: disk.clusterId,
@@ -91,7 +93,7 @@ export async function openCore(
     topicDefaults: new Map(),
     fileSystem,
     store,
-    clock: clock.for(process),
+    clock: clock.forProcess(process),
     random: () => random.next(),
     randomBytes,
     newClusterId: () => `cluster-${random.below(2 ** 31).toString(16)}`,
@@ -104,13 +106,14 @@ export async function openCore(
     },
     onFatal: (error) => process.fail(error as Error),
     process: () => ({ pid: startCount, version: 'simulated', startedAtMs: 0, isStopping: false }),
-    // On every second start, Raft groups become dormant whenever they can, as they do with thousands of partitions.
+    // On every second start, Raft groups are dormant (they defer their elections) whenever they can be, as on a broker
+    // with thousands of partitions.
     limits: (sim.seed + startCount) % 2 === 0 ? LIMITS : { ...LIMITS, awakeGroupsMax: 0 },
     metadataAgeMsMax: sim.tracksMetadataAge ? () => METADATA_AGE_MS_MAX : null,
     balance: sim.balance,
     compactionEngine: new InlineCompactionEngine(),
-    groups: TEST_GROUPS,
-    clients: testClients(),
+    groups: TEST_GROUP_SETTINGS,
+    clients: testClientSettings(),
     logger: {
       info: (fields, message) => broker.log('info', fields, message),
       warn: (fields, message) => broker.log('warn', fields, message),

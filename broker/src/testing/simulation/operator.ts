@@ -27,8 +27,8 @@ const COMPACTED_TOPIC_CONFIGS: readonly (readonly [string, string])[] = [
 ]
 /** Number of topics over which the idle partitions are spread. */
 const IDLE_TOPIC_COUNT = 4
-/** A temporary topic has `idlePartitionCount` divided by this many partitions, and at least one. */
-const TEMPORARY_DIVISOR = 8
+/** A temporary topic's partition count is `idlePartitionCount` divided by this number, and at least one. */
+const TEMPORARY_PARTITION_DIVISOR = 8
 
 /** The fraction by which a broker may deviate from its share of replicas. See balance-goals.ts. */
 const BALANCE_TOLERANCE = 0.05
@@ -48,13 +48,13 @@ export class Operator {
   readonly #clients: Clients
   readonly #random: Random
   /** Names of temporary topics. */
-  readonly #temporary = new Set<string>()
+  readonly #temporaryTopics = new Set<string>()
   #temporaryCount = 0
   #createdCount = 0
   #drainedBrokerId: number | null = null
-  /** The number of balancing requests before the final round; null until everything else has recovered. */
+  /** The cluster's count of balancing requests before the final one; null until everything else has recovered. */
   #requestCountBeforeFinalRound: number | null = null
-  /** The topic ids for which the final round was requested. */
+  /** The ids of the topics that existed when the final balancing round was requested, joined by commas. */
   #finalRoundTopicIds = ''
 
   constructor(cluster: SimCluster, clients: Clients) {
@@ -75,49 +75,49 @@ export class Operator {
 
   /** Creates a temporary topic, or deletes one. */
   changeTopics(): boolean {
-    const [oldest] = this.#temporary
+    const [oldest] = this.#temporaryTopics
     if (oldest !== undefined && this.#random.chance(0.6)) return this.#delete(oldest)
-    if (this.#temporary.size >= 3) return false
+    if (this.#temporaryTopics.size >= 3) return false
     const name = `passing-${this.#temporaryCount++}`
-    this.#temporary.add(name)
+    this.#temporaryTopics.add(name)
     const { idlePartitionCount } = this.#cluster.options
-    const partitionCount = Math.ceil(idlePartitionCount / TEMPORARY_DIVISOR) || 1
+    const partitionCount = Math.ceil(idlePartitionCount / TEMPORARY_PARTITION_DIVISOR) || 1
     this.#create({ name, partitionCount, isPermanent: false, isIdle: idlePartitionCount > 0, isCompacted: false })
     return true
   }
 
-  /** Moves a random partition to random brokers. The result may only reorder its current replicas. */
-  move(): boolean {
-    const topic = this.#anyTopic()
+  /** Moves a random partition to random brokers. These may be its current brokers in another order. */
+  moveRandomPartition(): boolean {
+    const topic = this.#randomTopic()
     if (topic === null) return false
     const { brokerCount, replicationFactor } = this.#cluster.options
     const ids = Array.from({ length: brokerCount }, (_, i) => i + 1)
     const chosen = this.#random.shuffled(ids).slice(0, replicationFactor)
     const partition = this.#random.below(topic.partitions.length)
-    return this.#command((core) => core.controller.movePartition(topic.name, partition, chosen))
+    return this.#sendCommand((core) => core.controller.movePartition(topic.name, partition, chosen))
   }
 
   /** Drains a broker, or ends the current drain. */
-  drain(): boolean {
+  toggleDrain(): boolean {
     const drained = this.#drainedBrokerId ?? this.#random.between(1, this.#cluster.options.brokerCount)
     const shouldDrain = this.#drainedBrokerId === null
     this.#drainedBrokerId = shouldDrain ? drained : null
-    return this.#command((core) => core.controller.drainBroker(drained, shouldDrain))
+    return this.#sendCommand((core) => core.controller.drainBroker(drained, shouldDrain))
   }
 
   /** Hands the leadership of a partition to another broker. */
-  transfer(): boolean {
-    const topic = this.#anyTopic()
+  transferRandomLeadership(): boolean {
+    const topic = this.#randomTopic()
     if (topic === null) return false
     const partition = this.#random.below(topic.partitions.length)
     const to = this.#random.between(1, this.#cluster.options.brokerCount)
-    return this.#command((core) => core.status.transferLeadership(topic.name, partition, to))
+    return this.#sendCommand((core) => core.status.transferLeadership(topic.name, partition, to))
   }
 
   /** Starts, pauses or resumes balancing. */
   balance(): boolean {
     const action = this.#random.pick(['start', 'start', 'pause', 'resume'])
-    return this.#command(({ controller }) =>
+    return this.#sendCommand(({ controller }) =>
       action === 'start' ? controller.requestBalancing() : controller.pauseBalancing(action === 'pause'),
     )
   }
@@ -128,9 +128,9 @@ export class Operator {
       const drained = [...this.#cores()].flatMap((core) =>
         [...core.controller.image.brokers.values()].filter((broker) => broker.isDrained),
       )
-      for (const { brokerId } of drained) this.#command((core) => core.controller.drainBroker(brokerId, false))
+      for (const { brokerId } of drained) this.#sendCommand((core) => core.controller.drainBroker(brokerId, false))
       const isPaused = [...this.#cores()].some((core) => core.image.balance.isPaused)
-      if (isPaused) this.#command((core) => core.controller.pauseBalancing(false))
+      if (isPaused) this.#sendCommand((core) => core.controller.pauseBalancing(false))
       this.#cluster.world.after(RETRY_MS, end)
     }
     end()
@@ -150,11 +150,11 @@ export class Operator {
     const { topicsById, brokers: known } = cores[0]!.controller.image
     for (const { brokerId, isDrained } of known.values()) if (isDrained) return `broker ${brokerId} is drained`
     for (const topic of topicsById.values()) {
-      for (const [partition, wanted] of topic.partitions.entries()) {
+      for (const [partition, partitionImage] of topic.partitions.entries()) {
         const name = `${topic.name}-${partition}`
-        if (wanted.target !== null) return `${name} is being moved`
-        const found = this.#partitionProblem(topic, partition, wanted.replicas)
-        if (found !== null) return `${name}: ${found}`
+        if (partitionImage.target !== null) return `${name} is being moved`
+        const partitionProblem = this.#partitionProblem(topic, partition, partitionImage.replicas)
+        if (partitionProblem !== null) return `${name}: ${partitionProblem}`
       }
     }
     return this.#metadataProblem(cores) ?? this.#balanceProblem(cores[0]!.image)
@@ -189,13 +189,13 @@ export class Operator {
    */
   #balanceProblem({ balance, topicsById, brokers }: MetadataImage): string | null {
     if (balance.isPaused || balance.isUnderWay) return 'the cluster is not balanced yet'
-    // A topic may still be created or deleted after the final round. That triggers no balancing, so request it again.
+    // A topic may still be created or deleted after the final round. That triggers no balancing, so request another.
     const topics = [...topicsById.keys()].sort().join()
     if (topics !== this.#finalRoundTopicIds) this.#requestCountBeforeFinalRound = null
     this.#finalRoundTopicIds = topics
     this.#requestCountBeforeFinalRound ??= balance.requestCount
     if (balance.requestCount === this.#requestCountBeforeFinalRound) {
-      this.#command(({ controller }) => controller.requestBalancing())
+      this.#sendCommand(({ controller }) => controller.requestBalancing())
       return 'the cluster has not finished its final balancing round'
     }
     const counts = new Map([...brokers.keys()].map((id) => [id, 0]))
@@ -290,8 +290,8 @@ export class Operator {
       const known = [...this.#cores()].map((core) => core.controller.image.topicsByName.get(name))
       const topic = known.find((each) => each !== undefined)
       if (topic === undefined) {
-        if (!isPermanent && this.#cluster.healed) return
-        this.#command((core) => core.controller.createTopic(command))
+        if (!isPermanent && this.#cluster.isHealed) return
+        this.#sendCommand((core) => core.controller.createTopic(command))
         world.after(RETRY_MS, poll)
         return
       }
@@ -315,13 +315,13 @@ export class Operator {
       .find((each) => each !== undefined)
     if (topic === undefined) return false
     const { topicId } = topic
-    this.#temporary.delete(name)
+    this.#temporaryTopics.delete(name)
     // From here on the topic's records may be gone, whether or not the deletion succeeds.
     this.#cluster.deletedTopicIds.add(topicId)
     const retryDelete = (): void => {
       const stillExists = [...this.#cores()].some((core) => core.controller.image.topicsById.has(topicId))
       if (!stillExists) return
-      this.#command((core) => core.controller.deleteTopic(name))
+      this.#sendCommand((core) => core.controller.deleteTopic(name))
       this.#cluster.world.after(4 * RETRY_MS, retryDelete)
     }
     retryDelete()
@@ -332,8 +332,8 @@ export class Operator {
     for (const { core } of this.#cluster.brokers.values()) if (core !== null) yield core
   }
 
-  #anyTopic(): TopicImage | null {
-    const core = this.#cluster.anyRunning(this.#random)?.core ?? null
+  #randomTopic(): TopicImage | null {
+    const core = this.#cluster.randomStartedBroker(this.#random)?.core ?? null
     const topics = [...(core?.controller.image.topicsById.values() ?? [])].filter(
       ({ partitions }) => partitions.length > 0,
     )
@@ -341,12 +341,12 @@ export class Operator {
   }
 
   /** Sends a command to a random running broker. Returns false if there is none. */
-  #command(run: (core: BrokerCore) => Promise<unknown>): boolean {
-    const broker = this.#cluster.anyRunning(this.#random)
+  #sendCommand(run: (core: BrokerCore) => Promise<unknown>): boolean {
+    const broker = this.#cluster.randomStartedBroker(this.#random)
     if (broker?.process == null || broker.core === null) return false
     const { core, process } = broker
     const { world } = this.#cluster
-    process.enter(() => {
+    process.runEvent(() => {
       run(core).then(
         () => undefined,
         (error: Error) => world.addTrace(broker.id, () => `rejects a command: ${error.message}`),

@@ -1,5 +1,5 @@
 /**
- * The options of one seed: cluster size, load, links, disks and faults.
+ * The options of a broker simulation, drawn from its seed: cluster size, load, links, disks and faults.
  *
  * This is swarm testing, as in raft-ts: each seed enables only a subset of the faults. A subset can reach states that
  * are unlikely when all faults are mixed.
@@ -56,8 +56,8 @@ export interface PeerLink {
   /** Messages may overtake each other. */
   readonly reorders: boolean
   /**
-   * The bandwidth of each link. Appends that exceed it are queued. This limit stays in place during healing, because it
-   * is not a fault.
+   * The bandwidth of each link. Appends that exceed it are queued. This limit is not a fault, so it still applies after
+   * all faults have ended.
    */
   readonly bytesPerSecond: number
 }
@@ -69,7 +69,7 @@ export interface BrokerSimOptions {
   readonly controllerCount: number
   readonly topicCount: number
   readonly partitionsPerTopic: number
-  /** Additional partitions in their own topics. Random subsets are written occasionally, and all go idle in between. */
+  /** The number of mostly idle partitions, in separate topics. A random subset of them is written occasionally. */
   readonly idlePartitionCount: number
   /** Whether brokers check with the controllers that their metadata is current, as they do when ACLs are enabled. */
   readonly tracksMetadataAge: boolean
@@ -137,7 +137,7 @@ export function drawBrokerOptions(seed: number): BrokerSimOptions {
   }
 }
 
-/** Kinds that were added later use their own random stream, so that older seeds reproduce the same runs. */
+/** Fault kinds that are drawn from a separate random stream, so that they do not change a seed's other options. */
 const SEPARATE_STREAM_KINDS: ReadonlySet<BrokerFaultKind> = new Set([
   'failing-store',
   'slow-line',

@@ -8,7 +8,7 @@ import type { SimBroker } from './sim-broker.ts'
 import { SimCluster } from './sim-cluster.ts'
 import { World } from './world.ts'
 
-const LIMIT_MS = 60_000
+const WAIT_TIMEOUT_MS = 60_000
 
 /** A scripted simulation. Brokers 1, 2 and 3 are the controllers. */
 export class Schedule {
@@ -33,10 +33,10 @@ export class Schedule {
 
   /** Runs until `condition` holds. It is checked after every event. */
   async until(condition: () => boolean, what: string): Promise<void> {
-    const deadlineMs = this.world.now + LIMIT_MS
+    const deadlineMs = this.world.now + WAIT_TIMEOUT_MS
     await this.world.run(() => condition() || this.world.now > deadlineMs)
     if (this.world.violation !== null) throw this.world.violation
-    assert.ok(condition(), `${what}, within ${LIMIT_MS} ms`)
+    assert.ok(condition(), `${what}, within ${WAIT_TIMEOUT_MS} ms`)
   }
 
   async runFor(ms: number): Promise<void> {
@@ -52,14 +52,14 @@ export class Schedule {
   }
 
   /** Sends a command to a running broker. The caller checks its effect. */
-  command(run: (controller: ControllerClient) => Promise<unknown>): void {
+  sendCommand(run: (controller: ControllerClient) => Promise<unknown>): void {
     const { core, process } = this.brokers.find((broker) => broker.core !== null)!
-    this.world.after(0, () => process!.enter(() => void run(core!.controller).catch(() => undefined)))
+    this.world.after(0, () => process!.runEvent(() => void run(core!.controller).catch(() => undefined)))
   }
 
   createTopic(partitionCount: number, replicationFactor: number): void {
     const command = { name: this.topic, partitionCount, replicationFactor, configs: new Map() }
-    this.command((controller) => controller.createTopic(command))
+    this.sendCommand((controller) => controller.createTopic(command))
   }
 
   /** The topic's partitions in the metadata of the first running broker; empty if the topic does not exist. */
@@ -68,7 +68,7 @@ export class Schedule {
     return core!.controller.image.topicsByName.get(this.topic)?.partitions ?? []
   }
 
-  /** Whether the partition has a leader and its replicas match the assignment. */
+  /** Whether the partition has a leader, is not being moved, and its replicas match the assignment. */
   isSettled({ partition, replicas, target }: PartitionImage): boolean {
     if (target !== null) return false
     const open = this.brokers.map(({ core }) => core?.registry.get(this.topic, partition))

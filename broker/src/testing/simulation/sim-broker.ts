@@ -1,5 +1,5 @@
 /**
- * One simulated host: a permanent disk and clock, and a process that starts and ends.
+ * One simulated host: a disk and a clock that outlive restarts, and a broker process that can start and exit.
  *
  * The process runs the real broker core without sockets or a server, on a simulated disk, clock and network.
  */
@@ -22,9 +22,9 @@ import { isProgrammingError } from './world.ts'
 export type { BrokerCore } from '../../broker-core.ts'
 
 /** Delay until a process that exited by itself is restarted, ms. */
-const RESTART_MS = 1000
-/** These limits are low so that simulated brokers use shared syncs (`syncfs`) despite having few files. */
-const SHARED_SYNCS = { separateCountMax: 1, sharedCountMin: 2 }
+const RESTART_DELAY_MS = 1000
+/** Thresholds for shared syncs (one `syncfs` for many files). Low, because simulated brokers have few files. */
+const SHARED_SYNC_THRESHOLDS = { separateCountMax: 1, sharedCountMin: 2 }
 
 export class SimBroker implements CoreHost {
   readonly id: number
@@ -44,10 +44,10 @@ export class SimBroker implements CoreHost {
   startCount = 0
   /** Number of shared syncs that reported an error, across all restarts. */
   failedSharedSyncCount = 0
-  /** Whether it has registered since the last start. */
+  /** Whether the broker has registered with the controller since its last start. */
   isRegistered = false
   /** Raft groups whose replica here was deliberately corrupted. */
-  readonly #corrupt = new Set<string>()
+  readonly #corruptGroups = new Set<string>()
   /** Replica directories, by group. */
   readonly #directories = new Map<string, string>()
   readonly #generations = new Map<string, number>()
@@ -77,7 +77,7 @@ export class SimBroker implements CoreHost {
     // Only brokers with odd ids use shared syncs.
     this.disk.attach(process, this.id % 2 === 0 ? null : this.#sharedSyncOptions(process))
     world.addTrace(this.id, () => 'starts')
-    process.enter(() => {
+    process.runEvent(() => {
       openCore(this, process, (core) => {
         this.#startingCore = core
         core.registry.onChange(() => this.observer.replicasChanged(this))
@@ -126,7 +126,7 @@ export class SimBroker implements CoreHost {
     }
     this.#stopping = true
     this.cluster.world.addTrace(this.id, () => 'stops')
-    process.enter(() => {
+    process.runEvent(() => {
       core.close().then(
         () => this.#onExit(process, null),
         (error: unknown) => this.#onExit(process, error as Error),
@@ -152,7 +152,7 @@ export class SimBroker implements CoreHost {
   }
 
   /** Returns the number of partitions that this broker serves as leader. */
-  leadCount(): number {
+  leaderCount(): number {
     return [...this.partitions()].filter((partition) => partition.state().kind === 'serving').length
   }
 
@@ -166,29 +166,29 @@ export class SimBroker implements CoreHost {
     return this.#directories
   }
 
-  /** Records an opened replica. A later generation starts empty, so it is no longer corrupt. */
-  opened(partition: Partition): void {
+  /** Records an opened replica. A replica of a later generation starts empty, so it clears the corruption mark. */
+  onReplicaOpened(partition: Partition): void {
     const group = groupOf(partition)
     const { generation } = partition.describe()
     const parent = partition.topic === METADATA_TOPIC ? METADATA_DIRECTORY : TOPICS_DIRECTORY
     this.#directories.set(group, join(parent, `${partition.topic}-${partition.partition}`))
-    if (generation > (this.#generations.get(group) ?? -1)) this.#corrupt.delete(group)
+    if (generation > (this.#generations.get(group) ?? -1)) this.#corruptGroups.delete(group)
     this.#generations.set(group, generation)
   }
 
   /** Whether the replica was deliberately corrupted and has not been replaced since. */
   isCorrupt(group: string): boolean {
-    return this.#corrupt.has(group)
+    return this.#corruptGroups.has(group)
   }
 
   /** Raft groups whose replica here is corrupt. */
   get corruptGroups(): ReadonlySet<string> {
-    return this.#corrupt
+    return this.#corruptGroups
   }
 
   /** Marks a replica as corrupt. Must be called before its bytes are destroyed. */
   markCorrupt(group: string): void {
-    this.#corrupt.add(group)
+    this.#corruptGroups.add(group)
     this.#corruptGenerations.set(group, this.#generations.get(group) ?? 0)
   }
 
@@ -203,7 +203,7 @@ export class SimBroker implements CoreHost {
 
   /** Whether it is running, is registered, and has no corrupt replica. */
   isHealthy(): boolean {
-    return this.core !== null && this.isRegistered && this.#corrupt.size === 0
+    return this.core !== null && this.isRegistered && this.#corruptGroups.size === 0
   }
 
   /** Log start of the replica. */
@@ -241,7 +241,7 @@ export class SimBroker implements CoreHost {
         this.log('warn', fields, message)
       },
     }
-    return { ...SHARED_SYNCS, clock: this.clock.for(process), logger }
+    return { ...SHARED_SYNC_THRESHOLDS, clock: this.clock.forProcess(process), logger }
   }
 
   /** Handles an exit that was not forced: a failed start, a disk failure, or a graceful shutdown. */
@@ -251,7 +251,7 @@ export class SimBroker implements CoreHost {
     world.addTrace(this.id, () => (error === null ? 'has stopped' : `exits: ${error.message}`))
     this.#die()
     this.disk.onProcessExit()
-    world.after(RESTART_MS, () => this.start())
+    world.after(RESTART_DELAY_MS, () => this.start())
   }
 
   #die(): void {

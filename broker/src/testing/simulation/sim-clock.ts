@@ -11,7 +11,7 @@ export class HostClock {
   readonly #world: World
   #rate = 1
   /** This clock's monotonic time at the last change of rate, which happened at virtual time `#rateChangedAtMs`. */
-  #offsetMs = 0
+  #monotonicAtRateChangeMs = 0
   /** The total by which `shift` has moved the date. Negative if the date was moved back. */
   #dateShiftMs = 0
   #rateChangedAtMs = 0
@@ -26,12 +26,12 @@ export class HostClock {
 
   /** The time since the start, by this clock. */
   monotonicMs(): number {
-    return this.#offsetMs + (this.#world.now - this.#rateChangedAtMs) * this.#rate
+    return this.#monotonicAtRateChangeMs + (this.#world.now - this.#rateChangedAtMs) * this.#rate
   }
 
   /** Sets the clock's speed relative to virtual time. */
   setRate(rate: number): void {
-    this.#offsetMs += (this.#world.now - this.#rateChangedAtMs) * this.#rate
+    this.#monotonicAtRateChangeMs += (this.#world.now - this.#rateChangedAtMs) * this.#rate
     this.#rateChangedAtMs = this.#world.now
     this.#rate = rate
   }
@@ -41,17 +41,17 @@ export class HostClock {
     this.#dateShiftMs += byMs
   }
 
-  /** The clock as a process sees it; its timers end with the process. */
-  for(process: SimProcess): Clock {
-    const delayOf = (ms: number): number => Math.max(1, Math.round(ms / this.#rate))
+  /** Returns a Clock for one process on this host. Its timers are cancelled when the process exits. */
+  forProcess(process: SimProcess): Clock {
+    const toVirtualMs = (ms: number): number => Math.max(1, Math.round(ms / this.#rate))
     return {
       nowMs: () => this.nowMs(),
       monotonicMs: () => this.monotonicMs(),
-      schedule: (delayMs, task) => process.after(delayOf(delayMs), task),
+      schedule: (delayMs, task) => process.after(toVirtualMs(delayMs), task),
       every: (intervalMs, task) => {
         let cancel = (): void => undefined
         const scheduleNext = (): void => {
-          cancel = process.after(delayOf(intervalMs), () => {
+          cancel = process.after(toVirtualMs(intervalMs), () => {
             scheduleNext()
             task()
           })

@@ -14,7 +14,7 @@ export class SimCluster {
   /** Topics whose deletion was requested. */
   readonly deletedTopicIds: Set<string>
   /** Whether the fault phase is over. */
-  healed = false
+  isHealed = false
 
   constructor(world: World, options: BrokerSimOptions, observer: Observer) {
     this.world = world
@@ -31,8 +31,8 @@ export class SimCluster {
   }
 
   /** Returns a random broker that has finished starting, or null. */
-  anyRunning(random: Random): SimBroker | null {
-    const running = this.running().filter(({ core }) => core !== null)
-    return running.length === 0 ? null : random.pick(running)
+  randomStartedBroker(random: Random): SimBroker | null {
+    const started = this.running().filter(({ core }) => core !== null)
+    return started.length === 0 ? null : random.pick(started)
   }
 }

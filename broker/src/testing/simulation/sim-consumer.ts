@@ -1,9 +1,9 @@
-/** Reads one partition continuously from its leader. */
+/** A simulated consumer. It reads one partition continuously from its leader, and adds what it sees to the history. */
 import { StratalogError } from '@stratalog/proto'
 import { decodeBatchSync, sizeOf } from '@stratalog/proto/records'
 import type { ClientHost, ClientPartition } from './client-host.ts'
-import { connect } from './client-link.ts'
-import { decodeValueName } from './history.ts'
+import { newConnection } from './client-link.ts'
+import { decodeValueIdentity } from './history.ts'
 import { readBatchInfo } from './log-image.ts'
 
 interface ReadResponse {
@@ -14,7 +14,7 @@ interface ReadResponse {
 const READ_BYTES_MAX = 64 * 1024
 const TIMEOUT_MS = 3000
 /** After a read of at least this many offsets, the consumer is probably behind, so it reads again without a pause. */
-const BEHIND_OFFSETS = 10
+const CATCH_UP_OFFSET_COUNT = 10
 
 export class SimConsumer {
   readonly partition: ClientPartition
@@ -29,8 +29,9 @@ export class SimConsumer {
     this.#clients = clients
     this.partition = partition
     this.#id = id
-    this.#leaderId = clients.anyBroker()
+    this.#leaderId = clients.randomBrokerId()
     const { world } = clients
+    // A `place` event records the offset at which the consumer starts to read.
     clients.record(partition, { kind: 'place', at: world.now, consumer: id, partition: partition.number, offset: 0 })
     this.#scheduleRead()
   }
@@ -51,7 +52,7 @@ export class SimConsumer {
     const from = this.position
     link.call<ReadResponse | StratalogError>({
       brokerId: this.#leaderId,
-      connection: connect(),
+      connection: newConnection(),
       timeoutMs: TIMEOUT_MS,
       handle: (core, respond) => {
         const { current } = this.#clients.world
@@ -77,7 +78,7 @@ export class SimConsumer {
         if (response === null || response instanceof StratalogError) this.#onError(response)
         else this.#onRecords(response)
         // Continues without a pause while behind.
-        const behindThreshold = this.partition.isIdle ? 1 : BEHIND_OFFSETS
+        const behindThreshold = this.partition.isIdle ? 1 : CATCH_UP_OFFSET_COUNT
         if (this.position - before >= behindThreshold && !this.#closed) this.#read()
         else this.#scheduleRead()
       },
@@ -87,7 +88,9 @@ export class SimConsumer {
   #onError(error: StratalogError | null): void {
     this.#clients.countError(error?.code ?? 'NO_ANSWER')
     if (this.#clients.isDeleted(this.partition)) this.close()
-    else this.#leaderId = error?.leader?.leaderId ?? this.#clients.leaderOf(this.partition) ?? this.#clients.anyBroker()
+    else
+      this.#leaderId =
+        error?.leader?.leaderId ?? this.#clients.leaderOf(this.partition) ?? this.#clients.randomBrokerId()
   }
 
   #onRecords({ bytes, nextOffset }: ReadResponse): void {
@@ -110,8 +113,9 @@ export class SimConsumer {
     for (let record = reader.next(); record !== null; record = reader.next()) {
       const { offset } = record
       if (offset < this.position) continue
-      const name = decodeValueName(record.value)
-      if (name !== null && name.partition === partition) runs.push([offset, name.producer, name.sequence, 1])
+      const identity = decodeValueIdentity(record.value)
+      if (identity !== null && identity.partition === partition)
+        runs.push([offset, identity.producer, identity.sequence, 1])
       else
         this.#clients.record(this.partition, {
           kind: 'strange',
@@ -125,4 +129,5 @@ export class SimConsumer {
   }
 }
 
+/** `count` consecutive records of one producer, starting at `offset` with the sequence number `first`. */
 type Run = readonly [offset: number, producer: number, first: number, count: number]

@@ -39,12 +39,13 @@ export class SimDisk {
   failingOperation: DiskOperation | null = null
   /** The fraction of those operations that fail. Below 1, a retry may succeed. */
   failingRate = 1
+  /** Syncs are slow until this time. */
   slowUntilMs = 0
   /** No sync completes before this time. */
   #hangsUntilMs = 0
   /** The fraction of store operations that fail for lack of space; 0 = none. */
   #storeFullRate = 0
-  /** A store step that fails until `untilMs`. */
+  /** A kind of key-value store operation, such as an append or a sync, that fails until `untilMs`. */
   #storeFault: { readonly step: StoreStep; readonly untilMs: number } | null = null
   readonly #world: World
   readonly #random: Random
@@ -61,16 +62,16 @@ export class SimDisk {
     this.directoryId = this.#newId()
   }
 
-  /** Attaches a process, optionally with shared syncs. */
+  /** Attaches the disk to a broker process. With `sharedSyncs`, one sync can cover many files, as `syncfs` does. */
   attach(process: SimProcess, sharedSyncs: Omit<SyncQueueOptions, 'syncAll'> | null): void {
     if (sharedSyncs !== null) this.fileSystem.shareSyncs(sharedSyncs)
     this.failingOperation = null
     const pause = (delayMs: number): Promise<void> | null => (delayMs === 0 ? null : process.sleep(delayMs))
     this.fileSystem.pace = (operation, bytes) => pause(this.#delayMs(operation, bytes))
     this.fileSystem.fails = (operation) => operation === this.failingOperation && this.#random.next() < this.failingRate
-    this.store.pace = (sync) => pause(sync ? this.#syncMs() : 0)
-    this.store.fails = (step) => this.#storeFails(step)
-    this.store.keptAfterFailedSync = () => this.#storeRandom.pick([0, 0.5, 1])
+    this.store.injectLatency = (sync) => pause(sync ? this.#drawSyncDelayMs() : 0)
+    this.store.shouldFail = (step) => this.#storeFails(step)
+    this.store.keptFractionAfterFailedSync = () => this.#storeRandom.pick([0, 0.5, 1])
   }
 
   /** Leaves only `freeBytes` of space for files. Writes to the store then fail either half of the time or always. */
@@ -79,7 +80,7 @@ export class SimDisk {
     this.#storeFullRate = this.#storeRandom.pick([0.5, 1])
   }
 
-  freeSpace(): void {
+  clearDiskFull(): void {
     this.fileSystem.diskFullAfterBytes(Number.POSITIVE_INFINITY)
     this.fileSystem.resizeDisk(Number.POSITIVE_INFINITY)
     this.#storeFullRate = 0
@@ -100,7 +101,7 @@ export class SimDisk {
     return true
   }
 
-  /** Makes the store's appends or its syncs fail for `forMs`. The first one after that time fails too. */
+  /** Makes the store's appends or its syncs fail for `forMs`. The first such operation after that fails too. */
   failStore(forMs: number): void {
     const step = this.#storeRandom.pick<StoreStep>(['append', 'append', 'sync'])
     this.#storeFault = { step, untilMs: this.#world.now + forMs }
@@ -112,11 +113,11 @@ export class SimDisk {
     this.failingOperation = null
     this.slowUntilMs = 0
     this.#storeFault = null
-    this.freeSpace()
+    this.clearDiskFull()
   }
 
   /** Shrinks the disk until only the fraction `freeFraction` of it is free. */
-  fillUpTo(freeFraction: number): void {
+  shrinkToFreeFraction(freeFraction: number): void {
     const { fileSystem } = this
     let usedBytes = 0
     for (const path of fileSystem.paths) usedBytes += fileSystem.inode(path)?.content.length ?? 0
@@ -143,13 +144,18 @@ export class SimDisk {
   /** A backup of what is durable now. */
   copy(): DiskCopy {
     const { directoryId, clusterId } = this
-    return { fileSystem: this.fileSystem.crash({ keep: 'none' }), store: this.store.copy(), directoryId, clusterId }
+    return {
+      fileSystem: this.fileSystem.crash({ keep: 'none' }),
+      store: this.store.durableCopy(),
+      directoryId,
+      clusterId,
+    }
   }
 
   /** Replaces the content by a backup. */
   restore(copy: DiskCopy): void {
     this.fileSystem = copy.fileSystem.crash({ keep: 'all' })
-    this.store = copy.store.copy()
+    this.store = copy.store.durableCopy()
     this.directoryId = copy.directoryId
     this.clusterId = copy.clusterId
   }
@@ -169,7 +175,7 @@ export class SimDisk {
   #delayMs(operation: DiskOperation, bytes: number): number {
     switch (operation) {
       case 'sync':
-        return this.#syncMs()
+        return this.#drawSyncDelayMs()
       case 'write':
         return 1 + Math.floor(bytes / 1_000_000)
       default:
@@ -177,7 +183,7 @@ export class SimDisk {
     }
   }
 
-  #syncMs(): number {
+  #drawSyncDelayMs(): number {
     if (this.#healed) return 1
     if (this.#hangsUntilMs > this.#world.now) return this.#hangsUntilMs - this.#world.now + this.#random.between(1, 5)
     if (this.slowUntilMs > this.#world.now) return this.#random.between(1, SLOW_SYNC_MAX_MS)

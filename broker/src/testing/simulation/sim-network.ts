@@ -1,8 +1,9 @@
 /**
  * The network between simulated brokers, with its faults, and each process's view of it.
  *
- * Injected cuts and powered-off hosts are tracked separately, so that repairing one does not affect the other. Each
- * delivery is an event of the receiving process: a dead process receives nothing, and a paused one receives it later.
+ * Links that a fault has cut are tracked separately from powered-off hosts, so that repairing one does not affect the
+ * other. Each delivery runs as an event in the receiving process (`process.runEvent`). So a dead process receives
+ * nothing, and a paused process receives its messages when it resumes.
  */
 import type { Message } from 'raft-ts'
 import type {
@@ -39,11 +40,12 @@ export class SimNetwork {
   sentCount = 0
   readonly #brokerIds: readonly number[]
   readonly #peers: SimPeerNetwork
-  readonly #cuts = new Set<string>()
+  readonly #cutLinks = new Set<string>()
   /** For each powered-off host, the endpoint of its last process. */
   readonly #poweredOff = new Map<number, SimPeers>()
 
   constructor(world: World, link: PeerLink, brokerIds: readonly number[]) {
+    // 104 identifies the network's own stream of random numbers.
     const random = world.random(104)
     this.#brokerIds = brokerIds
     this.#peers = new SimPeerNetwork({
@@ -93,7 +95,7 @@ export class SimNetwork {
       }
       peers.crash()
     })
-    return new ProcessPeers(this, peers, broker, process)
+    return new ProcessEndpoint(this, peers, broker, process)
   }
 
   /** Sets the network conditions for subsequent messages. */
@@ -104,7 +106,7 @@ export class SimNetwork {
       lossRate: loss,
       duplicationRate: duplication,
       reorderRate: reorders ? 0.1 : 0,
-      refusalRate: 0,
+      sendRejectionRate: 0,
       requestLossRate: loss,
       bytesPerSecond,
     }
@@ -113,19 +115,19 @@ export class SimNetwork {
 
   /** Drops all traffic from one broker to another. */
   cut(from: number, to: number): void {
-    this.#cuts.add(`${from}>${to}`)
+    this.#cutLinks.add(`${from}>${to}`)
     this.#peers.cut(from, to)
   }
 
   /** Restores all links, except those of powered-off hosts. */
   heal(): void {
-    this.#cuts.clear()
+    this.#cutLinks.clear()
     this.#applyCuts()
   }
 
   #applyCuts(): void {
     this.#peers.healAll()
-    for (const cut of this.#cuts) {
+    for (const cut of this.#cutLinks) {
       const [from, to] = cut.split('>').map(Number)
       this.#peers.cut(from!, to!)
     }
@@ -136,7 +138,7 @@ export class SimNetwork {
 }
 
 /** A process's end of the network. */
-class ProcessPeers implements PeerNetwork {
+class ProcessEndpoint implements PeerNetwork {
   readonly #network: SimNetwork
   readonly #peers: SimPeers
   readonly #broker: NetworkHost
@@ -168,18 +170,18 @@ class ProcessPeers implements PeerNetwork {
       },
       rejectionOf: (peer) => listener.rejectionOf(peer),
       onMessage: (message) =>
-        process.enter(() => {
+        process.runEvent(() => {
           world.hash.add(message.from ^ (message.term << 8) ^ (message.type.length << 24))
           listener.onMessage(message)
         }),
-      onSendFailed: (message) => process.enter(() => listener.onSendFailed(message)),
+      onSendFailed: (message) => process.runEvent(() => listener.onSendFailed(message)),
       onRequest: (kind, body, from) =>
         new Promise((resolve, reject) => {
-          process.enter(() => void listener.onRequest(kind, body, from).then(resolve, reject))
+          process.runEvent(() => void listener.onRequest(kind, body, from).then(resolve, reject))
         }),
-      onAnnouncement: (kind, body, from) => process.enter(() => listener.onAnnouncement(kind, body, from)),
-      onPeerUp: (peer) => process.enter(() => listener.onPeerUp(peer)),
-      onPeerDown: (brokerId) => process.enter(() => listener.onPeerDown(brokerId)),
+      onAnnouncement: (kind, body, from) => process.runEvent(() => listener.onAnnouncement(kind, body, from)),
+      onPeerUp: (peer) => process.runEvent(() => listener.onPeerUp(peer)),
+      onPeerDown: (brokerId) => process.runEvent(() => listener.onPeerDown(brokerId)),
     })
   }
 
@@ -234,8 +236,8 @@ class ProcessPeers implements PeerNetwork {
   #deliverToProcess<T>(response: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       response.then(
-        (value) => this.#process.enter(() => resolve(value)),
-        (error: unknown) => this.#process.enter(() => reject(error)),
+        (value) => this.#process.runEvent(() => resolve(value)),
+        (error: unknown) => this.#process.runEvent(() => reject(error)),
       )
     })
   }

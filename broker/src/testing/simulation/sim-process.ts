@@ -1,5 +1,5 @@
 /**
- * One lifetime of a broker process. All of its code runs in simulation events that it owns.
+ * A simulated broker process, from its start to its death. All of its code runs in simulation events that it owns.
  *
  * Events of a dead process never run. Events of a paused process are queued, and run when it resumes.
  */
@@ -26,7 +26,7 @@ export class SimProcess {
     return this.#alive
   }
 
-  get isStalled(): boolean {
+  get isPaused(): boolean {
     return this.#backlog !== null
   }
 
@@ -34,7 +34,7 @@ export class SimProcess {
   after(delayMs: number, run: () => void): () => void {
     let isActive = true
     this.world.timeline.after(delayMs, () => {
-      if (isActive) this.enter(run)
+      if (isActive) this.runEvent(run)
     })
     return () => {
       isActive = false
@@ -47,7 +47,7 @@ export class SimProcess {
   }
 
   /** Runs an event in this process now, or when it resumes. */
-  enter(run: () => void): void {
+  runEvent(run: () => void): void {
     if (!this.#alive) return
     if (this.#backlog !== null) {
       this.#backlog.push(run)
@@ -61,7 +61,7 @@ export class SimProcess {
   }
 
   /** Pauses the process until {@link resume}. */
-  stall(): void {
+  pause(): void {
     if (this.#alive) this.#backlog ??= []
   }
 

@@ -1,6 +1,6 @@
 /**
- * An idempotent producer. For each partition it sends batches in order to the leader, up to five at a time, and retries
- * unacknowledged batches indefinitely with the same sequences.
+ * A simulated idempotent producer. For each partition it sends batches in order to the leader, up to five at a time,
+ * and retries unacknowledged batches indefinitely with the same sequence numbers.
  *
  * Like the real producer, it keeps only one batch in flight after startup or a failure, until a batch is acknowledged.
  * A broker accepts any sequence from an unknown producer, so a second batch could otherwise overtake the first.
@@ -9,9 +9,9 @@ import { StratalogError } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
 import type { ProduceOutcome } from '../../partition/produce-outcome.ts'
 import { adoptMemory } from '../../runtime/frame-memory.ts'
-import { inOwnMemory } from '../network/sim-wire.ts'
+import { concatUnpooled } from '../network/sim-wire.ts'
 import type { ClientHost, ClientPartition } from './client-host.ts'
-import { type Connection, connect } from './client-link.ts'
+import { type Connection, newConnection } from './client-link.ts'
 import { keyFor } from './compacted-ledger.ts'
 import { encodeValueName } from './history.ts'
 import { START_MS } from './sim-clock.ts'
@@ -33,24 +33,24 @@ const TIMEOUT_MS = 3000
 /** Sends and retries the batches of one producer for one partition. */
 export class PartitionProducer {
   readonly partition: ClientPartition
-  readonly #clients: ClientHost
+  readonly #clientHost: ClientHost
   readonly #producerId: number
   #pending: PendingBatch[] = []
-  #sequence = 0
+  #nextSequence = 0
   /** Incremented whenever the batches in flight are abandoned for a retry. */
   #attempt = 0
   #leaderId: number
-  #connection: Connection = connect()
+  #connection: Connection = newConnection()
   #isBackingOff = false
   /** Whether anything was acknowledged since the last failure. */
   #hasAckSinceFailure = false
   #closed = false
 
   constructor(clients: ClientHost, partition: ClientPartition, producerId: number) {
-    this.#clients = clients
+    this.#clientHost = clients
     this.partition = partition
     this.#producerId = producerId
-    this.#leaderId = clients.anyBroker()
+    this.#leaderId = clients.randomBrokerId()
   }
 
   /** Number of batches that are not acknowledged yet. */
@@ -61,11 +61,11 @@ export class PartitionProducer {
   /** Queues a new batch for sending. Does nothing if `PENDING_MAX` batches are already unacknowledged. */
   produce(recordCount: number, valueBytes: number): void {
     if (this.#closed || this.#pending.length >= PENDING_MAX) return
-    const baseSequence = this.#sequence
-    this.#sequence += recordCount
+    const baseSequence = this.#nextSequence
+    this.#nextSequence += recordCount
     const bytes = this.#build(baseSequence, recordCount, valueBytes)
     this.#pending.push({ baseSequence, recordCount, bytes, attempt: -1 })
-    this.#clients.record(this.partition, { kind: 'invoke', ...this.#historyFields(baseSequence, recordCount) })
+    this.#clientHost.record(this.partition, { kind: 'invoke', ...this.#historyFields(baseSequence, recordCount) })
     this.#sendPending()
   }
 
@@ -73,7 +73,7 @@ export class PartitionProducer {
   close(reason: string): void {
     this.#closed = true
     for (const { baseSequence, recordCount } of this.#pending) {
-      this.#clients.record(this.partition, {
+      this.#clientHost.record(this.partition, {
         kind: 'info',
         ...this.#historyFields(baseSequence, recordCount),
         error: reason,
@@ -85,7 +85,7 @@ export class PartitionProducer {
   #build(baseSequence: number, recordCount: number, valueBytes: number): Buffer {
     const builder = new RecordBatchBuilder({ codec: 'none' })
     const { number: partition } = this.partition
-    const timestamp = START_MS + this.#clients.world.now
+    const timestamp = START_MS + this.#clientHost.world.now
     for (let i = 0; i < recordCount; i++) {
       const name = { producer: this.#producerId, partition, sequence: baseSequence + i }
       builder.append({
@@ -98,7 +98,13 @@ export class PartitionProducer {
   }
 
   #historyFields(first: number, count: number) {
-    return { at: this.#clients.world.now, producer: this.#producerId, partition: this.partition.number, first, count }
+    return {
+      at: this.#clientHost.world.now,
+      producer: this.#producerId,
+      partition: this.partition.number,
+      first,
+      count,
+    }
   }
 
   #sendPending(): void {
@@ -112,20 +118,20 @@ export class PartitionProducer {
     const attempt = this.#attempt
     pending.attempt = attempt
     const { topic, topicId, partition } = this.partition
-    const { observer, link } = this.#clients
+    const { observer, link } = this.#clientHost
     link.call<ProduceOutcome>({
       brokerId: this.#leaderId,
       connection: this.#connection,
       timeoutMs: TIMEOUT_MS,
       handle: (core, respond) => {
-        const { current } = this.#clients.world
+        const { current } = this.#clientHost.world
         const replica = core.registry.get(topic, partition, topicId)
         if (replica instanceof StratalogError) {
           respond({ kind: 'error', error: replica })
           return
         }
         const options = { acks: 'all', timeoutMs: TIMEOUT_MS, awaitsElection: true } as const
-        const batch = inOwnMemory([pending.bytes])
+        const batch = concatUnpooled([pending.bytes])
         adoptMemory(batch, batch.length)
         replica.produce(batch, options, (outcome) => {
           if (outcome.kind === 'ok') observer.onAcknowledged(current!.brokerId, replica, outcome, pending.bytes)
@@ -150,30 +156,32 @@ export class PartitionProducer {
     const { baseSequence, recordCount } = pending
     const durability = outcome?.kind === 'ok' ? outcome.durability : 'fsynced'
     const values = this.#historyFields(baseSequence, recordCount)
-    this.#clients.record(this.partition, { kind: 'ok', ...values, offset: ackedOffset, acks: 'all', durability })
-    this.#clients.acknowledgedCount += recordCount
+    this.#clientHost.record(this.partition, { kind: 'ok', ...values, offset: ackedOffset, acks: 'all', durability })
+    this.#clientHost.acknowledgedCount += recordCount
     this.#sendPending()
   }
 
   /** Resends all unacknowledged batches after a backoff, possibly to another broker. */
   #retry(error: StratalogError | null): void {
-    this.#clients.countError(error?.code ?? 'NO_ANSWER')
-    if (this.#clients.isDeleted(this.partition)) {
+    this.#clientHost.countError(error?.code ?? 'NO_ANSWER')
+    if (this.#clientHost.isDeleted(this.partition)) {
       this.close(error?.code ?? 'NO_ANSWER')
       return
     }
     this.#attempt++
     this.#hasAckSinceFailure = false
-    this.#connection = connect()
-    this.#leaderId = error?.leader?.leaderId ?? this.#clients.leaderOf(this.partition) ?? this.#clients.anyBroker()
+    this.#connection = newConnection()
+    this.#leaderId =
+      error?.leader?.leaderId ?? this.#clientHost.leaderOf(this.partition) ?? this.#clientHost.randomBrokerId()
     this.#isBackingOff = true
-    this.#clients.world.after(this.#clients.backoffMs(), () => {
+    this.#clientHost.world.after(this.#clientHost.backoffMs(), () => {
       this.#isBackingOff = false
       this.#sendPending()
     })
   }
 }
 
+/** Whether the batch was already written, but so long ago that the broker no longer knows its offset. */
 function isOldDuplicate(outcome: ProduceOutcome | null): boolean {
   return outcome?.kind === 'error' && outcome.error.code === 'DUPLICATE_SEQUENCE_NUMBER'
 }

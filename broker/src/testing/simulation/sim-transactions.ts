@@ -1,6 +1,6 @@
 /**
- * A client that runs transactions one after another. Each writes to several partitions and is ended by a request to
- * the coordinator.
+ * A simulated client that runs transactions one after another. Each transaction writes to several partitions and is
+ * ended by a request to the coordinator. The client records its operations in the run's history for later checks.
  *
  * Sometimes the client disappears, either before it ends a transaction or before the response arrives. To simulate
  * delayed requests, it also resends batches and markers after their transaction has ended.
@@ -15,14 +15,14 @@ import type { ProduceOutcome } from '../../partition/produce-outcome.ts'
 import type { TransactionEnd } from '../../partition/transaction-path.ts'
 import { memoryConnection, memoryContext } from '../memory-stream-call.ts'
 import type { ClientHost, ClientPartition } from './client-host.ts'
-import { connect } from './client-link.ts'
+import { newConnection } from './client-link.ts'
 import { keyFor } from './compacted-ledger.ts'
 import { encodeValueName } from './history.ts'
 import type { BrokerCore } from './sim-broker.ts'
 import { START_MS } from './sim-clock.ts'
 
 export interface TransactionLoad {
-  /** The number that identifies the client in the history. Its producer id cannot be used, because that changes. */
+  /** The number that identifies the client in the history. Unlike its producer id, this never changes. */
   readonly producer: number
   /** Mean time between two transactions, ms. */
   readonly everyMs: number
@@ -38,7 +38,7 @@ interface PartitionWrites {
   readonly batches: readonly Buffer[]
 }
 
-const TIMEOUT_MS = 3000
+const REQUEST_TIMEOUT_MS = 3000
 const PARTITIONS_MAX = 4
 const BATCHES_MAX = 3
 const RECORDS_MAX = 3
@@ -46,8 +46,8 @@ const VALUE_BYTES = 32
 const CONNECTION_BYTES = 1e9
 const COMMIT_CHANCE = 0.75
 /** The probability that a client aborts while its batches are in flight. */
-const GIVE_UP_CHANCE = 0.15
-const GIVE_UP_MS_MAX = 300
+const EARLY_ABORT_CHANCE = 0.15
+const EARLY_ABORT_DELAY_MS_MAX = 300
 /** The probability that a client disappears. If it was about to commit, it sends that request first. */
 const VANISH_CHANCE = 0.1
 /** Transaction timeouts in ms; 0 = the default. */
@@ -106,18 +106,18 @@ export class SimTransactions {
       () => `transaction ${transaction} of ${producer} is ${producerId}:${producerEpoch}`,
     )
     const count = random.between(1, Math.min(PARTITIONS_MAX, partitions.length))
-    const parts = random
+    const writes = random
       .shuffled(partitions)
       .slice(0, count)
-      .map((partition) => this.#build(partition, id, transaction))
-    const abortsEarly = random.chance(GIVE_UP_CHANCE)
+      .map((partition) => this.#buildWrites(partition, id, transaction))
+    const abortsEarly = random.chance(EARLY_ABORT_CHANCE)
     const state = { isDecided: false }
-    const written = Promise.all(parts.map((part) => this.#write(part, state)))
-    const writeResults = await (abortsEarly ? this.#pause(random.between(1, GIVE_UP_MS_MAX)) : written)
+    const written = Promise.all(writes.map((part) => this.#write(part, state)))
+    const writeResults = await (abortsEarly ? this.#pause(random.between(1, EARLY_ABORT_DELAY_MS_MAX)) : written)
     state.isDecided = true
     const outcome =
       Array.isArray(writeResults) && !writeResults.includes(false) && random.chance(COMMIT_CHANCE) ? 'commit' : 'abort'
-    const [{ partition: firstPartition }] = parts as [PartitionWrites]
+    const [{ partition: firstPartition }] = writes as [PartitionWrites]
     const record = (
       event: { readonly kind: 'commit' } | { readonly kind: 'ended'; readonly outcome: 'ok' | 'failed' | 'unknown' },
     ): void => {
@@ -129,14 +129,14 @@ export class SimTransactions {
     }
     if (outcome === 'commit') record({ kind: 'commit' })
     const isVanishing = random.chance(VANISH_CHANCE)
-    if (isVanishing && outcome === 'commit') void this.#requestEnd(id, outcome, parts)
-    const response = isVanishing ? null : await this.#end(id, outcome, parts)
+    if (isVanishing && outcome === 'commit') void this.#requestEnd(id, outcome, writes)
+    const response = isVanishing ? null : await this.#end(id, outcome, writes)
     const isCommitted = outcome === 'commit' && response?.error === null
     record({ kind: 'ended', outcome: isCommitted ? 'ok' : isVanishing && outcome === 'commit' ? 'unknown' : 'failed' })
     this.#nextTransactionId = response?.next ?? null
     this.#openCount--
-    if (random.chance(RESEND_CHANCE)) void this.#repeatBatch(random.pick(parts))
-    for (const { partition } of parts) {
+    if (random.chance(RESEND_CHANCE)) void this.#repeatBatch(random.pick(writes))
+    for (const { partition } of writes) {
       const marker = { ...id, nextEpoch: producerEpoch + 1, isCommit: isCommitted, coordinatorEpoch: 1 }
       if (isVanishing) this.#markers.delete(partition.number)
       else this.#markers.set(partition.number, marker)
@@ -157,9 +157,9 @@ export class SimTransactions {
   }
 
   /** Commits or aborts a transaction. Retries until the request succeeds or fails permanently. */
-  async #end(id: TransactionId, outcome: Outcome, parts: readonly PartitionWrites[]): Promise<EndResponse> {
+  async #end(id: TransactionId, outcome: Outcome, writes: readonly PartitionWrites[]): Promise<EndResponse> {
     for (;;) {
-      const response = await this.#requestEnd(id, outcome, parts)
+      const response = await this.#requestEnd(id, outcome, writes)
       if (response !== null && (response.error === null || !response.error.retriable)) return response
       this.#clients.countError(response?.error?.code ?? 'NO_ANSWER')
       await this.#pause(this.#clients.backoffMs())
@@ -169,11 +169,13 @@ export class SimTransactions {
   async #requestEnd(
     transaction: TransactionId,
     outcome: Outcome,
-    parts: readonly PartitionWrites[],
+    writes: readonly PartitionWrites[],
   ): Promise<EndResponse | null> {
-    const partitions = parts.map(({ partition: { topic, partition, topicId } }) => ({ topic, partition, topicId }))
-    const ending = { transaction, outcome, partitions, groupIds: [] }
-    const result = await this.#callAnyBroker((core, context) => core.clients.transactions.api.end(context, [ending]))
+    const partitions = writes.map(({ partition: { topic, partition, topicId } }) => ({ topic, partition, topicId }))
+    const endRequest = { transaction, outcome, partitions, groupIds: [] }
+    const result = await this.#callAnyBroker((core, context) =>
+      core.clients.transactions.api.end(context, [endRequest]),
+    )
     return isStratalogError(result) ? { error: result, next: null } : (result?.ended[0] ?? null)
   }
 
@@ -183,9 +185,9 @@ export class SimTransactions {
   ): Promise<Result | StratalogError | null> {
     return new Promise((onResponse) => {
       this.#clients.link.call<Result | StratalogError>({
-        brokerId: this.#clients.anyBroker(),
-        connection: connect(),
-        timeoutMs: TIMEOUT_MS,
+        brokerId: this.#clients.randomBrokerId(),
+        connection: newConnection(),
+        timeoutMs: REQUEST_TIMEOUT_MS,
         handle: (core, respond) => {
           call(core, memoryContext(memoryConnection(CONNECTION_BYTES))).then(respond, (error: unknown) => {
             if (!isStratalogError(error)) throw error
@@ -197,7 +199,7 @@ export class SimTransactions {
     })
   }
 
-  #build(partition: ClientPartition, id: TransactionId, transaction: number): PartitionWrites {
+  #buildWrites(partition: ClientPartition, id: TransactionId, transaction: number): PartitionWrites {
     const { random, producer } = this.#load
     const { number } = partition
     const { now } = this.#clients.world
@@ -258,21 +260,25 @@ export class SimTransactions {
 
   #produce(partition: ClientPartition, bytes: Buffer): Promise<ProduceOutcome | null> {
     const { observer, world } = this.#clients
-    return this.#call<ProduceOutcome>(partition, (replica, respond) => {
+    return this.#callLeader<ProduceOutcome>(partition, (replica, respond) => {
       if (replica instanceof StratalogError) {
         respond({ kind: 'error', error: replica })
         return
       }
       const { brokerId } = world.current!
-      replica.produce(Buffer.from(bytes), { acks: 'all', timeoutMs: TIMEOUT_MS, awaitsElection: true }, (outcome) => {
-        if (outcome.kind === 'ok') observer.onAcknowledged(brokerId, replica, outcome, bytes)
-        respond(outcome)
-      })
+      replica.produce(
+        Buffer.from(bytes),
+        { acks: 'all', timeoutMs: REQUEST_TIMEOUT_MS, awaitsElection: true },
+        (outcome) => {
+          if (outcome.kind === 'ok') observer.onAcknowledged(brokerId, replica, outcome, bytes)
+          respond(outcome)
+        },
+      )
     })
   }
 
   #sendMarker(partition: ClientPartition, end: TransactionEnd): Promise<'ended' | StratalogError | null> {
-    return this.#call<'ended' | StratalogError>(partition, (replica, respond) => {
+    return this.#callLeader<'ended' | StratalogError>(partition, (replica, respond) => {
       if (replica instanceof StratalogError) {
         respond(replica)
         return
@@ -288,15 +294,15 @@ export class SimTransactions {
   }
 
   /** Calls the partition's presumed leader. Resolves with null if there is no response. */
-  #call<T>(
+  #callLeader<T>(
     { number, topic, topicId, partition }: ClientPartition,
     handle: (replica: Partition | StratalogError, respond: (response: T) => void) => void,
   ): Promise<T | null> {
     return new Promise((onResponse) => {
       this.#clients.link.call<T>({
-        brokerId: this.#leaders.get(number) ?? this.#clients.anyBroker(),
-        connection: connect(),
-        timeoutMs: TIMEOUT_MS,
+        brokerId: this.#leaders.get(number) ?? this.#clients.randomBrokerId(),
+        connection: newConnection(),
+        timeoutMs: REQUEST_TIMEOUT_MS,
         handle: (core, respond) => handle(core.registry.get(topic, partition, topicId), respond),
         onResponse,
       })

@@ -41,7 +41,7 @@ export interface BrokerSimReport {
   readonly violation: InvariantViolation | null
 }
 
-/** The options of a run. */
+/** Optional recorders for a run: the trace of its events, and the history of its client operations. */
 export interface BrokerSimRun {
   readonly trace?: SimTrace | null
   readonly history?: ClientHistory | null

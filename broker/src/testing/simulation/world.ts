@@ -5,28 +5,29 @@
  * event. The simulated brokers wait only for events and microtasks. The language fixes the order of microtasks, and
  * events are ordered by time and then by scheduling order, so a seed determines the run.
  *
- * An uncaught exception or rejection kills the process that owns the event. It counts as an invariant violation instead
- * if it is a programming error, or if no process owns the event.
+ * An uncaught exception or rejection kills the simulated broker process that owns the event. If the error is a
+ * programming error, or if no process owns the event, it is reported as an invariant violation instead.
  */
 import { InvariantError } from '@stratalog/proto'
 import { RaftInvariantError } from 'raft-ts'
 import { Random, Timeline, TraceHash } from 'raft-ts/testing'
 import { type InvariantName, InvariantViolation } from './violation.ts'
 
-/** The process whose event is handled. */
+/** The simulated process whose event is being handled. */
 export interface CurrentProcess {
   readonly brokerId: number
   /** Reports a fatal error of the process. */
   fail(error: Error): void
 }
 
-/** Receives one line for each thing that happens. */
+/** Receives the lines of the simulation's trace. */
 export type SimTrace = (timeMs: number, source: number | null, text: string) => void
 
 /** The virtual time, event queue and random sources of one run. */
 export class World {
   readonly seed: number
   readonly timeline: Timeline = new Timeline()
+  /** A digest of the run, used to check that the same seed produces the same run. */
   readonly hash: TraceHash = new TraceHash()
   readonly trace: SimTrace | null
   /** The violation that was found. No events run after it. */
@@ -68,13 +69,13 @@ export class World {
 
   /** Runs events until `done` returns true, a violation is found, or no events remain. */
   async run(done: () => boolean): Promise<void> {
-    const onUncaught = (error: unknown): void => this.#uncaught(error)
+    const onUncaught = (error: unknown): void => this.#handleUncaught(error)
     process.on('unhandledRejection', onUncaught)
     process.on('uncaughtException', onUncaught)
     try {
       await new Promise<void>((resolve) => {
         const turn = (): void => {
-          this.#guard(() => this.afterEvent())
+          this.#runCatching(() => this.afterEvent())
           this.current = null
           if (this.violation !== null || done() || !this.#step()) resolve()
           else setImmediate(turn)
@@ -88,22 +89,22 @@ export class World {
   }
 
   #step(): boolean {
-    let happened = true
-    this.#guard(() => {
-      happened = this.timeline.step()
+    let ranEvent = true
+    this.#runCatching(() => {
+      ranEvent = this.timeline.step()
     })
-    return happened
+    return ranEvent
   }
 
-  #guard(act: () => void): void {
+  #runCatching(act: () => void): void {
     try {
       act()
     } catch (error) {
-      this.#uncaught(error)
+      this.#handleUncaught(error)
     }
   }
 
-  #uncaught(error: unknown): void {
+  #handleUncaught(error: unknown): void {
     if (error instanceof InvariantViolation) this.#end(error)
     else if (isProgrammingError(error) || this.current === null) {
       const detail = error instanceof Error ? `${error.message}\n${error.stack}` : String(error)

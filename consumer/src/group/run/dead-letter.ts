@@ -8,20 +8,20 @@ import { BATCH_BYTES_MAX } from '@stratalog/proto/records'
 import type { ConsumerRecord } from '../../consumer-record.ts'
 import { retrying } from '../../retrying.ts'
 
-const MESSAGE_LENGTH_MAX = 4_096
-const RETENTION_MS = 30 * 24 * 3_600_000
+const ERROR_MESSAGE_LENGTH_MAX = 4_096
+const RETENTION_MS_MIN = 30 * 24 * 3_600_000
 const UNLIMITED = -1
 /** The largest batch that a topic can be configured to accept. */
 const MESSAGE_BYTES_MAX = Math.min(BATCH_BYTES_MAX, 60 * 1024 * 1024)
 
-/** @param error what the handler threw. */
+/** Builds the dead letter for a record whose handler threw `error`. */
 export function toDeadLetter<K, V>(
   record: ConsumerRecord<K, V>,
   group: string,
   attempts: number,
   error: unknown,
 ): PlainRecord {
-  const texts = {
+  const headerValues = {
     topic: record.topic,
     partition: String(record.partition),
     offset: String(record.offset),
@@ -29,10 +29,10 @@ export function toDeadLetter<K, V>(
     group,
     attempts: String(attempts),
     error: isStratalogError(error) ? error.code : error instanceof Error ? error.name : typeof error,
-    message: messageOf(error).slice(0, MESSAGE_LENGTH_MAX),
+    message: messageOf(error).slice(0, ERROR_MESSAGE_LENGTH_MAX),
   }
   const names = Object.keys(DEAD_LETTER_HEADERS) as (keyof typeof DEAD_LETTER_HEADERS)[]
-  const added = names.map((name) => ({ key: DEAD_LETTER_HEADERS[name], value: texts[name] }))
+  const added = names.map((name) => ({ key: DEAD_LETTER_HEADERS[name], value: headerValues[name] }))
   const headers = [...record.headers.map(({ key, value }) => ({ key, value })), ...added]
   return { key: record.rawKey, value: record.rawValue, headers }
 }
@@ -54,7 +54,7 @@ export async function sendDeadLetter(
 }
 
 /**
- * Looks up each dead-letter topic once per run, and creates it if it is missing.
+ * Ensures that dead-letter topics exist. Each topic is looked up only once, and is created if it is missing.
  *
  * A new topic has as many partitions and replicas as the largest topic that the group reads, and accepts the largest
  * possible records. It is not compacted, because dead letters may have no key or the same key. It retains records for
@@ -74,7 +74,7 @@ export class DeadLetterTopics {
    * Resolves when the topic exists. Retriable failures are retried until the signal aborts.
    *
    * @param source the topic that the records come from; null = all topics that the group reads.
-   * Errors: the broker's error if it rejects the topic, with the command to create it as the hint; CANCELLED.
+   * Errors: CANCELLED; the broker's error if it cannot create the topic, with a hint on how to create it manually.
    */
   ensure(name: string, source: string | null, signal: AbortSignal): Promise<void> {
     const known = this.#ensured.get(name)
@@ -133,7 +133,7 @@ export class DeadLetterTopics {
       const ms = Number(configs['retention.ms'] ?? 0)
       return configs['cleanup.policy'] === '' || !Number.isSafeInteger(ms) ? UNLIMITED : ms
     })
-    const retentionMs = retentions.includes(UNLIMITED) ? UNLIMITED : Math.max(RETENTION_MS, ...retentions)
+    const retentionMs = retentions.includes(UNLIMITED) ? UNLIMITED : Math.max(RETENTION_MS_MIN, ...retentions)
     const configs = {
       'cleanup.policy': 'delete',
       'retention.ms': String(retentionMs),

@@ -6,7 +6,7 @@ import type { ConsumerRecord } from '../../consumer-record.ts'
 /** Stores a failed record elsewhere. The record counts as processed when this resolves. */
 export type DeadLetterSend<K, V> = (record: ConsumerRecord<K, V>, cause: unknown) => Promise<void>
 
-/** Errors that are marked as non-retriable are not retried; see {@link isRetriable}. */
+/** How a failed handler is retried. Errors that are marked as non-retriable are not; see {@link isRetriable}. */
 export interface RetryPolicy {
   /** Total attempts, including the first; 2..1,000,000. */
   readonly attempts: number
@@ -54,8 +54,8 @@ const MAX_BACKOFF_MS: NumberRange = { default: 10_000, min: 1, max: 3_600_000 }
 const POLICY_NAMES: OptionNames<ErrorPolicy<unknown, unknown>> = { retry: true, otherwise: true, deadLetter: true }
 const FINAL_POLICY_NAMES: OptionNames<FinalPolicy<unknown, unknown>> = { deadLetter: true }
 const RETRY_NAMES: OptionNames<RetryPolicy> = { attempts: true, initialBackoffMs: true, maxBackoffMs: true }
-const FINAL_POLICIES = "'fail', 'skip', {deadLetter: topic or function}"
-const POLICIES = `${FINAL_POLICIES}, {retry: {attempts}, otherwise}`
+const ALLOWED_FINAL_POLICIES_TEXT = "'fail', 'skip', {deadLetter: topic or function}"
+const ALLOWED_POLICIES_TEXT = `${ALLOWED_FINAL_POLICIES_TEXT}, {retry: {attempts}, otherwise}`
 
 /**
  * Validates a policy and fills in its defaults.
@@ -92,7 +92,11 @@ function checkedFinal<K, V>(final: FinalPolicy<K, V>, name: string): FinalPolicy
   const deadLetter = final?.deadLetter
   const isTopic = typeof deadLetter === 'string' && deadLetter !== ''
   if (isTopic || typeof deadLetter === 'function') return final
-  throw invalidOption(name, formatValue(final), name.endsWith('.otherwise') ? FINAL_POLICIES : POLICIES)
+  throw invalidOption(
+    name,
+    formatValue(final),
+    name.endsWith('.otherwise') ? ALLOWED_FINAL_POLICIES_TEXT : ALLOWED_POLICIES_TEXT,
+  )
 }
 
 function formatValue(value: unknown): string {
@@ -115,22 +119,25 @@ export function isCancellation(error: unknown): boolean {
   return error instanceof Error && error.name === 'AbortError'
 }
 
-/** Calls the application's `onError` function for a policy. Errors: INVALID_CONFIG; HANDLER_FAILED if it throws. */
-export async function decide<K, V>(
+/**
+ * Calls the application's `onError` function, and returns the policy that it chose.
+ * Errors: INVALID_CONFIG if that policy is invalid; HANDLER_FAILED if the function throws.
+ */
+export async function choosePolicy<K, V>(
   decision: ErrorDecision<K, V>,
   error: unknown,
   record: ConsumerRecord<K, V>,
   attempt: number,
 ): Promise<ResolvedPolicy<K, V>> {
   const { topic, partition, offset } = record
-  const where = `for offset ${offset} of ${topic}-${partition}, whose handler failed: ${messageOf(error)}`
+  const recordDescription = `for offset ${offset} of ${topic}-${partition}, whose handler failed: ${messageOf(error)}`
   let policy: ErrorPolicy<K, V>
   try {
     policy = await decision(error, record, attempt)
   } catch (cause) {
     const hint = 'Return a policy from onError. If it throws, the run ends.'
     const metadata = { offset: String(offset) }
-    const text = `onError threw (${messageOf(cause)}) ${where}`
+    const text = `onError threw (${messageOf(cause)}) ${recordDescription}`
     throw new StratalogError('HANDLER_FAILED', text, { topic, partition, metadata, cause, hint })
   }
   try {
@@ -139,6 +146,12 @@ export async function decide<K, V>(
     if (!isStratalogError(cause)) throw cause
     const { code, hint } = cause
     const metadata = { ...cause.metadata, offset: String(offset) }
-    throw new StratalogError(code, `${cause.message}; ${where}`, { topic, partition, metadata, cause: error, hint })
+    throw new StratalogError(code, `${cause.message}; ${recordDescription}`, {
+      topic,
+      partition,
+      metadata,
+      cause: error,
+      hint,
+    })
   }
 }

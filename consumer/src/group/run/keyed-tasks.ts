@@ -11,11 +11,12 @@ interface KeyQueue<T> {
 
 export class KeyedTasks<T> {
   readonly #concurrency: number
-  readonly #work: (task: T) => Promise<void>
+  readonly #runTask: (task: T) => Promise<void>
   readonly #byKey = new Map<string, KeyQueue<T>>()
+  /** The queues of keys that have no running task, in the order in which they may start one. */
   readonly #ready: KeyQueue<T>[] = []
   #activeCount = 0
-  #size = 0
+  #unfinishedCount = 0
   readonly #changed = new ChangeSignal()
 
   /**
@@ -24,12 +25,12 @@ export class KeyedTasks<T> {
    */
   constructor(concurrency: number, work: (task: T) => Promise<void>) {
     this.#concurrency = concurrency
-    this.#work = work
+    this.#runTask = work
   }
 
   /** @param key null = the task need not wait for any other. */
   add(key: string | null, task: T): void {
-    this.#size++
+    this.#unfinishedCount++
     const queue = key === null ? undefined : this.#byKey.get(key)
     if (queue !== undefined) {
       queue.waiting.push(task)
@@ -52,7 +53,7 @@ export class KeyedTasks<T> {
       })
       queue.waiting.splice(0, queue.waiting.length, ...kept)
     }
-    this.#size -= dropped.length
+    this.#unfinishedCount -= dropped.length
     this.#startReady()
     this.#changed.notify()
     return dropped
@@ -60,7 +61,7 @@ export class KeyedTasks<T> {
 
   /** Resolves when fewer than `limit` tasks are waiting or running. */
   async waitForCapacity(limit: number): Promise<void> {
-    while (this.#size >= limit) await this.#changed.wait()
+    while (this.#unfinishedCount >= limit) await this.#changed.wait()
   }
 
   #startReady(): void {
@@ -73,14 +74,14 @@ export class KeyedTasks<T> {
         continue
       }
       this.#activeCount++
-      void this.#work(task).finally(() => this.#onTaskDone(queue))
+      void this.#runTask(task).finally(() => this.#onTaskDone(queue))
     }
   }
 
   #onTaskDone(queue: KeyQueue<T>): void {
     this.#activeCount--
-    this.#size--
-    // Move the key to the end of the queue, so that a key with many tasks does not delay other keys.
+    this.#unfinishedCount--
+    // Move the key to the end of `#ready`, so that a key with many tasks does not delay other keys.
     if (queue.waiting.length > 0) this.#ready.push(queue)
     else if (queue.key !== null) this.#byKey.delete(queue.key)
     this.#startReady()

@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { GroupPartition } from '../group-partition.ts'
-import { PoisonRecordSearch, type SearchedTask } from './poison-record-search.ts'
+import { PoisonRecordSearch, type RecordTask } from './poison-record-search.ts'
 
-type Interruption = GroupPartition['interrupted']
+type Interruption = GroupPartition['inheritedCrashRange']
 
 function partitionWith(number: number, visibleEnd: number, interrupted: Interruption): GroupPartition {
   const partition = new GroupPartition({ topic: 't', topicId: new Uint8Array(16), partition: number })
   partition.state = { bounds: { logStartOffset: 0, highWatermark: visibleEnd, visibleEnd } } as never
-  partition.interrupted = interrupted
+  partition.inheritedCrashRange = interrupted
   return partition
 }
 
@@ -17,7 +17,7 @@ function partitionWith(number: number, visibleEnd: number, interrupted: Interrup
 class Search {
   readonly log: string[] = []
   underWay = 0
-  readonly suspects: PoisonRecordSearch<SearchedTask> = new PoisonRecordSearch({
+  readonly suspects: PoisonRecordSearch<RecordTask> = new PoisonRecordSearch({
     work: async ({ record, partition }, endedCount) => {
       this.underWay++
       await new Promise((resolve) => setImmediate(resolve))
@@ -61,7 +61,7 @@ test('a long backlog is handled in windows, up to its original end', async () =>
     'note 0:201..250 count 1',
   ])
   assert.deepEqual(search.log.slice(-3), ['0:250 as usual', '0:251 as usual', 'settle'])
-  assert.deepEqual([partition.interrupted, partition.interruption], [null, null])
+  assert.deepEqual([partition.inheritedCrashRange, partition.interruption], [null, null])
   assert.deepEqual(search.give(partition, 252, 253), [false])
 })
 

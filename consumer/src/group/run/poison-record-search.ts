@@ -3,9 +3,9 @@
  * owner stopped sending heartbeats without leaving the group.
  *
  * The records of such a partition are handled in windows, and the member handles only one window at a time. Before a
- * window starts, its offset range is committed as the partition's `interruption`. If the process dies, the next owner
+ * window starts, its offset range is committed along with the partition's offset. If the process dies, the next owner
  * reads that range and handles its records one by one. If that process dies too, the record and its delivery count are
- * known. After the suspected records, the partition is read as usual.
+ * known. After the suspected records, the partition is read as usual. A short backlog skips the windows of 100.
  *
  * ```
  *   crash: any record ──> windows of 100 ──(crash)──> these 100 one by one ──(crash)──> this record
@@ -18,49 +18,50 @@ import type { GroupPartition } from '../group-partition.ts'
 
 const WINDOW_RECORDS = 100
 
-export interface SearchedTask {
+export interface RecordTask {
   readonly record: ConsumerRecord<unknown, unknown>
   readonly partition: GroupPartition
 }
 
-export interface PoisonRecordSearchOptions<Task extends SearchedTask> {
+export interface PoisonRecordSearchOptions<Task extends RecordTask> {
   /**
    * Handles a record. Resolves when the record is processed or abandoned; never rejects.
    * @param crashCount the number of processes that the record has crashed.
    */
   readonly work: (task: Task, crashCount: number) => Promise<void>
-  /** Hands a task that is not suspected back for normal handling. */
+  /** Returns a task to normal handling, because its record is not suspected. */
   readonly release: (task: Task) => void
   /**
-   * Commits `offset` together with the window's range. Also commits the processed offsets of `former`, the partition of
-   * the previous window.
+   * Commits `offset` together with the window's range. Also commits the processed offsets of `previousPartition`, the
+   * partition of the previous window.
    */
   readonly commitWindowStart: (
     partition: GroupPartition,
     offset: number,
-    former: GroupPartition | null,
+    previousPartition: GroupPartition | null,
   ) => Promise<void>
+  /** Commits the offsets of the processed records. */
   readonly commitProcessed: () => void
 }
 
 /** A partition that may contain a poison record. */
-interface Suspect<Task> {
+interface SuspectPartition<Task> {
   readonly partition: GroupPartition
   /** End of the suspected records (exclusive). */
   readonly endOffset: number
   /** Whether a previous owner has committed the range of records that it was handling. */
-  readonly isLocated: boolean
+  readonly hasCommittedRange: boolean
   /** The offset of the only suspected record; null if several are suspected. */
-  readonly foundOffset: number | null
+  readonly soleSuspectOffset: number | null
   readonly windowRecords: number
-  /** The crash count stored with the partition's interruption. */
+  /** The crash count that was committed along with the partition's offset. */
   readonly crashCount: number
   readonly waiting: Task[]
 }
 
-export class PoisonRecordSearch<Task extends SearchedTask> {
+export class PoisonRecordSearch<Task extends RecordTask> {
   readonly #options: PoisonRecordSearchOptions<Task>
-  readonly #suspects = new Map<GroupPartition, Suspect<Task>>()
+  readonly #suspects = new Map<GroupPartition, SuspectPartition<Task>>()
   readonly #changed = new ChangeSignal()
   #waitingCount = 0
   #isRunning = false
@@ -80,8 +81,8 @@ export class PoisonRecordSearch<Task extends SearchedTask> {
    */
   enqueueIfSuspected(task: Task): boolean {
     const { partition, record } = task
-    if (partition.interrupted === null) return false
-    const suspect = this.#suspects.get(partition) ?? this.#begin(partition, record.offset)
+    if (partition.inheritedCrashRange === null) return false
+    const suspect = this.#suspects.get(partition) ?? this.#beginSuspicion(partition, record.offset)
     if (suspect.waiting.length === 0 && record.offset >= suspect.endOffset && this.#windowPartition !== partition) {
       this.#endSuspicion(suspect)
       return false
@@ -111,20 +112,28 @@ export class PoisonRecordSearch<Task extends SearchedTask> {
     while (this.#isRunning) await this.#changed.wait()
   }
 
-  #begin(partition: GroupPartition, offset: number): Suspect<Task> {
-    const { count, endOffset } = partition.interrupted!
-    const isLocated = endOffset !== null
+  #beginSuspicion(partition: GroupPartition, offset: number): SuspectPartition<Task> {
+    const { count, endOffset } = partition.inheritedCrashRange!
+    const hasCommittedRange = endOffset !== null
     // Records written later cannot have crashed a former owner.
     const end = endOffset ?? partition.state?.bounds.visibleEnd ?? offset
-    const windowRecords = isLocated || end - offset <= WINDOW_RECORDS ? 1 : WINDOW_RECORDS
-    const foundOffset = endOffset === offset + 1 ? offset : null
-    const suspect = { partition, endOffset: end, isLocated, foundOffset, windowRecords, crashCount: count, waiting: [] }
+    const windowRecords = hasCommittedRange || end - offset <= WINDOW_RECORDS ? 1 : WINDOW_RECORDS
+    const soleSuspectOffset = endOffset === offset + 1 ? offset : null
+    const suspect = {
+      partition,
+      endOffset: end,
+      hasCommittedRange,
+      soleSuspectOffset,
+      windowRecords,
+      crashCount: count,
+      waiting: [],
+    }
     this.#suspects.set(partition, suspect)
     return suspect
   }
 
-  #endSuspicion({ partition }: Suspect<Task>): void {
-    partition.interrupted = null
+  #endSuspicion({ partition }: SuspectPartition<Task>): void {
+    partition.inheritedCrashRange = null
     partition.interruption = null
     this.#suspects.delete(partition)
   }
@@ -143,7 +152,7 @@ export class PoisonRecordSearch<Task extends SearchedTask> {
     this.#options.commitProcessed()
   }
 
-  #nextSuspect(): Suspect<Task> | undefined {
+  #nextSuspect(): SuspectPartition<Task> | undefined {
     for (const suspect of this.#suspects.values()) {
       if (suspect.waiting.length === 0) continue
       this.#suspects.delete(suspect.partition)
@@ -153,25 +162,25 @@ export class PoisonRecordSearch<Task extends SearchedTask> {
     return undefined
   }
 
-  #releaseAll(suspect: Suspect<Task>): void {
+  #releaseAll(suspect: SuspectPartition<Task>): void {
     this.#endSuspicion(suspect)
     this.#waitingCount -= suspect.waiting.length
     for (const task of suspect.waiting.splice(0)) this.#options.release(task)
   }
 
-  async #runWindow(suspect: Suspect<Task>): Promise<void> {
-    const { partition, endOffset, isLocated, foundOffset, windowRecords, crashCount, waiting } = suspect
+  async #runWindow(suspect: SuspectPartition<Task>): Promise<void> {
+    const { partition, endOffset, hasCommittedRange, soleSuspectOffset, windowRecords, crashCount, waiting } = suspect
     const { commitWindowStart, work } = this.#options
     const firstAfterEnd = waiting.findIndex(({ record }) => record.offset >= endOffset)
     const window = waiting.splice(0, Math.min(windowRecords, firstAfterEnd < 0 ? waiting.length : firstAfterEnd))
     this.#waitingCount -= window.length
     const first = window[0]!.record.offset
     partition.interruption = { count: crashCount, endOffset: window.at(-1)!.record.offset + 1, underWay: true }
-    const former = this.#windowPartition === partition ? null : this.#windowPartition
+    const previousPartition = this.#windowPartition === partition ? null : this.#windowPartition
     // Set before awaiting, so that records that arrive meanwhile do not overtake the window.
     this.#windowPartition = partition
-    await commitWindowStart(partition, first, former)
-    await Promise.all(window.map((task) => work(task, first === foundOffset ? crashCount : 0)))
-    partition.interruption = { count: crashCount, endOffset: isLocated ? endOffset : null, underWay: false }
+    await commitWindowStart(partition, first, previousPartition)
+    await Promise.all(window.map((task) => work(task, first === soleSuspectOffset ? crashCount : 0)))
+    partition.interruption = { count: crashCount, endOffset: hasCommittedRange ? endOffset : null, underWay: false }
   }
 }

@@ -12,7 +12,7 @@ import type { HandlerContext, RecordHandler } from './run-options.ts'
 export interface ProcessTrace {
   readonly group: string
   readonly record: ConsumerRecord<unknown, unknown>
-  /** 1 = the first time. */
+  /** The number of this attempt to handle the record, starting at 1. */
   readonly attempt: number
   error?: unknown
 }

@@ -20,7 +20,7 @@ import type { GroupPartition } from '../group-partition.ts'
 import type { GroupSession } from '../group-session.ts'
 import type { DeliveredEntry } from '../offset-tracker.ts'
 import { DeadLetterTopics, sendDeadLetter, toDeadLetter } from './dead-letter.ts'
-import { decide, type FinalPolicy, isCancellation, isRetriable } from './error-policy.ts'
+import { choosePolicy, type FinalPolicy, isCancellation, isRetriable } from './error-policy.ts'
 import { KeyedTasks } from './keyed-tasks.ts'
 import { PoisonRecordSearch } from './poison-record-search.ts'
 import { callHandler } from './process-tracing.ts'
@@ -28,8 +28,8 @@ import { openRecordSeries, type RecordOutputs, type RecordSeries } from './recor
 import type { ResolvedRunOptions } from './run-options.ts'
 
 /**
- * Timeout of the commit that marks a window of suspected poison records. If the commit fails, the records are handled
- * anyway.
+ * Timeout of the offset commit that records which range (window) of records is about to be handled during a search for
+ * a poison record; see poison-record-search.ts. If the commit fails, the records are handled anyway.
  */
 const WINDOW_COMMIT_TIMEOUT_MS = 5_000
 
@@ -37,7 +37,7 @@ interface Task<K, V> {
   readonly record: ConsumerRecord<K, V>
   readonly partition: GroupPartition
   readonly entry: DeliveredEntry
-  /** The outputs of its handler; null if the run has no transactions. */
+  /** The writes that the record's handler makes in a transaction; null if the run has no transactions. */
   outputs: RecordOutputs | null
   /** Whether the cluster has rejected its outputs. */
   wasRejected?: boolean
@@ -54,7 +54,7 @@ export class RecordRunner<K, V> {
   readonly #onPoisoned: (event: PoisonedEvent) => void
   readonly #endSubscription: (error: StratalogError) => void
   /** The series of transactions that commits the handlers' outputs; null = the run has no transactions. */
-  #series: RecordSeries<Task<K, V>> | null = null
+  #transactionSeries: RecordSeries<Task<K, V>> | null = null
   readonly #tasks: KeyedTasks<Task<K, V>>
   readonly #poisonSearch: PoisonRecordSearch<Task<K, V>>
   readonly #deadLetterTopics: DeadLetterTopics
@@ -77,17 +77,17 @@ export class RecordRunner<K, V> {
     this.#endSubscription = endSubscription
     this.#tasks = new KeyedTasks(run.concurrency, (task) =>
       task.onProcessingEnded === undefined
-        ? this.#work(task)
-        : this.#work(task).then(() => this.#notifyWhenProcessingEnds(task)),
+        ? this.#handleRecord(task)
+        : this.#handleRecord(task).then(() => this.#notifyWhenProcessingEnds(task)),
     )
     const { commits, member } = session
     this.#poisonSearch = new PoisonRecordSearch({
       work: (task, crashCount) =>
-        new Promise((resolve) => this.#begin({ ...task, crashCount, onProcessingEnded: () => resolve() })),
-      release: (task) => this.#begin(task),
+        new Promise((resolve) => this.#scheduleTask({ ...task, crashCount, onProcessingEnded: () => resolve() })),
+      release: (task) => this.#scheduleTask(task),
       commitWindowStart: (partition, offset, former) =>
         commits.commitWindowStart(partition, offset, former, WINDOW_COMMIT_TIMEOUT_MS),
-      commitProcessed: () => commits.commitSoon(),
+      commitProcessed: () => commits.commitInBackground(),
     })
     this.#deadLetterTopics = new DeadLetterTopics(member.client, member.group)
   }
@@ -96,29 +96,29 @@ export class RecordRunner<K, V> {
   async run(): Promise<void> {
     const { handover, commits, ended, member } = this.#session
     const { signal, transactions } = this.#options
-    if (transactions !== null) this.#series = await this.#openSeries(transactions)
-    // Once a close stops waiting for handlers, the run stops waiting too.
+    if (transactions !== null) this.#transactionSeries = await this.#openSeries(transactions)
+    // When closing the subscription gives up waiting for the handlers, this run stops waiting for them too.
     const abandoned = new Latch()
     const stopListening = [
       onAbort(ended, abandoned.finish),
       onAbort(signal, (error) => this.#stop(error)),
       handover.onLeaving((partition) => {
-        this.#remove((task) => task.partition === partition)
-        if (partition.lost.aborted) this.#series?.lose(partition)
+        this.#abandonWaiting((task) => task.partition === partition)
+        if (partition.lost.aborted) this.#transactionSeries?.lose(partition)
       }),
     ]
     const source = this.#sourceFor({ track: (state, item) => this.#track(state, item as ConsumerRecord<K, V>) })
     const records = new RecordIterator<K, V>(source, { signal: this.#stopping.signal })
     await Promise.race([this.#handleAll(records), abandoned.done])
-    // Abandoned handlers may still be running, so the iterator was not advanced. Check whether an error ended the
-    // subscription.
+    // Advance the iterator once more, to find out whether an error ended the subscription. `#handleAll` may not have
+    // seen that error, because it can still be waiting for abandoned handlers.
     await records.next().catch((error: unknown) => this.#stop(error))
     this.#stopping.abort()
     for (const stop of stopListening) stop()
-    // Handlers that still run can commit nothing.
-    if (ended.aborted) void this.#series?.end(0)
+    // End the transactions immediately, because handlers that are still running can no longer commit anything.
+    if (ended.aborted) void this.#transactionSeries?.end(0)
     if (this.#failure === null) return
-    // Commit the records that were processed successfully. If the commit fails, they are redelivered too.
+    // Commit the records that were processed successfully. If the commit fails, they are redelivered.
     await commits.commitProcessed([...handover.partitions], member.client.options.requestTimeoutMs)
     throw this.#failure.error
   }
@@ -130,7 +130,7 @@ export class RecordRunner<K, V> {
       await this.#ensureDeadLetterTopic()
       for (;;) {
         await this.#tasks.waitForCapacity(inFlightMax)
-        if (this.#series?.isFull) await this.#waitForOutputCapacity(this.#series)
+        if (this.#transactionSeries?.isFull) await this.#waitForOutputCapacity(this.#transactionSeries)
         if (this.#poisonSearch.waitingCount >= inFlightMax) await this.#poisonSearch.waitForCapacity(inFlightMax)
         const next = await records.next()
         if (next.done) break
@@ -141,10 +141,10 @@ export class RecordRunner<K, V> {
     }
     await records.return()
     // Waiting records are left to the next owner, as if they had not been delivered.
-    this.#remove(() => true)
+    this.#abandonWaiting(() => true)
     await this.#poisonSearch.whenIdle()
     await this.#tasks.waitForCapacity(1)
-    await this.#series?.end(this.#session.member.client.options.requestTimeoutMs)
+    await this.#transactionSeries?.end(this.#session.member.client.options.requestTimeoutMs)
   }
 
   #openSeries(transactions: NonNullable<ResolvedRunOptions<K, V>['transactions']>): Promise<RecordSeries<Task<K, V>>> {
@@ -153,7 +153,8 @@ export class RecordRunner<K, V> {
       onRefused: (task, error) => this.#onOutputsRejected(task, error),
       onFailed: (error) => {
         this.#stop(error)
-        // Only the group knows which offsets are committed, so a new member must fetch them.
+        // After an unknown outcome, only the coordinator knows which offsets are committed. End the subscription, so
+        // that a new member fetches them.
         if (error.code === 'TRANSACTION_OUTCOME_UNKNOWN') this.#endSubscription(error)
       },
       signal: this.#stopping.signal,
@@ -180,7 +181,7 @@ export class RecordRunner<K, V> {
   #stop(error: unknown): void {
     this.#failure ??= { error }
     this.#stopping.abort()
-    this.#remove(() => true)
+    this.#abandonWaiting(() => true)
   }
 
   #track(state: PartitionState, record: ConsumerRecord<K, V>): null {
@@ -195,13 +196,13 @@ export class RecordRunner<K, V> {
     this.#delivered = null
     if (delivered === null) return
     const task: Task<K, V> = { record, ...delivered, outputs: null }
-    if (this.#series !== null) task.outputs = this.#series.add(delivered.partition, task)
-    if (this.#options.maxDeliveries === 0 || !this.#poisonSearch.enqueueIfSuspected(task)) this.#begin(task)
+    if (this.#transactionSeries !== null) task.outputs = this.#transactionSeries.add(delivered.partition, task)
+    if (this.#options.maxDeliveries === 0 || !this.#poisonSearch.enqueueIfSuspected(task)) this.#scheduleTask(task)
   }
 
-  #begin(task: Task<K, V>): void {
+  #scheduleTask(task: Task<K, V>): void {
     const { record, partition } = task
-    if (partition.leaving.aborted || this.#stopping.signal.aborted) abandonAndNotify(task)
+    if (partition.revocationSignal.aborted || this.#stopping.signal.aborted) abandonAndNotify(task)
     else this.#tasks.add(this.#keyOf(record, partition), task)
   }
 
@@ -210,7 +211,7 @@ export class RecordRunner<K, V> {
     return rawKey === null ? null : `${partition.key} ${rawKey.toString('latin1')}`
   }
 
-  #remove(predicate: (task: Task<K, V>) => boolean): void {
+  #abandonWaiting(predicate: (task: Task<K, V>) => boolean): void {
     for (const task of [...this.#poisonSearch.remove(predicate), ...this.#tasks.remove(predicate)])
       abandonAndNotify(task)
   }
@@ -221,18 +222,18 @@ export class RecordRunner<K, V> {
   }
 
   /** Runs the handler for one record, with retries according to the error policy. Never rejects. */
-  async #work(task: Task<K, V>): Promise<void> {
+  async #handleRecord(task: Task<K, V>): Promise<void> {
     const { handover, stalledHandlers, member } = this.#session
     const { handler, maxDeliveries } = this.#options
     const { record, partition, entry, outputs, crashCount = 0 } = task
-    if (this.#series?.isFull) await this.#waitForOutputCapacity(this.#series)
+    if (this.#transactionSeries?.isFull) await this.#waitForOutputCapacity(this.#transactionSeries)
     while (handover.suspended !== null) await handover.suspended
-    if (partition.leaving.aborted || this.#stopping.signal.aborted) {
+    if (partition.revocationSignal.aborted || this.#stopping.signal.aborted) {
       abandon(task)
       return
     }
     if (maxDeliveries > 0 && crashCount >= maxDeliveries) {
-      await this.#afterFailure(task, deliveriesExceededError(record, crashCount), crashCount)
+      await this.#applyErrorPolicy(task, deliveriesExceededError(record, crashCount), crashCount)
       return
     }
     for (let attempt = 1; ; attempt++) {
@@ -248,7 +249,7 @@ export class RecordRunner<K, V> {
         finish(task)
         return
       } catch (error) {
-        if (!(await this.#afterFailure(task, error, attempt))) return
+        if (!(await this.#applyErrorPolicy(task, error, attempt))) return
       }
     }
   }
@@ -257,7 +258,7 @@ export class RecordRunner<K, V> {
    * Applies the error policy. Never rejects.
    * @returns true, after the backoff, if the record is to be retried.
    */
-  async #afterFailure(task: Task<K, V>, error: unknown, attempt: number): Promise<boolean> {
+  async #applyErrorPolicy(task: Task<K, V>, error: unknown, attempt: number): Promise<boolean> {
     const { record, partition, entry } = task
     const { onError } = this.#options
     const abortSignal = this.#abortSignalFor(partition)
@@ -265,7 +266,7 @@ export class RecordRunner<K, V> {
       // A cancelled attempt is not the record's fault, so the next owner or run handles it.
       if (isCancellation(error) && abortSignal.aborted) throw error
       if (isStratalogError(error, 'CLIENT_CLOSED')) throw handlerFailedError(record, attempt, error)
-      const policy = typeof onError === 'function' ? await decide(onError, error, record, attempt) : onError
+      const policy = typeof onError === 'function' ? await choosePolicy(onError, error, record, attempt) : onError
       if (attempt >= policy.attempts || !isRetriable(error)) {
         await this.#applyFinalPolicy(task, policy.final, error, attempt)
         finish(task)
@@ -277,7 +278,7 @@ export class RecordRunner<K, V> {
       return true
     } catch (failure) {
       abandon(task)
-      if (!partition.leaving.aborted) this.#stop(failure)
+      if (!partition.revocationSignal.aborted) this.#stop(failure)
       return false
     }
   }
@@ -288,7 +289,7 @@ export class RecordRunner<K, V> {
     const { record, partition } = task
     const { topic, partition: number, offset } = record
     if (final === 'fail') throw handlerFailedError(record, attempts, error)
-    // Discard the handler's outputs.
+    // Starting a new attempt discards the outputs of the failed one.
     const tx = task.outputs?.attempt() ?? null
     if (final !== 'skip') {
       const { deadLetter } = final
@@ -316,7 +317,7 @@ export class RecordRunner<K, V> {
     const attempts = task.outputs?.attemptCount ?? 1
     if (!task.wasRejected) {
       task.wasRejected = true
-      void this.#afterFailure(task, error, attempts)
+      void this.#applyErrorPolicy(task, error, attempts)
       return
     }
     // The dead letter was rejected too.
@@ -325,7 +326,7 @@ export class RecordRunner<K, V> {
   }
 
   #abortSignalFor(partition: GroupPartition): AbortSignal {
-    return AbortSignal.any([this.#stopping.signal, partition.leaving])
+    return AbortSignal.any([this.#stopping.signal, partition.revocationSignal])
   }
 }
 

@@ -45,7 +45,7 @@ export type TransactionSource<OutKey, OutValue> = Pick<Producer<OutKey, OutValue
 
 export interface RunOptions<K = Buffer, V = Buffer> {
   readonly handler: RecordHandler<K, V>
-  /** See {@link TransactionalRunOptions}. */
+  /** Not set here. To use transactions, see {@link TransactionalRunOptions}. */
   readonly transactions?: undefined
   /** Maximum number of concurrent handlers; 1..10,000, default 1. */
   readonly concurrency?: number | undefined
@@ -54,7 +54,10 @@ export interface RunOptions<K = Buffer, V = Buffer> {
    * key in any order. `partition`: all records of a partition are processed sequentially.
    */
   readonly order?: 'key' | 'partition' | undefined
-  /** Maximum records taken and not yet processed; `concurrency`..100,000, default 8 per handler and at least 64. */
+  /**
+   * Maximum number of records that are received but not yet processed; `concurrency`..100,000. Default: 8 times
+   * `concurrency`, but at least 64.
+   */
   readonly inFlightMax?: number | undefined
   /** A policy, or a function that returns one for each failure. Default `fail`. */
   readonly onError?: ErrorPolicy<K, V> | ErrorDecision<K, V> | undefined

@@ -1,5 +1,6 @@
 /**
- * Reads a split from any replica in a cluster, across leader changes and lost connections.
+ * Reads a split (an offset range of one partition) from any replica in a cluster. The read continues across leader
+ * changes and lost connections.
  *
  * Invariant: each attempt starts where the previous one ended, so no batch is duplicated or skipped.
  */
@@ -168,7 +169,7 @@ class ReadAttempts {
     await delay(leaderBackoffDelayMs(this.#failureCount, Math.random), this.#signal)
   }
 
-  /** Errors: UNKNOWN_TOPIC_ID if the topic was re-created since the plan, confirmed by a metadata refresh. */
+  /** Errors: UNKNOWN_TOPIC_ID if a metadata refresh confirms that the topic was re-created after planning. */
   async #checkTopicId(): Promise<void> {
     const { topic, topicId } = this.#split
     const { metadata } = this.#client

@@ -53,30 +53,32 @@ export function clusterSource(client: Client, options: ClusterSourceOptions = {}
   return {
     kind: 'cluster',
     spec: { kind: 'cluster', ...connection, ...readOptions },
+    // The TLS settings and credentials that worker threads need to connect.
     access: () => shareAccess(client),
-    clusterId: async (call = {}) => (await client.admin.describeCluster(call)).clusterId || null,
-    async topic(name, call = {}) {
-      const [topic] = await client.admin.describeTopics([name], call)
+    clusterId: async (callOptions = {}) => (await client.admin.describeCluster(callOptions)).clusterId || null,
+    async topic(name, callOptions = {}) {
+      const [topic] = await client.admin.describeTopics([name], callOptions)
       invariant(topic !== undefined, 'every topic has a result')
       const partitions = topic.partitions.map(({ partition }) => partition)
       return { topic: name, topicId: topic.topicId.toString('hex'), partitions }
     },
-    async bounds(partitions, call = {}) {
+    async bounds(partitions, callOptions = {}) {
       const queries = partitions.map(({ topic, partition }) => ({ topic, partition, position: 'latest' as const }))
-      const results = await listOffsets(client, queries, call)
+      const results = await listOffsets(client, queries, callOptions)
       return results.map(({ logStartOffset, visibleEnd }) => ({ logStartOffset, visibleEnd }))
     },
-    async offsetsForTime(timeQueries, call = {}) {
+    async offsetsForTime(timeQueries, callOptions = {}) {
       const queries = timeQueries.map(({ topic, partition, timestampMs }) => {
         return { topic, partition, position: { timestamp: timestampMs } }
       })
-      return (await listOffsets(client, queries, call)).map(({ offset }) => offset)
+      return (await listOffsets(client, queries, callOptions)).map(({ offset }) => offset)
     },
-    committedOffsets: (groupId, partitions, call = {}) => committedOffsets(client, groupId, partitions, call),
-    async range(range, targetBytes, call = {}) {
-      const hosts = await hostsOf(client, range, call)
+    committedOffsets: (groupId, partitions, callOptions = {}) =>
+      committedOffsets(client, groupId, partitions, callOptions),
+    async range(range, targetBytes, callOptions = {}) {
+      const hosts = await hostsOf(client, range, callOptions)
       if (range.startOffset >= range.endOffset) return { points: [], hosts }
-      const [result] = await client.admin.planSplits([{ ...range, targetBytes }], call)
+      const [result] = await client.admin.planSplits([{ ...range, targetBytes }], callOptions)
       invariant(result !== undefined, 'every query has a result')
       if (result.error !== null) throw result.error
       const points = result.splits.map(({ startOffset, bytes, leaderEpoch }) => {
@@ -84,22 +86,22 @@ export function clusterSource(client: Client, options: ClusterSourceOptions = {}
       })
       return { points, hosts }
     },
-    read: (split, call) => readCluster(client, split, call, readOptions),
+    read: (split, callOptions) => readCluster(client, split, callOptions, readOptions),
     async [Symbol.asyncDispose]() {},
   }
 }
 
 /** Like {@link clusterSource}, but the source closes the client. */
-export function owningClusterSource(client: Client, options: ClusterSourceOptions = {}): ReplaySource {
+export function clusterSourceOwningClient(client: Client, options: ClusterSourceOptions = {}): ReplaySource {
   return { ...clusterSource(client, options), [Symbol.asyncDispose]: () => client.close() }
 }
 
 async function listOffsets(
   client: Client,
   queries: readonly OffsetQuery[],
-  call: SourceCallOptions,
+  callOptions: SourceCallOptions,
 ): Promise<OffsetAnswer[]> {
-  const results = await client.admin.listOffsets(queries, call)
+  const results = await client.admin.listOffsets(queries, callOptions)
   for (const { error } of results) if (error !== null) throw error
   return results
 }
@@ -108,7 +110,7 @@ async function committedOffsets(
   client: Client,
   groupId: string,
   topicPartitions: readonly TopicPartition[],
-  call: SourceCallOptions,
+  callOptions: SourceCallOptions,
 ): Promise<(number | null)[]> {
   const topics = [...new Set(topicPartitions.map(({ topic }) => topic))]
   const selection = topics.map((topic) => ({
@@ -118,7 +120,7 @@ async function committedOffsets(
     ),
   }))
   const offsets = new Map<string, number | null>()
-  for (const { topic, partition, offset, error } of await client.admin.fetchOffsets(groupId, selection, call)) {
+  for (const { topic, partition, offset, error } of await client.admin.fetchOffsets(groupId, selection, callOptions)) {
     if (error !== null) throw error
     offsets.set(topicPartitionKey(topic, partition), offset)
   }
@@ -126,10 +128,19 @@ async function committedOffsets(
 }
 
 /** The brokers with a replica of the partition, the leader first. */
-async function hostsOf(client: Client, topicPartition: TopicPartition, call: SourceCallOptions): Promise<ReplayHost[]> {
-  const found = (await client.metadata.topic(topicPartition.topic, call)).partitions[topicPartition.partition]
-  if (found === undefined) return []
-  const ids = new Set([...(found.leaderId === null ? [] : [found.leaderId]), ...found.replicas])
+async function hostsOf(
+  client: Client,
+  topicPartition: TopicPartition,
+  callOptions: SourceCallOptions,
+): Promise<ReplayHost[]> {
+  const partitionMetadata = (await client.metadata.topic(topicPartition.topic, callOptions)).partitions[
+    topicPartition.partition
+  ]
+  if (partitionMetadata === undefined) return []
+  const ids = new Set([
+    ...(partitionMetadata.leaderId === null ? [] : [partitionMetadata.leaderId]),
+    ...partitionMetadata.replicas,
+  ])
   return [...ids].flatMap((brokerId) => {
     const broker = client.metadata.brokers.find((candidate) => candidate.brokerId === brokerId)
     return broker === undefined ? [] : [{ brokerId, host: broker.host, port: broker.port }]

@@ -1,6 +1,7 @@
 /**
- * Reads one partition's range over a single fetch stream, without reconnecting. Credit is granted only as the reader
- * consumes data, so at most the credit plus one batch is in memory.
+ * Reads one partition's range over a single fetch stream, without reconnecting. The broker sends only as many bytes as
+ * it has *credit* for. Credit is granted only as the reader consumes data, so at most the initial credit plus one batch
+ * is in memory.
  */
 import { type BrokerAddress, type Client, formatAddress, onAbort } from '@stratalog/client'
 import { fromErrorDetail, StratalogError, stratalog } from '@stratalog/proto'
@@ -16,8 +17,8 @@ const STUCK_FACTOR = 4
 /** Number of stall checks per stall timeout. */
 const CHECKS_PER_TIMEOUT = 10
 /** Approximate sizes of a start request and a credit request, for limiting the bytes that wait to be sent. */
-const START_BYTES = 160
-const CREDIT_BYTES = 24
+const START_REQUEST_BYTES = 160
+const CREDIT_REQUEST_BYTES = 24
 /** The fetch handle of the stream's only partition. */
 const HANDLE = 1
 
@@ -35,7 +36,7 @@ export interface ClusterReadOptions {
 interface PullOptions extends ClusterReadOptions, SourceReadOptions {
   readonly split: ReplaySplit
   readonly broker: BrokerAddress
-  /** Epoch of the last batch read, 0 = none. */
+  /** Leader epoch of the last batch read; 0 = none. */
   readonly lastEpoch: number
 }
 
@@ -68,11 +69,11 @@ export async function* pull(client: Client, options: PullOptions): AsyncGenerato
       anyReplica: options.readFrom === 'any',
       ...isolationField(options.isolation),
     }
-    stream.write({ starts: [start] }, START_BYTES)
+    stream.write({ starts: [start] }, START_REQUEST_BYTES)
     for (let data = await inbox.take(); data !== null; data = await inbox.take()) {
       yield data
       const { length } = data.bytes
-      if (length > 0) stream.write({ credits: [{ handle: HANDLE, bytes: length }] }, CREDIT_BYTES)
+      if (length > 0) stream.write({ credits: [{ handle: HANDLE, bytes: length }] }, CREDIT_REQUEST_BYTES)
     }
   } finally {
     stopListening()

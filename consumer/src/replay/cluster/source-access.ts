@@ -8,12 +8,12 @@ import type { Client, ClientOptions, Credentials, LocalTransport, TlsOptions } f
 import { messageOf } from '@stratalog/proto'
 
 /**
- * The access settings for worker threads. They contain secrets, and can be cloned between threads unless `transport` is
- * set.
+ * The TLS and authentication settings for worker threads. They contain secrets, and can be cloned between threads
+ * unless `transport` is set.
  */
 export interface SourceAccess {
   readonly tls: TlsOptions | null
-  /** Name of the channel on which to request credentials; null if there are none. */
+  /** Name of the channel on which to request credentials; null if the client does not authenticate. */
   readonly loginChannel: string | null
   /** The transport of an in-process broker, which only the client's own thread can use. */
   readonly transport?: LocalTransport
@@ -26,12 +26,13 @@ interface CredentialsRequest {
 interface CredentialsResponse {
   readonly responseTo: string
   readonly credentials: Credentials | null
+  /** Why the credentials could not be obtained; empty on success. */
   readonly problem: string
 }
 
 const accessByClient = new WeakMap<Client, SourceAccess>()
 
-/** Serves the threads' credential requests until the client is closed. */
+/** Returns the settings for worker threads, and serves the threads' credential requests until the client is closed. */
 export function shareAccess(client: Client): SourceAccess {
   const access = accessByClient.get(client) ?? openAccess(client)
   accessByClient.set(client, access)
@@ -56,6 +57,7 @@ function openAccess(client: Client): SourceAccess {
     if (requestId !== undefined) void respond(requestId).then((message) => channel.postMessage(message))
   }
   channel.unref()
+  // Closes the channel when the client is closed.
   client.closeFirst(async () => channel.close())
   return { tls: tls?.options ?? null, loginChannel }
 }

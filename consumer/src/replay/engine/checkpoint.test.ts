@@ -154,7 +154,7 @@ test('a file that the checkpoint lists must exist with its original size', () =>
   files.put('out/topic=t/part=0/b.csv.tmp', 'half')
   const again = new OutputDirectory(files, 'out', processes(2))
   assert.equal(again.openExisting(true)?.entries.length, 1)
-  again.clean(manifestOf('t'))
+  again.removeUnfinishedFiles(manifestOf('t'))
   again.complete(summaryOf([]))
   again.close()
   files.losePower()

@@ -41,7 +41,7 @@ export const NODE_PROCESSES: Processes = {
  * Locks an existing directory.
  * @returns a function that releases the lock and never throws. A leftover lock file is valid only while this process
  * lives.
- * Errors: OUTPUT_IN_USE naming the process; OUTPUT_FAILED.
+ * Errors: OUTPUT_IN_USE if a running process holds the lock; OUTPUT_FAILED.
  */
 export function lockFolder(files: OutputFiles, directory: string, processes: Processes): () => void {
   const path = `${directory}/${LOCK_FILE}`

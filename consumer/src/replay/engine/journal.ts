@@ -1,5 +1,6 @@
 /**
- * The checkpoint of a replay: one line with the plan and the output format, then one line per finished split.
+ * The journal is the checkpoint file from which a replay resumes. It has one line with the plan and the output format,
+ * then one line per finished split. A split is an offset range of one partition.
  *
  * Durability: once `create` or `append` returns, its line survives a power loss. A split's file is made durable before
  * its line is appended. A last line that a power loss left incomplete is truncated, and its split is read again.
@@ -63,9 +64,9 @@ export class Journal {
   static load(files: OutputFiles, directory: string): LoadedJournal | null {
     const found = readJournal(files, directory)
     if (found === null) return null
-    const { path, header, entries, wholeBytes } = found
+    const { path, header, entries, validBytes } = found
     const journal = new Journal(files, path)
-    withOutputErrors(path, () => files.truncate(journal.#fd, wholeBytes))
+    withOutputErrors(path, () => files.truncate(journal.#fd, validBytes))
     return { journal, header, entries }
   }
 
@@ -109,17 +110,17 @@ export function readCheckpoint(directory: string, files: OutputFiles = NODE_OUTP
   return { manifest, request, startedAtMs, doneSplitIds: entries.map(({ splitId }) => splitId) }
 }
 
-/** Reads the journal. `wholeBytes` is the file's size without an incomplete last line. */
+/** Reads the journal. `validBytes` is the file's size without an incomplete last line. */
 function readJournal(
   files: OutputFiles,
   directory: string,
-): { path: string; header: JournalHeader; entries: JournalEntry[]; wholeBytes: number } | null {
+): { path: string; header: JournalHeader; entries: JournalEntry[]; validBytes: number } | null {
   const path = `${directory}/${CHECKPOINT_FILE}`
   if (!files.exists(path)) return null
   const bytes = withOutputErrors(path, () => files.read(path))
   const lines: unknown[] = []
   let start = 0
-  let wholeBytes = 0
+  let validBytes = 0
   while (start < bytes.length) {
     const newline = bytes.indexOf(0x0a, start)
     const end = newline === -1 ? bytes.length : newline
@@ -131,10 +132,10 @@ function readJournal(
     }
     lines.push(line)
     start = end + 1
-    wholeBytes = start
+    validBytes = start
   }
   const [header, ...entries] = lines
-  return { path, header: checkedHeader(path, header), entries: checkedEntries(path, entries), wholeBytes }
+  return { path, header: checkedHeader(path, header), entries: checkedEntries(path, entries), validBytes }
 }
 
 function checkedHeader(path: string, line: unknown): JournalHeader {

@@ -1,5 +1,6 @@
 /**
- * Restores split order for the chunks of splits that are read in parallel.
+ * Delivers the output of a replay in order. Workers read splits (offset ranges of a partition) in parallel and send
+ * their output in chunks. This class buffers the chunks, and passes them on one split after another.
  *
  * Memory is bounded by credit: a worker may send only a limited amount ahead, and regains a chunk's credit when the
  * consumer has taken the chunk.

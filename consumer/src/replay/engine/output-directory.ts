@@ -1,6 +1,7 @@
 /**
  * The output directory of a replay. If the directory is empty, a new replay starts. If it holds the checkpoint of the
- * same replay, that replay resumes. Any other directory is rejected and left unchanged.
+ * same replay, that replay resumes. Any other directory is rejected and left unchanged. The checkpoint is an
+ * append-only file, which the class Journal reads and writes.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { StratalogError } from '@stratalog/proto'
@@ -66,6 +67,7 @@ export class OutputDirectory {
     })
   }
 
+  /** Starts a new replay: creates and locks the directory, and writes the checkpoint's header. */
   begin(header: JournalHeader): void {
     withOutputErrors(this.path, () => this.#files.makeFolder(this.path))
     this.#unlock = lockFolder(this.#files, this.path, this.#processes)
@@ -73,7 +75,7 @@ export class OutputDirectory {
   }
 
   /** Removes unfinished files of a run that was killed. Errors: OUTPUT_FAILED. */
-  clean(manifest: ReplayManifest): void {
+  removeUnfinishedFiles(manifest: ReplayManifest): void {
     for (const { topic, partitions } of manifest.topics) {
       for (const { partition } of partitions) {
         const partitionPath = `topic=${topic}/part=${partition}`
@@ -127,28 +129,28 @@ export class OutputDirectory {
 /** Checks that a checkpoint belongs to this replay. Errors: CHECKPOINT_MISMATCH naming the difference. */
 export function checkSameReplay(
   directory: string,
-  found: JournalHeader,
+  checkpointHeader: JournalHeader,
   manifest: ReplayManifest | null,
-  requested: unknown,
+  requestedSettings: unknown,
 ): void {
   const mismatch = (message: string): StratalogError =>
     new StratalogError('CHECKPOINT_MISMATCH', `the checkpoint in ${directory} belongs to another replay: ${message}`, {
       metadata: { path: directory },
     })
-  if (manifest !== null && manifest.id !== found.manifest.id) {
+  if (manifest !== null && manifest.id !== checkpointHeader.manifest.id) {
     const currentTopics = topicsOf(manifest)
-    const checkpointTopics = topicsOf(found.manifest)
+    const checkpointTopics = topicsOf(checkpointHeader.manifest)
     throw mismatch(
       currentTopics === checkpointTopics
         ? `of ${checkpointTopics}, but with other offsets or splits`
         : `of ${checkpointTopics}, not ${currentTopics}`,
     )
   }
-  const previous = found.asked as Readonly<Record<string, unknown>>
-  const current = JSON.parse(JSON.stringify(requested)) as Readonly<Record<string, unknown>>
+  const previous = checkpointHeader.asked as Readonly<Record<string, unknown>>
+  const current = JSON.parse(JSON.stringify(requestedSettings)) as Readonly<Record<string, unknown>>
   for (const name of new Set([...Object.keys(previous), ...Object.keys(current)])) {
     if (isDeepStrictEqual(previous[name], current[name])) continue
-    // Accept an empty `request`. The plan is the same, so the same records are read regardless of the original request.
+    // A resumed run may leave `request` empty, because the checkpoint's manifest determines which records are read.
     if (name === 'request' && isDeepStrictEqual(current[name], {})) continue
     throw mismatch(
       `${name} was ${JSON.stringify(previous[name]) ?? 'not given'}, and is ${JSON.stringify(current[name]) ?? 'not given'}`,

@@ -1,13 +1,14 @@
 /**
- * The progress of a replay: totals over finished and current splits, the recent rate, and the estimated time left. The
- * caller passes in the current time.
+ * The progress of a replay: totals over its finished and active splits (offset ranges of one partition), the recent
+ * rate, and the estimated time left. The caller passes in the current time.
  */
 import type { ReplaySplit } from '../manifest.ts'
 import { countsBy, type SplitCounts } from './thread-messages.ts'
 
 export interface ReplayProgress extends SplitCounts {
-  /** The number of offsets in the plan. `doneOffsetCount` is the number read so far, including by earlier runs. */
+  /** The number of offsets in the plan. */
   readonly plannedOffsetCount: number
+  /** The number of offsets read so far, including by earlier runs. */
   readonly doneOffsetCount: number
   readonly splitCount: number
   readonly doneSplitCount: number
@@ -23,7 +24,7 @@ export interface ReplayProgress extends SplitCounts {
   readonly active: readonly { readonly splitId: string; readonly position: number }[]
 }
 
-const WINDOW_MS = 5_000
+const RATE_WINDOW_MS = 5_000
 
 interface Sample {
   readonly atMs: number
@@ -85,11 +86,11 @@ export class ProgressMeter {
     }
   }
 
-  /** Returns the rates per second over the last `WINDOW_MS`, or since the first call if that is shorter. */
+  /** Returns the rates per second over the last `RATE_WINDOW_MS`, or since the first call if that is shorter. */
   #rates(now: Sample): { offsets: number; records: number; bytes: number } {
     const samples = this.#samples
     samples.push(now)
-    while (samples.length > 2 && samples[1]!.atMs < now.atMs - WINDOW_MS) samples.shift()
+    while (samples.length > 2 && samples[1]!.atMs < now.atMs - RATE_WINDOW_MS) samples.shift()
     const first = samples[0]!
     const seconds = (now.atMs - first.atMs) / 1000
     if (seconds <= 0) return { offsets: 0, records: 0, bytes: 0 }

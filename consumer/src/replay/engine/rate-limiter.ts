@@ -14,7 +14,7 @@ export interface RateLimit {
 
 const BURST_NS = 100_000_000n
 /** Shorter waits are skipped, and their time is added to the next wait. */
-const SHORTEST_WAIT_MS = 5
+const WAIT_MS_MIN = 5
 
 /** @param bytesPerSecond 1..2^53-1. */
 export function createRateLimit(bytesPerSecond: number): RateLimit {
@@ -40,18 +40,18 @@ export class RateLimiter {
   take(bytes: number): number {
     const costNs = BigInt(Math.ceil((bytes * 1e9) / this.#bytesPerSecond))
     for (;;) {
-      const before = Atomics.load(this.#nextNs, 0)
+      const previousNs = Atomics.load(this.#nextNs, 0)
       const nowNs = this.#nowNs()
-      const from = before > nowNs - BURST_NS ? before : nowNs - BURST_NS
-      const after = from + costNs
-      if (Atomics.compareExchange(this.#nextNs, 0, before, after) !== before) continue
-      return after > nowNs ? Number(after - nowNs) / 1e6 : 0
+      const fromNs = previousNs > nowNs - BURST_NS ? previousNs : nowNs - BURST_NS
+      const nextNs = fromNs + costNs
+      if (Atomics.compareExchange(this.#nextNs, 0, previousNs, nextNs) !== previousNs) continue
+      return nextNs > nowNs ? Number(nextNs - nowNs) / 1e6 : 0
     }
   }
 
   /** Counts bytes that were read, and waits as long as the limit requires. Errors: CANCELLED. */
   async pace(bytes: number, signal: AbortSignal): Promise<void> {
     const waitMs = this.take(bytes)
-    if (waitMs >= SHORTEST_WAIT_MS) await delay(waitMs, signal)
+    if (waitMs >= WAIT_MS_MIN) await delay(waitMs, signal)
   }
 }

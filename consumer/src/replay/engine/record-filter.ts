@@ -75,7 +75,7 @@ export function parseWhere(text: string): WhereCondition {
   return { path: path.split('.'), comparison: comparison as Comparison, operand }
 }
 
-/** What the `where` conditions of a filter have observed so far, used to report misspelled fields. */
+/** Tracks which fields of the `where` conditions no record has had so far, so that misspellings can be reported. */
 export interface WhereFindings {
   /** Paths that none of the examined records has; undefined before the first record. */
   absentFields: readonly string[] | undefined
@@ -186,7 +186,7 @@ function comparer(comparison: Comparison, operand: WhereCondition['operand']): (
     return (value) => typeof value === 'string' && pattern.test(value)
   }
   if (typeof operand === 'object' && operand !== null && !SUPPORTS_RAW_JSON) {
-    throw new StratalogError('INVALID_REQUEST', `this Node does not keep all digits of ${operand.integer}`, {
+    throw new StratalogError('INVALID_REQUEST', `this Node version cannot compare all digits of ${operand.integer}`, {
       hint: 'Use Node 22 or later to compare integers beyond 2^53.',
     })
   }
@@ -194,7 +194,7 @@ function comparer(comparison: Comparison, operand: WhereCondition['operand']): (
   const test = ORDER_TESTS[comparison]
   if (typeof wanted === 'number' || typeof wanted === 'bigint') {
     return (value) => {
-      const number = numberOf(value)
+      const number = exactNumberOf(value)
       if (number === null) return comparison === '!=' && value !== undefined
       // Comparing a number with a bigint is exact, but `===` between them is always false.
       return test(number < wanted ? -1 : number > wanted ? 1 : 0)
@@ -207,7 +207,7 @@ function comparer(comparison: Comparison, operand: WhereCondition['operand']): (
 }
 
 /** A number in a form that compares exactly: a bigint for integers beyond 2^53. */
-function numberOf(value: unknown): number | bigint | null {
+function exactNumberOf(value: unknown): number | bigint | null {
   if (typeof value === 'number') return value
   const text = rawNumberText(value)
   if (text === null) return null

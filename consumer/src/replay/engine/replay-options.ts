@@ -21,12 +21,15 @@ export interface ReplayOptions {
    */
   readonly plan?: PlanReplayOptions | undefined
   readonly sink: ReplaySink
-  /** Worker threads, 1..64; default the number of cores, at most 8. A thread reads one split at a time. */
+  /**
+   * The number of worker threads, 1..64. Default: the number of cores, at most 8. A thread reads one split (an offset
+   * range of one partition) at a time.
+   */
   readonly parallelism?: number | undefined
   readonly filter?: RecordFilter | undefined
   /**
-   * Resumes the replay in the output directory, or starts one if there is none. Default false: the directory must be
-   * empty.
+   * Resumes the replay in the output directory, or starts one if there is none. If false (the default), the directory
+   * must be empty.
    */
   readonly resume?: boolean | undefined
   /** The checkpoint directory for a sink that writes no files. Without it, such a replay cannot be resumed. */
@@ -52,7 +55,7 @@ export interface ReplayOptions {
   /** Called every `progressIntervalMs` (50..3,600,000 ms, default 250) and at the end. */
   readonly onProgress?: ((progress: ReplayProgress) => void) | undefined
   readonly progressIntervalMs?: number | undefined
-  /** Called for every gap when its split is finished. */
+  /** Called for every gap (a range of offsets that was skipped) when its split is finished. */
   readonly onGap?: ((gap: ReplayGap) => void) | undefined
 }
 
@@ -75,7 +78,7 @@ const REPLAY_OPTION_NAMES: OptionNames<ReplayOptions> = {
   progressIntervalMs: true,
   onGap: true,
 }
-const FORM_OPTION_NAMES: OptionNames<FormOptions> = {
+const OUTPUT_FORMAT_OPTION_NAMES: OptionNames<FormOptions> = {
   format: true,
   compression: true,
   columns: true,
@@ -83,8 +86,8 @@ const FORM_OPTION_NAMES: OptionNames<FormOptions> = {
   place: true,
   spreadsheet: true,
 }
-const FILE_SINK_OPTION_NAMES: OptionNames<FileSink> = { ...FORM_OPTION_NAMES, kind: true, dir: true }
-const TEXT_SINK_OPTION_NAMES: OptionNames<TextSink> = { ...FORM_OPTION_NAMES, kind: true, write: true }
+const FILE_SINK_OPTION_NAMES: OptionNames<FileSink> = { ...OUTPUT_FORMAT_OPTION_NAMES, kind: true, dir: true }
+const TEXT_SINK_OPTION_NAMES: OptionNames<TextSink> = { ...OUTPUT_FORMAT_OPTION_NAMES, kind: true, write: true }
 const MODULE_SINK_OPTION_NAMES: OptionNames<ModuleSink> = { kind: true, url: true, options: true }
 
 export interface ResolvedReplayOptions {
@@ -110,8 +113,7 @@ export function resolveReplayOptions(options: ReplayOptions): ResolvedReplayOpti
   if (manifest === undefined && plan === undefined && resume !== true) {
     throw invalidOption('manifest', manifest, 'the result of planReplay, unless there is a plan or a replay to resume')
   }
-  if (manifest !== undefined && plan !== undefined)
-    throw invalidOption('plan', plan, 'left out where a manifest is given')
+  if (manifest !== undefined && plan !== undefined) throw invalidOption('plan', plan, 'omitted if a manifest is given')
   const parallelismRange: NumberRange = {
     default: Math.min(availableParallelism(), DEFAULT_PARALLELISM_MAX),
     min: 1,
@@ -129,9 +131,9 @@ export function resolveReplayOptions(options: ReplayOptions): ResolvedReplayOpti
 }
 
 function checkSink(sink: ReplaySink): void {
-  if (sink?.kind === 'files') checkOptions('a sink of files', sink, FILE_SINK_OPTION_NAMES)
-  else if (sink?.kind === 'text') checkOptions('a sink of text', sink, TEXT_SINK_OPTION_NAMES)
-  else if (sink?.kind === 'module') checkOptions('a sink of a module', sink, MODULE_SINK_OPTION_NAMES)
+  if (sink?.kind === 'files') checkOptions('a file sink', sink, FILE_SINK_OPTION_NAMES)
+  else if (sink?.kind === 'text') checkOptions('a text sink', sink, TEXT_SINK_OPTION_NAMES)
+  else if (sink?.kind === 'module') checkOptions('a module sink', sink, MODULE_SINK_OPTION_NAMES)
   // A `records` sink is an application object that may have other members, so its names are not checked.
   else if (sink?.kind !== 'records') {
     throw invalidOption('sink', sink, "an object whose kind is 'files', 'text', 'records' or 'module'")

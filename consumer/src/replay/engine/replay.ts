@@ -1,9 +1,10 @@
 /**
- * Runs a replay. Worker threads read the splits and pass their records to the sink. Each finished split is added to the
- * checkpoint, and a resumed run does not read it again.
+ * Runs a replay, which is a bulk read of topics into a sink. Worker threads read the splits (offset ranges of one
+ * partition) and pass their records to the sink. Each finished split is added to the checkpoint, and a resumed run does
+ * not read it again.
  *
  * Invariant: a split is in the checkpoint only once its records are durable in the sink.
- * Invariant: `_SUCCESS` exists only once all splits are in the checkpoint.
+ * Invariant: the file `_SUCCESS` exists only once all splits are in the checkpoint.
  */
 
 import { onAbort, throwIfAborted } from '@stratalog/client'
@@ -50,7 +51,7 @@ class ReplayRun {
   readonly #resolved: ResolvedReplayOptions
   readonly #directory: OutputDirectory | null
   readonly #startedAtMs = Date.now()
-  readonly #runStartMs = performance.now()
+  readonly #monotonicStartMs = performance.now()
   readonly #results = new Map<string, SplitResult>()
   /** The output's format, compression and schema; null for sinks that do not encode records. */
   #form: FileForm | null = null
@@ -94,7 +95,7 @@ class ReplayRun {
       resumedSplitCount,
       startedAtMs: checkpoint?.header.startedAtMs ?? this.#startedAtMs,
       finishedAtMs: Date.now(),
-      durationMs: Math.round(performance.now() - this.#runStartMs),
+      durationMs: Math.round(performance.now() - this.#monotonicStartMs),
     })
     this.#directory?.complete(summary)
     return summary
@@ -124,10 +125,10 @@ class ReplayRun {
   async #prepare(manifest: ReplayManifest, checkpoint: LoadedJournal | null): Promise<void> {
     const { sink, source, filter, signal } = this.#options
     const { skipCorrupt, onDeleted } = this.#resolved
-    const asked = this.#requestedSettings()
+    const requestedSettings = this.#requestedSettings()
     if (checkpoint !== null) {
-      checkSameReplay(this.#directory?.path ?? '', checkpoint.header, manifest, asked)
-      this.#directory?.clean(manifest)
+      checkSameReplay(this.#directory?.path ?? '', checkpoint.header, manifest, requestedSettings)
+      this.#directory?.removeUnfinishedFiles(manifest)
       this.#form = checkpoint.header.resolved as FileForm | null
       return
     }
@@ -136,7 +137,7 @@ class ReplayRun {
       this.#form = await resolveForm(sink, source, manifest, sampling)
       if (sink.kind === 'text') checkIsText(this.#form)
     }
-    this.#directory?.begin({ manifest, asked, resolved: this.#form, startedAtMs: this.#startedAtMs })
+    this.#directory?.begin({ manifest, asked: requestedSettings, resolved: this.#form, startedAtMs: this.#startedAtMs })
   }
 
   /** Settings that a resumed run must repeat. */
@@ -154,8 +155,8 @@ class ReplayRun {
     const { source, sink, filter, signal } = this.#options
     const { parallelism, skipCorrupt, onDeleted, prefetchBytes, bytesPerSecondMax } = this.#resolved
     const rateLimit = bytesPerSecondMax === null ? null : createRateLimit(bytesPerSecondMax)
-    const reading = { filter, skipCorrupt, onDeleted, prefetchBytes, rateLimit }
-    const setup = { source: source.spec, access: source.access?.(), output: this.#workerOutput(), ...reading }
+    const readOptions = { filter, skipCorrupt, onDeleted, prefetchBytes, rateLimit }
+    const setup = { source: source.spec, access: source.access?.(), output: this.#workerOutput(), ...readOptions }
     const chunks = new OrderedChunks(splits)
     const isStream = sink.kind === 'text' || sink.kind === 'records'
     const finish = (result: SplitResult, sinkState?: unknown): void =>
@@ -167,8 +168,8 @@ class ReplayRun {
     })
     const stopListening = onAbort(signal, (error) => pool.fail(error))
     try {
-      const delivered = isStream ? chunks.deliver(consumerOf(sink, finish)) : Promise.resolve()
-      // A sink failure ends the run. After a worker failure the delivery never settles, and is not awaited.
+      const delivered = isStream ? chunks.deliver(chunkConsumerOf(sink, finish)) : Promise.resolve()
+      // A sink failure ends the run. After a worker failure, `delivered` never settles, so it is not awaited.
       delivered.catch((error: unknown) => pool.fail(error))
       await pool.finished
       await Promise.race([delivered, pool.failed])
@@ -196,7 +197,7 @@ class ReplayRun {
   }
 }
 
-function consumerOf(sink: ReplaySink, finish: (result: SplitResult, sinkState?: unknown) => void): ChunkConsumer {
+function chunkConsumerOf(sink: ReplaySink, finish: (result: SplitResult, sinkState?: unknown) => void): ChunkConsumer {
   if (sink.kind === 'text') return { take: (_, bytes) => sink.write(bytes), finish: (_, result) => finish(result) }
   if (sink.kind !== 'records') throw new InvariantError(`a ${sink.kind} sink takes no chunks`)
   return {
@@ -218,6 +219,7 @@ function requestedForm({
     compression: compression ?? 'default',
     columns: columns ?? 'auto',
     fields: fields ?? null,
+    // Whether rows begin with position columns, such as partition and offset.
     place: place ?? true,
     // Omit the option when it is false, so that checkpoints of earlier releases still match.
     ...(spreadsheet === true ? { spreadsheet } : {}),

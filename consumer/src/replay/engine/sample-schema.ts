@@ -1,6 +1,6 @@
 /**
- * Determines the output's columns before its first file is written. They are either given in the options or inferred
- * from a sample of records across many splits.
+ * Determines the columns of an export before its first file is written. They are either given in the options or
+ * inferred from a sample of records, which is taken across many splits (offset ranges of partitions).
  */
 import { isUtf8 } from 'node:buffer'
 import type { ReplayManifest, ReplaySplit } from '../manifest.ts'
@@ -23,10 +23,10 @@ import type { FormOptions } from '../sinks/sink.ts'
 import type { ReplaySource } from '../source.ts'
 import { TimePrecisionInference } from './time-precision.ts'
 
-const SPLITS_MAX = 64
-const RECORDS_MAX = 131_072
+const SAMPLE_SPLITS_MAX = 64
+const SAMPLE_RECORDS_MAX = 131_072
 /** Maximum bytes of values in the sample. */
-const BYTES_MAX = 32 * 1024 * 1024
+const SAMPLE_BYTES_MAX = 32 * 1024 * 1024
 const PREFETCH_BYTES = 256 * 1024
 /** At least this many of every ten sampled values must be of one kind, such as JSON, to choose the column mode. */
 const MAJORITY_TENTHS = 9
@@ -48,43 +48,50 @@ export async function resolveForm(
   manifest: ReplayManifest,
   options: SampleOptions,
 ): Promise<FileForm> {
+  // `place` adds the columns that give each record's position in the log. `rest` adds a column for all other fields.
   const { format, place = true, fields, spreadsheet = false } = requested
   const compression = requested.compression ?? COMPRESSIONS[format]?.[0] ?? 'none'
   const columnsMode = requested.columns ?? (fields === undefined ? 'auto' : 'json')
   checkForm(format, compression, columnsMode === 'auto' ? 'text' : columnsMode)
   if (spreadsheet && format !== 'csv') throw unsupportedFormat(`${format} is not for spreadsheets`, 'Choose csv.')
-  const form = (schema: OutputSchema): FileForm => ({
+  const formWithSchema = (schema: OutputSchema): FileForm => ({
     format,
     compression,
-    // Without chosen fields, NDJSON contains the value unchanged, so there are no columns to check.
+    // If the user selected no fields, NDJSON contains the value unchanged, so there are no columns to check.
     schema: format === 'ndjson' && fields === undefined ? schema : checkSchema(schema),
     ...(spreadsheet ? { spreadsheet } : {}),
   })
-  const bytesForm = (mode: ColumnsMode): FileForm => form({ mode, fields: [], place: true })
+  const unparsedValueForm = (mode: ColumnsMode): FileForm => formWithSchema({ mode, fields: [], place: true })
   if (fields !== undefined && (columnsMode === 'raw' || columnsMode === 'text')) {
     throw unsupportedFormat(
       `fields cannot be chosen for columns of the kind ${columnsMode}`,
       'Use columns of the kind json, or omit the fields.',
     )
   }
-  if (format === 'ndjson' && fields === undefined) return bytesForm(columnsMode === 'auto' ? 'text' : columnsMode)
-  if (columnsMode === 'raw' || columnsMode === 'text') return bytesForm(columnsMode)
-  if (!SUPPORTS_RAW_JSON) {
-    const message = `Node ${process.versions.node} cannot keep the digits of every JSON number`
-    throw unsupportedFormat(message, 'Use Node 22 or later, or columns of the kind text or raw.')
-  }
+  if (format === 'ndjson' && fields === undefined)
+    return unparsedValueForm(columnsMode === 'auto' ? 'text' : columnsMode)
+  if (columnsMode === 'raw' || columnsMode === 'text') return unparsedValueForm(columnsMode)
+  assertExactJsonNumbers()
   const directoryColumnNames = requested.kind === 'files' && format !== 'ndjson' ? DIRECTORY_COLUMNS : []
   const builtInColumnNames = place ? [...POSITION_COLUMNS, REST_COLUMN].map(({ name }) => name) : []
-  const jsonForm = (named: readonly Column[], chosen: boolean): FileForm =>
-    form({ mode: 'json', fields: named, place, ...(place ? { rest: true } : {}), ...(chosen ? { chosen } : {}) })
+  const jsonForm = (fieldColumns: readonly Column[], chosen: boolean): FileForm =>
+    formWithSchema({
+      mode: 'json',
+      fields: fieldColumns,
+      place,
+      ...(place ? { rest: true } : {}),
+      ...(chosen ? { chosen } : {}),
+    })
   if (fields !== undefined) {
     // A duplicate or reserved column name is the application's mistake, so report it before columns are renamed.
     checkSchema({ mode: 'json', fields, place, rest: place })
-    const times = new TimePrecisionInference(nameColumns(fields, [...directoryColumnNames, ...builtInColumnNames]))
-    if (times.needsSample && (format === 'parquet' || format === 'arrow')) {
-      await takeSample(source, manifest, options, (value) => times.add(jsonOf(value)))
+    const timePrecision = new TimePrecisionInference(
+      nameColumns(fields, [...directoryColumnNames, ...builtInColumnNames]),
+    )
+    if (timePrecision.needsSample && (format === 'parquet' || format === 'arrow')) {
+      await takeSample(source, manifest, options, (value) => timePrecision.add(jsonOf(value)))
     }
-    return jsonForm(times.columns(), true)
+    return jsonForm(timePrecision.columns(), true)
   }
   const inference = new SchemaInference()
   const counts = { text: 0, printable: 0 }
@@ -95,14 +102,21 @@ export async function resolveForm(
     counts.text++
     if (json !== undefined || !value.some(isControl)) counts.printable++
   })
-  const { objectCount, otherCount } = inference
-  if (columnsMode === 'json' || isMajority(objectCount, objectCount + otherCount)) {
+  const { objectCount, nonObjectCount } = inference
+  if (columnsMode === 'json' || isMajority(objectCount, objectCount + nonObjectCount)) {
     return jsonForm(nameColumns(inference.fields(), [...directoryColumnNames, ...builtInColumnNames]), false)
   }
   // Short binary values are often valid UTF-8 by chance. Values with control characters therefore count as text only if
   // every value is text.
-  const valueCount = objectCount + otherCount
-  return bytesForm(counts.text === valueCount || isMajority(counts.printable, valueCount) ? 'text' : 'raw')
+  const valueCount = objectCount + nonObjectCount
+  return unparsedValueForm(counts.text === valueCount || isMajority(counts.printable, valueCount) ? 'text' : 'raw')
+}
+
+/** Throws UNSUPPORTED_FORMAT if this Node version would lose digits of large JSON numbers. */
+function assertExactJsonNumbers(): void {
+  if (SUPPORTS_RAW_JSON) return
+  const message = `Node ${process.versions.node} cannot keep the digits of every JSON number`
+  throw unsupportedFormat(message, 'Use Node 22 or later, or columns of the kind text or raw.')
 }
 
 function isControl(byte: number): boolean {
@@ -123,8 +137,8 @@ async function takeSample(
   const seen = { recordCount: 0, bytes: 0 }
   for (const [index, split] of splits.entries()) {
     // The limits are cumulative, so budget that a small split leaves unused goes to the following splits.
-    const recordCountLimit = Math.ceil((RECORDS_MAX * (index + 1)) / splits.length)
-    const bytesLimit = Math.ceil((BYTES_MAX * (index + 1)) / splits.length)
+    const recordCountLimit = Math.ceil((SAMPLE_RECORDS_MAX * (index + 1)) / splits.length)
+    const bytesLimit = Math.ceil((SAMPLE_BYTES_MAX * (index + 1)) / splits.length)
     const isEnough = (): boolean => seen.recordCount >= recordCountLimit || seen.bytes >= bytesLimit
     for await (const batch of readSplit(source, split, { ...options, prefetchBytes: PREFETCH_BYTES })) {
       for (const { value } of batch) {
@@ -140,10 +154,13 @@ async function takeSample(
   }
 }
 
-/** At most `SPLITS_MAX` splits, evenly spread over all. */
+/** At most `SAMPLE_SPLITS_MAX` splits, spread evenly over the whole list. */
 function sampledSplits(splits: readonly ReplaySplit[]): readonly ReplaySplit[] {
-  if (splits.length <= SPLITS_MAX) return splits
-  return Array.from({ length: SPLITS_MAX }, (_, index) => splits[Math.floor((index * splits.length) / SPLITS_MAX)]!)
+  if (splits.length <= SAMPLE_SPLITS_MAX) return splits
+  return Array.from(
+    { length: SAMPLE_SPLITS_MAX },
+    (_, index) => splits[Math.floor((index * splits.length) / SAMPLE_SPLITS_MAX)]!,
+  )
 }
 
 function jsonOf(value: Buffer): unknown {

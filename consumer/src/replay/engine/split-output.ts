@@ -1,5 +1,6 @@
 /**
- * The destinations for the records of one split: a file, chunks for the main thread, or an application module.
+ * The destinations for the records of one split (an offset range of a partition that a replay reads as a unit). They
+ * are a file, chunks of encoded bytes for the main thread, or a handler in an application's module.
  *
  * Invariant: except for chunks, no output of a split is visible before `finish` has returned.
  */
@@ -23,7 +24,7 @@ export interface FinishedOutput {
   readonly rejects: WrittenFile | null
   /** Values that are not stored in their expected column or form. */
   readonly misfits: readonly Misfit[]
-  /** Chosen fields that none of the split's records has. */
+  /** The fields that the user selected, but that none of the split's records has. */
   readonly absentFields?: readonly string[] | undefined
 }
 
@@ -56,10 +57,16 @@ export class FileOutput implements SplitOutput {
     this.rejectedCount++
   }
 
-  constructor(files: OutputFiles, directory: string, form: FileForm, makeEncoder: EncoderFactory, split: ReplaySplit) {
-    this.#file = new SplitFile(files, directory, splitFilePath(split, extensionOf(form)))
+  constructor(
+    files: OutputFiles,
+    directory: string,
+    format: FileForm,
+    makeEncoder: EncoderFactory,
+    split: ReplaySplit,
+  ) {
+    this.#file = new SplitFile(files, directory, splitFilePath(split, extensionOf(format)))
     this.#rejects = new RejectFile(split, () => new SplitFile(files, directory, rejectFilePath(split)))
-    const compression = textCompressionOf(form)
+    const compression = textCompressionOf(format)
     this.#compressor = compression === null ? null : new StreamCompressor(this.#file, compression)
     this.#encoder = makeEncoder(this.#compressor ?? this.#file, split, true)
   }
@@ -156,7 +163,7 @@ export class ChunkCredit implements ByteTarget {
   readonly #send: (bytes: Uint8Array<ArrayBuffer>) => void
   #outstandingBytes = 0
   #isUnlimited = false
-  #waiter: (() => void) | null = null
+  #wakeWaitingSplit: (() => void) | null = null
 
   constructor(bytesMax: number, send: (bytes: Uint8Array<ArrayBuffer>) => void) {
     this.#bytesMax = bytesMax
@@ -172,25 +179,26 @@ export class ChunkCredit implements ByteTarget {
   /** Returns null if more can be sent, or else a promise that resolves when the main thread has taken enough. */
   waitForCapacity(): Promise<void> | null {
     if (this.#outstandingBytes <= this.#bytesMax || this.#isUnlimited) return null
-    invariant(this.#waiter === null, 'only one split at a time waits for credit')
+    invariant(this.#wakeWaitingSplit === null, 'only one split at a time waits for credit')
     return new Promise((resolve) => {
-      this.#waiter = resolve
+      this.#wakeWaitingSplit = resolve
     })
   }
 
   /** Lifts the limit, so that a waiting split can end after the main thread has stopped taking chunks. */
   liftLimit(): void {
     this.#isUnlimited = true
-    this.#waiter?.()
-    this.#waiter = null
+    this.#wakeWaitingSplit?.()
+    this.#wakeWaitingSplit = null
   }
 
+  /** Records that the main thread has taken this many bytes, which frees their credit. */
   grant(bytes: number): void {
     this.#outstandingBytes -= bytes
     invariant(this.#outstandingBytes >= 0, 'no more is taken than was sent')
     if (this.#outstandingBytes > this.#bytesMax) return
-    this.#waiter?.()
-    this.#waiter = null
+    this.#wakeWaitingSplit?.()
+    this.#wakeWaitingSplit = null
   }
 }
 

@@ -1,6 +1,7 @@
 /**
- * Runs split workers in worker threads. In two cases the workers run in the main thread instead, which gives the same
- * result but uses only one core:
+ * Starts the worker threads of a replay. Each worker reads splits, which are offset ranges of one partition.
+ *
+ * In two cases the workers run in the main thread instead, which gives the same result but uses only one core:
  * - A bundler has merged all code into one file, so there is no worker entry file.
  * - The source is an in-process broker, which other threads cannot reach.
  */
@@ -20,11 +21,11 @@ export interface SplitThread {
 
 export interface SplitThreadListeners {
   message(message: FromWorker): void
-  /** Called when the thread has ended; `cause` is null without an error. */
+  /** Called when the thread has ended; `cause` is the error that ended it, or null. */
   ended(cause: unknown): void
 }
 
-/** @param entry the worker's file, or null for the main thread. */
+/** @param entry the worker's entry file; null runs the worker in the main thread. */
 export function startSplitThread(
   setup: WorkerSetup,
   listeners: SplitThreadListeners,
@@ -32,7 +33,7 @@ export function startSplitThread(
 ): SplitThread {
   if (setup.access?.transport !== undefined) return new MainThread(setup, listeners)
   if (entry !== null) return new WorkerThread(entry, setup, listeners)
-  warnOfMainThread()
+  warnOnceAboutBundling()
   return new MainThread(setup, listeners)
 }
 
@@ -91,7 +92,7 @@ class MainThread implements SplitThread {
 
 let hasWarned = false
 
-function warnOfMainThread(): void {
+function warnOnceAboutBundling(): void {
   if (hasWarned) return
   hasWarned = true
   process.emitWarning(

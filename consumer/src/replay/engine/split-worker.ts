@@ -1,6 +1,6 @@
 /**
- * Reads splits at the request of the main thread, one at a time, and passes their records to the output. A worker
- * communicates only by messages, so it can run in any thread.
+ * A replay worker. It reads the splits (offset ranges of partitions) that the main thread assigns, one at a time, and
+ * passes their records to the output. A worker communicates only by messages, so it can run in any thread.
  *
  * Invariant: every offset of a finished split is accounted for as an output record, a filtered record, or a gap with
  * its cause. Otherwise the replay fails, and the split's output is discarded.
@@ -35,11 +35,11 @@ import {
   type WorkerSetup,
 } from './thread-messages.ts'
 
-/** Maximum bytes of chunks that a worker has sent and the main thread has not taken. */
+/** Maximum bytes of output chunks that a worker has sent and the main thread has not yet consumed. */
 export const CHUNK_CREDIT_BYTES: number = 4 * 1024 * 1024
 const PROGRESS_INTERVAL_MS = 100
 
-/** The exports that an application module must have. */
+/** The exports of a module that the application supplies to process splits itself. */
 export interface SplitModule {
   openSplit(split: ReplaySplit, options: unknown): SplitHandler | Promise<SplitHandler>
 }
@@ -70,6 +70,7 @@ export class SplitWorker {
   readonly #send: (message: FromWorker) => void
   readonly #source: ReplaySource
   readonly #filter: ReturnType<typeof toReplayFilter>
+  /** Filled in by the filter: the fields that its `where` conditions name and that no record has. */
   readonly #whereFindings: WhereFindings = { absentFields: undefined }
   readonly #limiter: RateLimiter | null
   readonly #credit: ChunkCredit
@@ -172,8 +173,8 @@ export class SplitWorker {
     let reportedAtMs = performance.now()
     for await (const batch of reader) {
       const { recordCount } = reader.stats
-      const waiting = output.take(batch)
-      if (waiting !== null) await waiting
+      const backpressure = output.take(batch)
+      if (backpressure !== null) await backpressure
       // A batch's records are counted only when it is iterated to its end. Iterate it here if the application module
       // did not.
       if (output.recordCount === null && reader.stats.recordCount === recordCount) batch.forEach(() => {})
@@ -185,11 +186,11 @@ export class SplitWorker {
     }
     throwIfAborted(signal)
     const counts = reportProgress(split.endOffset)
-    const accounted = counts.recordCount + counts.filteredCount + counts.missingCount
+    const accountedCount = counts.recordCount + counts.filteredCount + counts.missingCount
     const offsetCount = split.endOffset - split.startOffset
     invariant(
-      accounted === offsetCount,
-      () => `split ${split.id}: ${accounted} of ${offsetCount} offsets are accounted for`,
+      accountedCount === offsetCount,
+      () => `split ${split.id}: ${accountedCount} of ${offsetCount} offsets are accounted for`,
     )
     return counts
   }

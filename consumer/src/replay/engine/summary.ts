@@ -1,4 +1,7 @@
-/** The result of a replay, which is also written to `_summary.json`. Plain JSON. */
+/**
+ * The result of a replay, as plain JSON data, which is also written to `_summary.json`. A replay is divided into
+ * *splits*: offset ranges that each lie within one partition.
+ */
 import type { ReplayGap } from '../gap.ts'
 import type { ReplayManifest } from '../manifest.ts'
 import { absentInAll } from '../sinks/field-path.ts'
@@ -45,7 +48,7 @@ export interface ReplaySummary extends SplitCounts {
   readonly rejects: readonly FileSummary[]
   /** Values that are not stored in their expected column or form, by field and reason. */
   readonly misfits: readonly Misfit[]
-  /** Chosen fields that no written record has. Their columns are always null, so the names are probably misspelled. */
+  /** Fields that the user chose, but no written record has. Their columns are all null; they may be misspelled. */
   readonly absentFields: readonly string[]
   /** Fields of `where` conditions that no examined record has. They explain why no record passed the filter. */
   readonly absentWhereFields: readonly string[]

@@ -1,4 +1,7 @@
-/** Messages between the main thread and the workers of a replay. Everything can be cloned between threads. */
+/**
+ * Messages between the main thread and the workers of a replay. Everything can be cloned between threads. A worker
+ * reads one split at a time, which is an offset range of one partition.
+ */
 import { type ErrorName, isStratalogError, StratalogError, type StratalogErrorOptions } from '@stratalog/proto'
 import type { SourceAccess } from '../cluster/source-access.ts'
 import type { ReplayGap } from '../gap.ts'
@@ -29,7 +32,7 @@ export interface WorkerSetup {
 
 export type ToWorker =
   | { readonly type: 'split'; readonly split: ReplaySplit; readonly withHeader: boolean }
-  /** The main thread has taken chunks with this number of bytes. */
+  /** Flow control: the main thread has consumed this many bytes of the worker's output chunks. */
   | { readonly type: 'credit'; readonly bytes: number }
   | { readonly type: 'stop' }
 
@@ -38,7 +41,7 @@ export interface SplitCounts {
   readonly recordCount: number
   /** Records that the filter excluded. */
   readonly filteredCount: number
-  /** Records that did not fully fit the columns. They are also written to a reject file. */
+  /** Records that did not fully match the output schema. They are also written to a reject file. */
   readonly rejectedCount: number
   /** Offsets without a record. */
   readonly missingCount: number
@@ -50,15 +53,18 @@ export interface SplitCounts {
 export interface SplitResult extends SplitCounts {
   readonly splitId: string
   readonly gaps: readonly ReplayGap[]
-  /** null = the split has no records, or the sink writes no files. */
+  /** The output file; null if the split has no records, or the sink writes no files. */
   readonly file: WrittenFile | null
-  /** The reject file, with the records that did not fully fit the columns and the reasons; null = none. */
+  /** The reject file, which lists the records that did not match the schema, with the reasons; null if none. */
   readonly rejects: WrittenFile | null
-  /** Values that are not stored in their expected column or form. Absent in checkpoints of the first release. */
+  /** Values that were not written to their expected column or in their expected form. Absent in 0.1.0 checkpoints. */
   readonly misfits?: readonly Misfit[] | undefined
-  /** Chosen fields that none of its records has; missing in checkpoints of earlier releases. */
+  /** The selected fields that occur in no record of the split. Absent in checkpoints of earlier releases. */
   readonly absentFields?: readonly string[] | undefined
-  /** Fields of `where` conditions that none of the worker's examined records has. Absent if it has examined none. */
+  /**
+   * The fields of `where` conditions that occur in no record that the worker has examined. Absent if the worker has not
+   * examined any record.
+   */
   readonly absentWhereFields?: readonly string[] | undefined
 }
 
@@ -69,6 +75,7 @@ export type FromWorker =
   | { readonly type: 'done'; readonly result: SplitResult }
   | { readonly type: 'failed'; readonly splitId: string | null; readonly error: PlainError }
 
+/** An error in a form that can be cloned between threads. */
 export interface PlainError {
   /** Null if the error is not a StratalogError. */
   readonly code: ErrorName | null
@@ -83,8 +90,8 @@ export function toPlainError(error: unknown): PlainError {
     return { code: null, message, options: {}, stack }
   }
   const { code, message, hint, topic, partition, metadata, stack } = error
-  const known = Object.entries({ hint, topic, partition, metadata }).filter(([, value]) => value !== null)
-  return { code, message, options: Object.fromEntries(known), stack }
+  const presentOptions = Object.entries({ hint, topic, partition, metadata }).filter(([, value]) => value !== null)
+  return { code, message, options: Object.fromEntries(presentOptions), stack }
 }
 
 export function fromPlainError({ code, message, options, stack }: PlainError): Error {

@@ -1,14 +1,15 @@
-/** Chooses the precision of Parquet and Arrow timestamp columns, so that they hold all digits of the sampled times. */
+/** Infers the precision of Parquet and Arrow timestamp columns from sample records, so that no digits are lost. */
 import type { Column } from '../sinks/columns.ts'
 import { isJsonObject } from '../sinks/exact-json.ts'
 import { fieldCell } from '../sinks/field-cell.ts'
 import { fieldReader } from '../sinks/field-path.ts'
-import { digitCountOf, fitsNanoseconds, type Instant } from '../sinks/instant.ts'
+import { fitsNanoseconds, fractionDigitCountOf, type Instant } from '../sinks/instant.ts'
 
 interface SampledTimes {
-  readonly read: ReturnType<typeof fieldReader>
+  readonly readField: ReturnType<typeof fieldReader>
   /** The largest number of fractional second digits in the sample; at least 3. */
   digitCount: number
+  /** Whether all sampled times are within the range of a nanosecond column. */
   fitsNanoseconds: boolean
 }
 
@@ -22,7 +23,7 @@ export class TimePrecisionInference {
     for (const column of columns) {
       if (column.type !== 'timestamp' || column.precision !== undefined) continue
       this.#sampled.set(column, {
-        read: fieldReader(column.field ?? column.name),
+        readField: fieldReader(column.field ?? column.name),
         digitCount: 3,
         fitsNanoseconds: true,
       })
@@ -37,9 +38,9 @@ export class TimePrecisionInference {
   add(value: unknown): void {
     if (!isJsonObject(value)) return
     for (const times of this.#sampled.values()) {
-      const instant = fieldCell('timestamp', times.read(value)) as Instant | null | undefined
+      const instant = fieldCell('timestamp', times.readField(value)) as Instant | null | undefined
       if (instant === null || instant === undefined) continue
-      times.digitCount = Math.max(times.digitCount, digitCountOf(instant))
+      times.digitCount = Math.max(times.digitCount, fractionDigitCountOf(instant))
       times.fitsNanoseconds &&= fitsNanoseconds(instant)
     }
   }

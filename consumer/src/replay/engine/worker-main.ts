@@ -1,4 +1,4 @@
-/** Entry of a worker thread. Everything but the planning happens here: reading, filtering, encoding, writing files. */
+/** The entry point of a replay's worker thread, which does all but the planning: reads, filters, encodes and writes. */
 import { parentPort, workerData } from 'node:worker_threads'
 import { invariant } from '@stratalog/proto'
 import { startSplitWorker } from './split-worker.ts'

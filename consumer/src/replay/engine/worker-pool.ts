@@ -1,6 +1,6 @@
 /**
- * The worker threads of a replay. Each thread takes the next split as soon as it is free, so a slow split does not
- * delay other threads.
+ * The worker threads of a replay. A thread that becomes idle takes the next split (an offset range of a partition), so
+ * a slow split does not delay other threads.
  *
  * The first failure ends the run, because `readSplit` has already retried transient errors. Splits in progress are
  * stopped and discarded.
@@ -19,10 +19,10 @@ import {
 export interface PoolListeners {
   progress(splitId: string, counts: SplitCounts, position: number): void
   /**
-   * Receives a split's bytes in order. `taken` must be called once they are processed, because the worker waits for
-   * that credit.
+   * Receives a split's bytes in order. `onProcessed` must be called once they are processed, which grants the worker
+   * credit to send more.
    */
-  chunk(splitId: string, bytes: Buffer, taken: () => void): void
+  chunk(splitId: string, bytes: Buffer, onProcessed: () => void): void
   done(result: SplitResult): void
 }
 
@@ -38,7 +38,7 @@ export class WorkerPool {
   readonly #threads = new Set<Thread>()
   /** Resolves when every split is finished. Rejects with the first failure. */
   readonly finished: Promise<void>
-  /** Never resolves; rejects with the first failure, also after the last split. */
+  /** Never resolves; rejects with the first failure, even one that occurs after the last split has finished. */
   readonly failed: Promise<never>
   #resolve: () => void = () => {}
   #reject: (error: unknown) => void = () => {}
@@ -106,8 +106,8 @@ export class WorkerPool {
         break
       case 'chunk': {
         const { buffer, byteOffset, byteLength } = message.bytes
-        const taken = (): void => thread.worker.send({ type: 'credit', bytes: byteLength })
-        this.#listeners.chunk(message.splitId, Buffer.from(buffer, byteOffset, byteLength), taken)
+        const onProcessed = (): void => thread.worker.send({ type: 'credit', bytes: byteLength })
+        this.#listeners.chunk(message.splitId, Buffer.from(buffer, byteOffset, byteLength), onProcessed)
         break
       }
       case 'done':

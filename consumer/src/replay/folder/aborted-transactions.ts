@@ -11,7 +11,7 @@ import { AbortedBatches, type AbortedTransaction, abortedTransactionIn, type Bat
 import { ABORTED_INDEX_ENTRY_BYTES, type LogCheckpoint, readAbortedIndexEntry } from '@stratalog/proto/segment-files'
 import { isValidBatch, type LocatedHeader, walkAllHeaders } from './header-walk.ts'
 import { type PartitionState, withFile } from './partition-bounds.ts'
-import { orMissing, type SegmentFile } from './partition-files.ts'
+import { type SegmentFile, withFallbackIfMissing } from './partition-files.ts'
 
 export class AbortedTransactionFilter {
   readonly #state: PartitionState
@@ -42,6 +42,8 @@ export class AbortedTransactionFilter {
   async #findAborted(): Promise<AbortedBatches> {
     const { segments, checkpoint } = this.#state
     const found: AbortedTransaction[] = []
+    // The checkpoint lists the sealed (no longer active) segments. For each, `abortedFrom` is the lowest offset that
+    // its abort markers affect.
     const sealed = new Map(checkpoint?.sealed.map((each) => [each.baseOffset, each]))
     for (const [index, segment] of segments.entries()) {
       if ((segments[index + 1]?.baseOffset ?? Number.POSITIVE_INFINITY) <= this.#fromOffset) continue
@@ -58,14 +60,14 @@ export class AbortedTransactionFilter {
 }
 
 async function readAbortedIndex({ path }: SegmentFile): Promise<AbortedTransaction[]> {
-  const bytes = await orMissing(readFile(`${path.slice(0, -'log'.length)}txnindex`), Buffer.alloc(0))
+  const bytes = await withFallbackIfMissing(readFile(`${path.slice(0, -'log'.length)}txnindex`), Buffer.alloc(0))
   const count = Math.floor(bytes.length / ABORTED_INDEX_ENTRY_BYTES)
   return Array.from({ length: count }, (_, index) => readAbortedIndexEntry(bytes, index * ABORTED_INDEX_ENTRY_BYTES))
 }
 
 /**
- * Reads the abort markers that the index may lack from the segment itself. If the segment was active at the checkpoint,
- * only the part after the checkpoint is read.
+ * Scans the segment itself for abort markers, because its index may be incomplete. If the segment was active at the
+ * time of the checkpoint, only the part written after the checkpoint is read.
  */
 async function abortedInLog(segment: SegmentFile, checkpoint: LogCheckpoint): Promise<AbortedTransaction[]> {
   const { scan } = checkpoint

@@ -1,6 +1,6 @@
 /**
- * A broker's data directory, or a copy of it: its partitions and their committed offsets. Here, committed offsets are
- * the ranges that Raft has committed, not the positions of consumer groups.
+ * Finds the partitions in a broker's data directory, or in a copy of it, and reads their committed offsets. Here,
+ * committed offsets are the ranges that Raft has committed, not the positions of consumer groups.
  *
  * A broker may be running on the directory, so a file is cached only while it is unchanged.
  */
@@ -16,7 +16,7 @@ import {
   topicPartitionKey,
 } from '@stratalog/proto'
 import { partitionError } from '../errors.ts'
-import { isMissing, listSegments, orMissing, readTopicId } from './partition-files.ts'
+import { isMissing, listSegments, readTopicId, withFallbackIfMissing } from './partition-files.ts'
 
 export interface FoundPartition extends TopicPartition {
   readonly directory: string
@@ -42,7 +42,7 @@ export class DataDirectory {
 
   /** Returns the cluster id from `meta.properties`; null if it is missing. */
   async clusterId(): Promise<string | null> {
-    const text = await orMissing(readFile(join(this.path, 'meta.properties'), 'utf8'), '')
+    const text = await withFallbackIfMissing(readFile(join(this.path, 'meta.properties'), 'utf8'), '')
     return /^cluster\.id=(.+)$/m.exec(text)?.[1]?.trim() ?? null
   }
 
@@ -72,7 +72,7 @@ export class DataDirectory {
         (line) =>
           line.topic === topic &&
           line.topicId === (knownId ?? line.topicId) &&
-          belongsToSource(line, knownId !== null) &&
+          belongsToDataDirectory(line, knownId !== null) &&
           !names.has(basename(this.#directoryOf(topic, line.partition))),
       )
     }
@@ -87,8 +87,11 @@ export class DataDirectory {
   }
 
   async #unknownTopicError(topic: string, names: readonly string[]): Promise<StratalogError> {
-    const written = names.flatMap((name) => PARTITION_DIRECTORY.exec(name)?.[1] ?? [])
-    const topics = new Set([...written, ...Array.from((await this.#readCommitted()).values(), (line) => line.topic)])
+    const topicsWithDirectory = names.flatMap((name) => PARTITION_DIRECTORY.exec(name)?.[1] ?? [])
+    const topics = new Set([
+      ...topicsWithDirectory,
+      ...Array.from((await this.#readCommitted()).values(), (line) => line.topic),
+    ])
     const text = `${this.path} holds no partition of topic ${topic}`
     const hint = `It holds ${topics.size === 0 ? 'no topics' : `partitions of ${[...topics].slice(0, 10).join(', ')}`}.`
     return new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', text, { topic, hint })
@@ -108,7 +111,8 @@ export class DataDirectory {
     if (!hasSegments) {
       const hasOtherPartitions = names.some((name) => PARTITION_DIRECTORY.exec(name)?.[1] === topic)
       for (const line of (await this.#readCommitted()).values()) {
-        if (line.topic !== topic || line.partition !== partition || !belongsToSource(line, hasOtherPartitions)) continue
+        if (line.topic !== topic || line.partition !== partition || !belongsToDataDirectory(line, hasOtherPartitions))
+          continue
         return { topic, partition, directory, topicId: line.topicId }
       }
     }
@@ -144,12 +148,12 @@ export class DataDirectory {
 
   async #readCommitted(): Promise<ReadonlyMap<string, CommittedOffsets>> {
     const path = join(this.path, COMMITTED_OFFSETS_FILE)
-    const found = await orMissing(stat(path, { bigint: true }), null)
+    const found = await withFallbackIfMissing(stat(path, { bigint: true }), null)
     if (found === null) return new Map()
     // The broker replaces the file as a whole.
     const version = `${found.ino} ${found.mtimeNs} ${found.size}`
     if (this.#committed?.version === version) return this.#committed.byPartition
-    const bytes = await orMissing(readFile(path), null)
+    const bytes = await withFallbackIfMissing(readFile(path), null)
     const entries = bytes === null ? [] : decodeCommittedOffsets(bytes)
     if (entries === null) {
       throw new StratalogError('STORAGE_ERROR', `${path} is corrupt`, {
@@ -177,9 +181,9 @@ export class DataDirectory {
 }
 
 /**
- * Whether a partition without a directory belongs to this source. It does if it was never written to. It also does if
- * other partitions of its topic are present, which means that its files are lost.
+ * Whether a partition that has no directory still counts as part of the data directory. It does if it was never
+ * written to. It also does if other partitions of its topic are present, which means that its files are lost.
  */
-function belongsToSource({ committedEnd }: CommittedOffsets, hasOtherPartitions: boolean): boolean {
+function belongsToDataDirectory({ committedEnd }: CommittedOffsets, hasOtherPartitions: boolean): boolean {
   return committedEnd === 0 || hasOtherPartitions
 }

@@ -1,5 +1,5 @@
 /**
- * Reads a split from a partition's segment files, in order.
+ * Reads a split (one offset range of a replay) directly from a partition's segment files, in order.
  *
  * An open file is read to its end even if it is deleted or replaced meanwhile, because its committed records do not
  * change. If the next file is missing, the directory is listed again: either retention has deleted the file, or it is
@@ -13,9 +13,9 @@ import type { SourceChunk, SourceReadOptions } from '../source.ts'
 import { AbortedTransactionFilter } from './aborted-transactions.ts'
 import type { DataDirectory, FoundPartition } from './data-directory.ts'
 import { findBatch } from './header-walk.ts'
-import { openOrMissing, type PartitionState, partitionState } from './partition-bounds.ts'
+import { openIfExists, type PartitionState, partitionState } from './partition-bounds.ts'
 import { epochAt, type SegmentFile } from './partition-files.ts'
-import { resync } from './resync.ts'
+import { findNextValidBatch } from './resync.ts'
 import { type ScanOptions, scanSegment } from './segment-scan.ts'
 
 const KIB = 1024
@@ -30,21 +30,21 @@ export async function* readDirectory(
   options: SourceReadOptions,
   unsafeToLogEnd: boolean,
 ): AsyncGenerator<SourceChunk, void, undefined> {
-  let position = options.fromOffset
+  let offset = options.fromOffset
   let minEpoch = 0
   let attempts = 0
-  while (position < split.endOffset) {
+  while (offset < split.endOffset) {
     throwIfAborted(options.signal)
     const state = await readCheckedState(dataDir, split, unsafeToLogEnd)
-    if (position < state.logStartOffset) throw rangeDeleted(split, position, state.logStartOffset)
-    const index = state.segments.findLastIndex(({ baseOffset }) => baseOffset <= position)
+    if (offset < state.logStartOffset) throw rangeDeleted(split, offset, state.logStartOffset)
+    const index = state.segments.findLastIndex(({ baseOffset }) => baseOffset <= offset)
     const segment = state.segments[index]
-    const file = segment === undefined ? null : await openOrMissing(segment)
+    const file = segment === undefined ? null : await openIfExists(segment)
     if (segment === undefined || file === null) {
       if (++attempts < ATTEMPTS_MAX) continue
-      const chunk = missingFileChunk(split, position, state, segment?.path ?? state.directory)
+      const chunk = missingFileChunk(split, offset, state, segment?.path ?? state.directory)
       if (!options.skipCorrupt) throw chunk.corrupt.error
-      position = chunk.nextOffset
+      offset = chunk.nextOffset
       yield chunk
       continue
     }
@@ -52,11 +52,16 @@ export async function* readDirectory(
     try {
       // The topic may have been created again before the file was opened.
       await checkTopic(dataDir, split)
-      const nextBase = state.segments[index + 1]?.baseOffset ?? state.committedEnd
-      const range: SegmentRange = { segment, endOffset: Math.min(nextBase, split.endOffset), nextBase, minEpoch }
-      const aborted = new AbortedTransactionFilter(state, position, nextBase)
-      for await (const chunk of readSegment(file, split, { ...state, aborted }, range, position, options)) {
-        position = chunk.nextOffset
+      const nextBaseOffset = state.segments[index + 1]?.baseOffset ?? state.committedEnd
+      const range: SegmentRange = {
+        segment,
+        endOffset: Math.min(nextBaseOffset, split.endOffset),
+        nextBaseOffset,
+        minEpoch,
+      }
+      const aborted = new AbortedTransactionFilter(state, offset, nextBaseOffset)
+      for await (const chunk of readSegment(file, split, { ...state, aborted }, range, offset, options)) {
+        offset = chunk.nextOffset
         minEpoch = chunk.leaderEpoch
         yield chunk
         throwIfAborted(options.signal)
@@ -70,13 +75,13 @@ export async function* readDirectory(
 /** Reports the range from `position` to the next file as corrupt. */
 function missingFileChunk(
   split: ReplaySplit,
-  position: number,
+  offset: number,
   { segments, committedEnd }: PartitionState,
   path: string,
 ): SourceChunk & { readonly corrupt: NonNullable<SourceChunk['corrupt']> } {
-  const next = segments.find(({ baseOffset }) => baseOffset > position)?.baseOffset ?? committedEnd
-  const error = batchCorrupt(split, position, 'the segment file that should hold it is missing', { path, position: 0 })
-  const corrupt = { startOffset: position, error }
+  const next = segments.find(({ baseOffset }) => baseOffset > offset)?.baseOffset ?? committedEnd
+  const error = batchCorrupt(split, offset, 'the segment file that should hold it is missing', { path, position: 0 })
+  const corrupt = { startOffset: offset, error }
   return { bytes: Buffer.alloc(0), batches: [], nextOffset: Math.min(next, split.endOffset), file: null, corrupt }
 }
 
@@ -101,8 +106,8 @@ interface SegmentRange {
   readonly segment: SegmentFile
   /** The end of the range to read (exclusive). */
   readonly endOffset: number
-  /** Base offset of the next segment. This segment should contain every offset below it. */
-  readonly nextBase: number
+  /** Base offset of the next segment. Unless it is corrupt, this segment reaches up to that offset. */
+  readonly nextBaseOffset: number
   /** Epoch of the last batch before this segment. */
   readonly minEpoch: number
 }
@@ -117,7 +122,7 @@ async function* readSegment(
   file: FileHandle,
   split: ReplaySplit,
   state: PartitionState & { readonly aborted: AbortedTransactionFilter },
-  { segment, endOffset, nextBase, minEpoch }: SegmentRange,
+  { segment, endOffset, nextBaseOffset, minEpoch }: SegmentRange,
   fromOffset: number,
   options: SourceReadOptions,
 ): AsyncGenerator<DirectoryChunk, void, undefined> {
@@ -160,8 +165,8 @@ async function* readSegment(
       path: segment.path,
       position: corruptBatch.position,
     })
-    const next = await resync(file, corruptBatch.position, corruptBatch.offset, nextBase)
-    location = next ?? { position: corruptBatch.position, offset: nextBase }
+    const next = await findNextValidBatch(file, corruptBatch.position, corruptBatch.offset, nextBaseOffset)
+    location = next ?? { position: corruptBatch.position, offset: nextBaseOffset }
     // Corruption before the requested offsets does not matter.
     if (location.offset <= fromOffset) continue
     if (!options.skipCorrupt) throw error

@@ -26,7 +26,7 @@ export interface FolderSourceOptions {
 const OPTION_NAMES: OptionNames<FolderSourceOptions> = { unsafeToLogEnd: true }
 
 /**
- * Creates a source that reads a data directory, starting on first use.
+ * Creates a source that reads a data directory. The directory is not accessed until the source is first used.
  * @param directory the parent of `topics/`.
  */
 export function folderSource(directory: string, options: FolderSourceOptions = {}): ReplaySource {
@@ -43,9 +43,9 @@ export function folderSource(directory: string, options: FolderSourceOptions = {
     async topic(name) {
       const found = await dataDir.partitionsOf(name)
       const topicId = found[0]!.topicId
-      const other = found.find((location) => location.topicId !== topicId)?.topicId
-      if (other !== undefined) {
-        const message = `the directories of topic ${name} belong to two topics of that name, with ids ${topicId} and ${other}`
+      const otherTopicId = found.find((location) => location.topicId !== topicId)?.topicId
+      if (otherTopicId !== undefined) {
+        const message = `the directories of topic ${name} belong to two topics of that name, with ids ${topicId} and ${otherTopicId}`
         const hint = 'The topic was deleted and re-created: remove the directories of the old one.'
         throw new StratalogError('UNKNOWN_TOPIC_ID', message, { topic: name, hint })
       }

@@ -10,8 +10,8 @@ import { type BatchHeader, RECORD_BATCH_OVERHEAD_BYTES, verifyBatchCrc } from '@
 import {
   findValidBatch,
   headerOrNull,
-  isContinued,
-  isLastIn,
+  isFollowedByNextBatch,
+  isLastBatchIn,
   OFFSET_INDEX_ENTRY_BYTES,
   type OffsetIndexEntry,
   readOffsetIndexEntry,
@@ -20,7 +20,7 @@ import {
   TIME_INDEX_ENTRY_BYTES,
   type TimeIndexEntry,
 } from '@stratalog/proto/segment-files'
-import { orMissing, type SegmentFile } from './partition-files.ts'
+import { type SegmentFile, withFallbackIfMissing } from './partition-files.ts'
 
 const READ_BUFFER_BYTES = 256 * 1024
 
@@ -42,7 +42,7 @@ export function readTimeIndex({ path, baseOffset }: SegmentFile): Promise<TimeIn
 }
 
 async function readEntries<T>(path: string, entryBytes: number, read: (bytes: Buffer, at: number) => T): Promise<T[]> {
-  const bytes = await orMissing(readFile(path), Buffer.alloc(0))
+  const bytes = await withFallbackIfMissing(readFile(path), Buffer.alloc(0))
   return Array.from({ length: Math.floor(bytes.length / entryBytes) }, (_, index) => read(bytes, index * entryBytes))
 }
 
@@ -53,7 +53,7 @@ export async function headerAt(file: FileHandle, position: number): Promise<Batc
   return bytesRead < buffer.length ? null : headerOrNull(buffer, 0)
 }
 
-/** Returns a view of the file at its current size, for the functions that search it after corruption. */
+/** Returns a view of the file at its current size, for functions that search it for the next valid batch. */
 export async function segmentBytes(file: FileHandle): Promise<SegmentBytes> {
   const { size } = await file.stat()
   return {
@@ -84,7 +84,7 @@ export async function* walkHeaders(file: FileHandle, position: number): AsyncGen
   }
 }
 
-/** As {@link walkHeaders}, but continues with the next valid batch after a corrupt header. */
+/** Like {@link walkHeaders}, but continues with the next valid batch after a corrupt header. */
 export async function* walkAllHeaders(
   file: FileHandle,
   position: number,
@@ -97,7 +97,11 @@ export async function* walkAllHeaders(
     // The last header may be the corrupt one, so its length is not trusted.
     const from: number = (last?.position ?? start) + 1
     start = (
-      await findValidBatch(bytes, from, async (found) => isLastIn(bytes, found) || (await isContinued(bytes, found)))
+      await findValidBatch(
+        bytes,
+        from,
+        async (found) => isLastBatchIn(bytes, found) || (await isFollowedByNextBatch(bytes, found)),
+      )
     )?.position
   }
 }

@@ -6,17 +6,17 @@ import type { OffsetRange } from '../gap.ts'
  * and missing files that the checkpoint lists. If any other file is missing, the previous file appears to cover its
  * range, and only reading reveals the gap.
  *
- * @param bases base offsets of the files, ascending.
- * @param expectedBases base offsets of the files that the checkpoint lists.
+ * @param baseOffsets base offsets of the files, ascending.
+ * @param expectedBaseOffsets base offsets of the files that the checkpoint lists.
  */
 export function missingRanges(
   logStartOffset: number,
   committedEnd: number,
-  bases: readonly number[],
-  expectedBases: readonly number[],
+  baseOffsets: readonly number[],
+  expectedBaseOffsets: readonly number[],
 ): OffsetRange[] {
-  const present = new Set(bases)
-  const starts = [...new Set([...expectedBases, ...bases])].sort((a, b) => a - b)
+  const present = new Set(baseOffsets)
+  const starts = [...new Set([...expectedBaseOffsets, ...baseOffsets])].sort((a, b) => a - b)
   if (starts[0] === undefined || starts[0] > logStartOffset) starts.unshift(logStartOffset)
   const ranges: OffsetRange[] = []
   for (const [index, start] of starts.entries()) {

@@ -5,8 +5,8 @@
  * The committed end comes from the broker's file of committed offsets. Everything below it was written to this disk, so
  * corruption there is an error. Data after the committed end may be incomplete or uncommitted, and is not read.
  *
- * There is one exception. The replica may have been replaced by a new one that has not caught up yet. If the log ends
- * earlier with a complete batch, and nothing shows that it was ever longer, the log's end is used instead.
+ * A log may end before the committed end in one valid case: the replica was replaced by a new one that has not caught
+ * up yet. So if the log ends with a complete batch, and nothing shows that it was ever longer, its end is used instead.
  *
  * The log start comes from the checkpoint, not from the files. A broker advances the log start before it deletes a
  * segment. If the first file starts after the log start, a file has been lost.
@@ -26,11 +26,11 @@ import {
   readCheckpoint,
   readRecoveryPoint,
   type SegmentFile,
-  segmentBases,
+  segmentBaseOffsets,
 } from './partition-files.ts'
 import { scanSegment } from './segment-scan.ts'
 
-const SCAN_BYTES = 1024 * 1024
+const SCAN_CHUNK_BYTES = 1024 * 1024
 /**
  * Maximum attempts to list the files while the checkpoint keeps changing. A broker writes a checkpoint whenever it
  * creates or deletes a segment.
@@ -57,30 +57,30 @@ export interface PartitionState {
  */
 export async function partitionState(
   dataDir: DataDirectory,
-  found: FoundPartition,
+  partition: FoundPartition,
   unsafeToLogEnd: boolean,
 ): Promise<PartitionState> {
   // Read the committed offsets before listing the files, so that the files contain at least those offsets.
-  const committed = await dataDir.committed(found)
-  const { checkpoint, segments } = await consistentFiles(found.directory)
+  const committed = await dataDir.committed(partition)
+  const { checkpoint, segments } = await consistentFiles(partition.directory)
   // A directory copied from Kafka has neither a checkpoint nor committed offsets. Its log starts at the first segment.
   const isLogStartRecorded = checkpoint !== null || committed !== null
   const logStartOffset = isLogStartRecorded
     ? Math.max(checkpoint?.logStartOffset ?? 0, committed?.logStartOffset ?? 0)
     : (segments[0]?.baseOffset ?? 0)
   let committedEnd = committed?.committedEnd ?? null
-  const recoveryPoint = await readRecoveryPoint(found.directory, checkpoint?.generation ?? null)
+  const recoveryPoint = await readRecoveryPoint(partition.directory, checkpoint?.generation ?? null)
   const flushedEnd = Math.max(checkpoint?.flushedEndOffset ?? 0, recoveryPoint, logStartOffset)
   if (unsafeToLogEnd) {
     committedEnd = Math.max(committedEnd ?? 0, flushedEnd, await endOfValidBatches(segments))
   } else if (committedEnd !== null && !isLastFileMissing(checkpoint, segments)) {
     committedEnd = Math.min(committedEnd, Math.max(flushedEnd, await clampToCleanLogEnd(segments, committedEnd)))
   }
-  if (committedEnd === null) throw committedEndUnknown(dataDir, found)
+  if (committedEnd === null) throw committedEndUnknownError(dataDir, partition)
   committedEnd = Math.max(committedEnd, logStartOffset)
   const bases = segments.map(({ baseOffset }) => baseOffset)
-  const missing = missingRanges(logStartOffset, committedEnd, bases, segmentBases(checkpoint))
-  return { directory: found.directory, logStartOffset, committedEnd, segments, checkpoint, missing }
+  const missing = missingRanges(logStartOffset, committedEnd, bases, segmentBaseOffsets(checkpoint))
+  return { directory: partition.directory, logStartOffset, committedEnd, segments, checkpoint, missing }
 }
 
 /** Reads a consistent pair of checkpoint and file list, although a broker may write between the reads. */
@@ -101,8 +101,8 @@ async function consistentFiles(
  * Whether the active segment's file is lost. That file normally exists as long as the log does, even if it is empty.
  */
 function isLastFileMissing(checkpoint: LogCheckpoint | null, segments: readonly SegmentFile[]): boolean {
-  const active = checkpoint?.scan.segmentBaseOffset
-  return active !== undefined && !segments.some(({ baseOffset }) => baseOffset >= active)
+  const activeBaseOffset = checkpoint?.scan.segmentBaseOffset
+  return activeBaseOffset !== undefined && !segments.some(({ baseOffset }) => baseOffset >= activeBaseOffset)
 }
 
 /** Returns the bounds without the control batches at the end, which readers do not see. */
@@ -121,24 +121,24 @@ export async function visibleBounds(state: PartitionState): Promise<SourceBounds
 }
 
 /**
- * Returns the end of the segment's last batch below `endOffset` that is not a valid control batch, or the segment's
- * base offset if there is none. Returns null if the batches do not reach `endOffset`, so that corruption does not look
- * like the end of the log.
+ * Returns the end offset of the segment's last data batch below `endOffset`, or the segment's base offset if there is
+ * none. A corrupt control batch counts as a data batch. Returns null if the batches do not reach `endOffset`, so that
+ * corruption does not look like the end of the log.
  */
 async function endOfData(file: FileHandle, segment: SegmentFile, endOffset: number): Promise<number | null> {
   let end = endOffset
   while (end > segment.baseOffset) {
     let firstOffset: number | null = null
-    let reached: number | null = null
+    let batchEndOffset: number | null = null
     let dataEnd: number | null = null
     for await (const located of walkHeaders(file, await floorPosition(file, segment, end - 1))) {
       const { header } = located
       if (header.baseOffset >= end) break
       firstOffset ??= header.baseOffset
-      reached = header.lastOffset + 1
-      if (!header.control || !(await isValidBatch(file, located))) dataEnd = reached
+      batchEndOffset = header.lastOffset + 1
+      if (!header.control || !(await isValidBatch(file, located))) dataEnd = batchEndOffset
     }
-    if (firstOffset === null || reached !== end) return null
+    if (firstOffset === null || batchEndOffset !== end) return null
     if (dataEnd !== null) return dataEnd
     end = firstOffset
   }
@@ -147,7 +147,7 @@ async function endOfData(file: FileHandle, segment: SegmentFile, endOffset: numb
 
 /** Opens the segment's file for a task; null when it is missing. */
 export async function withFile<T>(segment: SegmentFile, task: (file: FileHandle) => Promise<T>): Promise<T | null> {
-  const file = await openOrMissing(segment)
+  const file = await openIfExists(segment)
   if (file === null) return null
   try {
     return await task(file)
@@ -156,7 +156,7 @@ export async function withFile<T>(segment: SegmentFile, task: (file: FileHandle)
   }
 }
 
-export async function openOrMissing(segment: SegmentFile): Promise<FileHandle | null> {
+export async function openIfExists(segment: SegmentFile): Promise<FileHandle | null> {
   try {
     return await open(segment.path, 'r')
   } catch (error) {
@@ -172,7 +172,7 @@ export async function openOrMissing(segment: SegmentFile): Promise<FileHandle | 
 async function clampToCleanLogEnd(segments: readonly SegmentFile[], endOffset: number): Promise<number> {
   const last = segments.at(-1)
   if (last === undefined || last.baseOffset >= endOffset) return endOffset
-  const found = await withFile(last, async (file) => {
+  const clampedEnd = await withFile(last, async (file) => {
     let end = last.baseOffset
     let position = 0
     for await (const located of walkHeaders(file, await floorPosition(file, last, endOffset - 1))) {
@@ -182,7 +182,7 @@ async function clampToCleanLogEnd(segments: readonly SegmentFile[], endOffset: n
     }
     return position === (await file.stat()).size ? end : endOffset
   })
-  return found ?? endOffset
+  return clampedEnd ?? endOffset
 }
 
 /**
@@ -192,7 +192,7 @@ async function clampToCleanLogEnd(segments: readonly SegmentFile[], endOffset: n
 async function endOfValidBatches(segments: readonly SegmentFile[]): Promise<number> {
   const last = segments.at(-1)
   if (last === undefined) return 0
-  const found = await withFile(last, async (file) => {
+  const validEnd = await withFile(last, async (file) => {
     // Capture the file size before the scan, so that a batch that a running broker completes meanwhile does not look
     // corrupt.
     const bytes = await segmentBytes(file)
@@ -203,7 +203,7 @@ async function endOfValidBatches(segments: readonly SegmentFile[]): Promise<numb
         position,
         expectedOffset: null,
         endOffset: Number.MAX_SAFE_INTEGER,
-        chunkBytes: SCAN_BYTES,
+        chunkBytes: SCAN_CHUNK_BYTES,
         minEpoch: 0,
         epochAt: () => null,
       })
@@ -219,10 +219,10 @@ async function endOfValidBatches(segments: readonly SegmentFile[]): Promise<numb
       position = corruption.next.position
     }
   })
-  return found ?? last.baseOffset
+  return validEnd ?? last.baseOffset
 }
 
-function committedEndUnknown(dataDir: DataDirectory, found: FoundPartition): StratalogError {
+function committedEndUnknownError(dataDir: DataDirectory, found: FoundPartition): StratalogError {
   const message = `${dataDir.path} does not record how far ${found.topic}-${found.partition} is committed`
   return partitionError('OFFSET_NOT_AVAILABLE', found, message, {
     hint:

@@ -23,7 +23,7 @@ export interface SegmentFile {
 /** Lists the segment files in ascending order; empty if the directory is missing. */
 export async function listSegments(directory: string): Promise<SegmentFile[]> {
   const segments: SegmentFile[] = []
-  for (const name of await orMissing(readdir(directory), [])) {
+  for (const name of await withFallbackIfMissing(readdir(directory), [])) {
     const file = parseSegmentFileName(name)
     if (file?.kind === 'log') segments.push({ baseOffset: file.offset, path: join(directory, name) })
   }
@@ -41,13 +41,13 @@ export async function readCheckpoint(directory: string): Promise<LogCheckpoint |
 }
 
 /** Base offsets of all files that the log had at the checkpoint, ascending; the last one is the active segment. */
-export function segmentBases(checkpoint: LogCheckpoint | null): number[] {
+export function segmentBaseOffsets(checkpoint: LogCheckpoint | null): number[] {
   if (checkpoint === null) return []
   return [...checkpoint.sealed.map(({ baseOffset }) => baseOffset), checkpoint.scan.segmentBaseOffset]
 }
 
 /**
- * Returns the offset up to which `recovery-point` records the log as flushed; 0 if unknown.
+ * Returns the offset up to which the log is flushed, according to the `recovery-point` file; 0 if unknown.
  *
  * @param generation the checkpoint's generation. Recovery points of other generations are ignored, because they may
  * predate a truncation. If it is null, there is no checkpoint and the newest point is used.
@@ -64,7 +64,7 @@ export function epochAt(checkpoint: LogCheckpoint | null, offset: number): numbe
 }
 
 /** Resolves like `promise`, but with `fallback` if it rejects because a file or directory does not exist. */
-export async function orMissing<T, M>(promise: Promise<T>, fallback: M): Promise<T | M> {
+export async function withFallbackIfMissing<T, M>(promise: Promise<T>, fallback: M): Promise<T | M> {
   try {
     return await promise
   } catch (error) {
@@ -80,5 +80,5 @@ export function isMissing(error: unknown): boolean {
 }
 
 function readSmallFile(directory: string, name: string): Promise<Buffer> {
-  return orMissing(readFile(join(directory, name)), Buffer.alloc(0))
+  return withFallbackIfMissing(readFile(join(directory, name)), Buffer.alloc(0))
 }

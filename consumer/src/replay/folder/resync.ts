@@ -3,18 +3,19 @@
  *
  * If the corrupt batch has an intact header, its size gives the position of the next batch. Otherwise the file is
  * scanned byte by byte for a batch with a plausible offset and a valid CRC. The CRC does not cover the base offset, so
- * the batch after that one must also continue its offsets.
+ * a candidate is accepted only if the batch that follows it starts at the next offset.
  */
 import type { FileHandle } from 'node:fs/promises'
 import { findValidBatch } from '@stratalog/proto/segment-files'
 import { headerAt, type LocatedHeader, segmentBytes } from './header-walk.ts'
 
 /**
- * @param position the position of the corruption, where the batch of `offset` should be.
+ * Returns the byte position and base offset of the first valid batch after the corruption.
+ * @param position the byte position of the corruption, where the batch that starts at `offset` should be.
  * @param endOffset the end of this file's offsets (exclusive).
- * @returns where reading can continue; null if no valid batch follows in the file.
+ * @returns null if no valid batch follows in the file.
  */
-export async function resync(
+export async function findNextValidBatch(
   file: FileHandle,
   position: number,
   offset: number,
@@ -29,13 +30,17 @@ export async function resync(
   }
   const next = await findValidBatch(await segmentBytes(file), position, async (found) => {
     const { baseOffset, lastOffset } = found.header
-    return baseOffset > offset && lastOffset < endOffset && (await isFollowed(file, found, endOffset))
+    return baseOffset > offset && lastOffset < endOffset && (await hasContiguousOffsets(file, found, endOffset))
   })
   return next === null ? null : { position: next.position, offset: next.header.baseOffset }
 }
 
-/** Whether the next batch, or the end of the file's offsets, follows at the position that the header implies. */
-async function isFollowed(file: FileHandle, { position, header }: LocatedHeader, endOffset: number): Promise<boolean> {
+/** Whether the batch ends at `endOffset`, or is directly followed by a batch that starts at the next offset. */
+async function hasContiguousOffsets(
+  file: FileHandle,
+  { position, header }: LocatedHeader,
+  endOffset: number,
+): Promise<boolean> {
   const end = header.lastOffset + 1
   return end === endOffset || (await headerAt(file, position + header.sizeBytes))?.baseOffset === end
 }

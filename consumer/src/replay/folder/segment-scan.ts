@@ -19,10 +19,11 @@ export type ScanStep =
       /** Leader epoch of the last batch. */
       readonly leaderEpoch: number
     }
-  /** The batch of `offset`, which should be at `position`, is corrupt or missing. The scan ends. */
+  /** The batch that should start at `offset`, at file position `position`, is corrupt or missing. The scan ends. */
   | { readonly kind: 'corruption'; readonly position: number; readonly offset: number; readonly reason: string }
 
 export interface ScanOptions {
+  /** The byte position in the file at which the scan starts. */
   readonly position: number
   /** Base offset that the batch at `position` must have; null = any. */
   readonly expectedOffset: number | null
@@ -31,7 +32,7 @@ export interface ScanOptions {
   readonly chunkBytes: number
   /** Minimum epoch of the first batch, because epochs never decrease; null = epochs are not checked. */
   readonly minEpoch: number | null
-  /** The known epoch of an offset, or null. */
+  /** Returns the leader epoch that the batch at an offset must have; null if it is unknown. */
   readonly epochAt: (offset: number) => number | null
 }
 
@@ -49,14 +50,14 @@ export async function* scanSegment(file: FileHandle, options: ScanOptions): Asyn
     expectedOffset: options.expectedOffset,
     minEpoch: options.minEpoch ?? 0,
   }
-  let reading = readAt(file, cursor.position, chunkBytes)
+  let pendingRead = readAt(file, cursor.position, chunkBytes)
   try {
     for (;;) {
-      const { buffer, isFileEnd } = await reading
+      const { buffer, isFileEnd } = await pendingRead
       const start = cursor.position
       const { batches, validBytes, neededBytes, fault } = takeBatches(buffer, isFileEnd, cursor, options)
       const isDone = fault !== null || neededBytes === 0 || (cursor.expectedOffset ?? 0) >= endOffset
-      if (!isDone) reading = readAt(file, cursor.position, Math.max(chunkBytes, neededBytes))
+      if (!isDone) pendingRead = readAt(file, cursor.position, Math.max(chunkBytes, neededBytes))
       if (validBytes > 0) {
         const bytes = buffer.subarray(0, validBytes)
         const { minEpoch: leaderEpoch, expectedOffset } = cursor
@@ -69,7 +70,7 @@ export async function* scanSegment(file: FileHandle, options: ScanOptions): Asyn
       if (isDone) return
     }
   } finally {
-    await reading.catch(() => {})
+    await pendingRead.catch(() => {})
   }
 }
 

@@ -1,4 +1,7 @@
-/** Finds the points at which a partition's range can be split: indexed batches about `targetBytes` apart. */
+/**
+ * Finds the offsets at which a range of a partition's segment files can be split for parallel reading. They are batch
+ * boundaries about `targetBytes` apart.
+ */
 import type { FileHandle } from 'node:fs/promises'
 import type { SplitPoint } from '../source.ts'
 import { findBatch, headerAt, type LocatedHeader, readOffsetIndex, walkHeaders } from './header-walk.ts'
@@ -11,7 +14,7 @@ import type { SegmentFile } from './partition-files.ts'
  */
 interface Cut {
   readonly offset: number
-  readonly at: number
+  readonly bytePosition: number
   readonly leaderEpoch: number
 }
 
@@ -31,21 +34,21 @@ export async function splitPoints(
     const range = { startOffset, endOffset, targetBytes }
     const found = await withFile(segment, (file) => segmentCuts(file, segment, range))
     if (found === null) continue
-    const { cuts: inside, startPosition, endPosition } = found
-    for (const { offset, at, leaderEpoch } of inside) {
-      const concatenatedPosition = bytesBefore + at - startPosition
+    const { cuts: cutsInSegment, startPosition, endPosition } = found
+    for (const { offset, bytePosition, leaderEpoch } of cutsInSegment) {
+      const concatenatedPosition = bytesBefore + bytePosition - startPosition
       const last = cuts.at(-1)
       if (last === undefined)
-        cuts.push({ offset: Math.max(offset, startOffset), at: concatenatedPosition, leaderEpoch })
-      else if (concatenatedPosition - last.at >= targetBytes && offset > last.offset)
-        cuts.push({ offset, at: concatenatedPosition, leaderEpoch })
+        cuts.push({ offset: Math.max(offset, startOffset), bytePosition: concatenatedPosition, leaderEpoch })
+      else if (concatenatedPosition - last.bytePosition >= targetBytes && offset > last.offset)
+        cuts.push({ offset, bytePosition: concatenatedPosition, leaderEpoch })
     }
     bytesBefore += Math.max(0, endPosition - startPosition)
     totalBytes = bytesBefore
   }
-  return cuts.map(({ offset, at, leaderEpoch }, index) => ({
+  return cuts.map(({ offset, bytePosition, leaderEpoch }, index) => ({
     offset: index === 0 ? startOffset : offset,
-    bytes: (cuts[index + 1]?.at ?? totalBytes) - at,
+    bytes: (cuts[index + 1]?.bytePosition ?? totalBytes) - bytePosition,
     leaderEpoch,
   }))
 }
@@ -63,7 +66,7 @@ async function segmentCuts(
   const endPosition = last === null ? fileBytes : endPositionOf(last, endOffset)
   const cuts: Cut[] = [toCut(first)]
   let lastCutBatch = first
-  const add = (located: LocatedHeader): void => {
+  const maybeAddCut = (located: LocatedHeader): void => {
     const { position, header } = located
     if (position - lastCutBatch.position < targetBytes || position >= endPosition) return
     // A corrupt header may hold any offset.
@@ -77,20 +80,20 @@ async function segmentCuts(
     lastIndexedPosition = Math.max(lastIndexedPosition, position)
     if (position - lastCutBatch.position < targetBytes) continue
     const header = await headerAt(file, position)
-    if (header?.lastOffset === lastOffset) add({ position, header })
+    if (header?.lastOffset === lastOffset) maybeAddCut({ position, header })
   }
-  // The index of the active segment is written later than its log, possibly by more than `targetBytes`.
+  // The index of the active segment may lag behind its log by more than `targetBytes`, so scan the unindexed tail.
   if (endPosition - lastIndexedPosition > targetBytes) {
     for await (const located of walkHeaders(file, lastIndexedPosition)) {
       if (located.header.baseOffset >= endOffset) break
-      add(located)
+      maybeAddCut(located)
     }
   }
   return { cuts, startPosition: first.position, endPosition }
 }
 
 function toCut({ position, header }: LocatedHeader): Cut {
-  return { offset: header.baseOffset, at: position, leaderEpoch: Math.max(0, header.leaderEpoch) }
+  return { offset: header.baseOffset, bytePosition: position, leaderEpoch: Math.max(0, header.leaderEpoch) }
 }
 
 /** Returns the file position at which the range ends: the end of the batch that holds its last offset. */

@@ -8,8 +8,8 @@ import { isStratalogError } from '@stratalog/proto'
 import { type BatchView, decodeBatchSync } from '@stratalog/proto/records'
 import { findBatch, readTimeIndex } from './header-walk.ts'
 import { type PartitionState, withFile } from './partition-bounds.ts'
-import { type SegmentFile, segmentBases } from './partition-files.ts'
-import { resync } from './resync.ts'
+import { type SegmentFile, segmentBaseOffsets } from './partition-files.ts'
+import { findNextValidBatch } from './resync.ts'
 import { scanSegment } from './segment-scan.ts'
 
 const SCAN_BYTES = 256 * 1024
@@ -30,7 +30,7 @@ export async function offsetForTime(state: PartitionState, timestampMs: number):
     state.checkpoint?.sealed.map(({ baseOffset, maxTimestamp }) => [baseOffset, maxTimestamp]),
   )
   const missing = state.missing.find(({ startOffset, endOffset }) => {
-    const bases = segmentBases(state.checkpoint).filter((base) => base < endOffset && base >= startOffset)
+    const bases = segmentBaseOffsets(state.checkpoint).filter((base) => base < endOffset && base >= startOffset)
     return (
       bases.length === 0 || bases.some((base) => (maxTimestamps.get(base) ?? Number.POSITIVE_INFINITY) >= timestampMs)
     )
@@ -72,7 +72,7 @@ async function searchSegment(
   timestampMs: number,
 ): Promise<number | null> {
   let batchStart: BatchStart | null = await findSearchStart(file, segment, timestampMs)
-  /** An offset within corrupt data, if no valid batch has been found since. */
+  /** An offset inside the last corrupt range; null if there is none, or if a valid batch has followed it. */
   let offsetInCorruption: number | null = null
   while (batchStart !== null) {
     const scan = scanSegment(file, {
@@ -86,7 +86,7 @@ async function searchSegment(
     batchStart = null
     for await (const step of scan) {
       if (step.kind === 'corruption') {
-        batchStart = await resync(file, step.position, step.offset, endOffset)
+        batchStart = await findNextValidBatch(file, step.position, step.offset, endOffset)
         const corruptEnd = batchStart?.offset ?? endOffset
         if (corruptEnd <= logStartOffset) continue
         offsetInCorruption ??= Math.min(Math.max(step.offset, logStartOffset) + 1, corruptEnd - 1)
@@ -105,7 +105,7 @@ async function searchSegment(
   return offsetInCorruption
 }
 
-/** Returns the batch at which to start the search: the latest one that the time index shows is not past the match. */
+/** Returns the batch at which to start the search: the last batch in the time index at or before the timestamp. */
 async function findSearchStart(file: FileHandle, segment: SegmentFile, timestampMs: number): Promise<BatchStart> {
   const start = { position: 0, offset: segment.baseOffset }
   const entry = (await readTimeIndex(segment)).findLast(({ timestamp }) => timestamp <= timestampMs)
@@ -129,7 +129,8 @@ function firstRecordAt(
     return null
   } catch (error) {
     if (!isStratalogError(error)) throw error
-    // Reading the batch reports the error. Here the batch's own largest timestamp is the best estimate.
+    // The records cannot be decoded, but the batch header shows a match. Return the batch's start, so that the error is
+    // reported when the batch is read.
     return Math.max(header.baseOffset, logStartOffset)
   }
 }

@@ -10,7 +10,7 @@ import type { Column as ArrowColumn, DataType, Table } from '@uwdata/flechette'
 import { ColumnarEncoder, loadFormatPackage, type RowGroupWriter } from './columnar-encoder.ts'
 import type { Column, ColumnType, OutputSchema } from './columns.ts'
 import type { Cell } from './field-cell.ts'
-import { type Instant, instantUnits } from './instant.ts'
+import { type Instant, toEpochUnits } from './instant.ts'
 import type { ByteTarget, RecordEncoder } from './record-encoder.ts'
 import { RowShaper } from './row-shaper.ts'
 
@@ -48,7 +48,7 @@ class ArrowWriter implements RowGroupWriter {
   readonly #target: ByteTarget
   readonly #columns: readonly Column[]
   readonly #codec: ArrowCodec
-  #hasSchema = false
+  #hasWrittenSchema = false
 
   constructor(arrow: Flechette, target: ByteTarget, columns: readonly Column[], codec: ArrowCodec) {
     this.#arrow = arrow
@@ -58,24 +58,24 @@ class ArrowWriter implements RowGroupWriter {
   }
 
   finish(): void {
-    if (!this.#hasSchema) this.writeRows(this.#columns.map(() => []))
+    if (!this.#hasWrittenSchema) this.writeRows(this.#columns.map(() => []))
     this.#target.write(END_OF_STREAM)
   }
 
   writeRows(cells: readonly (readonly Cell[])[]): void {
     const codec = this.#codec === 'zstd' ? { codec: this.#arrow.CompressionType.ZSTD } : {}
-    const encoded = this.#arrow.tableToIPC(this.#table(cells), { format: 'stream', ...codec })
+    const encoded = this.#arrow.tableToIPC(this.#buildTable(cells), { format: 'stream', ...codec })
     invariant(encoded !== null, 'tableToIPC returns the bytes when it has no sink')
     const bytes = Buffer.from(encoded)
     const end = bytes.length - END_OF_STREAM.length
     invariant(bytes.subarray(end).equals(END_OF_STREAM), 'an Arrow stream ends with its mark')
     // The length of the metadata follows the continuation marker; a schema message has no body.
     const schemaEnd = MESSAGE_PREFIX_BYTES + bytes.readInt32LE(4)
-    this.#target.write(bytes.subarray(this.#hasSchema ? schemaEnd : 0, end))
-    this.#hasSchema = true
+    this.#target.write(bytes.subarray(this.#hasWrittenSchema ? schemaEnd : 0, end))
+    this.#hasWrittenSchema = true
   }
 
-  #table(cells: readonly (readonly Cell[])[]): Table {
+  #buildTable(cells: readonly (readonly Cell[])[]): Table {
     const columns = this.#columns
     const table = this.#arrow.tableFromColumns(
       columns.map((column, index) => [column.name, arrowColumn(this.#arrow, column, cells[index]!)]),
@@ -93,7 +93,7 @@ function arrowColumn(arrow: Flechette, column: Column, cells: readonly Cell[]): 
   if (precision === 3) return arrow.columnFromArray(arrowCells(column, cells), arrowType(arrow, type))
   // The package converts times to milliseconds in a double, which loses digits. Encode them as int64 instead, which has
   // the same layout.
-  const units = cells.map((cell) => (cell === null ? null : instantUnits(cell as Instant, precision)))
+  const units = cells.map((cell) => (cell === null ? null : toEpochUnits(cell as Instant, precision)))
   const unit = precision === 6 ? arrow.TimeUnit.MICROSECOND : arrow.TimeUnit.NANOSECOND
   return new arrow.Column([...arrow.columnFromArray(units, arrow.int64()).data], arrow.timestamp(unit, 'UTC'))
 }

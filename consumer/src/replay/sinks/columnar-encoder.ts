@@ -12,8 +12,8 @@ import type { RowShaper } from './row-shaper.ts'
 /** A row group is written when it reaches either of these limits. */
 const ROWS_MAX = 131_072
 const BYTES_MAX = 32 * 1024 * 1024
-/** Memory of a cell in addition to its text or bytes. */
-const CELL_BYTES = 8
+/** Estimated memory that a cell uses in addition to its text or bytes. */
+const CELL_OVERHEAD_BYTES = 8
 
 export interface RowGroupWriter {
   /** @param cells one list of cells per column, in column order. */
@@ -48,7 +48,7 @@ export class ColumnarEncoder implements RecordEncoder {
     const { row } = this.#shaper
     for (let index = 0; index < row.length; index++) {
       const cell = row[index] ?? null
-      this.#bytes += CELL_BYTES + (typeof cell === 'string' || Buffer.isBuffer(cell) ? cell.length : 0)
+      this.#bytes += CELL_OVERHEAD_BYTES + (typeof cell === 'string' || Buffer.isBuffer(cell) ? cell.length : 0)
       // Copy the cell, because a view would keep the whole batch in memory.
       this.#cells[index]!.push(Buffer.isBuffer(cell) ? Buffer.from(cell) : cell)
     }

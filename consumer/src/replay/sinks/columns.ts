@@ -28,7 +28,7 @@ export interface Column {
 }
 
 /**
- * The set of columns that a record is written to.
+ * The set of columns that a record is written to. The position columns hold its metadata, such as partition and offset.
  * - `raw`: position, timestamp, and key and value as bytes. Every record fits.
  * - `text`: the same, with key and value as UTF-8 text.
  * - `json`: the position columns, then one column per field of values that are JSON objects.
@@ -46,7 +46,7 @@ export interface OutputSchema {
    * of the first release.
    */
   readonly rest?: boolean | undefined
-  /** Whether the user chose the fields, in which case fields without a column do not count as lost. */
+  /** Whether the user chose the fields. If so, JSON fields without a column are not reported as lost data. */
   readonly chosen?: boolean | undefined
 }
 
@@ -85,7 +85,8 @@ export function columnsOf(schema: OutputSchema): readonly Column[] {
 /**
  * Gives each field a column name that is unique, ignoring case, by adding `_` as often as needed.
  *
- * @param reservedNames the names of other columns, and of directories that tools read as columns.
+ * @param reservedNames names that are taken, by other columns or by `name=value` directories that query tools expose as
+ * columns.
  */
 export function nameColumns(fields: readonly Column[], reservedNames: readonly string[]): Column[] {
   const used = new Set(reservedNames.map((name) => name.toLowerCase()))

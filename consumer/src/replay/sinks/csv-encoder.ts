@@ -37,7 +37,7 @@ export class CsvEncoder implements RecordEncoder {
     this.#shaper = new RowShaper(schema, topicPartition)
     this.#forSpreadsheet = forSpreadsheet
     if (!withHeader) return
-    const names = this.#shaper.columns.map(({ name }) => quoted(forSpreadsheet ? spreadsheetText(name) : name))
+    const names = this.#shaper.columns.map(({ name }) => quoteIfNeeded(forSpreadsheet ? spreadsheetText(name) : name))
     this.#out.appendText(`${forSpreadsheet ? BYTE_ORDER_MARK : ''}${names.join(',')}\n`)
   }
 
@@ -55,7 +55,7 @@ export class CsvEncoder implements RecordEncoder {
     let line = ''
     for (let index = 0; index < row.length; index++) {
       if (index > 0) line += ','
-      line += this.#field(row[index] ?? null, columns[index]!.type)
+      line += this.#formatCell(row[index] ?? null, columns[index]!.type)
     }
     // Write an empty row as `""`, because most readers skip empty lines.
     this.#out.appendText(line === '' ? '""\n' : `${line}\n`)
@@ -66,11 +66,11 @@ export class CsvEncoder implements RecordEncoder {
     this.#out.flush()
   }
 
-  #field(cell: Cell, type: ColumnType): string {
+  #formatCell(cell: Cell, type: ColumnType): string {
     if (cell === null) return ''
     if (typeof cell === 'string' || Buffer.isBuffer(cell)) {
       const text = typeof cell === 'string' ? cell : cell.toString(type === 'binary' ? 'base64' : 'utf8')
-      return quoted(this.#forSpreadsheet ? spreadsheetText(text) : text)
+      return quoteIfNeeded(this.#forSpreadsheet ? spreadsheetText(text) : text)
     }
     const time = type === 'timestamp' ? instantText(cell as Instant) : null
     if (time !== null) return time
@@ -78,6 +78,6 @@ export class CsvEncoder implements RecordEncoder {
   }
 }
 
-function quoted(text: string): string {
+function quoteIfNeeded(text: string): string {
   return text === '' || NEEDS_QUOTES.test(text) ? `"${text.replaceAll('"', '""')}"` : text
 }

@@ -1,6 +1,6 @@
 /**
- * Lossless JSON numbers. A number that JavaScript would write differently is kept as its source text (`JSON.rawJSON`),
- * which `JSON.stringify` reproduces. Also decides which numbers fit an integer or double column.
+ * Lossless JSON numbers. If parsing and serializing a number would change its text, the number is kept as its source
+ * text (`JSON.rawJSON`), which `JSON.stringify` reproduces. Also decides which numbers fit an integer or double column.
  */
 interface RawNumber {
   readonly rawJSON: string
@@ -17,12 +17,12 @@ const EXACT_JSON = JSON as unknown as ExactJson
 /** Whether this runtime can keep the text of a number: Node 22 and later. */
 export const SUPPORTS_RAW_JSON: boolean = typeof EXACT_JSON.rawJSON === 'function'
 /**
- * A quick test for numbers that JavaScript might write differently: those with many digits, a fraction that ends in 0,
- * an exponent, a negative zero, or a very small fraction.
+ * A quick test for numbers whose text might change when parsed and serialized: those with many digits, a
+ * fraction that ends in 0, an exponent, a negative zero, or a very small fraction.
  */
-const MAY_CHANGE = /\d[\d.]{15}|0\.0{6}|[:,[\s](?:-0|-?\d+(?:\.\d*0|(?:\.\d+)?[eE][+-]?\d+))[,\]}\s]|^-?\d/
-/** Matches anything in a position where a number can occur, possibly inside a string. */
-const NUMBERS = /(?<![^:,[\s])-?\d[\d.eE+-]*(?=[,\]}\s]|$)/g
+const MAY_CHANGE_PATTERN = /\d[\d.]{15}|0\.0{6}|[:,[\s](?:-0|-?\d+(?:\.\d*0|(?:\.\d+)?[eE][+-]?\d+))[,\]}\s]|^-?\d/
+/** Matches text that looks like a JSON number. It may also match inside a string. */
+const NUMBER_CANDIDATES = /(?<![^:,[\s])-?\d[\d.eE+-]*(?=[,\]}\s]|$)/g
 const NUMBER = /^(-?)(\d+)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/
 const INTEGER = /^-?\d+$/
 /** The most digits that `toPrecision` accepts. */
@@ -32,26 +32,26 @@ const INT64_MIN = -(2n ** 63n)
 
 /** Like `JSON.parse`, but keeps the source text of numbers that would otherwise change. Errors: SyntaxError. */
 export function parseVerbatim(text: string): unknown {
-  return SUPPORTS_RAW_JSON && MAY_CHANGE.test(text) && hasChangingNumber(text)
-    ? EXACT_JSON.parse(text, keepText)
+  return SUPPORTS_RAW_JSON && MAY_CHANGE_PATTERN.test(text) && hasChangingNumber(text)
+    ? EXACT_JSON.parse(text, keepSourceText)
     : JSON.parse(text)
 }
 
 /**
- * Whether any number in the text would change. Most long numbers are doubles that JavaScript writes identically, and
- * those do not need the slow parser.
+ * Whether any number in the text would change. Most long numbers are doubles that JavaScript serializes identically,
+ * so they do not need the slower parse with a reviver.
  */
 function hasChangingNumber(text: string): boolean {
-  for (const [number] of text.matchAll(NUMBERS)) if (!isAsWritten(Number(number), number)) return true
+  for (const [number] of text.matchAll(NUMBER_CANDIDATES)) if (!roundTrips(Number(number), number)) return true
   return false
 }
 
-function isAsWritten(value: number, source: string): boolean {
+function roundTrips(value: number, source: string): boolean {
   return String(value) === source && (Number.isSafeInteger(value) || !INTEGER.test(source))
 }
 
-function keepText(_key: string, value: unknown, { source }: { readonly source?: string }): unknown {
-  if (typeof value !== 'number' || source === undefined || isAsWritten(value, source)) return value
+function keepSourceText(_key: string, value: unknown, { source }: { readonly source?: string }): unknown {
+  if (typeof value !== 'number' || source === undefined || roundTrips(value, source)) return value
   return EXACT_JSON.rawJSON(source)
 }
 
@@ -71,7 +71,7 @@ export function int64Of(value: number | string): number | bigint | null {
   return integer >= INT64_MIN && integer <= INT64_MAX ? integer : null
 }
 
-/** Returns the double that represents all digits of the number, or null. */
+/** Returns the number as a double; null if that would lose any of its digits. */
 export function doubleOf(value: number | string): number | null {
   if (typeof value === 'number') return value
   const double = Number(value)

@@ -1,4 +1,4 @@
-/** Converts keys, values and JSON fields to cells, provided that the column's type can hold them without loss. */
+/** Converts keys, values and JSON fields to the cells of an output row, if the column type holds them without loss. */
 import { bytesAsJson, isText } from '@stratalog/proto'
 import type { RecordHeader } from '@stratalog/proto/records'
 import type { Column, ColumnType } from './columns.ts'

@@ -30,7 +30,8 @@ export function fieldReader(name: string): (object: Readonly<Record<string, unkn
 }
 
 /**
- * Returns the fields that are absent in every list. Undefined lists, from readers that examined no record, are ignored.
+ * Intersects several readers' lists of absent fields, which gives the fields that no reader found. A list is undefined
+ * if its reader examined no record, and is then ignored.
  */
 export function absentInAll(lists: readonly (readonly string[] | undefined)[]): string[] {
   const [first = [], ...others] = lists.filter((list) => list !== undefined)

@@ -1,4 +1,4 @@
-/** The formats of an output: their compression, file names and encoders. */
+/** The file formats that a replay can write, with their compression codecs, file name extensions and encoders. */
 import { StratalogError, type TopicPartition } from '@stratalog/proto'
 import { loadArrow } from './arrow-encoder.ts'
 import type { ColumnsMode, OutputSchema } from './columns.ts'
@@ -32,14 +32,17 @@ export interface FileForm {
   readonly format: FileFormat
   readonly compression: FileCompression
   readonly schema: OutputSchema
-  /** Whether CSV is written for a spreadsheet. */
+  /** Whether CSV cells are escaped so that a spreadsheet shows them unchanged. */
   readonly spreadsheet?: boolean | undefined
 }
 
-/** Makes the encoder of one split. `withHeader` is false where the split continues a stream. */
+/**
+ * Creates the encoder for one split, which is an offset range of one partition. `withHeader` controls the CSV header
+ * row, and is false if the split is appended to a stream that has already begun.
+ */
 export type EncoderFactory = (target: ByteTarget, topicPartition: TopicPartition, withHeader: boolean) => RecordEncoder
 
-/** Checks that the format allows the compression and the mode. Errors: UNSUPPORTED_FORMAT naming what is allowed. */
+/** Checks that the format allows the compression and column mode. Errors: UNSUPPORTED_FORMAT naming what is allowed. */
 export function checkForm(format: FileFormat, compression: FileCompression, mode: ColumnsMode): void {
   if (!Object.hasOwn(COMPRESSIONS, format)) {
     throw unsupportedFormat(
@@ -63,8 +66,8 @@ export function checkForm(format: FileFormat, compression: FileCompression, mode
 export function extensionOf({ format, compression }: FileForm): string {
   if (format === 'parquet') return '.parquet'
   if (format === 'arrow') return '.arrows'
-  const compressed = compression === 'gzip' ? '.gz' : compression === 'zstd' ? '.zst' : ''
-  return `.${format}${compressed}`
+  const compressionExtension = compression === 'gzip' ? '.gz' : compression === 'zstd' ? '.zst' : ''
+  return `.${format}${compressionExtension}`
 }
 
 /**
@@ -80,13 +83,13 @@ export function textCompressionOf({ format, compression }: FileForm): TextCompre
 export async function encoderFactory(form: FileForm): Promise<EncoderFactory> {
   const { format, compression, schema } = form
   if (format === 'parquet') {
-    const make = await loadParquet()
-    return (target, topicPartition) => make(target, schema, topicPartition, compression)
+    const createEncoder = await loadParquet()
+    return (target, topicPartition) => createEncoder(target, schema, topicPartition, compression)
   }
   if (format === 'arrow') {
-    const make = await loadArrow()
+    const createEncoder = await loadArrow()
     const codec = compression === 'zstd' ? 'zstd' : 'none'
-    return (target, topicPartition) => make(target, schema, topicPartition, codec)
+    return (target, topicPartition) => createEncoder(target, schema, topicPartition, codec)
   }
   const forSpreadsheet = form.spreadsheet === true
   return format === 'csv'

@@ -1,6 +1,7 @@
 /**
- * File names in an output directory. They depend only on the split, so that a second run writes the same files. Readers
- * such as DuckDB and Spark skip names that begin with `_`.
+ * The names of the files in a replay's output directory. A data file's name depends only on its split (an offset range
+ * of one partition), so that a second run writes the same files. The other names begin with `_`, because readers such
+ * as DuckDB and Spark skip such files.
  */
 import { offsetText, type ReplaySplit } from '../manifest.ts'
 

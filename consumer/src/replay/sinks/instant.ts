@@ -1,4 +1,4 @@
-/** RFC 3339 times with all their digits, and their representation in timestamp columns. */
+/** Parses and formats RFC 3339 times without losing sub-millisecond digits, and converts them for timestamp columns. */
 
 /** The number of fractional second digits, as in SQL's `TIMESTAMP(6)`. */
 export type TimePrecision = 3 | 6 | 9
@@ -18,17 +18,17 @@ export type Instant = number | FineInstant
  * Matches a date, or a date and time with a zone. The zone is required, because a local time would be a different
  * instant on another machine.
  */
-const INSTANT =
+const INSTANT_PATTERN =
   /^(\d{4}-\d{2}-\d{2})(?:[T ](\d{2}:\d{2})(?:(:\d{2})(?:[.,](\d+))?)? ?(?:Z|([+-]\d{2})(?::?(\d{2}))?))?$/i
 /** Latest time that a Date can write in ISO 8601. */
 const DATE_MS_MAX = 8.64e15
 /** The largest time, in ms, that fits into 64 bits as nanoseconds. That range covers the years 1677 to 2262. */
-const NANOSECONDS_MS_MAX = 9_223_372_036_853
+const NANOSECOND_RANGE_MAX_MS = 9_223_372_036_853
 
 /** Parses a date or time. Returns undefined for any other text, and for invalid dates such as February 30. */
 export function parseInstant(text: string): Instant | undefined {
   const [, day, time = '00:00', seconds = '', fraction = '', zoneHours = '+00', zoneMinutes = '00'] =
-    INSTANT.exec(text) ?? []
+    INSTANT_PATTERN.exec(text) ?? []
   if (day === undefined) return undefined
   const midnight = new Date(`${day}T00:00Z`)
   if (Number.isNaN(midnight.getTime()) || !midnight.toISOString().startsWith(day)) return undefined
@@ -38,7 +38,7 @@ export function parseInstant(text: string): Instant | undefined {
 }
 
 /** The number of fractional second digits that the instant needs; at least 3. */
-export function digitCountOf(instant: Instant): number {
+export function fractionDigitCountOf(instant: Instant): number {
   return typeof instant === 'number' ? 3 : 3 + instant.subMsDigits.length
 }
 
@@ -47,11 +47,11 @@ export function truncateInstant(instant: Instant, precision: TimePrecision): Ins
 }
 
 export function fitsNanoseconds(instant: Instant): boolean {
-  return Math.abs(typeof instant === 'number' ? instant : instant.ms) <= NANOSECONDS_MS_MAX
+  return Math.abs(typeof instant === 'number' ? instant : instant.ms) <= NANOSECOND_RANGE_MAX_MS
 }
 
 /** Returns the instant in milliseconds, microseconds or nanoseconds since 1970, for precision 3, 6 or 9. */
-export function instantUnits(instant: Instant, precision: TimePrecision): bigint {
+export function toEpochUnits(instant: Instant, precision: TimePrecision): bigint {
   const { ms, subMsDigits } = typeof instant === 'number' ? { ms: instant, subMsDigits: '' } : instant
   const digitCount = precision - 3
   return BigInt(ms) * 10n ** BigInt(digitCount) + BigInt(subMsDigits.slice(0, digitCount).padEnd(digitCount, '0'))

@@ -6,7 +6,7 @@ import type { TopicPartition } from '@stratalog/proto'
 
 /**
  * Why a value is a misfit:
- * - `no-column`: the field has no column, because no record of the sample had it;
+ * - `no-column`: the field has no column, because none of the records sampled to infer the columns had it;
  * - `type`: the column's type does not hold the value;
  * - `precision`: a time has more digits than its column, so it is stored truncated;
  * - `no-object`: the value is not a JSON object, so that it has no fields;
@@ -46,7 +46,10 @@ export class MisfitLog {
     return [...this.#entries.values()]
   }
 
-  /** @param detail is called for the first value of each field and reason. */
+  /**
+   * Counts one misfit.
+   * @param detail describes the problem. It is called only for the first misfit of each field and reason.
+   */
   add(reason: MisfitReason, field: string | null, offset: number, detail: () => string): void {
     addTo(this.#entries, reason, field, 1, (name) => {
       return { reason, field: name, count: 1, ...this.#topicPartition, firstOffset: offset, detail: detail() }
@@ -54,7 +57,10 @@ export class MisfitLog {
   }
 }
 
-/** Merges the lists of several splits, in order. The result is also limited to 100 named fields. */
+/**
+ * Merges the misfit lists of several splits (the offset ranges into which a replay is divided), in order. The result is
+ * also limited to 100 named fields.
+ */
 export function mergeMisfits(lists: Iterable<readonly Misfit[]>): Misfit[] {
   const merged = new Map<string, Misfit>()
   for (const list of lists) {
@@ -78,8 +84,8 @@ function addTo(
 ): void {
   const name = entries.has(keyOf(reason, field)) || entries.size < NAMED_FIELDS_MAX ? field : null
   const key = keyOf(reason, name)
-  const before = entries.get(key)
-  entries.set(key, before === undefined ? createEntry(name) : { ...before, count: before.count + count })
+  const existing = entries.get(key)
+  entries.set(key, existing === undefined ? createEntry(name) : { ...existing, count: existing.count + count })
 }
 
 function keyOf(reason: MisfitReason, field: string | null): string {

@@ -3,8 +3,9 @@
  * --format jsonl` reads.
  *
  * Any record can be written: binary data becomes `keyBase64` and `valueBase64`. In `json` mode, the value is embedded
- * as JSON with its numbers unchanged, and a value that is not JSON becomes `valueBase64`. If fields are chosen, the
- * value is an object with only those fields. If the position columns are also disabled, that object is the whole line.
+ * as JSON with its numbers unchanged, and a value that is not JSON becomes `valueBase64`. If the user has chosen
+ * fields, the value is an object with only those fields. If the position columns (such as partition and offset) are
+ * also disabled, that object is the whole line.
  */
 import { isUtf8 } from 'node:buffer'
 import { hasBinaryPrefix, messageOf, type TopicPartition } from '@stratalog/proto'
@@ -23,10 +24,11 @@ export class NdjsonEncoder implements RecordEncoder {
   readonly #out: ChunkBuffer
   readonly #prefix: Buffer
   readonly #embedsJson: boolean
+  /** Counts the values that could not be written in their expected form. */
   readonly #misfits: MisfitLog
   /** Null unless fields are chosen. */
   readonly #fields: NdjsonFields | null
-  readonly #hasPosition: boolean
+  readonly #hasPositionColumns: boolean
 
   constructor(target: ByteTarget, topicPartition: TopicPartition, schema: OutputSchema) {
     this.#out = new ChunkBuffer(target)
@@ -35,7 +37,7 @@ export class NdjsonEncoder implements RecordEncoder {
     )
     this.#embedsJson = schema.mode === 'json'
     this.#fields = schema.chosen === true ? new NdjsonFields(schema, topicPartition) : null
-    this.#hasPosition = schema.place
+    this.#hasPositionColumns = schema.place
     this.#misfits = this.#fields?.shaper.misfits ?? new MisfitLog(topicPartition)
   }
 
@@ -51,7 +53,7 @@ export class NdjsonEncoder implements RecordEncoder {
     const { value } = record
     if (this.#fields !== null) {
       const { text, rejectReason } = this.#fields.shape(record)
-      if (this.#hasPosition) this.#writeLine(record, value === null ? null : Buffer.from(text), true)
+      if (this.#hasPositionColumns) this.#writeLine(record, value === null ? null : Buffer.from(text), true)
       else this.#out.appendText(`${text}\n`)
       return rejectReason
     }
@@ -65,7 +67,7 @@ export class NdjsonEncoder implements RecordEncoder {
     this.#out.flush()
   }
 
-  /** @param isJson whether `value` is JSON; only read in `json` mode. */
+  /** @param isJson whether `value` is JSON; ignored unless the mode is `json`. */
   #writeLine(record: LogRecord, value: Buffer | null, isJson: boolean): void {
     const { key } = record
     const headers = headersCell(record.headers)

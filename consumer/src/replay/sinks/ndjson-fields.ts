@@ -1,4 +1,4 @@
-/** The chosen fields of a record as a JSON object, for NDJSON. */
+/** Formats the selected fields of a record as a JSON object, for NDJSON output. */
 import type { TopicPartition } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 import { type Column, type ColumnType, type OutputSchema, REST_COLUMN } from './columns.ts'
@@ -18,14 +18,15 @@ export class NdjsonFields {
     const fields = schema.fields.map(
       (column): Column => (column.type === 'string' ? { ...column, type: 'json' } : column),
     )
+    // `place: false` omits the position columns, such as partition and offset.
     this.shaper = new RowShaper({ ...schema, fields, place: false }, topicPartition)
     this.#prefixes = this.shaper.columns.map(({ name }) => `${JSON.stringify(name)}:`)
     this.#hasRestColumn = this.shaper.columns[0] === REST_COLUMN
   }
 
   /**
-   * Returns the object's JSON text, which omits `_rest` if it is null. `rejectReason` describes data that the object
-   * could not hold; null if there is none.
+   * Formats a record as a JSON object. The `_rest` column, which holds the data that fits no other column, is omitted
+   * if it is null. `rejectReason` describes data that the object could not hold; null if there is none.
    */
   shape(record: LogRecord): { readonly text: string; readonly rejectReason: string | null } {
     const rejectReason = this.shaper.shape(record)

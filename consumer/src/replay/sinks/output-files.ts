@@ -1,5 +1,6 @@
 /**
- * The file system interface of a replay. It is synchronous, because it is called in worker threads or once per split.
+ * The file system interface through which a replay writes its output. It can be synchronous, because it is called
+ * either in worker threads or only once per split (an offset range of a partition).
  * Errors are Node's (`ENOSPC`, `EACCES`, ...); {@link withOutputErrors} turns them into OUTPUT_FAILED.
  */
 import {
@@ -21,13 +22,14 @@ import { isStratalogError, messageOf, StratalogError } from '@stratalog/proto'
 import { TEMPORARY_ENDING } from './file-names.ts'
 
 export interface OutputFiles {
+  /** Creates a directory and any missing parents. */
   makeFolder(path: string): void
   exists(path: string): boolean
   /** Errors: ENOENT. */
   list(path: string): readonly { readonly name: string; readonly isFolder: boolean }[]
   read(path: string): Buffer
   sizeOf(path: string): number
-  /** Opens the file for writing; its old content is lost. */
+  /** Opens the file for writing and returns its descriptor. Its old content is lost. */
   create(path: string): number
   /** Opens a new file for writing. Errors: EEXIST. */
   createNew(path: string): number

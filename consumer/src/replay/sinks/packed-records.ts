@@ -16,6 +16,7 @@ const FIXED_BYTES = 28
 const NO_HEADERS: readonly RecordHeader[] = []
 
 export class PackedEncoder implements RecordEncoder {
+  /** Values that did not fit their output column. Always empty, because this format has no columns. */
   readonly misfits: readonly never[] = []
   readonly #out: ChunkBuffer
 

@@ -11,7 +11,7 @@ import type { ParquetWriter } from 'hyparquet-writer'
 import { ColumnarEncoder, loadFormatPackage, type RowGroupWriter } from './columnar-encoder.ts'
 import type { Column, ColumnType, OutputSchema } from './columns.ts'
 import type { Cell } from './field-cell.ts'
-import { type Instant, instantUnits } from './instant.ts'
+import { type Instant, toEpochUnits } from './instant.ts'
 import type { ByteTarget, RecordEncoder } from './record-encoder.ts'
 import { RowShaper } from './row-shaper.ts'
 
@@ -55,8 +55,8 @@ class ParquetRowGroupWriter implements RowGroupWriter {
   }
 
   finish(): void {
-    // Older readers recognize JSON only by its converted type. Set it last, or the package would JSON-encode the text
-    // again.
+    // Older readers recognize JSON only by its converted type. It is set only after all rows are written, because
+    // hyparquet-writer would otherwise JSON-encode the text a second time.
     for (const element of this.#schema) if (element.logical_type?.type === 'JSON') element.converted_type = 'JSON'
     void this.#writer.finish()
   }
@@ -106,7 +106,10 @@ const PARQUET_TYPES: Readonly<Record<ColumnType, Omit<SchemaElement, 'name'>>> =
   },
 }
 
-/** Returns a column's Parquet type. Nanosecond timestamps have no converted type. */
+/**
+ * Returns a column's Parquet type. `precision` is a timestamp's number of fractional digits: 3, 6 or 9. Nanosecond
+ * timestamps have no converted type.
+ */
 function parquetType({ type, precision }: Column): Omit<SchemaElement, 'name'> {
   if (precision !== 6 && precision !== 9) return PARQUET_TYPES[type]
   return {
@@ -117,7 +120,7 @@ function parquetType({ type, precision }: Column): Omit<SchemaElement, 'name'> {
 }
 
 function parquetCells({ type, precision = 3 }: Column, cells: readonly Cell[]): unknown[] {
-  if (precision > 3) return cells.map((cell) => (cell === null ? null : instantUnits(cell as Instant, precision)))
+  if (precision > 3) return cells.map((cell) => (cell === null ? null : toEpochUnits(cell as Instant, precision)))
   if (type === 'json') return cells.map((cell) => (typeof cell === 'string' ? Buffer.from(cell) : null))
   if (type === 'int64') return cells.map((cell) => (typeof cell === 'number' ? BigInt(cell) : cell))
   return [...cells]

@@ -1,14 +1,14 @@
 /**
- * The encoder interface. An encoder turns the records of one split into bytes, and writes them to a file, a compressor
- * or a thread.
+ * The encoder interface. An encoder turns the records of one split (an offset range of a partition) into bytes, and
+ * writes them to a file, a compressor or a thread.
  */
 import type { LogRecord } from '@stratalog/proto/records'
 import type { Misfit } from './misfits.ts'
 
 export interface RecordEncoder {
-  /** Values that are not stored in their expected column or form. */
+  /** Reports of values that could not be stored in their expected column or form. */
   readonly misfits: readonly Misfit[]
-  /** Chosen fields that none of the records has. Missing in encoders without columns. */
+  /** Selected fields that none of the records has. Undefined for encoders without columns. */
   readonly absentFields?: readonly string[]
   /**
    * Encodes a record, whose bytes may be reused once this returns.

@@ -1,6 +1,6 @@
 /**
- * Writes the records that did not fully fit the columns, one JSON line each with the reason. The file is created only
- * when the first record is rejected.
+ * Writes the rejected records of an export: those that did not fully fit its columns. Each becomes one JSON line that
+ * includes the reason. The file is created only when the first record is rejected.
  */
 import { bytesAsJson, type TopicPartition } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'

@@ -14,7 +14,7 @@ const SPACE = 0x20
  * if there are none; a fast check usually detects that case.
  *
  * @param bytes the JSON text of an object.
- * @param parsed the same object.
+ * @param parsed the result of parsing `bytes`.
  */
 export function repeatedMembers(
   bytes: Buffer,
@@ -34,7 +34,8 @@ function containsDuplicateName(text: string): boolean {
 }
 
 /**
- * An upper bound on the number of members of all objects in a JSON text; text inside a string may look like a member.
+ * An upper bound on the number of members of all objects in a JSON text. It is not exact, because a colon inside a
+ * string may be counted too.
  */
 function memberCountMax(bytes: Buffer): number {
   let count = 0

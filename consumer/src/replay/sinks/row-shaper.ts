@@ -1,6 +1,8 @@
 /**
- * Converts records to rows. Every record becomes a row; data that fits no column goes to `_rest` or is reported to the
- * caller.
+ * Converts records to rows. Every record becomes a row. Data that fits no column goes to the catch-all column `_rest`,
+ * or is reported to the caller.
+ *
+ * The JSON fields that become columns are either *chosen* by the user or *inferred* from a sample of the records.
  */
 import { isUtf8 } from 'node:buffer'
 import { type JsonMember, messageOf, type TopicPartition } from '@stratalog/proto'
@@ -9,7 +11,7 @@ import { type Column, columnsOf, type OutputSchema } from './columns.ts'
 import { isJsonObject, ownField, parseVerbatim } from './exact-json.ts'
 import { type Cell, describeMismatch, fieldCell, fitsTextColumn, headersCell, textCell } from './field-cell.ts'
 import { fieldReader } from './field-path.ts'
-import { digitCountOf, fitsNanoseconds, type Instant, type TimePrecision, truncateInstant } from './instant.ts'
+import { fitsNanoseconds, fractionDigitCountOf, type Instant, type TimePrecision, truncateInstant } from './instant.ts'
 import { MisfitLog } from './misfits.ts'
 import { repeatedMembers } from './repeated-names.ts'
 
@@ -25,16 +27,17 @@ export class RowShaper {
   readonly columns: readonly Column[]
   /** The cells of the last record; reused for the next one. */
   readonly row: Cell[]
+  /** Records the values that did not fit their column, or had no column. */
   readonly misfits: MisfitLog
   readonly #schema: OutputSchema
   readonly #partition: number
   /** Index of the first column that is a field of the JSON value. */
-  readonly #fieldStart: number
+  readonly #firstFieldIndex: number
   readonly #fieldNames: ReadonlySet<string>
   /** One reader per field. Only chosen fields can be paths; inferred fields are always top-level keys. */
   readonly #readers: readonly ((object: JsonObject) => unknown)[]
   /** Chosen fields that no record has had so far. */
-  readonly #absent: Set<string>
+  readonly #absentFields: Set<string>
   /** Fields of the last record without a column; the map is reused for the next record. */
   readonly #overflow: OverflowFields = new Map()
 
@@ -49,18 +52,18 @@ export class RowShaper {
         : column,
     )
     this.row = new Array<Cell>(this.columns.length).fill(null)
-    this.#fieldStart = this.columns.length - schema.fields.length
+    this.#firstFieldIndex = this.columns.length - schema.fields.length
     const names = schema.fields.map(({ name, field = name }) => field)
     this.#fieldNames = new Set(names)
     this.#readers = names.map((name) =>
       schema.chosen === true ? fieldReader(name) : (object) => ownField(object, name),
     )
-    this.#absent = new Set(schema.chosen === true ? names : [])
+    this.#absentFields = new Set(schema.chosen === true ? names : [])
   }
 
   /** Chosen fields that none of the records so far has; a field that is null counts as present. */
   get absentFields(): readonly string[] {
-    return [...this.#absent]
+    return [...this.#absentFields]
   }
 
   /**
@@ -88,6 +91,7 @@ export class RowShaper {
     const { row } = this
     const { offset } = record
     const hasRestColumn = this.#schema.rest === true
+    // With `place`, rows begin with the partition, offset, timestamp, key and headers.
     if (this.#schema.place) {
       row[0] = this.#partition
       row[1] = offset
@@ -104,25 +108,25 @@ export class RowShaper {
       if (!(error instanceof RangeError)) throw error
       return this.#shapeNonObject(record, TOO_DEEP_REASON)
     }
-    if (hasRestColumn) row[this.#fieldStart - 1] = overflow.size === 0 ? null : restColumnText(overflow)
+    if (hasRestColumn) row[this.#firstFieldIndex - 1] = overflow.size === 0 ? null : restColumnText(overflow)
     return hasRestColumn || overflow.size === 0 ? null : this.#rejectReasonOf(overflow, object)
   }
 
   /**
-   * Fills the row of a value without fields.
-   * @param reason why the value has no fields.
+   * Fills the row for a record whose value is not a JSON object.
+   * @param reason why the value could not be used as an object.
    */
   #shapeNonObject({ value, offset }: LogRecord, reason: string): string | null {
     const { row } = this
     const hasRestColumn = this.#schema.rest === true
-    row.fill(null, this.#fieldStart)
-    // A tombstone has no fields to lose; `null` distinguishes it from an empty object.
+    row.fill(null, this.#firstFieldIndex)
+    // A tombstone is not reported, because it has no fields. The text `null` distinguishes it from an empty object.
     if (value === null) {
-      if (hasRestColumn) row[this.#fieldStart - 1] = 'null'
+      if (hasRestColumn) row[this.#firstFieldIndex - 1] = 'null'
       return null
     }
     this.misfits.add('no-object', null, offset, () => reason)
-    if (hasRestColumn) row[this.#fieldStart - 1] = JSON.stringify(textCell(value).toString())
+    if (hasRestColumn) row[this.#firstFieldIndex - 1] = JSON.stringify(textCell(value).toString())
     return hasRestColumn ? null : reason
   }
 
@@ -131,18 +135,18 @@ export class RowShaper {
     const overflow = this.#overflow
     overflow.clear()
     let presentCount = 0
-    for (let index = this.#fieldStart; index < columns.length; index++) {
+    for (let index = this.#firstFieldIndex; index < columns.length; index++) {
       const column = columns[index]!
       const name = column.field ?? column.name
-      const value = this.#readers[index - this.#fieldStart]!(object)
+      const value = this.#readers[index - this.#firstFieldIndex]!(object)
       if (value !== undefined) {
         presentCount++
-        if (this.#absent.size > 0) this.#absent.delete(name)
+        if (this.#absentFields.size > 0) this.#absentFields.delete(name)
       }
-      const exact = fieldCell(column.type, value)
-      const cell = withPrecision(column, exact)
+      const fullPrecisionCell = fieldCell(column.type, value)
+      const cell = withPrecision(column, fullPrecisionCell)
       row[index] = cell ?? null
-      if (cell !== undefined && cell === exact) continue
+      if (cell !== undefined && cell === fullPrecisionCell) continue
       this.misfits.add(cell === undefined ? 'type' : 'precision', name, offset, () => describeMismatch(column, value))
       overflow.set(name, [JSON.stringify(value)])
     }
@@ -183,10 +187,10 @@ export class RowShaper {
     const repeatedReason = `field ${name}, or a name inside it, is there more than once`
     const index = this.#schema.fields.findIndex((each) => (each.field ?? each.name) === name)
     if (index < 0) return this.#schema.chosen === true ? repeatedReason : `field ${name} is not in the schema`
-    const column = this.columns[this.#fieldStart + index]!
+    const column = this.columns[this.#firstFieldIndex + index]!
     const value = this.#readers[index]!(object)
-    const exact = fieldCell(column.type, value)
-    return exact !== undefined && withPrecision(column, exact) === exact
+    const fullPrecisionCell = fieldCell(column.type, value)
+    return fullPrecisionCell !== undefined && withPrecision(column, fullPrecisionCell) === fullPrecisionCell
       ? repeatedReason
       : `field ${name} is ${describeMismatch(column, value)}`
   }
@@ -208,7 +212,7 @@ function withPrecision({ precision }: Column, cell: Cell | undefined): Cell | un
   if (precision === undefined || cell === null || cell === undefined) return cell
   const instant = cell as Instant
   if (precision === 9 && !fitsNanoseconds(instant)) return undefined
-  return digitCountOf(instant) <= precision ? instant : truncateInstant(instant, precision)
+  return fractionDigitCountOf(instant) <= precision ? instant : truncateInstant(instant, precision)
 }
 
 function restColumnText(rest: OverflowFields): string {

@@ -7,7 +7,10 @@
 import type { Column, ColumnType } from './columns.ts'
 import { doubleOf, int64Of, isJsonObject, rawNumberText } from './exact-json.ts'
 
-/** Maximum number of columns, because every record may have different keys. `_rest` holds the other fields. */
+/**
+ * Maximum number of inferred columns. A limit is needed because every record may have different keys. Further fields go
+ * into the catch-all column `_rest`.
+ */
 export const INFERRED_FIELDS_MAX = 1_000
 
 export class SchemaInference {
@@ -17,12 +20,12 @@ export class SchemaInference {
   readonly #fieldsExceedingDouble = new Set<string>()
   objectCount = 0
   /** The number of sampled values that are not JSON objects. */
-  otherCount = 0
+  nonObjectCount = 0
 
   /** @param value parsed JSON, or undefined if the value is not JSON. */
   add(value: unknown): void {
     if (!isJsonObject(value)) {
-      this.otherCount++
+      this.nonObjectCount++
       return
     }
     this.objectCount++
@@ -33,7 +36,7 @@ export class SchemaInference {
       const number = rawNumberText(field)
       if (number !== null && doubleOf(number) === null) this.#fieldsExceedingDouble.add(name)
       if (field === null) this.#types.set(name, previousType ?? null)
-      else this.#types.set(name, merge(previousType ?? null, typeOf(field), this.#fieldsExceedingDouble.has(name)))
+      else this.#types.set(name, commonType(previousType ?? null, typeOf(field), this.#fieldsExceedingDouble.has(name)))
     }
   }
 
@@ -54,7 +57,7 @@ function typeOf(value: unknown): ColumnType {
   return doubleOf(number) === null ? 'string' : 'double'
 }
 
-function merge(previousType: ColumnType | null, type: ColumnType, exceedsDouble: boolean): ColumnType {
+function commonType(previousType: ColumnType | null, type: ColumnType, exceedsDouble: boolean): ColumnType {
   if (previousType === null || previousType === type) return type
   if (previousType === 'json' || type === 'json') return 'json'
   const isNumeric = (each: ColumnType): boolean => each === 'int64' || each === 'double'

@@ -1,4 +1,7 @@
-/** The sinks to which an application can send the records of a replay. */
+/**
+ * The sinks to which an application can send the records of a replay. A replay is divided into *splits*, each of which
+ * is an offset range of one partition.
+ */
 import type { LogRecord } from '@stratalog/proto/records'
 import type { ReplayManifest, ReplaySplit } from '../manifest.ts'
 import type { Column, ColumnsMode } from './columns.ts'
@@ -25,8 +28,8 @@ export interface FormOptions {
    */
   readonly place?: boolean | undefined
   /**
-   * Writes CSV for a spreadsheet: with a byte order mark, and an apostrophe before cells that it would evaluate or
-   * round. Default false.
+   * Writes CSV for spreadsheet programs: with a byte order mark, and with an apostrophe before each cell that such a
+   * program would evaluate or round. Default false.
    */
   readonly spreadsheet?: boolean | undefined
 }
@@ -37,7 +40,7 @@ export interface FormOptions {
  */
 export interface FileSink extends FormOptions {
   readonly kind: 'files'
-  /** A directory that is empty or does not exist; with `resume`, one that holds the same replay. */
+  /** A directory that is empty or does not exist; with `resume`, the output directory of the replay to resume. */
   readonly dir: string
 }
 

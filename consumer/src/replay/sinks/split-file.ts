@@ -1,6 +1,6 @@
 /**
- * Writes the file of one split under a temporary name, syncs it and renames it, so that a file with its final name is
- * always complete.
+ * Writes the output file of one split, which is the part of a replay that covers one offset range of a partition. The
+ * file is written under a temporary name, synced and then renamed, so a file with its final name is always complete.
  */
 import { createHash, type Hash, randomBytes } from 'node:crypto'
 import { dirname } from 'node:path'

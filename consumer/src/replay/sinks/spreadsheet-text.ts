@@ -11,13 +11,13 @@ const FORMULA = /^[\s\ufeff]*[=+\-@\uff1d\uff0b\uff0d\uff20]|^[\t\r]/
 /** Matches a decimal number without a plus sign, leading zeros or an exponent. */
 const PLAIN_NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/
 /** Matches text that a spreadsheet would parse as a number and show without its zeros, sign or exponent. */
-const CHANGED_NUMBER = /^[+-]?(?:0\d+|\d+(?:\.\d*)?[eE][+-]?\d+|\d*\.\d*0|\.\d+)$/
+const REFORMATTED_NUMBER = /^[+-]?(?:0\d+|\d+(?:\.\d*)?[eE][+-]?\d+|\d*\.\d*0|\.\d+)$/
 /** The number of significant digits that a spreadsheet keeps. */
 const DIGITS_MAX = 15
 
 export function spreadsheetText(text: string): string {
-  if (PLAIN_NUMBER.test(text)) return hasTooManyDigits(text) || CHANGED_NUMBER.test(text) ? `'${text}` : text
-  return FORMULA.test(text) || CHANGED_NUMBER.test(text) ? `'${text}` : text
+  if (PLAIN_NUMBER.test(text)) return hasTooManyDigits(text) || REFORMATTED_NUMBER.test(text) ? `'${text}` : text
+  return FORMULA.test(text) || REFORMATTED_NUMBER.test(text) ? `'${text}` : text
 }
 
 /** Formats a number, with an apostrophe only if it has more digits than a spreadsheet keeps. */

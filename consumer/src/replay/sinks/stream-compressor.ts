@@ -6,7 +6,7 @@ import type { ByteTarget } from './record-encoder.ts'
 
 export type TextCompression = 'gzip' | 'zstd'
 
-/** Maximum bytes that wait for the thread pool. */
+/** When more bytes than this are waiting for compression, `waitForCapacity` makes the writer wait. */
 const BACKLOG_BYTES_MAX = 4 * 1024 * 1024
 
 export class StreamCompressor implements ByteTarget {

@@ -3,9 +3,9 @@
  * their partition number or are repartitioned by key.
  *
  * Invariant: every record is in the destination exactly once. The order of records in each destination partition
- * depends only on the manifest, so an interrupted run has written a prefix of that order. A resumed run compares the
- * records already written with the source and skips them. Within a run, the idempotent producer prevents duplicates
- * from retries.
+ * depends only on the replay's manifest (its list of offset ranges, or *splits*), so an interrupted run has written a
+ * prefix of that order. A resumed run compares the records already written with the source and skips them. Within a
+ * run, the idempotent producer prevents duplicates from retries.
  *
  * The copy fails if another client writes to, deletes from or compacts the destination meanwhile.
  */
@@ -68,7 +68,7 @@ interface CopyState {
   readonly ends: Readonly<Record<string, number>>
 }
 
-/** Maximum chunks of records in flight. */
+/** Maximum number of `sendBatch` calls in flight. */
 const IN_FLIGHT_MAX = 4
 /** The destination's end offsets must be stable for this long, because records from a killed run may still arrive. */
 const STABLE_INTERVAL_MS = 500
@@ -106,12 +106,12 @@ class TopicCopy implements RecordSink {
     const { topic, destination, partitioning, signal } = this.#options
     const { partitions, topicId } = await destination.topic(topic, { signal })
     this.#partitionCount = partitions.length
-    const highest = Math.max(
+    const highestSourcePartition = Math.max(
       -1,
       ...manifest.topics.flatMap((each) => each.partitions.map((sourcePartition) => sourcePartition.partition)),
     )
-    if (partitioning === 'same' && highest >= this.#partitionCount) {
-      const message = `${topic} has ${this.#partitionCount} partitions; the source has a partition ${highest}`
+    if (partitioning === 'same' && highestSourcePartition >= this.#partitionCount) {
+      const message = `${topic} has ${this.#partitionCount} partitions; the source has a partition ${highestSourcePartition}`
       throw new StratalogError('INVALID_PARTITIONS', message, { topic })
     }
     const bounds = await this.#waitForStableBounds(partitions)
@@ -182,13 +182,13 @@ class TopicCopy implements RecordSink {
   async #waitForStableBounds(partitions: readonly number[]): Promise<SourceBounds[]> {
     const { topic, destination, signal } = this.#options
     const topicPartitions = partitions.map((partition) => ({ topic, partition }))
-    let before = await destination.bounds(topicPartitions, { signal })
-    if (before.every(({ visibleEnd }) => visibleEnd === 0)) return before
+    let previous = await destination.bounds(topicPartitions, { signal })
+    if (previous.every(({ visibleEnd }) => visibleEnd === 0)) return previous
     for (;;) {
       await delay(STABLE_INTERVAL_MS, signal)
-      const now = await destination.bounds(topicPartitions, { signal })
-      if (now.every(({ visibleEnd }, index) => visibleEnd === before[index]!.visibleEnd)) return now
-      before = now
+      const latest = await destination.bounds(topicPartitions, { signal })
+      if (latest.every(({ visibleEnd }, index) => visibleEnd === previous[index]!.visibleEnd)) return latest
+      previous = latest
     }
   }
 

@@ -14,7 +14,7 @@ export class FakeFiles implements OutputFiles {
   freeBytes: number = Number.POSITIVE_INFINITY
   readonly #files = new Map<string, FakeFile>()
   readonly #directories = new Set<string>()
-  readonly #open = new Map<number, FakeFile>()
+  readonly #filesByFd = new Map<number, FakeFile>()
   #nextFd = 3
 
   /** Paths of all files, sorted. */
@@ -37,7 +37,7 @@ export class FakeFiles implements OutputFiles {
   /** Simulates a power loss: discards all data that was not synced. */
   losePower(): void {
     for (const file of this.#files.values()) file.bytes = file.synced
-    this.#open.clear()
+    this.#filesByFd.clear()
   }
 
   makeFolder(path: string): void {
@@ -49,11 +49,12 @@ export class FakeFiles implements OutputFiles {
   }
 
   list(path: string): { name: string; isFolder: boolean }[] {
-    const inside = (each: string): boolean => each.startsWith(`${path}/`) && !each.slice(path.length + 1).includes('/')
+    const isDirectChild = (each: string): boolean =>
+      each.startsWith(`${path}/`) && !each.slice(path.length + 1).includes('/')
     const entry = (each: string, isFolder: boolean) => ({ name: each.slice(path.length + 1), isFolder })
     return [
-      ...[...this.#directories].filter(inside).map((each) => entry(each, true)),
-      ...[...this.#files.keys()].filter(inside).map((each) => entry(each, false)),
+      ...[...this.#directories].filter(isDirectChild).map((each) => entry(each, true)),
+      ...[...this.#files.keys()].filter(isDirectChild).map((each) => entry(each, false)),
     ]
   }
 
@@ -100,7 +101,7 @@ export class FakeFiles implements OutputFiles {
   }
 
   close(fd: number): void {
-    this.#open.delete(fd)
+    this.#filesByFd.delete(fd)
   }
 
   rename(from: string, to: string): void {
@@ -115,12 +116,12 @@ export class FakeFiles implements OutputFiles {
   }
 
   #allocateFd(file: FakeFile): number {
-    this.#open.set(this.#nextFd, file)
+    this.#filesByFd.set(this.#nextFd, file)
     return this.#nextFd++
   }
 
   #file(fd: number): FakeFile {
-    const file = this.#open.get(fd)
+    const file = this.#filesByFd.get(fd)
     if (file === undefined) throw fileSystemError('EBADF', String(fd))
     return file
   }

@@ -48,7 +48,7 @@ export function memorySource(
   }
 }
 
-/** A split of `memorySource`. */
+/** Creates a split (an offset range of one partition) to read from a `memorySource`. */
 export function splitOf(topic: string, partition: number, startOffset: number, endOffset: number): ReplaySplit {
   return {
     id: splitId(topic, partition, startOffset, endOffset),

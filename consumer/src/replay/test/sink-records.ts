@@ -31,7 +31,7 @@ export class CollectingTarget implements ByteTarget {
 
 /**
  * Encodes records.
- * @returns the bytes, and the reason for each record that did not fit, by offset.
+ * @returns the encoded bytes, and for each record that the encoder rejected, its offset and the reason.
  */
 export function encodeAll(
   createEncoder: (target: ByteTarget) => RecordEncoder,

@@ -30,6 +30,7 @@ export class TestMember {
   readonly client: Client
   readonly consumer: Consumer
   subscription!: GroupSubscription
+  /** Events and records that the test collects for its assertions. */
   readonly log: string[] = []
   readonly seen: ConsumerRecord[] = []
 

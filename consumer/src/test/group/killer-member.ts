@@ -1,6 +1,6 @@
 /**
- * A member in its own process, for poison record tests. Arguments: `bootstrap concurrency maxDeliveries`. A record with
- * the value `kill` kills it; for the others it prints `handled PARTITION OFFSET`.
+ * A group member in its own process, for poison record tests. Arguments: `bootstrap concurrency maxDeliveries`. The
+ * process kills itself on a record with the value `kill`. For other records it prints `handled PARTITION OFFSET`.
  */
 import { createConsumer } from '../../index.ts'
 

@@ -5,9 +5,9 @@ import { QueueAdminService, QueuesService, StratalogError } from '@stratalog/pro
 import { until } from '@stratalog/test-support'
 import { createQueue, listQueues, type Queue } from '../../index.ts'
 import { range } from '../group/group-world.ts'
-import { collect, intercept, QueueWorld, takeAndAcknowledge, WITH_TIMEOUT } from './queue-world.ts'
+import { collect, intercept, QueueFixture, takeAndAcknowledge, WITH_TIMEOUT } from './queue-world.ts'
 
-const world = new QueueWorld()
+const world = new QueueFixture()
 const HOUR_MS = 3_600_000
 
 test(

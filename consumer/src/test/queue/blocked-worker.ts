@@ -2,7 +2,7 @@
 import { SILENT_LOGGER } from '@stratalog/client'
 import { createQueue } from '../../index.ts'
 
-export interface BlockedWork {
+export interface BlockedWorkerOptions {
   readonly bootstrap: string
   readonly queue: string
   readonly lockMs: number
@@ -14,7 +14,7 @@ export interface BlockedWork {
  * Processes one job.
  * @returns the job's attempt number.
  */
-export async function workBlocked({ bootstrap, queue: name, lockMs, gate }: BlockedWork): Promise<number> {
+export async function workBlocked({ bootstrap, queue: name, lockMs, gate }: BlockedWorkerOptions): Promise<number> {
   await using queue = createQueue<string>({ bootstrap, logger: SILENT_LOGGER }, name, { lockMs })
   const stop = new AbortController()
   let lastAttempt = 0

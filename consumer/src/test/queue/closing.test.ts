@@ -4,9 +4,9 @@ import { test } from 'node:test'
 import { withResolvers } from '@stratalog/proto'
 import { NEVER_MS, until } from '@stratalog/test-support'
 import { createQueue, type Job } from '../../index.ts'
-import { collect, QueueWorld, takeAndAcknowledge, WITH_TIMEOUT } from './queue-world.ts'
+import { collect, QueueFixture, takeAndAcknowledge, WITH_TIMEOUT } from './queue-world.ts'
 
-const world = new QueueWorld()
+const world = new QueueFixture()
 const CLOSED = { code: 'CLIENT_CLOSED' }
 
 test('close stops a worker at any point of its start, without using an attempt', WITH_TIMEOUT, async () => {
@@ -101,7 +101,7 @@ test('during an outage, close and the signal of run end by themselves', WITH_TIM
   const handler = (): Promise<void> => release.promise
   const runs = [closing.run({ handler }), stopping.run({ handler, signal: stop.signal })]
   await until(async () => (await closing.stats()).taken === 2, 'both handlers')
-  await world.outage(async () => {
+  await world.withBrokerStopped(async () => {
     const calls = [closing.put('c'), closing.put('d', { delayMs: 1 }), closing.stats(), closing.join()]
     const refused = calls.map((call) => assert.rejects(call, CLOSED))
     release.resolve()

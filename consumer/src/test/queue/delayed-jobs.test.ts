@@ -69,7 +69,7 @@ test('cron schedules support time zones; invalid options are rejected by name', 
   assert.equal((await jobs.stats()).scheduled, 1)
   const refusals = [
     [{ cron: '0 25 * * *' }, /cron '0 25 \* \* \*' is not valid/],
-    [{ cron: '0 0 30 2 *' }, /never comes/],
+    [{ cron: '0 0 30 2 *' }, /never matches/],
     [{ cron: '0 8 * * *', timeZone: 'Mars' }, /time_zone 'Mars' is not known/],
     [{ timeZone: 'Europe/Berlin' }, /timeZone/],
   ] as const

@@ -8,9 +8,9 @@ import { createProducer, type SendTrace } from '@stratalog/producer'
 import { until } from '@stratalog/test-support'
 import { createQueue, type Job, type JobTrace } from '../../index.ts'
 import { numbersIn, range } from '../group/group-world.ts'
-import { QueueWorld, untilAborted, WITH_TIMEOUT } from './queue-world.ts'
+import { QueueFixture, untilAborted, WITH_TIMEOUT } from './queue-world.ts'
 
-const world = new QueueWorld()
+const world = new QueueFixture()
 const TWICE = { attempts: 2, backoff: { delayMs: 0 } }
 
 test('a dead letter records what the handler threw, with and without transactions', WITH_TIMEOUT, async () => {

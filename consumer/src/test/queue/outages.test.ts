@@ -4,9 +4,9 @@ import { test } from 'node:test'
 import { QueuesService } from '@stratalog/proto'
 import { until } from '@stratalog/test-support'
 import { createQueue, listQueues, type Queue, type QueueCallOptions } from '../../index.ts'
-import { collect, intercept, loseNextResponse, QueueWorld, takeAndAcknowledge, WITH_TIMEOUT } from './queue-world.ts'
+import { collect, intercept, loseNextResponse, QueueFixture, takeAndAcknowledge, WITH_TIMEOUT } from './queue-world.ts'
 
-const world = new QueueWorld()
+const world = new QueueFixture()
 const HOUR_MS = 3_600_000
 
 /** One call of each kind that neither removes jobs nor waits for a worker. */
@@ -45,7 +45,7 @@ test('every call rides out a restart, also the first of its object', WITH_TIMEOU
   await used.put('before')
   let failureCount = 0
   intercept(client, QueuesService.describeQueue, (call) => call().finally(() => failureCount++))
-  const [calls, response, taken] = await world.outage(async () => {
+  const [calls, response, taken] = await world.withBrokerStopped(async () => {
     const all = Promise.all([...everyCall(used, {}), ...everyCall(fresh, {}), idle.join(), idle.purge()])
     const started = [all, served.request('ping'), idle.take({ waitMs: 0 })] as const
     void served.run({ handler: () => 'pong' })
@@ -68,7 +68,7 @@ test('during an outage a signal ends every call, and so does requestTimeoutMs', 
   await using fresh = createQueue<string>(client, 'aborted')
   await using late = createQueue<string>(impatient, 'aborted')
   await used.put('before')
-  await world.outage(async () => {
+  await world.withBrokerStopped(async () => {
     const stop = new AbortController()
     const { signal } = stop
     const aborted = [used, fresh]

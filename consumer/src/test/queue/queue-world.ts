@@ -1,4 +1,7 @@
-/** A broker for the tests of one file, and clients whose warnings are recorded and whose calls can be made to fail. */
+/**
+ * The fixture for queue tests: a broker that all tests of a file share, and clients whose warnings are recorded and
+ * whose calls can be made to fail.
+ */
 import { after, before } from 'node:test'
 import { startTestBroker, type TestBroker, type TestBrokerOptions } from '@stratalog/broker/testing'
 import { type Client, type ClientOptions, createClient, SILENT_LOGGER } from '@stratalog/client'
@@ -8,10 +11,10 @@ import type { Queue } from '../../index.ts'
 /** Test options with a timeout, for tests that would otherwise hang if they fail. */
 export const WITH_TIMEOUT = { timeout: 120_000 } as const
 
-export class QueueWorld {
+export class QueueFixture {
   broker!: TestBroker
   client!: Client
-  /** The messages that the clients of this world have logged as warnings. */
+  /** The messages that the clients of this fixture have logged as warnings. */
   readonly warnings: string[] = []
 
   /** Registers the hooks that start and stop the broker and the client. */
@@ -32,7 +35,7 @@ export class QueueWorld {
   }
 
   /** Stops the broker, and restarts it when `during` has resolved. */
-  async outage<Result>(during: () => Promise<Result>): Promise<Result> {
+  async withBrokerStopped<Result>(during: () => Promise<Result>): Promise<Result> {
     await this.broker.stop()
     try {
       return await during()

@@ -4,9 +4,9 @@ import { test } from 'node:test'
 import { until } from '@stratalog/test-support'
 import { createQueue } from '../../index.ts'
 import { range } from '../group/group-world.ts'
-import { collect, QueueWorld, takeAndAcknowledge, WITH_TIMEOUT } from './queue-world.ts'
+import { collect, QueueFixture, takeAndAcknowledge, WITH_TIMEOUT } from './queue-world.ts'
 
-const world = new QueueWorld()
+const world = new QueueFixture()
 
 /** By another client, so that the world's client keeps its metadata. */
 async function deleteQueue(name: string): Promise<void> {

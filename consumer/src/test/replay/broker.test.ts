@@ -16,7 +16,7 @@ import {
   type ReplaySource,
   type SourceBounds,
 } from '../../index.ts'
-import { numbered, produceRaw } from '../raw-produce.ts'
+import { numberedRecords, produceRaw } from '../raw-produce.ts'
 import { read, readAll } from './replay-reading.ts'
 
 const CODECS: readonly CompressionName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
@@ -49,7 +49,7 @@ describe('a replay of a broker', () => {
       for (const [turn, codec] of CODECS.entries()) {
         const each = BATCHES / CODECS.length
         const batches = Array.from({ length: each }, (_, index) =>
-          numbered((turn * each + index) * PER_BATCH, PER_BATCH),
+          numberedRecords((turn * each + index) * PER_BATCH, PER_BATCH),
         )
         await produceRaw(client, { topic: 'numbers', partition, codec, batches })
       }
@@ -130,7 +130,7 @@ describe('a topic that changes after the plan', () => {
     await using broker = await startTestBroker()
     await using client = createClient({ bootstrap: broker.bootstrap })
     await client.admin.createTopic({ name: 't' })
-    await produceRaw(client, { topic: 't', batches: [numbered(0, 10)] })
+    await produceRaw(client, { topic: 't', batches: [numberedRecords(0, 10)] })
     const cluster = clusterSource(client)
     const folder = folderSource(broker.dataDir)
     await until(async () => (await noted(folder, 't'))?.visibleEnd === 10, 'the note of the records')
@@ -139,7 +139,7 @@ describe('a topic that changes after the plan', () => {
     await assert.rejects(read(cluster, splits[0]!), { code: 'UNKNOWN_TOPIC_OR_PARTITION' })
     await client.admin.createTopic({ name: 't' })
     await client.metadata.refresh(['t'])
-    await produceRaw(client, { topic: 't', batches: [numbered(100, 20)] })
+    await produceRaw(client, { topic: 't', batches: [numberedRecords(100, 20)] })
     for (const source of [cluster, folder]) {
       await assert.rejects(read(source, splits[0]!), { code: 'UNKNOWN_TOPIC_ID' }, source.kind)
     }
@@ -149,7 +149,7 @@ describe('a topic that changes after the plan', () => {
     await using broker = await startTestBroker()
     await using client = createClient({ bootstrap: broker.bootstrap })
     await client.admin.createTopic({ name: 't' })
-    await produceRaw(client, { topic: 't', batches: [numbered(0, 10), numbered(10, 10)] })
+    await produceRaw(client, { topic: 't', batches: [numberedRecords(0, 10), numberedRecords(10, 10)] })
     const cluster = clusterSource(client)
     const folder = folderSource(broker.dataDir)
     const { splits } = await planReplay(cluster, { topics: ['t'] })
@@ -182,7 +182,7 @@ describe('the data directory of a running broker', () => {
     let isWriting = true
     const writing = (async () => {
       while (isWriting) {
-        const batch = numbered(written, 100).map((record) => ({ ...record, key: 'k'.repeat(1_000) }))
+        const batch = numberedRecords(written, 100).map((record) => ({ ...record, key: 'k'.repeat(1_000) }))
         await produceRaw(client, { topic: 't', batches: [batch] })
         written += 100
       }

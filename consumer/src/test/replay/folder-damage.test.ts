@@ -8,7 +8,7 @@ import * as fc from '@stratalog/test-support/fast-check'
 import { folderSource, planReplay } from '../../index.ts'
 import { LogFolder } from './log-folder.ts'
 import { readAll } from './replay-reading.ts'
-import { anyEpoch, checkpoint, simpleFolder, TOPICS } from './simple-folder.ts'
+import { checkpoint, simpleFolder, TOPICS, withoutLeaderEpoch } from './simple-folder.ts'
 
 describe('corruption in a data directory', () => {
   it('stops with offset, file and position, or is skipped and reported; all valid records are read', async () => {
@@ -35,7 +35,7 @@ describe('corruption in a data directory', () => {
       if (isEpoch) {
         const { records } = await readAll(
           source,
-          { ...manifest, splits: manifest.splits.map(anyEpoch) },
+          { ...manifest, splits: manifest.splits.map(withoutLeaderEpoch) },
           { skipCorrupt: true },
         )
         assert.deepEqual(records, folder.records)
@@ -154,7 +154,7 @@ describe('corruption in a data directory', () => {
   it('includes records that do not decode despite a valid CRC', async () => {
     await using folder = await LogFolder.create()
     folder.appendNumbers(10)
-    folder.append({ records: [{ delta: 0, timestamp: 1, value: 'a'.repeat(50) }], spanCount: 5 })
+    folder.append({ records: [{ delta: 0, timestamp: 1, value: 'a'.repeat(50) }], offsetCount: 5 })
     await folder.finish()
     const { path, position } = folder.batches[1]!
     const bytes = await readFile(path)

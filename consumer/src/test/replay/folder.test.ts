@@ -33,7 +33,7 @@ describe('a data directory', () => {
       fc.nat(),
       fc.nat(),
       async (steps, codec, splitBytes, fromSeed, toSeed) => {
-        await using folder = await LogFolder.create({ indexBytes: 300, startOffset: 1_000 })
+        await using folder = await LogFolder.create({ indexIntervalBytes: 300, startOffset: 1_000 })
         for (const each of steps) {
           if (each.kind === 'full') folder.appendNumbers(each.count, codec)
           else if (each.kind === 'control') folder.appendControl()
@@ -43,7 +43,7 @@ describe('a data directory', () => {
             const records = each.kept.flatMap((isKept, delta) =>
               isKept ? [{ delta, timestamp: (base + delta) * 1_000, value: 'v', key: `k${delta}` }] : [],
             )
-            folder.append({ records, spanCount: each.kept.length, codec })
+            folder.append({ records, offsetCount: each.kept.length, codec })
           }
         }
         await folder.finish()
@@ -134,15 +134,15 @@ describe('a filter by time', () => {
   it('leaves out batches that cannot hold any wanted record, without looking into them', async () => {
     await using folder = await LogFolder.create()
     const records = [{ delta: 0, timestamp: 5, value: 'a' }]
-    folder.append({ records, spanCount: 1, appendTime: 1_000 })
-    folder.append({ records, spanCount: 1, appendTime: 2_000 })
-    folder.append({ records, spanCount: 1, appendTime: 3_000 })
+    folder.append({ records, offsetCount: 1, appendTime: 1_000 })
+    folder.append({ records, offsetCount: 1, appendTime: 2_000 })
+    folder.append({ records, offsetCount: 1, appendTime: 3_000 })
     // Timestamps of producers may go back within a batch: what it begins with says nothing.
     const mixed = [
       { delta: 0, timestamp: 9_000, value: 'late' },
       { delta: 1, timestamp: 2_500, value: 'early' },
     ]
-    folder.append({ records: mixed, spanCount: 2 })
+    folder.append({ records: mixed, offsetCount: 2 })
     await folder.finish()
     const source = folderSource(folder.dataDir)
     const manifest = await planReplay(source, TOPICS)

@@ -17,7 +17,7 @@ import {
 
 const HEADER_BYTES = 61
 
-/** A record that the model knows of. */
+/** A written record, as a reader is expected to see it. */
 export interface ModelRecord {
   readonly offset: number
   readonly timestamp: number
@@ -28,13 +28,14 @@ export interface ModelRecord {
 /** A batch to be written. Its records may skip offsets, as after compaction. */
 export interface BatchPlan {
   readonly records: readonly {
+    /** The record's offset relative to the batch's base offset. */
     readonly delta: number
     readonly timestamp: number
     readonly value: string | null
     readonly key?: string | null
   }[]
   /** The number of offsets that the batch covers. */
-  readonly spanCount: number
+  readonly offsetCount: number
   readonly codec?: CompressionName
   /** The log append time, which replaces the timestamps of all records. */
   readonly appendTime?: number
@@ -61,7 +62,7 @@ interface OpenSegment {
   lastIndexedPosition: number
 }
 
-/** One partition's directory. Append, then `finish`. */
+/** Builds one partition's directory. Append batches, and then call `finish` to write the files. */
 export class LogFolder implements AsyncDisposable {
   readonly dataDir: string
   readonly topic: string
@@ -73,7 +74,7 @@ export class LogFolder implements AsyncDisposable {
   leaderEpoch = 1
   #segment: OpenSegment
   readonly #segments: OpenSegment[] = []
-  readonly #indexBytes: number
+  readonly #indexIntervalBytes: number
   readonly #startOffset: number
   readonly #ownsDirectory: boolean
 
@@ -85,7 +86,7 @@ export class LogFolder implements AsyncDisposable {
     this.topicId = topicId
     this.endOffset = startOffset
     this.#startOffset = startOffset
-    this.#indexBytes = options.indexBytes ?? 512
+    this.#indexIntervalBytes = options.indexIntervalBytes ?? 512
     this.#ownsDirectory = ownsDirectory
     this.#segment = this.#openSegment()
   }
@@ -100,7 +101,7 @@ export class LogFolder implements AsyncDisposable {
     return join(this.dataDir, 'topics', `${this.topic}-${this.partition}`)
   }
 
-  /** Appends a batch of `count` records. A record's offset is its value, and its timestamp in seconds. */
+  /** Appends a batch of `count` records. The record at offset n has value n and a timestamp of n seconds. */
   appendNumbers(count: number, codec: CompressionName = 'none'): void {
     const base = this.endOffset
     const records = Array.from({ length: count }, (_, delta) => ({
@@ -108,15 +109,15 @@ export class LogFolder implements AsyncDisposable {
       timestamp: (base + delta) * 1_000,
       value: String(base + delta),
     }))
-    this.append({ records, spanCount: count, codec })
+    this.append({ records, offsetCount: count, codec })
   }
 
   append(plan: BatchPlan): void {
     const base = this.endOffset
-    const { spanCount, appendTime } = plan
+    const { offsetCount, appendTime } = plan
     const batch = encodeBatch(plan)
     if (appendTime !== undefined) stampAppendTime(batch, 0, appendTime)
-    this.#write(batch, spanCount, false)
+    this.#write(batch, offsetCount, false)
     for (const { delta, timestamp, value, key = null } of plan.records) {
       this.records.push({ offset: base + delta, timestamp: appendTime ?? timestamp, key, value })
     }
@@ -185,14 +186,14 @@ export class LogFolder implements AsyncDisposable {
     return segment
   }
 
-  #write(batch: Buffer, spanCount: number, control: boolean): void {
+  #write(batch: Buffer, offsetCount: number, control: boolean): void {
     const segment = this.#segment
     const baseOffset = this.endOffset
     stampBatch(batch, 0, baseOffset, this.leaderEpoch)
-    const lastOffset = baseOffset + spanCount - 1
+    const lastOffset = baseOffset + offsetCount - 1
     const position = segment.bytes
     const maxTimestamp = Number(batch.readBigInt64BE(35))
-    if (position - segment.lastIndexedPosition > this.#indexBytes) {
+    if (position - segment.lastIndexedPosition > this.#indexIntervalBytes) {
       segment.index.push([lastOffset, position])
       if (maxTimestamp > segment.maxTimestamp) segment.timeIndex.push([maxTimestamp, lastOffset])
       segment.lastIndexedPosition = position
@@ -211,7 +212,7 @@ export function committedOffsetsFile(offsets: CommittedOffsets): Buffer {
   return encodeCommittedOffsets([encodeCommittedOffsetsLine(offsets)])
 }
 
-/** The contents of a directory. */
+/** The location and identity of the partition, and the layout of its log. */
 export interface FolderOptions {
   readonly dataDir?: string
   readonly topic?: string
@@ -219,7 +220,7 @@ export interface FolderOptions {
   readonly topicId?: string
   readonly startOffset?: number
   /** Bytes of log between index entries. */
-  readonly indexBytes?: number
+  readonly indexIntervalBytes?: number
 }
 
 function encodeIndex({ index, baseOffset }: OpenSegment): Buffer {
@@ -241,7 +242,7 @@ function encodeTimeIndex({ timeIndex, baseOffset }: OpenSegment): Buffer {
 }
 
 /** A batch with records at any offsets of its span, as compaction leaves it. */
-export function encodeBatch({ records, spanCount, codec = 'none' }: BatchPlan): Buffer {
+export function encodeBatch({ records, offsetCount, codec = 'none' }: BatchPlan): Buffer {
   const baseTimestamp = records[0]?.timestamp ?? 0
   const plain = Buffer.concat(
     records.map(({ delta, timestamp, value, key = null }) => {
@@ -249,8 +250,8 @@ export function encodeBatch({ records, spanCount, codec = 'none' }: BatchPlan): 
         Buffer.from([0]),
         zigzag(timestamp - baseTimestamp),
         zigzag(delta),
-        field(key),
-        field(value),
+        encodeField(key),
+        encodeField(value),
         zigzag(0),
       ])
       return Buffer.concat([zigzag(body.length), body])
@@ -262,7 +263,7 @@ export function encodeBatch({ records, spanCount, codec = 'none' }: BatchPlan): 
   batch.writeInt32BE(-1, 12)
   batch.writeInt8(2, 16)
   batch.writeInt16BE(['none', 'gzip', 'snappy', 'lz4', 'zstd'].indexOf(codec), 21)
-  batch.writeInt32BE(spanCount - 1, 23)
+  batch.writeInt32BE(offsetCount - 1, 23)
   batch.writeBigInt64BE(BigInt(baseTimestamp), 27)
   batch.writeBigInt64BE(BigInt(Math.max(-1, ...records.map(({ timestamp }) => timestamp))), 35)
   batch.writeBigInt64BE(-1n, 43)
@@ -273,7 +274,7 @@ export function encodeBatch({ records, spanCount, codec = 'none' }: BatchPlan): 
   return batch
 }
 
-function field(text: string | null): Buffer {
+function encodeField(text: string | null): Buffer {
   if (text === null) return zigzag(-1)
   const bytes = Buffer.from(text)
   return Buffer.concat([zigzag(bytes.length), bytes])

@@ -1,4 +1,7 @@
-/** Reads splits for tests, and checks them against a model: every record once, and every other offset reported. */
+/**
+ * Test helpers that read the splits (offset ranges) of a replay. They check that every offset is accounted for once: as
+ * a delivered record, as a filtered record, or in a reported gap.
+ */
 import assert from 'node:assert/strict'
 import {
   type ReadSplitOptions,
@@ -12,14 +15,18 @@ import {
 import type { ModelRecord } from './log-folder.ts'
 
 /** The result of reading. */
-export interface Reading {
+export interface ReadResult {
   readonly records: ModelRecord[]
   readonly gaps: ReplayGap[]
   readonly stats: ReadStats
 }
 
 /** Reads a split to its end. */
-export async function read(source: ReplaySource, split: ReplaySplit, options: ReadSplitOptions = {}): Promise<Reading> {
+export async function read(
+  source: ReplaySource,
+  split: ReplaySplit,
+  options: ReadSplitOptions = {},
+): Promise<ReadResult> {
   const records: ModelRecord[] = []
   const gaps: ReplayGap[] = []
   const reader = readSplit(source, split, { ...options, onGap: (gap) => gaps.push(gap) })
@@ -31,13 +38,13 @@ export async function read(source: ReplaySource, split: ReplaySplit, options: Re
   return { records, gaps, stats: reader.stats }
 }
 
-/** Reads all splits, one after another, and checks that records and gaps make up each split. */
+/** Reads all splits, one after another, and checks that records and gaps together cover each split. */
 export async function readAll(
   source: ReplaySource,
   manifest: ReplayManifest,
   options: ReadSplitOptions = {},
-): Promise<Reading> {
-  const all: Reading = {
+): Promise<ReadResult> {
+  const all: ReadResult = {
     records: [],
     gaps: [],
     stats: { recordCount: 0, filteredCount: 0, batchCount: 0, bytes: 0, missingCount: 0, position: 0 },
@@ -48,9 +55,9 @@ export async function readAll(
     all.gaps.push(...gaps)
     assert.equal(stats.position, split.endOffset)
     assert.equal(stats.recordCount, records.length)
-    const gapCount = gaps.reduce((sum, { missingCount }) => sum + missingCount, 0)
-    assert.equal(stats.missingCount, gapCount)
-    const accounted = stats.recordCount + stats.filteredCount + gapCount
+    const gapOffsetCount = gaps.reduce((sum, { missingCount }) => sum + missingCount, 0)
+    assert.equal(stats.missingCount, gapOffsetCount)
+    const accounted = stats.recordCount + stats.filteredCount + gapOffsetCount
     assert.equal(accounted, split.endOffset - split.startOffset, `every offset of ${split.id} is accounted for`)
     let last = split.startOffset - 1
     for (const { offset } of records) {

@@ -1,3 +1,4 @@
+/** Fixtures for replay tests: a small partition log on disk, and its recovery checkpoint. */
 import { type CompressionName, crc32c } from '@stratalog/proto/records'
 import type { ReplaySplit } from '../../index.ts'
 import { LogFolder } from './log-folder.ts'
@@ -20,7 +21,7 @@ export async function simpleFolder(batchCount = 30): Promise<LogFolder> {
 }
 
 /** Returns the split without its leader epoch, so that reading accepts any epoch. */
-export function anyEpoch(split: ReplaySplit): ReplaySplit {
+export function withoutLeaderEpoch(split: ReplaySplit): ReplaySplit {
   return { ...split, leaderEpoch: null }
 }
 

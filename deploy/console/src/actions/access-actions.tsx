@@ -1,4 +1,4 @@
-/** Dialogs for users and ACLs. */
+/** Dialogs for users and ACLs. An `Action`'s `cliArgs` are the arguments of the equivalent CLI command. */
 import type { Acl } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'
@@ -22,9 +22,9 @@ function SetPassword({ existingUser }: { readonly existingUser: string | null })
     <Action
       previewKey={`${name}\n${password}`}
       preview={preview}
-      words={['user', 'add', name || 'NAME', existingUser !== null && '--replace']}
-      button={existingUser === null ? 'Add user' : 'Change password'}
-      act={() => callApi('setPassword', { user: name }, { password })}
+      cliArgs={['user', 'add', name || 'NAME', existingUser !== null && '--replace']}
+      submitLabel={existingUser === null ? 'Add user' : 'Change password'}
+      onSubmit={() => callApi('setPassword', { user: name }, { password })}
     >
       <div class="form">
         {existingUser === null && <Field label="Name" value={name} onInput={setName} />}
@@ -43,9 +43,9 @@ export function openRemoveUser(user: string): void {
     <Action
       previewKey=""
       preview={preview}
-      words={['user', 'remove', user]}
-      button="Remove user"
-      act={() => callApi('removeUser', { user })}
+      cliArgs={['user', 'remove', user]}
+      submitLabel="Remove user"
+      onSubmit={() => callApi('removeUser', { user })}
     />
   ))
 }
@@ -97,7 +97,7 @@ function AddAcl() {
     <Action
       previewKey={JSON.stringify(acls)}
       preview={preview}
-      words={[
+      cliArgs={[
         'acl',
         'add',
         `--${permission}`,
@@ -105,8 +105,8 @@ function AddAcl() {
         ...operations.flatMap((each) => ['--operation', each]),
         ...target,
       ]}
-      button={permission === 'allow' ? 'Allow' : 'Deny'}
-      act={() => callApi('createAcls', {}, { acls })}
+      submitLabel={permission === 'allow' ? 'Allow' : 'Deny'}
+      onSubmit={() => callApi('createAcls', {}, { acls })}
     >
       <div class="form">
         <Field label="User" value={user} onInput={setUser} hint="User name; * matches all users." />
@@ -114,9 +114,9 @@ function AddAcl() {
           label="Permission"
           value={permission}
           onInput={(value) => setPermission(value as Acl['permission'])}
-          list={['allow', 'deny']}
+          options={['allow', 'deny']}
         />
-        <Field label="To" value={role} onInput={(value) => setRole(value as Role)} list={Object.keys(ROLES)} />
+        <Field label="To" value={role} onInput={(value) => setRole(value as Role)} options={Object.keys(ROLES)} />
         {type !== 'cluster' && (
           <Field label="Name" value={name} onInput={setName} hint="A trailing * matches by prefix." />
         )}
@@ -144,7 +144,7 @@ export function openRemoveAcl(acl: Acl): void {
     <Action
       previewKey=""
       preview={preview}
-      words={[
+      cliArgs={[
         'acl',
         'remove',
         '--user',
@@ -157,8 +157,8 @@ export function openRemoveAcl(acl: Acl): void {
         host,
         ...target,
       ]}
-      button="Remove"
-      act={() => callApi('deleteAcls', {}, { acls: [acl] })}
+      submitLabel="Remove"
+      onSubmit={() => callApi('deleteAcls', {}, { acls: [acl] })}
     />
   ))
 }

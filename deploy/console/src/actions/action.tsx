@@ -29,11 +29,11 @@ export interface ActionProps {
   /** Computes the preview. If it throws a broker error, the dialog shows that error and disables the submit button. */
   readonly preview: () => Promise<Preview>
   /** The arguments of the equivalent CLI command; `false` entries are omitted. */
-  readonly words: readonly (string | number | false)[]
+  readonly cliArgs: readonly (string | number | false)[]
   /** The label of the submit button. */
-  readonly button: string
+  readonly submitLabel: string
   /** Applies the change when the form is submitted. */
-  readonly act: () => Promise<unknown>
+  readonly onSubmit: () => Promise<unknown>
   readonly children?: ComponentChildren
 }
 
@@ -41,21 +41,22 @@ const DEBOUNCE_MS = 250
 /** Preview retry interval: a rejected change may become possible, for example when a group's members have left. */
 const PREVIEW_RETRY_MS = 3000
 
-export function Action({ previewKey, preview, words, button, act, children }: ActionProps) {
+export function Action({ previewKey, preview, cliArgs, submitLabel, onSubmit: applyChange, children }: ActionProps) {
   const outcome = usePreview(previewKey, preview)
-  const [typed, setTyped] = useState('')
+  const [typedConfirmation, setTyped] = useState('')
   const [failure, setFailure] = useState<ApiError | string | null>(null)
   const [isSubmitting, setIsSubmitting] = useState(false)
   const currentPreview = outcome instanceof ApiResponseError ? null : outcome
   const confirm = currentPreview?.confirm ?? null
-  const isReady = currentPreview !== null && !currentPreview.isSubmitDisabled && (confirm === null || typed === confirm)
+  const isReady =
+    currentPreview !== null && !currentPreview.isSubmitDisabled && (confirm === null || typedConfirmation === confirm)
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault()
     if (!isReady || isSubmitting) return
     setIsSubmitting(true)
     setFailure(null)
     try {
-      await act()
+      await applyChange()
       closeDialog()
       await refreshAll()
     } catch (error) {
@@ -74,7 +75,7 @@ export function Action({ previewKey, preview, words, button, act, children }: Ac
         {currentPreview !== null && <StatusMessage tone={currentPreview.tone}>{currentPreview.text}</StatusMessage>}
         {currentPreview?.details}
       </div>
-      <CliCommand words={words} />
+      <CliCommand words={cliArgs} />
       {confirm !== null && !currentPreview?.isSubmitDisabled && (
         <p>
           <label for="confirm">
@@ -85,7 +86,7 @@ export function Action({ previewKey, preview, words, button, act, children }: Ac
             type="text"
             spellcheck={false}
             autocomplete="off"
-            value={typed}
+            value={typedConfirmation}
             onInput={(event) => setTyped(event.currentTarget.value)}
           />
         </p>
@@ -93,7 +94,7 @@ export function Action({ previewKey, preview, words, button, act, children }: Ac
       {typeof failure === 'string' && <StatusMessage tone="bad">{failure}</StatusMessage>}
       {failure !== null && typeof failure === 'object' && <ErrorMessage error={failure} />}
       <FormButtons
-        submit={button}
+        submit={submitLabel}
         className={confirm === null ? 'main' : 'danger'}
         isDisabled={!isReady || isSubmitting}
       />
@@ -131,7 +132,7 @@ export function Field({
   onInput,
   hint,
   type = 'text',
-  list,
+  options,
 }: {
   readonly label: string
   readonly value: string
@@ -139,13 +140,13 @@ export function Field({
   readonly hint?: ComponentChildren
   readonly type?: 'text' | 'number' | 'password'
   /** The options of a select input. */
-  readonly list?: readonly string[]
+  readonly options?: readonly string[]
 }) {
   const id = `field-${label.toLowerCase().replace(/\W+/g, '-')}`
   return (
     <>
       <label for={id}>{label}</label>
-      {list === undefined ? (
+      {options === undefined ? (
         <input
           id={id}
           // Preact's types do not accept a union of input types.
@@ -157,7 +158,7 @@ export function Field({
         />
       ) : (
         <select id={id} value={value} onChange={(event) => onInput(event.currentTarget.value)}>
-          {list.map((each) => (
+          {options.map((each) => (
             <option key={each} value={each}>
               {each}
             </option>

@@ -6,17 +6,17 @@ import { openDialog } from '../frame/dialog.tsx'
 import { Table } from '../parts/table.tsx'
 import { Action, type Preview } from './action.tsx'
 
-const SHOWN_STEPS = 6
+const SHOWN_STEPS_MAX = 6
 const COLUMNS = [{ name: 'Partition' }, { name: 'From brokers' }, { name: 'To' }, { name: 'Copies', kind: 'num' }]
 
-export function openBalance(): void {
+export function openBalanceDialog(): void {
   openDialog('Balance the cluster', () => (
     <Action
       previewKey=""
       preview={preview}
-      words={['cluster', 'balance', '--now']}
-      button="Balance"
-      act={() => callApi('startBalancing', {})}
+      cliArgs={['cluster', 'balance', '--now']}
+      submitLabel="Balance"
+      onSubmit={() => callApi('startBalancing', {})}
     />
   ))
 }
@@ -33,7 +33,7 @@ function Steps({ plan: { steps, stepCount } }: { readonly plan: BalancePlan }) {
   return (
     <>
       <Table label="Moves" columns={COLUMNS}>
-        {steps.slice(0, SHOWN_STEPS).map(({ topic, partition, from, to, bytes }) => (
+        {steps.slice(0, SHOWN_STEPS_MAX).map(({ topic, partition, from, to, bytes }) => (
           <tr key={`${topic} ${partition}`}>
             <td>
               {topic}-{partition}
@@ -44,7 +44,7 @@ function Steps({ plan: { steps, stepCount } }: { readonly plan: BalancePlan }) {
           </tr>
         ))}
       </Table>
-      {stepCount > SHOWN_STEPS && <p class="dim">and {counted(stepCount - SHOWN_STEPS, 'more', 'more')}</p>}
+      {stepCount > SHOWN_STEPS_MAX && <p class="dim">and {counted(stepCount - SHOWN_STEPS_MAX, 'more', 'more')}</p>}
     </>
   )
 }

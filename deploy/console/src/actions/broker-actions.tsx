@@ -17,9 +17,9 @@ export function openDrain({ brokerId }: Broker): void {
     <Action
       previewKey=""
       preview={preview}
-      words={['broker', 'drain', brokerId]}
-      button="Drain"
-      act={() => callApi('drainBroker', { brokerId }, {})}
+      cliArgs={['broker', 'drain', brokerId]}
+      submitLabel="Drain"
+      onSubmit={() => callApi('drainBroker', { brokerId }, {})}
     />
   ))
 }
@@ -33,9 +33,9 @@ export function openUndrain({ brokerId }: Broker): void {
     <Action
       previewKey=""
       preview={preview}
-      words={['broker', 'undrain', brokerId]}
-      button="Undrain"
-      act={() => callApi('undrainBroker', { brokerId })}
+      cliArgs={['broker', 'undrain', brokerId]}
+      submitLabel="Undrain"
+      onSubmit={() => callApi('undrainBroker', { brokerId })}
     />
   ))
 }
@@ -54,9 +54,9 @@ export function openDecommission({ brokerId }: Broker): void {
     <Action
       previewKey=""
       preview={preview}
-      words={['broker', 'decommission', brokerId]}
-      button="Decommission"
-      act={() => callApi('decommissionBroker', { brokerId })}
+      cliArgs={['broker', 'decommission', brokerId]}
+      submitLabel="Decommission"
+      onSubmit={() => callApi('decommissionBroker', { brokerId })}
     />
   ))
 }
@@ -70,9 +70,9 @@ export function openCancelDecommission({ brokerId }: Broker): void {
     <Action
       previewKey=""
       preview={preview}
-      words={['broker', 'decommission', brokerId, '--cancel']}
-      button="Keep broker"
-      act={() => callApi('keepBroker', { brokerId })}
+      cliArgs={['broker', 'decommission', brokerId, '--cancel']}
+      submitLabel="Keep broker"
+      onSubmit={() => callApi('keepBroker', { brokerId })}
     />
   ))
 }

@@ -1,4 +1,7 @@
-/** The dialogs that change the rate limit and the bindings of a group. */
+/**
+ * The dialogs that change the rate limit and the bindings of a queue's consumer group. A binding is a filter on keys
+ * and headers that selects the jobs which the group receives.
+ */
 import type { Binding, RateLimit } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'
@@ -6,7 +9,7 @@ import { durationText, parseDuration } from '../format/durations.ts'
 import { counted } from '../format/numbers.ts'
 import { openDialog } from '../frame/dialog.tsx'
 import { Action, Field, type Preview } from './action.tsx'
-import { openConfirmation, type QueueTarget, queueWords } from './queue-actions.tsx'
+import { openConfirmation, type QueueTarget, queueCliArgs } from './queue-actions.tsx'
 
 const PERIOD_UNITS = [
   ['h', 3_600_000],
@@ -46,9 +49,13 @@ function RateLimitForm({ target, current }: { readonly target: QueueTarget; read
     <Action
       previewKey={`${max} ${period}`}
       preview={preview}
-      words={queueWords('rate-limit', target, rateLimit === null ? 'none' : `${max.trim()}/${periodText(periodMs)}`)}
-      button="Set rate limit"
-      act={() => callApi('alterQueue', { queue, group }, { rateLimit })}
+      cliArgs={queueCliArgs(
+        'rate-limit',
+        target,
+        rateLimit === null ? 'none' : `${max.trim()}/${periodText(periodMs)}`,
+      )}
+      submitLabel="Set rate limit"
+      onSubmit={() => callApi('alterQueue', { queue, group }, { rateLimit })}
     >
       <div class="form">
         <Field label="Deliveries" value={max} onInput={setMax} hint="Empty removes the limit." />
@@ -86,9 +93,9 @@ function BindingForm({ target, isFirst }: { readonly target: QueueTarget; readon
     <Action
       previewKey={`${key} ${headerText}`}
       preview={preview}
-      words={queueWords('bind', target, ...bindingWords(binding))}
-      button="Add binding"
-      act={() => changeBindings(target, (bindings) => [...without(bindings, binding), binding])}
+      cliArgs={queueCliArgs('bind', target, ...bindingCliArgs(binding))}
+      submitLabel="Add binding"
+      onSubmit={() => changeBindings(target, (bindings) => [...withoutBinding(bindings, binding), binding])}
     >
       <div class="form">
         <Field
@@ -110,13 +117,16 @@ export function openRemoveBinding(target: QueueTarget, binding: Binding, count: 
       ? { text: 'This is the last binding: without it the group receives all jobs.' }
       : narrowingPreview('match only this binding', target)
   openConfirmation(`Remove a binding of ${target.group}`, preview, {
-    words: queueWords('unbind', target, ...bindingWords(binding)),
-    button: 'Remove binding',
-    act: () => changeBindings(target, (bindings) => without(bindings, binding)),
+    cliArgs: queueCliArgs('unbind', target, ...bindingCliArgs(binding)),
+    submitLabel: 'Remove binding',
+    onSubmit: () => changeBindings(target, (bindings) => withoutBinding(bindings, binding)),
   })
 }
 
-/** Applies a change to freshly read bindings. The request replaces all of them, and the dialog's copy may be stale. */
+/**
+ * Reads the group's current bindings, applies `change` and stores the result. The bindings are read again because the
+ * request replaces all of them, and the dialog's copy may be stale.
+ */
 async function changeBindings(
   { queue, group }: QueueTarget,
   change: (bindings: readonly Binding[]) => Binding[],
@@ -125,12 +135,12 @@ async function changeBindings(
   await callApi('alterQueue', { queue, group }, { bindings: change(controls.bindings) })
 }
 
-function without(bindings: readonly Binding[], binding: Binding): Binding[] {
-  const identity = JSON.stringify(bindingWords(binding))
-  return bindings.filter((each) => JSON.stringify(bindingWords(each)) !== identity)
+function withoutBinding(bindings: readonly Binding[], binding: Binding): Binding[] {
+  const identity = JSON.stringify(bindingCliArgs(binding))
+  return bindings.filter((each) => JSON.stringify(bindingCliArgs(each)) !== identity)
 }
 
-function bindingWords({ key, headers = {} }: Binding): string[] {
+function bindingCliArgs({ key, headers = {} }: Binding): string[] {
   const pairs = Object.entries(headers).map(([name, value]) => (value === null ? name : `${name}=${value}`))
   return [...(key ? ['--key', key] : []), ...pairs.sort().flatMap((pair) => ['--header', pair])]
 }

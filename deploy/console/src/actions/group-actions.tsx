@@ -8,13 +8,13 @@ import { dateTime, parseTime } from '../format/times.ts'
 import { closeDialog, openDialog } from '../frame/dialog.tsx'
 import { zone } from '../frame/preferences.ts'
 import { navigate, pageUrl } from '../frame/router.ts'
-import { sentence } from '../parts/section.tsx'
+import { toSentence } from '../parts/section.tsx'
 import { Table } from '../parts/table.tsx'
 import { Action, type Preview } from './action.tsx'
 
 type ResetMode = 'skip' | 'time' | 'earliest' | 'latest' | 'group'
 
-const SHOWN_CHANGES = 6
+const SHOWN_CHANGES_MAX = 6
 const COLUMNS = [
   { name: 'Topic', kind: 'p2' },
   { name: 'Partition', kind: 'num' },
@@ -36,6 +36,7 @@ function ResetOffsets({
 }) {
   const [position, setPosition] = useState<Position>({ mode: initialMode, time: '2 h ago', otherGroup: '' })
   const { mode, time, otherGroup } = position
+  // A stall is a record that a member has been processing for a long time. The mode `skip` skips that record.
   const stall = stalls[0] ?? null
   const atMs = parseTime(time, currentTime(), zone.value)
   const targets: Readonly<Record<ResetMode, string>> = {
@@ -61,14 +62,14 @@ function ResetOffsets({
     const { offsets } = await callApi('resetOffsets', { group, dryRun: true }, request)
     return previewOf(offsets, group)
   }
-  const scope = skippedStall === null ? [] : ['--topic', `${skippedStall.topic}:${skippedStall.partition}`]
+  const topicArgs = skippedStall === null ? [] : ['--topic', `${skippedStall.topic}:${skippedStall.partition}`]
   return (
     <Action
       previewKey={JSON.stringify(position)}
       preview={preview}
-      words={['group', 'seek', group, '--to', request.to, ...scope]}
-      button="Reset offsets"
-      act={() => callApi('resetOffsets', { group }, request)}
+      cliArgs={['group', 'seek', group, '--to', request.to, ...topicArgs]}
+      submitLabel="Reset offsets"
+      onSubmit={() => callApi('resetOffsets', { group }, request)}
     >
       <PositionForm position={position} onChange={setPosition} stall={stall} atMs={atMs} />
     </Action>
@@ -96,7 +97,7 @@ function PositionForm({
   readonly atMs: number | null
 }) {
   const { mode, time, otherGroup } = position
-  const choice = (value: ResetMode, text: string) => (
+  const radioOption = (value: ResetMode, text: string) => (
     <label class="option">
       <input
         type="radio"
@@ -111,9 +112,9 @@ function PositionForm({
   return (
     <fieldset>
       <legend class="sr">New position</legend>
-      {stall && choice('skip', `Skip one record on partition ${stall.partition} of ${stall.topic}`)}
+      {stall && radioOption('skip', `Skip one record on partition ${stall.partition} of ${stall.topic}`)}
       <div class="option">
-        {choice('time', 'To a point in time:')}
+        {radioOption('time', 'To a point in time:')}
         <input
           type="text"
           class="short"
@@ -127,10 +128,10 @@ function PositionForm({
           </span>
         )}
       </div>
-      {choice('earliest', 'To the earliest record')}
-      {choice('latest', 'To the end of the log')}
+      {radioOption('earliest', 'To the earliest record')}
+      {radioOption('latest', 'To the end of the log')}
       <div class="option">
-        {choice('group', 'To the offsets of another group:')}
+        {radioOption('group', 'To the offsets of another group:')}
         <input
           type="text"
           class="short"
@@ -147,7 +148,7 @@ function PositionForm({
 function previewOf(offsets: readonly OffsetChange[], group: string): Preview {
   const failed = offsets.find(({ error }) => error !== undefined)?.error
   if (failed !== undefined)
-    return { text: `${sentence(failed.message)} ${sentence(failed.hint)}`, tone: 'bad', isSubmitDisabled: true }
+    return { text: `${toSentence(failed.message)} ${toSentence(failed.hint)}`, tone: 'bad', isSubmitDisabled: true }
   const offsetDeltas = offsets.map(({ fromOffset, toOffset }) =>
     fromOffset === null || toOffset === null ? 0 : toOffset - fromOffset,
   )
@@ -170,7 +171,7 @@ function OffsetChanges({ offsets }: { readonly offsets: readonly OffsetChange[] 
   return (
     <>
       <Table label="Offsets before and after" columns={COLUMNS}>
-        {offsets.slice(0, SHOWN_CHANGES).map(({ topic, partition, fromOffset, toOffset }) => (
+        {offsets.slice(0, SHOWN_CHANGES_MAX).map(({ topic, partition, fromOffset, toOffset }) => (
           <tr key={`${topic} ${partition}`}>
             <td class="p2">{topic}</td>
             <td class="num">{partition}</td>
@@ -180,8 +181,8 @@ function OffsetChanges({ offsets }: { readonly offsets: readonly OffsetChange[] 
           </tr>
         ))}
       </Table>
-      {offsets.length > SHOWN_CHANGES && (
-        <p class="dim">and {counted(offsets.length - SHOWN_CHANGES, 'more partition', 'more partitions')}</p>
+      {offsets.length > SHOWN_CHANGES_MAX && (
+        <p class="dim">and {counted(offsets.length - SHOWN_CHANGES_MAX, 'more partition', 'more partitions')}</p>
       )}
     </>
   )
@@ -201,9 +202,9 @@ export function openDeleteGroup({ group, members, queues }: GroupDetails): void 
     <Action
       previewKey=""
       preview={preview}
-      words={['group', 'delete', group]}
-      button="Delete group"
-      act={async () => {
+      cliArgs={['group', 'delete', group]}
+      submitLabel="Delete group"
+      onSubmit={async () => {
         await callApi('deleteGroup', { group })
         closeDialog()
         navigate(pageUrl(['groups']))

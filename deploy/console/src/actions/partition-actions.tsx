@@ -18,9 +18,9 @@ export function openTransfer(props: PartitionProps): void {
 }
 
 function Transfer({ topic, details: { partition, replicas, leaderId } }: PartitionProps) {
-  const others = replicas.filter(({ role }) => role === 'voter')
+  const followers = replicas.filter(({ role }) => role === 'voter')
   const [chosen, setChosen] = useState(
-    String((others.find(({ isCaughtUp }) => isCaughtUp) ?? others[0])?.brokerId ?? ''),
+    String((followers.find(({ isCaughtUp }) => isCaughtUp) ?? followers[0])?.brokerId ?? ''),
   )
   const brokerId = Number(chosen)
   const replica = replicas.find((each) => each.brokerId === brokerId)
@@ -32,16 +32,16 @@ function Transfer({ topic, details: { partition, replicas, leaderId } }: Partiti
     <Action
       previewKey={chosen}
       preview={preview}
-      words={['partition', 'transfer-leader', topic, partition, '--to', chosen]}
-      button="Transfer"
-      act={() => callApi('transferLeadership', { topic, partition }, { brokerId })}
+      cliArgs={['partition', 'transfer-leader', topic, partition, '--to', chosen]}
+      submitLabel="Transfer"
+      onSubmit={() => callApi('transferLeadership', { topic, partition }, { brokerId })}
     >
       <div class="form">
         <Field
           label="To broker"
           value={chosen}
           onInput={setChosen}
-          list={others.map((each) => String(each.brokerId))}
+          options={followers.map((each) => String(each.brokerId))}
           hint={`Now broker ${leaderId ?? 'none'}.`}
         />
       </div>
@@ -55,8 +55,8 @@ export function openMove(props: PartitionProps): void {
 
 function Move({ topic, details: { partition, replicas, logBytes } }: PartitionProps) {
   const current = replicas.map(({ brokerId }) => brokerId)
-  const [typed, setTyped] = useState(current.join(','))
-  const ids = typed.split(',').map((id) => Number(id.trim() || Number.NaN))
+  const [brokerIdsText, setTyped] = useState(current.join(','))
+  const ids = brokerIdsText.split(',').map((id) => Number(id.trim() || Number.NaN))
   const preview = async (): Promise<Preview> => {
     await callApi('movePartition', { topic, partition, dryRun: true }, { replicas: ids })
     const addedBrokerIds = ids.filter((id) => !current.includes(id))
@@ -66,14 +66,14 @@ function Move({ topic, details: { partition, replicas, logBytes } }: PartitionPr
   }
   return (
     <Action
-      previewKey={typed}
+      previewKey={brokerIdsText}
       preview={preview}
-      words={['partition', 'move', topic, partition, '--to', ids.join(',')]}
-      button="Move replicas"
-      act={() => callApi('movePartition', { topic, partition }, { replicas: ids })}
+      cliArgs={['partition', 'move', topic, partition, '--to', ids.join(',')]}
+      submitLabel="Move replicas"
+      onSubmit={() => callApi('movePartition', { topic, partition }, { replicas: ids })}
     >
       <div class="form">
-        <Field label="To brokers" value={typed} onInput={setTyped} hint="The preferred leader comes first." />
+        <Field label="To brokers" value={brokerIdsText} onInput={setTyped} hint="The preferred leader comes first." />
       </div>
     </Action>
   )
@@ -104,9 +104,9 @@ function DeleteRecords({ topic, details: { partition, logStartOffset, endOffset 
     <Action
       previewKey={before}
       preview={preview}
-      words={['topic', 'delete-records', topic, '--partition', partition, '--before', parameters.before]}
-      button="Delete records"
-      act={() => callApi('deleteRecords', parameters)}
+      cliArgs={['topic', 'delete-records', topic, '--partition', partition, '--before', parameters.before]}
+      submitLabel="Delete records"
+      onSubmit={() => callApi('deleteRecords', parameters)}
     >
       <div class="form">
         <Field

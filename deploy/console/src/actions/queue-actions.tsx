@@ -6,7 +6,7 @@ import { visibleText } from '../format/visible-text.ts'
 import { openDialog } from '../frame/dialog.tsx'
 import { Action, type ActionProps, type Preview } from './action.tsx'
 
-/** One group on one queue. */
+/** The queue and the group that an action applies to. */
 export interface QueueTarget {
   readonly queue: string
   readonly group: string
@@ -17,20 +17,20 @@ export interface QueueTarget {
 /** The most dead letters that the broker moves back to the queue in one request. */
 const REDRIVE_COUNT_MAX = 1000
 
-export function deadTopicOf(queue: string): string {
+export function deadLetterTopicOf(queue: string): string {
   return `${queue}.dead`
 }
 
 /** Builds the CLI arguments of a `queue` subcommand for this queue and group. */
-export function queueWords(command: string, { queue, group }: QueueTarget, ...more: string[]): string[] {
+export function queueCliArgs(command: string, { queue, group }: QueueTarget, ...more: string[]): string[] {
   return ['queue', command, queue, ...more, ...(group === queue ? [] : ['--group', group])]
 }
 
-/** A dialog without inputs. */
+/** Opens a confirmation dialog that has no form fields. */
 export function openConfirmation(
   title: string,
   preview: Preview,
-  props: Pick<ActionProps, 'words' | 'button' | 'act'>,
+  props: Pick<ActionProps, 'cliArgs' | 'submitLabel' | 'onSubmit'>,
 ): void {
   openDialog(title, () => <Action previewKey="" preview={() => Promise.resolve(preview)} {...props} />)
 }
@@ -45,24 +45,24 @@ export function openPause(target: QueueTarget, paused: boolean): void {
     `${button} ${queue}`,
     { text },
     {
-      words: queueWords(button.toLowerCase(), target),
-      button,
-      act: () => callApi('alterQueue', { queue, group }, { paused }),
+      cliArgs: queueCliArgs(button.toLowerCase(), target),
+      submitLabel: button,
+      onSubmit: () => callApi('alterQueue', { queue, group }, { paused }),
     },
   )
 }
 
 export function openRemoveJob(target: QueueTarget, id: string, isTaken: boolean): void {
   const { queue, group } = target
-  const lock = isTaken ? ' Its worker loses the lock.' : ''
-  const text = `Removes the job for the group ${group}, without a dead letter.${lock} This cannot be undone.`
+  const lockWarning = isTaken ? ' Its worker loses the lock.' : ''
+  const text = `Removes the job for the group ${group}, without a dead letter.${lockWarning} This cannot be undone.`
   openConfirmation(
     `Remove job ${id}`,
     { text, tone: 'bad', confirm: id },
     {
-      words: queueWords('remove', target, id),
-      button: 'Remove job',
-      act: () => callApi('removeJob', { queue, group, id }),
+      cliArgs: queueCliArgs('remove', target, id),
+      submitLabel: 'Remove job',
+      onSubmit: () => callApi('removeJob', { queue, group, id }),
     },
   )
 }
@@ -74,9 +74,9 @@ export function openCancel(queue: string, id: string, noun: 'schedule' | 'delaye
     // The user types the queue name, because an id can be long or contain characters that cannot be typed.
     { text, tone: 'bad', confirm: queue },
     {
-      words: ['queue', 'remove', queue, id],
-      button: `Cancel ${noun}`,
-      act: () => callApi('cancelJob', { queue, job: id }),
+      cliArgs: ['queue', 'remove', queue, id],
+      submitLabel: `Cancel ${noun}`,
+      onSubmit: () => callApi('cancelJob', { queue, job: id }),
     },
   )
 }
@@ -86,9 +86,9 @@ export function openRemoveDeadLetter(queue: string, id: string): void {
     `Remove dead letter ${id}`,
     { text: 'The job can no longer be retried. This cannot be undone.', tone: 'bad', confirm: id },
     {
-      words: ['queue', 'remove', queue, id, '--dead'],
-      button: 'Remove dead letter',
-      act: () => callApi('removeJob', { queue: deadTopicOf(queue), id }),
+      cliArgs: ['queue', 'remove', queue, id, '--dead'],
+      submitLabel: 'Remove dead letter',
+      onSubmit: () => callApi('removeJob', { queue: deadLetterTopicOf(queue), id }),
     },
   )
 }
@@ -98,9 +98,9 @@ export function openRetry(queue: string, id: string): void {
     `Retry dead letter ${id}`,
     { text: `Moves the job back to ${queue}, for the group in which it failed. Its attempts start again.` },
     {
-      words: ['queue', 'retry-dead', queue, id],
-      button: 'Retry',
-      act: () => callApi('redriveJobs', { queue }, { ids: [id] }),
+      cliArgs: ['queue', 'retry-dead', queue, id],
+      submitLabel: 'Retry',
+      onSubmit: () => callApi('redriveJobs', { queue }, { ids: [id] }),
     },
   )
 }
@@ -121,6 +121,6 @@ export function openRetryAll(queue: string, count: number): void {
   openConfirmation(
     `Retry all dead letters of ${queue}`,
     { text: `Moves ${counted(count, 'job')} back to ${queue}, each for the group in which it failed.` },
-    { words: ['queue', 'retry-dead', queue], button: 'Retry all', act },
+    { cliArgs: ['queue', 'retry-dead', queue], submitLabel: 'Retry all', onSubmit: act },
   )
 }

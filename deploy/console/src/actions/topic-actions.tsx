@@ -3,7 +3,7 @@ import type { Setting, Topic } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'
 import { bytesText, counted, integerText, perSecond } from '../format/numbers.ts'
-import { withoutUnit, withUnit } from '../format/setting-values.ts'
+import { formatWithUnit, toBaseUnit } from '../format/setting-values.ts'
 import { openDialog } from '../frame/dialog.tsx'
 import { navigate, pageUrl, toTopic } from '../frame/router.ts'
 import { Action, Field, type Preview } from './action.tsx'
@@ -18,7 +18,7 @@ function CreateTopic() {
   const [name, setName] = useState('access')
   const [partitions, setPartitions] = useState(DEFAULT_PARTITIONS)
   const [retention, setRetention] = useState('')
-  const retentionMs = withoutUnit(retention, 'ms')
+  const retentionMs = toBaseUnit(retention, 'ms')
   const request = {
     name,
     partitionCount: Number(partitions),
@@ -32,12 +32,12 @@ function CreateTopic() {
     <Action
       previewKey={JSON.stringify(request)}
       preview={preview}
-      words={[
+      cliArgs={[
         ...['topic', 'create', name, '--partitions', partitions],
         ...(retention === '' ? [] : ['--config', `retention.ms=${retentionMs}`]),
       ]}
-      button="Create topic"
-      act={async () => {
+      submitLabel="Create topic"
+      onSubmit={async () => {
         await callApi('createTopic', {}, request)
         navigate(toTopic(name))
       }}
@@ -81,9 +81,9 @@ function AddPartitions({ topic: { name, partitionCount } }: { readonly topic: To
     <Action
       previewKey={total}
       preview={preview}
-      words={['topic', 'add-partitions', name, '--partitions', total]}
-      button="Add partitions"
-      act={() => callApi('addPartitions', { topic: name }, request)}
+      cliArgs={['topic', 'add-partitions', name, '--partitions', total]}
+      submitLabel="Add partitions"
+      onSubmit={() => callApi('addPartitions', { topic: name }, request)}
     >
       <div class="form">
         <Field label="Partitions" type="number" value={total} onInput={setTotal} hint={`Now ${partitionCount}.`} />
@@ -98,15 +98,15 @@ export function openChangeSetting(topic: string, setting: Setting): void {
 
 function ChangeSetting({ topic, setting }: { readonly topic: string; readonly setting: Setting }) {
   const { name, value, inherited, unit, type, choices, text, allowed, source } = setting
-  const readable = (each: string): string => withUnit(each, unit) ?? (each || 'empty')
-  const [typed, setTyped] = useState(withUnit(value, unit) ?? value)
+  const displayValue = (each: string): string => formatWithUnit(each, unit) ?? (each || 'empty')
+  const [inputText, setInputText] = useState(formatWithUnit(value, unit) ?? value)
   const [isUnset, setIsUnset] = useState(false)
-  const next = withoutUnit(typed, unit)
-  const request = isUnset ? { unset: [name] } : { set: { [name]: next } }
+  const newValue = toBaseUnit(inputText, unit)
+  const request = isUnset ? { unset: [name] } : { set: { [name]: newValue } }
   const preview = async (): Promise<Preview> => {
     const { deletedBytes } = await callApi('changeTopicSettings', { topic, dryRun: true }, request)
-    const after = isUnset ? inherited : next
-    if (after === value && !isUnset) return { text: 'No change.', isSubmitDisabled: true }
+    const effectiveValue = isUnset ? inherited : newValue
+    if (effectiveValue === value && !isUnset) return { text: 'No change.', isSubmitDisabled: true }
     if (deletedBytes !== null && deletedBytes > 0) {
       return {
         text: `Deletes about ${bytesText(deletedBytes)} of records in all replicas together. This cannot be undone.`,
@@ -114,30 +114,32 @@ function ChangeSetting({ topic, setting }: { readonly topic: string; readonly se
         confirm: topic,
       }
     }
-    return { text: `Changes from ${readable(value)} to ${readable(after)}, immediately, for all partitions.` }
+    return {
+      text: `Changes from ${displayValue(value)} to ${displayValue(effectiveValue)}, immediately, for all partitions.`,
+    }
   }
   const list = type === 'boolean' ? ['true', 'false'] : choices
   return (
     <Action
       previewKey={JSON.stringify(request)}
       preview={preview}
-      words={['topic', 'alter', topic, ...(isUnset ? ['--unset', name] : ['--config', `${name}=${next}`])]}
-      button="Change setting"
-      act={() => callApi('changeTopicSettings', { topic }, request)}
+      cliArgs={['topic', 'alter', topic, ...(isUnset ? ['--unset', name] : ['--config', `${name}=${newValue}`])]}
+      submitLabel="Change setting"
+      onSubmit={() => callApi('changeTopicSettings', { topic }, request)}
     >
       <div class="form">
         <Field
           label="Value"
-          value={typed}
-          onInput={setTyped}
+          value={inputText}
+          onInput={setInputText}
           hint={`${text} Allowed: ${allowed}.`}
-          {...(list.length === 0 ? {} : { list })}
+          {...(list.length === 0 ? {} : { options: list })}
         />
       </div>
       {source === 'topic' && (
         <label class="option">
           <input type="checkbox" checked={isUnset} onChange={(event) => setIsUnset(event.currentTarget.checked)} /> Back
-          to {readable(inherited)}, the broker default
+          to {displayValue(inherited)}, the broker default
         </label>
       )}
     </Action>
@@ -156,14 +158,14 @@ function DeleteTopic({ topic: { name, topicId } }: { readonly topic: Topic }) {
       dryRun: true,
     })
     const size = logBytes === null ? 'all its records' : `all ${bytesText(logBytes)} of records`
-    const isWritten = recordsInPerSecond !== null && recordsInPerSecond > 0
+    const hasProducers = recordsInPerSecond !== null && recordsInPerSecond > 0
     return {
       text: `Deletes ${size}. This cannot be undone.`,
       tone: 'bad',
       confirm: name,
       details: (
         <p>
-          {isWritten
+          {hasProducers
             ? `Producers still write ${perSecond(recordsInPerSecond).text} records/s. `
             : 'No producer writes to it. '}
           {groups.length > 0 &&
@@ -176,9 +178,9 @@ function DeleteTopic({ topic: { name, topicId } }: { readonly topic: Topic }) {
     <Action
       previewKey=""
       preview={preview}
-      words={['topic', 'delete', name]}
-      button="Delete topic"
-      act={async () => {
+      cliArgs={['topic', 'delete', name]}
+      submitLabel="Delete topic"
+      onSubmit={async () => {
         await callApi('deleteTopic', { topic: name, topicId })
         navigate(pageUrl(['topics']))
       }}

@@ -7,8 +7,8 @@ import { requireLogin } from './session.ts'
 
 const TIMEOUT_MS = 30_000
 /**
- * Proves to the broker that a request comes from the console and not from another site. Over plain HTTP, browsers do
- * not always send a standard header that shows this.
+ * CSRF protection: proves to the broker that a request comes from the console and not from another site. A custom
+ * header is needed because, over plain HTTP, browsers do not always send a standard header that shows this.
  */
 const CONSOLE_HEADERS = { 'x-requested-with': 'stratalog-console' }
 

@@ -7,7 +7,7 @@ export function useCluster(): Source<Cluster> {
   return useSource('cluster', () => callApi('describeCluster', {}))
 }
 
-/** Returns the serving broker's address for CLI commands; null if it is the CLI's default. */
+/** The address of the broker that serves the console, for CLI commands; null if unknown or the CLI's default. */
 export function bootstrapOf(cluster: Cluster | null): string | null {
   const broker = cluster?.brokers.find(({ brokerId }) => brokerId === cluster.brokerId)
   if (broker === undefined || broker.host === null) return null

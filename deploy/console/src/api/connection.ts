@@ -14,7 +14,7 @@ export interface Outage {
 
 const outageSignal = signal<Outage | null>(null)
 const skewMs = signal(0)
-const clock = signal(Date.now())
+const browserTimeMs = signal(Date.now())
 /** `Date` headers have a resolution of one second, so smaller differences are ignored. */
 const SKEW_MIN_MS = 2000
 
@@ -28,15 +28,16 @@ let failedProbeCount = 0
 /**
  * Sets the probe that is sent during an outage.
  *
- * @param attempt sends any request. The API client reports its outcome to {@link recordResponse} or
+ * @param probe sends any request. The API client reports its outcome to {@link recordResponse} or
  * {@link recordUnreachable}.
  */
-export function setProbe(attempt: () => Promise<unknown>): void {
-  sendProbe = attempt
+export function setProbe(probe: () => Promise<unknown>): void {
+  sendProbe = probe
 }
 
 /** Ends any outage, and updates the clock skew from the response's `Date` header. */
 export function recordResponse(date: string | null): void {
+  // The header is truncated to whole seconds, so add half a second.
   const serverMs = date === null ? Number.NaN : Date.parse(date) + 500
   const difference = serverMs - Date.now()
   if (!Number.isNaN(difference)) skewMs.value = Math.abs(difference) < SKEW_MIN_MS ? 0 : difference
@@ -65,7 +66,7 @@ export function retryNow(): void {
 
 /** Returns the cluster's time. It ticks once per second and re-renders the components that read it. */
 export function now(): number {
-  return clock.value + skewMs.value
+  return browserTimeMs.value + skewMs.value
 }
 
 /** Like {@link now}, but does not cause re-rendering. */
@@ -74,5 +75,5 @@ export function currentTime(): number {
 }
 
 setInterval(() => {
-  if (!document.hidden) clock.value = Date.now()
+  if (!document.hidden) browserTimeMs.value = Date.now()
 }, 1000)

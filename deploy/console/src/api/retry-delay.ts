@@ -3,6 +3,6 @@
 const FIRST_DELAY_MS = 2000
 const DELAY_MS_MAX = 15_000
 
-export function retryDelayMs(failures: number): number {
-  return Math.min(DELAY_MS_MAX, FIRST_DELAY_MS * 2 ** failures)
+export function retryDelayMs(failureCount: number): number {
+  return Math.min(DELAY_MS_MAX, FIRST_DELAY_MS * 2 ** failureCount)
 }

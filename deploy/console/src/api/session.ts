@@ -19,20 +19,20 @@ export function requireLogin(): void {
   if (previous !== null && !previous.mustLogIn) current.value = { ...previous, user: null, mustLogIn: true, rights: [] }
 }
 
-/** Whether the console offers changes at all. The broker still authorizes each request. */
-export function mayChange(): boolean {
+/** Whether the console shows any actions that change the cluster. The broker still authorizes each request. */
+export function allowsChanges(): boolean {
   return current.value !== null && !current.value.isReadOnly
 }
 
 /** Whether to offer an action that needs a permission on a topic. */
-export function mayDo(topic: Topic | null, right: NonNullable<Topic['rights']>[number]): boolean {
-  return mayChange() && topic?.rights?.includes(right) === true
+export function mayDoOnTopic(topic: Topic | null, right: NonNullable<Topic['rights']>[number]): boolean {
+  return allowsChanges() && topic?.rights?.includes(right) === true
 }
 
 export function mayAlterCluster(): boolean {
-  return mayChange() && current.value!.rights.includes('alter-cluster')
+  return allowsChanges() && current.value!.rights.includes('alter-cluster')
 }
 
 export function mayCreateTopics(): boolean {
-  return mayChange() && current.value!.rights.includes('create-topics')
+  return allowsChanges() && current.value!.rights.includes('create-topics')
 }

@@ -88,7 +88,10 @@ export class Source<Data> {
 
 const sources = new Map<string, Pick<Source<unknown>, 'isUsed' | 'refresh'>>()
 
-/** @param key identifies the request; equal keys share a source. */
+/**
+ * Returns the cached or new source for a request, and polls it while the component is mounted.
+ * @param key identifies the request; equal keys share a source.
+ */
 export function useSource<Data>(
   key: string,
   load: () => Promise<Data>,
@@ -109,7 +112,7 @@ export function useSource<Data>(
   return source
 }
 
-/** Refreshes all sources on the page, after a change or when the broker is back. */
+/** Refreshes all sources on the page, after a change or when the broker is reachable again. */
 export async function refreshAll(): Promise<void> {
   await Promise.all([...sources.values()].filter((source) => source.isUsed).map((source) => source.refresh()))
 }

@@ -1,4 +1,4 @@
-/** Fetches the last hour's trends for all visible topics or groups of a list, in one request. */
+/** Fetches trends (time series of the last hour) for the visible rows of a topic or group list, in one request. */
 import type { TrendList, Values } from '@stratalog/proto/http-api'
 import { useRef, useState } from 'preact/hooks'
 import { callApi } from './client.ts'
@@ -18,19 +18,22 @@ export interface Trends {
 }
 
 export function useTrends(kind: Kind): Trends {
-  const [names, setNames] = useState('')
+  const [joinedNames, setJoinedNames] = useState('')
   // Trends that are already drawn stay visible while others are fetched.
   const loadedTrends = useRef<TrendList[Kind]>({})
   const load = async (): Promise<TrendList[Kind]> =>
-    names === '' ? {} : (await callApi('listTrends', { [kind]: names }))[kind]
+    joinedNames === '' ? {} : (await callApi('listTrends', { [kind]: joinedNames }))[kind]
   const timer = useRef<ReturnType<typeof setTimeout>>(undefined)
-  const source = useSource(`trends ${kind} ${names}`, load, POLL_INTERVAL_MS)
+  const source = useSource(`trends ${kind} ${joinedNames}`, load, POLL_INTERVAL_MS)
   Object.assign(loadedTrends.current, source.data.value)
   return {
     valuesOf: (name) => loadedTrends.current[name] ?? [],
     setVisibleNames: (next) => {
       clearTimeout(timer.current)
-      timer.current = setTimeout(() => setNames(next.slice(0, NAMES_MAX).map(escapeListItem).join(',')), DEBOUNCE_MS)
+      timer.current = setTimeout(
+        () => setJoinedNames(next.slice(0, NAMES_MAX).map(escapeListItem).join(',')),
+        DEBOUNCE_MS,
+      )
     },
   }
 }

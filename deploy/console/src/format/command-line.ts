@@ -3,7 +3,7 @@ import { shellWord } from '@stratalog/proto/terminal-text'
 
 const OPTION = /^--?[a-z][a-z-]*$|^--$/
 
-/** @param words the arguments after `stratalog`. Empty strings and `false` are omitted, for conditional options. */
+/** @param words the arguments after `stratalog`. Empty strings and `false` are omitted, to allow `isOn && '--x'`. */
 export function commandLine(words: readonly (string | number | false)[], bootstrap: string | null): string {
   const all = ['stratalog', ...words, ...(bootstrap === null ? [] : ['--bootstrap', bootstrap])]
   return all

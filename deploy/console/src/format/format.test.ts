@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { commandLine } from './command-line.ts'
 import { durationText, parseDuration } from './durations.ts'
 import { bytesText, integerText, perSecond, shortCount, signed, threeDigits } from './numbers.ts'
-import { clockText, longTime, parseTime, shortTime } from './times.ts'
+import { longTime, millisecondText, parseTime, shortTime } from './times.ts'
 import { visibleLines, visibleText } from './visible-text.ts'
 
 const NOW = Date.UTC(2027, 0, 14, 3, 19, 8, 214)
@@ -50,7 +50,7 @@ test('durations have two units at most', () => {
 })
 
 test('times have their day if it is not today', () => {
-  assert.equal(clockText(NOW, 'UTC'), '03:19:08.214')
+  assert.equal(millisecondText(NOW, 'UTC'), '03:19:08.214')
   assert.equal(shortTime(NOW - 3_600_000, NOW, 'UTC'), '02:19')
   assert.equal(shortTime(NOW - 12 * 3_600_000, NOW, 'UTC'), '13 Jan 15:19')
   assert.equal(longTime(NOW - 400 * 86_400_000, NOW, 'UTC'), '10 Dec 2025 03:19:08.214')

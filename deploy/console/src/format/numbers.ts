@@ -39,19 +39,20 @@ export function threeDigits(value: number): string {
   return value.toFixed(value >= 9.995 ? 1 : 2)
 }
 
-function scaled(value: number, base: number, units: readonly string[]): Quantity {
+function scaleToUnit(value: number, base: number, units: readonly string[]): Quantity {
   let scaledValue = value
-  let step = 0
+  let unitIndex = 0
   // Compare the rounded value, so that 1,023.7 KiB is shown as 1.00 MiB and not as 1,024 KiB.
-  while (Math.round(scaledValue) >= base && step < units.length - 1) {
+  while (Math.round(scaledValue) >= base && unitIndex < units.length - 1) {
     scaledValue /= base
-    step++
+    unitIndex++
   }
-  return { text: step === 0 ? integerText(scaledValue) : threeDigits(scaledValue), unit: units[step]! }
+  return { text: unitIndex === 0 ? integerText(scaledValue) : threeDigits(scaledValue), unit: units[unitIndex]! }
 }
 
+/** Scales a size in bytes to a suitable binary unit. */
 export function bytes(value: number): Quantity {
-  return scaled(value, 1024, SIZE_UNITS)
+  return scaleToUnit(value, 1024, SIZE_UNITS)
 }
 
 export function bytesText(value: number): string {
@@ -79,10 +80,11 @@ export function perSecond(value: number): Quantity {
 /** Formats a count for the axis of a plot: `20 k`. */
 export function shortCount(value: number): string {
   if (value < 10) return String(Number(value.toFixed(2)))
-  const { text, unit } = scaled(value, 1000, COUNT_UNITS)
+  const { text, unit } = scaleToUnit(value, 1000, COUNT_UNITS)
   return `${Number(text.replaceAll(',', ''))} ${unit}`.trim()
 }
 
+/** Formats a fraction as a whole percentage, without the percent sign. */
 export function percent(fraction: number): string {
   return `${Math.round(fraction * 100)}`
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { withoutUnit, withUnit } from './setting-values.ts'
+import { formatWithUnit, toBaseUnit } from './setting-values.ts'
 
 test('values with a unit round-trip to the stored value', () => {
   const values = [
@@ -10,16 +10,16 @@ test('values with a unit round-trip to the stored value', () => {
     ['bytes', '1048577', '1048577 B'],
   ] as const
   for (const [unit, stored, shown] of values) {
-    assert.equal(withUnit(stored, unit), shown)
-    assert.equal(withoutUnit(shown, unit), stored)
+    assert.equal(formatWithUnit(stored, unit), shown)
+    assert.equal(toBaseUnit(shown, unit), stored)
   }
-  assert.equal(withoutUnit('1.5 H', 'ms'), '5400000')
+  assert.equal(toBaseUnit('1.5 H', 'ms'), '5400000')
 })
 
 test('a value without a unit is unchanged', () => {
-  assert.equal(withUnit('-1', 'ms'), null)
-  assert.equal(withUnit('compact', null), null)
-  assert.equal(withUnit('0', 'bytes'), null)
-  for (const text of ['-1', '3 weeks', '0.3 ms', 'compact']) assert.equal(withoutUnit(text, 'ms'), text)
-  assert.equal(withoutUnit('3 d', null), '3 d')
+  assert.equal(formatWithUnit('-1', 'ms'), null)
+  assert.equal(formatWithUnit('compact', null), null)
+  assert.equal(formatWithUnit('0', 'bytes'), null)
+  for (const text of ['-1', '3 weeks', '0.3 ms', 'compact']) assert.equal(toBaseUnit(text, 'ms'), text)
+  assert.equal(toBaseUnit('3 d', null), '3 d')
 })

@@ -17,12 +17,12 @@ export function minuteText(ms: number, zone: Zone): string {
 }
 
 /** `03:07:35` */
-export function secondText(ms: number, zone: Zone): string {
+export function timeWithSecondsText(ms: number, zone: Zone): string {
   return shifted(ms, zone).toISOString().slice(11, 19)
 }
 
 /** `03:07:35.314` */
-export function clockText(ms: number, zone: Zone): string {
+export function millisecondText(ms: number, zone: Zone): string {
   return shifted(ms, zone).toISOString().slice(11, 23)
 }
 
@@ -46,7 +46,7 @@ export function shortTime(ms: number, nowMs: number, zone: Zone): string {
 
 /** Formats a time with milliseconds. Adds the date unless it is today. */
 export function longTime(ms: number, nowMs: number, zone: Zone): string {
-  const time = clockText(ms, zone)
+  const time = millisecondText(ms, zone)
   return isSameDay(ms, nowMs, zone) ? time : `${dayText(ms, nowMs, zone)} ${time}`
 }
 
@@ -58,7 +58,7 @@ export function dateTime(ms: number, zone: Zone): string {
 /**
  * Parses a relative time (`2 h ago`, `12m`), a time of day (`03:07`), a date, or a date and time (`2027-01-14 03:07`).
  *
- * @returns ms since 1970; null if it is none of them.
+ * @returns ms since 1970; null if the text has none of these forms.
  */
 export function parseTime(text: string, nowMs: number, zone: Zone): number | null {
   const trimmed = text.trim()

@@ -1,9 +1,12 @@
-/** Escapes invisible and bidirectional control characters, because values are untrusted. */
+/** Replaces invisible and bidirectional control characters with visible symbols, because the text is untrusted. */
 
 /** Matches control characters, bidirectional formatting marks, and zero-width characters. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern is meant to match them
 const HIDDEN = /[\u0000-\u001f\u007f-\u009f\u00ad\u061c\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff]/g
-const HIDDEN_IN_LINES = new RegExp(HIDDEN.source.replace('\\u0000-\\u001f', '\\u0000-\\u0008\\u000b-\\u001f'), 'g')
+const HIDDEN_EXCEPT_NEWLINE_AND_TAB = new RegExp(
+  HIDDEN.source.replace('\\u0000-\\u001f', '\\u0000-\\u0008\\u000b-\\u001f'),
+  'g',
+)
 
 function symbolOf(character: string): string {
   const code = character.charCodeAt(0)
@@ -19,5 +22,5 @@ export function visibleText(text: string): string {
 
 /** Escapes text for a multi-line box, keeping line breaks and tabs. */
 export function visibleLines(text: string): string {
-  return text.replace(HIDDEN_IN_LINES, symbolOf)
+  return text.replace(HIDDEN_EXCEPT_NEWLINE_AND_TAB, symbolOf)
 }

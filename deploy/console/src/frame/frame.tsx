@@ -7,16 +7,16 @@ import { now, outage, retryNow } from '../api/connection.ts'
 import { session, sessionError } from '../api/session.ts'
 import { durationText } from '../format/durations.ts'
 import { counted } from '../format/numbers.ts'
-import { secondText } from '../format/times.ts'
+import { timeWithSecondsText } from '../format/times.ts'
 import { SeverityMark } from '../parts/basics.tsx'
 import { ErrorMessage } from '../parts/section.tsx'
 import { DialogHost } from './dialog.tsx'
-import { openKeyList } from './key-list.tsx'
+import { openShortcutList } from './key-list.tsx'
 import { Login, logOut } from './login.tsx'
 import { Page, titleOf } from './page.tsx'
 import { PAGES } from './pages.ts'
 import { openPalette } from './palette.tsx'
-import { letterKeys, type Theme, theme, zone } from './preferences.ts'
+import { singleKeyShortcuts, type Theme, theme, zone } from './preferences.ts'
 import { pageUrl, route } from './router.ts'
 
 export function Frame() {
@@ -125,7 +125,8 @@ function OutageNotice({ cluster }: { readonly cluster: Cluster | null }) {
         <p>
           <SeverityMark tone="warn" />
           This broker does not respond
-          {cluster !== null && `. The page shows the state as of ${secondText(currentOutage.sinceMs, zone.value)}`}
+          {cluster !== null &&
+            `. The page shows the state as of ${timeWithSecondsText(currentOutage.sinceMs, zone.value)}`}
           {`. Next try ${currentOutage.nextTryAtMs > now() ? `in ${durationText(Math.ceil((currentOutage.nextTryAtMs - now()) / 1000) * 1000)}` : 'now'}. `}
           <button type="button" class="quiet" onClick={retryNow}>
             Try now
@@ -195,8 +196,8 @@ function Footer({ cluster }: { readonly cluster: Cluster | null }) {
           ))}
         </select>
       </label>
-      <button type="button" class="quiet" onClick={openKeyList}>
-        Shortcuts {letterKeys.value === 'on' && <kbd>?</kbd>}
+      <button type="button" class="quiet" onClick={openShortcutList}>
+        Shortcuts {singleKeyShortcuts.value === 'on' && <kbd>?</kbd>}
       </button>
     </footer>
   )

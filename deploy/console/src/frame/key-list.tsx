@@ -1,9 +1,9 @@
 /** The dialog that lists the keyboard shortcuts and can disable the single-letter ones. */
 import { Pairs } from '../parts/basics.tsx'
 import { closeDialog, openDialog } from './dialog.tsx'
-import { letterKeys } from './preferences.ts'
+import { singleKeyShortcuts } from './preferences.ts'
 
-const KEYS: readonly (readonly [keys: string, action: string])[] = [
+const SHORTCUTS: readonly (readonly [keys: string, action: string])[] = [
   ['Ctrl K', 'go to a topic, group, queue, broker or record'],
   ['/', 'filter the list'],
   ['g, then o t g q b a', 'overview, topics, groups, queues, brokers, access'],
@@ -15,21 +15,21 @@ const KEYS: readonly (readonly [keys: string, action: string])[] = [
   ['?', 'this list'],
 ]
 
-export function openKeyList(): void {
-  openDialog('Keyboard shortcuts', KeyList)
+export function openShortcutList(): void {
+  openDialog('Keyboard shortcuts', ShortcutList)
 }
 
-function KeyList() {
+function ShortcutList() {
   return (
     <>
-      <Pairs pairs={KEYS.map(([keys, action]) => [<kbd>{keys}</kbd>, action])} />
+      <Pairs pairs={SHORTCUTS.map(([keys, action]) => [<kbd>{keys}</kbd>, action])} />
       <p>
         <label>
           <input
             type="checkbox"
-            checked={letterKeys.value === 'on'}
+            checked={singleKeyShortcuts.value === 'on'}
             onChange={(event) => {
-              letterKeys.value = event.currentTarget.checked ? 'on' : 'off'
+              singleKeyShortcuts.value = event.currentTarget.checked ? 'on' : 'off'
             }}
           />{' '}
           Shortcuts of a single letter

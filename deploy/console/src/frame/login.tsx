@@ -8,11 +8,11 @@ import { ErrorMessage } from '../parts/section.tsx'
 
 export function Login() {
   const [error, setError] = useState<ApiError | null>(null)
-  const [isWaiting, setIsWaiting] = useState(false)
+  const [isSubmitting, setIsSubmitting] = useState(false)
   const logIn = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault()
     const fields = new FormData(event.currentTarget as HTMLFormElement)
-    setIsWaiting(true)
+    setIsSubmitting(true)
     try {
       const login = { user: String(fields.get('user')), password: String(fields.get('password')) }
       await callApi('logIn', {}, login)
@@ -20,7 +20,7 @@ export function Login() {
     } catch (cause) {
       if (cause instanceof ApiResponseError) setError(cause.error)
     } finally {
-      setIsWaiting(false)
+      setIsSubmitting(false)
     }
   }
   return (
@@ -38,7 +38,7 @@ export function Login() {
           <label for="password">Password</label>
           <input id="password" name="password" type="password" autocomplete="current-password" required />
           <span />
-          <button type="submit" class="main" disabled={isWaiting}>
+          <button type="submit" class="main" disabled={isSubmitting}>
             Log in
           </button>
         </form>

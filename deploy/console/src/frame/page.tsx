@@ -11,12 +11,12 @@ import { PAGES } from './pages.ts'
 import { pageUrl } from './router.ts'
 
 export function Page({ path }: { readonly path: readonly string[] }) {
-  const [page = '', item, tab = '', part = null] = path
+  const [page = '', item, tab = '', subItem = null] = path
   switch (page) {
     case '':
       return <Overview />
     case 'topics':
-      return item === undefined ? <Topics /> : <TopicPage key={item} name={item} tab={tab} item={part} />
+      return item === undefined ? <Topics /> : <TopicPage key={item} name={item} tab={tab} item={subItem} />
     case 'groups':
       return item === undefined ? <Groups /> : <GroupPage key={item} group={item} />
     case 'queues':
@@ -41,7 +41,7 @@ export function Page({ path }: { readonly path: readonly string[] }) {
   }
 }
 
-/** Puts the most specific part first, because browsers truncate the end of a title. */
+/** Returns the page title. The most specific part comes first, because browsers truncate the end of a title. */
 export function titleOf(path: readonly string[]): string {
   const names = path.slice(1).filter((part) => part !== 'records')
   const page = PAGES.find((each) => each.path === (path[0] ?? ''))?.name ?? 'Page not found'

@@ -16,7 +16,7 @@ interface Target {
   readonly address: string
 }
 
-const SHOWN_MAX = 9
+const SHOWN_RESULTS_MAX = 9
 const DEBOUNCE_MS = 120
 
 export function openPalette(): void {
@@ -28,8 +28,8 @@ function Palette() {
   const [selectedIndex, setSelectedIndex] = useState(0)
   const others = useNonTopicTargets()
   const topics = useTopics(text)
-  const found = targetsFor(text, [...topics, ...others])
-  const current = Math.min(selectedIndex, found.length - 1)
+  const matches = targetsFor(text, [...topics, ...others])
+  const activeIndex = Math.min(selectedIndex, matches.length - 1)
   const open = (target: Target | undefined): void => {
     if (target === undefined) return
     closeDialog()
@@ -39,8 +39,8 @@ function Palette() {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key]
     if (step !== undefined) {
       event.preventDefault()
-      setSelectedIndex((current + step + found.length) % Math.max(1, found.length))
-    } else if (event.key === 'Enter') open(found[current])
+      setSelectedIndex((activeIndex + step + matches.length) % Math.max(1, matches.length))
+    } else if (event.key === 'Enter') open(matches[activeIndex])
   }
   return (
     <>
@@ -50,7 +50,7 @@ function Palette() {
         aria-label="Go to"
         aria-controls="found"
         aria-expanded="true"
-        aria-activedescendant={found.length === 0 ? undefined : `found-${current}`}
+        aria-activedescendant={matches.length === 0 ? undefined : `found-${activeIndex}`}
         placeholder="Name, or a record: payments.settled 7@48211907"
         spellcheck={false}
         autocomplete="off"
@@ -64,12 +64,12 @@ function Palette() {
       {/* biome-ignore-start lint/a11y/useFocusableInteractive: the focus stays in the field, as the combobox pattern requires */}
       {/* biome-ignore-start lint/a11y/useKeyWithClickEvents: the input handles the keys */}
       <div id="found" role="listbox" aria-label="Found">
-        {found.map((target, index) => (
+        {matches.map((target, index) => (
           <div
             key={target.address}
             id={`found-${index}`}
             role="option"
-            aria-selected={index === current}
+            aria-selected={index === activeIndex}
             onClick={() => open(target)}
           >
             <span>{target.name}</span>
@@ -79,7 +79,7 @@ function Palette() {
       </div>
       {/* biome-ignore-end lint/a11y/useKeyWithClickEvents: the input handles the keys */}
       {/* biome-ignore-end lint/a11y/useFocusableInteractive: the focus stays in the field, as the combobox pattern requires */}
-      {found.length === 0 && <p class="dim">No match.</p>}
+      {matches.length === 0 && <p class="dim">No match.</p>}
     </>
   )
 }
@@ -96,7 +96,7 @@ function targetsFor(text: string, all: readonly Target[]): Target[] {
   return all
     .filter(({ name }) => words.every((word) => name.toLowerCase().includes(word)))
     .sort((a, b) => a.name.toLowerCase().indexOf(first) - b.name.toLowerCase().indexOf(first))
-    .slice(0, SHOWN_MAX)
+    .slice(0, SHOWN_RESULTS_MAX)
 }
 
 /** Returns the topics that match the text. The broker filters them, because there may be thousands. */
@@ -107,7 +107,7 @@ function useTopics(text: string): readonly Target[] {
     const load = async (): Promise<void> => {
       const response = await callApi(
         'listTopics',
-        { q: text.trim(), limit: SHOWN_MAX * 3 },
+        { q: text.trim(), limit: SHOWN_RESULTS_MAX * 3 },
         null,
         abortController.signal,
       )

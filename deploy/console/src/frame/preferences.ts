@@ -23,7 +23,7 @@ function persistedSignal<Value extends string>(name: string, choices: readonly [
 
 export const theme: Signal<Theme> = persistedSignal('theme', ['auto', 'light', 'dark'])
 export const zone: Signal<Zone> = persistedSignal('zone', ['UTC', 'local'])
-export const letterKeys: Signal<'on' | 'off'> = persistedSignal('letter-keys', ['on', 'off'])
+export const singleKeyShortcuts: Signal<'on' | 'off'> = persistedSignal('letter-keys', ['on', 'off'])
 
 effect(() => {
   document.documentElement.dataset['theme'] = theme.value

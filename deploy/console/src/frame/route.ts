@@ -19,7 +19,7 @@ export function parseRoute(url: URL, root: URL): Route {
 }
 
 /** Builds the URL of a page. Empty values of `query` are omitted. */
-export function addressAt(root: URL, path: readonly (string | number)[], query: Query = {}): string {
+export function buildPageUrl(root: URL, path: readonly (string | number)[], query: Query = {}): string {
   const search = new URLSearchParams()
   for (const [name, value] of Object.entries(query)) {
     if (value !== null && value !== undefined && value !== '') search.set(name, String(value))

@@ -1,20 +1,23 @@
-/** URL-based routing. Links behave normally, and going back restores filters and sort order. */
+/**
+ * The console's client-side router. The page, its filters and its sort order are kept in the URL, so links and the
+ * browser's back button work as usual.
+ */
 import { type ReadonlySignal, signal } from '@preact/signals'
 import { ROOT } from '../api/root.ts'
-import { addressAt, parseRoute, type Query, type Route } from './route.ts'
+import { buildPageUrl, parseRoute, type Query, type Route } from './route.ts'
 
 const current = signal(parseRoute(new URL(location.href), ROOT))
 
 export const route: ReadonlySignal<Route> = current
 
 export function pageUrl(path: readonly (string | number)[], query: Query = {}): string {
-  return addressAt(ROOT, path, query)
+  return buildPageUrl(ROOT, path, query)
 }
 
 // Each `to…` function returns the URL of a page.
 export const toTopic = (topic: string, ...more: (string | number)[]): string => pageUrl(['topics', topic, ...more])
 export const toGroup = (group: string): string => pageUrl(['groups', group])
-/** @param group omitted from the URL if it is the queue's default group. */
+/** The URL of a queue's page. `group` is omitted from it if it is the default group, which has the queue's name. */
 export const toQueue = (queue: string, group = queue, tab = '', query: Query = {}): string =>
   pageUrl(tab === '' ? ['queues', queue] : ['queues', queue, tab], { group: group === queue ? null : group, ...query })
 export const toBroker = (brokerId: number): string => pageUrl(['brokers', brokerId])

@@ -1,9 +1,9 @@
 /** Keyboard shortcuts. Everything that they do can also be done with Tab and Enter. */
 import { isDialogOpen } from './dialog.tsx'
-import { openKeyList } from './key-list.tsx'
+import { openShortcutList } from './key-list.tsx'
 import { PAGES } from './pages.ts'
 import { openPalette } from './palette.tsx'
-import { letterKeys } from './preferences.ts'
+import { singleKeyShortcuts } from './preferences.ts'
 import { navigate, pageUrl, route } from './router.ts'
 
 /** Whether the last key was `g`, in which case the next key selects a page. */
@@ -19,7 +19,7 @@ export function listenToKeys(): void {
     } else if (event.key === 'Escape' && isTyping && !isDialogOpen()) {
       ;(target as HTMLElement).blur()
     } else if (!isTyping && !isDialogOpen() && !event.ctrlKey && !event.metaKey && !event.altKey) {
-      if (event.key === 'Escape' || letterKeys.value === 'on') onKey(event)
+      if (event.key === 'Escape' || singleKeyShortcuts.value === 'on') onKey(event)
     }
   })
 }
@@ -43,16 +43,16 @@ const ACTIONS: Readonly<Record<string, () => void>> = {
     awaitsPageKey = true
   },
   '/': () => document.getElementById('filter')?.focus(),
-  '?': openKeyList,
+  '?': openShortcutList,
   l: () => document.getElementById('live')?.click(),
-  j: () => moveRow(1),
-  k: () => moveRow(-1),
-  u: goUp,
+  j: () => moveRowFocus(1),
+  k: () => moveRowFocus(-1),
+  u: goToParentPage,
   Escape: closeRecord,
 }
 
 /** Navigates to the parent page: from a record to its topic, from a topic to the list. */
-function goUp(): void {
+function goToParentPage(): void {
   const { path } = route.peek()
   if (path.length === 4) navigate(pageUrl(path.slice(0, path[2] === 'records' ? 2 : 3)))
   else navigate(pageUrl(path.length > 1 ? path.slice(0, 1) : []))
@@ -64,7 +64,7 @@ function closeRecord(): void {
 }
 
 /** Moves the focus to the link in the next or previous row. */
-function moveRow(step: 1 | -1): void {
+function moveRowFocus(step: 1 | -1): void {
   const rows = [...document.querySelectorAll('main tbody tr, main [role=rowgroup] [role=row]')]
   const links = rows.map((row) => row.querySelector<HTMLElement>('a')).filter((link) => link !== null)
   const index = links.indexOf(document.activeElement as HTMLElement)

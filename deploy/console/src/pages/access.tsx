@@ -11,6 +11,7 @@ import { Section } from '../parts/section.tsx'
 import { CliCommand } from '../parts/shell.tsx'
 import { Table } from '../parts/table.tsx'
 
+// A column's `kind` is its CSS class: `p2` columns are hidden on narrow screens. `sr` text is for screen readers only.
 const ACL_COLUMNS = [
   { name: 'User' },
   { name: 'Can' },
@@ -59,7 +60,7 @@ const CHECKS: readonly (readonly [text: string, operation: Operation, type: AclR
   ['change the cluster', 'alter', 'cluster'],
 ]
 
-/** The permission check: a sentence with inputs, and its result. */
+/** A form that reads as a question, such as "Can [user] [write to topic] [name]?", followed by the result. */
 function AccessCheck() {
   const [user, setUser] = useState('')
   const [checkIndex, setCheckIndex] = useState(1)

@@ -1,14 +1,14 @@
-/** The balancing state, and the moves that balancing would make. */
+/** Shows the state of replica balancing, with buttons to start, pause and resume it. */
 import type { Balance } from '@stratalog/proto/http-api'
-import { openBalance } from '../actions/balance-actions.tsx'
+import { openBalanceDialog } from '../actions/balance-actions.tsx'
 import { callApi } from '../api/client.ts'
 import { mayAlterCluster } from '../api/session.ts'
 import { refreshAll, useSource } from '../api/source.ts'
 import { counted } from '../format/numbers.ts'
 import { SectionHead } from '../parts/basics.tsx'
-import { Section, sentence } from '../parts/section.tsx'
+import { Section, toSentence } from '../parts/section.tsx'
 
-const STATES: Readonly<Record<Balance['state'], string>> = {
+const STATE_TEXTS: Readonly<Record<Balance['state'], string>> = {
   idle: 'Nothing is moved until a broker joins or leaves.',
   balancing: 'Replicas are being moved at a throttled rate.',
   waiting: 'Waiting for an obstacle to clear.',
@@ -24,7 +24,7 @@ export function BalanceSection() {
         {({ state, obstacle, movingCount }) => (
           <>
             <p class="sum">
-              {STATES[state]} {obstacle !== null && sentence(obstacle)}{' '}
+              {STATE_TEXTS[state]} {obstacle !== null && toSentence(obstacle)}{' '}
               {movingCount > 0 && `${counted(movingCount, 'partition is', 'partitions are')} being moved.`}
             </p>
             {mayAlterCluster() && <Buttons isPaused={state === 'paused'} isIdle={state === 'idle'} />}
@@ -43,7 +43,7 @@ function Buttons({ isPaused, isIdle }: { readonly isPaused: boolean; readonly is
   return (
     <p class="buttons">
       {isIdle && (
-        <button type="button" onClick={openBalance}>
+        <button type="button" onClick={openBalanceDialog}>
           Balance now…
         </button>
       )}

@@ -10,20 +10,20 @@ import { closeDialog, FormButtons, openDialog } from '../frame/dialog.tsx'
 import { zone } from '../frame/preferences.ts'
 import { navigate, pageUrl, toRecord, toTopic } from '../frame/router.ts'
 import { StatusMessage } from '../parts/basics.tsx'
-import { sentence } from '../parts/section.tsx'
+import { toSentence } from '../parts/section.tsx'
 import { parseRecordPosition } from '../records/record-position.ts'
 
 const CHOICES = ['Newest', 'Oldest', 'At a time…', 'At an offset…', 'At a group’s offset…'] as const
 
-export function BeginMenu({ topic, partition }: { readonly topic: string; readonly partition: number }) {
+export function StartPositionMenu({ topic, partition }: { readonly topic: string; readonly partition: number }) {
   const choose = (choice: string): void => {
     if (choice === CHOICES[0]) navigate(toTopic(topic))
     else if (choice === CHOICES[1]) void openOldest(topic, partition)
     else if (choice === CHOICES[2])
-      openPrompt('Go to a time', 'Time, or how long ago', '10 min ago', (text) => timeAddress(topic, text))
+      openPrompt('Go to a time', 'Time, or how long ago', '10 min ago', (text) => urlForTime(topic, text))
     else if (choice === CHOICES[3]) {
-      openPrompt('Go to an offset', 'Partition@offset', `${partition}@0`, (text) => offsetAddress(topic, text))
-    } else void openGroups(topic)
+      openPrompt('Go to an offset', 'Partition@offset', `${partition}@0`, (text) => urlForOffset(topic, text))
+    } else void openGroupPrompt(topic)
   }
   return (
     <select
@@ -49,30 +49,30 @@ export async function oldestRecordUrl(topic: string, partition: number): Promise
 }
 
 async function openOldest(topic: string, partition: number): Promise<void> {
-  const address = await oldestRecordUrl(topic, partition).catch(() => null)
-  if (address !== null) navigate(address)
+  const url = await oldestRecordUrl(topic, partition).catch(() => null)
+  if (url !== null) navigate(url)
 }
 
-async function timeAddress(topic: string, text: string): Promise<string> {
+async function urlForTime(topic: string, text: string): Promise<string> {
   const atMs = parseTime(text, currentTime(), zone.value)
   if (atMs === null) throw new Error('Enter a time like 10 min ago, 03:07 or 2027-01-14 03:07.')
   return pageUrl(['topics', topic], { before: new Date(atMs).toISOString() })
 }
 
-async function offsetAddress(topic: string, text: string): Promise<string> {
+async function urlForOffset(topic: string, text: string): Promise<string> {
   const position = parseRecordPosition(text)
   if (position === null) throw new Error('Enter partition@offset, such as 7@48211907.')
   return toRecord(topic, position.partition, position.offset)
 }
 
-async function openGroups(topic: string): Promise<void> {
+async function openGroupPrompt(topic: string): Promise<void> {
   const response = await callApi('listTopicGroups', { topic }).catch(() => null)
   const names = (response?.groups ?? []).map(({ group }) => group)
-  openPrompt('Go to the offset of a group', 'Group', names[0] ?? '', (group) => groupAddress(topic, group), names)
+  openPrompt('Go to the offset of a group', 'Group', names[0] ?? '', (group) => urlForGroupOffset(topic, group), names)
 }
 
 /** Returns the URL of the committed offset in the partition where the group lags most. */
-async function groupAddress(topic: string, group: string): Promise<string> {
+async function urlForGroupOffset(topic: string, group: string): Promise<string> {
   const { partitions } = await callApi('describeGroup', { group })
   const committed = partitions.filter((each) => each.topic === topic && each.committedOffset !== null)
   const [mostLagging] = committed.sort((a, b) => (b.lagRecords ?? 0) - (a.lagRecords ?? 0))
@@ -80,29 +80,29 @@ async function groupAddress(topic: string, group: string): Promise<string> {
   return toRecord(topic, mostLagging.partition, mostLagging.committedOffset!)
 }
 
-type ResolveAddress = (text: string) => Promise<string>
+type ResolveUrl = (text: string) => Promise<string>
 
 function openPrompt(
   title: string,
   label: string,
   initialText: string,
-  resolveAddress: ResolveAddress,
+  resolveUrl: ResolveUrl,
   choices?: readonly string[],
 ): void {
   openDialog(title, () => (
-    <Prompt label={label} initialText={initialText} resolveAddress={resolveAddress} choices={choices ?? null} />
+    <Prompt label={label} initialText={initialText} resolveUrl={resolveUrl} choices={choices ?? null} />
   ))
 }
 
 function Prompt({
   label,
   initialText,
-  resolveAddress,
+  resolveUrl,
   choices,
 }: {
   readonly label: string
   readonly initialText: string
-  readonly resolveAddress: ResolveAddress
+  readonly resolveUrl: ResolveUrl
   readonly choices: readonly string[] | null
 }) {
   const [text, setText] = useState(initialText)
@@ -110,11 +110,11 @@ function Prompt({
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault()
     try {
-      const address = await resolveAddress(text.trim())
+      const url = await resolveUrl(text.trim())
       closeDialog()
-      navigate(address)
+      navigate(url)
     } catch (error) {
-      setProblem(error instanceof ApiResponseError ? sentence(error.message) : (error as Error).message)
+      setProblem(error instanceof ApiResponseError ? toSentence(error.message) : (error as Error).message)
     }
   }
   return (

@@ -1,4 +1,4 @@
-/** Plots of a broker's last hour. */
+/** Plots a broker's throughput and write latency over the last hour. */
 import { callApi } from '../api/client.ts'
 import { useSource } from '../api/source.ts'
 import { bytesText, shortBytes } from '../format/numbers.ts'
@@ -29,11 +29,13 @@ export function BrokerPlots({ brokerId }: { readonly brokerId: number }) {
                 values={values}
                 endAtMs={endAtMs}
                 measure="bytes"
-                show={(value, isShort) => `${isShort ? shortBytes(value) : bytesText(value)}/s`}
+                formatValue={(value, isShort) => `${isShort ? shortBytes(value) : bytesText(value)}/s`}
                 height={64}
               />
             ))}
-          {latest(writeP99Ms) !== null && <LatencyPlot values={writeP99Ms} endAtMs={endAtMs} height={82} hasTimes />}
+          {latest(writeP99Ms) !== null && (
+            <LatencyPlot values={writeP99Ms} endAtMs={endAtMs} height={82} showsTimeLabels />
+          )}
         </>
       )}
     </Section>

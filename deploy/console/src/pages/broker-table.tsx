@@ -6,6 +6,7 @@ import { Age, Amount, BytesPerSecond, Time } from '../parts/basics.tsx'
 import { Table } from '../parts/table.tsx'
 import { FractionBar } from '../plots/small.tsx'
 
+// The CSS classes `p2` and `p3` mark lower-priority content, which is hidden on narrow screens.
 const COLUMNS = [
   { name: 'Broker' },
   { name: 'State' },

@@ -51,7 +51,7 @@ export function Brokers({ brokerId }: { readonly brokerId: number | null }) {
 }
 
 /**
- * Summarizes the brokers' state and what would happen if one more failed, which tells the operator how urgent it is.
+ * Summarizes the brokers' state, and what would happen if one more broker failed, so that operators can judge the risk.
  */
 function summary({ brokers, partitions }: Cluster): string {
   const runningCount = brokers.filter(({ state }) => state !== 'unreachable').length
@@ -62,6 +62,7 @@ function summary({ brokers, partitions }: Cluster): string {
   if (partitions.leaderless > 0)
     return `${counts} ${counted(partitions.leaderless, 'partition')} cannot be written or read.`
   if (brokers.length === 1) return 'One broker: if it fails, nothing can be written or read.'
+  // `fragile` counts the partitions that would lose their majority if the most critical broker failed.
   return partitions.fragile > 0
     ? `${counts} If one more fails, up to ${counted(partitions.fragile, 'partition')} become unavailable.`
     : `${counts} Any one of them can fail without an outage.`
@@ -93,7 +94,7 @@ function BrokerPanel({ broker, problems }: { readonly broker: Broker; readonly p
         </>
       ) : (
         <>
-          {/* The links are omitted, because they would lead to this page. */}
+          {/* An empty `place` omits each problem's link, which would only lead back to this page. */}
           {brokerProblems.length > 0 && (
             <Problems problems={brokerProblems.map((problem) => ({ ...problem, place: {} }))} />
           )}

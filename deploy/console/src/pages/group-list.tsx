@@ -7,6 +7,7 @@ import { Duration, SeverityMark, type Tone } from '../parts/basics.tsx'
 import { LongTable } from '../parts/long-table.tsx'
 import { Trend } from '../plots/small.tsx'
 
+/** `kind` holds CSS classes: `num` aligns right, and `p2` and `p3` mark columns that narrow screens hide. */
 const COLUMNS = [
   { name: 'Group' },
   { name: 'Time lag', kind: 'num' },
@@ -21,9 +22,9 @@ const STATES: Readonly<Record<Group['state'], string>> = {
   reconciling: 'rebalancing',
   stable: 'stable',
 }
-const SHOWN_TOPICS = 3
-/** Minimum scale of the trend, so that a small lag is drawn small. */
-const SMALL_LAG = 50
+const SHOWN_TOPICS_MAX = 3
+/** The minimum range of the lag chart's y-axis, in records, so that a small lag does not fill the chart. */
+const LAG_SCALE_MIN = 50
 /** A group whose time lag reaches this value is shown with a warning. */
 const LAG_WARNING_MS = 600_000
 
@@ -75,14 +76,14 @@ function cellsOf(group: Group, trends: Trends) {
     <Trend
       values={trends.valuesOf(group.group)}
       tone={tone ?? ''}
-      scaleMin={SMALL_LAG}
+      scaleMin={LAG_SCALE_MIN}
       label="Records to read, the last hour"
     />,
     stateOf(group),
     integerText(group.memberCount),
     <span class="dim">
-      {topics.length === 0 ? UNKNOWN : topics.slice(0, SHOWN_TOPICS).join(', ')}
-      {topics.length > SHOWN_TOPICS && ` and ${counted(topics.length - SHOWN_TOPICS, 'more', 'more')}`}
+      {topics.length === 0 ? UNKNOWN : topics.slice(0, SHOWN_TOPICS_MAX).join(', ')}
+      {topics.length > SHOWN_TOPICS_MAX && ` and ${counted(topics.length - SHOWN_TOPICS_MAX, 'more', 'more')}`}
     </span>,
   ]
 }

@@ -1,19 +1,20 @@
-/** The page of a consumer group: its members and their partitions, and where and since when it is stuck, if it is. */
+/** The page of a consumer group. It shows the members, their partitions, and any partitions that are stuck. */
 import type { GroupDetails, GroupMember, GroupPartition, History, Stall } from '@stratalog/proto/http-api'
 import { openDeleteGroup, openResetOffsets } from '../actions/group-actions.tsx'
 import { callApi } from '../api/client.ts'
-import { mayChange } from '../api/session.ts'
+import { allowsChanges } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { durationText } from '../format/durations.ts'
 import { counted, integerOrUnknown, integerText, shortCount, UNKNOWN } from '../format/numbers.ts'
 import { pageUrl, toQueue, toRecord, toTopic } from '../frame/router.ts'
 import { Age, Duration, PageHead, SectionHead, StatusMessage, Time } from '../parts/basics.tsx'
-import { Section, sentence } from '../parts/section.tsx'
+import { Section, toSentence } from '../parts/section.tsx'
 import { Table } from '../parts/table.tsx'
 import { latest } from '../plots/scale.ts'
 import { TimePlot } from '../plots/time-plot.tsx'
 import { ProblemItem } from './problems.tsx'
 
+// The CSS classes `p2` and `p3` mark lower-priority content, which is hidden on narrow screens.
 const TOPIC_COLUMN = { name: 'Topic', kind: 'p3' }
 const COLUMNS = [
   { name: 'Member' },
@@ -33,7 +34,7 @@ export function GroupPage({ group }: { readonly group: string }) {
     <>
       <PageHead title={group} breadcrumb={<a href={pageUrl(['groups'])}>Consumer groups</a>}>
         <span class="grow" />
-        {details !== null && mayChange() && (
+        {details !== null && allowsChanges() && (
           <>
             {details.queues.length === 0 && (
               <button type="button" onClick={() => openResetOffsets(details)}>
@@ -105,7 +106,7 @@ function GroupStatus({ details }: { readonly details: GroupDetails }) {
       {members.length > 0 &&
         reasons.map((reason) => (
           <StatusMessage key={reason} tone="warn">
-            {sentence(reason)}
+            {toSentence(reason)}
           </StatusMessage>
         ))}
     </>
@@ -119,7 +120,7 @@ function StallItem({ stall, details }: { readonly stall: Stall; readonly details
   const name = nameOf(details.members.find((member) => member.memberId === memberId) ?? null, memberId)
   const links = [
     <a href={toRecord(topic, partition, offset)}>Open the record</a>,
-    mayChange() && (
+    allowsChanges() && (
       <button type="button" class="quiet" onClick={() => openResetOffsets(details, 'skip')}>
         Skip it…
       </button>
@@ -147,10 +148,10 @@ function LagPlot({ history, details }: { readonly history: History | null; reado
       values={history.lagRecords}
       endAtMs={history.endAtMs}
       measure="count"
-      show={(value, isShort) => (isShort ? shortCount(value) : integerText(value))}
+      formatValue={(value, isShort) => (isShort ? shortCount(value) : integerText(value))}
       height={132}
       isBad={stall !== undefined}
-      hasTimes
+      showsTimeLabels
       events={stall === undefined ? [] : [{ atMs: stall.sinceAtMs, label: `stuck on partition ${stall.partition}` }]}
     />
   )
@@ -259,13 +260,13 @@ function OwnerRows({
 }
 
 function PartitionCells({
-  partition: each,
+  partition: groupPartition,
   hasTopicColumn,
 }: {
   readonly partition: GroupPartition
   readonly hasTopicColumn: boolean
 }) {
-  const { topic, partition, committedOffset, committedAtMs, endOffset } = each
+  const { topic, partition, committedOffset, committedAtMs, endOffset } = groupPartition
   return (
     <>
       {hasTopicColumn && (
@@ -284,9 +285,9 @@ function PartitionCells({
         )}
       </td>
       <td class="num p2">{integerOrUnknown(endOffset)}</td>
-      <td class="num">{integerOrUnknown(each.lagRecords)}</td>
+      <td class="num">{integerOrUnknown(groupPartition.lagRecords)}</td>
       <td class="num p2">
-        <Duration ms={each.lagMs} />
+        <Duration ms={groupPartition.lagMs} />
       </td>
       <td class="num p2">
         {committedAtMs === null ? (

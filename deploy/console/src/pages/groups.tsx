@@ -36,12 +36,13 @@ export function Groups() {
 }
 
 function FilteredGroups({ response: { groups, errors } }: { readonly response: GroupAnswer }) {
-  const order = useRef<readonly string[]>([])
+  // The order of the last render, which is kept so that rows do not move when the data is refreshed.
+  const previousOrder = useRef<readonly string[]>([])
   const keyOf = ({ group }: Group): string => group
-  const sorted = inPreviousOrder([...groups].sort(byUrgency), keyOf, order.current)
-  order.current = sorted.map(keyOf)
+  const sorted = inPreviousOrder([...groups].sort(byUrgency), keyOf, previousOrder.current)
+  previousOrder.current = sorted.map(keyOf)
   const matches = matcher(filterText())
-  const found = sorted.filter(({ group, topics }) => matches(`${group} ${topics.join(' ')}`))
+  const matchingGroups = sorted.filter(({ group, topics }) => matches(`${group} ${topics.join(' ')}`))
   if (groups.length === 0 && errors.length === 0) {
     return (
       <div class="empty">
@@ -54,7 +55,7 @@ function FilteredGroups({ response: { groups, errors } }: { readonly response: G
     <>
       <ErrorList errors={errors} />
       <FilterInput label="Filter groups" placeholder="Filter by group or topic" />
-      {found.length === 0 ? (
+      {matchingGroups.length === 0 ? (
         <p class="empty">
           No group matches.{' '}
           <button type="button" class="quiet" onClick={() => replaceQuery({ q: '' })}>
@@ -62,7 +63,7 @@ function FilteredGroups({ response: { groups, errors } }: { readonly response: G
           </button>
         </p>
       ) : (
-        <GroupList groups={found} />
+        <GroupList groups={matchingGroups} />
       )}
     </>
   )

@@ -9,7 +9,7 @@ import { urlOf } from '../api/client.ts'
 export interface LiveState {
   /** The records to show, the newest first. */
   readonly records: readonly ApiRecord[]
-  /** New records that are not shown yet. */
+  /** Number of new records that are not shown yet. */
   readonly waitingCount: number
   /** The fraction of new records that the broker sent; below 1 if it samples. */
   readonly share: number
@@ -20,12 +20,15 @@ export interface LiveState {
 const SHOWN_MAX = 500
 const INITIAL_STATE: LiveState = { records: [], waitingCount: 0, share: 1, error: null }
 
-/** @param isHeld whether the user is reading the list. */
-export function useLive(
+/**
+ * Follows the topic's new records while `isOn` is true. The returned `resume` shows the records that were held back.
+ * @param isUserReading whether the user is reading the list.
+ */
+export function useLiveRecords(
   topic: string,
   filter: string,
   isOn: boolean,
-  isHeld: () => boolean,
+  isUserReading: () => boolean,
 ): LiveState & { readonly resume: () => void } {
   const [state, setState] = useState(INITIAL_STATE)
   const waiting = useRef<{ records: ApiRecord[]; count: number }>({ records: [], count: 0 })
@@ -48,7 +51,7 @@ export function useLive(
       waiting.current.records = [...records.sort(newestFirst), ...waiting.current.records].slice(0, SHOWN_MAX)
       waiting.current.count += records.length
       setState((previous) => ({ ...previous, share, waitingCount: waiting.current.count }))
-      if (!isHeld()) resume()
+      if (!isUserReading()) resume()
     })
     source.addEventListener('problem', (event) => {
       // Close the stream, or the browser would reconnect automatically.

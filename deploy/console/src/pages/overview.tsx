@@ -35,14 +35,14 @@ const NOTABLE_LAG_MS = 10_000
 
 export function Overview() {
   const cluster = useCluster()
-  // Polled until the first topic exists.
+  // Polls every 5 s until the first topic exists.
   const topics = useSource(
     'first topic',
     () => callApi('listTopics', { limit: 1 }),
     ({ total }) => (total === 0 ? 5000 : 0),
   )
-  const isNew = topics.data.value?.total === 0 && (cluster.data.value?.problems.length ?? 0) === 0
-  if (isNew) return <Welcome brokerCount={cluster.data.value?.brokers.length ?? 0} />
+  const showsWelcome = topics.data.value?.total === 0 && (cluster.data.value?.problems.length ?? 0) === 0
+  if (showsWelcome) return <Welcome brokerCount={cluster.data.value?.brokers.length ?? 0} />
   return (
     <Section source={cluster} rows={8}>
       {(data) => (
@@ -124,8 +124,8 @@ function HealthSummary({ cluster }: { readonly cluster: Cluster }) {
 
 function groupDetail(groups: readonly Group[]): string {
   if (groups.length === 0) return 'none yet'
-  const highest = Math.max(...groups.map(({ lagMs }) => lagMs ?? 0))
-  return highest < NOTABLE_LAG_MS ? 'all keep up' : `highest lag ${durationText(highest)}`
+  const highestLagMs = Math.max(...groups.map(({ lagMs }) => lagMs ?? 0))
+  return highestLagMs < NOTABLE_LAG_MS ? 'all keep up' : `highest lag ${durationText(highestLagMs)}`
 }
 
 function SummaryItem({
@@ -157,7 +157,8 @@ function eventsOf({ problems }: Cluster): PlotEvent[] {
 }
 
 /**
- * Whether all brokers started within the last hour. They keep no earlier history, so a long plot would be mostly empty.
+ * Whether all brokers started within the last hour. Brokers keep no history from before their start, so a plot of a
+ * longer range would be mostly empty.
  */
 function isRecentlyStarted({ brokers }: Cluster): boolean {
   const oldestAtMs = Math.min(...brokers.flatMap(({ startedAtMs }) => startedAtMs ?? []))
@@ -206,7 +207,7 @@ function TrafficPlots({ history, events }: { readonly history: History; readonly
         values={recordsInPerSecond}
         endAtMs={endAtMs}
         measure="count"
-        show={(value, isShort) => (isShort ? `${shortCount(value)}/s` : `${perSecond(value).text} /s`)}
+        formatValue={(value, isShort) => (isShort ? `${shortCount(value)}/s` : `${perSecond(value).text} /s`)}
         events={events}
         height={88}
       />
@@ -215,7 +216,7 @@ function TrafficPlots({ history, events }: { readonly history: History; readonly
         endAtMs={endAtMs}
         events={unlabeledEvents}
         height={latest(lagMs) === null ? 86 : 68}
-        hasTimes={latest(lagMs) === null}
+        showsTimeLabels={latest(lagMs) === null}
       />
       {latest(lagMs) !== null && (
         <TimePlot
@@ -223,11 +224,11 @@ function TrafficPlots({ history, events }: { readonly history: History; readonly
           values={lagMs}
           endAtMs={endAtMs}
           measure="ms"
-          show={(value) => durationText(value)}
+          formatValue={(value) => durationText(value)}
           events={unlabeledEvents}
           height={86}
           isBad={isLagHigh}
-          hasTimes
+          showsTimeLabels
         />
       )}
     </>
@@ -263,8 +264,8 @@ function Changes() {
 }
 
 /** Renders a change. If its text starts with the name of the topic or group, that name becomes a link. */
-function ChangeText({ change: { text, place: changed } }: { readonly change: Change }) {
-  const { topic, group } = changed
+function ChangeText({ change: { text, place: subject } }: { readonly change: Change }) {
+  const { topic, group } = subject
   const name = topic ?? group
   if (name === undefined || !text.startsWith(name)) return text
   return (

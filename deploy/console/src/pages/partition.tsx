@@ -2,7 +2,7 @@
 import type { PartitionDetails, Replica, Topic } from '@stratalog/proto/http-api'
 import { openDeleteRecords, openMove, openTransfer } from '../actions/partition-actions.tsx'
 import { callApi } from '../api/client.ts'
-import { mayAlterCluster, mayDo } from '../api/session.ts'
+import { mayAlterCluster, mayDoOnTopic } from '../api/session.ts'
 import { refreshAll, useSource } from '../api/source.ts'
 import { counted, integerOrUnknown } from '../format/numbers.ts'
 import { toBroker, toTopic } from '../frame/router.ts'
@@ -11,6 +11,7 @@ import { Section } from '../parts/section.tsx'
 import { Table } from '../parts/table.tsx'
 import { Leaderships, ReplicaEnds, Segments } from '../plots/log-plots.tsx'
 
+/** `kind` holds CSS classes: `num` formats a column of numbers, and `p2` and `p3` hide a column on narrow screens. */
 const COLUMNS = [
   { name: 'Broker' },
   { name: 'Role' },
@@ -100,7 +101,7 @@ function PartitionStatus({
   const inSyncCount = replicas.filter(({ isCaughtUp, isLive }) => isCaughtUp && isLive).length
   // A majority of all replicas must be available.
   const toleratedFailureCount = inSyncCount - (Math.floor(replicas.length / 2) + 1)
-  const condition =
+  const inSyncText =
     inSyncCount === replicas.length
       ? `All ${counted(replicas.length, 'replica')} ${replicas.length === 1 ? 'is' : 'are'} in sync`
       : `${inSyncCount} of ${counted(replicas.length, 'replica')} ${inSyncCount === 1 ? 'is' : 'are'} in sync`
@@ -120,7 +121,7 @@ function PartitionStatus({
           .{' '}
         </>
       )}
-      {condition}
+      {inSyncText}
       {leaderId !== null &&
         (toleratedFailureCount > 0
           ? `: ${toleratedFailureCount === 1 ? 'any one' : `any ${toleratedFailureCount}`} can fail.`
@@ -157,7 +158,7 @@ function ReplicaTable({ details: { replicas, flushedEndOffsets } }: { readonly d
 function Buttons({ topic, details, topicInfo }: PartitionProps & { readonly topicInfo: Topic | null }) {
   const { partition, targetReplicas, replicas } = details
   const isMoving = targetReplicas !== null && targetReplicas.length > 0
-  const cancel = async (): Promise<void> => {
+  const cancelMove = async (): Promise<void> => {
     await callApi('cancelMove', { topic, partition })
     await refreshAll()
   }
@@ -170,7 +171,7 @@ function Buttons({ topic, details, topicInfo }: PartitionProps & { readonly topi
       )}
       {mayAlterCluster() &&
         (isMoving ? (
-          <button type="button" onClick={cancel}>
+          <button type="button" onClick={cancelMove}>
             Cancel the move
           </button>
         ) : (
@@ -178,7 +179,7 @@ function Buttons({ topic, details, topicInfo }: PartitionProps & { readonly topi
             Move replicas…
           </button>
         ))}
-      {mayDo(topicInfo, 'delete') && (
+      {mayDoOnTopic(topicInfo, 'delete') && (
         <button type="button" class="danger" onClick={() => openDeleteRecords({ topic, details })}>
           Delete records…
         </button>

@@ -3,7 +3,7 @@ import type { Partition, Topic } from '@stratalog/proto/http-api'
 import { openAddPartitions } from '../actions/topic-actions.tsx'
 import { callApi } from '../api/client.ts'
 import { useCluster } from '../api/cluster.ts'
-import { mayDo } from '../api/session.ts'
+import { mayDoOnTopic } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { counted, integerOrUnknown, UNKNOWN } from '../format/numbers.ts'
 import { toBroker, toTopic } from '../frame/router.ts'
@@ -12,6 +12,7 @@ import { Section } from '../parts/section.tsx'
 import { Table } from '../parts/table.tsx'
 import { FractionBar } from '../plots/small.tsx'
 
+/** `kind` holds CSS classes: `num` aligns right, and `p2` and `p3` mark columns that narrow pages hide. */
 const COLUMNS = [
   { name: 'Partition', kind: 'num' },
   { name: 'Leader', kind: 'num' },
@@ -29,7 +30,7 @@ export function Partitions({ topic, topicInfo }: { readonly topic: string; reado
   return (
     <Section source={source} rows={6}>
       {({ partitions }) => {
-        const largestCount = Math.max(1, ...partitions.map((each) => countOf(each) ?? 0))
+        const largestCount = Math.max(1, ...partitions.map((each) => estimatedRecordCount(each) ?? 0))
         return (
           <>
             <HealthNotice partitions={partitions} />
@@ -38,7 +39,7 @@ export function Partitions({ topic, topicInfo }: { readonly topic: string; reado
                 <PartitionRow key={each.partition} topic={topic} partition={each} largestCount={largestCount} />
               ))}
             </Table>
-            {topicInfo !== null && mayDo(topicInfo, 'alter') && (
+            {topicInfo !== null && mayDoOnTopic(topicInfo, 'alter') && (
               <p class="buttons">
                 <button type="button" onClick={() => openAddPartitions(topicInfo)}>
                   Add partitions…
@@ -52,8 +53,8 @@ export function Partitions({ topic, topicInfo }: { readonly topic: string; reado
   )
 }
 
-/** Estimates the record count from the offsets. It includes compaction gaps and control batches. */
-function countOf({ logStartOffset, endOffset }: Partition): number | null {
+/** Estimates the record count from the offsets. The estimate includes compaction gaps and control batches. */
+function estimatedRecordCount({ logStartOffset, endOffset }: Partition): number | null {
   return logStartOffset === null || endOffset === null ? null : endOffset - logStartOffset
 }
 
@@ -97,7 +98,7 @@ function PartitionRow({
   readonly largestCount: number
 }) {
   const { partition, leaderId, replicas, problems, targetReplicas } = each
-  const count = countOf(each)
+  const count = estimatedRecordCount(each)
   const inSyncCount = replicas.filter(({ isCaughtUp, isLive }) => isCaughtUp && isLive).length
   const tone = problems.includes('leaderless')
     ? 'bad'

@@ -1,9 +1,9 @@
-/** The list of problems, each with its impact, its duration and a link to the cause. */
+/** The list of cluster health problems, each with its impact, its duration and a link to the cause. */
 import type { Place, Problem } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
 import { pageUrl, toBroker, toGroup, toRecord, toTopic } from '../frame/router.ts'
 import { Age, Command, SeverityMark, type Tone } from '../parts/basics.tsx'
-import { sentence } from '../parts/section.tsx'
+import { toSentence } from '../parts/section.tsx'
 
 export function toneOf({ severity }: Problem): Tone {
   return severity === 'urgent' ? 'bad' : 'warn'
@@ -22,7 +22,7 @@ export function Problems({ problems }: { readonly problems: readonly Problem[] }
             sinceAtMs={problem.sinceAtMs}
             links={links}
           >
-            <p>{sentence(problem.text)}</p>
+            <p>{toSentence(problem.text)}</p>
             {links.length === 0 && problem.command !== null && <Command text={problem.command} />}
           </ProblemItem>
         )

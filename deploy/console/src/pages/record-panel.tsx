@@ -18,6 +18,7 @@ import { oldestRecordUrl } from './begin-menu.tsx'
 import { keyText } from './record-table.tsx'
 import { RecordValue } from './record-value.tsx'
 
+/** The number of records before and after this one with which its field types are compared. */
 const NEIGHBOURS_PER_SIDE = 30
 const COMPRESSION_NAMES: Readonly<Record<string, string>> = { none: 'not compressed' }
 
@@ -31,8 +32,8 @@ export function RecordPanel({ topic, position: { partition, offset } }: RecordPa
     callApi('readRecord', { topic, partition, offset }),
   )
   const details = source.data.value
-  const before = details === null ? Math.max(0, offset - 1) : details.previousOffset
-  const after = details === null ? offset + 1 : details.nextOffset
+  const previousOffset = details === null ? Math.max(0, offset - 1) : details.previousOffset
+  const nextOffset = details === null ? offset + 1 : details.nextOffset
   return (
     <aside class="record" aria-label={`Record ${topic} ${partition}@${offset}`}>
       <div class="record-head">
@@ -40,13 +41,13 @@ export function RecordPanel({ topic, position: { partition, offset } }: RecordPa
           Partition {partition}, offset <span class="num">{integerText(offset)}</span>
         </h2>
         <span class="pager">
-          {before !== null && (
-            <a href={toRecord(topic, partition, before)} aria-label="Record before">
+          {previousOffset !== null && (
+            <a href={toRecord(topic, partition, previousOffset)} aria-label="Record before">
               ←
             </a>
           )}
-          {after !== null && (
-            <a href={toRecord(topic, partition, after)} aria-label="Record after">
+          {nextOffset !== null && (
+            <a href={toRecord(topic, partition, nextOffset)} aria-label="Record after">
               →
             </a>
           )}
@@ -66,10 +67,10 @@ export function RecordPanel({ topic, position: { partition, offset } }: RecordPa
  */
 function OldestLink({ topic, partition }: { readonly topic: string; readonly partition: number }) {
   const source = useSource(`oldest ${topic} ${partition}`, () => oldestRecordUrl(topic, partition), 0)
-  const address = source.data.value
-  return address === null ? null : (
+  const url = source.data.value
+  return url === null ? null : (
     <p>
-      <a href={address}>Open the oldest record of partition {partition}</a>
+      <a href={url}>Open the oldest record of partition {partition}</a>
     </p>
   )
 }
@@ -109,7 +110,7 @@ function Details({ topic, details }: { readonly topic: string; readonly details:
           <a href={toGroup(group)}>{group}</a>,
           stuckGroups.some((each) => each.group === group)
             ? 'processing'
-            : readingState(hasRead, offset - committedOffset),
+            : readStatusText(hasRead, offset - committedOffset),
         ])}
       />
       <ErrorList errors={problems} />
@@ -151,11 +152,11 @@ function isStalledAt(stall: Stall | null, topic: string, { partition, offset }: 
   return stall !== null && stall.topic === topic && stall.partition === partition && stall.offset === offset
 }
 
-function readingState(hasRead: boolean, offsetsBefore: number): string {
+function readStatusText(hasRead: boolean, unreadCountBefore: number): string {
   if (hasRead) return 'read'
-  return offsetsBefore === 0
+  return unreadCountBefore === 0
     ? 'not read yet, the next one'
-    : `not read yet, ${counted(offsetsBefore, 'record')} before it`
+    : `not read yet, ${counted(unreadCountBefore, 'record')} before it`
 }
 
 function TypeMismatchNotice({ mismatches }: { readonly mismatches: readonly TypeMismatch[] }) {

@@ -7,6 +7,7 @@ export interface SearchState {
   /** The matches so far, the newest first. */
   readonly records: readonly ApiRecord[]
   readonly searchedCount: number
+  /** The timestamp back to which the search has got, in ms since 1970; null while unknown. */
   readonly searchedBackToMs: number | null
   readonly isRunning: boolean
   /** Whether all records were searched. */
@@ -62,7 +63,7 @@ class SearchRun {
   #state: SearchState = { ...INITIAL_STATE, isRunning: false }
   #cursor: string | null = null
   #wantedCount = 0
-  #pending: AbortController | null = null
+  #runningSearch: AbortController | null = null
   #isDisposed = false
 
   constructor(request: SearchRequest, onStateChange: (state: SearchState) => void) {
@@ -72,11 +73,11 @@ class SearchRun {
 
   loadMore(): void {
     this.#wantedCount = this.#state.records.length + PAGE_SIZE
-    if (this.#pending === null && !this.#state.isComplete) void this.#search()
+    if (this.#runningSearch === null && !this.#state.isComplete) void this.#search()
   }
 
   stop(): void {
-    this.#pending?.abort()
+    this.#runningSearch?.abort()
   }
 
   dispose(): void {
@@ -85,17 +86,17 @@ class SearchRun {
   }
 
   async #search(): Promise<void> {
-    const pending = new AbortController()
-    this.#pending = pending
+    const controller = new AbortController()
+    this.#runningSearch = controller
     this.#set({ isRunning: true, error: null })
     try {
       while (this.#state.records.length < this.#wantedCount && !this.#state.isComplete)
-        await this.#searchNextChunk(pending.signal)
+        await this.#searchNextChunk(controller.signal)
     } catch (error) {
       if (error instanceof ApiResponseError) this.#set({ error: error.error })
-      else if (!(error instanceof UnreachableError) && !pending.signal.aborted) throw error
+      else if (!(error instanceof UnreachableError) && !controller.signal.aborted) throw error
     }
-    this.#pending = null
+    this.#runningSearch = null
     this.#set({ isRunning: false })
   }
 

@@ -13,10 +13,10 @@ import { recordFields } from '../records/record-fields.ts'
 import type { RecordPosition } from '../records/record-position.ts'
 
 /** Cell texts are cut to this length, which is more than fits into a row. */
-const TEXT_LENGTH = 400
+const TEXT_LENGTH_MAX = 400
 /**
- * The CSS classes of the field columns, by position. The first column is shown even on phones. The last ones appear
- * only on wide pages without an open record panel.
+ * The CSS classes of the field columns, by position. `p2`, `fifth` and `late` hide a column below increasing widths. So
+ * the first column is shown even on phones, and the last ones only on wide pages without an open record panel.
  */
 const FIELD_CLASSES = ['field', 'field p2', 'field p2', 'field p2', 'field fifth', 'field late', 'field late']
 
@@ -101,10 +101,10 @@ function RecordRow({
   readonly isNew: boolean
 }) {
   const { partition, offset, timestamp } = record
-  const address = toRecord(topic, partition, offset)
+  const recordUrl = toRecord(topic, partition, offset)
   const fields = columns.length === 0 ? null : recordFields(record)
   const openRecord = (event: MouseEvent): void => {
-    if ((event.target as Element).closest('a') === null && String(getSelection()) === '') navigate(address)
+    if ((event.target as Element).closest('a') === null && String(getSelection()) === '') navigate(recordUrl)
   }
   return (
     <tr class={`${isOpen ? 'open' : ''} ${isNew ? 'new' : ''}`} onClick={openRecord}>
@@ -118,7 +118,7 @@ function RecordRow({
       </td>
       <td class="num p3">{partition}</td>
       <td class="num">
-        <a href={address}>{integerText(offset)}</a>
+        <a href={recordUrl}>{integerText(offset)}</a>
       </td>
       <td class="p2 key">
         <code>{keyText(record)}</code>
@@ -127,11 +127,11 @@ function RecordRow({
         const field = fields?.get(path)
         const isTypeMismatch =
           fields !== null && (field === undefined || (field.kind !== kind && field.kind !== 'null'))
-        const text = field === undefined ? UNKNOWN : visibleText(field.text.slice(0, TEXT_LENGTH))
+        const text = field === undefined ? UNKNOWN : visibleText(field.text.slice(0, TEXT_LENGTH_MAX))
         return (
           <td key={path} class={`${fieldClass(kind, index)}${isTypeMismatch ? ' odd' : ''}`}>
             {field?.kind === 'string' && !isTypeMismatch
-              ? visibleText(stringOf(field.text).slice(0, TEXT_LENGTH))
+              ? visibleText(stringOf(field.text).slice(0, TEXT_LENGTH_MAX))
               : text}
           </td>
         )
@@ -153,6 +153,6 @@ export function keyText({ key, keyBase64 }: ApiRecord): string {
 }
 
 function valueText({ value, valueBase64 }: ApiRecord): string {
-  if (valueBase64 !== undefined) return `base64 ${valueBase64.slice(0, TEXT_LENGTH)}`
-  return value === null || value === undefined ? 'null' : visibleText(value.slice(0, TEXT_LENGTH))
+  if (valueBase64 !== undefined) return `base64 ${valueBase64.slice(0, TEXT_LENGTH_MAX)}`
+  return value === null || value === undefined ? 'null' : visibleText(value.slice(0, TEXT_LENGTH_MAX))
 }

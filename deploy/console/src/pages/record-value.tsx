@@ -9,8 +9,8 @@ import { isObjectText, linesOf } from '../records/json-text.ts'
 
 type ViewMode = 'json' | 'text' | 'bytes'
 
-/** Rendering more than this slows the page down. The download has the whole value. */
-const SHOWN_BYTES = 256 * 1024
+/** The most that is rendered of a value, because more would slow the page down. The download has the whole value. */
+const SHOWN_BYTES_MAX = 256 * 1024
 
 export function RecordValue({
   record,
@@ -18,7 +18,9 @@ export function RecordValue({
   downloadUrl,
   label = 'Value',
 }: {
+  /** `valueBytes` is the full size of the value. It is set only if the value is truncated. */
   readonly record: Pick<ApiRecord, 'value' | 'valueBase64' | 'valueBytes'>
+  /** The paths of the JSON fields to highlight, because their type differs from that in neighbouring records. */
   readonly mismatchedPaths: readonly string[]
   /** The download URL of the whole value; null if there is none. */
   readonly downloadUrl: string | null
@@ -53,9 +55,9 @@ export function RecordValue({
         // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be focusable
         <section class="value-box" tabIndex={0} aria-label={label}>
           {viewMode === 'json' && (
-            <JsonText text={(value ?? '').slice(0, SHOWN_BYTES)} mismatchedPaths={mismatchedPaths} />
+            <JsonText text={(value ?? '').slice(0, SHOWN_BYTES_MAX)} mismatchedPaths={mismatchedPaths} />
           )}
-          {viewMode === 'text' && <pre>{visibleLines((value ?? '').slice(0, SHOWN_BYTES))}</pre>}
+          {viewMode === 'text' && <pre>{visibleLines((value ?? '').slice(0, SHOWN_BYTES_MAX))}</pre>}
           {viewMode === 'bytes' && <Bytes value={value ?? ''} base64={valueBase64 ?? null} />}
         </section>
       )}
@@ -90,7 +92,7 @@ function JsonText({ text, mismatchedPaths }: { readonly text: string; readonly m
 function Bytes({ value, base64 }: { readonly value: string; readonly base64: string | null }) {
   const rows = useMemo(() => {
     const bytes = base64 === null ? new TextEncoder().encode(value) : bytesOfBase64(base64)
-    return hexRows(bytes.subarray(0, SHOWN_BYTES))
+    return hexRows(bytes.subarray(0, SHOWN_BYTES_MAX))
   }, [value, base64])
   return <pre class="hex">{rows}</pre>
 }

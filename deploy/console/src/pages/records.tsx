@@ -14,8 +14,8 @@ import { filterText } from '../parts/filter-input.tsx'
 import { ErrorList, Section } from '../parts/section.tsx'
 import { CliCommand } from '../parts/shell.tsx'
 import { partitionOf, type RecordPosition, withPartition } from '../records/record-position.ts'
-import { BeginMenu } from './begin-menu.tsx'
-import { useLive } from './live-records.ts'
+import { StartPositionMenu } from './begin-menu.tsx'
+import { useLiveRecords } from './live-records.ts'
 import { RecordPanel } from './record-panel.tsx'
 import { type Search, useSearch } from './record-search.ts'
 import { RecordTable } from './record-table.tsx'
@@ -23,7 +23,7 @@ import { TimeStrip } from './time-strip.tsx'
 
 export interface RecordsProps {
   readonly topic: string
-  /** The record that is open. */
+  /** The position of the record that is shown in the detail panel; null if none is. */
   readonly openPosition: RecordPosition | null
   readonly partitionCount: number | null
 }
@@ -34,13 +34,13 @@ const VIEWS: readonly (readonly [View, string])[] = [
   ['fields', 'Fields'],
   ['text', 'Text'],
 ]
-/** The numbers of records after and before the open record that are listed with it. */
+/** How many records after and before the open record are listed with it. */
 const RECORDS_AFTER = 8
 const RECORDS_BEFORE = 50
 
 export function Records({ topic, openPosition, partitionCount }: RecordsProps) {
   const [isLive, setIsLive] = useState(false)
-  const isText = address.value.query.get('view') === 'text'
+  const isTextView = address.value.query.get('view') === 'text'
   const partition = openPosition?.partition ?? partitionOf(filterText())
   return (
     <div class={openPosition === null ? '' : 'split'}>
@@ -57,7 +57,7 @@ export function Records({ topic, openPosition, partitionCount }: RecordsProps) {
             value={filterText()}
             onInput={(event) => replaceQuery({ q: event.currentTarget.value })}
           />
-          <BeginMenu topic={topic} partition={partition ?? 0} />
+          <StartPositionMenu topic={topic} partition={partition ?? 0} />
           <PartitionMenu count={partitionCount ?? 1} partition={partition} />
           <button type="button" id="live" aria-pressed={isLive} onClick={() => setIsLive(!isLive)}>
             <span class="dot" />
@@ -65,11 +65,11 @@ export function Records({ topic, openPosition, partitionCount }: RecordsProps) {
           </button>
         </div>
         {isLive ? (
-          <LiveList topic={topic} isText={isText} openPosition={openPosition} />
+          <LiveList topic={topic} isTextView={isTextView} openPosition={openPosition} />
         ) : openPosition !== null && filterText() === '' ? (
-          <NeighbourList topic={topic} isText={isText} openPosition={openPosition} />
+          <NeighbourList topic={topic} isTextView={isTextView} openPosition={openPosition} />
         ) : (
-          <SearchResultList topic={topic} isText={isText} openPosition={openPosition} />
+          <SearchResultList topic={topic} isTextView={isTextView} openPosition={openPosition} />
         )}
       </div>
       {openPosition !== null && (
@@ -101,19 +101,19 @@ function PartitionMenu({ count, partition }: { readonly count: number; readonly 
 
 interface ListProps {
   readonly topic: string
-  readonly isText: boolean
+  readonly isTextView: boolean
   readonly openPosition: RecordPosition | null
 }
 
 /** The list's description and its view selector. */
-function ListHead({ isText, children }: { readonly isText: boolean; readonly children: ComponentChildren }) {
+function ListHead({ isTextView, children }: { readonly isTextView: boolean; readonly children: ComponentChildren }) {
   return (
     <div class="found-line">
       <p role="status">{children}</p>
       <Choice
         label="Show values as"
         choices={VIEWS}
-        value={isText ? 'text' : 'fields'}
+        value={isTextView ? 'text' : 'fields'}
         onChoose={(view) => replaceQuery({ view: view === 'text' ? view : null })}
       />
     </div>
@@ -121,7 +121,7 @@ function ListHead({ isText, children }: { readonly isText: boolean; readonly chi
 }
 
 /** The newest records, or those that match the filter. */
-function SearchResultList({ topic, isText, openPosition }: ListProps) {
+function SearchResultList({ topic, isTextView, openPosition }: ListProps) {
   const before = address.value.query.get('before')
   const beforeMs = before === null || Number.isNaN(Date.parse(before)) ? null : Date.parse(before)
   const filter = filterText()
@@ -132,12 +132,12 @@ function SearchResultList({ topic, isText, openPosition }: ListProps) {
   return (
     <>
       {openPosition === null && <TimeStrip topic={topic} />}
-      <ListHead isText={isText}>
+      <ListHead isTextView={isTextView}>
         {filter === '' ? <NewestText beforeMs={beforeMs} topic={topic} /> : <SearchText search={search} />}
       </ListHead>
       <ErrorList errors={error === null ? problems : [error, ...problems]} />
       {(records.length > 0 || isRunning) && (
-        <RecordTable topic={topic} records={records} isText={isText} openPosition={openPosition} isLive={false} />
+        <RecordTable topic={topic} records={records} isText={isTextView} openPosition={openPosition} isLive={false} />
       )}
       {filter === '' && records.length > 0 && !isComplete && (
         <p class="more">
@@ -197,7 +197,8 @@ function NoRecords({ topic }: { readonly topic: string }) {
   )
 }
 
-function NeighbourList({ topic, isText, openPosition }: ListProps) {
+/** The records before and after the open record in its partition. */
+function NeighbourList({ topic, isTextView, openPosition }: ListProps) {
   const { partition, offset } = openPosition!
   const source = useSource(
     `around ${topic} ${partition}@${offset}`,
@@ -210,13 +211,13 @@ function NeighbourList({ topic, isText, openPosition }: ListProps) {
   )
   return (
     <>
-      <ListHead isText={isText}>
+      <ListHead isTextView={isTextView}>
         {`Around offset ${integerText(offset)} of partition ${partition}. `}
         <a href={toTopic(topic)}>Show newest</a>
       </ListHead>
       <Section source={source} rows={20}>
         {(records) => (
-          <RecordTable topic={topic} records={records} isText={isText} openPosition={openPosition} isLive={false} />
+          <RecordTable topic={topic} records={records} isText={isTextView} openPosition={openPosition} isLive={false} />
         )}
       </Section>
     </>
@@ -237,7 +238,7 @@ async function readFromOffsetOrStart({ topic, partition, from, limit }: ReadRang
   return (await callApi('readRecords', { topic, partition, from: 'earliest', limit })).records
 }
 
-function LiveList({ topic, isText, openPosition }: ListProps) {
+function LiveList({ topic, isTextView, openPosition }: ListProps) {
   const isUserReading = (): boolean => {
     const table = document.querySelector('.records')
     return (
@@ -245,11 +246,12 @@ function LiveList({ topic, isText, openPosition }: ListProps) {
       table?.querySelector('tbody')?.contains(document.activeElement) === true
     )
   }
-  const { records, waitingCount, share, error, resume } = useLive(topic, filterText(), true, isUserReading)
+  // `share` is the fraction of the records that is shown. It is below 1 while the live tail is sampled.
+  const { records, waitingCount, share, error, resume } = useLiveRecords(topic, filterText(), true, isUserReading)
   const isPaused = waitingCount > 0
   return (
     <>
-      <ListHead isText={isText}>
+      <ListHead isTextView={isTextView}>
         {isPaused && 'Paused. '}
         {isPaused && (
           <button
@@ -271,7 +273,7 @@ function LiveList({ topic, isText, openPosition }: ListProps) {
         )}
       </ListHead>
       {error !== null && <ErrorList errors={[error]} />}
-      <RecordTable topic={topic} records={records} isText={isText} openPosition={openPosition} isLive />
+      <RecordTable topic={topic} records={records} isText={isTextView} openPosition={openPosition} isLive />
     </>
   )
 }

@@ -17,23 +17,23 @@ const LABEL_WIDTH = 110
 
 export function TimeStrip({ topic }: { readonly topic: string }) {
   const source = useSource(`activity ${topic}`, () => callApi('readActivity', { topic, parts: BUCKET_COUNT }), 60_000)
-  const [box, width] = useWidth<HTMLDivElement>()
-  const [hovered, setHovered] = useState<number | null>(null)
+  const [containerRef, width] = useWidth<HTMLDivElement>()
+  const [hoveredIndex, setHoveredIndex] = useState<number | null>(null)
   const activity = source.data.value
   const counts = activity?.counts ?? []
   const startAtMs = activity?.startAtMs ?? null
   // Hide the strip only once the response shows no activity. Until then it keeps its space, so that rows do not shift.
   if (activity !== null && startAtMs === null) return null
   const bucketMs = activity === null || startAtMs === null ? 0 : (activity.endAtMs - startAtMs) / counts.length
-  const largest = Math.max(1, ...counts)
+  const largestCount = Math.max(1, ...counts)
   const barWidth = width / Math.max(1, counts.length)
-  const endOf = (index: number): number => startAtMs! + (index + 1) * bucketMs
+  const bucketEndMs = (index: number): number => startAtMs! + (index + 1) * bucketMs
   const indexAt = (event: MouseEvent): number =>
     Math.min(counts.length - 1, Math.max(0, Math.floor(event.offsetX / barWidth)))
   const total = counts.reduce((sum, count) => sum + count, 0)
   return (
     <figure class="plot strip">
-      <div ref={box} style={{ height: `${HEIGHT}px` }}>
+      <div ref={containerRef} style={{ height: `${HEIGHT}px` }}>
         {width > 0 && startAtMs !== null && (
           // biome-ignore lint/a11y/useKeyWithClickEvents: "At a time…" does the same by keyboard
           <svg
@@ -41,19 +41,19 @@ export function TimeStrip({ topic }: { readonly topic: string }) {
             height={HEIGHT}
             role="img"
             aria-label={`${integerText(total)} records since ${dayText(startAtMs, activity!.endAtMs, zone.value)}`}
-            onPointerMove={(event) => setHovered(indexAt(event))}
-            onPointerLeave={() => setHovered(null)}
+            onPointerMove={(event) => setHoveredIndex(indexAt(event))}
+            onPointerLeave={() => setHoveredIndex(null)}
             onClick={(event) => {
               const index = indexAt(event)
-              replaceQuery({ before: index === counts.length - 1 ? null : new Date(endOf(index)).toISOString() })
+              replaceQuery({ before: index === counts.length - 1 ? null : new Date(bucketEndMs(index)).toISOString() })
             }}
           >
             {counts.map((count, index) => {
-              const height = count === 0 ? 0 : Math.max(1, (count / largest) * BAR_HEIGHT)
+              const height = count === 0 ? 0 : Math.max(1, (count / largestCount) * BAR_HEIGHT)
               return (
                 <rect
                   key={index}
-                  class={index === hovered ? 'segment active' : 'segment'}
+                  class={index === hoveredIndex ? 'segment active' : 'segment'}
                   x={index * barWidth}
                   y={BAR_HEIGHT + 2 - height}
                   width={Math.max(1, barWidth - 1)}
@@ -61,11 +61,11 @@ export function TimeStrip({ topic }: { readonly topic: string }) {
                 />
               )
             })}
-            {hovered === null ? (
+            {hoveredIndex === null ? (
               <AxisLabels startAtMs={startAtMs} endAtMs={activity!.endAtMs} width={width} />
             ) : (
-              <text class="name" x={Math.min(hovered * barWidth, width - 170)} y={HEIGHT - 2}>
-                {`${integerText(counts[hovered]!)} until ${timeText(endOf(hovered), activity!.endAtMs)}`}
+              <text class="name" x={Math.min(hoveredIndex * barWidth, width - 170)} y={HEIGHT - 2}>
+                {`${integerText(counts[hoveredIndex]!)} until ${timeText(bucketEndMs(hoveredIndex), activity!.endAtMs)}`}
               </text>
             )}
           </svg>
@@ -89,7 +89,7 @@ function AxisLabels({
   readonly endAtMs: number
   readonly width: number
 }) {
-  const isLong = endAtMs - startAtMs > 3 * 86_400_000
+  const showsDatesOnly = endAtMs - startAtMs > 3 * 86_400_000
   const x = (atMs: number): number => ((atMs - startAtMs) / (endAtMs - startAtMs)) * width
   const times = axisTimes(startAtMs, endAtMs, Math.max(1, width / LABEL_WIDTH), zone.value).filter(
     (atMs) => x(atMs) < width - LABEL_WIDTH / 2,
@@ -98,7 +98,7 @@ function AxisLabels({
     <>
       {(times.length === 0 ? [startAtMs] : times).map((atMs) => (
         <text key={atMs} x={x(atMs)} y={HEIGHT - 2}>
-          {isLong ? dayText(atMs, endAtMs, zone.value) : timeText(atMs, endAtMs)}
+          {showsDatesOnly ? dayText(atMs, endAtMs, zone.value) : timeText(atMs, endAtMs)}
         </text>
       ))}
     </>

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Topic } from '@stratalog/proto/http-api'
-import { readSort, sortTopics } from './topic-order.ts'
+import { parseSort, sortTopics } from './topic-order.ts'
 
 function topic(name: string, change: Partial<Topic> = {}): Topic {
   return {
@@ -29,7 +29,7 @@ test('topics are sorted by the chosen column, then by name', () => {
     topic('a', { logBytes: 9, groups: [{ ...group, lagMs: 0, isStuck: true }] }),
   ]
   const names = (sort: string): string =>
-    sortTopics(topics, readSort(sort))
+    sortTopics(topics, parseSort(sort))
       .map(({ name }) => name)
       .join('')
   assert.deepEqual(['name', 'rate', 'size', 'retention', 'lag', 'partitions'].map(names), [
@@ -40,6 +40,6 @@ test('topics are sorted by the chosen column, then by name', () => {
     'acb',
     'abc',
   ])
-  assert.equal(readSort('nonsense'), 'rate')
-  assert.equal(readSort(null), 'rate')
+  assert.equal(parseSort('nonsense'), 'rate')
+  assert.equal(parseSort(null), 'rate')
 })

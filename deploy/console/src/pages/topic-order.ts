@@ -8,11 +8,11 @@ const SORT_VALUES: Readonly<Record<Exclude<TopicSort, 'name'>, (topic: Topic) =>
   rate: ({ recordsInPerSecond }) => recordsInPerSecond ?? -1,
   size: ({ logBytes }) => logBytes ?? -1,
   retention: ({ retentionMs }) => retentionMs ?? Number.POSITIVE_INFINITY,
-  // Topics without consumers come last.
+  // Topics with a stuck consumer group come first, and topics without consumers come last.
   lag: ({ groups }) => Math.max(-1, ...groups.map(({ isStuck, lagMs }) => (lagMs ?? 0) + (isStuck ? 1e15 : 0))),
 }
 
-export function readSort(text: string | null): TopicSort {
+export function parseSort(text: string | null): TopicSort {
   return text === 'name' || (text !== null && text in SORT_VALUES) ? (text as TopicSort) : 'rate'
 }
 

@@ -2,13 +2,14 @@
 import type { Setting, Topic } from '@stratalog/proto/http-api'
 import { openChangeSetting, openDeleteTopic } from '../actions/topic-actions.tsx'
 import { callApi } from '../api/client.ts'
-import { mayDo } from '../api/session.ts'
+import { mayDoOnTopic } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
-import { withUnit } from '../format/setting-values.ts'
+import { formatWithUnit } from '../format/setting-values.ts'
 import { SectionHead } from '../parts/basics.tsx'
 import { Section } from '../parts/section.tsx'
 import { Table } from '../parts/table.tsx'
 
+// CSS classes: `num` aligns right, `p2` and `p3` are hidden on narrow pages, and `sr` is only for screen readers.
 const COLUMNS = [
   { name: 'Setting' },
   { name: 'Value', kind: 'num' },
@@ -29,13 +30,13 @@ export function TopicSettings({ topic, topicInfo }: { readonly topic: string; re
                 key={setting.name}
                 topic={topic}
                 setting={setting}
-                isChangeable={mayDo(topicInfo, 'alter-configs')}
+                isChangeable={mayDoOnTopic(topicInfo, 'alter-configs')}
               />
             ))}
           </Table>
         )}
       </Section>
-      {topicInfo !== null && mayDo(topicInfo, 'delete') && (
+      {topicInfo !== null && mayDoOnTopic(topicInfo, 'delete') && (
         <>
           <SectionHead title="Delete" />
           <button type="button" class="danger" onClick={() => openDeleteTopic(topicInfo)}>
@@ -57,19 +58,19 @@ function SettingRow({
   readonly isChangeable: boolean
 }) {
   const { name, value, source, inherited, unit, text } = setting
-  const readable = withUnit(value, unit)
+  const valueWithUnit = formatWithUnit(value, unit)
   return (
     <tr>
       <td>
         <code>{name}</code>
       </td>
       <td class="num">
-        {readable !== null && `${readable} `}
-        {readable === null ? value || 'empty' : <span class="dim p3 raw">{value}</span>}
+        {valueWithUnit !== null && `${valueWithUnit} `}
+        {valueWithUnit === null ? value || 'empty' : <span class="dim p3 raw">{value}</span>}
       </td>
       <td class="p2">
         {source === 'topic' ? (
-          `this topic, else ${withUnit(inherited, unit) ?? (inherited || 'empty')}`
+          `this topic, else ${formatWithUnit(inherited, unit) ?? (inherited || 'empty')}`
         ) : (
           <span class="dim">{source}</span>
         )}

@@ -29,6 +29,7 @@ export function TopicPage({
 }: {
   readonly name: string
   readonly tab: string
+  /** The path segment after the tab: a record position (`PARTITION@OFFSET`) or a partition number. */
   readonly item: string | null
 }) {
   const source = useSource(`topic ${name}`, () => callApi('describeTopic', { topic: name }))

@@ -15,7 +15,7 @@ import { LongTable } from '../parts/long-table.tsx'
 import { Section } from '../parts/section.tsx'
 import { inPreviousOrder } from '../parts/steady-order.ts'
 import { Trend } from '../plots/small.tsx'
-import { readSort, sortTopics, type TopicSort } from './topic-order.ts'
+import { parseSort, sortTopics, type TopicSort } from './topic-order.ts'
 
 const COLUMNS = [
   { name: 'Topic', sort: 'name' },
@@ -27,18 +27,18 @@ const COLUMNS = [
   { name: 'Consumer groups', kind: 'p2', sort: 'lag' },
 ]
 /** The most topics that the broker returns in one response. */
-const LOADED_MAX = 20_000
-/** Polls less often with thousands of topics, because the response is large. */
+const LOADED_TOPICS_MAX = 20_000
+/** The poll interval. It is longer with thousands of topics, because the response is then large. */
 const pollIntervalMs = ({ total }: TopicList): number => (total > 1000 ? 60_000 : 10_000)
 const LAG_WARNING_MS = 60_000
 
 export function Topics() {
-  const source = useSource('topics', () => callApi('listTopics', { limit: LOADED_MAX }), pollIntervalMs)
+  const source = useSource('topics', () => callApi('listTopics', { limit: LOADED_TOPICS_MAX }), pollIntervalMs)
   const list = source.data.value
   return (
     <>
       <PageHead title="Topics">
-        {list !== null && <FoundCount list={list} />}
+        {list !== null && <MatchCount list={list} />}
         <span class="grow" />
         {mayCreateTopics() && (
           <button type="button" onClick={openCreateTopic}>
@@ -53,7 +53,7 @@ export function Topics() {
   )
 }
 
-function FoundCount({ list: { topics, total } }: { readonly list: TopicList }) {
+function MatchCount({ list: { topics, total } }: { readonly list: TopicList }) {
   const filter = filterText()
   const matches = matcher(filter)
   const found = filter === '' ? total : topics.filter(({ name }) => matches(name)).length
@@ -66,7 +66,7 @@ function FoundCount({ list: { topics, total } }: { readonly list: TopicList }) {
 }
 
 function FilteredTopics({ list: { topics } }: { readonly list: TopicList }) {
-  const sort = readSort(route.value.query.get('sort'))
+  const sort = parseSort(route.value.query.get('sort'))
   const filter = filterText()
   const shown = useStableTopicOrder(topics, sort)
   const trends = useTrends('topics')

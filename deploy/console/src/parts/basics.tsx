@@ -7,7 +7,7 @@ import { bytes, bytesPerSecond, perSecond, type Quantity, UNKNOWN } from '../for
 import { dateTime, longTime, shortTime } from '../format/times.ts'
 import { zone } from '../frame/preferences.ts'
 
-/** The severity of a mark. `bad` is urgent and drawn as a filled square; `warn` is drawn as an outlined square. */
+/** The severity of a status icon. `bad` is urgent and drawn as a filled square, `warn` as an outlined square. */
 export type Tone = 'bad' | 'warn'
 
 export function SeverityMark({ tone, label }: { readonly tone: Tone; readonly label?: string }) {
@@ -32,7 +32,10 @@ export function StatusMessage({
   )
 }
 
-/** A number and its unit. Set `mixed` if a column has different units: they get equal widths, so that numbers align. */
+/**
+ * A number and its unit. Set `mixed` in a table column whose rows have different units. All units then get the same
+ * width, so that the numbers align.
+ */
 export function Amount({
   quantity: { text, unit },
   mixed = false,
@@ -73,7 +76,7 @@ export function Age({ atMs }: { readonly atMs: OptionalNumber }) {
   return typeof atMs === 'number' ? durationText(Math.max(0, Math.floor((now() - atMs) / 1000) * 1000)) : UNKNOWN
 }
 
-/** A time in the chosen zone. Both zones and the age are in its tooltip. */
+/** A time in the time zone that the user selected. Its tooltip shows UTC, local time and the time relative to now. */
 export function Time({ atMs, exact = false }: { readonly atMs: OptionalNumber; readonly exact?: boolean }) {
   if (typeof atMs !== 'number') return UNKNOWN
   const text = exact ? longTime(atMs, currentTime(), zone.value) : shortTime(atMs, currentTime(), zone.value)

@@ -1,12 +1,12 @@
 /** The input that filters a list. The `/` key focuses it, and its text is stored in the URL. */
-import { letterKeys } from '../frame/preferences.ts'
+import { singleKeyShortcuts } from '../frame/preferences.ts'
 import { replaceQuery, route } from '../frame/router.ts'
 
 export function filterText(): string {
   return route.value.query.get('q') ?? ''
 }
 
-/** Returns a case-insensitive test of whether a text contains all words of the filter. */
+/** Returns a predicate that checks whether a text contains all words of the filter, ignoring case. */
 export function matcher(filter: string): (text: string) => boolean {
   const words = filter.toLowerCase().split(/\s+/)
   return (text) => {
@@ -28,7 +28,7 @@ export function FilterInput({ label, placeholder }: { readonly label: string; re
         value={filterText()}
         onInput={(event) => replaceQuery({ q: event.currentTarget.value })}
       />
-      {letterKeys.value === 'on' && <kbd>/</kbd>}
+      {singleKeyShortcuts.value === 'on' && <kbd>/</kbd>}
     </div>
   )
 }

@@ -18,9 +18,11 @@ export interface LongTableProps<Item> {
   readonly columns: readonly LongColumn[]
   readonly items: readonly Item[]
   readonly keyOf: (item: Item) => string
+  /** Returns the CSS class of an item's row. */
   readonly toneOf?: (item: Item) => string
   /** Returns one cell per column. */
   readonly cellsOf: (item: Item) => readonly ComponentChildren[]
+  /** The `sort` value of the column by which the items are sorted. */
   readonly sort?: string
   /** Called with the keys of the visible and nearby rows when they change. */
   readonly onVisible?: (keys: readonly string[]) => void
@@ -31,10 +33,10 @@ const OVERSCAN_ROWS = 10
 /** Visible rows are reported in blocks, so that scrolling by a row or two triggers no request. */
 const BLOCK_ROWS = 50
 const NARROW_MEDIA_QUERY = '(max-width: 700px)'
-const ROW_HEIGHT = 30
-const TOUCH_ROW_HEIGHT = 48
+const ROW_HEIGHT_PX = 30
+const TOUCH_ROW_HEIGHT_PX = 48
 
-interface Span {
+interface RowRange {
   readonly first: number
   readonly end: number
 }
@@ -115,11 +117,11 @@ function useRowHeight(): number {
     query.addEventListener('change', onChange)
     return () => query.removeEventListener('change', onChange)
   }, [])
-  return isNarrow ? TOUCH_ROW_HEIGHT : ROW_HEIGHT
+  return isNarrow ? TOUCH_ROW_HEIGHT_PX : ROW_HEIGHT_PX
 }
 
-function useVisibleSpan(body: { readonly current: HTMLElement | null }, rowHeight: number, count: number): Span {
-  const [span, setSpan] = useState<Span>({ first: 0, end: 50 })
+function useVisibleSpan(body: { readonly current: HTMLElement | null }, rowHeight: number, count: number): RowRange {
+  const [span, setSpan] = useState<RowRange>({ first: 0, end: 50 })
   useLayoutEffect(() => {
     const updateSpan = (): void => {
       const top = Math.max(0, -body.current!.getBoundingClientRect().top)

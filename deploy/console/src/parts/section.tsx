@@ -35,12 +35,12 @@ export function Section<Data>({
 export function ErrorMessage({ error }: { readonly error: ApiError }) {
   return (
     <StatusMessage tone="bad" label="Error">
-      {sentence(error.message)} <span class="dim">{sentence(error.hint)}</span>
+      {toSentence(error.message)} <span class="dim">{toSentence(error.hint)}</span>
     </StatusMessage>
   )
 }
 
-/** Explains why a list is incomplete. Only the first error is shown, because they usually share a cause. */
+/** Shows the errors that left a list incomplete. All but the first are collapsed, as they usually share a cause. */
 export function ErrorList({ errors }: { readonly errors: readonly ApiError[] }) {
   const [first, ...others] = errors
   if (first === undefined) return null
@@ -60,7 +60,7 @@ export function ErrorList({ errors }: { readonly errors: readonly ApiError[] }) 
 }
 
 /** Turns a broker message into a sentence. Broker messages start in lower case and have no full stop. */
-export function sentence(text: string): string {
+export function toSentence(text: string): string {
   if (text === '') return ''
   const end = /[.!?]$/.test(text) ? '' : '.'
   return /^[a-z]+(?:\s|$)/.test(text) ? `${text[0]!.toUpperCase()}${text.slice(1)}${end}` : `${text}${end}`

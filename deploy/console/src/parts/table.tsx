@@ -1,4 +1,4 @@
-/** A native table in a frame that scrolls where the page is too narrow for it. */
+/** An HTML table in a container that scrolls horizontally if the page is too narrow for the table. */
 import type { ComponentChildren } from 'preact'
 
 export interface TableColumn {
@@ -16,7 +16,7 @@ export function Table({
   readonly label: string
   readonly columns: readonly TableColumn[]
   readonly className?: string
-  /** Its rows. */
+  /** The table's rows. */
   readonly children: ComponentChildren
 }) {
   return (

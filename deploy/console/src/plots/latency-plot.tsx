@@ -3,13 +3,13 @@ import { durationText } from '../format/durations.ts'
 import { threeDigits } from '../format/numbers.ts'
 import { TimePlot, type TimePlotProps } from './time-plot.tsx'
 
-export function LatencyPlot(props: Omit<TimePlotProps, 'title' | 'measure' | 'show'>) {
+export function LatencyPlot(props: Omit<TimePlotProps, 'title' | 'measure' | 'formatValue'>) {
   return (
     <TimePlot
       {...props}
       title="Write latency, 99th percentile"
       measure="ms"
-      show={(value, isShort) => (isShort ? durationText(value) : `${threeDigits(value)} ms`)}
+      formatValue={(value, isShort) => (isShort ? durationText(value) : `${threeDigits(value)} ms`)}
     />
   )
 }

@@ -12,7 +12,7 @@ const WIDE_PLOT_WIDTH = 560
 
 /** Plots the log end offsets of all replicas on one axis. The axis starts a little below the lowest offset. */
 export function ReplicaEnds({ details: { replicas, highWatermark } }: { readonly details: PartitionDetails }) {
-  const [box, width] = useWidth<HTMLDivElement>()
+  const [containerRef, width] = useWidth<HTMLDivElement>()
   const ends = replicas.flatMap(({ logEndOffset }) => logEndOffset ?? [])
   const end = Math.max(1, highWatermark ?? 0, ...ends)
   const largestLag = end - Math.min(end, ...ends)
@@ -26,7 +26,7 @@ export function ReplicaEnds({ details: { replicas, highWatermark } }: { readonly
   )
   return (
     <figure class="plot">
-      <div ref={box} style={{ height: `${height}px` }}>
+      <div ref={containerRef} style={{ height: `${height}px` }}>
         {width > 0 && (
           <svg width={width} height={height} role="img" aria-label={`Ends of the replicas. ${label.join(', ')}`}>
             {replicas.map(({ brokerId, role, isLive, logEndOffset }, row) => {
@@ -82,22 +82,23 @@ export function ReplicaEnds({ details: { replicas, highWatermark } }: { readonly
   )
 }
 
-/** Minimum width of the current leadership, so that its label always fits. */
-const CURRENT_WIDTH = 130
+/** Minimum width in pixels of the current leader's bar, so that its label always fits. */
+const CURRENT_LEADER_WIDTH_MIN = 130
 
 /** Returns the start of each leadership and the end of the last one, in pixels. */
 function leadershipEdges(startsAtMs: readonly number[], nowMs: number, width: number): number[] {
   const [first = nowMs] = startsAtMs
   const last = startsAtMs.at(-1) ?? nowMs
   const proportionalWidth = ((nowMs - last) / Math.max(1, nowMs - first)) * width
-  const currentWidth = startsAtMs.length === 1 ? width : Math.max(proportionalWidth, Math.min(CURRENT_WIDTH, width / 3))
+  const currentWidth =
+    startsAtMs.length === 1 ? width : Math.max(proportionalWidth, Math.min(CURRENT_LEADER_WIDTH_MIN, width / 3))
   const edge = (atMs: number): number => ((atMs - first) / Math.max(1, last - first)) * (width - currentWidth)
   return [...startsAtMs.map(edge), width]
 }
 
 /** The known leader history. */
 export function Leaderships({ leaders }: { readonly leaders: readonly Leadership[] }) {
-  const [box, width] = useWidth<HTMLDivElement>()
+  const [containerRef, width] = useWidth<HTMLDivElement>()
   const withStartTime = leaders.filter(({ sinceAtMs }) => sinceAtMs !== null)
   const nowMs = currentTime()
   const edges = leadershipEdges(
@@ -118,7 +119,7 @@ export function Leaderships({ leaders }: { readonly leaders: readonly Leadership
   const label = withStartTime.map((each) => `epoch ${each.leaderEpoch}: ${name(each)}`).join(', ')
   return (
     <figure class="plot">
-      <div ref={box} style={{ height: '42px' }}>
+      <div ref={containerRef} style={{ height: '42px' }}>
         {width > 0 && (
           <svg width={width} height={42} role="img" aria-label={`Leaders. ${label}`}>
             {withStartTime.map((each, index) => {
@@ -154,7 +155,7 @@ export function Leaderships({ leaders }: { readonly leaders: readonly Leadership
 
 /** Plots the segments by size; the last one is the active segment. */
 export function Segments({ segments }: { readonly segments: readonly Segment[] }) {
-  const [box, width] = useWidth<HTMLDivElement>()
+  const [containerRef, width] = useWidth<HTMLDivElement>()
   const largest = Math.max(1, ...segments.map(({ bytes }) => bytes))
   const barWidth = Math.min(120, width / segments.length)
   const [oldest] = segments
@@ -165,7 +166,7 @@ export function Segments({ segments }: { readonly segments: readonly Segment[] }
       : shortTime(oldest.newestAtMs, currentTime(), zone.value)
   return (
     <figure class="plot">
-      <div ref={box} style={{ height: '46px' }}>
+      <div ref={containerRef} style={{ height: '46px' }}>
         {width > 0 && (
           <svg
             width={width}

@@ -5,13 +5,13 @@ import type { Zone } from '../format/times.ts'
 export type Measure = 'count' | 'ms' | 'bytes'
 
 const MINUTE_MS = 60_000
-const MINUTES_BETWEEN_TIMES = [1, 5, 15, 30, 60, 120, 240, 480, 1440, 2880, 7200, 14_400, 43_200, 129_600]
-const ROUND_MS = [
+const TIME_LABEL_STEP_MINUTES = [1, 5, 15, 30, 60, 120, 240, 480, 1440, 2880, 7200, 14_400, 43_200, 129_600]
+const DURATION_STEPS_MS = [
   ...[1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10_000, 20_000, 30_000],
   ...[1, 2, 5, 10, 20, 30, 60, 120, 240, 480, 1440, 2880, 7200, 14_400].map((minutes) => minutes * MINUTE_MS),
 ]
 
-/** Returns the values of the grid lines: 0, and from one to about `count` values above it. */
+/** Returns the values of the grid lines: 0, followed by up to about `count` round values that do not exceed `max`. */
 export function gridValues(max: number, count: number, measure: Measure): number[] {
   if (max <= 0) return [0]
   const step = roundStep(max / (count + 1), measure)
@@ -20,7 +20,7 @@ export function gridValues(max: number, count: number, measure: Measure): number
 
 /** Returns the smallest round number that is at least `minimum`. */
 function roundStep(minimum: number, measure: Measure): number {
-  const durationStep = measure === 'ms' ? ROUND_MS.find((step) => step >= minimum) : undefined
+  const durationStep = measure === 'ms' ? DURATION_STEPS_MS.find((step) => step >= minimum) : undefined
   if (durationStep !== undefined) return durationStep
   const base = measure === 'bytes' ? 1024 ** Math.max(0, Math.floor(Math.log(minimum) / Math.log(1024))) : 1
   const power = 10 ** Math.floor(Math.log10(minimum / base))
@@ -30,9 +30,9 @@ function roundStep(minimum: number, measure: Measure): number {
 /** Returns round times for the axis labels, at most about `countMax`. */
 export function axisTimes(startAtMs: number, endAtMs: number, countMax: number, zone: Zone): number[] {
   const minutes = (endAtMs - startAtMs) / MINUTE_MS
-  const stepMs = (MINUTES_BETWEEN_TIMES.find((step) => minutes / step <= countMax) ?? 525_600) * MINUTE_MS
-  const shiftMs = zone === 'UTC' ? 0 : new Date(endAtMs).getTimezoneOffset() * MINUTE_MS
-  const first = Math.ceil((startAtMs - shiftMs) / stepMs) * stepMs + shiftMs
+  const stepMs = (TIME_LABEL_STEP_MINUTES.find((step) => minutes / step <= countMax) ?? 525_600) * MINUTE_MS
+  const zoneOffsetMs = zone === 'UTC' ? 0 : new Date(endAtMs).getTimezoneOffset() * MINUTE_MS
+  const first = Math.ceil((startAtMs - zoneOffsetMs) / stepMs) * stepMs + zoneOffsetMs
   const times: number[] = []
   for (let time = first; time <= endAtMs; time += stepMs) times.push(time)
   return times

@@ -14,7 +14,7 @@ export function Trend({
 }: {
   readonly values: readonly (number | null)[]
   readonly tone?: 'bad' | 'warn' | ''
-  /** Minimum scale, so that a lag of three records is drawn small. */
+  /** The y-axis extends at least to this value, so that a lag of a few records does not look large. */
   readonly scaleMin?: number
   readonly label: string
 }) {

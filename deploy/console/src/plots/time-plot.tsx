@@ -15,19 +15,20 @@ export interface TimePlotProps {
   readonly values: readonly (number | null)[]
   /** Time of the last value; values are one minute apart. */
   readonly endAtMs: number
+  /** The kind of value, which determines the steps of the value axis. */
   readonly measure: Measure
   /** Formats a value. `isShort` requests the compact form for axis labels. */
-  readonly show: (value: number, isShort: boolean) => string
+  readonly formatValue: (value: number, isShort: boolean) => string
   readonly height: number
   /** Whether the line is drawn in the colour for urgent problems. */
   readonly isBad?: boolean
   /** Whether to show time labels. In a stack, only the lowest plot has them. */
-  readonly hasTimes?: boolean
+  readonly showsTimeLabels?: boolean
   readonly events?: readonly PlotEvent[]
 }
 
 const MINUTE_MS = 60_000
-const SCALE_WIDTH = 52
+const VALUE_AXIS_WIDTH = 52
 const TIME_LABEL_WIDTH = 110
 const HEADROOM = 1.06
 
@@ -35,13 +36,13 @@ const HEADROOM = 1.06
 const pointerPosition = signal<number | null>(null)
 
 export function TimePlot(props: TimePlotProps) {
-  const { title, values, endAtMs, show, height } = props
+  const { title, values, endAtMs, formatValue, height } = props
   const [box, width] = useWidth<HTMLDivElement>()
   const latestValue = latest(values)
   const index = pointerPosition.value === null ? null : Math.round(pointerPosition.value * (values.length - 1))
   const hovered = index === null ? null : (values[index] ?? null)
   const shown = index === null ? latestValue : hovered
-  const reading = shown === null ? 'unknown' : show(shown, false)
+  const reading = shown === null ? 'unknown' : formatValue(shown, false)
   const time = index === null ? '' : minuteText(endAtMs - (values.length - 1 - index) * MINUTE_MS, zone.value)
   return (
     <figure class="plot">
@@ -58,10 +59,22 @@ export function TimePlot(props: TimePlotProps) {
 }
 
 function Lines(props: TimePlotProps & { readonly width: number; readonly latestValue: number | null }) {
-  const { title, values, endAtMs, measure, show, height, isBad, hasTimes, events = [], width, latestValue } = props
+  const {
+    title,
+    values,
+    endAtMs,
+    measure,
+    formatValue,
+    height,
+    isBad,
+    showsTimeLabels: hasTimeLabels,
+    events = [],
+    width,
+    latestValue,
+  } = props
   const top = events.some(({ label }) => label !== '') ? 16 : 5
-  const bottom = height - (hasTimes ? 19 : 4)
-  const right = width - SCALE_WIDTH
+  const bottom = height - (hasTimeLabels ? 19 : 4)
+  const right = width - VALUE_AXIS_WIDTH
   const max = largest(values) * HEADROOM || 1
   const startAtMs = endAtMs - (values.length - 1) * MINUTE_MS
   const x = (index: number): number => (index / Math.max(1, values.length - 1)) * right
@@ -75,7 +88,7 @@ function Lines(props: TimePlotProps & { readonly width: number; readonly latestV
       width={width}
       height={height}
       role="img"
-      aria-label={`${title}: ${latestValue === null ? 'unknown' : `now ${show(latestValue, false)}`}`}
+      aria-label={`${title}: ${latestValue === null ? 'unknown' : `now ${formatValue(latestValue, false)}`}`}
       onPointerMove={onPointerMove}
       onPointerLeave={() => {
         pointerPosition.value = null
@@ -85,11 +98,11 @@ function Lines(props: TimePlotProps & { readonly width: number; readonly latestV
         <g key={value}>
           <line class={value === 0 ? 'base' : 'grid'} x1={0} x2={right} y1={y(value)} y2={y(value)} />
           <text x={right + 6} y={y(value) + 4}>
-            {value === 0 ? '0' : show(value, true)}
+            {value === 0 ? '0' : formatValue(value, true)}
           </text>
         </g>
       ))}
-      {hasTimes && <Times startAtMs={startAtMs} endAtMs={endAtMs} xOf={xOf} y={height - 4} right={right} />}
+      {hasTimeLabels && <TimeLabels startAtMs={startAtMs} endAtMs={endAtMs} xOf={xOf} y={height - 4} right={right} />}
       {events.map(({ atMs, label }) => (
         <EventLine key={`${atMs} ${label}`} x={xOf(atMs)} bottom={bottom} right={right} label={label} />
       ))}
@@ -109,7 +122,7 @@ interface TimesProps {
   readonly right: number
 }
 
-function Times({ startAtMs, endAtMs, xOf, y, right }: TimesProps) {
+function TimeLabels({ startAtMs, endAtMs, xOf, y, right }: TimesProps) {
   const times = axisTimes(startAtMs, endAtMs, Math.max(2, right / TIME_LABEL_WIDTH), zone.value)
   return (
     <>

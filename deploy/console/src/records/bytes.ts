@@ -12,8 +12,8 @@ export function hexRows(bytes: Uint8Array): string {
   for (let start = 0; start < bytes.length; start += ROW_BYTES) {
     const row = [...bytes.subarray(start, start + ROW_BYTES)]
     const digits = row.map((byte) => byte.toString(16).padStart(2, '0')).join(' ')
-    const letters = row.map((byte) => (byte > 31 && byte < 127 ? String.fromCharCode(byte) : '·')).join('')
-    rows.push(`${start.toString(16).padStart(4, '0')}  ${digits.padEnd(ROW_BYTES * 3 - 1)}  ${letters}`)
+    const asciiText = row.map((byte) => (byte > 31 && byte < 127 ? String.fromCharCode(byte) : '·')).join('')
+    rows.push(`${start.toString(16).padStart(4, '0')}  ${digits.padEnd(ROW_BYTES * 3 - 1)}  ${asciiText}`)
   }
   return rows.join('\n')
 }

@@ -45,13 +45,13 @@ const KIND_NAMES: Readonly<Record<JsonKind, string>> = {
  * @returns the fields that vary, ids last; empty if plain text is more informative.
  */
 export function columnsOf(records: readonly (Fields | null)[]): Column[] {
-  const all = records.slice(0, SAMPLE_SIZE)
-  const objects = all.filter((fields) => fields !== null)
-  if (objects.length === 0 || objects.length < all.length * COMMON_FRACTION) return []
+  const sample = records.slice(0, SAMPLE_SIZE)
+  const objects = sample.filter((fields) => fields !== null)
+  if (objects.length === 0 || objects.length < sample.length * COMMON_FRACTION) return []
   const paths = new Set(objects.flatMap((fields) => [...fields.keys()]))
   return [...paths]
     .map((path) => fieldStatistics(path, objects))
-    .filter(({ count, differentCount: distinctCount }) => {
+    .filter(({ count, distinctCount }) => {
       return count >= objects.length * COMMON_FRACTION && (distinctCount > 1 || objects.length === 1)
     })
     .sort((a, b) => Number(a.isId) - Number(b.isId))
@@ -62,13 +62,13 @@ export function columnsOf(records: readonly (Fields | null)[]): Column[] {
 function fieldStatistics(path: string, objects: readonly Fields[]) {
   const values = objects.flatMap((fields) => fields.get(path) ?? [])
   const distinctCount = new Set(values.map(({ text }) => text)).size
-  const length = Math.max(...values.map(({ text }) => text.length))
-  const isId = objects.length > 1 && distinctCount > values.length * ID_DISTINCT_FRACTION && length > ID_LENGTH
+  const longestLength = Math.max(...values.map(({ text }) => text.length))
+  const isId = objects.length > 1 && distinctCount > values.length * ID_DISTINCT_FRACTION && longestLength > ID_LENGTH
   return {
     path,
     kind: mostCommon(values.map(({ kind }) => kind)),
     count: values.length,
-    differentCount: distinctCount,
+    distinctCount,
     isId,
   }
 }

@@ -11,6 +11,7 @@ export interface JsonField {
   readonly text: string
 }
 
+/** `name` is a field name, `word` is `true`, `false` or `null`, and `sign` is punctuation. */
 export type TokenKind = 'name' | 'string' | 'number' | 'word' | 'sign'
 
 export interface JsonLine {
@@ -26,7 +27,7 @@ function tokensOf(text: string): string[] {
   return text.match(TOKENS) ?? []
 }
 
-/** Whether a value looks like a JSON object, even if only its beginning is there. */
+/** Whether the text looks like a JSON object, even if it is truncated. */
 export function isObjectText(text: string): boolean {
   return /^\s*\{\s*(?:"|\})/.test(text)
 }
@@ -47,7 +48,7 @@ export function stringOf(token: string): string {
   }
 }
 
-/** The values of an object by path. An array counts as one value. */
+/** Returns the leaf values of a JSON object by dotted path. An array counts as one value. */
 export function fieldsOf(text: string): Map<string, JsonField> {
   const fields = new Map<string, JsonField>()
   const path: string[] = []

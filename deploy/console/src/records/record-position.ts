@@ -1,4 +1,4 @@
-/** Parses record positions as they appear in URLs and user input: `payments.settled 7@48211907`. */
+/** Parses record positions (`TOPIC PARTITION@OFFSET`) in URLs and user input, and builds terms of the record filter. */
 
 export interface RecordPosition {
   readonly partition: number
@@ -14,7 +14,7 @@ export function parseRecordPosition(text: string): RecordPosition | null {
   return Number.isSafeInteger(partition) && Number.isSafeInteger(offset) ? { partition, offset } : null
 }
 
-/** Parses a topic and a record position, separated by spaces, a hyphen or a slash as in logs. */
+/** Parses a topic and a record position, separated by spaces, a hyphen or a slash: `orders-7@48211907`. */
 export function parseTopicPosition(text: string): (RecordPosition & { readonly topic: string }) | null {
   const parts = /^([\w.-]+?)[\s/-]+(\d+@[\d,]+)$/.exec(text.trim())
   const position = parts === null ? null : parseRecordPosition(parts[2]!)

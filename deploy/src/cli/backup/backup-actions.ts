@@ -20,25 +20,27 @@ import { type BackupReport, takeBackup } from './take-backup.ts'
 
 export interface BackupCommandOptions extends ClusterOptions {
   readonly topic?: readonly string[]
-  /** False with `--no-access`. Likewise, `settings` is false with `--no-settings`. */
+  /** Whether to back up users, ACLs and quotas. False with `--no-access`. */
   readonly access: boolean
+  /** Whether to back up broker settings. False with `--no-settings`. */
   readonly settings: boolean
   /** How long to wait for open transactions, in ms. */
   readonly transactionWait: number
   readonly prune?: true
   readonly parallel: number
+  /** In bytes per second. */
   readonly rateLimit?: number
   readonly skipCorrupt?: true
   readonly quiet?: true
 }
 
 /**
- * Errors: INCOMPLETE (status 6) if a partition or other state could not be saved; INTERRUPTED; cluster and directory
- * errors.
+ * Backs up the cluster to the directory `path`. Errors: INCOMPLETE (exit status 6) if a partition or other state could
+ * not be saved; INTERRUPTED; cluster and directory errors.
  */
 export async function runBackup(path: string, options: BackupCommandOptions): Promise<void> {
   const shutdown = new ShutdownSignal()
-  const bar = new ProgressLine(process.stderr, options.output)
+  const progressLine = new ProgressLine(process.stderr, options.output)
   const startedMs = performance.now()
   let lastProgress: BackupProgress | null = null
   try {
@@ -64,16 +66,16 @@ export async function runBackup(path: string, options: BackupCommandOptions): Pr
         },
         onProgress: (progress) => {
           lastProgress = progress
-          if (options.quiet !== true) bar.show(progressText(progress, performance.now() - startedMs), progress)
+          if (options.quiet !== true) progressLine.show(progressText(progress, performance.now() - startedMs), progress)
         },
       }),
     )
-    bar.stop()
+    progressLine.stop()
     for (const omission of report.omissions) if (omission.code !== 'INCOMPLETE') printWarning(omission, options.output)
     if (options.quiet !== true) printReport(report, path, performance.now() - startedMs, options.output)
     if (report.failures.length > 0) throw incompleteBackupError(report)
   } catch (error) {
-    bar.stop()
+    progressLine.stop()
     throw shutdown.signal.aborted ? interruptedBackupError(lastProgress) : error
   } finally {
     shutdown.release()

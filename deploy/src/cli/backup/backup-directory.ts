@@ -4,7 +4,8 @@
  * ```
  *  record files ──synced, renamed──> manifest ──synced, renamed──> unreferenced files are removed
  * ```
- * A run that is killed at any point therefore leaves the last manifest valid, with all the files that it references.
+ * Because of this order, a backup run that is killed at any point leaves a valid manifest and all the files that the
+ * manifest references.
  */
 import { createHash, randomBytes } from 'node:crypto'
 import { createReadStream } from 'node:fs'
@@ -26,7 +27,7 @@ import type { StateStore } from './state-store.ts'
 /** Names of the files that a run writes, at the top level and below `topics`. Cleanup removes only such files. */
 const TOP_LEVEL_FILE = /^(users-[0-9a-f]{16}\.json(\.tmp)?|state-[0-9a-f]{16}\.tmp|backup\.json\.tmp)$/
 const TOPIC_FILE = /^(\d{20}\.log(\.tmp)?|delayed-jobs-[0-9a-f]{16}\.jsonl)$/
-/** Entries that do not prevent a first run. `lost+found` exists in the root of every ext4 file system. */
+/** Entries despite which a directory counts as empty. `lost+found` exists in the root of every ext4 file system. */
 const IGNORED_ENTRIES: ReadonlySet<string> = new Set(['_lock', 'lost+found'])
 
 export class BackupDirectory implements StateStore, Disposable {
@@ -52,9 +53,9 @@ export class BackupDirectory implements StateStore, Disposable {
       return files.list(path).map(({ name }) => name)
     })
     const hasManifest = names.includes(MANIFEST_FILE)
-    const foreign = names.filter((name) => !TOP_LEVEL_FILE.test(name) && !IGNORED_ENTRIES.has(name))
-    if (!hasManifest && foreign.length > 0) {
-      const message = `${path} is not a backup and is not empty: it contains ${foreign.slice(0, 3).join(', ')}`
+    const unrelatedNames = names.filter((name) => !TOP_LEVEL_FILE.test(name) && !IGNORED_ENTRIES.has(name))
+    if (!hasManifest && unrelatedNames.length > 0) {
+      const message = `${path} is not a backup and is not empty: it contains ${unrelatedNames.slice(0, 3).join(', ')}`
       throw new CommandError(
         'OUTPUT_EXISTS',
         message,
@@ -79,29 +80,30 @@ export class BackupDirectory implements StateStore, Disposable {
     return decodeManifest(text, path)
   }
 
-  /** Once this returns, the manifest and all files that it names survive a power loss. */
+  /** Writes the manifest. Once this returns, the manifest and all files that it references survive a power loss. */
   save(manifest: BackupManifest): void {
     withOutputErrors(this.path, () => writeWholeFile(this.files, this.path, MANIFEST_FILE, encodeManifest(manifest)))
   }
 
+  /** Stores a text durably, under the relative path that `pathOf` derives from its SHA-256. */
   async writeText(
     pathOf: (sha256: string) => string,
     chunks: Iterable<string> | AsyncIterable<string>,
   ): Promise<StoredFile> {
     const { files } = this
     const temporary = this.pathOf(`state-${randomBytes(8).toString('hex')}${TEMPORARY_ENDING}`)
-    const guardOutput = <Result>(step: () => Result): Result => withOutputErrors(this.path, step)
+    const withFileErrors = <Result>(step: () => Result): Result => withOutputErrors(this.path, step)
     const hash = createHash('sha256')
     let bytes = 0
-    const fd = guardOutput(() => files.create(temporary))
+    const fd = withFileErrors(() => files.create(temporary))
     try {
       for await (const chunk of chunks) {
         const buffer = Buffer.from(chunk)
-        guardOutput(() => files.write(fd, buffer))
+        withFileErrors(() => files.write(fd, buffer))
         hash.update(buffer)
         bytes += buffer.length
       }
-      guardOutput(() => files.sync(fd))
+      withFileErrors(() => files.sync(fd))
     } catch (error) {
       files.remove(temporary)
       throw error
@@ -111,7 +113,7 @@ export class BackupDirectory implements StateStore, Disposable {
     const sha256 = hash.digest('hex')
     const path = pathOf(sha256)
     const target = this.pathOf(path)
-    guardOutput(() => {
+    withFileErrors(() => {
       files.makeFolder(dirname(target))
       files.rename(temporary, target, dirname(target))
     })
@@ -134,7 +136,7 @@ export class BackupDirectory implements StateStore, Disposable {
   async *readLines(file: StoredFile): AsyncGenerator<string> {
     await this.verifyText(file)
     let partialLine = ''
-    // Not `readline`, which also splits at the Unicode line separators that JSON leaves unescaped.
+    // `readline` is not used, because it also splits at the Unicode line separators that JSON leaves unescaped.
     for await (const chunk of createReadStream(this.pathOf(file.path), { encoding: 'utf8' })) {
       const lines = (chunk as string).split('\n')
       lines[0] = partialLine + lines[0]

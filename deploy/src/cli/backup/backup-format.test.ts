@@ -8,7 +8,7 @@ import { test } from 'node:test'
 import type { ReplaySource, SourceChunk } from '@stratalog/consumer'
 import { type BatchView, iterateBatches, RecordBatchBuilder, stampBatch } from '@stratalog/proto/records'
 import * as fc from '@stratalog/test-support/fast-check'
-import { killedAt } from '../../test/backup/failing-files.ts'
+import { filesKilledAtOperation } from '../../test/backup/failing-files.ts'
 import { TemporaryDirectory } from '../../test/temporary-directory.ts'
 import { BackupDirectory } from './backup-directory.ts'
 import { BACKUP_FILES, type BackupFiles } from './backup-files.ts'
@@ -130,7 +130,9 @@ test('property: after a kill at any point the manifest references only complete 
       const path = place.join('backup')
       for (const [added, operation] of plan) {
         log.append(added)
-        await run(log, path, killedAt(operation)).catch((error: unknown) => assert.match(String(error), /killed/))
+        await run(log, path, filesKilledAtOperation(operation)).catch((error: unknown) =>
+          assert.match(String(error), /killed/),
+        )
         if (!BACKUP_FILES.exists(`${path}/backup.json`)) continue
         const verdict = await verifyBackupDirectory(new BackupDirectory(path), NEVER, () => {})
         assert.deepEqual(verdict.problems, [])

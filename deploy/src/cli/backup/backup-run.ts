@@ -24,8 +24,9 @@ export interface BackupOptions {
   readonly withAccess: boolean
   /** Whether dynamic broker settings are saved too. */
   readonly withSettings: boolean
-  /** Whether to remove data that the cluster has deleted. */
+  /** Whether to remove data from the backup that the cluster has deleted. */
   readonly prune: boolean
+  /** Maximum number of partitions that are copied concurrently. */
   readonly parallelism: number
   readonly bytesPerSecondMax: number | null
   readonly skipCorrupt: boolean
@@ -35,11 +36,12 @@ export interface BackupOptions {
   readonly onProgress: (progress: BackupProgress) => void
   /** Called for records that could not be saved, because they were deleted or corrupt. */
   readonly onMissed: (missed: MissedRange) => void
-  /** Called if a file of the backup was missing or corrupt, so that its partition is copied again. */
+  /** Called if a file of the backup was missing or corrupt. The file's partition is then copied again. */
   readonly onLostFile: (problem: string) => void
 }
 
 export interface BackupProgress {
+  /** Total number of offsets to copy. */
   readonly offsetCount: number
   readonly doneOffsetCount: number
   readonly recordCount: number
@@ -50,6 +52,7 @@ export interface BackupProgress {
 
 /** The result of one pass. If a part could not be read, the manifest keeps what the previous run saved for it. */
 export class BackupPass {
+  /** Users, ACLs and quotas. */
   access: BackupAccess | null = null
   settings: readonly BackupSettings[] | null = null
   /** The groups by id; null if they could not be read. */
@@ -62,17 +65,17 @@ export class BackupPass {
   readonly failures: StratalogError[] = []
   /** State that the pass did not save, including the failures. */
   readonly omissions: Omission[] = []
-  /** Whether the cluster deleted jobs before the pass could save them, so that another pass may be more consistent. */
+  /** Whether the cluster deleted jobs before the pass could save them. Another pass may then be more consistent. */
   needsAnotherPass = false
 
-  fail(error: StratalogError, topicId: string | null): void {
+  recordFailure(error: StratalogError, topicId: string | null): void {
     this.failures.push(error)
     const hint = 'run `stratalog backup` again'
     this.omissions.push({ code: 'INCOMPLETE', topicId, message: `${error.code}: ${error.message}`, hint })
   }
 
   /** Records that a part was omitted because brokers of an earlier release cannot export it. */
-  omitUnsupported(part: BackupPart, subject = nounsOf(part)): void {
+  omitUnsupported(part: BackupPart, subject = describePart(part)): void {
     const message = `${subject} were not saved, because a broker runs an earlier release`
     this.omissions.push({ code: 'OLD_BROKERS', topicId: null, message, hint: 'run the backup again after the upgrade' })
   }
@@ -82,7 +85,7 @@ export interface BackupRun {
   readonly client: Client
   readonly store: StateStore
   readonly options: BackupOptions
-  /** The last committed manifest. During a pass, only the records part changes it. */
+  /** The last committed manifest. During a pass, only the part that saves records changes it. */
   manifest: BackupManifest
   progress: BackupProgress
 }
@@ -125,7 +128,8 @@ export async function listChosenTopics({ client, options }: BackupRun): Promise<
   })
 }
 
-function nounsOf(part: BackupPart): string {
+/** Lists the kinds of state that a part saves, as a phrase for messages. */
+function describePart(part: BackupPart): string {
   const nouns = Object.values(STATE_KINDS).flatMap(({ noun, backup }) => (backup.includes(part) ? [`${noun}s`] : []))
   return new Intl.ListFormat('en-GB').format(nouns)
 }

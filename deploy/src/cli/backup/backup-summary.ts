@@ -2,13 +2,14 @@
 import { counted } from '@stratalog/proto'
 import type { BackupSettings, BackupTopic } from './manifest.ts'
 
+/** Counts of what a backup holds in addition to records. */
 export interface StateCounts {
   readonly delayedJobCount: number
   readonly scheduleCount: number
   readonly settingCount: number
 }
 
-const PROBLEMS_MAX = 5
+const LISTED_PROBLEMS_MAX = 5
 
 export function countState(topics: readonly BackupTopic[], settings: readonly BackupSettings[] | null): StateCounts {
   const files = topics.flatMap(({ delayedJobs }) => delayedJobs ?? [])
@@ -27,14 +28,14 @@ export function countsText({ delayedJobCount, scheduleCount, settingCount }: Sta
 
 /** Joins the first problems into one line. */
 export function summarizeProblems(problems: readonly string[]): string {
-  const more = problems.length > PROBLEMS_MAX ? `; and ${problems.length - PROBLEMS_MAX} more` : ''
-  return problems.slice(0, PROBLEMS_MAX).join('; ') + more
+  const more = problems.length > LISTED_PROBLEMS_MAX ? `; and ${problems.length - LISTED_PROBLEMS_MAX} more` : ''
+  return problems.slice(0, LISTED_PROBLEMS_MAX).join('; ') + more
 }
 
-const LISTED_MAX = 10
+const LISTED_NAMES_MAX = 10
 
 /** Joins the first names with commas, and gives only the count of the others. */
 export function formatNames(names: readonly string[]): string {
-  const more = names.length > LISTED_MAX ? ` and ${names.length - LISTED_MAX} more` : ''
-  return names.slice(0, LISTED_MAX).join(', ') + more
+  const more = names.length > LISTED_NAMES_MAX ? ` and ${names.length - LISTED_NAMES_MAX} more` : ''
+  return names.slice(0, LISTED_NAMES_MAX).join(', ') + more
 }

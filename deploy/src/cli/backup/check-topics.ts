@@ -1,20 +1,20 @@
-/** Checks that every topic of a restore can be created or continued, before anything is written. */
+/** Checks, before a restore writes anything, that each topic can be created or, if it exists, appended to. */
 import { isStratalogError, StratalogError, type TopicMetadata } from '@stratalog/client'
 import type { BackupDirectory } from './backup-directory.ts'
 import { formatNames } from './backup-summary.ts'
 import { forEachConcurrently } from './for-each-concurrently.ts'
 import { effectiveConfig, firstUnfinishedOffset } from './manifest.ts'
 import { isCorruptBackupError } from './manifest-json.ts'
-import { hasImportBegun } from './parts/delayed-jobs.ts'
+import { hasDelayedJobImportBegun } from './parts/delayed-jobs.ts'
 import { PartitionRestore, type RestoreContext } from './restore-partition.ts'
 import type { PlannedPartition, PlannedTopic } from './restore-plan.ts'
-import { isOriginal, newTopicOf, type RestoreRun, skipTopic } from './restore-run.ts'
+import { isOriginalTopicStillPresent, newTopicOf, type RestoreRun, skipTopic } from './restore-run.ts'
 
 const RENAME_HINT = 'Restore it under another name with --rename, or delete the topic first.'
 
 /**
  * Checks that each existing topic is empty or has a prefix of the backup's records. Fills `run.targets` and
- * `run.presentEnds`.
+ * `run.existingEndOffsets`.
  * Errors: TOPIC_ALREADY_EXISTS; cluster errors.
  */
 export async function checkTopics(run: RestoreRun, directory: BackupDirectory): Promise<void> {
@@ -27,14 +27,14 @@ export async function checkTopics(run: RestoreRun, directory: BackupDirectory): 
     })
     if (topic === undefined) return await checkCreation(run, planned)
     try {
-      run.presentEnds.set(planned.name, await checkTopic(run, directory, planned, topic))
+      run.existingEndOffsets.set(planned.name, await checkTopic(run, directory, planned, topic))
       run.targets.set(planned.name, topic)
     } catch (error) {
       if (!isCorruptBackupError(error)) throw error
       skipTopic(run, planned.name, error)
     }
   })
-  const originals = plan.topics.filter((topic) => isOriginal(run, topic)).map(({ name }) => name)
+  const originals = plan.topics.filter((topic) => isOriginalTopicStillPresent(run, topic)).map(({ name }) => name)
   if (originals.length === 0) return
   options.onWarning({
     code: 'TOPICS_UNCHANGED',
@@ -56,7 +56,10 @@ async function checkCreation(run: RestoreRun, topic: PlannedTopic): Promise<void
   }
 }
 
-/** @returns for each partition, the offset up to which the topic already has the backup's records. */
+/**
+ * Checks that the restore can append to an existing topic.
+ * @returns for each partition, the offset up to which the topic already has the backup's records.
+ */
 async function checkTopic(
   run: RestoreRun,
   directory: BackupDirectory,
@@ -71,7 +74,7 @@ async function checkTopic(
     const text = `topic ${name} exists with ${topic.partitions.length} partitions; the backup has ${partitions.length}`
     throw new StratalogError('TOPIC_ALREADY_EXISTS', text, { topic: name, hint: RENAME_HINT })
   }
-  if (await hasImportBegun(run, planned)) return partitions.map(({ endOffset }) => endOffset)
+  if (await hasDelayedJobImportBegun(run, planned)) return partitions.map(({ endOffset }) => endOffset)
   const queries = partitions.map(({ partition }) => ({ topic: name, partition, position: 'latest' as const }))
   const context: RestoreContext = { client, directory, signal, limiter: null, onWritten: () => undefined }
   // In a compacted topic, an earlier restore may have written keys that were deleted since. If this backup has neither

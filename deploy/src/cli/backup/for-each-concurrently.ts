@@ -1,7 +1,7 @@
 /** Bounded concurrency for the requests of a backup or restore. */
 
 /** Maximum number of concurrent group, topic or queue requests. */
-export const REQUESTS_IN_FLIGHT = 8
+export const REQUESTS_IN_FLIGHT_MAX = 8
 
 /**
  * Runs `task` for each item, at most `countMax` concurrently. Rejects with the first failure, once no task is running.

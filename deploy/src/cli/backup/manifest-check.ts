@@ -1,4 +1,4 @@
-/** Validates a parsed manifest of any supported version. */
+/** Validates the parsed JSON of a backup's manifest, in any supported format version. */
 import {
   BACKUP_FORMAT,
   BACKUP_VERSION,
@@ -17,10 +17,10 @@ const TOPIC_NAME = /^(?!\.{1,2}$)[a-zA-Z0-9._-]{1,249}$/
 const TOPIC_ID = /^[0-9a-f]{32}$/
 const SHA256 = /^[0-9a-f]{64}$/
 const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/
-/** The subdirectory of a compacted copy. */
+/** Matches the subdirectory in the path of a file that belongs to a partition's compacted copy. */
 const COMPACTED_DIRECTORY = /\/compacted-[0-9a-f]{8}(?=\/[^/]+$)/
 
-/** Calls `reject` for an invalid manifest. Checks paths too, so that it cannot name files outside the backup. */
+/** Calls `reject` for an invalid manifest. Checks paths too, so that none points outside the backup. */
 export function checkManifest(json: unknown, reject: Reject): void {
   const manifest = fieldsOf(json, 'the file', reject)
   const { version } = manifest
@@ -117,19 +117,19 @@ function checkRecordFiles(
   directory: string,
   field: string,
 ): void {
-  let end = 0
+  let previousEndOffset = 0
   for (const [at, file] of check.list(copy.files, `${field}.files`).entries()) {
     const name = `${field}.files[${at}]`
     const fields = check.object(file, name)
     for (const each of ['batchCount', 'recordCount', 'bytes']) check.integer(fields[each], `${name}.${each}`)
     const startOffset = check.integer(fields['startOffset'], `${name}.startOffset`)
     const endOffset = check.integer(fields['endOffset'], `${name}.endOffset`)
-    check.assert(startOffset >= end, `${name}.startOffset`, startOffset)
+    check.assert(startOffset >= previousEndOffset, `${name}.startOffset`, startOffset)
     check.assert(endOffset > startOffset && endOffset <= copy.endOffset, `${name}.endOffset`, endOffset)
     check.matches(SHA256, fields['sha256'], `${name}.sha256`)
     const plainPath = String(fields['path']).replace(COMPACTED_DIRECTORY, '')
     check.assert(plainPath === `${directory}/${recordFileName(startOffset)}`, `${name}.path`, fields['path'])
-    end = endOffset
+    previousEndOffset = endOffset
   }
 }
 

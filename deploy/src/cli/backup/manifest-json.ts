@@ -25,10 +25,11 @@ export function decodeManifest(text: string, path: string): BackupManifest {
   const reject = (reason: string): never => {
     throw corruptBackupError(`${path} is corrupt: ${reason}`)
   }
-  const at = text.lastIndexOf(`\n${CHECKSUM_PREFIX}`) + 1
-  if (at === 0 || !text.endsWith(CHECKSUM_SUFFIX)) reject('it has no checksum, so it is truncated or not a manifest')
-  const expectedSha256 = text.slice(at + CHECKSUM_PREFIX.length, -CHECKSUM_SUFFIX.length)
-  const actualSha256 = sha256Of(text.slice(0, at))
+  const checksumStart = text.lastIndexOf(`\n${CHECKSUM_PREFIX}`) + 1
+  if (checksumStart === 0 || !text.endsWith(CHECKSUM_SUFFIX))
+    reject('it has no checksum, so it is truncated or not a manifest')
+  const expectedSha256 = text.slice(checksumStart + CHECKSUM_PREFIX.length, -CHECKSUM_SUFFIX.length)
+  const actualSha256 = sha256Of(text.slice(0, checksumStart))
   const json = parseJson(text, reject)
   const { format, version } = fieldsOf(json, 'the file', reject)
   if (format === BACKUP_FORMAT && Number(version) > BACKUP_VERSION) {

@@ -1,4 +1,4 @@
-/** Upgrades a manifest of version 1, which release 0.2.0 wrote. Its files stay as they are. */
+/** Upgrades a backup manifest of version 1, which release 0.2.0 wrote. The backup's record files are not changed. */
 import { BACKUP_VERSION, type BackupManifest, type BackupTopic, newGroup, type Omission } from './manifest.ts'
 
 const OLD_FORMAT_OMISSION: Omission = {
@@ -24,7 +24,7 @@ export function upgradeManifest(old: BackupManifest): BackupManifest {
 }
 
 function upgradeTopic(topic: BackupTopic): BackupTopic {
-  // Release 0.2.0 did not notice tombstones that were removed between two runs.
+  // Release 0.2.0 missed tombstones that compaction removed between two backup runs, so deleted keys may remain.
   const isCompacted = topic.configs['cleanup.policy']?.includes('compact') ?? false
   const partitions = topic.partitions.map((partition) => {
     return {

@@ -1,5 +1,6 @@
 /**
- * The backup manifest. docs/backup.md specifies the file format.
+ * The backup manifest. docs/backup.md specifies the file format. A "run" is one execution of the backup command, which
+ * updates the backup incrementally.
  *
  * Invariant: the manifest only references complete files with matching checksums. A file may be longer than recorded if
  * an interrupted run has appended batches.
@@ -21,7 +22,7 @@ export interface BackupManifest {
   /** Release of the program that wrote the manifest. */
   readonly release: string
   readonly clusterId: string
-  /** Distinguishes clusters that were founded with the same `clusterId`; null if the cluster has none. */
+  /** Distinguishes separate clusters that have the same `clusterId`; null if the cluster has no founding id. */
   readonly foundingId: string | null
   readonly createdAt: string
   /** The backup's point in time: the start of the last completed run. Null before the first one. */
@@ -52,7 +53,7 @@ export interface BackupSettings {
 
 /** A file that the manifest names. */
 export interface StoredFile {
-  /** Relative to the backup. */
+  /** Relative to the backup directory. */
   readonly path: string
   readonly bytes: number
   /** Checksum of the first `bytes` bytes. */
@@ -65,10 +66,10 @@ export interface DelayedJobsFile extends StoredFile {
   readonly scheduleCount: number
 }
 
-/** A StoredDelayedJob of backup.proto, with bytes in base64. */
+/** A delayed job or a schedule (recurring job); StoredDelayedJob in backup.proto. Bytes are in base64. */
 export interface BackupJob {
   readonly id: string
-  /** The time of the next run, or with `isPut` the expiry of the id; ms since 1970. */
+  /** When the job is next due or, if `isPut` is set, when its id stops deduplicating; in ms since 1970. */
   readonly dueMs: number
   /** Orders jobs with the same due time. */
   readonly sequence?: number
@@ -99,7 +100,7 @@ export interface BackupTopic {
   /** Time at which a run first found the topic missing from the cluster; null while it exists. */
   missingSince: string | null
   replicationFactor: number
-  /** The topic's own settings. */
+  /** The settings that the topic overrides. */
   configs: Readonly<Record<string, string>>
   /** The effective values of all other settings; empty if no run could read them. */
   inheritedConfigs: Readonly<Record<string, string>>
@@ -124,7 +125,7 @@ export interface BackupPartition {
    * Invariant: no file in `files` has batches on both sides of that offset.
    */
   compacted: CompactedCopy | null
-  /** Whether the saved records may include keys whose tombstones the cluster removed before they were saved. */
+  /** Whether the backup may contain deleted keys, because compaction removed their tombstones before a run saw them. */
   hasStaleKeys: boolean
   /** Whether a missing or corrupt file has been dropped, and the partition has not been copied again since. */
   hasLostFiles: boolean
@@ -144,7 +145,7 @@ export interface BatchPosition {
   readonly leaderEpoch: number
 }
 
-/** Consecutive record batches, byte for byte as on the brokers, without the log's own control batches. */
+/** Consecutive record batches, byte for byte as on the brokers, without the log's internal control batches. */
 export interface BackupFile extends StoredFile {
   readonly startOffset: number
   readonly endOffset: number
@@ -154,7 +155,7 @@ export interface BackupFile extends StoredFile {
 
 export interface BackupGroup {
   readonly groupId: string
-  /** Null for a group that never had members. */
+  /** The group's membership protocol; null for a group that never had members. */
   readonly protocol: { readonly isClassic: boolean; readonly protocolType: string } | null
   readonly settings: Readonly<Record<string, string>>
   readonly offsets: readonly BackupOffset[]
@@ -162,7 +163,7 @@ export interface BackupGroup {
   readonly controls: readonly BackupQueueControls[]
 }
 
-/** A GroupQueueControls of backup.proto. */
+/** A group's pause state, rate limit and bindings (job filters) on one queue; GroupQueueControls in backup.proto. */
 export interface BackupQueueControls {
   readonly topic: string
   readonly topicId: string
@@ -174,12 +175,14 @@ export interface BackupQueueControls {
   }[]
 }
 
-/** A QueueProgress of backup.proto. */
+/** A group's progress in one partition of a queue; QueueProgress in backup.proto. */
 export interface BackupQueueProgress {
   readonly topic: string
   readonly topicId: string
   readonly partition: number
+  /** All jobs below this offset are finished, except those in `openJobs`. */
   readonly endOffset: number
+  /** The unfinished jobs, by ascending offset. Entries from `endOffset` on are jobs removed before their turn. */
   readonly openJobs: readonly (readonly [offset: number, attempts: number, notBeforeMs: number])[]
 }
 

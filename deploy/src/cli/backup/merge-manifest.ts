@@ -1,4 +1,4 @@
-/** Combines what a run has read with what earlier runs have saved. Pure. */
+/** Updates a backup's manifest: merges in what a backup run has read, and prunes obsolete entries. It does no I/O. */
 import type { BackupPass } from './backup-run.ts'
 import {
   type BackupGroup,
@@ -40,7 +40,7 @@ export function mergePass(manifest: BackupManifest, pass: BackupPass, coversAllT
   }
 }
 
-/** A group keeps its saved positions in topics that the run did not read, including deleted ones. */
+/** Merges the groups. A group keeps its saved positions in topics that the run did not read, including deleted ones. */
 function mergeGroups(
   saved: readonly BackupGroup[],
   pass: BackupPass,
@@ -49,10 +49,10 @@ function mergeGroups(
   const found = pass.groups
   if (found === null) return saved
   const wasReadInPass = ({ topicId }: Pick<PartitionRef, 'topicId'>): boolean => pass.topicIds.has(topicId)
-  const merged = <Each extends Pick<PartitionRef, 'topicId'>>(fresh: readonly Each[], old: readonly Each[]): Each[] => [
-    ...fresh.filter(wasReadInPass),
-    ...old.filter((each) => !wasReadInPass(each)),
-  ]
+  const mergeByTopic = <Each extends Pick<PartitionRef, 'topicId'>>(
+    fresh: readonly Each[],
+    old: readonly Each[],
+  ): Each[] => [...fresh.filter(wasReadInPass), ...old.filter((each) => !wasReadInPass(each))]
   const savedById = new Map(saved.map((group) => [group.groupId, group]))
   return [...new Set([...savedById.keys(), ...found.keys()])].sort().map((groupId) => {
     const fresh = found.get(groupId) ?? newGroup(groupId)
@@ -60,9 +60,9 @@ function mergeGroups(
     const isInRun = coversAllTopics || [...fresh.offsets, ...fresh.queues].some(wasReadInPass)
     return {
       ...(isInRun ? fresh : old),
-      offsets: merged(fresh.offsets, old.offsets),
-      queues: merged(fresh.queues, old.queues),
-      controls: merged(fresh.controls, old.controls),
+      offsets: mergeByTopic(fresh.offsets, old.offsets),
+      queues: mergeByTopic(fresh.queues, old.queues),
+      controls: mergeByTopic(fresh.controls, old.controls),
     }
   })
 }

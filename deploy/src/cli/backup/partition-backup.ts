@@ -3,7 +3,7 @@
  *
  * Appending the new batches is not enough once a log is compacted:
  * - Compaction may remove a tombstone before it is saved, while the backup still has the deleted value. The broker
- *   flags a batch that has lost tombstones, and the partition is then copied again from its start.
+ *   flags batches from which it has removed tombstones, and the partition is then copied again from its start.
  * - Compaction may remove a value because a newer one exists beyond the run's planned end offset. The copy then
  *   continues to the current end of the log.
  *
@@ -35,19 +35,19 @@ export async function backUpPartition(
   const { source, signal } = context
   dropLostFiles(context, partition)
   let targetEnd = end
-  let previousCount = -1
+  let previousRecordCount = -1
   for (let round = 0; round < ROUNDS_MAX; round++) {
     const isFirstCopy = partition.endOffset <= partition.logStartOffset
     const options = isFirstCopy ? { tombstonesSafeUntilMs: tombstonesSafeUntilMs(topic) } : {}
     const copy = new PartitionCopy(context, topic, partition, options)
     await copy.run(targetEnd)
-    const needsCopy = (): boolean => partition.hasStaleKeys || partition.hasLostFiles
-    if (!needsCopy() && !copy.sawCompaction) return true
-    for (let attempt = 0; needsCopy() && attempt < ROUNDS_MAX; attempt++) {
+    const needsRecopy = (): boolean => partition.hasStaleKeys || partition.hasLostFiles
+    if (!needsRecopy() && !copy.sawCompaction) return true
+    for (let attempt = 0; needsRecopy() && attempt < ROUNDS_MAX; attempt++) {
       const count = await copyAgain(context, topic, partition)
-      // Compaction only removes records, so two copies of equal size show a log that did not change in between.
-      if (attempt > 0 && count === previousCount) partition.hasStaleKeys = false
-      previousCount = count
+      // Compaction only removes records, so if two copies have equal record counts, the log did not change in between.
+      if (attempt > 0 && count === previousRecordCount) partition.hasStaleKeys = false
+      previousRecordCount = count
       context.onFile()
     }
     const [bounds] = await source.bounds([{ topic: topic.name, partition: partition.partition }], { signal })
@@ -85,7 +85,7 @@ async function copyAgain(context: CopyContext, topic: BackupTopic, partition: Ba
   const recopyContext: CopyContext = {
     ...context,
     onRead: () => undefined,
-    // The first copy already has the records that the cluster deletes in the meantime.
+    // Report only corrupt records as missed. Records that the cluster has since deleted are already in the first copy.
     onMissed: (missed) => (missed.cause === 'corrupt' ? context.onMissed(missed) : undefined),
   }
   await new PartitionCopy(recopyContext, topic, copy, options).run(endOffset)

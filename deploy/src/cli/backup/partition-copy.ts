@@ -1,5 +1,5 @@
 /**
- * Copies the new batches of one partition into its files.
+ * Copies one partition's new batches from the cluster into the partition's backup files.
  *
  * ```
  *  saved     [ . . . . . ]
@@ -26,7 +26,7 @@ import {
 } from './manifest.ts'
 import { isCorruptBackupError } from './manifest-json.ts'
 import { APPENDABLE_BYTES_MAX, RecordFileWriter } from './record-file.ts'
-import { splitOf } from './split-of.ts'
+import { replaySplitOf } from './split-of.ts'
 
 /** Read-ahead per partition. */
 const PREFETCH_BYTES = 4 * 1024 * 1024
@@ -60,22 +60,27 @@ export interface CopyOptions {
   /** Destination of the files; default: the partition's directory. */
   readonly directory?: string
   /**
-   * A `performance.now()` time. Before it, removed tombstones are harmless, because this copy cannot have saved the
-   * values that they deleted. After it, or by default, a removed tombstone sets the partition's `hasStaleKeys`.
+   * A `performance.now()` time until which it is harmless that compaction has removed tombstones from a batch, because
+   * this copy cannot have saved the values that they deleted. After that time, or if it is not given, such a batch sets
+   * the partition's `hasStaleKeys`: the backup may hold keys that the cluster has deleted.
    */
   readonly tombstonesSafeUntilMs?: number
 }
 
 export class PartitionCopy {
-  /** Whether compaction had removed records from the range. Their replacements may lie beyond the range's end. */
+  /**
+   * Whether compaction had removed records from the copied offset range. The newer records that superseded them may lie
+   * beyond the end of that range.
+   */
   sawCompaction = false
   readonly #context: CopyContext
   readonly #topic: BackupTopic
   readonly #partition: BackupPartition
   readonly #options: CopyOptions
   #writer: RecordFileWriter | null = null
-  /** The end offset of all batches written so far, including the open file, and the last such batch. */
+  /** The end offset of all batches written so far, including those in the open file. */
   #position: number
+  /** The last batch that was written. */
   #lastBatch: BatchPosition | null
 
   constructor(context: CopyContext, topic: BackupTopic, partition: BackupPartition, options: CopyOptions = {}) {
@@ -100,7 +105,7 @@ export class PartitionCopy {
       this.#completeFile()
     } catch (error) {
       // After a write error the open file cannot be trusted. After any other error its batches are kept.
-      if (isStratalogError(error, 'OUTPUT_FAILED')) this.#discard()
+      if (isStratalogError(error, 'OUTPUT_FAILED')) this.#discardOpenFile()
       else this.#completeFile()
       throw error
     }
@@ -110,7 +115,7 @@ export class PartitionCopy {
     const { source, signal, skipCorrupt } = this.#context
     const fromOffset = this.#overlapStart()
     const { name: topic, topicId } = this.#topic
-    const split = splitOf({ topic, topicId, partition: this.#partition.partition }, fromOffset, end)
+    const split = replaySplitOf({ topic, topicId, partition: this.#partition.partition }, fromOffset, end)
     const options = { fromOffset, skipCorrupt, prefetchBytes: PREFETCH_BYTES, signal }
     try {
       for await (const chunk of source.read(split, options)) await this.#saveChunk(chunk, end)
@@ -130,7 +135,7 @@ export class PartitionCopy {
 
   async #saveChunk(chunk: SourceChunk, end: number): Promise<void> {
     const { limiter, signal, onRead } = this.#context
-    const before = this.#position
+    const previousPosition = this.#position
     if (chunk.corrupt !== null) {
       this.#skipTo(Math.min(chunk.nextOffset, end), 'corrupt')
       return
@@ -140,16 +145,16 @@ export class PartitionCopy {
     // Replicas merge adjacent empty batches, and the result may extend beyond the range. Such a batch is skipped,
     // because it has no records and a restore fills gaps in the offsets.
     const batches = unseen.filter(
-      ({ header }) => header.recordCount > 0 || (header.baseOffset >= before && header.lastOffset < end),
+      ({ header }) => header.recordCount > 0 || (header.baseOffset >= previousPosition && header.lastOffset < end),
     )
     const last = batches.at(-1)
     if (last !== undefined) {
       this.#openWriter(batches[0]!.header.baseOffset).add(chunk.bytes, batches)
       this.#lastBatch = { baseOffset: last.header.baseOffset, leaderEpoch: last.header.leaderEpoch }
     }
-    this.#position = Math.max(before, Math.min(chunk.nextOffset, end), (last?.header.lastOffset ?? -1) + 1)
+    this.#position = Math.max(previousPosition, Math.min(chunk.nextOffset, end), (last?.header.lastOffset ?? -1) + 1)
     const recordCount = batches.reduce((sum, { header }) => sum + header.recordCount, 0)
-    onRead(this.#position - before, recordCount, chunk.bytes.length)
+    onRead(this.#position - previousPosition, recordCount, chunk.bytes.length)
     if (this.#writer?.isFull === true) this.#completeFile()
     if (limiter !== null) await limiter.pace(chunk.bytes.length, signal)
   }
@@ -180,7 +185,7 @@ export class PartitionCopy {
     }
   }
 
-  /** Returns the last file if new batches can be added: it ends at the saved end, and no compacted copy replaces it. */
+  /** Returns the last file if batches can be appended to it: it ends at the saved end and has no compacted copy. */
   #extensibleFile(): BackupFile | null {
     const { files, endOffset, compacted } = this.#partition
     const last = files.at(-1)
@@ -231,7 +236,7 @@ export class PartitionCopy {
     if (endOffset !== this.#position) this.#context.onFile()
   }
 
-  #discard(): void {
+  #discardOpenFile(): void {
     this.#writer?.discard()
     this.#writer = null
   }

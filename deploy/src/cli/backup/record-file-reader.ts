@@ -1,4 +1,4 @@
-/** Reads the batches of a record file in pieces, and checks whole files. */
+/** Reads the record batches of a backup file in pieces, and verifies whole files against the manifest. */
 import { createHash } from 'node:crypto'
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import { isStratalogError } from '@stratalog/proto'
@@ -15,7 +15,7 @@ export interface BatchPiece {
 /**
  * Yields the batches in order, about `pieceBytes` at a time and at least one batch.
  *
- * Errors: BACKUP_DAMAGED if the file is shorter than the manifest records or does not consist of batches; I/O errors.
+ * Errors: BACKUP_DAMAGED if the file is shorter than `sizeBytes` or does not consist of batches; I/O errors.
  */
 export function* readBatches(
   path: string,

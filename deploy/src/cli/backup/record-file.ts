@@ -1,9 +1,9 @@
 /**
- * Writes one file of record batches.
+ * Writes one file of record batches in a backup.
  *
- * A run extends a small last file instead of adding a new one, so that frequent runs do not leave many tiny files. It
- * copies the file, appends to the copy, and renames the copy over the original. The original is never modified, so hard
- * links to it stay intact.
+ * If a partition's last file is small, a backup run extends it instead of adding a new one, so that frequent runs do
+ * not leave many tiny files. The run copies the file, appends to the copy, and renames the copy over the original. The
+ * original is never modified, so hard links to it stay intact.
  */
 import { createHash } from 'node:crypto'
 import { dirname } from 'node:path'
@@ -18,7 +18,7 @@ import { readBatches } from './record-file-reader.ts'
 export const FILE_BYTES_MAX = 256 * 1024 * 1024
 /** The next run appends to a partition's last file if that file is smaller than this. */
 export const APPENDABLE_BYTES_MAX = 8 * 1024 * 1024
-const COPY_BYTES = 1024 * 1024
+const COPY_CHUNK_BYTES = 1024 * 1024
 
 export class RecordFileWriter {
   readonly #directory: BackupDirectory
@@ -47,7 +47,7 @@ export class RecordFileWriter {
     const writer = new RecordFileWriter(directory, file.path, file.startOffset)
     try {
       const path = directory.pathOf(file.path)
-      for (const { bytes } of readBatches(path, file.bytes, COPY_BYTES)) writer.#write(bytes)
+      for (const { bytes } of readBatches(path, file.bytes, COPY_CHUNK_BYTES)) writer.#write(bytes)
       const sha256 = writer.#hash.copy().digest('hex')
       if (sha256 !== file.sha256) throw corruptBackupError(`${path} has the SHA-256 ${sha256}, not ${file.sha256}`)
     } catch (error) {

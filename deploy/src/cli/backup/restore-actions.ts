@@ -44,15 +44,15 @@ export async function runRestore(path: string, options: RestoreCommandOptions): 
   const plan = planRestore(manifest, { topics, renamed, withDeleted, withGroups, withAccess, withSettings })
   for (const warning of plan.warnings) printWarning(warning, options.output)
   const isDryRun = options.dryRun === true
-  if (isDryRun) printDocument(planData(plan), () => planText(plan), options.output)
-  // A dry run needs no cluster, unless one is named.
+  if (isDryRun) printDocument(planAsJson(plan), () => planText(plan), options.output)
+  // A dry run connects to a cluster only if `--bootstrap` or `--profile` is given.
   if (isDryRun && options.bootstrap === undefined && options.profile === undefined) return
   const shutdown = new ShutdownSignal()
-  const bar = new ProgressLine(process.stderr, options.output)
+  const progressLine = new ProgressLine(process.stderr, options.output)
   try {
     await withClient(options, async (client) => {
       const startedMs = performance.now()
-      const ofBytes = plan.topics.reduce((sum, { bytes }) => sum + bytes, 0)
+      const totalBytes = plan.topics.reduce((sum, { bytes }) => sum + bytes, 0)
       let writtenCount = 0
       const { failures, access } = await executeRestore(client, directory, plan, {
         replicationFactor: options.replicationFactor ?? null,
@@ -64,11 +64,11 @@ export async function runRestore(path: string, options: RestoreCommandOptions): 
         onProgress: ({ recordCount, bytes }) => {
           writtenCount = recordCount
           const rate = formatRate(recordCount, bytes, performance.now() - startedMs)
-          const line = `restored ${formatBytes(bytes)} of ${formatBytes(ofBytes)}, ${rate}`
-          if (options.quiet !== true) bar.show(line, { recordCount, bytes, ofBytes })
+          const line = `restored ${formatBytes(bytes)} of ${formatBytes(totalBytes)}, ${rate}`
+          if (options.quiet !== true) progressLine.show(line, { recordCount, bytes, ofBytes: totalBytes })
         },
       })
-      bar.stop()
+      progressLine.stop()
       const outcome = { access, writtenCount, elapsedMs: performance.now() - startedMs }
       if (options.quiet !== true && !isDryRun) printResult(plan, outcome, manifest, options)
       if (failures.length === 0) return
@@ -78,7 +78,7 @@ export async function runRestore(path: string, options: RestoreCommandOptions): 
       throw new CommandError(code, message, hint, EXIT_STATUS.unhealthy)
     })
   } catch (error) {
-    bar.stop()
+    progressLine.stop()
     throw shutdown.signal.aborted
       ? interruptedError('stopped before the restore was complete', 'the same command continues from there')
       : error
@@ -88,8 +88,9 @@ export async function runRestore(path: string, options: RestoreCommandOptions): 
 }
 
 interface Outcome {
+  /** The numbers of restored users, ACLs and quotas. */
   readonly access: RestoredAccess | null
-  /** The number of records that this run has written. It excludes those that existing topics already had. */
+  /** The number of records that this run has written, excluding records that were already in existing topics. */
   readonly writtenCount: number
   readonly elapsedMs: number
 }
@@ -119,10 +120,10 @@ function printResult(
       access === null ? [] : [counted(userCount, 'user'), counted(aclCount, 'ACL'), counted(quotaCount, 'quota')]
     return `restored ${[...parts, ...accessCounts].join(', ')} as of ${asOf} in ${(elapsedMs / 1000).toFixed(1)} s\n`
   }
-  printDocument({ ...planData(plan), access, asOf, writtenRecordCount: writtenCount }, text, output)
+  printDocument({ ...planAsJson(plan), access, asOf, writtenRecordCount: writtenCount }, text, output)
 }
 
-function planData({ topics, groups, settings }: RestorePlan): Record<string, unknown> {
+function planAsJson({ topics, groups, settings }: RestorePlan): Record<string, unknown> {
   return {
     topics: topics.map(({ name, saved, partitions, recordCount, bytes }) => {
       return {

@@ -24,11 +24,12 @@ import {
 import type { BackupDirectory } from './backup-directory.ts'
 import type { BackupFile } from './manifest.ts'
 import { type BatchPiece, checkRecordFile, readBatches } from './record-file-reader.ts'
-import { splitOf } from './split-of.ts'
+import { replaySplitOf } from './split-of.ts'
 import { retryWhileThrottled } from './within-quota.ts'
 
+/** Files are read and sent in pieces of about this size. A piece is a sequence of whole batches. */
 const PIECE_BYTES = 1024 * 1024
-/** Maximum duration of consecutive failures. */
+/** The restore fails if requests keep failing for this long. */
 const RETRY_TIMEOUT_MS = 120_000
 /** Errors that are retried here in addition to the generally retriable ones. */
 const TRANSIENT_ERRORS: ReadonlySet<string> = new Set(['REQUEST_TIMED_OUT', 'DISK_FULL'])
@@ -63,6 +64,7 @@ export class PartitionRestore {
   }
 
   /**
+   * Writes all batches that the log does not have yet.
    * @param endOffset target end of the log, exclusive.
    * Errors: TOPIC_ALREADY_EXISTS if the log differs from the backup at some offset; BACKUP_DAMAGED; cluster errors.
    */
@@ -153,14 +155,17 @@ export class PartitionRestore {
    * Whether the log's last non-empty batch below `offset` is the same as the backup's.
    * @param before the backup's last non-empty batch below `offset`; null for none.
    */
-  async #lastBatchMatches(offset: number, before: StoredBatch | null): Promise<boolean> {
-    const found = await this.#lastBatchFrom(before?.header.baseOffset ?? 0, offset)
+  async #lastBatchMatches(offset: number, before: BackupBatch | null): Promise<boolean> {
+    const found = await this.#lastClusterBatch(before?.header.baseOffset ?? 0, offset)
     return before === null ? found === null : found !== null && isSameBatch(before.bytes, found)
   }
 
-  /** Finds the backup's last non-empty batch below `offset`, and its first batch that ends at or after `offset`. */
-  #batchesAround(offset: number): { before: StoredBatch | null; after: StoredBatch | null } {
-    let before: StoredBatch | null = null
+  /**
+   * Finds the backup's last non-empty batch below `offset` (`before`), and its first batch that ends at or after
+   * `offset` (`after`).
+   */
+  #batchesAround(offset: number): { before: BackupBatch | null; after: BackupBatch | null } {
+    let before: BackupBatch | null = null
     for (const file of this.#files) {
       for (const { bytes, batches } of readBatches(
         this.#context.directory.pathOf(file.path),
@@ -181,22 +186,22 @@ export class PartitionRestore {
 
   /** Errors: TOPIC_ALREADY_EXISTS if the log has a record at an offset where the backup has none. */
   async assertNoOtherRecords(logEndOffset: number): Promise<void> {
-    const saved = this.#savedOffsets()
-    let next = -1
+    const backupOffsets = this.#backupOffsets()
+    let nextBackupOffset = -1
     try {
       for await (const piece of this.#readCluster(0, logEndOffset)) {
         for (const offset of recordOffsets(piece)) {
-          while (next < offset) next = saved.next().value ?? Number.POSITIVE_INFINITY
-          if (next !== offset)
+          while (nextBackupOffset < offset) nextBackupOffset = backupOffsets.next().value ?? Number.POSITIVE_INFINITY
+          if (nextBackupOffset !== offset)
             throw this.#conflictError(`has a record at offset ${offset} that compaction had removed before the backup`)
         }
       }
     } finally {
-      saved.return()
+      backupOffsets.return()
     }
   }
 
-  *#savedOffsets(): Generator<number, void, undefined> {
+  *#backupOffsets(): Generator<number, void, undefined> {
     for (const file of this.#files) {
       for (const piece of readBatches(this.#context.directory.pathOf(file.path), file.bytes, PIECE_BYTES))
         yield* recordOffsets(piece)
@@ -204,7 +209,7 @@ export class PartitionRestore {
   }
 
   /** The last batch with records that the cluster has in the range. */
-  async #lastBatchFrom(startOffset: number, logEndOffset: number): Promise<Buffer | null> {
+  async #lastClusterBatch(startOffset: number, logEndOffset: number): Promise<Buffer | null> {
     let found: Buffer | null = null
     for await (const { bytes, batches } of this.#readCluster(startOffset, logEndOffset)) {
       const last = batches.findLast(({ header }) => header.recordCount > 0)
@@ -222,7 +227,7 @@ export class PartitionRestore {
     const endOffset = Math.min(logEndOffset, bounds!.visibleEnd)
     const fromOffset = Math.max(startOffset, bounds!.logStartOffset)
     if (fromOffset >= endOffset) return
-    const split = splitOf({ topic, topicId: topicId.toString('hex'), partition }, fromOffset, endOffset)
+    const split = replaySplitOf({ topic, topicId: topicId.toString('hex'), partition }, fromOffset, endOffset)
     yield* source.read(split, { fromOffset, skipCorrupt: false, prefetchBytes: PIECE_BYTES, signal })
   }
 
@@ -238,7 +243,7 @@ function* recordOffsets({ bytes, batches }: BatchPiece): Generator<number, void,
   for (const { position } of batches) for (const { offset } of decodeBatchSync(bytes, position)) yield offset
 }
 
-interface StoredBatch {
+interface BackupBatch {
   readonly bytes: Buffer
   readonly header: BatchView['header']
 }
@@ -256,15 +261,16 @@ const PRODUCER_ID_POSITION = 43
 const RECORD_COUNT_POSITION = 57
 
 /**
- * Whether `found` is the restored form of `saved`. A restored batch has a different leader epoch and CRC, and no
- * producer or transaction. It may also have fewer records, because the cluster omits those below the log start offset.
+ * Whether the batch in the cluster is the restored form of the batch in the backup. A restored batch has a different
+ * leader epoch and CRC, and no producer or transaction. It may also have fewer records, because the cluster omits
+ * records below the log start offset.
  */
-function isSameBatch(saved: Buffer, found: Buffer): boolean {
-  const stored = Buffer.from(saved)
-  removeProducer(stored, 0)
+function isSameBatch(backupBatch: Buffer, clusterBatch: Buffer): boolean {
+  const expectedBatch = Buffer.from(backupBatch)
+  removeProducer(expectedBatch, 0)
   const isSame = (start: number, end?: number): boolean =>
-    stored.subarray(start, end).equals(found.subarray(start, end))
+    expectedBatch.subarray(start, end).equals(clusterBatch.subarray(start, end))
   if (!isSame(0, BASE_OFFSET_BYTES) || !isSame(LAST_OFFSET_DELTA_POSITION, MAX_TIMESTAMP_POSITION)) return false
-  const isTrimmed = recordCountOf(found, 0) < recordCountOf(stored, 0)
+  const isTrimmed = recordCountOf(clusterBatch, 0) < recordCountOf(expectedBatch, 0)
   return isTrimmed || (isSame(ATTRIBUTES_POSITION, PRODUCER_ID_POSITION) && isSame(RECORD_COUNT_POSITION))
 }

@@ -1,4 +1,4 @@
-/** Selects the contents of a backup to restore, and their names. Pure. */
+/** Plans a restore: selects which contents of a backup are restored, and under which names. Pure. */
 import { DEAD_SUFFIX, StratalogError } from '@stratalog/proto'
 import { usageError } from '../command-error.ts'
 import type { Warning } from '../output/warning.ts'
@@ -18,7 +18,8 @@ import {
 import { hasState } from './merge-manifest.ts'
 
 /**
- * With `--with-deleted`, a `retention.ms` below this is disabled, as it leaves too little time to read the records.
+ * With `--with-deleted`, a topic whose `retention.ms` is below this is restored without that limit, because the limit
+ * would leave too little time to read the restored records.
  */
 const RETENTION_MS_MIN = 24 * 3_600_000
 
@@ -33,7 +34,7 @@ export interface RestoreChoice {
   /** Whether to include records that the cluster had deleted by the last run but the backup still has. */
   readonly withDeleted: boolean
   readonly withGroups: boolean
-  /** This and `withSettings` apply only to a restore of all topics. */
+  /** Whether to restore users, ACLs and quotas. This and `withSettings` apply only to a restore of all topics. */
   readonly withAccess: boolean
   readonly withSettings: boolean
 }
@@ -49,7 +50,7 @@ export interface PlannedTopic {
 
 export interface PlannedPartition {
   readonly partition: number
-  /** The first offset that can be read afterwards. */
+  /** The first offset that can be read after the restore. */
   readonly startOffset: number
   readonly endOffset: number
   readonly files: readonly BackupFile[]
@@ -61,16 +62,16 @@ export interface RestorePlan {
   readonly groups: readonly BackupGroup[]
   readonly access: BackupAccess | null
   readonly settings: readonly BackupSettings[]
-  /** Omissions of the backup that affect the restored state. */
+  /** Warnings about anything that the backup lacks and that affects the restored state. */
   readonly warnings: readonly Warning[]
 }
 
-/** Errors: USAGE for a new name that two topics would have; UNKNOWN_TOPIC_OR_PARTITION. */
+/** Errors: USAGE if `--rename` is invalid, such as giving two topics the same name; UNKNOWN_TOPIC_OR_PARTITION. */
 export function planRestore(manifest: BackupManifest, choice: RestoreChoice): RestorePlan {
   const saved = chosenTopics(manifest, choice.topics)
-  const unused = Object.keys(choice.renamed).find((name) => saved.every((topic) => topic.name !== name))
-  if (unused !== undefined)
-    throw usageError(`--rename names ${unused}, which is not restored`, 'name a topic that is being restored')
+  const unusedRename = Object.keys(choice.renamed).find((name) => saved.every((topic) => topic.name !== name))
+  if (unusedRename !== undefined)
+    throw usageError(`--rename names ${unusedRename}, which is not restored`, 'name a topic that is being restored')
   const warnings = [...warningsOf(manifest, saved), ...omittedTopicWarnings(manifest, saved, choice)]
   const topics = saved.map((topic) => withRetentionDisabled(plannedTopic(topic, choice), warnings))
   const duplicate = topics.find(({ name }, index) => topics.findIndex((other) => other.name === name) !== index)
@@ -133,14 +134,19 @@ function omittedTopicWarnings(
   ]
 }
 
-/** @param isFullRestore whether groups without a position in the topics are restored too. */
+/**
+ * Returns the groups to restore, each with only its state in the restored topics.
+ * @param isFullRestore if true, groups that have no offsets or queue progress in these topics are restored too.
+ */
 function plannedGroups(
   saved: readonly BackupGroup[],
   topics: readonly PlannedTopic[],
   isFullRestore: boolean,
 ): BackupGroup[] {
   const names = new Map(topics.map((topic) => [topic.saved.topicId, topic.name]))
-  const renamed = <Each extends { readonly topicId: string }>(all: readonly Each[]): (Each & { topic: string })[] =>
+  const selectAndRename = <Each extends { readonly topicId: string }>(
+    all: readonly Each[],
+  ): (Each & { topic: string })[] =>
     all.flatMap((each) => (names.has(each.topicId) ? [{ ...each, topic: names.get(each.topicId)! }] : []))
   const groups = new Map<string, BackupGroup>()
   const add = (group: BackupGroup): void => {
@@ -155,7 +161,8 @@ function plannedGroups(
     })
   }
   const partitionsById = new Map(topics.map(({ saved, partitions }) => [saved.topicId, partitions]))
-  // A queue skips deleted jobs, but until its first worker connects it would count their offsets as waiting jobs.
+  // Moves a queue group's progress up to the log start. The queue would skip the deleted jobs anyway, but until its
+  // first worker connects it would count their offsets as waiting jobs.
   const fromLogStart = (progress: BackupQueueProgress): BackupQueueProgress => {
     const start = partitionsById.get(progress.topicId)?.[progress.partition]?.startOffset ?? 0
     const openJobs = progress.openJobs.filter(([offset]) => offset >= start)
@@ -164,8 +171,8 @@ function plannedGroups(
   for (const group of saved.map((each) => ({ ...each, queues: each.queues.map(fromLogStart) }))) {
     const { groupId } = group
     // A queue's default group has the queue's name, so renaming the queue renames that group too.
-    const defaultGroupQueues = renamed(group.queues.filter(({ topic }) => topic === groupId))
-    const defaultGroupControls = renamed(group.controls.filter(({ topic }) => topic === groupId))
+    const defaultGroupQueues = selectAndRename(group.queues.filter(({ topic }) => topic === groupId))
+    const defaultGroupControls = selectAndRename(group.controls.filter(({ topic }) => topic === groupId))
     if (defaultGroupQueues[0] !== undefined)
       add({
         ...group,
@@ -174,9 +181,9 @@ function plannedGroups(
         queues: defaultGroupQueues,
         controls: defaultGroupControls,
       })
-    const offsets = renamed(group.offsets)
-    const queues = renamed(group.queues.filter(({ topic }) => topic !== groupId))
-    const controls = renamed(group.controls.filter(({ topic }) => topic !== groupId))
+    const offsets = selectAndRename(group.offsets)
+    const queues = selectAndRename(group.queues.filter(({ topic }) => topic !== groupId))
+    const controls = selectAndRename(group.controls.filter(({ topic }) => topic !== groupId))
     if (offsets.length + queues.length > 0 || (isFullRestore && defaultGroupQueues.length === 0))
       add({ ...group, offsets, queues, controls })
   }

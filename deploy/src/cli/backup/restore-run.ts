@@ -1,4 +1,4 @@
-/** Context shared by the parts of a restore. */
+/** The options, state and helpers that all steps of a restore share. */
 import {
   type Client,
   isStratalogError,
@@ -30,6 +30,7 @@ export interface RestoreProgress {
   readonly bytes: number
 }
 
+/** A summary of the restored users, ACLs and quotas. */
 export interface RestoredAccess {
   readonly userCount: number
   /** Users that already existed; their passwords are kept. */
@@ -52,7 +53,7 @@ export interface RestoreRun {
   /** The restored topics, by their new names. */
   readonly targets: Map<string, TopicMetadata>
   /** The offset up to which an existing topic already had the backup's records, by topic name and partition. */
-  readonly presentEnds: Map<string, readonly number[]>
+  readonly existingEndOffsets: Map<string, readonly number[]>
   /** Topics whose files are corrupt. Neither their groups nor their delayed jobs are restored. */
   readonly skipped: Set<string>
   /** State that could not be restored. The restore continues with the rest. */
@@ -66,10 +67,10 @@ export function newTopicOf({ options }: RestoreRun, { name, saved }: PlannedTopi
 }
 
 /**
- * Whether the target has the same id as the topic that was saved. If so, the cluster's groups and jobs for the
+ * Whether the destination topic has the same id as the saved topic. If so, the cluster's groups and jobs for the
  * topic are newer than those in the backup.
  */
-export function isOriginal({ targets }: RestoreRun, { name, saved }: PlannedTopic): boolean {
+export function isOriginalTopicStillPresent({ targets }: RestoreRun, { name, saved }: PlannedTopic): boolean {
   return targets.get(name)?.topicId.toString('hex') === saved.topicId
 }
 

@@ -1,5 +1,6 @@
 /**
- * Restores a plan into a cluster. Every part is idempotent, so the same command completes a restore that was stopped.
+ * Restores a backup into a cluster, following a restore plan. Every part of the restore is idempotent, so running the
+ * same command again completes an interrupted restore.
  */
 import type { Client } from '@stratalog/client'
 import type { BackupPart } from '@stratalog/proto'
@@ -14,9 +15,9 @@ import type { RestorePlan } from './restore-plan.ts'
 import type { RestoreOptions, RestoreRun } from './restore-run.ts'
 
 /**
- * The parts, in the order in which they run. Settings come first because topics inherit from them. Records precede
- * delayed jobs, because a due job is appended to its queue immediately. ACLs and quotas come last because they could
- * block the restore itself.
+ * The parts, in the order in which they run. Settings come first because topics inherit defaults from them.
+ * Records precede delayed jobs, because a due job is appended to its queue immediately. ACLs and quotas (`access`) come
+ * last because they could block the restore itself.
  */
 const PARTS: Readonly<Record<BackupPart, (run: RestoreRun, directory: BackupDirectory) => Promise<void>>> = {
   settings: restoreSettings,
@@ -26,7 +27,7 @@ const PARTS: Readonly<Record<BackupPart, (run: RestoreRun, directory: BackupDire
   access: restoreAccess,
 }
 
-/** Errors: topic and user errors, which abort the restore. */
+/** Checks the target topics, then restores every part. An error in restoring topics or users aborts the restore. */
 export async function executeRestore(
   client: Client,
   directory: BackupDirectory,
@@ -39,7 +40,7 @@ export async function executeRestore(
     plan,
     options,
     targets: new Map(),
-    presentEnds: new Map(),
+    existingEndOffsets: new Map(),
     skipped: new Set(),
     failures: [],
     access: null,

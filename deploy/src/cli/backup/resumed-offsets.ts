@@ -1,5 +1,5 @@
 /**
- * Finds committed offsets that lie below the log start although their group has missed no record.
+ * Detects committed offsets that are below the log start offset even though the consumer group has not missed a record.
  *
  * When a partition is emptied, its log start offset also moves past any trailing control batches. The broker lets a
  * consumer resume from an offset just before those batches. A restored log does not have them, so the same offset would
@@ -8,12 +8,18 @@
 import { type Client, isStratalogError } from '@stratalog/client'
 import { clusterSource } from '@stratalog/consumer'
 import type { BackupOffset } from './manifest.ts'
-import { splitOf } from './split-of.ts'
+import { replaySplitOf } from './split-of.ts'
 
-/** Longer gaps are not examined, because they mean that retention deleted records before the group read them. */
+/**
+ * The largest gap between a committed offset and the log start offset that is checked. A larger gap means that
+ * retention deleted records before the group read them.
+ */
 const GAP_OFFSETS_MAX = 1024
 
-/** Whether a reader at the offset continues at the log start without an error. Errors: as ReplaySource.read. */
+/**
+ * Whether a read from the committed offset continues at the log start offset instead of failing as out of range.
+ * Throws any other error of `ReplaySource.read`.
+ */
 export async function resumesAtStart(
   client: Client,
   { topic, topicId, partition, offset: startOffset }: Pick<BackupOffset, 'topic' | 'topicId' | 'partition' | 'offset'>,
@@ -21,7 +27,7 @@ export async function resumesAtStart(
   signal?: AbortSignal,
 ): Promise<boolean> {
   if (startOffset < 0 || startOffset >= logStartOffset || logStartOffset - startOffset > GAP_OFFSETS_MAX) return false
-  const split = splitOf({ topic, topicId, partition }, startOffset, logStartOffset)
+  const split = replaySplitOf({ topic, topicId, partition }, startOffset, logStartOffset)
   const options = { fromOffset: startOffset, skipCorrupt: true, prefetchBytes: 1, signal }
   try {
     // The range has no records, so the first response is enough.

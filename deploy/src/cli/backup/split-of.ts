@@ -1,8 +1,11 @@
-/** Describes a range of one partition as a replay split, because backup and restore read through the replay source. */
+/**
+ * Builds a `ReplaySplit`, the replay API's description of an offset range in one partition. Backup and restore need it
+ * because they read records through that API.
+ */
 import { type ReplaySplit, splitId } from '@stratalog/consumer'
 
 /** @param endOffset exclusive. */
-export function splitOf(
+export function replaySplitOf(
   { topic, topicId, partition }: Pick<ReplaySplit, 'topic' | 'topicId' | 'partition'>,
   startOffset: number,
   endOffset: number,

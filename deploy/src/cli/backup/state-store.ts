@@ -1,12 +1,12 @@
 /**
- * Storage for backup state that is too large or too sensitive for the manifest. The parts of a backup use only this
- * interface.
+ * Storage for backup state that is too large or too sensitive for the manifest. The code that saves or restores such
+ * state accesses its files only through this interface.
  */
 import type { StoredFile } from './manifest.ts'
 
 export interface StateStore {
   /**
-   * Stores a text durably. The file name derives from the content, so a file that a manifest names is never changed.
+   * Stores a text durably. The file name derives from the content, so a file listed in a manifest never changes.
    * Errors: OUTPUT_FAILED; any error thrown by `chunks`, after which nothing is stored.
    */
   writeText(pathOf: (sha256: string) => string, chunks: Iterable<string> | AsyncIterable<string>): Promise<StoredFile>

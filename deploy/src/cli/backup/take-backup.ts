@@ -1,8 +1,8 @@
 /**
  * One backup run: saves the changes since the last run while the cluster is online.
  *
- * The parts are read in the order in which a job passes through them, so a job that advances during the run is saved
- * twice rather than missed:
+ * The parts of the cluster's state are read in the order in which a queue job passes through them, so a job that
+ * advances during the run is saved twice rather than missed:
  * ```
  *  group progress ──> delayed jobs ──> ends of the logs ──> records up to there ──> manifest with the new state
  * ```
@@ -31,10 +31,11 @@ export interface BackupReport extends BackupProgress {
   readonly omissions: readonly Omission[]
 }
 
+/** The founding id is a random id chosen when a cluster is bootstrapped. It tells apart clusters with the same id. */
 type ClusterIdentity = Pick<BackupManifest, 'clusterId' | 'foundingId'>
 
-/** The parts, in the order in which they run. */
-const PARTS: Readonly<
+/** The function that saves each part, in the order in which they run. */
+const PART_SAVERS: Readonly<
   Record<BackupPart, (run: BackupRun, pass: BackupPass, directory: BackupDirectory) => Promise<void>>
 > = {
   access: saveAccess,
@@ -72,7 +73,7 @@ export async function takeBackup(
   let passCount = 0
   do {
     pass = new BackupPass()
-    for (const save of Object.values(PARTS)) await save(run, pass, directory)
+    for (const save of Object.values(PART_SAVERS)) await save(run, pass, directory)
   } while (pass.needsAnotherPass && ++passCount < PASSES_MAX)
   const merged = { ...mergePass(run.manifest, pass, options.topics.length === 0), asOf: startedAt }
   const manifest = options.prune ? pruneManifest(merged) : merged

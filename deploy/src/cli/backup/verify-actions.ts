@@ -13,7 +13,7 @@ import { BackupDirectory } from './backup-directory.ts'
 import { countsText, summarizeProblems } from './backup-summary.ts'
 import { type BackupVerdict, type VerifiedTopic, verifyBackupDirectory } from './verify-backup.ts'
 import {
-  type DataDirectoryVerdict,
+  type DataDirectoryReport,
   isDataDirectory,
   type VerifiedPartition,
   verifyDataDirectory,
@@ -24,16 +24,16 @@ export interface VerifyCommandOptions {
   readonly quiet?: true
 }
 
-/** Errors: BACKUP_DAMAGED (status 6). */
+/** Errors: BACKUP_DAMAGED (exit status 6). */
 export async function verifyBackup(path: string, options: VerifyCommandOptions): Promise<void> {
   const shutdown = new ShutdownSignal()
-  const bar = new ProgressLine(process.stderr, options.output)
+  const progressLine = new ProgressLine(process.stderr, options.output)
   try {
     const directory = new BackupDirectory(path)
     const isDataDirectoryCopy = isDataDirectory(directory)
     const problems = isDataDirectoryCopy
-      ? await verifyDataDirectoryCopy(directory, shutdown.signal, bar, options)
-      : await verifyFiles(directory, shutdown.signal, bar, options)
+      ? await verifyDataDirectoryCopy(directory, shutdown.signal, progressLine, options)
+      : await verifyBackupFiles(directory, shutdown.signal, progressLine, options)
     if (problems.length === 0) return
     const message = summarizeProblems(problems)
     const hint = isDataDirectoryCopy
@@ -41,7 +41,7 @@ export async function verifyBackup(path: string, options: VerifyCommandOptions):
       : 'use another copy, or move the corrupt files away and run `stratalog backup` again'
     throw new CommandError('BACKUP_DAMAGED', message, hint, EXIT_STATUS.unhealthy)
   } catch (error) {
-    bar.stop()
+    progressLine.stop()
     throw shutdown.signal.aborted
       ? interruptedError('stopped before all files were checked', 'run the command again')
       : error
@@ -51,16 +51,17 @@ export async function verifyBackup(path: string, options: VerifyCommandOptions):
 }
 
 /** @returns the problems found. */
-async function verifyFiles(
+async function verifyBackupFiles(
   directory: BackupDirectory,
   signal: AbortSignal,
-  bar: ProgressLine,
+  progressLine: ProgressLine,
   { output, quiet }: VerifyCommandOptions,
 ): Promise<readonly string[]> {
   const verdict = await verifyBackupDirectory(directory, signal, (bytes, ofBytes) => {
-    if (quiet !== true) bar.show(`checked ${formatBytes(bytes)} of ${formatBytes(ofBytes)}`, { bytes, ofBytes })
+    if (quiet !== true)
+      progressLine.show(`checked ${formatBytes(bytes)} of ${formatBytes(ofBytes)}`, { bytes, ofBytes })
   })
-  bar.stop()
+  progressLine.stop()
   for (const warning of verdict.warnings) printWarning(warning, output)
   printDocument(verdict, () => verdictText(verdict), output)
   return verdict.problems
@@ -70,13 +71,13 @@ async function verifyFiles(
 async function verifyDataDirectoryCopy(
   directory: BackupDirectory,
   signal: AbortSignal,
-  bar: ProgressLine,
+  progressLine: ProgressLine,
   { output, quiet }: VerifyCommandOptions,
 ): Promise<readonly string[]> {
   const verdict = await verifyDataDirectory(directory, signal, ({ path }) => {
-    if (quiet !== true) bar.show(`checked ${path}`, { path })
+    if (quiet !== true) progressLine.show(`checked ${path}`, { path })
   })
-  bar.stop()
+  progressLine.stop()
   printDocument(verdict, () => dataDirectoryText(verdict), output)
   return verdict.problems
 }
@@ -85,10 +86,10 @@ const PARTITION_COLUMNS: readonly Column<VerifiedPartition>[] = [
   leftColumn('PARTITION', ({ path }) => path),
   rightColumn('END', ({ endOffset }) => endOffset),
   rightColumn('SIZE', ({ bytes }) => formatBytes(bytes)),
-  leftColumn('STATE', ({ problems }) => (problems.length === 0 ? 'sound' : `damaged (${problems.length})`)),
+  leftColumn('STATE', ({ problems }) => (problems.length === 0 ? 'intact' : `damaged (${problems.length})`)),
 ]
 
-function dataDirectoryText({ partitions }: DataDirectoryVerdict): string {
+function dataDirectoryText({ partitions }: DataDirectoryReport): string {
   return `${renderTable(PARTITION_COLUMNS, partitions)}a copy of a broker's data directory with ${counted(partitions.length, 'partition')}\n`
 }
 
@@ -99,7 +100,7 @@ const COLUMNS: readonly Column<VerifiedTopic>[] = [
   rightColumn('SIZE', ({ bytes }) => formatBytes(bytes)),
   leftColumn('STATE', ({ problems, missingSince }) => {
     if (problems.length > 0) return `damaged (${problems.length})`
-    return missingSince === null ? 'sound' : `sound; gone from the cluster since ${missingSince}`
+    return missingSince === null ? 'intact' : `intact; gone from the cluster since ${missingSince}`
   }),
 ]
 

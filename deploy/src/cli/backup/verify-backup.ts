@@ -1,4 +1,4 @@
-/** Checks a backup without a cluster: every file that its manifest names. */
+/** Verifies every file that a backup's manifest lists. Needs no cluster. */
 import { CommandError } from '../command-error.ts'
 import type { Warning } from '../output/warning.ts'
 import type { BackupDirectory } from './backup-directory.ts'
@@ -10,6 +10,7 @@ import { warningsOf } from './restore-plan.ts'
 export interface VerifiedTopic {
   readonly topic: string
   readonly topicId: string
+  /** When a backup run first found the topic missing from the cluster; null while it exists. */
   readonly missingSince: string | null
   readonly partitionCount: number
   readonly fileCount: number
@@ -22,12 +23,13 @@ export interface BackupVerdict extends StateCounts {
   /** Whether no problem was found. */
   readonly isSound: boolean
   readonly clusterId: string
+  /** The backup's point in time: the start of the last completed run. Null if no run has completed. */
   readonly asOf: string | null
   readonly groupCount: number
   readonly topics: readonly VerifiedTopic[]
   /** Problems in the topics and in the other files. */
   readonly problems: readonly string[]
-  /** Omissions of the backup that do not stem from corrupt files. */
+  /** Warnings about data that the backup lacks for reasons other than corrupt files. */
   readonly warnings: readonly Warning[]
 }
 

@@ -14,16 +14,16 @@ export interface VerifiedPartition {
   readonly problems: readonly string[]
 }
 
-export interface DataDirectoryVerdict {
+export interface DataDirectoryReport {
   /** Whether no problem was found. */
   readonly isSound: boolean
   readonly partitions: readonly VerifiedPartition[]
   readonly problems: readonly string[]
 }
 
-/** Identifies a broker's data directory. */
+/** A directory that contains this file is a broker's data directory. */
 const META_FILE = 'meta.properties'
-const PARTITION_PARENTS = ['metadata', 'topics']
+const PARTITION_PARENT_DIRECTORIES = ['metadata', 'topics']
 
 export function isDataDirectory(directory: BackupDirectory): boolean {
   return directory.files.exists(directory.pathOf(META_FILE))
@@ -34,7 +34,7 @@ export async function verifyDataDirectory(
   directory: BackupDirectory,
   signal: AbortSignal,
   onPartition: (partition: VerifiedPartition) => void,
-): Promise<DataDirectoryVerdict> {
+): Promise<DataDirectoryReport> {
   const partitions: VerifiedPartition[] = []
   for (const path of partitionDirectories(directory)) {
     signal.throwIfAborted()
@@ -50,7 +50,7 @@ export async function verifyDataDirectory(
 
 function partitionDirectories(directory: BackupDirectory): string[] {
   const { files } = directory
-  return PARTITION_PARENTS.filter((parent) => files.exists(directory.pathOf(parent))).flatMap((parent) =>
+  return PARTITION_PARENT_DIRECTORIES.filter((parent) => files.exists(directory.pathOf(parent))).flatMap((parent) =>
     files
       .list(directory.pathOf(parent))
       // Skip abandoned replicas such as `orders-0.stale-g1`, which a broker does not open either.

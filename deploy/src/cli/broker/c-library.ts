@@ -5,13 +5,13 @@ import type { LibraryHandle } from 'koffi'
 export interface CFunction {
   readonly call: ReturnType<LibraryHandle['func']>
   /** Calls the function on the thread pool. */
-  readonly callInPool: (...values: number[]) => Promise<number>
+  readonly callInThreadPool: (...values: number[]) => Promise<number>
   /** Returns the errno of the last `call`. */
   errno(): number
 }
 
 /**
- * Loads the function lazily, because most brokers never need it.
+ * Binds the C function with the given declaration. It is loaded lazily, because most brokers never need it.
  * @param isUsable tests the function once, after it was loaded.
  * @returns a loader that resolves to null if the function is unusable or missing, or if koffi has no binary for
  * this platform.
@@ -31,7 +31,11 @@ async function load(declaration: string): Promise<CFunction | null> {
   try {
     const koffi = await import('koffi')
     const call = koffi.load(null).func(declaration)
-    return { call, callInPool: promisify(call.async) as CFunction['callInPool'], errno: () => koffi.errno() }
+    return {
+      call,
+      callInThreadPool: promisify(call.async) as CFunction['callInThreadPool'],
+      errno: () => koffi.errno(),
+    }
   } catch {
     return null
   }

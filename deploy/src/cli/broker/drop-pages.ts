@@ -1,4 +1,4 @@
-/** Binding for `posix_fadvise`, which Node does not expose. */
+/** Evicts file ranges from the page cache through a binding for `posix_fadvise`, which Node does not expose. */
 import { closeSync, openSync } from 'node:fs'
 import { cFunction } from './c-library.ts'
 
@@ -16,7 +16,7 @@ export async function dropPages(path: string, from: number, to: number): Promise
   try {
     // The file was just written, so opening it reads nothing from the disk.
     const descriptor = openSync(path, 'r')
-    await advise.callInPool(descriptor, from, to - from, POSIX_FADV_DONTNEED).finally(() => closeSync(descriptor))
+    await advise.callInThreadPool(descriptor, from, to - from, POSIX_FADV_DONTNEED).finally(() => closeSync(descriptor))
   } catch {
     // The file was deleted in the meantime, or file descriptors ran out. The only effect is that more stays cached.
   }

@@ -1,9 +1,9 @@
 /**
  * V8 memory settings for a broker process, which has many large buffers and a small heap.
  *
- * Buffers are outside V8's heap but count towards its limits. With V8's defaults they trigger one collection of an
- * unchanged heap for every 7 MB of payload, which took half of a broker's CPU time with 1 KiB records (see
- * `--trace-gc`). Therefore:
+ * Buffers are outside V8's heap but count towards its limits. With V8's defaults, every 7 MB of payload
+ * triggers a garbage collection although the heap has not changed. With 1 KiB records, these collections took half of a
+ * broker's CPU time (see `--trace-gc`). Therefore:
  *
  * - Buffers count towards the heap's own limit, which is set to three times the live heap. By default, every 64 MiB of
  *   buffers that survive the young generation trigger a full collection: three per second at 160 MB/s.

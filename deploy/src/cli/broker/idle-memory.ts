@@ -2,9 +2,9 @@
  * Releases memory left over from startup or load while the broker is idle: drops caches, collects garbage, and has
  * glibc return free pages to the kernel.
  *
- * By default glibc only trims the end of its heap, where some small block always remains, so 150 MB stayed resident
- * after a load. V8's optimizing compiler takes up 6 MB of Node's binary and stays resident once it has been used, so it
- * is disabled until there is load.
+ * By default glibc only trims the end of its heap, where some small block always remains, so 150 MB can stay
+ * resident after a load. V8's optimizing compiler takes up 6 MB of Node's binary and stays resident once it has
+ * been used, so it is disabled until there is load.
  *
  * Releasing memory pauses the main thread for 1 to 2 ms per MiB of live heap, once per idle period: 0.1 s with 2,000
  * partitions, and up to 0.5 s on busy CPUs.
@@ -16,10 +16,10 @@ import { runInNewContext } from 'node:vm'
 import { cFunction } from './c-library.ts'
 import { setOptimizingCompilerEnabled } from './small-start.ts'
 
-const INTERVAL_MS = 1000
+const CHECK_INTERVAL_MS = 1000
 /** The highest event loop utilization that counts as idle. An idle broker has 0.005 to 0.03, depending on the host. */
 const IDLE_UTILIZATION_MAX = 0.05
-/** The utilization that counts as load. Releasing memory stays below it, and any real load exceeds it. */
+/** The lowest utilization that counts as load. The work of releasing memory stays below it; real load exceeds it. */
 const BUSY_UTILIZATION_MIN = 0.2
 /** Number of consecutive checks that must find the broker idle. */
 const IDLE_CHECK_COUNT = 5
@@ -30,7 +30,7 @@ const GROWTH_BYTES_MIN = 32 * 1024 * 1024
  * with 10,000 partitions is close to this limit.
  */
 const HEAP_BYTES_MAX = 320 * 1024 * 1024
-/** If a pause exceeds this, as on an overloaded machine, the heap limit above drops to half of the current heap. */
+/** If a pause exceeds this, as on an overloaded machine, half the current heap size replaces `HEAP_BYTES_MAX`. */
 const PAUSE_MS_MAX = 500
 /** Pause duration announced to other brokers. It has a margin because the machine may be busy by then. */
 const ANNOUNCED_PAUSE_MS = 3 * PAUSE_MS_MAX
@@ -42,10 +42,10 @@ const SMALL_HEAP_BYTES_MAX = 32 * 1024 * 1024
 /** The time to wait after a collection, because V8 frees collected buffers on another thread. */
 const BUFFER_RELEASE_WAIT_MS = 1000
 
-const loadTrim = cFunction('int malloc_trim(size_t pad)')
+const loadMallocTrim = cFunction('int malloc_trim(size_t pad)')
 
 /**
- * Monitors this process without keeping it alive.
+ * Starts a timer that releases memory whenever this process is idle. The timer does not keep the process alive.
  * @param prepare called before each pause with its maximum duration, to drop caches and announce the pause.
  */
 export function returnMemoryWhenIdle(prepare: (pauseMsMax: number) => void): void {
@@ -76,7 +76,7 @@ export function returnMemoryWhenIdle(prepare: (pauseMsMax: number) => void): voi
     const { rss, heapUsed } = process.memoryUsage()
     if (rss > rssAfterLastRelease + GROWTH_BYTES_MIN && heapUsed <= heapBytesMax) void release(heapUsed)
   }
-  setInterval(check, INTERVAL_MS).unref()
+  setInterval(check, CHECK_INTERVAL_MS).unref()
 }
 
 /** Collects garbage in a separate task, so that no stack frame keeps garbage alive. */
@@ -89,6 +89,6 @@ async function collectGarbage(options: Pick<NodeJS.GCOptions, 'type' | 'flavor'>
 /** Returns the C allocator's free pages to the kernel. Does nothing if the C library is not glibc. */
 async function returnFreePages(): Promise<void> {
   if (process.platform !== 'linux') return
-  const trim = await loadTrim()
+  const trim = await loadMallocTrim()
   trim?.call(0)
 }

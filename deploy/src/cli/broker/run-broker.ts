@@ -65,6 +65,7 @@ async function serve(options: BrokerOptions): Promise<void> {
   }
   ignoreOutputErrors()
   tuneHeapForBroker()
+  // A broker starts with V8's JIT compilers off (small-start.ts). Turn them on now if there is data to recover.
   if (existsSync(join(config.settings['data.dir'], 'topics'))) {
     applyServingFlags()
     setOptimizingCompilerEnabled(true)

@@ -2,11 +2,12 @@
  * V8 settings that reduce a broker's memory use at startup. They are applied before the broker's modules load, so this
  * file imports none of them.
  *
- * Loading modules creates more long-lived objects than any workload. V8 would grow the young generation to as much as
- * 32 MB and keep it, so growth is allowed only once the broker is ready. JIT compilation is also off until then,
- * because most startup code never runs again. A broker that has data to recover turns it on early, since recovery would
- * otherwise take a third longer. The optimizing compiler, 6 MB of Node's binary, stays off until there is load
- * (idle-memory.ts).
+ * Loading modules creates more long-lived objects than any workload does. V8 would respond by growing the young
+ * generation to as much as 32 MB and keeping that size, so growth is allowed only once the broker is ready.
+ *
+ * JIT compilation is also off until then, because most startup code never runs again. A broker that has data to recover
+ * enables JIT compilation early, since recovery would otherwise take a third longer. The optimizing compiler stays off
+ * until the broker is under load (see idle-memory.ts), because using it pages in 6 MB of Node's binary.
  *
  * V8 first considers a function for compilation after 400 calls. If the compiler is off then, V8 tries again only at
  * the next tier's threshold of 3,000 calls. A broker with large batches makes few calls, and would run in the

@@ -1,4 +1,4 @@
-/** `stratalog cluster balance`. */
+/** `stratalog cluster balance`: shows and controls the balancing of replicas across brokers. */
 
 import type { AdminClient, BalanceDescription, BalancePlan, BalanceStep, BrokerBalance } from '@stratalog/client'
 import { counted } from '@stratalog/proto'
@@ -26,7 +26,7 @@ export async function balanceCluster(options: BalanceCommandOptions): Promise<vo
     const description = await balance.describe({ withPlan: dryRun })
     const { plan } = description
     if (plan !== null) printDocument(description, () => renderPlan(plan, description), output)
-    else if (pause || resume || now || wait) printDone(sentenceOf(description), description, output)
+    else if (pause || resume || now || wait) printDone(formatStatus(description), description, output)
     else printDocument(description, () => renderBalance(description), output)
   })
 }
@@ -49,7 +49,7 @@ function pendingBalance(balance: AdminClient['balance']): PendingChange<BalanceD
   }
 }
 
-function sentenceOf({ state, obstacle, movingCount }: BalanceDescription): string {
+function formatStatus({ state, obstacle, movingCount }: BalanceDescription): string {
   const moving = movingCount === 0 ? '' : `; ${counted(movingCount, 'partition')} being moved`
   switch (state) {
     case 'idle':
@@ -80,7 +80,7 @@ const BROKER_COLUMNS: readonly Column<BrokerBalance>[] = [
 ]
 
 function renderBalance(description: BalanceDescription): string {
-  return `${sentenceOf(description)}\n${renderTable(BROKER_COLUMNS, description.brokers)}`
+  return `${formatStatus(description)}\n${renderTable(BROKER_COLUMNS, description.brokers)}`
 }
 
 const STEP_COLUMNS: readonly Column<BalanceStep>[] = [
@@ -93,6 +93,6 @@ const STEP_COLUMNS: readonly Column<BalanceStep>[] = [
 function renderPlan({ steps, stepCount, bytes }: BalancePlan, description: BalanceDescription): string {
   if (stepCount === 0) return `the cluster is balanced: there is nothing to move\n`
   const more = stepCount > steps.length ? `and ${counted(stepCount - steps.length, 'more step')}\n` : ''
-  const head = `${counted(stepCount, 'step')}, ${formatBytes(bytes)} to be copied; ${sentenceOf(description)}`
+  const head = `${counted(stepCount, 'step')}, ${formatBytes(bytes)} to be copied; ${formatStatus(description)}`
   return `${head}\n${renderTable(STEP_COLUMNS, steps)}${more}`
 }

@@ -9,12 +9,12 @@ export type BrokerMessage =
   | { readonly kind: 'ready'; readonly brokerId: number; readonly host: string; readonly port: number }
   | { readonly kind: 'failed'; readonly failure: Failure }
 
-/** Does nothing without a parent process that listens. */
+/** Sends the message to the parent process. Does nothing if there is no IPC channel. */
 export function sendToParent(message: BrokerMessage): void {
   process.send?.(message)
 }
 
-/** Resolves when the parent process exits; never without an IPC channel. */
+/** Resolves when the parent process exits. Never resolves if there is no IPC channel. */
 export function parentExited(): Promise<void> {
   return new Promise((resolve) => {
     if (process.channel !== undefined) process.once('disconnect', () => resolve())

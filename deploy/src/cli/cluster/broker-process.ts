@@ -40,7 +40,7 @@ export class BrokerStartError extends Error {
 }
 
 const STOP_TIMEOUT_MS = 20_000
-const FROM_SOURCE = import.meta.url.endsWith('.ts')
+const RUNS_FROM_SOURCE = import.meta.url.endsWith('.ts')
 
 export class BrokerProcess {
   readonly brokerId: number
@@ -148,14 +148,14 @@ export class BrokerProcess {
 function spawnBroker(options: BrokerProcessOptions): ChildProcess {
   mkdirSync(dirname(options.logPath), { recursive: true })
   const log = openSync(options.logPath, 'a')
-  const main = fileURLToPath(new URL(FROM_SOURCE ? '../../main.ts' : '../../main.js', import.meta.url))
+  const main = fileURLToPath(new URL(RUNS_FROM_SOURCE ? '../../main.ts' : '../../main.js', import.meta.url))
   const peerListen = { 'peer.listen': `${options.host}:0` }
   const settings = { 'broker.id': String(options.brokerId), ...peerListen, ...options.settings }
   try {
     return spawn(
       process.execPath,
       [
-        ...(FROM_SOURCE ? ['--conditions=typescript-source'] : []),
+        ...(RUNS_FROM_SOURCE ? ['--conditions=typescript-source'] : []),
         ...(options.nodeFlags ?? []),
         main,
         'broker',

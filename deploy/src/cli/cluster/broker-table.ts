@@ -1,11 +1,11 @@
-/** Brokers as rows of a table. */
+/** The columns of the CLI's table of brokers. */
 import { type BrokerDescription, formatAddress } from '@stratalog/client'
 import { formatBytes } from '../output/quantity.ts'
 import { type Column, leftColumn, rightColumn } from '../output/table.ts'
 
 const UNKNOWN = '-'
 
-/** Wraps a cell formatter so that the cell shows `-` for an unreachable broker. */
+/** Wraps a cell formatter so that the cell shows `-` for an unreachable broker, whose pid is reported as 0. */
 function ifUp(cell: (broker: BrokerDescription) => string | number): Column<BrokerDescription>['cell'] {
   return (broker) => (broker.pid === 0 ? UNKNOWN : cell(broker))
 }

@@ -46,7 +46,7 @@ export function pendingDrain(admin: AdminClient, brokerId: number): PendingChang
       if (broker === null || broker.state === 'unreachable' || broker.leaderCount === 0)
         return { broker, soleReplicaPartitions: [] }
       const partitions = await ledPartitions()
-      // The broker handed over its last partition between the two requests.
+      // The broker may have handed over its last partition between the two requests.
       if (partitions.length === 0) return { broker: { ...broker, leaderCount: 0 }, soleReplicaPartitions: [] }
       if (!partitions.every(({ replicas }) => replicas.length === 1)) return null
       return { broker, soleReplicaPartitions: partitions.map(nameOf) }

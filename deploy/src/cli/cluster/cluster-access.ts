@@ -37,29 +37,32 @@ const CREDENTIAL_VARIABLES = [
 ]
 const PATH_VARIABLES = [...TLS_VARIABLES.slice(0, 3), 'STRATALOG_PASSWORD_FILE', 'STRATALOG_TOKEN_FILE']
 
-/** Errors: `FILE_NOT_FOUND`, `USAGE`, INVALID_CONFIG. */
+/** Resolves the address, TLS settings and credentials to use. Errors: `FILE_NOT_FOUND`, `USAGE`, INVALID_CONFIG. */
 export function findAccess(options: AccessOptions, environment: Variables): ClusterAccess {
-  const { STRATALOG_PROFILE: defaultProfile } = environment
+  const { STRATALOG_PROFILE: environmentProfile } = environment
   const profiles = new ProfileStore(environment)
   const sources = [
     fromOptions(options),
     ...(options.profile === undefined ? [] : [readProfile(options.profile, profiles)]),
     environment,
-    ...(defaultProfile ? [readProfile(defaultProfile, profiles)] : []),
+    ...(environmentProfile ? [readProfile(environmentProfile, profiles)] : []),
   ]
   const isClusterSpecified =
-    options.profile !== undefined || defaultProfile || sources.some((each) => each['STRATALOG_BOOTSTRAP'])
-  const activeProfile = isClusterSpecified ? null : profiles.inUse
-  // The default profile's credentials must not be sent to a different cluster.
+    options.profile !== undefined || environmentProfile || sources.some((each) => each['STRATALOG_BOOTSTRAP'])
+  const activeProfile = isClusterSpecified ? null : profiles.defaultProfile
+  // The active profile applies only if no cluster is specified, so that its credentials never go to another cluster.
   if (activeProfile !== null) sources.push(readProfile(profiles.pathOf(activeProfile), profiles))
   return accessFromEnvironment(mergeSources(sources))
 }
 
-/** Converts the options and their profile to variables, with absolute file paths. Errors: `FILE_NOT_FOUND`, `USAGE`. */
+/**
+ * Converts the options, and the profile that `--profile` names, to `STRATALOG_*` environment variables with absolute
+ * file paths. Errors: `FILE_NOT_FOUND`, `USAGE`.
+ */
 export function variablesOf(options: AccessOptions): Variables {
-  const given = withAbsolutePaths(fromOptions(options), process.cwd())
-  if (options.profile === undefined) return mergeSources([given])
-  return mergeSources([given, readProfile(options.profile, new ProfileStore(process.env))])
+  const optionVariables = withAbsolutePaths(fromOptions(options), process.cwd())
+  if (options.profile === undefined) return mergeSources([optionVariables])
+  return mergeSources([optionVariables, readProfile(options.profile, new ProfileStore(process.env))])
 }
 
 /** Takes each group of variables from the first source that sets it. */
@@ -90,10 +93,10 @@ function fromOptions(options: AccessOptions): Variables {
 
 /**
  * Reads a profile; paths in it are relative to its file.
- * @param given a path, or else a profile name.
+ * @param pathOrName a path, or else a profile name.
  */
-function readProfile(given: string, profiles: ProfileStore): Variables {
-  const path = !existsSync(given) && profiles.has(given) ? profiles.pathOf(given) : given
+function readProfile(pathOrName: string, profiles: ProfileStore): Variables {
+  const path = !existsSync(pathOrName) && profiles.has(pathOrName) ? profiles.pathOf(pathOrName) : pathOrName
   let text: string
   try {
     text = readFileSync(path, 'utf8')

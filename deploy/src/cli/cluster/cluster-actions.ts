@@ -25,11 +25,12 @@ export async function showCluster(options: ClusterOptions): Promise<void> {
 }
 
 /**
- * Prints the causes of all problems. Errors: `UNHEALTHY` (status 6) if the cluster itself has a problem. Consumer
- * problems are printed but do not count, so that a broker can be restarted while a consumer is stalled.
+ * Prints the root causes of all problems. Errors: `UNHEALTHY` (exit status 6) if the cluster itself has a problem.
+ * Consumer problems are printed but do not fail the check, so that a stalled consumer does not block a broker restart.
  */
 export async function checkHealth(options: ClusterOptions): Promise<void> {
   const cluster = await withClient(options, ({ admin }) => admin.describeCluster())
+  // `causes` has one entry per root cause, and `problems` describes the symptoms.
   const { causes, problems, brokers, clusterId, partitions, notices } = cluster
   const unreachable = brokers.filter(({ state }) => state === 'unreachable').map(({ brokerId }) => brokerId)
   const isUnhealthy = problems.length > 0 || unreachable.length > 0 || causes.some((each) => !isConsumerProblem(each))
@@ -116,7 +117,7 @@ function renderCluster(cluster: ClusterDescription): string {
     ['cluster', cluster.clusterId],
     ['founding id', cluster.foundingId ?? `not reported by broker ${cluster.brokerId}`],
     ['controller', cluster.controllerId === null ? 'none known' : `broker ${cluster.controllerId}`],
-    ['answered by', `broker ${cluster.brokerId}, version ${cluster.version}`],
+    ['served by', `broker ${cluster.brokerId}, version ${cluster.version}`],
     ['feature level', levelText(cluster)],
     ['partitions', partitionText(cluster.partitions)],
     ['health', healthText(cluster)],

@@ -34,7 +34,7 @@ export type BrokerEvent =
   | { readonly kind: 'decommissioned'; readonly brokerId: number }
   | { readonly kind: 'back'; readonly brokerId: number; readonly address: string; readonly pid: number }
 
-/** An exit within this time of the start is early. After EARLY_EXITS_MAX in a row, the broker is not restarted. */
+/** An exit this soon after the start counts as early. A broker is not restarted after EARLY_EXITS_MAX in a row. */
 const EARLY_EXIT_MS = 10_000
 const EARLY_EXITS_MAX = 3
 const RESTART_DELAY_MS = 1000
@@ -52,7 +52,7 @@ export class DevCluster implements AsyncDisposable {
     return this.#brokers
   }
 
-  /** If one broker fails to start, the others are stopped. Errors: as BrokerProcess.start. */
+  /** Starts all brokers. If one fails to start, the others are stopped. Errors: any error of BrokerProcess.start. */
   static async start(options: DevClusterOptions): Promise<DevCluster> {
     const dataDir = resolve(options.dataDir)
     const host = options.host ?? '127.0.0.1'
@@ -123,7 +123,7 @@ export class DevCluster implements AsyncDisposable {
 
   /**
    * Restarts an exited broker and resolves when it is ready.
-   * @param changes see {@link BrokerProcess.restart}.
+   * @param changes settings to override; see {@link BrokerProcess.restart}.
    */
   async restart(brokerId: number, changes: Readonly<Record<string, string>> = {}): Promise<void> {
     const broker = this.broker(brokerId)

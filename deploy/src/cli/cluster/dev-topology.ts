@@ -1,7 +1,7 @@
 /** Ports and settings of the brokers of a local cluster. */
 import { freePorts } from '@stratalog/broker/free-ports'
 
-/** Peer port minus client port. */
+/** A broker's port for inter-broker traffic is its client port plus this offset. */
 const PEER_PORT_OFFSET = 100
 const CONTROLLER_COUNT = 3
 

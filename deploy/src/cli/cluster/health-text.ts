@@ -11,8 +11,8 @@ export function renderProblems(problems: readonly ClusterProblem[], nowMs: numbe
 
 function renderProblem({ severity, title, text, sinceAtMs, command }: ClusterProblem, nowMs: number): string {
   const since = sinceAtMs === null ? '' : `, for ${formatDuration(Math.max(0, nowMs - sinceAtMs))}`
-  const next = command === null ? '' : `  see: ${escapeLine(command)}\n`
-  return `${severity}: ${escapeLine(title)}${since}\n  ${escapeLine(text)}\n${next}`
+  const commandLine = command === null ? '' : `  see: ${escapeLine(command)}\n`
+  return `${severity}: ${escapeLine(title)}${since}\n  ${escapeLine(text)}\n${commandLine}`
 }
 
 /** Whether this is a consumer problem, which does not make the cluster unhealthy. */

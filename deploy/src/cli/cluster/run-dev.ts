@@ -32,7 +32,7 @@ export async function superviseUntilShutdown(
   output: OutputFormat,
 ): Promise<void> {
   const supervised = cluster.supervise((event) => {
-    // The signal that stops this process may have stopped the brokers as well.
+    // Report nothing during shutdown, because the signal that stops this process may have stopped the brokers too.
     if (!shutdown.signal.aborted) writeOutput(`${output === 'table' ? sentenceOf(event) : jsonOf(event)}\n`)
   })
   await Promise.race([shutdown.received, supervised])

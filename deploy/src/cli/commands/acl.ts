@@ -1,7 +1,7 @@
 /** `stratalog acl`: manages ACLs. */
 import type { AclOperation } from '@stratalog/client'
 import { Command, Option } from 'commander'
-import { actionsOf, choiceListArgument, listArgument, withClusterOptions } from './shared-options.ts'
+import { choiceListArgument, lazyActions, listArgument, withClusterOptions } from './shared-options.ts'
 
 const OPERATIONS: readonly AclOperation[] = [
   ...(['all', 'read', 'write', 'create', 'delete', 'alter', 'describe'] as const),
@@ -16,7 +16,7 @@ Specify a user by the name that it authenticates with; '*' matches all users. Al
   stratalog acl add --allow billing --consumer --topic orders --group billing
   stratalog acl add --allow shop --operation all --topic shop- --prefix
 `
-const run = actionsOf(() => import('../security/acl-actions.ts'))
+const run = lazyActions(() => import('../security/acl-actions.ts'))
 
 export function aclCommand(): Command {
   const acl = new Command('acl').description('manage ACLs')

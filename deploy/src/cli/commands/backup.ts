@@ -1,10 +1,10 @@
 /** `stratalog backup` and `stratalog restore`: save a cluster's records and state to a directory, and restore them. */
 import { Command, InvalidArgumentError, Option } from 'commander'
 import {
-  actionsOf,
   byteCountArgument,
   durationArgument,
   integerArgument,
+  lazyActions,
   listArgument,
   pairArgument,
   withClusterOptions,
@@ -22,7 +22,7 @@ Examples:
   stratalog backup /backup/orders --topic orders --topic payments --rate-limit 20MiB
   stratalog backup verify /backup/main
 `
-const run = actionsOf(() => import('../backup/backup-actions.ts'))
+const run = lazyActions(() => import('../backup/backup-actions.ts'))
 
 export function backupCommand(): Command {
   const backup = new Command('backup')
@@ -51,7 +51,7 @@ export function backupCommand(): Command {
       .description("verify a backup, or a copy of a broker's data directory; exit status 6 if corrupt"),
   )
     .option('--quiet', 'no progress')
-    .action(actionsOf(() => import('../backup/verify-actions.ts'))('verifyBackup'))
+    .action(lazyActions(() => import('../backup/verify-actions.ts'))('verifyBackup'))
   return backup
 }
 
@@ -92,5 +92,5 @@ export function restoreCommand(): Command {
     .option('--dry-run', 'show what would be restored; with --bootstrap also check it against that cluster')
     .option('--quiet', 'suppress progress and summary output')
     .addHelpText('after', RESTORE_HELP)
-  return withClusterOptions(restore).action(actionsOf(() => import('../backup/restore-actions.ts'))('runRestore'))
+  return withClusterOptions(restore).action(lazyActions(() => import('../backup/restore-actions.ts'))('runRestore'))
 }

@@ -1,8 +1,8 @@
 /** `stratalog broker`: runs a broker in this process; its subcommands manage the brokers of a cluster. */
 import { Command, InvalidArgumentError, Option } from 'commander'
 import {
-  actionsOf,
   integerArgument,
+  lazyActions,
   listArgument,
   pairArgument,
   withClusterOptions,
@@ -10,10 +10,10 @@ import {
 } from './shared-options.ts'
 
 const BROKER_ID_MAX = 65_535
-const run = actionsOf(() => import('../cluster/broker-actions.ts'))
-const configure = actionsOf(() => import('../cluster/broker-settings.ts'))
-/** The small-heap settings must be applied before the broker's modules load and grow the heap. */
-const runBroker = actionsOf(async () => {
+const brokerAction = lazyActions(() => import('../cluster/broker-actions.ts'))
+const settingsAction = lazyActions(() => import('../cluster/broker-settings.ts'))
+/** Applies the V8 flags that keep the heap small, and only then loads the broker's modules, which would grow it. */
+const runBroker = lazyActions(async () => {
   const { applyStartupFlags } = await import('../broker/small-start.ts')
   applyStartupFlags()
   return await import('../broker/run-broker.ts')
@@ -31,7 +31,9 @@ export function brokerCommand(): Command {
     .option('--set <name=value>', 'any other setting in docs/config.md (repeatable)', pairArgument)
     .option('--print-config', 'print every setting with its source and exit')
     .action(runBroker)
-  withClusterOptions(broker.command('list').description('list the brokers of the cluster')).action(run('listBrokers'))
+  withClusterOptions(broker.command('list').description('list the brokers of the cluster')).action(
+    brokerAction('listBrokers'),
+  )
   withClusterOptions(
     broker.command('drain').description("enter maintenance: transfer the broker's leaderships to others"),
   )
@@ -39,10 +41,10 @@ export function brokerCommand(): Command {
     .option('--dry-run', 'check only')
     .option('--force', 'drain even if a partition would lose its quorum')
     .option('--wait', 'wait until the broker leads no partitions')
-    .action(run('drainBroker'))
+    .action(brokerAction('drainBroker'))
   withClusterOptions(broker.command('undrain').description('leave maintenance'))
     .argument('<id>', 'broker id', brokerIdArgument)
-    .action(run('undrainBroker'))
+    .action(brokerAction('undrainBroker'))
   withClusterOptions(
     broker.command('decommission').description('move all replicas off a broker and remove it permanently'),
   )
@@ -51,14 +53,14 @@ export function brokerCommand(): Command {
     .option('--dry-run', 'check only')
     .option('--wait', 'wait until the broker has left the cluster')
     .option('--yes', 'do not ask for confirmation')
-    .action(run('decommissionBroker'))
+    .action(brokerAction('decommissionBroker'))
   withClusterOptions(broker.command('config').description("show a broker's settings, or change them at runtime"))
     .argument('[id]', 'broker id; omit it for the cluster-wide settings', brokerIdArgument)
     .option('--set <name=value>', 'set a dynamic setting (repeatable)', pairArgument)
     .option('--unset <name>', 'revert a setting to its startup value (repeatable)', listArgument)
     .option('--changed', 'show only settings that differ from their defaults')
     .option('--dry-run', 'check only')
-    .action(configure('configureBroker'))
+    .action(settingsAction('configureBroker'))
   return broker
 }
 

@@ -1,9 +1,9 @@
 /** `stratalog cluster`: cluster information, health, balancing and upgrades. */
 import { Command, Option } from 'commander'
-import { actionsOf, integerArgument, withClusterOptions } from './shared-options.ts'
+import { integerArgument, lazyActions, withClusterOptions } from './shared-options.ts'
 
-const run = actionsOf(() => import('../cluster/cluster-actions.ts'))
-const runBalance = actionsOf(() => import('../cluster/balance-actions.ts'))
+const run = lazyActions(() => import('../cluster/cluster-actions.ts'))
+const runBalance = lazyActions(() => import('../cluster/balance-actions.ts'))
 
 export function clusterCommand(): Command {
   const cluster = new Command('cluster').description('inspect, balance and upgrade the cluster')

@@ -1,9 +1,9 @@
 /** `stratalog completion`: shell completion. */
 import { Argument, Command } from 'commander'
 import { SHELLS } from '../completion/shell-scripts.ts'
-import { actionsOf } from './shared-options.ts'
+import { lazyActions } from './shared-options.ts'
 
-const run = actionsOf(() => import('../completion/completion-actions.ts'))
+const run = lazyActions(() => import('../completion/completion-actions.ts'))
 
 export function completionCommand(): Command {
   const completion = new Command('completion')

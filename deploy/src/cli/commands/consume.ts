@@ -1,6 +1,6 @@
 /** `stratalog consume`: prints the records of a topic, or of the partitions that a group assigns to this member. */
 import { Command } from 'commander'
-import { actionsOf, integerArgument, integerListArgument, withClusterOptions } from './shared-options.ts'
+import { integerArgument, integerListArgument, lazyActions, withClusterOptions } from './shared-options.ts'
 
 const HELP = `
 Positions (--from, --until): earliest, latest, an OFFSET, or @TIME, where TIME is 2026-01-31T12:00:00Z, a date or ms since 1970.
@@ -35,5 +35,5 @@ export function consumeCommand(): Command {
     .option('--format <format>', 'raw, json or a template (default: raw, or json with --output json)')
     .option('--quiet', 'no summary')
     .addHelpText('after', HELP)
-  return withClusterOptions(command).action(actionsOf(() => import('../consume/run-consume.ts'))('runConsume'))
+  return withClusterOptions(command).action(lazyActions(() => import('../consume/run-consume.ts'))('runConsume'))
 }

@@ -1,6 +1,6 @@
 /** `stratalog demo`, which `npm start` runs: a local cluster loaded with real records. */
 import { Command, Option } from 'commander'
-import { actionsOf, integerArgument } from './shared-options.ts'
+import { integerArgument, lazyActions } from './shared-options.ts'
 
 export function demoCommand(): Command {
   return new Command('demo')
@@ -12,5 +12,5 @@ export function demoCommand(): Command {
         .argParser(integerArgument(0, 65_535))
         .default(9400),
     )
-    .action(actionsOf(() => import('../demo/run-demo.ts'))('runDemo'))
+    .action(lazyActions(() => import('../demo/run-demo.ts'))('runDemo'))
 }

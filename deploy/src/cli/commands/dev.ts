@@ -1,11 +1,11 @@
 /** `stratalog dev`: a cluster of broker processes on this machine, for trying things out. */
 import { Command } from 'commander'
-import { actionsOf, integerArgument, withOutputOption } from './shared-options.ts'
+import { integerArgument, lazyActions, withOutputOption } from './shared-options.ts'
 
 export function devCommand(): Command {
   return withOutputOption(new Command('dev').description('run a local cluster in the foreground'))
     .option('--brokers <count>', 'number of broker processes', integerArgument(1, 100), 3)
     .option('--data <dir>', "parent directory of the brokers' data", './data')
     .option('--port <base>', 'port of the first broker; 0 picks free ports', integerArgument(0, 65_535), 9400)
-    .action(actionsOf(() => import('../cluster/run-dev.ts'))('runDev'))
+    .action(lazyActions(() => import('../cluster/run-dev.ts'))('runDev'))
 }

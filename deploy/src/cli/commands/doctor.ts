@@ -1,8 +1,8 @@
 /** `stratalog doctor`: diagnoses a cluster and its hosts, and suggests fixes. */
 import { Command } from 'commander'
-import { actionsOf, withClusterOptions } from './shared-options.ts'
+import { lazyActions, withClusterOptions } from './shared-options.ts'
 
-const run = actionsOf(() => import('../doctor/doctor-actions.ts'))
+const run = lazyActions(() => import('../doctor/doctor-actions.ts'))
 
 export function doctorCommand(): Command {
   return withClusterOptions(new Command('doctor').description('check the cluster and its hosts, and suggest fixes'))

@@ -1,7 +1,7 @@
 /** `stratalog group`: consumer groups, their lag and their committed offsets. */
 import type { GroupState } from '@stratalog/client'
 import { Command, InvalidArgumentError, Option } from 'commander'
-import { actionsOf, durationArgument, integerArgument, listArgument, withClusterOptions } from './shared-options.ts'
+import { durationArgument, integerArgument, lazyActions, listArgument, withClusterOptions } from './shared-options.ts'
 
 const STATES: readonly GroupState[] = ['empty', 'assigning', 'reconciling', 'stable']
 const INTERVAL_MS_MIN = 100
@@ -20,20 +20,20 @@ const LAG_HELP = `
 Exit status: 6 if a group exceeds --max-records or --max-time, 5 if the lag of a partition is unknown because its leader does not
 respond, 3 if the group does not exist, otherwise 0.
 `
-const run = actionsOf(() => import('../group/group-actions.ts'))
+const groupAction = lazyActions(() => import('../group/group-actions.ts'))
 
 export function groupCommand(): Command {
   const group = new Command('group').description('inspect consumer groups and their lag, and reset their offsets')
   withClusterOptions(group.command('list').description('list the groups of the cluster'))
     .addOption(new Option('--state <state>', `only ${STATES.join(', ')} (repeatable)`).argParser(stateArgument))
-    .action(run('listGroups'))
+    .action(groupAction('listGroups'))
   withClusterOptions(
     group.command('describe').description('show members, partitions, lag, and why the group is stalled'),
   )
     .argument('<group>')
     .option('--watch', 'refresh until Ctrl-C')
     .option('--interval <ms>', 'refresh interval for --watch', integerArgument(INTERVAL_MS_MIN, INTERVAL_MS_MAX), 1000)
-    .action(run('describeGroup'))
+    .action(groupAction('describeGroup'))
   withClusterOptions(group.command('lag').description('show the lag of one group or of all groups'))
     .argument('[group]', 'group to show by partition (default: all groups, highest lag first)')
     .option(...TOPIC_OPTION, listArgument)
@@ -48,24 +48,24 @@ export function groupCommand(): Command {
       durationArgument,
     )
     .addHelpText('after', LAG_HELP)
-    .action(run('showLag'))
+    .action(groupAction('showLag'))
   withClusterOptions(group.command('seek').description('reset the committed offsets of a group that has no members'))
     .argument('<group>')
-    .requiredOption('--to <place>', 'target position')
+    .requiredOption('--to <position>', 'target position')
     .option(...TOPIC_OPTION, listArgument)
     .option('--dry-run', 'show the new offsets without applying them')
     .option('--yes', 'do not ask for confirmation')
     .addHelpText('after', SEEK_HELP)
-    .action(actionsOf(() => import('../group/seek-group.ts'))('seekGroup'))
+    .action(lazyActions(() => import('../group/seek-group.ts'))('seekGroup'))
   withClusterOptions(group.command('delete-offsets').description("delete a group's committed offsets for topics"))
     .argument('<group>')
     .requiredOption(TOPIC_OPTION[0], 'topic or partitions, such as flights or flights:0,2-4 (repeatable)', listArgument)
     .option('--yes', 'do not ask for confirmation')
-    .action(run('deleteOffsets'))
+    .action(groupAction('deleteOffsets'))
   withClusterOptions(group.command('delete').description('delete a group that has no members, with its offsets'))
     .argument('<group>')
     .option('--yes', 'do not ask for confirmation')
-    .action(run('deleteGroup'))
+    .action(groupAction('deleteGroup'))
   return group
 }
 

@@ -5,8 +5,9 @@ import { choice, integerArgument, listArgument } from './shared-options.ts'
 const LINES_MAX = Number.MAX_SAFE_INTEGER
 
 /**
- * @param noun the name of one input item, such as `record`.
- * @param fields the fields of a line in the format `jsonl`.
+ * Adds the input options to a command.
+ * @param noun the word for one input item in the help text, such as `record`.
+ * @param fields the help text that describes the fields of a `jsonl` line.
  */
 export function withInputOptions(command: Command, noun: string, fields: string): Command {
   return command

@@ -1,9 +1,9 @@
 /** `stratalog partition`: shows partitions and replicas, and moves them. */
 import { Command, InvalidArgumentError } from 'commander'
-import { actionsOf, integerArgument, withClusterOptions } from './shared-options.ts'
+import { integerArgument, lazyActions, withClusterOptions } from './shared-options.ts'
 
 const BROKER_ID_MAX = 65_535
-const run = actionsOf(() => import('../partition/partition-actions.ts'))
+const run = lazyActions(() => import('../partition/partition-actions.ts'))
 const partitionArgument = integerArgument(0, 2 ** 31 - 1)
 const brokerIdArgument = integerArgument(0, BROKER_ID_MAX)
 

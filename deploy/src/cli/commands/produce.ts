@@ -1,7 +1,7 @@
-/** `stratalog produce`: records from a file or standard input into a topic. */
+/** `stratalog produce`: writes records from a file or standard input to a topic. */
 import { Command } from 'commander'
 import { withInputOptions } from './input-options.ts'
-import { actionsOf, choice, integerArgument, withClusterOptions } from './shared-options.ts'
+import { choice, integerArgument, lazyActions, withClusterOptions } from './shared-options.ts'
 
 const HELP = `
 A byte order mark selects the input encoding (UTF-8, UTF-16). Without one, JSON is read as UTF-8 and other lines are stored unchanged.
@@ -26,5 +26,5 @@ export function produceCommand(): Command {
     )
     .option('--quiet', 'suppress progress and summary output')
     .addHelpText('after', HELP)
-  return withClusterOptions(command).action(actionsOf(() => import('../produce/run-produce.ts'))('runProduce'))
+  return withClusterOptions(command).action(lazyActions(() => import('../produce/run-produce.ts'))('runProduce'))
 }

@@ -1,8 +1,8 @@
 /** `stratalog profile`: manages named connection profiles. */
 import { Command } from 'commander'
-import { actionsOf, withClusterOptions, withOutputOption } from './shared-options.ts'
+import { lazyActions, withClusterOptions, withOutputOption } from './shared-options.ts'
 
-const run = actionsOf(() => import('../profile/profile-actions.ts'))
+const run = lazyActions(() => import('../profile/profile-actions.ts'))
 
 export function profileCommand(): Command {
   const profile = new Command('profile').description('manage named connection profiles')

@@ -2,7 +2,7 @@
 import { parseDuration } from '@stratalog/proto'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { withInputOptions } from './input-options.ts'
-import { actionsOf, durationArgument, integerArgument, listArgument, withClusterOptions } from './shared-options.ts'
+import { durationArgument, integerArgument, lazyActions, listArgument, withClusterOptions } from './shared-options.ts'
 
 const PUT_HELP = `
 Input is read as by \`stratalog produce\`: each line is put as soon as it is complete, and keeps its bytes. For a job with line breaks
@@ -27,20 +27,21 @@ const UINT32_MAX = 2 ** 32 - 1
 /** 24 days, just below the longest delay that `setTimeout` supports. */
 const TIMEOUT_MS_MAX = 24 * 86_400_000
 
-const put = actionsOf(() => import('../queue/put-jobs.ts'))
-const run = actionsOf(() => import('../queue/run-program.ts'))
-const show = actionsOf(() => import('../queue/show-queues.ts'))
-const inspect = actionsOf(() => import('../queue/show-jobs.ts'))
-const jobs = actionsOf(() => import('../queue/job-actions.ts'))
-const control = actionsOf(() => import('../queue/control-actions.ts'))
+// Each of these turns the name of a module's export into a command action, and loads the module only when it runs.
+const put = lazyActions(() => import('../queue/put-jobs.ts'))
+const run = lazyActions(() => import('../queue/run-program.ts'))
+const show = lazyActions(() => import('../queue/show-queues.ts'))
+const inspect = lazyActions(() => import('../queue/show-jobs.ts'))
+const jobs = lazyActions(() => import('../queue/job-actions.ts'))
+const control = lazyActions(() => import('../queue/control-actions.ts'))
 
 export function queueCommand(): Command {
   const queue = new Command('queue').description('put, process and inspect jobs, and control their queues')
-  addPut(queue)
-  addWorkers(queue)
-  addInspection(queue)
-  addJobChanges(queue)
-  addControls(queue)
+  addPutCommand(queue)
+  addWorkerCommands(queue)
+  addInspectionCommands(queue)
+  addJobChangeCommands(queue)
+  addControlCommands(queue)
   return queue
 }
 
@@ -53,7 +54,7 @@ function groupSubcommand(queue: Command, name: string, description: string): Com
   return queueSubcommand(queue, name, description).option('--group <name>', groupText)
 }
 
-function addPut(queue: Command): void {
+function addPutCommand(queue: Command): void {
   const command = queueSubcommand(queue, 'put', 'put jobs, and create the queue if it does not exist')
     .argument('[jobs...]', 'job values (default: one job per line of input)')
     .addOption(new Option('--key <key>', 'the key of every job').conflicts(['keySeparator', 'keyField']))
@@ -70,7 +71,7 @@ function addPut(queue: Command): void {
   withInputOptions(command, 'job', '{key, value, headers}').addHelpText('after', PUT_HELP).action(put('putJobs'))
 }
 
-function addWorkers(queue: Command): void {
+function addWorkerCommands(queue: Command): void {
   groupSubcommand(queue, 'take', 'print jobs and acknowledge them')
     .option('--count <count>', 'the maximum number of jobs', integerArgument(1, 1000), 1)
     .option('--wait <duration>', 'how long to wait for a job, such as 500ms, 90s or 15m', durationArgument, 0)
@@ -89,7 +90,7 @@ function addWorkers(queue: Command): void {
     .action(run('runProgram'))
 }
 
-function addInspection(queue: Command): void {
+function addInspectionCommands(queue: Command): void {
   withClusterOptions(queue.command('list').description('list queues with the job counts of their groups')).action(
     show('showQueues'),
   )
@@ -112,7 +113,7 @@ function addInspection(queue: Command): void {
     .action(inspect('showJob'))
 }
 
-function addJobChanges(queue: Command): void {
+function addJobChangeCommands(queue: Command): void {
   groupSubcommand(queue, 'remove', 'remove jobs or dead letters, or cancel delayed jobs and schedules')
     .argument('<ids...>', JOB_ID_HELP)
     .addOption(deadOption())
@@ -126,7 +127,7 @@ function addJobChanges(queue: Command): void {
     .action(jobs('retryDead'))
 }
 
-function addControls(queue: Command): void {
+function addControlCommands(queue: Command): void {
   groupSubcommand(queue, 'pause', 'stop delivering jobs to a group; jobs can still be put').action(
     control('pauseQueue'),
   )

@@ -1,11 +1,11 @@
 /** `stratalog quota`: manages client quotas. */
 import { Command } from 'commander'
 import {
-  actionsOf,
   byteCountArgument,
   choiceListArgument,
   integerArgument,
-  numberArgument,
+  lazyActions,
+  positiveNumberArgument,
   withClusterOptions,
 } from './shared-options.ts'
 
@@ -17,7 +17,7 @@ then user, then client id, each before its default.
   stratalog quota set --user shop --producer-byte-rate 10MiB
   stratalog quota set --user-defaults --consumer-byte-rate 50MiB
 `
-const run = actionsOf(() => import('../security/quota-actions.ts'))
+const run = lazyActions(() => import('../security/quota-actions.ts'))
 
 export function quotaCommand(): Command {
   const quota = new Command('quota').description('manage client quotas')
@@ -26,7 +26,7 @@ export function quotaCommand(): Command {
   )
     .option('--producer-byte-rate <bytes>', 'bytes produced per second, such as 10MiB', byteCountArgument())
     .option('--consumer-byte-rate <bytes>', 'bytes consumed per second, such as 10MiB', byteCountArgument())
-    .option('--controller-mutation-rate <count>', 'partitions created or deleted per second', numberArgument)
+    .option('--controller-mutation-rate <count>', 'partitions created or deleted per second', positiveNumberArgument)
     .option(
       '--connection-creation-rate <count>',
       'new connections per second (IP addresses only)',

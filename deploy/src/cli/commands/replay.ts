@@ -1,11 +1,11 @@
-/** `stratalog replay`: a bounded part of the log, read in parallel, into files, standard output or another topic. */
+/** `stratalog replay`: reads a bounded part of the log in parallel, into files, standard output or another topic. */
 import { Command, Option } from 'commander'
 import {
-  actionsOf,
   byteCountArgument,
   choice,
   integerArgument,
   integerListArgument,
+  lazyActions,
   listArgument,
   withClusterOptions,
 } from './shared-options.ts'
@@ -36,7 +36,7 @@ export function replayCommand(): Command {
   withFilterOptions(command)
   withOutputOptions(command)
   command.optionsGroup('Options:').addHelpText('after', HELP)
-  return withClusterOptions(command).action(actionsOf(() => import('../replay/run-replay.ts'))('runReplay'))
+  return withClusterOptions(command).action(lazyActions(() => import('../replay/run-replay.ts'))('runReplay'))
 }
 
 function withPlanOptions(command: Command): void {

@@ -1,9 +1,10 @@
 /** The subcommands of `stratalog security` that revoke certificates. */
 import type { Command } from 'commander'
-import { actionsOf, integerListArgument, listArgument, withClusterOptions } from './shared-options.ts'
+import { integerListArgument, lazyActions, listArgument, withClusterOptions } from './shared-options.ts'
 
 const BROKER_ID_MAX = 65_535
-const run = actionsOf(() => import('../security/revoke-actions.ts'))
+/** `run(name)` returns an action that loads the module on demand and calls its export `name`. */
+const run = lazyActions(() => import('../security/revoke-actions.ts'))
 
 export function addRevocationCommands(security: Command): void {
   withCertificateOptions(

@@ -1,11 +1,11 @@
 /** `stratalog security`: generates and checks the certificates and settings of a secured cluster. */
 import { Command } from 'commander'
 import { addRevocationCommands } from './security-revoke.ts'
-import { actionsOf, integerArgument, listArgument, withClusterOptions, withOutputOption } from './shared-options.ts'
+import { integerArgument, lazyActions, listArgument, withClusterOptions, withOutputOption } from './shared-options.ts'
 
 const DAYS_MAX = 3_650
 const BROKER_HELP = 'broker id, address and additional host names (repeatable)'
-const run = actionsOf(() => import('../security/security-actions.ts'))
+const run = lazyActions(() => import('../security/security-actions.ts'))
 
 export function securityCommand(): Command {
   const security = new Command('security').description('manage the certificates and settings of a secured cluster')

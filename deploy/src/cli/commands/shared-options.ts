@@ -6,7 +6,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander'
  * Returns a function that turns the name of a module's export into a command action. The module is loaded only when the
  * command runs, which keeps `--help` fast.
  */
-export function actionsOf<Module>(
+export function lazyActions<Module>(
   load: () => Promise<Module>,
 ): (name: keyof Module) => (...args: unknown[]) => Promise<void> {
   return (name) =>
@@ -55,7 +55,7 @@ export function choice(flags: string, description: string, choices: readonly str
   return new Option(flags, description).choices(choices).default(choices[0])
 }
 
-/** Parses an integer from `min` to `max`, both inclusive. */
+/** Returns a parser for an integer from `min` to `max`, both inclusive. */
 export function integerArgument(min: number, max: number): (text: string) => number {
   return (text) => {
     const value = Number(text)
@@ -73,13 +73,13 @@ export function durationArgument(text: string): number {
   return durationMs
 }
 
-export function numberArgument(text: string): number {
+export function positiveNumberArgument(text: string): number {
   const value = Number(text)
   if (!/^\d+(\.\d+)?$/.test(text) || value <= 0) throw new InvalidArgumentError('It must be a number above 0.')
   return value
 }
 
-/** Parses a size of at least 1 byte, such as `65536`, `64MiB`, `1.5g` or `10MB`. */
+/** Returns a parser for a size of at least 1 byte, such as `65536`, `64MiB`, `1.5g` or `10MB`. */
 export function byteCountArgument(): (text: string) => number {
   return (text) => {
     const [, amount = '', prefix = '', suffix = ''] = /^(\d+(?:\.\d+)?)\s*(?:([kmgt])(i?b)?|b)?$/i.exec(text) ?? []
@@ -104,11 +104,12 @@ export function pairArgument(text: string, previous: Record<string, string> = {}
   return { ...previous, [text.slice(0, at)]: text.slice(at + 1) }
 }
 
+/** Collects the values of a repeatable option. */
 export function listArgument(text: string, previous: string[] = []): string[] {
   return [...previous, text]
 }
 
-/** Parses a repeatable option whose values must be among `choices`. */
+/** Returns a parser for a repeatable option whose values must be among `choices`. */
 export function choiceListArgument<Choice extends string>(
   choices: readonly Choice[],
 ): (text: string, previous?: Choice[]) => Choice[] {

@@ -1,8 +1,9 @@
 /** `stratalog top`: a live view of the brokers, the busiest topics and the groups with the highest lag. */
 import { Command } from 'commander'
-import { actionsOf, integerArgument, withClusterOptions } from './shared-options.ts'
+import { integerArgument, lazyActions, withClusterOptions } from './shared-options.ts'
 
-const run = actionsOf(() => import('../top/run-top.ts'))
+/** `run(name)` returns an action that loads the module on demand and calls its export `name`. */
+const run = lazyActions(() => import('../top/run-top.ts'))
 
 export function topCommand(): Command {
   return withClusterOptions(

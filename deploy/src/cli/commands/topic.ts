@@ -1,10 +1,10 @@
 /** `stratalog topic`: create, list, describe, alter, grow and delete topics, and delete their oldest records. */
 import { Command } from 'commander'
 import { type DeletionEnd, parseRecordPosition } from '../input/record-position.ts'
-import { actionsOf, integerArgument, listArgument, pairArgument, withClusterOptions } from './shared-options.ts'
+import { integerArgument, lazyActions, listArgument, pairArgument, withClusterOptions } from './shared-options.ts'
 
 const PARTITIONS_MAX = 10_000
-const run = actionsOf(() => import('../topic/topic-actions.ts'))
+const run = lazyActions(() => import('../topic/topic-actions.ts'))
 
 export function topicCommand(): Command {
   const topic = new Command('topic').description('create, list, describe, alter, grow and delete topics')

@@ -1,12 +1,12 @@
 /** `stratalog transaction`: lists and aborts open transactions. */
 import { Command, InvalidArgumentError } from 'commander'
-import { actionsOf, withClusterOptions } from './shared-options.ts'
+import { lazyActions, withClusterOptions } from './shared-options.ts'
 
 const ABORT_HELP = `
 Specify the transaction as \`transaction list\` prints it: PRODUCER:EPOCH, such as 4201:7. Its records are discarded, and its client
 receives an error and can start a new transaction. A committed transaction stays committed.
 `
-const run = actionsOf(() => import('../transaction/transaction-actions.ts'))
+const run = lazyActions(() => import('../transaction/transaction-actions.ts'))
 
 export function transactionCommand(): Command {
   const transaction = new Command('transaction').description('list and abort transactions that block consumers')

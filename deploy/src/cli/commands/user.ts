@@ -1,12 +1,12 @@
 /** `stratalog user`: manages users that authenticate with a password. */
 import { Command, Option } from 'commander'
-import { actionsOf, choice, integerArgument, withClusterOptions } from './shared-options.ts'
+import { choice, integerArgument, lazyActions, withClusterOptions } from './shared-options.ts'
 
 const PASSWORD_HELP = `
 The command prompts for the password on a terminal, and otherwise reads it from standard input: \`stratalog user add app < password.txt\`.
 One trailing newline is removed. Only a password verifier is sent and stored.
 `
-const run = actionsOf(() => import('../security/user-actions.ts'))
+const userAction = lazyActions(() => import('../security/user-actions.ts'))
 
 export function userCommand(): Command {
   const user = new Command('user').description('manage users that authenticate with a password')
@@ -22,10 +22,12 @@ export function userCommand(): Command {
     .option('--iterations <count>', 'hash iterations, 4096 to 16384', integerArgument(4096, 16_384), 4096)
     .addOption(new Option('--password [text]').hideHelp())
     .addHelpText('after', PASSWORD_HELP)
-    .action(run('addUser'))
-  withClusterOptions(user.command('list').description('list users and their SCRAM mechanisms')).action(run('listUsers'))
+    .action(userAction('addUser'))
+  withClusterOptions(user.command('list').description('list users and their SCRAM mechanisms')).action(
+    userAction('listUsers'),
+  )
   withClusterOptions(user.command('remove <name>').description("remove a user's password credentials"))
     .option('--yes', 'do not ask for confirmation')
-    .action(run('removeUser'))
+    .action(userAction('removeUser'))
   return user
 }

@@ -1,7 +1,7 @@
 /**
- * Computes completion candidates from the command definitions.
+ * Computes the candidates for shell completion from the CLI's command definitions.
  *
- * Pure except for `namesOf`, which queries a cluster for its topics and groups.
+ * It performs no I/O except through the callback `namesOf`, which looks up names such as a cluster's topics and groups.
  */
 import type { Argument, Command, Option } from 'commander'
 
@@ -15,7 +15,8 @@ export type GivenOptions = Readonly<Record<string, string>>
 export const COMPLETE_FILES = ':files'
 
 /**
- * Matches the candidates that are safe to offer. A group id can be any text, including shell metacharacters.
+ * Matches the candidates that are safe to offer. The filter is needed because a group id can contain shell
+ * metacharacters.
  */
 const SHELL_SAFE = /^[\w.:@%+,/=-]+$/
 
@@ -34,10 +35,10 @@ export async function completeWords(
   words: readonly string[],
   namesOf: (kind: NameKind, options: GivenOptions) => Promise<readonly string[]>,
 ): Promise<readonly string[]> {
-  const typed = words.at(-1) ?? ''
+  const partialWord = words.at(-1) ?? ''
   const { command, options, argumentCount, pendingOption } = parseStateAfter(program, words.slice(0, -1))
   const matching = (candidates: readonly string[]): string[] =>
-    candidates.filter((each) => each.startsWith(typed) && SHELL_SAFE.test(each))
+    candidates.filter((each) => each.startsWith(partialWord) && SHELL_SAFE.test(each))
   const valuesOf = async (
     choices: readonly string[] | undefined,
     kind: NameKind | 'files' | null,
@@ -50,7 +51,7 @@ export async function completeWords(
     const found = await valuesOf(pendingOption.argChoices, kindOfOption(pendingOption))
     return found.length === 0 && pendingOption.long === '--profile' ? [COMPLETE_FILES] : found
   }
-  if (typed.startsWith('-')) {
+  if (partialWord.startsWith('-')) {
     return matching(command.options.flatMap((option) => (option.hidden || !option.long ? [] : [option.long])))
   }
   const subcommands = argumentCount > 0 ? [] : command.commands.filter((each) => !isHidden(each))

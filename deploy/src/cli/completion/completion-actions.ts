@@ -13,7 +13,7 @@ export function printScript(shell: Shell): void {
   writeOutput(SHELL_SCRIPTS[shell])
 }
 
-/** Prints one candidate per line. If the cluster does not respond, its names are omitted. */
+/** Prints one candidate per line. If the cluster does not respond, topic, queue and group names are omitted. */
 export async function printCandidates(words: readonly string[], _: object, command: Command): Promise<void> {
   let program = command
   while (program.parent !== null) program = program.parent

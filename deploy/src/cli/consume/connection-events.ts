@@ -15,8 +15,8 @@ export function printConnectionEvents(
     log(`lost ${broker}${error === null ? '' : `: ${error.message}`}; trying again\n`)
   })
   subscription.on('connected', ({ broker }) => {
-    const isBack = disconnectedBrokers.delete(broker)
-    if (isBack || disconnectedBrokers.size > 0) log(`reading from ${broker}${isBack ? ' again' : ''}\n`)
+    const isReconnected = disconnectedBrokers.delete(broker)
+    if (isReconnected || disconnectedBrokers.size > 0) log(`reading from ${broker}${isReconnected ? ' again' : ''}\n`)
   })
   subscription.on('stalled', ({ error }) => onStalled(error))
 }

@@ -10,17 +10,17 @@ import type { AssignedPartition, GroupSubscription } from '@stratalog/consumer'
 import type { TopicPartition } from '@stratalog/proto'
 import { formatTopicPartitions } from '../group/partition-selection.ts'
 import { formatDuration } from '../output/quantity.ts'
-import { ownersOfUnread, type UnreadOwner } from './unread-owners.ts'
+import { findLaggingMembers, type LaggingMember } from './unread-owners.ts'
 
-const INTERVAL_MS = 100
+const CHECK_INTERVAL_MS = 100
 /** The poll interval while waiting for a silent member's session to expire, which takes seconds. */
 const WAITING_INTERVAL_MS = 500
 /** The time without a heartbeat after which a member is reported as silent. Members send one every few seconds. */
 const SILENCE_MS = 4_000
 
 export class GroupEndDetector {
-  /** The members that own the other partitions with unread records when this member finishes. */
-  leftToOthers: readonly UnreadOwner[] = []
+  /** The other members that still had unread records in their partitions when this member finished. */
+  othersWithUnreadRecords: readonly LaggingMember[] = []
   readonly #admin: AdminClient
   readonly #onReached: () => void
   readonly #log: (line: string) => void
@@ -29,7 +29,7 @@ export class GroupEndDetector {
   #startedAtMs = 0
   #nextCheckAtMs = 0
   /** Each partition's end offset (exclusive) at assignment time. */
-  readonly #ends = new Map<string, number>()
+  readonly #endOffsets = new Map<string, number>()
   #subscription: GroupSubscription | null = null
   #timer: NodeJS.Timeout | null = null
   #isChecking = false
@@ -49,17 +49,17 @@ export class GroupEndDetector {
     const queries = partitions.map(({ topic, partition }) => ({ topic, partition, position: 'latest' as const }))
     for (const { topic, partition, error, visibleEnd } of await this.#admin.listOffsets(queries)) {
       if (error !== null) throw error
-      this.#ends.set(keyOf({ topic, partition }), visibleEnd)
+      this.#endOffsets.set(keyOf({ topic, partition }), visibleEnd)
     }
   }
 
   watch(subscription: GroupSubscription): void {
     this.#subscription = subscription
     this.#startedAtMs = performance.now()
-    this.#timer = setInterval(() => this.check(), INTERVAL_MS)
+    this.#timer = setInterval(() => this.check(), CHECK_INTERVAL_MS)
   }
 
-  /** Call this when a batch has been read. */
+  /** Checks whether this member is done. Call it after each batch that was read. */
   check(): void {
     if (this.#subscription !== null) void this.#check(this.#subscription)
   }
@@ -87,9 +87,9 @@ export class GroupEndDetector {
         !this.#isFullyRead(assignment)
       )
         return
-      const owners = ownersOfUnread(group, thisMember.memberId, performance.now() - this.#startedAtMs)
+      const owners = findLaggingMembers(group, thisMember.memberId, performance.now() - this.#startedAtMs)
       if (this.#mustWaitFor(owners)) return
-      this.leftToOthers = owners
+      this.othersWithUnreadRecords = owners
       this.close()
       this.#onReached()
     } catch {
@@ -101,14 +101,14 @@ export class GroupEndDetector {
 
   /** Whether a committed offset is out of range. The subscription reports or resets it at its first fetch. */
   async #hasPositionBeyondLogEnd(assignment: readonly AssignedPartition[]): Promise<boolean> {
-    const ahead = assignment.filter((each) => each.position > this.#ends.get(keyOf(each))!)
+    const ahead = assignment.filter((each) => each.position > this.#endOffsets.get(keyOf(each))!)
     if (ahead.length === 0) return false
     const queries = ahead.map(({ topic, partition }) => ({ topic, partition, position: 'latest' as const }))
     const results = await this.#admin.listOffsets(queries)
     return results.some(({ error, highWatermark }, index) => error === null && ahead[index]!.position > highWatermark)
   }
 
-  #mustWaitFor(owners: readonly UnreadOwner[]): boolean {
+  #mustWaitFor(owners: readonly LaggingMember[]): boolean {
     const silent = owners.filter(({ isSilent }) => isSilent)
     if (silent.length > 0) this.#nextCheckAtMs = performance.now() + WAITING_INTERVAL_MS
     for (const owner of silent) {
@@ -124,13 +124,13 @@ export class GroupEndDetector {
 
   #isFullyRead(assignment: readonly AssignedPartition[]): boolean {
     return assignment.every(
-      (assigned) => assigned.position >= (this.#ends.get(keyOf(assigned)) ?? Number.POSITIVE_INFINITY),
+      (assigned) => assigned.position >= (this.#endOffsets.get(keyOf(assigned)) ?? Number.POSITIVE_INFINITY),
     )
   }
 }
 
 /** The name that `group describe` shows, and the member's address. */
-export function memberName({ member: { instanceId, memberId, address } }: UnreadOwner): string {
+export function memberName({ member: { instanceId, memberId, address } }: LaggingMember): string {
   return `member ${instanceId || memberId}${address === '' ? '' : ` of ${address}`}`
 }
 

@@ -1,4 +1,4 @@
-/** Turns the positions of `stratalog consume` into offsets of each partition, once, at the start. Does no I/O. */
+/** Resolves `--from` and `--until` of `stratalog consume` to each partition's offsets, once at startup. No I/O. */
 import { type OffsetAnswer, type OffsetQuery, StratalogError } from '@stratalog/client'
 import { usageError } from '../command-error.ts'
 import type { RecordPosition } from '../input/record-position.ts'

@@ -27,7 +27,7 @@ interface ReadProgress {
   readonly positions: Map<number, number>
 }
 
-/** Errors: `INTERRUPTED` (status 130) after Ctrl-C, with the next offsets. */
+/** Runs the command. Errors: `INTERRUPTED` (status 130) after Ctrl-C, with the offsets from which to resume. */
 export async function runConsume(topics: readonly string[], options: ConsumeOptions): Promise<void> {
   const request = planConsume(topics, options)
   if (request.kind === 'group') await (await import('./run-group-consume.ts')).runGroupConsume(request, options)
@@ -72,10 +72,14 @@ async function consumeTopic(topic: string, options: ConsumeOptions): Promise<voi
   if (options.quiet !== true) writeDiagnostic(summary(topic, progress, performance.now() - startedAtMs, options))
 }
 
-async function findRanges(client: Client, request: ReadRequest, chosen?: readonly number[]): Promise<ReadRange[]> {
-  const [described] = await client.admin.describeTopics([request.topic])
-  const existing = described?.partitions.map(({ partition }) => partition) ?? []
-  const partitions = choosePartitions(request.topic, existing, chosen)
+async function findRanges(
+  client: Client,
+  request: ReadRequest,
+  requestedPartitions?: readonly number[],
+): Promise<ReadRange[]> {
+  const [topicDescription] = await client.admin.describeTopics([request.topic])
+  const existing = topicDescription?.partitions.map(({ partition }) => partition) ?? []
+  const partitions = choosePartitions(request.topic, existing, requestedPartitions)
   return planRanges(request, await client.admin.listOffsets(planQueries(request, partitions)))
 }
 
@@ -114,16 +118,16 @@ async function copyRecords(
     },
     { signal },
   )
-  const stalled = new AbortController()
+  const connectionFailure = new AbortController()
   const log = (line: string): void => {
     if (options.quiet !== true) writeDiagnostic(line)
   }
   printConnectionEvents(subscription, log, (error) => {
     // With --follow the command waits until a broker responds; otherwise it fails.
     if (options.follow === true) log(`${error.message}\n`)
-    else stalled.abort(error)
+    else connectionFailure.abort(error)
   })
-  const readSignal = AbortSignal.any([signal, stalled.signal])
+  const readSignal = AbortSignal.any([signal, connectionFailure.signal])
   try {
     for await (const batch of subscription.batches({ signal: readSignal })) {
       for (const record of batch) {
@@ -137,7 +141,7 @@ async function copyRecords(
       if (options.follow === true) out.flush()
     }
   } catch (error) {
-    throw stalled.signal.aborted && !signal.aborted ? stalled.signal.reason : error
+    throw connectionFailure.signal.aborted && !signal.aborted ? connectionFailure.signal.reason : error
   } finally {
     out.flush()
   }

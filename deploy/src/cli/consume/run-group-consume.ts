@@ -23,7 +23,7 @@ import { ShutdownSignal } from '../shutdown-signal.ts'
 import { printConnectionEvents } from './connection-events.ts'
 import { type ConsumeOptions, type GroupConsumeRequest, isolationOf } from './consume-request.ts'
 import { GroupEndDetector, memberName } from './group-end.ts'
-import type { UnreadOwner } from './unread-owners.ts'
+import type { LaggingMember } from './unread-owners.ts'
 
 /** How often offsets are committed. After a crash, the records of up to one interval may be printed again. */
 const COMMIT_INTERVAL_MS = 1000
@@ -37,8 +37,8 @@ interface GroupProgress {
   bytes: number
   /** Committed offset by `topic-partition`. */
   readonly committed: Map<string, number>
-  /** Members that read the other partitions. */
-  leftToOthers: readonly UnreadOwner[]
+  /** The other members whose partitions still have unread records when this member finishes. */
+  leftToOthers: readonly LaggingMember[]
 }
 
 /** Abort signals, one for each reason to exit. */
@@ -53,7 +53,7 @@ interface ExitSignals {
   readonly stalled: AbortController
 }
 
-/** Errors: `INTERRUPTED` (status 130) after Ctrl-C, with the committed offsets. */
+/** Runs the command. Errors: `INTERRUPTED` (exit status 130) after Ctrl-C; its message lists the committed offsets. */
 export async function runGroupConsume(request: GroupConsumeRequest, options: ConsumeOptions): Promise<void> {
   const format = recordFormat(options.format ?? (options.output === 'table' ? 'raw' : 'json'))
   if (typeof request.from === 'object' && 'timestamp' in request.from) {
@@ -130,7 +130,7 @@ async function readAsMember(client: Client, context: MemberContext): Promise<voi
   if (options.follow !== true) endDetector.watch(subscription)
   try {
     await copyRecords(subscription, context, endDetector)
-    progress.leftToOthers = endDetector.leftToOthers
+    progress.leftToOthers = endDetector.othersWithUnreadRecords
   } finally {
     endDetector.close()
     await subscription.close()
@@ -165,8 +165,8 @@ async function copyRecords(
 }
 
 /**
- * Writes at most `--count` records in all.
- * @returns the offset after the last one.
+ * Writes the batch's records to `out`, and stops early when the command has written `--count` records.
+ * @returns the offset after the last record written.
  */
 async function copyBatch(
   batch: ConsumerBatch,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { GroupDescription } from '@stratalog/client'
-import { ownersOfUnread } from './unread-owners.ts'
+import { findLaggingMembers } from './unread-owners.ts'
 
 /** Builds a group description with only the relevant fields. */
 function group(members: Record<string, number>, lags: readonly [string | null, number | null][]): GroupDescription {
@@ -31,7 +31,7 @@ test('reports other members that own unread partitions; silence counts from when
     ['busy', 7],
     [null, 9],
   ])
-  const holders = ownersOfUnread(described, 'own', 1_000)
+  const holders = findLaggingMembers(described, 'own', 1_000)
   assert.deepEqual(
     holders.map(({ member, partitions, isSilent, expiresInMs }) => [
       member.memberId,

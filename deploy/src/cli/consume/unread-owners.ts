@@ -6,7 +6,7 @@ import type { GroupDescription, GroupMemberDescription } from '@stratalog/client
 import type { TopicPartition } from '@stratalog/proto'
 
 /** A member that owns partitions with unread records. */
-export interface UnreadOwner {
+export interface LaggingMember {
   readonly member: GroupMemberDescription
   readonly partitions: readonly TopicPartition[]
   /** Whether it has sent no heartbeat since this member joined. */
@@ -15,8 +15,15 @@ export interface UnreadOwner {
   readonly expiresInMs: number
 }
 
-/** @param membershipMs how long this member has been in the group. */
-export function ownersOfUnread(group: GroupDescription, ownMemberId: string, membershipMs: number): UnreadOwner[] {
+/**
+ * Returns the other members that own partitions with unread records.
+ * @param membershipMs how long this member has been in the group.
+ */
+export function findLaggingMembers(
+  group: GroupDescription,
+  ownMemberId: string,
+  membershipMs: number,
+): LaggingMember[] {
   return group.members.flatMap((member) => {
     const { memberId, silentMs, subscription } = member
     const partitions = group.partitions.filter(

@@ -25,7 +25,7 @@ export interface MemberSummary {
   readonly recordCount: number
 }
 
-export interface ReadResult extends Pick<ReadCounter, 'recordCount' | 'bytes' | 'repeatedCount' | 'samples'> {
+export interface ReadResult extends Pick<ReadCounter, 'recordCount' | 'bytes' | 'duplicateCount' | 'samples'> {
   readonly durationMs: number
   /** Whether the group had committed anything before. */
   readonly resumed: boolean
@@ -41,7 +41,7 @@ interface Member {
 
 export class FlightReaders implements AsyncDisposable {
   readonly #members: readonly Member[]
-  readonly #ledger = new ReadCounter()
+  readonly #readCounter = new ReadCounter()
   /** Rejects when a member fails; never resolves. */
   readonly failed: Promise<never>
   #fail: (error: unknown) => void = () => {}
@@ -70,14 +70,22 @@ export class FlightReaders implements AsyncDisposable {
     const committed = await admin.fetchOffsets(FLIGHTS_GROUP, [], { signal })
     await this.#waitForAssignment(admin, signal)
     const startedAtMs = performance.now()
-    const ends = await endsOf(admin, signal)
+    const ends = await fetchEndOffsets(admin, signal)
     for (const member of this.#members) void this.#read(member)
     await Promise.race([this.failed, this.#untilRead(ends, signal)])
     const durationMs = performance.now() - startedAtMs
     await Promise.all(this.#members.map(({ subscription }) => subscription.commit()))
-    const { recordCount, bytes, repeatedCount, samples } = this.#ledger
+    const { recordCount, bytes, duplicateCount, samples } = this.#readCounter
     const resumed = committed.some(({ offset }) => offset !== null && offset > 0)
-    return { recordCount, bytes, durationMs, repeatedCount, resumed, samples, members: this.#memberSummaries() }
+    return {
+      recordCount,
+      bytes,
+      durationMs,
+      duplicateCount,
+      resumed,
+      samples,
+      members: this.#memberSummaries(),
+    }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -98,7 +106,7 @@ export class FlightReaders implements AsyncDisposable {
 
   async #read({ name, subscription }: Member): Promise<void> {
     try {
-      for await (const record of subscription) this.#ledger.add(name, record)
+      for await (const record of subscription) this.#readCounter.add(name, record)
     } catch (error) {
       if (!this.#isLeaving) this.#fail(error)
     }
@@ -149,7 +157,7 @@ export class FlightReaders implements AsyncDisposable {
     return this.#members.map(({ name, subscription }) => ({
       name,
       partitions: subscription.assignment.map(({ partition }) => partition),
-      recordCount: this.#ledger.countOf(name),
+      recordCount: this.#readCounter.countOf(name),
     }))
   }
 }
@@ -176,7 +184,7 @@ async function joinAs(name: string, bootstrap: string, signal: AbortSignal): Pro
   }
 }
 
-async function endsOf(admin: Client['admin'], signal: AbortSignal): Promise<Map<number, number>> {
+async function fetchEndOffsets(admin: Client['admin'], signal: AbortSignal): Promise<Map<number, number>> {
   const [topic] = await admin.describeTopics([FLIGHTS_TOPIC], { signal })
   const queries = (topic?.partitions ?? []).map(({ partition }) => {
     return { topic: FLIGHTS_TOPIC, partition, position: 'latest' as const }

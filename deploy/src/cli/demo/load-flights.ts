@@ -1,4 +1,4 @@
-/** Creates the demo's topic, and produces the flights that it does not have yet. */
+/** Creates the demo's topic, and produces the sample flight records that are not in the topic yet. */
 import { type Client, isStratalogError, type TopicMetadata } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
@@ -10,6 +10,7 @@ const PARTITION_COUNT = 6
 const REPLICATION_FACTOR = 3
 
 export interface LoadResult {
+  /** Whether the topic had to be created. */
   readonly created: boolean
   readonly partitionCount: number
   readonly sentCount: number
@@ -34,8 +35,8 @@ export async function loadFlights(client: Client, signal: AbortSignal): Promise<
   if (missing.length === 0) return emptyResult
   const startedAtMs = performance.now()
   await using producer = createProducer(client)
-  const sent = missing.map((flight) => ({ topic: FLIGHTS_TOPIC, ...flight }))
-  const acks = await producer.sendBatch(sent, { signal })
+  const records = missing.map((flight) => ({ topic: FLIGHTS_TOPIC, ...flight }))
+  const acks = await producer.sendBatch(records, { signal })
   const bytes = missing.reduce((sum, { key, value }) => sum + key.length + value.length, 0)
   const durability = acks.every((ack) => ack.durability === 'fsynced') ? 'fsynced' : 'replicated'
   return { ...emptyResult, sentCount: missing.length, bytes, durationMs: performance.now() - startedAtMs, durability }

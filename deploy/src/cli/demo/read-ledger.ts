@@ -1,6 +1,6 @@
 /**
- * Counts the records that the demo's group reads, and duplicates. A partition is read in order, so an offset that is
- * not above the partition's previous one is a duplicate.
+ * Counts the records that the demo's consumer group reads, and the duplicates among them. A partition is read in order,
+ * so a record is a duplicate if its offset is not above that of the partition's previous record.
  */
 import type { PrintableRecord } from '../output/record-format.ts'
 
@@ -9,10 +9,10 @@ const SAMPLE_COUNT = 3
 export class ReadCounter {
   recordCount = 0
   bytes = 0
-  repeatedCount = 0
-  /** The first record of some partitions, as text. */
+  duplicateCount = 0
+  /** The first record of each of up to SAMPLE_COUNT partitions, as text. */
   readonly samples: string[] = []
-  readonly #counts = new Map<string, number>()
+  readonly #countsByMember = new Map<string, number>()
   readonly #lastOffsets = new Map<number, number>()
 
   add(member: string, { topic, partition, offset, key, value }: Omit<PrintableRecord, 'timestamp' | 'headers'>): void {
@@ -20,14 +20,14 @@ export class ReadCounter {
     if (last === undefined && this.samples.length < SAMPLE_COUNT) {
       this.samples.push(`${topic}-${partition}@${offset}  ${key}  ${value}`)
     }
-    if (last !== undefined && offset <= last) this.repeatedCount += 1
+    if (last !== undefined && offset <= last) this.duplicateCount += 1
     else this.#lastOffsets.set(partition, offset)
     this.recordCount += 1
     this.bytes += (key?.length ?? 0) + (value?.length ?? 0)
-    this.#counts.set(member, this.countOf(member) + 1)
+    this.#countsByMember.set(member, this.countOf(member) + 1)
   }
 
   countOf(member: string): number {
-    return this.#counts.get(member) ?? 0
+    return this.#countsByMember.get(member) ?? 0
   }
 }

@@ -78,10 +78,10 @@ function printLoadResult(result: LoadResult): void {
 }
 
 function printReadResult(result: ReadResult): void {
-  const { recordCount, bytes, durationMs, repeatedCount, resumed, members, samples } = result
-  if (repeatedCount > 0 || (!resumed && recordCount < FLIGHT_COUNT)) {
+  const { recordCount, bytes, durationMs, duplicateCount, resumed, members, samples } = result
+  if (duplicateCount > 0 || (!resumed && recordCount < FLIGHT_COUNT)) {
     const count = `${formatCount(recordCount)} of ${formatCount(FLIGHT_COUNT)} flights came back`
-    const message = repeatedCount > 0 ? `${count}, ${formatCount(repeatedCount)} of them duplicates` : `only ${count}`
+    const message = duplicateCount > 0 ? `${count}, ${formatCount(duplicateCount)} of them duplicates` : `only ${count}`
     throw new CommandError('UNHEALTHY', message, `this is a defect: please report it with the brokers' logs`)
   }
   const group = `group ${FLIGHTS_GROUP}, two members,`

@@ -1,4 +1,7 @@
-/** Checks based on the cluster's own description: causes of problems, disks, versions and notices. */
+/**
+ * The checks of `stratalog doctor` that use the cluster's own description: root causes of problems, disk space, broker
+ * versions and security notices.
+ */
 
 import type { BrokerDescription, ClusterDescription } from '@stratalog/client'
 import { counted } from '@stratalog/proto'
@@ -11,21 +14,29 @@ export function checkCluster(cluster: ClusterDescription): Finding[] {
   return [...checkCauses(cluster), ...checkDisks(cluster), ...checkVersions(cluster), ...checkNotices(cluster)]
 }
 
-function checkCauses({ causes, problems, untoldProblemCount, brokers, partitions }: ClusterDescription): Finding[] {
-  const found = causes.map((cause) => {
+function checkCauses({
+  causes,
+  problems,
+  untoldProblemCount: unlistedProblemCount,
+  brokers,
+  partitions,
+}: ClusterDescription): Finding[] {
+  const findings = causes.map((cause) => {
     const text = `${cause.title}. ${cause.text}`
     if (isConsumerProblem(cause)) return finding('warning', 'consumers', text, cause.command)
     return finding('problem', cause.kind.startsWith('disk-') ? 'disks' : 'cluster', text, cause.command)
   })
   // Brokers of release 0.1.0 do not report causes.
   if (causes.length === 0 && problems.length > 0) {
-    found.push(finding('problem', 'cluster', problemText(problems, untoldProblemCount), 'stratalog cluster health'))
+    findings.push(
+      finding('problem', 'cluster', problemText(problems, unlistedProblemCount), 'stratalog cluster health'),
+    )
   }
-  if (!found.some(({ area }) => area === 'cluster')) {
+  if (!findings.some(({ area }) => area === 'cluster')) {
     const counts = `${counted(brokers.length, 'broker')} up, ${counted(partitions.total, 'partition')} with all their replicas`
-    found.push(finding('ok', 'cluster', counts))
+    findings.push(finding('ok', 'cluster', counts))
   }
-  return found
+  return findings
 }
 
 function checkDisks({ brokers, causes, brokerId: respondingId, version }: ClusterDescription): Finding[] {
@@ -34,12 +45,12 @@ function checkDisks({ brokers, causes, brokerId: respondingId, version }: Cluste
     return [finding('unknown', 'disks', `broker ${respondingId}, which handled the request, runs ${version}`)]
   }
   const withoutDiskInfo = brokers.filter(({ diskBytes, state }) => diskBytes === 0 && state !== 'unreachable')
-  const found = withoutDiskInfo.map((broker) => finding('unknown', 'disks', `the disk of ${describeBroker(broker)}`))
+  const findings = withoutDiskInfo.map((broker) => finding('unknown', 'disks', `the disk of ${describeBroker(broker)}`))
   const [fullest] = withDiskInfo.toSorted((a, b) => a.diskFreeBytes / a.diskBytes - b.diskFreeBytes / b.diskBytes)
-  if (fullest === undefined || causes.some(({ kind }) => kind.startsWith('disk-'))) return found
+  if (fullest === undefined || causes.some(({ kind }) => kind.startsWith('disk-'))) return findings
   const { brokerId, diskFreeBytes, diskBytes } = fullest
   const free = `${formatBytes(diskFreeBytes)} of ${formatBytes(diskBytes)}`
-  return [...found, finding('ok', 'disks', `the fullest disk (broker ${brokerId}) has ${free} free`)]
+  return [...findings, finding('ok', 'disks', `the fullest disk (broker ${brokerId}) has ${free} free`)]
 }
 
 function checkVersions({ brokers, featureLevel }: ClusterDescription): Finding[] {
@@ -54,9 +65,9 @@ function checkVersions({ brokers, featureLevel }: ClusterDescription): Finding[]
   }
   const [version = 'unknown'] = byVersion.keys()
   const levels = brokers.map(({ featureLevelMax }) => featureLevelMax)
-  const level = Math.min(...levels)
-  if (featureLevel > 0 && level > featureLevel) {
-    const text = `every broker runs ${version} and supports feature level ${level}; the cluster is at ${featureLevel}. Raising it cannot be undone`
+  const supportedLevel = Math.min(...levels)
+  if (featureLevel > 0 && supportedLevel > featureLevel) {
+    const text = `every broker runs ${version} and supports feature level ${supportedLevel}; the cluster is at ${featureLevel}. Raising it cannot be undone`
     return [finding('note', 'versions', text, 'stratalog cluster upgrade')]
   }
   const uncheckedRemark = levels.includes(0) ? ' (unreachable brokers were not checked)' : ''

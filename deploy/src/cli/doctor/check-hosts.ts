@@ -1,23 +1,23 @@
-/** Checks of the brokers' hosts: clocks, operating system limits and certificates. */
+/** The checks that `stratalog doctor` runs on the brokers' hosts: clocks, operating system limits and certificates. */
 import type { BrokerHost, ClusterDescription } from '@stratalog/client'
 import { formatDuration } from '../output/quantity.ts'
 import { type Finding, finding } from './finding.ts'
 
 export interface HostsReport {
   readonly hosts: readonly BrokerHost[]
-  /** Clock offset of the responding broker from this host; accurate to half the round-trip time. */
+  /** How far the responding broker's clock is ahead of this host's; accurate to half the round-trip time. */
   readonly clockAheadMs: number
   readonly roundTripMs: number
 }
 
 /** The largest acceptable clock skew. More than this affects tokens, retention and record timestamps. */
 const SKEW_MS_MAX = 1000
-/** A lower open file limit causes a warning. A broker needs two file descriptors per partition that is written to. */
+/** An open file limit below this causes a warning. A broker needs two file descriptors per partition it writes to. */
 const OPEN_FILES_MIN = 4096
 const OPEN_FILES_FRACTION_MAX = 0.8
 const THREAD_POOL_MIN = 24
 const DAY_MS = 86_400_000
-const EXPIRY_DAYS = 30
+const EXPIRY_WARNING_DAYS = 30
 
 /**
  * @param report null if the responding broker does not report host details.
@@ -50,10 +50,10 @@ function checkClocks(hosts: readonly BrokerHost[], { clockAheadMs, roundTripMs }
   const sorted = hosts.toSorted((a, b) => a.clockAheadMs - b.clockAheadMs)
   const [mostBehind, mostAhead] = [sorted[0]!, sorted.at(-1)!]
   const command = 'timedatectl set-ntp true'
-  const apartMs = mostAhead.clockAheadMs - mostBehind.clockAheadMs
+  const skewMs = mostAhead.clockAheadMs - mostBehind.clockAheadMs
   const uncertaintyMs = (mostAhead.roundTripMs + mostBehind.roundTripMs) / 2
-  if (apartMs - uncertaintyMs > SKEW_MS_MAX) {
-    const text = `the clock of broker ${mostAhead.brokerId} is ${formatDuration(apartMs)} ahead of broker ${mostBehind.brokerId}, which affects record timestamps, retention and authentication. Run on the host with the wrong time`
+  if (skewMs - uncertaintyMs > SKEW_MS_MAX) {
+    const text = `the clock of broker ${mostAhead.brokerId} is ${formatDuration(skewMs)} ahead of broker ${mostBehind.brokerId}, which affects record timestamps, retention and authentication. Run on the host with the wrong time`
     return [finding('problem', 'clocks', text, command)]
   }
   const localSkewMs = Math.abs(clockAheadMs)
@@ -69,11 +69,11 @@ function checkLimits(hosts: readonly BrokerHost[]): Finding[] {
   const found = hosts.flatMap(({ brokerId, openFiles, openFilesMax, threadPoolSize }): Finding[] => {
     const raiseCommand = 'ulimit -n 65536'
     const advice = 'raise the limit where it is started, or LimitNOFILE of its systemd unit'
-    const isNearlyOut = openFilesMax > 0 && openFiles > openFilesMax * OPEN_FILES_FRACTION_MAX
+    const isNearFileLimit = openFilesMax > 0 && openFiles > openFilesMax * OPEN_FILES_FRACTION_MAX
     const openFilesText = `broker ${brokerId} has ${openFiles} files open and may open ${openFilesMax}`
     return [
-      ...(isNearlyOut ? [finding('problem', 'limits', `${openFilesText}: ${advice}`, raiseCommand)] : []),
-      ...(!isNearlyOut && openFilesMax > 0 && openFilesMax < OPEN_FILES_MIN
+      ...(isNearFileLimit ? [finding('problem', 'limits', `${openFilesText}: ${advice}`, raiseCommand)] : []),
+      ...(!isNearFileLimit && openFilesMax > 0 && openFilesMax < OPEN_FILES_MIN
         ? [finding('warning', 'limits', `${openFilesText}, which is low: ${advice}`, raiseCommand)]
         : []),
       ...(threadPoolSize < THREAD_POOL_MIN
@@ -103,8 +103,8 @@ function checkLimits(hosts: readonly BrokerHost[]): Finding[] {
 function checkCertificates(hosts: readonly BrokerHost[], nowMs: number): Finding[] {
   const all = hosts.flatMap(({ brokerId, certificates }) => certificates.map((each) => ({ brokerId, ...each })))
   if (all.length === 0) return [finding('ok', 'certificates', 'no broker uses a certificate')]
-  // Certificates that expire soon are already among the cluster's problems.
-  if (all.some(({ expiresAtMs }) => expiresAtMs - nowMs < EXPIRY_DAYS * DAY_MS)) return []
+  // Return no finding if a certificate expires soon, because the cluster already reports that as a problem.
+  if (all.some(({ expiresAtMs }) => expiresAtMs - nowMs < EXPIRY_WARNING_DAYS * DAY_MS)) return []
   const next = new Date(Math.min(...all.map(({ expiresAtMs }) => expiresAtMs))).toISOString().slice(0, 10)
   return [finding('ok', 'certificates', `the earliest expiry is on ${next}`)]
 }

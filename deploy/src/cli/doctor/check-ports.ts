@@ -1,4 +1,4 @@
-/** Checks that this host can reach each broker's advertised address, as clients must. */
+/** Checks that this host can connect to each broker's advertised address, which is the address that clients use. */
 
 import { connect } from 'node:net'
 import { type BrokerDescription, formatAddress } from '@stratalog/client'

@@ -13,8 +13,8 @@ interface IneffectiveSetting {
   readonly consequence: string
 }
 
-const TOPIC_DEFAULTS = 'topic.defaults.'
-const NAMED_COUNT_MAX = 5
+const TOPIC_DEFAULTS_PREFIX = 'topic.defaults.'
+const LISTED_TOPICS_MAX = 5
 
 const INEFFECTIVE_SETTINGS: readonly IneffectiveSetting[] = [
   {
@@ -37,7 +37,7 @@ const INEFFECTIVE_SETTINGS: readonly IneffectiveSetting[] = [
   },
 ]
 
-/** Checks the settings of the topics, and the topic defaults, that the user may describe. */
+/** Checks the topic settings and the brokers' topic defaults, as far as the user is authorized to describe them. */
 export async function checkSettings(admin: AdminClient, brokers: readonly BrokerDescription[]): Promise<Finding[]> {
   try {
     const [topics, defaults] = await Promise.all([admin.listTopics(), topicDefaults(admin, brokers)])
@@ -49,13 +49,13 @@ export async function checkSettings(admin: AdminClient, brokers: readonly Broker
 }
 
 /**
- * Returns one warning for each kind of setting.
+ * Returns one warning for each ineffective setting that some topic uses.
  * @param defaults the brokers' topic defaults, by topic config key.
  */
 export function ineffectiveSettings(topics: readonly Topic[], defaults: ReadonlyMap<string, string>): Finding[] {
   return INEFFECTIVE_SETTINGS.flatMap(({ key, isIneffective, description, consequence }) => {
     const affected = topics.filter((topic) => isIneffective(topic.configs[key] ?? defaults.get(key) ?? '', topic))
-    const names = affected.slice(0, NAMED_COUNT_MAX).map(({ name }) => name)
+    const names = affected.slice(0, LISTED_TOPICS_MAX).map(({ name }) => name)
     if (names.length === 0) return []
     const list = `${names.join(', ')}${affected.length > names.length ? ', ...' : ''}`
     const text = `${description} has no effect on ${counted(affected.length, 'topic')} (${list}): ${consequence}`
@@ -68,8 +68,8 @@ async function topicDefaults(admin: AdminClient, brokers: readonly BrokerDescrip
   const broker = brokers.find(({ state }) => state !== 'unreachable')
   try {
     const entries = broker === undefined ? [] : await admin.describeBrokerConfig(broker.brokerId)
-    const defaults = entries.filter(({ key }) => key.startsWith(TOPIC_DEFAULTS))
-    return new Map(defaults.map(({ key, value }) => [key.slice(TOPIC_DEFAULTS.length), value ?? '']))
+    const defaults = entries.filter(({ key }) => key.startsWith(TOPIC_DEFAULTS_PREFIX))
+    return new Map(defaults.map(({ key, value }) => [key.slice(TOPIC_DEFAULTS_PREFIX.length), value ?? '']))
   } catch (error) {
     if (!isStratalogError(error)) throw error
     return new Map()

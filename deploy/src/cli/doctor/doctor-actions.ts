@@ -13,7 +13,7 @@ import { checkPorts } from './check-ports.ts'
 import { checkSettings } from './check-settings.ts'
 import { FINDING_STATES, type Finding } from './finding.ts'
 
-/** Errors: `UNHEALTHY` (status 6) if there is a problem. */
+/** Runs all checks and prints their findings. Errors: `UNHEALTHY` (exit status 6) if a check finds a problem. */
 export async function runDoctor(options: ClusterOptions & { readonly bundle?: string }): Promise<void> {
   const { bundle, output } = options
   const findings = await withClient(options, async ({ admin }) => {

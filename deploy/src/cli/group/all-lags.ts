@@ -26,11 +26,14 @@ export interface GroupLag extends Pick<GroupListing, 'groupId' | 'state' | 'memb
 
 interface AllLags {
   readonly lags: readonly GroupLag[]
-  /** Errors of coordinators and groups that did not respond. */
+  /** One error for each coordinator that could not list its groups, and each group that could not be described. */
   readonly errors: readonly StratalogError[]
 }
 
-/** Errors: `LAGGING` (status 6) if a group exceeds a limit; a cluster error (status 5) if a lag is unknown. */
+/**
+ * Prints the lag of every group.
+ * Errors: `LAGGING` (exit status 6) if a group exceeds a limit; a cluster error (exit status 5) if a lag is unknown.
+ */
 export async function showAllLags(options: GroupLagOptions): Promise<void> {
   const selections = options.topic === undefined ? null : parseTopicSelections(options.topic)
   const { lags, errors } = await withClient(options, ({ admin }) => fetchLags(admin, selections))
@@ -55,7 +58,7 @@ export async function showAllLags(options: GroupLagOptions): Promise<void> {
 /**
  * Throws if a listing is incomplete. Call it after printing the known entries.
  *
- * @param errors the errors of coordinators and groups that did not respond.
+ * @param errors the failures that left entries out of the listing.
  */
 export function throwIfIncomplete(errors: readonly StratalogError[]): void {
   const [first] = errors
@@ -76,9 +79,9 @@ async function fetchLags(admin: AdminClient, selections: readonly TopicSelection
   const { groups, errors: listErrors } = await admin.listGroups()
   const lags: GroupLag[] = []
   const errors = [...listErrors]
-  const waiting = groups.values()
-  const work = async (): Promise<void> => {
-    for (const { groupId } of waiting) {
+  const remainingGroups = groups.values()
+  const describeRemainingGroups = async (): Promise<void> => {
+    for (const { groupId } of remainingGroups) {
       try {
         const { state, members, workerCount, partitions } = await admin.describeGroup(groupId)
         const chosen = partitions.filter((partition) => selections === null || isSelected(selections, partition))
@@ -91,7 +94,7 @@ async function fetchLags(admin: AdminClient, selections: readonly TopicSelection
       }
     }
   }
-  await Promise.all(Array.from({ length: CONCURRENCY }, work))
+  await Promise.all(Array.from({ length: CONCURRENCY }, describeRemainingGroups))
   return { lags, errors }
 }
 

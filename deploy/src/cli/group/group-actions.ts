@@ -30,7 +30,7 @@ import {
 } from './partition-selection.ts'
 import { watchGroup } from './watch-group.ts'
 
-/** Prints the known groups, then throws the errors of coordinators that did not respond. */
+/** Prints the groups of all coordinators that responded, and then throws if any coordinator did not. */
 export async function listGroups(options: ClusterOptions & { readonly state?: readonly GroupState[] }): Promise<void> {
   const { state: states, output } = options
   const { groups, errors } = await withClient(options, ({ admin }) =>
@@ -70,7 +70,7 @@ export async function describeGroup(
 
 /**
  * Prints the lag of one group, or of all groups if `groupId` is undefined.
- * Errors: `LAGGING` (exit status 6) if the lag exceeds a limit; LEADER_NOT_AVAILABLE (5) if a lag is unknown.
+ * Errors: `LAGGING` (exit status 6) if the lag exceeds a limit; LEADER_NOT_AVAILABLE (status 5) if it is unknown.
  */
 export async function showLag(groupId: string | undefined, options: GroupLagOptions): Promise<void> {
   if (groupId === undefined) return await showAllLags(options)

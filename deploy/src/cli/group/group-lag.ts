@@ -8,7 +8,7 @@ import { formatDuration } from '../output/quantity.ts'
 export interface LagTotal {
   /** Sum over the partitions whose lag is known. */
   readonly lagRecords: number
-  /** Lag of the partition that is furthest behind, ms; `null` when no partition's lag in time is known. */
+  /** Lag of the partition that is furthest behind, in ms; `null` if no partition's time lag is known. */
   readonly lagMs: number | null
   /** Number of partitions without a committed offset. */
   readonly uncommittedCount: number
@@ -50,12 +50,12 @@ export function exceededLimits(
   { lagRecords, lagMs }: LagTotal,
   { maxRecords, maxTime }: GroupLagOptions,
 ): ExceededLimit[] {
-  const excess: ExceededLimit[] = []
+  const exceeded: ExceededLimit[] = []
   if (maxRecords !== undefined && lagRecords > maxRecords) {
-    excess.push({ lag: counted(lagRecords, 'record'), limit: formatCount(maxRecords) })
+    exceeded.push({ lag: counted(lagRecords, 'record'), limit: formatCount(maxRecords) })
   }
   if (maxTime !== undefined && (lagMs ?? 0) > maxTime) {
-    excess.push({ lag: formatDuration(lagMs ?? 0), limit: formatDuration(maxTime) })
+    exceeded.push({ lag: formatDuration(lagMs ?? 0), limit: formatDuration(maxTime) })
   }
-  return excess
+  return exceeded
 }

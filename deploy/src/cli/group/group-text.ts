@@ -1,4 +1,4 @@
-/** The text of `group describe`, and a group's members and partitions as rows of tables. */
+/** Renders the output of `group describe`, and defines the table columns for a group's members and partitions. */
 
 import {
   formatAddress,
@@ -54,8 +54,8 @@ export function partitionColumns(
     leftColumn('OWNER', ({ ownerMemberId }) => (ownerMemberId === null ? 'none' : ownerName(ownerMemberId, members))),
     rightColumn('COMMITTED', ({ committedOffset }) => committedOffset ?? '-'),
     rightColumn('END', ({ visibleEnd }) => visibleEnd ?? '?'),
-    rightColumn('LAG', (each) => (each.lagRecords === null ? unknownLag(each) : formatCount(each.lagRecords))),
-    rightColumn('BEHIND', (each) => (each.lagMs === null ? unknownLag(each) : formatDuration(each.lagMs))),
+    rightColumn('LAG', (each) => (each.lagRecords === null ? missingLagText(each) : formatCount(each.lagRecords))),
+    rightColumn('BEHIND', (each) => (each.lagMs === null ? missingLagText(each) : formatDuration(each.lagMs))),
     rightColumn('LAST COMMIT', ({ committedAtMs }) =>
       committedAtMs === null || committedAtMs < 0 ? '-' : `${formatDuration(Math.max(0, nowMs - committedAtMs))} ago`,
     ),
@@ -64,7 +64,7 @@ export function partitionColumns(
 
 /**
  * @param nowMs wall time.
- * @param extraHeaderLines additional header lines.
+ * @param extraHeaderLines label and value pairs to append to the summary at the top.
  */
 export function renderGroup(
   group: GroupDescription,
@@ -109,7 +109,7 @@ export function lagText({ lagRecords, lagMs, uncommittedCount, unknownCount }: L
 }
 
 /** The placeholder for a missing lag: `-` without a committed offset, `?` if the end of the partition is unknown. */
-function unknownLag({ committedOffset }: GroupPartitionDescription): string {
+function missingLagText({ committedOffset }: GroupPartitionDescription): string {
   return committedOffset === null ? '-' : '?'
 }
 

@@ -2,7 +2,7 @@
 import type { TopicPartition } from '@stratalog/proto'
 import { usageError } from '../command-error.ts'
 
-const PARTITIONS_MAX = 10_000
+const RANGE_LENGTH_MAX = 10_000
 
 export interface TopicSelection {
   readonly topic: string
@@ -63,7 +63,7 @@ function parsePartitions(list: string, text: string): number[] {
   return list.split(',').flatMap((part) => {
     const [, first, last = first] = /^(\d{1,9})(?:-(\d{1,9}))?$/.exec(part) ?? []
     const count = Number(last) - Number(first) + 1
-    if (first === undefined || count < 1 || count > PARTITIONS_MAX) throw invalidSelection(text)
+    if (first === undefined || count < 1 || count > RANGE_LENGTH_MAX) throw invalidSelection(text)
     return Array.from({ length: count }, (_, index) => Number(first) + index)
   })
 }

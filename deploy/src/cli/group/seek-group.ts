@@ -22,7 +22,7 @@ interface SeekOptions extends ClusterOptions {
   readonly yes?: true
 }
 
-/** Errors: `USAGE`, `GROUP_NOT_EMPTY`, `GROUP_ID_NOT_FOUND`, and the first error of a partition. */
+/** Errors: `USAGE`, `GROUP_NOT_EMPTY`, `GROUP_ID_NOT_FOUND`, and the error of the first partition that fails. */
 export async function seekGroup(groupId: string, options: SeekOptions): Promise<void> {
   const to = parseSeekTarget(options.to, Date.now())
   const { topic: topics = [], output, dryRun } = options
@@ -52,7 +52,7 @@ export async function seekGroup(groupId: string, options: SeekOptions): Promise<
     await confirm({ warning, name: groupId, declinedMessage: 'nothing was moved' }, options.yes === true)
     const applied = await admin.resetOffsets(groupId, { to, partitions: groupByTopic(moves) })
     throwIfAnyFailed(applied, 'the others were moved')
-    // The end of a partition may have grown since the offsets were shown.
+    // Show the offsets again if they differ from the preview, which happens if a partition has grown in the meantime.
     if (output === 'table' && targetOffsetsDiffer(applied, moves)) writeOutput(renderResets(applied))
     const data = { moved: true, groupId, resets: applied.map(resetAsJson) }
     printDone(`moved ${counted(applied.length, 'offset')} of group ${groupId}${seekTimeText(to)}`, data, output)

@@ -8,7 +8,7 @@ import { formatTimestamp } from '../input/timestamp.ts'
 
 const GROUP_PREFIX = 'group:'
 
-/** Parses the target. A duration means that long before `nowMs`. Errors: `USAGE` naming the valid forms. */
+/** Parses the target. A duration is counted back from `nowMs`. Errors: `USAGE`, with a list of the valid forms. */
 export function parseSeekTarget(text: string, nowMs: number): ResetTarget {
   if (/^[+-]\d+$/.test(text) && Number.isSafeInteger(Number(text))) return { shift: Number(text) }
   if (text.startsWith(GROUP_PREFIX) && text.length > GROUP_PREFIX.length) {

@@ -53,7 +53,7 @@ function errorText(error: StratalogError): string {
   return `retrying: ${error.code}: ${error.message}`
 }
 
-/** Records committed per second; offsets that a seek moved back count as 0. */
+/** Records committed per second; a partition whose committed offset moved backwards counts as 0. */
 function commitRate(before: Snapshot, after: Snapshot): number {
   const offsets = new Map(
     before.group.partitions.map((each) => [`${each.topic}-${each.partition}`, each.committedOffset]),

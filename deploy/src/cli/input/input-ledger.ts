@@ -5,7 +5,7 @@
  */
 
 export interface InputPosition {
-  /** Zero-based. */
+  /** Which of the input files the line is in; zero-based. */
   readonly inputIndex: number
   /** One-based. */
   readonly lineNumber: number
@@ -40,7 +40,7 @@ export class InputLedger {
     if (!continuesLastRange) this.#ranges.push({ inputIndex, lineNumber, recordNumber })
   }
 
-  /** Returns the input line of the last of the first `recordCount` records; `null` if `recordCount` is 0. */
+  /** Returns the input line of the `recordCount`-th record, counting from 1; `null` if `recordCount` is 0. */
   positionOf(recordCount: number): InputPosition | null {
     const recordNumber = recordCount - 1
     const range = this.#ranges.findLast((each) => each.recordNumber <= recordNumber)
@@ -49,7 +49,7 @@ export class InputLedger {
     return { inputIndex, lineNumber: lineNumber + recordNumber - range.recordNumber }
   }
 
-  /** Frees the ranges before record number `recordCount`: `positionOf` will not be called for them again. */
+  /** Frees the ranges that end before the `recordCount`-th record. `positionOf` must not be called for them again. */
   releaseBefore(recordCount: number): void {
     const firstKeptIndex = this.#ranges.findLastIndex((each) => each.recordNumber < recordCount)
     if (firstKeptIndex > 0) this.#ranges = this.#ranges.slice(firstKeptIndex)

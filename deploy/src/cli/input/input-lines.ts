@@ -1,5 +1,5 @@
 /**
- * Splits one input into lines.
+ * Splits one input (a file or standard input) into lines.
  *
  * With a byte order mark, `--encoding` or a text format, the input is text: lines end at `\n`, `\r\n` or `\r`, are
  * converted to UTF-8, and must be valid. Otherwise lines end at `\n` and keep their bytes, and one warning is printed
@@ -9,7 +9,7 @@ import { isUtf8 } from 'node:buffer'
 import type { Warning } from '../output/warning.ts'
 import { invalidLine, type LineLocation, lineText } from './input-record.ts'
 import { LineSplitter } from './line-splitter.ts'
-import { type EncodingChoice, encodingOf, type InputEncoding, isPartOfMark } from './text-encoding.ts'
+import { type EncodingChoice, encodingOf, type InputEncoding, isPartialByteOrderMark } from './text-encoding.ts'
 
 export interface InputLinesOptions {
   /** Name of the file; `null` = standard input. */
@@ -22,7 +22,10 @@ export interface InputLinesOptions {
 }
 
 const CARRIAGE_RETURN = 0x0d
-const NEWLINES: Readonly<Record<string, Buffer>> = { 'utf-16le': Buffer.of(0x0a, 0), 'utf-16be': Buffer.of(0, 0x0a) }
+const UTF16_NEWLINES: Readonly<Record<string, Buffer>> = {
+  'utf-16le': Buffer.of(0x0a, 0),
+  'utf-16be': Buffer.of(0, 0x0a),
+}
 const BINARY_ENCODING_HINT = 'add --encoding binary if this is intended'
 
 export class InputLines implements LineLocation {
@@ -48,7 +51,7 @@ export class InputLines implements LineLocation {
     return this.#options.source
   }
 
-  /** Number of the line returned last, from 1. */
+  /** The 1-based number of the most recently returned line. */
   get lineNumber(): number {
     return this.#lineNumber
   }
@@ -61,13 +64,13 @@ export class InputLines implements LineLocation {
     let bytes = chunk
     if (this.#splitter === null) {
       this.#head = this.#head.length === 0 ? chunk : Buffer.concat([this.#head, chunk])
-      if (isPartOfMark(this.#head)) return
+      if (isPartialByteOrderMark(this.#head)) return
       bytes = this.#detectEncoding()
     }
     yield* this.#lines(bytes)
   }
 
-  /** The last line if it does not end with a newline. Errors: as `push`. */
+  /** Ends the input, and yields the last line if it has no trailing newline. Errors: the same as for `push`. */
   *end(): Generator<Buffer, void, undefined> {
     if (this.#splitter === null) yield* this.#lines(this.#detectEncoding())
     const last = this.#splitter?.end() ?? null
@@ -102,7 +105,7 @@ export class InputLines implements LineLocation {
         `is longer than ${lineBytesMax} bytes`,
         'each line is one record: check the line endings',
       )
-    this.#splitter = new LineSplitter(lineBytesMax, tooLong, NEWLINES[encoding.name])
+    this.#splitter = new LineSplitter(lineBytesMax, tooLong, UTF16_NEWLINES[encoding.name])
     this.#toUtf8 = this.#createConverter(encoding)
     return this.#head.subarray(encoding.markBytes)
   }

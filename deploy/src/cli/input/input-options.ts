@@ -6,7 +6,7 @@ import { type InputHeader, type InputRules, isJsonInput, type LineLocation } fro
 export const RECORD_BYTES_MAX: number = 48 * 1024 * 1024
 
 export interface InputOptions {
-  /** `-` is standard input. */
+  /** The files to read; `-` is standard input. */
   readonly file?: readonly string[]
   /** `auto`, `binary` or a name that `TextDecoder` knows. */
   readonly encoding: string
@@ -30,28 +30,28 @@ export function inputRulesFromOptions(options: InputOptions & { readonly partiti
     throw usageError('--key-separator and --key-field cannot be used together', 'choose one of them')
   }
   if (keySeparator === '') throw usageError('--key-separator is empty', 'give the text between key and value')
-  const shape: InputRules = {
+  const rules: InputRules = {
     format,
     keySeparator: keySeparator === undefined ? null : Buffer.from(keySeparator),
     keyField: keyField ?? null,
-    headers: (options.header ?? []).map(readHeader),
+    headers: (options.header ?? []).map(parseHeader),
     partition,
   }
-  if (isJsonInput(shape) && options.encoding === 'binary') {
+  if (isJsonInput(rules) && options.encoding === 'binary') {
     throw usageError('--encoding binary cannot be used with JSON input', 'omit it, or specify the text encoding')
   }
-  return shape
+  return rules
 }
 
 /** Parses the value of `--header`. Errors: `USAGE`. */
-export function readHeader(text: string): InputHeader {
+export function parseHeader(text: string): InputHeader {
   const at = text.indexOf('=')
   if (at < 1) throw usageError(`--header ${JSON.stringify(text)} is not key=value`, 'write it as --header source=web')
   return { key: text.slice(0, at), value: Buffer.from(text.slice(at + 1)) }
 }
 
 /** Rejects `--skip-lines` beyond the end of the input, which indicates a different input than in the previous run. */
-export function checkSkipped(skipLines: number, { lineNumber, source }: LineLocation): void {
+export function checkSkipLines(skipLines: number, { lineNumber, source }: LineLocation): void {
   if (lineNumber >= skipLines) return
   const message = `--skip-lines is ${skipLines}, and ${source ?? 'the input'} has ${lineNumber} lines`
   throw usageError(message, 'use the same input as in the interrupted run')

@@ -26,7 +26,7 @@ export interface InputRules {
   readonly format: 'lines' | 'jsonl'
   /** The separator between key and value in the format `lines`; `null` if lines have no key. */
   readonly keySeparator: Buffer | null
-  /** Field of the JSON value that becomes the key; `null` = none. */
+  /** The field of a record's JSON value from which the key is taken; `null` = none. */
   readonly keyField: string | null
   /** Headers that are added to every record, before its own. */
   readonly headers: readonly InputHeader[]
@@ -47,7 +47,7 @@ export interface LineLocation {
 type Fields = ReadonlyMap<string, string>
 
 const RECORD_FIELDS = ['key', 'keyBase64', 'value', 'valueBase64', 'headers', 'timestamp', 'partition']
-/** Includes the fields that `consume` prints and `produce` ignores. */
+/** All fields that a `jsonl` line may have, including those that `consume` prints and `produce` ignores. */
 const JSONL_FIELDS: readonly string[] = [...RECORD_FIELDS, 'topic', 'offset', 'leaderEpoch']
 
 const LONE_SURROGATE = /\p{Surrogate}/u
@@ -56,12 +56,15 @@ export function isJsonInput(rules: InputRules): boolean {
   return rules.format === 'jsonl' || rules.keyField !== null
 }
 
-/** Returns `null` for an empty line in JSON or keyed input. Errors: `INPUT_INVALID` naming the line. */
+/**
+ * Converts a line to a record. Returns `null` for an empty line if lines must contain JSON or a key.
+ * Errors: `INPUT_INVALID` naming the line.
+ */
 export function readInputRecord(line: Buffer, location: LineLocation, rules: InputRules): InputRecord | null {
   if (rules.format === 'lines' && rules.keyField === null) return plainRecord(line, location, rules)
   const text = line.toString()
   if (text.trim() === '') return null
-  return rules.format === 'lines' ? keyedRecord(line, text, location, rules) : jsonRecord(text, location, rules)
+  return rules.format === 'lines' ? recordWithKeyField(line, text, location, rules) : jsonRecord(text, location, rules)
 }
 
 function plainRecord(line: Buffer, location: LineLocation, { headers, partition, keySeparator }: InputRules) {
@@ -75,7 +78,7 @@ function plainRecord(line: Buffer, location: LineLocation, { headers, partition,
   return { key: line.subarray(0, at), value, headers, timestamp: undefined, partition }
 }
 
-function keyedRecord(line: Buffer, text: string, location: LineLocation, rules: InputRules): InputRecord {
+function recordWithKeyField(line: Buffer, text: string, location: LineLocation, rules: InputRules): InputRecord {
   checkJson(text, location)
   const key = keyOf(membersOf(text, location, 'it'), rules.keyField ?? '', location)
   return { key, value: line, headers: rules.headers, timestamp: undefined, partition: rules.partition }
@@ -200,7 +203,7 @@ function fieldsOf(text: string, location: LineLocation, subject: string): Fields
 
 function membersOf(text: string, location: LineLocation, subject: string): JsonMember[] {
   if (text.trimStart().startsWith('{')) return jsonMembers(text)
-  throw invalidLine(location, `is refused because ${subject} is not a JSON object`)
+  throw invalidLine(location, `is rejected because ${subject} is not a JSON object`)
 }
 
 function parseJsonString(text: string): string {

@@ -28,7 +28,7 @@ export class LineSplitter {
 
   /** Yields the lines that `bytes` completes. They may be views of `bytes`. Throws if a line exceeds the limit. */
   *push(bytes: Buffer): Generator<Buffer, void, undefined> {
-    const chunk = this.#newline.length === 1 ? bytes : this.#wholeCharacters(bytes)
+    const chunk = this.#newline.length === 1 ? bytes : this.#alignToCharacters(bytes)
     let start = 0
     for (let end = this.#findNewline(chunk, 0); end !== -1; end = this.#findNewline(chunk, start)) {
       const tail = chunk.subarray(start, end)
@@ -41,7 +41,7 @@ export class LineSplitter {
     this.#pendingPieces.push(chunk.subarray(start))
   }
 
-  /** The last line if it does not end with a newline, else `null`. */
+  /** Ends the input. Returns the last line if it does not end with a newline, otherwise `null`. */
   end(): Buffer | null {
     const danglingByte = this.#splitCharacterByte ?? Buffer.alloc(0)
     this.#splitCharacterByte = null
@@ -56,7 +56,7 @@ export class LineSplitter {
     return at
   }
 
-  #wholeCharacters(bytes: Buffer): Buffer {
+  #alignToCharacters(bytes: Buffer): Buffer {
     const chunk = this.#splitCharacterByte === null ? bytes : Buffer.concat([this.#splitCharacterByte, bytes])
     const length = chunk.length & ~1
     this.#splitCharacterByte = length === chunk.length ? null : chunk.subarray(length)

@@ -1,6 +1,6 @@
 /**
- * Determines the encoding of an input from `--encoding` or its byte order mark. Other input is raw bytes, and is
- * rejected if it looks like UTF-16.
+ * Determines the encoding of an input from `--encoding` or its byte order mark. An input with neither is read as raw
+ * bytes, or as UTF-8 if it must be text. Such an input is rejected if it looks like UTF-16.
  */
 import { CommandError, usageError } from '../command-error.ts'
 
@@ -47,20 +47,21 @@ export function checkEncoding(choice: EncodingChoice): EncodingChoice {
 }
 
 /** Whether `head` may be the beginning of a longer byte order mark. */
-export function isPartOfMark(head: Buffer): boolean {
+export function isPartialByteOrderMark(head: Buffer): boolean {
   return BYTE_ORDER_MARKS.some(({ bytes }) => bytes.length > head.length && bytes.subarray(0, head.length).equals(head))
 }
 
 /**
  * Determines the encoding of an input.
  * @param head the first bytes of the input.
- * @param isText whether the input must be text, as JSON must.
+ * @param mustBeText whether the input must be text, as JSON must.
+ * @param source the input's name for error messages.
  * Errors: `INPUT_INVALID` if the byte order mark contradicts the choice, or if the input looks like UTF-16 without one.
  */
 export function encodingOf(
   head: Buffer,
   choice: EncodingChoice,
-  isText: boolean,
+  mustBeText: boolean,
   source: string | null,
 ): InputEncoding {
   if (choice === 'binary') return { name: 'bytes', markBytes: 0 }
@@ -73,16 +74,16 @@ export function encodingOf(
     throw invalid(`${input} begins with the byte order mark of ${mark.name}, not of ${choice}`, 'omit --encoding')
   }
   if (choice !== 'auto') return { name: choice === 'utf-16' ? 'utf-16le' : choice, markBytes: 0 }
-  const unmarked = unmarkedUtf16(head)
+  const unmarked = detectUtf16WithoutMark(head)
   if (unmarked !== null) {
-    const bytes = isText ? '' : ', or --encoding binary to store its bytes as they are'
+    const bytes = mustBeText ? '' : ', or --encoding binary to store its bytes as they are'
     throw invalid(`${input} looks like ${unmarked} without a byte order mark`, `add --encoding ${unmarked}${bytes}`)
   }
-  return { name: isText ? 'utf-8' : 'bytes', markBytes: 0 }
+  return { name: mustBeText ? 'utf-8' : 'bytes', markBytes: 0 }
 }
 
 /** Detects UTF-16 without a byte order mark. In text of Latin letters, every second byte is zero. */
-function unmarkedUtf16(head: Buffer): string | null {
+function detectUtf16WithoutMark(head: Buffer): string | null {
   const length = Math.min(SAMPLE_BYTES, head.length & ~1)
   if (length < SAMPLE_BYTES_MIN) return null
   const zeros = [0, 0] as [number, number]

@@ -1,6 +1,6 @@
 /**
- * Parses and formats times. A time without a zone is local. So is a bare date, which makes `2026-01-31` equal to
- * `2026-01-31T00:00`.
+ * Parses and formats times. A time without a zone is local time. A date without a time means local midnight, so
+ * `2026-01-31` equals `2026-01-31T00:00`.
  */
 const ISO_TIME =
   /^(\d{4})-(\d{2})-(\d{2})(?:[T ](\d{2}):(\d{2})(?::(\d{2})(?:[.,](\d{1,9}))?)?\s?(Z|[+-]\d{2}(?::?\d{2})?)?)?$/i
@@ -19,11 +19,11 @@ export function parseTimestamp(text: string): number | null {
   if (year === undefined) return null
   const fields = [year, month, day, hour, minute, second].map(Number) as DateTimeFields
   if (fields[3] > 23 || fields[4] > 59 || fields[5] > 59) return null
-  const utcMs = utcOf(fields)
+  const utcMs = utcTimestampMs(fields)
   // Rejects a day that the month does not have, which Date would roll over into the next month.
   if (new Date(utcMs).getUTCDate() !== fields[2] || fields[1] < 1 || fields[1] > 12) return null
-  const wholeMs = zone === undefined ? localOf(fields) : utcMs - zoneOffsetMs(zone)
-  const timestampMs = wholeMs + Number(fraction.padEnd(3, '0').slice(0, 3))
+  const wholeSecondsMs = zone === undefined ? localTimestampMs(fields) : utcMs - zoneOffsetMs(zone)
+  const timestampMs = wholeSecondsMs + Number(fraction.padEnd(3, '0').slice(0, 3))
   return timestampMs >= 0 ? timestampMs : null
 }
 
@@ -39,11 +39,11 @@ export function formatTimestamp(timestampMs: number): string {
 
 type DateTimeFields = [number, number, number, number, number, number]
 
-function utcOf([year, month, day, hour, minute, second]: DateTimeFields): number {
+function utcTimestampMs([year, month, day, hour, minute, second]: DateTimeFields): number {
   return Date.UTC(year, month - 1, day, hour, minute, second)
 }
 
-function localOf([year, month, day, hour, minute, second]: DateTimeFields): number {
+function localTimestampMs([year, month, day, hour, minute, second]: DateTimeFields): number {
   return new Date(year, month - 1, day, hour, minute, second).getTime()
 }
 

@@ -16,7 +16,7 @@ export class ChunkWriter {
   /** Chunks given to the stream and not written yet. */
   #pendingCount = 0
   #error: Error | null = null
-  #onWritten: () => void = () => {}
+  #onAllWritten: () => void = () => {}
 
   constructor(stream: Writable) {
     this.#stream = stream
@@ -39,7 +39,7 @@ export class ChunkWriter {
     return this.#isStreamFull
   }
 
-  /** @returns as `appendBytes`. */
+  /** Appends one byte. Returns true if the stream is full. */
   appendByte(byte: number): boolean {
     if (this.#usedBytes === CHUNK_BYTES) this.flush()
     this.#chunk[this.#usedBytes++] = byte
@@ -48,7 +48,7 @@ export class ChunkWriter {
 
   /**
    * Appends the text as UTF-8.
-   * @returns as `appendBytes`.
+   * @returns true if the stream is full.
    */
   appendText(text: string): boolean {
     if (text.length * 3 > CHUNK_BYTES - this.#usedBytes) return this.appendBytes(Buffer.from(text))
@@ -79,7 +79,7 @@ export class ChunkWriter {
     this.flush()
     while (this.#pendingCount > 0) {
       await new Promise<void>((resolve) => {
-        this.#onWritten = resolve
+        this.#onAllWritten = resolve
       })
     }
     if (this.#error !== null) throw this.#error
@@ -90,7 +90,7 @@ export class ChunkWriter {
     const acceptsMore = this.#stream.write(chunk, (error) => {
       this.#pendingCount -= 1
       this.#error ??= error ?? null
-      if (this.#pendingCount === 0) this.#onWritten()
+      if (this.#pendingCount === 0) this.#onAllWritten()
     })
     if (!acceptsMore) this.#isStreamFull = true
   }

@@ -17,7 +17,7 @@ export function exitOnOutputError(fail: (error: NodeJS.ErrnoException) => void):
     if (error.code === 'EPIPE') closeHandler()
     else fail(error)
   })
-  // Errors on standard error cannot be reported anywhere.
+  // A failed write to stderr is ignored, because there is nowhere to report it.
   process.stderr.on('error', () => {})
 }
 

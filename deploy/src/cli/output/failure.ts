@@ -9,7 +9,7 @@ import { EXIT_STATUS, exitStatusOf } from '../exit-status.ts'
 /** Value of `--output`. */
 export type OutputFormat = 'table' | 'json' | 'jsonl'
 
-/** Messages may quote large input. This limit still fits a list of all problems in a configuration. */
+/** Longer messages, which may quote large input, are shortened. The limit fits a list of all configuration errors. */
 const MESSAGE_LENGTH_MAX = 16_000
 
 export interface Failure {
@@ -37,9 +37,9 @@ export function describeFailure(thrown: unknown): Failure {
     return { code, message, hint, retriable: false, metadata, exitStatus }
   }
   if (thrown instanceof Error) {
-    const operational = operationalFields(thrown)
-    if (operational !== null) {
-      return { ...operational, message: thrown.message, retriable: false, metadata: {} }
+    const knownFields = knownErrorFields(thrown)
+    if (knownFields !== null) {
+      return { ...knownFields, message: thrown.message, retriable: false, metadata: {} }
     }
   }
   const error = thrown instanceof Error ? thrown : new Error(String(thrown))
@@ -65,8 +65,8 @@ export function renderFailure(failure: Failure, format: OutputFormat): string {
   return `${stack}error: ${failure.code}: ${message}\nhint: ${failure.hint}\n`
 }
 
-/** Extracts the code, hint and exit status from an error of our packages; `null` for any other error. */
-function operationalFields(error: Error): { code: string; hint: string; exitStatus: number } | null {
+/** Extracts the code, hint and exit status from an error of a Stratalog package; `null` for any other error. */
+function knownErrorFields(error: Error): { code: string; hint: string; exitStatus: number } | null {
   if (!('code' in error) || typeof error.code !== 'string') return null
   if (!('hint' in error) || typeof error.hint !== 'string') return null
   const status = 'exitStatus' in error && typeof error.exitStatus === 'number' ? error.exitStatus : EXIT_STATUS.failure

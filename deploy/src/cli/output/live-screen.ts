@@ -1,4 +1,7 @@
-/** Redraws a page: in place and cropped on a terminal, otherwise as consecutive pages separated by an empty line. */
+/**
+ * Shows a page of text that is updated repeatedly. On a terminal, the page is cropped and redrawn in place. Otherwise
+ * the pages are printed one after another, separated by an empty line.
+ */
 import { escapeControls } from '@stratalog/proto/terminal-text'
 
 const CLEAR_SCREEN = '\u001b[2J'
@@ -18,7 +21,7 @@ export interface Screen {
 /** Dispose of it to show the cursor again. */
 export class LiveScreen implements Disposable {
   readonly #screen: Screen
-  #isFirst = true
+  #isFirstDraw = true
 
   constructor(screen: Screen) {
     this.#screen = screen
@@ -29,17 +32,17 @@ export class LiveScreen implements Disposable {
     const page = escapeControls(text)
     const screen = this.#screen
     if (screen.isTTY === true) {
-      const begin = this.#isFirst ? `${HIDE_CURSOR}${CLEAR_SCREEN}` : ''
+      const begin = this.#isFirstDraw ? `${HIDE_CURSOR}${CLEAR_SCREEN}` : ''
       const lines = cropToScreen(page, screen).map((line) => `${line}${CLEAR_TO_LINE_END}\n`)
       screen.write(`${begin}${HOME}${lines.join('')}${CLEAR_TO_SCREEN_END}`)
     } else {
-      screen.write(this.#isFirst ? page : `\n${page}`)
+      screen.write(this.#isFirstDraw ? page : `\n${page}`)
     }
-    this.#isFirst = false
+    this.#isFirstDraw = false
   }
 
   [Symbol.dispose](): void {
-    if (this.#screen.isTTY === true && !this.#isFirst) this.#screen.write(SHOW_CURSOR)
+    if (this.#screen.isTTY === true && !this.#isFirstDraw) this.#screen.write(SHOW_CURSOR)
   }
 }
 

@@ -12,33 +12,33 @@ export interface LongListing<Row> {
   readonly rows: AsyncIterable<Row>
   readonly columns: readonly Column<Row>[]
   /** Converts a row for JSON output. */
-  readonly data: (row: Row) => unknown
+  readonly toJson: (row: Row) => unknown
 }
 
 /** Prints at most `count` rows, and a warning if there are more. */
 export async function printLongListing<Row>(
-  { rows, columns, data }: LongListing<Row>,
+  { rows, columns, toJson }: LongListing<Row>,
   { count, output }: { readonly count: number; readonly output: OutputFormat },
 ): Promise<void> {
-  const toJsonText = (row: Row): string => escapeControls(JSON.stringify(data(row)))
-  const cells: (string | number)[][] = []
+  const toJsonText = (row: Row): string => escapeControls(JSON.stringify(toJson(row)))
+  const cellRows: (string | number)[][] = []
   let printedCount = 0
   let hasMore = false
   for await (const row of rows) {
     hasMore = printedCount === count
     if (hasMore) break
-    if (output === 'table') cells.push(columns.map(({ cell }) => cell(row)))
+    if (output === 'table') cellRows.push(columns.map(({ cell }) => cell(row)))
     else if (output === 'jsonl') await writeRecordData(`${toJsonText(row)}\n`)
     else await writeRecordData(`${printedCount === 0 ? '[' : ','}\n  ${toJsonText(row)}`)
     printedCount++
   }
   if (output === 'json') writeOutput(printedCount === 0 ? '[]\n' : '\n]\n')
   if (output === 'table') {
-    const columnsOverCells = columns.map((column, index) => ({
+    const storedCellColumns = columns.map((column, index) => ({
       ...column,
       cell: (row: (string | number)[]) => row[index]!,
     }))
-    writeOutput(renderTable(columnsOverCells, cells))
+    writeOutput(renderTable(storedCellColumns, cellRows))
   }
   if (hasMore) {
     printWarning({ code: 'TRUNCATED', message: `only the first ${count} are listed`, hint: 'raise --count' }, output)

@@ -7,15 +7,15 @@ import { type Column, renderTable } from './table.ts'
 
 /**
  * Prints a table, or only its header if there are no rows.
- * @param data converts a row for JSON output.
+ * @param toJson converts a row for JSON output.
  */
 export function printListing<Row>(
   rows: readonly Row[],
   columns: readonly Column<Row>[],
   format: OutputFormat,
-  data: (row: Row) => unknown = (row) => row,
+  toJson: (row: Row) => unknown = (row) => row,
 ): void {
-  printList(rows.map(data), () => renderTable(columns, rows), format)
+  printList(rows.map(toJson), () => renderTable(columns, rows), format)
 }
 
 /** Prints a list, as text or as JSON. */

@@ -106,12 +106,12 @@ function templateFormat(template: string, isTerminal: boolean): RecordFormat {
       : piece,
   )
   return (record, out) => {
-    let full = false
+    let needsDrain = false
     for (const piece of pieces) {
       const content = typeof piece === 'function' ? piece(record) : piece
-      full = typeof content === 'string' ? out.appendText(content) : out.appendBytes(content)
+      needsDrain = typeof content === 'string' ? out.appendText(content) : out.appendBytes(content)
     }
-    return full
+    return needsDrain
   }
 }
 

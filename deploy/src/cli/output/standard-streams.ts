@@ -1,8 +1,8 @@
 /**
  * The CLI's only way to write text to standard output and standard error.
  *
- * Invariant: no control character from a client reaches the terminal. Text is always escaped. Record contents are
- * escaped on a terminal, and written unchanged to a pipe or a file.
+ * Invariant: control characters in untrusted data never reach the terminal. Text is always escaped. Record contents
+ * are escaped on a terminal, and written unchanged to a pipe or a file.
  */
 import { escapeControls } from '@stratalog/proto/terminal-text'
 
@@ -22,7 +22,10 @@ export function writeRecordData(data: Buffer | string): Promise<void> {
   })
 }
 
-/** Forwards a job program's standard error without escaping it. The program's standard output is not escaped either. */
+/**
+ * Forwards the standard error of a user's program that the CLI runs for a job. It is not escaped, and neither is that
+ * program's standard output.
+ */
 export function forwardProgramErrors(chunk: Buffer): void {
   process.stderr.write(chunk)
 }

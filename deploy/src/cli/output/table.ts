@@ -24,7 +24,7 @@ export function rightColumn<Row>(title: string, cell: (row: Row) => string | num
   return { title, align: 'right', cell }
 }
 
-/** Each row ends with a newline. Without rows, only the header is rendered. */
+/** Renders a table. Each row ends with a newline. Without rows, only the header is rendered. */
 export function renderTable<Row>(columns: readonly Column<Row>[], rows: readonly Row[]): string {
   return render(
     columns.map(({ align }) => align),

@@ -4,7 +4,7 @@ import { StratalogError } from '@stratalog/client'
 import { CommandError } from '../command-error.ts'
 import { formatNameList, type Obstacle, type PendingChange, waitUntilDone } from './waiting.ts'
 
-const TIMES = { pollMs: 1, explainMs: 5, blockedTimeoutMs: 60 }
+const TIMES = { pollIntervalMs: 1, explainIntervalMs: 5, blockedTimeoutMs: 60 }
 /** For waits that must succeed, also on a busy machine. */
 const PATIENT = { ...TIMES, blockedTimeoutMs: 60_000 }
 const DONE = { done: true }

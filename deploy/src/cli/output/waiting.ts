@@ -18,7 +18,7 @@ export interface Obstacle {
 }
 
 export interface PendingChange<Result> {
-  /** The result; `null` while the change is not complete. */
+  /** Returns the result, or `null` while the change is not complete. */
   poll(): Promise<Result | null>
   /** Reports why the change is not complete. It is called less often than `poll`, so it may be more expensive. */
   explain(): Promise<Obstacle>
@@ -26,9 +26,9 @@ export interface PendingChange<Result> {
 
 /** The timing of a wait. Tests use shorter values. */
 export interface WaitTimes {
-  readonly pollMs: number
+  readonly pollIntervalMs: number
   /** Delay before the first call of `explain`, and between calls. */
-  readonly explainMs: number
+  readonly explainIntervalMs: number
   /**
    * The command fails if no broker responds for this long, or if an obstacle that needs an operator lasts this long. It
    * must be longer than a leader election.
@@ -36,7 +36,7 @@ export interface WaitTimes {
   readonly blockedTimeoutMs: number
 }
 
-const DEFAULT_TIMES: WaitTimes = { pollMs: 200, explainMs: 2_000, blockedTimeoutMs: 15_000 }
+const DEFAULT_TIMES: WaitTimes = { pollIntervalMs: 200, explainIntervalMs: 2_000, blockedTimeoutMs: 15_000 }
 
 /**
  * Polls until the change is complete.
@@ -48,7 +48,7 @@ export async function waitUntilDone<Result extends object>(
   log: (line: string) => void = (line) => writeDiagnostic(`${line}\n`),
   times: WaitTimes = DEFAULT_TIMES,
 ): Promise<Result> {
-  let explainAtMs = performance.now() + times.explainMs
+  let explainAtMs = performance.now() + times.explainIntervalMs
   let stuckSinceMs: number | null = null
   let lastReason = ''
   for (;;) {
@@ -63,10 +63,10 @@ export async function waitUntilDone<Result extends object>(
       if (nowMs >= explainAtMs && obstacle.reason !== lastReason) log(`waiting: ${obstacle.reason}`)
       if (nowMs >= explainAtMs) {
         lastReason = obstacle.reason
-        explainAtMs = nowMs + times.explainMs
+        explainAtMs = nowMs + times.explainIntervalMs
       }
     }
-    await delay(times.pollMs)
+    await delay(times.pollIntervalMs)
   }
 }
 

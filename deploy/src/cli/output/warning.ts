@@ -10,7 +10,7 @@ export interface Warning {
   readonly hint: string
 }
 
-/** `warning: CODE: message` and `hint: ...`, or a line of JSON. */
+/** Prints `warning: CODE: message` and `hint: ...` in the table format, and a line of JSON in any other format. */
 export function printWarning({ code, message, hint }: Warning, format: OutputFormat): void {
   // Clear any progress line.
   if (process.stderr.isTTY && format === 'table') process.stderr.write('\r\u001b[K')
@@ -20,7 +20,7 @@ export function printWarning({ code, message, hint }: Warning, format: OutputFor
 
 /**
  * Prints how the time options were interpreted, so that the user sees which time zone was assumed.
- * @param times such as `--from is 2026-01-31T00:00:00+09:00`; `null` for a position that is not a time.
+ * @param times one text per option, such as `--from is 2026-01-31T00:00:00+09:00`; `null` if its value is not a time.
  */
 export function printTimes(
   times: readonly (string | null)[],

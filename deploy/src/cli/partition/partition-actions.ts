@@ -61,8 +61,8 @@ export async function movePartition(
       return
     }
     if (wait && placement.targetReplicas.length > 0) {
-      const { replicas: placed } = await waitUntilDone(pendingMove(admin, { topic, partition, to: replicas }))
-      placement = { replicas: placed, targetReplicas: [] }
+      const { replicas: finalReplicas } = await waitUntilDone(pendingMove(admin, { topic, partition, to: replicas }))
+      placement = { replicas: finalReplicas, targetReplicas: [] }
     }
     const moving = placement.targetReplicas.length > 0
     const currentReplicas = placement.replicas.join(',')
@@ -92,7 +92,7 @@ export async function transferLeader(
 
 function renderPartition(partition: PartitionDescription): string {
   const { topic, partition: partitionIndex, leaderEpoch, targetReplicas, problems, replicas } = partition
-  const head = renderPairs([
+  const summary = renderPairs([
     ['partition', `${topic}-${partitionIndex}`],
     ['leader', `${leaderText(partition)}, epoch ${leaderEpoch}`],
     [
@@ -104,7 +104,7 @@ function renderPartition(partition: PartitionDescription): string {
     ['size', `${formatBytes(partition.logBytes)} in ${partition.segmentCount} segments at the leader`],
     ['state', problems.join(', ') || 'ok'],
   ])
-  return `${head}${renderTable(REPLICA_COLUMNS, replicas)}`
+  return `${summary}${renderTable(REPLICA_COLUMNS, replicas)}`
 }
 
 function moveProgressText({ replicas, targetReplicas, highWatermark }: PartitionDescription): string {

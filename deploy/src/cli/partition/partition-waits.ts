@@ -4,8 +4,8 @@ import type { Obstacle, PendingChange } from '../output/waiting.ts'
 import { noSuchPartition } from './no-such-partition.ts'
 
 /**
- * Creates the wait condition for a move. It is complete when the replicas are on the brokers listed in `to`.
- * Its result is the broker ids of the replicas, with the preferred leader first.
+ * Creates the wait condition for a move. The move is complete when the replicas are on the brokers listed in `to`.
+ * The condition's result is the broker ids of the replicas, with the preferred leader first.
  */
 export function pendingMove(
   admin: AdminClient,
@@ -20,8 +20,8 @@ export function pendingMove(
   return {
     poll: async () => {
       const { replicas, targetReplicas } = await describePartition()
-      const placed = replicas.map(({ brokerId }) => brokerId)
-      return targetReplicas.length === 0 && sameBrokers(placed, to) ? { replicas: placed } : null
+      const replicaBrokerIds = replicas.map(({ brokerId }) => brokerId)
+      return targetReplicas.length === 0 && sameBrokers(replicaBrokerIds, to) ? { replicas: replicaBrokerIds } : null
     },
     explain: async () => whyNotMoved(await describePartition(), to),
   }
@@ -39,16 +39,16 @@ function whyNotMoved(description: PartitionDescription, to: readonly number[]): 
     const hint = `start enough of the brokers ${currentReplicas}: the move then continues automatically`
     return { reason: `${name} has no leader: no majority of its replicas is up`, hint }
   }
-  const behind = replicas.filter(({ brokerId, caughtUp }) => to.includes(brokerId) && !caughtUp)
-  const offlineBrokerIds = behind.filter(({ live }) => !live).map(({ brokerId }) => brokerId)
+  const laggingReplicas = replicas.filter(({ brokerId, caughtUp }) => to.includes(brokerId) && !caughtUp)
+  const offlineBrokerIds = laggingReplicas.filter(({ live }) => !live).map(({ brokerId }) => brokerId)
   if (offlineBrokerIds.length > 0) {
     const hint = `start it: the move then continues automatically; \`stratalog partition move-cancel\` cancels it`
     return {
-      reason: `${name} needs a replica on broker ${offlineBrokerIds.join(', ')}, which has not begun or cannot be reached`,
+      reason: `${name} needs a replica on broker ${offlineBrokerIds.join(', ')}, which has not started replicating or is unreachable`,
       hint,
     }
   }
-  const lagTexts = behind.map(
+  const lagTexts = laggingReplicas.map(
     ({ brokerId, lagOffsets }) => `broker ${brokerId} lacks ${lagOffsets ?? 'some'} of ${highWatermark ?? '?'} offsets`,
   )
   return { reason: `${name}: ${lagTexts.join(', ') || 'the old replicas are being removed'}`, hint: null }

@@ -1,4 +1,4 @@
-/** Replicas as rows of a table. */
+/** The table columns in which the CLI shows a partition's replicas. */
 import type { ReplicaDescription } from '@stratalog/client'
 import { type Column, leftColumn, rightColumn } from '../output/table.ts'
 

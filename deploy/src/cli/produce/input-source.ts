@@ -13,19 +13,20 @@ export const STANDARD_INPUT = '-'
 export interface InputSource {
   /** Path of the file; `null` = standard input. */
   readonly name: string | null
+  /** The file's size; null for standard input and for anything else that is not a regular file. */
   readonly totalBytes: number | null
 }
 
 /**
- * Checks all paths before any is read. No paths means standard input. Errors: `FILE_NOT_FOUND`, `FILE_UNREADABLE`,
- * `USAGE` for a directory.
+ * Resolves paths to inputs, so that all are checked before any is read. An empty list selects standard input.
+ * Errors: `FILE_NOT_FOUND`, `FILE_UNREADABLE`, `USAGE` for a directory.
  */
 export async function findInputs(paths: readonly string[]): Promise<InputSource[]> {
-  const named = paths.length === 0 ? [STANDARD_INPUT] : paths
-  if (named.filter((path) => path === STANDARD_INPUT).length > 1) {
+  const inputPaths = paths.length === 0 ? [STANDARD_INPUT] : paths
+  if (inputPaths.filter((path) => path === STANDARD_INPUT).length > 1) {
     throw usageError('standard input is named twice', 'it can be read once')
   }
-  return await Promise.all(named.map(findInput))
+  return await Promise.all(inputPaths.map(findInput))
 }
 
 /** Yields the input in chunks. Throws when `signal` is aborted. Errors: `FILE_NOT_FOUND`, `FILE_UNREADABLE`. */

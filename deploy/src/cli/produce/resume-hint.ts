@@ -7,7 +7,7 @@ import type { InputPosition } from '../input/input-ledger.ts'
 import { type InputSource, STANDARD_INPUT } from './input-source.ts'
 
 /**
- * Extends an error with the line up to which all records are acknowledged, and the options to resume after that line.
+ * Adds to an error the input line up to which all records are acknowledged, and the CLI options that resume after it.
  */
 export function withResumeHint(
   error: unknown,

@@ -21,7 +21,10 @@ import { InputSender, type ProduceOptions } from './send-inputs.ts'
 
 const PROGRESS_INTERVAL_MS = 200
 
-/** Errors: `INPUT_INVALID` naming the line; the first error of a record; `INTERRUPTED` (status 130) after Ctrl-C. */
+/**
+ * Runs the command. Errors: `INPUT_INVALID` naming the line; the error of the first record that fails; `INTERRUPTED`
+ * (status 130) after Ctrl-C.
+ */
 export async function runProduce(topic: string, options: ProduceOptions): Promise<void> {
   const shape = inputRulesFromOptions(options)
   checkEncoding(options.encoding)
@@ -31,8 +34,8 @@ export async function runProduce(topic: string, options: ProduceOptions): Promis
   const startedAtMs = performance.now()
   try {
     await withClient(options, async (client) => {
-      await checkTarget(client, topic, options.partition, signal)
-      const sender = new InputSender(client, { topic, options, shape, inputs, signal })
+      await checkPartitionExists(client, topic, options.partition, signal)
+      const sender = new InputSender(client, { topic, options, inputRules: shape, inputs, signal })
       const stopProgress = options.quiet === true ? () => {} : showProgress(sender, inputs)
       try {
         await sender.run()
@@ -67,7 +70,7 @@ function showProgress(sender: InputSender, inputs: readonly InputSource[]): () =
   }
 }
 
-async function checkTarget(
+async function checkPartitionExists(
   client: Client,
   topic: string,
   partition: number | undefined,

@@ -1,6 +1,5 @@
 /**
- * Sends input lines as records. Memory is bounded by the producer's buffer, so acknowledgements apply backpressure to
- * reading.
+ * Sends input lines as records. Memory is bounded, because reading pauses while the producer's buffer is full.
  *
  * After an error or Ctrl-C, in-flight records get a few seconds to be acknowledged, so that the line to resume from is
  * exact.
@@ -10,7 +9,7 @@ import { createProducer, type Producer, type ProducerRecord } from '@stratalog/p
 import type { ClusterOptions } from '../cluster/connect.ts'
 import { InputLedger, type InputPosition } from '../input/input-ledger.ts'
 import { InputLines } from '../input/input-lines.ts'
-import { checkSkipped, type InputOptions, RECORD_BYTES_MAX } from '../input/input-options.ts'
+import { checkSkipLines, type InputOptions, RECORD_BYTES_MAX } from '../input/input-options.ts'
 import { type InputRules, isJsonInput, lineText, readInputRecord } from '../input/input-record.ts'
 import { printWarning } from '../output/warning.ts'
 import { type InputSource, readInput } from './input-source.ts'
@@ -18,7 +17,10 @@ import { type InputSource, readInput } from './input-source.ts'
 const LINGER_MS = 5
 /** How long an interrupted or failed command waits for outstanding acknowledgements. */
 const GRACE_MS = 4_000
-/** When the ledger holds more line ranges than this, the acknowledged ranges are released. */
+/**
+ * The ledger maps sent records to their input lines. When it holds more line ranges than this, the acknowledged ranges
+ * are released.
+ */
 const LEDGER_SIZE_MAX = 4_096
 
 export interface ProduceOptions extends ClusterOptions, InputOptions {
@@ -31,7 +33,7 @@ export interface ProduceOptions extends ClusterOptions, InputOptions {
 export interface SendRequest {
   readonly topic: string
   readonly options: ProduceOptions
-  readonly shape: InputRules
+  readonly inputRules: InputRules
   readonly inputs: readonly InputSource[]
   /** Aborted to stop sending. */
   readonly signal: AbortSignal
@@ -71,7 +73,7 @@ export class InputSender {
     return this.#producer.stats().recordsAcknowledged
   }
 
-  /** The line up to which every record is acknowledged (inclusive); `null` = none is. */
+  /** The line up to which every record is acknowledged (inclusive); `null` if there is no such line yet. */
   get acknowledgedPosition(): InputPosition | null {
     return this.#ledger.positionOf(this.#producer.stats().enqueuedAcknowledgedEnd)
   }
@@ -93,12 +95,12 @@ export class InputSender {
   }
 
   async #sendAll(): Promise<void> {
-    const { inputs, options, shape, signal } = this.#request
+    const { inputs, options, inputRules, signal } = this.#request
     for (const [index, input] of inputs.entries()) {
       const lines = new InputLines({
         source: input.name,
         encoding: options.encoding,
-        isText: isJsonInput(shape),
+        isText: isJsonInput(inputRules),
         lineBytesMax: RECORD_BYTES_MAX,
         onWarning: (warning) => printWarning(warning, options.output),
       })
@@ -108,22 +110,22 @@ export class InputSender {
         this.#throwIfFailed()
       }
       await this.#sendLines(lines.end(), lines, index)
-      checkSkipped(index === 0 ? (options.skipLines ?? 0) : 0, lines)
+      checkSkipLines(index === 0 ? (options.skipLines ?? 0) : 0, lines)
     }
   }
 
   async #sendLines(completeLines: Iterable<Buffer>, lines: InputLines, inputIndex: number): Promise<void> {
-    const { topic, shape, options } = this.#request
+    const { topic, inputRules, options } = this.#request
     const skipLines = inputIndex === 0 ? (options.skipLines ?? 0) : 0
     for (const line of completeLines) {
       if (lines.lineNumber <= skipLines) continue
-      const content = readInputRecord(line, lines, shape)
+      const content = readInputRecord(line, lines, inputRules)
       if (content === null) {
         this.emptyLineCount++
         continue
       }
       const record = { topic, ...content }
-      // Avoids a promise per line, which would cost more than processing the line.
+      // Await only if the buffer is full, because a promise per line would cost more than processing the line.
       if (!this.#enqueue(record, lines)) await this.#enqueueWhenReady(record, lines)
       this.#ledger.add(inputIndex, lines.lineNumber)
     }

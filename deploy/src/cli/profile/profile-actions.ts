@@ -1,4 +1,4 @@
-/** The subcommands of `stratalog profile`. */
+/** The subcommands of `stratalog profile`. A profile is a saved, named set of connection settings for a cluster. */
 import { type AccessOptions, variablesOf } from '../cluster/cluster-access.ts'
 import { CommandError, usageError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
@@ -33,7 +33,7 @@ export function addProfile(name: string, options: ProfileOptions & AccessOptions
 
 export function listProfiles({ output }: ProfileOptions): void {
   const store = new ProfileStore(process.env)
-  const { inUse } = store
+  const { defaultProfile } = store
   const profiles = store.names().map((name) => {
     const variables = variablesOf({ profile: store.pathOf(name) })
     const { STRATALOG_BOOTSTRAP: bootstrap = '', STRATALOG_USER: user = null } = variables
@@ -42,7 +42,7 @@ export function listProfiles({ output }: ProfileOptions): void {
       bootstrap,
       user: user || null,
       hasTls: Boolean(variables['STRATALOG_TLS_CA']),
-      inUse: name === inUse,
+      inUse: name === defaultProfile,
     }
   })
   printListing(
@@ -61,22 +61,23 @@ export function useProfile(
   name: string | undefined,
   { none, output }: ProfileOptions & { readonly none?: true },
 ): void {
-  if ((name === undefined) !== (none === true)) throw usageError('no profile given', 'give its name, or --none')
+  if ((name === undefined) !== (none === true))
+    throw usageError('expected a profile name or --none', 'give exactly one')
   const store = new ProfileStore(process.env)
-  if (name !== undefined) mustExist(store, name)
-  store.use(name ?? null)
+  if (name !== undefined) assertProfileExists(store, name)
+  store.setDefault(name ?? null)
   const sentence = name === undefined ? 'no profile is in use' : `commands that name no cluster use profile ${name}`
   printDone(sentence, { inUse: name ?? null }, output)
 }
 
 export function removeProfile(name: string, { output }: ProfileOptions): void {
   const store = new ProfileStore(process.env)
-  mustExist(store, name)
+  assertProfileExists(store, name)
   store.remove(name)
   printDone(`removed profile ${name}`, { removed: true, name }, output)
 }
 
-function mustExist(store: ProfileStore, name: string): void {
+function assertProfileExists(store: ProfileStore, name: string): void {
   if (store.has(name)) return
   const names = store.names()
   const hint =

@@ -1,10 +1,11 @@
 /**
- * Named profiles: cluster addresses and credentials, stored in the variable format that `--profile` reads.
+ * Named profiles: cluster addresses and credentials, stored as files of environment variables that `--profile` reads.
  *
  * ```
- * ~/.config/stratalog/  profiles/NAME.env  in-use
+ * ~/.config/stratalog/profiles/NAME.env   one profile
+ * ~/.config/stratalog/in-use              the name of the default profile
  * ```
- * Only their owner can read them, because they may contain a password.
+ * Only their owner can read the files, because they may contain a password.
  */
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
@@ -56,7 +57,7 @@ export class ProfileStore {
   }
 
   /** The default profile, or null. */
-  get inUse(): string | null {
+  get defaultProfile(): string | null {
     try {
       const name = readFileSync(join(this.#directory, 'in-use'), 'utf8').trim()
       return this.has(name) ? name : null
@@ -66,7 +67,7 @@ export class ProfileStore {
   }
 
   /** Sets the default profile, or clears it if `name` is null. */
-  use(name: string | null): void {
+  setDefault(name: string | null): void {
     if (name === null) rmSync(join(this.#directory, 'in-use'), { force: true })
     else this.#write(join(this.#directory, 'in-use'), `${name}\n`)
   }
@@ -77,7 +78,7 @@ export class ProfileStore {
   }
 
   remove(name: string): void {
-    if (this.inUse === name) this.use(null)
+    if (this.defaultProfile === name) this.setDefault(null)
     rmSync(this.pathOf(name))
   }
 

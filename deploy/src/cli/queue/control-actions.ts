@@ -1,4 +1,4 @@
-/** The subcommands of `stratalog queue` that pause a group, and change its rate limit and bindings. */
+/** The subcommands of `stratalog queue` that pause a group, and change its rate limit and bindings (job filters). */
 import type { Queue, RateLimit } from '@stratalog/consumer'
 import { counted, QueueAdminService } from '@stratalog/proto'
 import { shellWord } from '@stratalog/proto/terminal-text'
@@ -40,7 +40,7 @@ export async function setRateLimit(name: string, limit: RateLimit | 'none', opti
   })
 }
 
-/** Creates the queue if it does not exist, so that a group can be bound before the first job. */
+/** Adds bindings to a group. Creates the queue if it does not exist, so that they can be set before the first job. */
 export async function addBinding(name: string, options: BindingOptions): Promise<void> {
   const added = bindingsOf(options)
   await withQueue(name, options, async (queue) => {
@@ -50,7 +50,7 @@ export async function addBinding(name: string, options: BindingOptions): Promise
   })
 }
 
-/** Errors: `NOT_FOUND` if the group does not have one of the bindings. */
+/** Errors: `NOT_FOUND` if one of the given bindings does not exist in the group. */
 export async function removeBinding(name: string, options: BindingOptions & { readonly all?: true }): Promise<void> {
   const removed = options.all ? null : bindingsOf(options)
   await withExistingQueue(name, options, async (queue) => {

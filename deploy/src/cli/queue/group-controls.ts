@@ -1,6 +1,7 @@
 /**
- * Reads and prints the controls of a group: pause, rate limit and bindings. Uses the protobuf form, which preserves
- * binary and wildcard header values.
+ * Reads and formats the controls of a queue's group: whether it is paused, its rate limit, and its bindings (the key
+ * and header filters that select its jobs). Works on the protobuf messages, which preserve binary and wildcard header
+ * values.
  */
 import type { Queue, RateLimit } from '@stratalog/consumer'
 import { QueuesService, type stratalog } from '@stratalog/proto'
@@ -24,7 +25,7 @@ export function controlsAsJson(controls: Controls): object {
   return { paused: controls.paused ?? false, rateLimit: rateLimitOf(controls), bindings }
 }
 
-export function controlPairs(controls: Controls): (readonly [string, string])[] {
+export function controlsAsRows(controls: Controls): (readonly [string, string])[] {
   const bindings = controls.bindings ?? []
   return [
     ['paused', controls.paused ? 'yes' : 'no'],

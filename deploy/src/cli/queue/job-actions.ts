@@ -16,6 +16,7 @@ export async function takeJobs(
   options: QueueOptions & { readonly count: number; readonly wait: number },
 ): Promise<void> {
   await withQueue(name, options, async (queue) => {
+    // The result is unused. The call fails quickly if no broker is reachable, whereas `take` would retry.
     if (options.wait === 0) await queueExists(queue)
     for (const job of await queue.take({ count: options.count, waitMs: options.wait })) {
       const value = (job.value as Buffer | null) ?? Buffer.alloc(0)
@@ -28,7 +29,7 @@ export async function takeJobs(
   })
 }
 
-/** Errors: `NOT_FOUND` for unknown ids, after the others are removed. */
+/** Removes jobs or dead letters by id. Errors: `NOT_FOUND` for unknown ids, after the others are removed. */
 export async function removeJobs(
   name: string,
   ids: readonly string[],

@@ -1,8 +1,8 @@
-/** Reads the jobs of `queue put` from files or standard input, by the rules of `produce`. */
+/** Reads jobs for `stratalog queue put` from files or standard input, in the same formats as `stratalog produce`. */
 import { isUtf8 } from 'node:buffer'
 import type { InputPosition } from '../input/input-ledger.ts'
 import { InputLines } from '../input/input-lines.ts'
-import { checkSkipped, type InputOptions, RECORD_BYTES_MAX } from '../input/input-options.ts'
+import { checkSkipLines, type InputOptions, RECORD_BYTES_MAX } from '../input/input-options.ts'
 import {
   type InputHeader,
   type InputRecord,
@@ -22,18 +22,18 @@ export interface InputJob {
   /** Header names are unique, and header values are not null. */
   readonly headers: readonly InputHeader[]
   /** The job's input line; null if the job was a command-line argument. */
-  readonly place: InputPosition | null
+  readonly inputPosition: InputPosition | null
 }
 
 export interface JobInputOptions {
   readonly inputs: readonly InputSource[]
   readonly options: InputOptions
-  readonly shape: InputRules
+  readonly rules: InputRules
   readonly signal: AbortSignal
   readonly onWarning: (warning: Warning) => void
 }
 
-/** The broker accepts this many delayed jobs per request. */
+/** Maximum jobs per batch. It equals the broker's limit on delayed jobs per request. */
 export const BATCH_COUNT_MAX = 1000
 
 export class JobInput {
@@ -50,22 +50,22 @@ export class JobInput {
    * Errors: `INPUT_INVALID` naming the line; any error from {@link readInput}.
    */
   async *batches(): AsyncGenerator<readonly InputJob[], void, undefined> {
-    const { inputs, options, shape, signal, onWarning } = this.#options
+    const { inputs, options, rules, signal, onWarning } = this.#options
     for (const [index, input] of inputs.entries()) {
       const lines = new InputLines({
         source: input.name,
         encoding: options.encoding,
-        isText: isJsonInput(shape),
+        isText: isJsonInput(rules),
         lineBytesMax: RECORD_BYTES_MAX,
         onWarning,
       })
       for await (const chunk of readInput(input, signal)) yield* this.#batchesOf(lines.push(chunk), lines, index)
       yield* this.#batchesOf(lines.end(), lines, index)
-      checkSkipped(this.#skippedCount(index), lines)
+      checkSkipLines(this.#linesToSkip(index), lines)
     }
   }
 
-  #skippedCount(inputIndex: number): number {
+  #linesToSkip(inputIndex: number): number {
     return inputIndex === 0 ? (this.#options.options.skipLines ?? 0) : 0
   }
 
@@ -78,10 +78,10 @@ export class JobInput {
     try {
       for (const line of completeLines) {
         const { lineNumber } = lines
-        if (lineNumber <= this.#skippedCount(inputIndex)) continue
-        const record = readInputRecord(line, lines, this.#options.shape)
+        if (lineNumber <= this.#linesToSkip(inputIndex)) continue
+        const record = readInputRecord(line, lines, this.#options.rules)
         if (record === null) continue
-        batch.push({ ...this.#contentOf(record, lines), place: { inputIndex, lineNumber } })
+        batch.push({ ...this.#contentOf(record, lines), inputPosition: { inputIndex, lineNumber } })
         if (batch.length < BATCH_COUNT_MAX) continue
         yield batch
         batch = []
@@ -93,11 +93,11 @@ export class JobInput {
     if (batch.length > 0) yield batch
   }
 
-  /** Extracts a job's key, value and headers from a record. Throws for content that only a record may have. */
+  /** Extracts a job's key, value and headers from a record. Throws if they are not valid for a job. */
   #contentOf(
     { key, value, headers, timestamp, partition }: InputRecord,
     location: LineLocation,
-  ): Omit<InputJob, 'place'> {
+  ): Omit<InputJob, 'inputPosition'> {
     if (value === null) throw invalidLine(location, 'has the value null', 'a job needs a value, which may be empty')
     if (key !== null && !isUtf8(key))
       throw invalidLine(location, 'has a key that is not UTF-8', 'the key of a job is text')

@@ -1,4 +1,4 @@
-/** Jobs, schedules and dead letters as table rows, as details, and as JSON. Binary values are base64 in JSON. */
+/** Formats jobs, schedules and dead letters as table rows, detail views and JSON. Binary values are base64 in JSON. */
 import type { DeadLetter, JobInfo, PeekedJob, ScheduledJob } from '@stratalog/consumer'
 import { bytesAsJson, DEAD_LETTER_HEADER_PREFIX, isText } from '@stratalog/proto'
 import { formatBytes, formatDuration } from '../output/quantity.ts'
@@ -45,7 +45,7 @@ export const SCHEDULE_COLUMNS: readonly Column<ScheduledJob<Value>>[] = [
   VALUE_COLUMN,
 ]
 
-export const DEAD_COLUMNS: readonly Column<DeadLetter>[] = [
+export const DEAD_LETTER_COLUMNS: readonly Column<DeadLetter>[] = [
   leftColumn('JOB', ({ id }) => id),
   leftColumn('GROUP', ({ group }) => group),
   rightColumn('ATTEMPTS', ({ attempts }) => attempts),

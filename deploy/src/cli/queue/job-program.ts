@@ -12,7 +12,7 @@ import type { Job } from '@stratalog/consumer'
 import { formatDuration } from '../output/quantity.ts'
 import { forwardProgramErrors } from '../output/standard-streams.ts'
 
-/** How much of the end of standard error goes into the error message. A dead letter keeps 4,096 characters of it. */
+/** How many final bytes of standard error go into the error message. Dead letters truncate it at 4,096 characters. */
 const STDERR_TAIL_BYTES = 3000
 /** The delay between SIGTERM and SIGKILL. */
 export const KILL_AFTER_MS = 2000
@@ -23,7 +23,7 @@ const HAS_PROCESS_GROUPS = process.platform !== 'win32'
 /** The error of a job whose program did not exit with status 0. */
 export class ProgramError extends Error {
   override readonly name = 'ProgramError'
-  /** The message without standard error. */
+  /** The error message without the program's standard error output. */
   readonly summary: string
 
   constructor(summary: string, stderrTail: string) {
@@ -113,13 +113,14 @@ function environmentOf({ id, putId, key, attempt }: Job<Buffer>): NodeJS.Process
   return {
     ...process.env,
     STRATALOG_JOB_ID: id,
-    STRATALOG_JOB_PUT_ID: withoutNul(putId),
-    STRATALOG_JOB_KEY: withoutNul(key),
+    // The id under which the job was enqueued ("put"), if it has one.
+    STRATALOG_JOB_PUT_ID: escapeNul(putId),
+    STRATALOG_JOB_KEY: escapeNul(key),
     STRATALOG_JOB_ATTEMPT: String(attempt),
   }
 }
 
-/** An environment variable cannot contain NUL. */
-function withoutNul(text: string | null): string {
+/** Escapes NUL characters, which an environment variable cannot contain. Null becomes the empty string. */
+function escapeNul(text: string | null): string {
   return text?.replaceAll('\0', '\\u0000') ?? ''
 }

@@ -1,4 +1,4 @@
-/** Puts batches of jobs in input order, and tracks the input line up to which all jobs are acknowledged. */
+/** Enqueues batches of jobs in input order, and tracks the input line up to which all jobs are acknowledged. */
 import { isStratalogError } from '@stratalog/client'
 import type { PutOptions, Queue } from '@stratalog/consumer'
 import { SendBatchError } from '@stratalog/producer'
@@ -62,11 +62,11 @@ export class JobSender {
 
   #acknowledge(jobs: readonly InputJob[]): void {
     this.acknowledgedCount += jobs.length
-    this.acknowledgedPosition = jobs.at(-1)?.place ?? this.acknowledgedPosition
+    this.acknowledgedPosition = jobs.at(-1)?.inputPosition ?? this.acknowledgedPosition
   }
 }
 
-/** Splits jobs into consecutive runs with the same key and headers, which one call can put. */
+/** Splits jobs into runs of consecutive jobs with the same key and headers. Each run is enqueued with one call. */
 function runsOf(jobs: readonly InputJob[]): InputJob[][] {
   const runs: InputJob[][] = []
   for (const job of jobs) {

@@ -1,4 +1,4 @@
-/** Opens the queue of a command. Jobs are bytes here, whatever format other clients use. */
+/** Opens the queue that a CLI command operates on. The CLI treats job values as raw bytes, whatever their format. */
 import { BYTES_SERDE, isStratalogError, StratalogError } from '@stratalog/client'
 import { createQueue, type Queue } from '@stratalog/consumer'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'

@@ -16,7 +16,7 @@ import { JobSender } from './job-sender.ts'
 import { type QueueOptions, queueExists, withQueue } from './open-queue.ts'
 import { PutReport } from './put-report.ts'
 
-/** Durations are in ms. */
+/** The command's options. Durations are in ms. */
 interface PutJobsOptions
   extends QueueOptions,
     InputOptions,
@@ -32,21 +32,21 @@ type Batches = AsyncIterable<readonly InputJob[]> | Iterable<readonly InputJob[]
 
 /** How long an interrupted command waits for outstanding acknowledgements. */
 const GRACE_MS = 4000
-/** Fields that `queue take`, `peek` and `jobs` print. They are ignored here, so that such output can be put again. */
+/** Fields that `queue take`, `peek` and `jobs` print. They are ignored here, so that their output is valid input. */
 const PRINTED_FIELDS = ['id', 'putId', 'attempt', 'putAt', 'state', 'retryAt', 'progress', 'lastError']
 
-/** Errors: `USAGE`; `INPUT_INVALID` naming the line; the first error of a job; `INTERRUPTED` after Ctrl-C. */
+/** Errors: `USAGE`; `INPUT_INVALID` naming the line; the error of the first failed job; `INTERRUPTED` after Ctrl-C. */
 export async function putJobs(name: string, values: readonly string[], options: PutJobsOptions): Promise<void> {
-  const shape = { ...inputRulesFromOptions(options), ignoredFields: PRINTED_FIELDS }
-  checkUsage(values, options, shape)
+  const inputRules = { ...inputRulesFromOptions(options), ignoredFields: PRINTED_FIELDS }
+  checkUsage(values, options, inputRules)
   const inputs = values.length > 0 ? [] : await findInputs(options.file ?? [])
   const shutdown = new ShutdownSignal()
   const { signal } = shutdown
   const onWarning = (warning: Warning): void => printWarning(warning, options.output)
   const batches =
     values.length > 0
-      ? argumentBatches(values, shape)
-      : new JobInput({ inputs, options, shape, signal, onWarning }).batches()
+      ? argumentBatches(values, inputRules)
+      : new JobInput({ inputs, options, rules: inputRules, signal, onWarning }).batches()
   const report = new PutReport(name, options.output)
   try {
     await withQueue(name, options, async (queue) => {
@@ -74,9 +74,9 @@ export async function putJobs(name: string, values: readonly string[], options: 
   }
 }
 
-function checkUsage(values: readonly string[], options: PutJobsOptions, shape: InputRules): void {
+function checkUsage(values: readonly string[], options: PutJobsOptions, inputRules: InputRules): void {
   checkEncoding(options.encoding)
-  const problem = headerProblem(shape.headers)
+  const problem = headerProblem(inputRules.headers)
   if (problem !== null) throw usageError(`--header gives ${problem}`, 'a job has one value for each header')
   if (options.backoffMax !== undefined && options.backoff === undefined) {
     throw usageError('--backoff-max requires --backoff', 'add the delay of the first retry, such as --backoff 5s')
@@ -122,7 +122,7 @@ function putOptionsOf(options: PutJobsOptions): PutOptions {
 function* argumentBatches(values: readonly string[], { headers }: InputRules): Generator<InputJob[], void, undefined> {
   for (let start = 0; start < values.length; start += BATCH_COUNT_MAX) {
     const batch = values.slice(start, start + BATCH_COUNT_MAX)
-    yield batch.map((value) => ({ key: null, value: Buffer.from(value), headers, place: null }))
+    yield batch.map((value) => ({ key: null, value: Buffer.from(value), headers, inputPosition: null }))
   }
 }
 

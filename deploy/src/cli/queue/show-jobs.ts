@@ -1,4 +1,4 @@
-/** The subcommands of `stratalog queue` that show jobs. They create nothing. */
+/** The subcommands of `stratalog queue` that show jobs. They never create the queue if it is missing. */
 import type { DeadLetter, JobState, Queue } from '@stratalog/consumer'
 import { CommandError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
@@ -6,7 +6,7 @@ import { printLongListing } from '../output/long-listing.ts'
 import { printDocument, printListing } from '../output/printer.ts'
 import { writeRecordData } from '../output/standard-streams.ts'
 import {
-  DEAD_COLUMNS,
+  DEAD_LETTER_COLUMNS,
   deadLetterAsJson,
   JOB_COLUMNS,
   type ListedJob,
@@ -35,14 +35,20 @@ export async function showJobs(
   const { state, group } = options
   await withExistingQueue(name, options, (queue) =>
     state === 'dead'
-      ? printLongListing({ rows: deadLetters(queue, group), columns: DEAD_COLUMNS, data: deadLetterAsJson }, options)
-      : printLongListing({ rows: unfinished(queue, state), columns: JOB_COLUMNS, data: listedJobAsJson }, options),
+      ? printLongListing(
+          { rows: deadLetters(queue, group), columns: DEAD_LETTER_COLUMNS, toJson: deadLetterAsJson },
+          options,
+        )
+      : printLongListing(
+          { rows: unfinishedJobs(queue, state), columns: JOB_COLUMNS, toJson: listedJobAsJson },
+          options,
+        ),
   )
 }
 
 export async function showSchedules(name: string, options: ListOptions): Promise<void> {
   await withExistingQueue(name, options, (queue) =>
-    printLongListing({ rows: queue.schedules(), columns: SCHEDULE_COLUMNS, data: listedJobAsJson }, options),
+    printLongListing({ rows: queue.schedules(), columns: SCHEDULE_COLUMNS, toJson: listedJobAsJson }, options),
   )
 }
 
@@ -69,7 +75,7 @@ export function jobsNotFound(queue: string, ids: readonly string[], isDead: bool
   return new CommandError('NOT_FOUND', message, hint, EXIT_STATUS.notFound)
 }
 
-async function* unfinished(queue: Queue<Buffer>, state: JobState | undefined): AsyncGenerator<ListedJob> {
+async function* unfinishedJobs(queue: Queue<Buffer>, state: JobState | undefined): AsyncGenerator<ListedJob> {
   yield* queue.jobs({ state })
   if (state === undefined || state === 'delayed') yield* queue.delayedJobs()
 }

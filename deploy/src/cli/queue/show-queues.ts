@@ -1,15 +1,15 @@
-/** `stratalog queue list` and `queue stats`. They create nothing. */
+/** The commands `stratalog queue list` and `stratalog queue stats`. They never create a queue or a group. */
 import { listQueues, type QueueGroupSummary, type QueueSummary } from '@stratalog/consumer'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { printDocument, printList } from '../output/printer.ts'
 import { formatDuration } from '../output/quantity.ts'
 import { leftColumn, renderPairs, renderTable, rightColumn } from '../output/table.ts'
-import { controlPairs, controlsAsJson, readControls } from './group-controls.ts'
+import { controlsAsJson, controlsAsRows, readControls } from './group-controls.ts'
 import { type QueueOptions, withExistingQueue } from './open-queue.ts'
 
 interface Row {
   readonly queue: QueueSummary
-  /** Null if the user may describe none of the queue's groups. */
+  /** Null if the user is not authorized to describe any of the queue's groups. */
   readonly group: QueueGroupSummary | null
 }
 
@@ -53,7 +53,7 @@ export async function showStats(name: string, options: QueueOptions): Promise<vo
       ['with the dead letters', String(stats.dead ?? NONE)],
       ['oldest', stats.oldestAt === null ? NONE : `${ageText(stats.oldestAt)} ago`],
       ['workers that wait', String(stats.waitingWorkers)],
-      ...controlPairs(controls),
+      ...controlsAsRows(controls),
     ])
   printDocument({ queue: name, ...stats, controls: controlsAsJson(controls) }, render, options.output)
 }

@@ -39,7 +39,10 @@ export async function createTopicSink(
   })
 }
 
-/** Creates the topic with unlimited retention, because a resumed replay compares its records with the source. */
+/**
+ * Creates the topic if it does not exist. Its retention is unlimited, because a resumed replay compares the records
+ * that were already copied with the source.
+ */
 async function ensureTopic(client: Client, name: string, partitionCount: number, signal: AbortSignal): Promise<void> {
   try {
     await client.admin.describeTopics([name], { signal })

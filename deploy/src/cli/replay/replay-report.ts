@@ -1,4 +1,7 @@
-/** The plan and the summary of a replay as tables and sentences. */
+/**
+ * Renders the plan, progress and summary of `stratalog replay`. A split is an offset range of one partition. A
+ * summary's `form` holds the output's format, compression and schema.
+ */
 
 import type { ReplayManifest, ReplayProgress, ReplaySummary } from '@stratalog/consumer'
 import { counted, formatCount } from '@stratalog/proto'
@@ -7,10 +10,10 @@ import { type Column, leftColumn, renderTable, rightColumn } from '../output/tab
 import type { Warning } from '../output/warning.ts'
 
 const BAR_WIDTH = 24
-/** Limits the gaps that are printed. The summary file lists all of them. */
+/** Maximum number of offset gaps that are printed. The summary file lists all of them. */
 const GAPS_MAX = 20
 
-/** Limits the lines printed about renamed columns, and those about misfits. */
+/** Maximum number of lines printed about renamed columns, and likewise about misfits (see `MISFIT_TEXT`). */
 const LINES_MAX = 10
 /** Describes each kind of misfit: a value that does not fit the output's columns. */
 const MISFIT_TEXT = {
@@ -24,8 +27,8 @@ const MISFIT_TEXT = {
 
 export function progressBarLine(progress: ReplayProgress): string {
   const { share, recordCount, recordsPerSecond, bytesPerSecond, timeLeftMs, doneSplitCount, splitCount } = progress
-  const cells = Math.floor(share * BAR_WIDTH)
-  const bar = `${'#'.repeat(cells)}${'.'.repeat(BAR_WIDTH - cells)}`
+  const filledWidth = Math.floor(share * BAR_WIDTH)
+  const bar = `${'#'.repeat(filledWidth)}${'.'.repeat(BAR_WIDTH - filledWidth)}`
   const timeLeftText = timeLeftMs === null ? '' : `, ${formatDuration(timeLeftMs)} left`
   const rate = `${formatCount(recordsPerSecond)} records/s, ${formatBytes(bytesPerSecond)}/s`
   const percent = String(Math.floor(share * 100)).padStart(3)

@@ -76,14 +76,14 @@ export interface ReplayRequest {
 export function parseReplayRequest(topics: readonly string[], options: ReplayCommandOptions): ReplayRequest {
   const { plan, from, to, splits, splitSize, resume, data } = options
   const target = targetOf(options)
-  const fromPlan = plan !== undefined
+  const hasSavedPlan = plan !== undefined
   rejectIf(
-    topics.length === 0 && !fromPlan && resume !== true,
+    topics.length === 0 && !hasSavedPlan && resume !== true,
     'no topic given',
     'specify a topic, such as: replay orders',
   )
   rejectIf(
-    fromPlan && (topics.length > 0 || from !== undefined || to !== undefined),
+    hasSavedPlan && (topics.length > 0 || from !== undefined || to !== undefined),
     '--plan already defines the range',
     'omit topics, --from and --to',
   )

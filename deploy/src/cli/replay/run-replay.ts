@@ -1,8 +1,9 @@
 /**
- * `stratalog replay`: creates or loads a plan, then prints or runs it.
+ * `stratalog replay`: creates or loads a plan, then prints or runs it. A plan (`ReplayManifest`) lists the splits to
+ * read, which are offset ranges of partitions.
  *
- * Memory is bounded by the prefetch of the engine's threads and a few MiB for standard output, whose reader applies
- * backpressure.
+ * Memory use is bounded by the data that the replay threads prefetch, plus a few MiB buffered for standard output. A
+ * slow reader of standard output applies backpressure.
  */
 
 import { isDeepStrictEqual } from 'node:util'
@@ -38,7 +39,7 @@ import { unreadTailWarning } from './unread-tail.ts'
 /** Errors: `INTERRUPTED` (status 130) after Ctrl-C; planning and read errors. */
 export async function runReplay(topics: readonly string[], options: ReplayCommandOptions): Promise<void> {
   const request = parseReplayRequest(topics, options)
-  printTimes(resolvedTimes(request), options)
+  printTimes(describeTimeOptions(request), options)
   const shutdown = new ShutdownSignal()
   try {
     if (options.data !== undefined && request.target.kind !== 'topic') {
@@ -58,11 +59,11 @@ async function run(
   signal: AbortSignal,
 ): Promise<void> {
   await using source = openSource(options, client)
-  const plan = await findPlan(request, options, source, signal)
+  const plan = await loadOrCreatePlan(request, options, source, signal)
   const { manifest } = plan
   if (options.savePlan !== undefined) await savePlan(options.savePlan, manifest)
-  const stopsAtCheckpoint = options.data !== undefined && options.unsafeToLogEnd !== true
-  const unreadTail = stopsAtCheckpoint ? await unreadTailWarning(options.data!, source, manifest) : null
+  const stopsAtCommittedEnd = options.data !== undefined && options.unsafeToLogEnd !== true
+  const unreadTail = stopsAtCommittedEnd ? await unreadTailWarning(options.data!, source, manifest) : null
   if (unreadTail !== null) printWarning(unreadTail, options.output)
   if (options.dryRun === true) return printPlan(manifest, options)
   const bar = new ProgressLine(process.stderr, options.output)
@@ -97,7 +98,7 @@ async function run(
 }
 
 /** Formats the time options with their UTC offset, so that the user sees which time zone was assumed. */
-function resolvedTimes({ from, to, filter }: ReplayRequest): (string | null)[] {
+function describeTimeOptions({ from, to, filter }: ReplayRequest): (string | null)[] {
   const text = (option: string, timestamp: number | Date | undefined): string | null =>
     timestamp === undefined ? null : `${option} is ${formatTimestamp(Number(timestamp))}`
   const timeOf = (bound: ReplayBound): number | Date | undefined =>
@@ -117,23 +118,23 @@ function openSource(options: ReplayCommandOptions, client: Client | null): Repla
   return clusterSource(client, { readFrom })
 }
 
-/** A plan and the options that it was made from, which a resumed replay must match. */
-interface FoundPlan {
+/** A plan and the options that it was made from. A resumed replay must use the same options. */
+interface PlanWithOptions {
   readonly manifest: ReplayManifest
   readonly planOptions: Readonly<Record<string, unknown>>
 }
 
 /** Loads the plan from `--plan` or from the checkpoint of the replay to resume. Otherwise creates a new plan. */
-async function findPlan(
+async function loadOrCreatePlan(
   request: ReplayRequest,
   options: ReplayCommandOptions,
   source: ReplaySource,
   signal: AbortSignal,
-): Promise<FoundPlan> {
+): Promise<PlanWithOptions> {
   const { plan, resume, from, to, partition, splits, splitSize, clamp } = options
   const dir = checkpointDirOf(request)
   const checkpoint = resume === true && dir !== null ? readCheckpoint(dir) : null
-  // A plan contains all options of the first run, so any replay with the same plan may continue it.
+  // The plan already fixes all options of the first run, so any replay with the same plan may resume that run.
   if (plan !== undefined) return { manifest: await readPlan(plan), planOptions: checkpoint?.request ?? {} }
   if (checkpoint !== null) {
     checkTopics(dir ?? '', request.topics, checkpoint.manifest)
@@ -161,10 +162,10 @@ async function findPlan(
   return { manifest, planOptions: { from: from ?? 'earliest', to: to ?? 'latest', partition: partition ?? null } }
 }
 
-function checkTopics(dir: string, named: readonly string[], { topics }: ReplayManifest): void {
+function checkTopics(dir: string, requestedTopics: readonly string[], { topics }: ReplayManifest): void {
   const checkpointTopics = topics.map(({ topic }) => topic).sort()
-  if (named.length === 0 || isDeepStrictEqual([...named].sort(), checkpointTopics)) return
-  const message = `the checkpoint in ${dir} is for ${checkpointTopics.join(', ')}, not for ${named.join(', ')}`
+  if (requestedTopics.length === 0 || isDeepStrictEqual([...requestedTopics].sort(), checkpointTopics)) return
+  const message = `the checkpoint in ${dir} is for ${checkpointTopics.join(', ')}, not for ${requestedTopics.join(', ')}`
   throw new StratalogError('CHECKPOINT_MISMATCH', message, { metadata: { path: dir } })
 }
 
@@ -216,7 +217,7 @@ function incompleteError({ gaps, rejectedCount }: ReplaySummary, { target }: Rep
   return new CommandError('INCOMPLETE', `the output is incomplete: ${parts.join('; ')}`, hint, EXIT_STATUS.unhealthy)
 }
 
-/** Creates the error for Ctrl-C. It reports finished splits, because `--resume` rereads unfinished ones. */
+/** Creates the error for Ctrl-C. It counts only finished splits as done, because `--resume` rereads the others. */
 function replayInterruptedError(progress: ReplayProgress | null, request: ReplayRequest): CommandError {
   const hint =
     checkpointDirOf(request) === null

@@ -23,7 +23,8 @@ export async function unreadTailWarning(
   for (const { topic, partition, endOffset } of planned) {
     try {
       const [committed] = await source.bounds([{ topic, partition }])
-      // Skip the partition if the plan ends before the checkpoint on purpose, or a running broker has advanced it.
+      // Skip the partition if the replay deliberately ends before the checkpoint, or if a running broker has moved the
+      // checkpoint since the replay was planned.
       if (endOffset !== committed!.visibleEnd) continue
       const [written] = await sourceToLogEnd.bounds([{ topic, partition }])
       if (written!.visibleEnd > endOffset) tails.push(`${topic}-${partition} from offset ${endOffset}`)

@@ -39,7 +39,7 @@ export async function listAcls(options: ClusterOptions & FilterOptions): Promise
   printListing([...acls.values()], COLUMNS, options.output)
 }
 
-/** Removes exactly the ACLs that were shown, even if others have been added since. */
+/** Shows the matching ACLs and, once confirmed, removes exactly those, even if others have been added since. */
 export async function removeAcls(options: ClusterOptions & FilterOptions & { readonly yes?: true }): Promise<void> {
   const filters = aclFilters(options, 'literal')
   if (filters.some((filter) => Object.keys(filter).length === 0)) {

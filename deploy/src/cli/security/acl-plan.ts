@@ -39,7 +39,7 @@ const PRODUCER: Shortcut = { topic: ['write', 'describe', 'create'], 'transactio
 const CONSUMER: Shortcut = { topic: ['read', 'describe'], group: ['read'] }
 const CLUSTER_RESOURCE_NAME = 'kafka-cluster'
 
-/** Errors: USAGE if the options lack a user, a resource or an operation. */
+/** Returns the ACLs to create. Errors: USAGE if the options lack a user, a resource or an operation. */
 export function newAcls(options: NewAclOptions): NewAcl[] {
   const { allow = [], deny = [], operation = [], producer, consumer, host = ['*'] } = options
   const users = [
@@ -111,6 +111,7 @@ export function aclFilters(options: FilterOptions, pattern: 'match' | 'literal')
   })
 }
 
+/** Returns the partial filters, or a single empty filter, which matches everything, if there are none. */
 function orMatchAll<Part extends object>(parts: readonly Part[]): readonly Partial<Part>[] {
   return parts.length === 0 ? [{}] : parts
 }

@@ -5,7 +5,7 @@
 import type { BrokerHost } from './broker-host.ts'
 
 export interface AddressChange {
-  /** The broker's address settings as generated before and after the change. */
+  /** The generated values of the broker's address settings, by setting name, before and after the change. */
   readonly before: Readonly<Record<string, string>>
   readonly after: Readonly<Record<string, string>>
   /** The host names in the broker's certificate. */
@@ -21,15 +21,16 @@ export interface UpdatedSettings {
 export function updateAddresses(original: string, { before, after, names }: AddressChange): UpdatedSettings {
   let text = original
   const skipped: string[] = []
-  for (const [name, wanted] of Object.entries(after)) {
-    const line = new RegExp(`^([ \\t]*${name.replaceAll('.', '\\.')}[ \\t]*=[ \\t]*)"([^"\\n]*)"`, 'm')
-    const current = line.exec(text)?.[2]
-    if (current === wanted) continue
+  for (const [name, newValue] of Object.entries(after)) {
+    const linePattern = new RegExp(`^([ \\t]*${name.replaceAll('.', '\\.')}[ \\t]*=[ \\t]*)"([^"\\n]*)"`, 'm')
+    const current = linePattern.exec(text)?.[2]
+    if (current === newValue) continue
     // An advertised host that the certificate does not name would fail TLS verification, so it is replaced even if it
     // was edited by hand.
     const isUnverifiable = current !== undefined && name.endsWith('advertised') && !names.includes(hostOf(current))
-    if (current === before[name] || isUnverifiable) text = text.replace(line, (_, start) => `${start}"${wanted}"`)
-    else if (before[name] !== wanted) skipped.push(`${name} = "${wanted}"`)
+    if (current === before[name] || isUnverifiable)
+      text = text.replace(linePattern, (_, start) => `${start}"${newValue}"`)
+    else if (before[name] !== newValue) skipped.push(`${name} = "${newValue}"`)
   }
   return { text, skipped }
 }

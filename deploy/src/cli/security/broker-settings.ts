@@ -1,7 +1,7 @@
-/** The settings file of a secured broker. */
+/** Generates the settings file of a broker with TLS, authentication and authorization. */
 import { isIPv6 } from 'node:net'
 import { type BrokerHost, peerPort } from './broker-host.ts'
-import type { ClusterRecord } from './security-directory.ts'
+import type { ClusterFile } from './security-directory.ts'
 
 /**
  * Controller quorum sizes, largest first. Only odd sizes are used, because an even size needs a larger majority without
@@ -10,7 +10,7 @@ import type { ClusterRecord } from './security-directory.ts'
 const CONTROLLER_COUNTS = [5, 3, 1]
 
 /** Renders `broker.toml`. The files that it names are in the same directory. */
-export function renderBrokerSettings(broker: BrokerHost, cluster: ClusterRecord): string {
+export function renderBrokerSettings(broker: BrokerHost, cluster: ClusterFile): string {
   const { brokerId } = broker
   return [
     `# Broker ${brokerId}. Start it with: stratalog broker --config broker.toml --data DIR`,
@@ -34,8 +34,11 @@ export function renderBrokerSettings(broker: BrokerHost, cluster: ClusterRecord)
   ].join('\n')
 }
 
-/** The settings that depend on the address of this broker or of a controller. */
-export function addressSettings(broker: BrokerHost, { founders }: ClusterRecord): Record<string, string> {
+/**
+ * Returns the settings that depend on the address of this broker or of a controller. The controllers are chosen from
+ * `founders`, the cluster's initial brokers.
+ */
+export function addressSettings(broker: BrokerHost, { founders }: ClusterFile): Record<string, string> {
   const { brokerId, host, port } = broker
   const controllerCount = CONTROLLER_COUNTS.find((count) => count <= founders.length) ?? 1
   const controllers = founders.slice(0, controllerCount)

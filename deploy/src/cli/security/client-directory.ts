@@ -1,28 +1,32 @@
-/** A client's directory in the security directory: its certificate, and the profiles that connect with it. */
+/**
+ * Writes a client's subdirectory of the security directory: its certificate, and its profiles (files with connection
+ * settings).
+ */
 import { issueClientCertificate, type KeyedCertificate } from '@stratalog/broker'
 import { formatAddress } from '@stratalog/client'
 import { usageError } from '../command-error.ts'
 import { renderJavaProperties, renderProfile } from './client-files.ts'
-import { allBrokers, type ClusterRecord, type SecurityDirectory } from './security-directory.ts'
+import { allBrokers, type ClusterFile, type SecurityDirectory } from './security-directory.ts'
 
 export interface NewClient {
   readonly name: string
+  /** How long the certificate is valid. */
   readonly days: number
   /** Null for a client that authenticates with its certificate. */
   readonly password: string | null
 }
 
-const PROFILES = ['client.env', 'client.properties'] as const
+const PROFILE_FILES = ['client.env', 'client.properties'] as const
 
 export async function writeClient(
   directory: SecurityDirectory,
   ca: KeyedCertificate,
-  cluster: ClusterRecord,
+  cluster: ClusterFile,
   { name, days, password }: NewClient,
 ): Promise<void> {
   const certificate = issueClientCertificate(ca, { name, days })
   const proof = password === null ? certificate : { user: name, password }
-  const file = { bootstrap: bootstrapOf(cluster), ca: ca.certificate, proof }
+  const file = { bootstrap: bootstrapOf(cluster), ca: ca.certificate, credentials: proof }
   await directory.write(name, {
     'client.key': certificate.key,
     'client.pem': certificate.certificate,
@@ -38,7 +42,7 @@ export async function writeClient(
 export async function renewClient(
   directory: SecurityDirectory,
   ca: KeyedCertificate,
-  cluster: ClusterRecord,
+  cluster: ClusterFile,
   { name, days }: Omit<NewClient, 'password'>,
 ): Promise<void> {
   const profile = await directory.readIfPresent(`${name}/client.env`)
@@ -50,17 +54,17 @@ export async function renewClient(
 }
 
 /**
- * Updates the bootstrap addresses in a client's profiles, unless they were edited.
+ * Updates the bootstrap addresses in a client's profiles, unless the user has edited those addresses.
  * @returns the paths that changed.
  */
 export async function updateBootstrap(
   directory: SecurityDirectory,
   name: string,
-  before: ClusterRecord,
-  after: ClusterRecord,
+  before: ClusterFile,
+  after: ClusterFile,
 ): Promise<string[]> {
   const changed: string[] = []
-  for (const file of PROFILES) {
+  for (const file of PROFILE_FILES) {
     const text = await directory.readIfPresent(`${name}/${file}`)
     const updated = text?.replace(/^(STRATALOG_BOOTSTRAP="|bootstrap\.servers=)([^"\r\n]*)/m, (line, start, value) =>
       value === bootstrapOf(before) ? `${start}${bootstrapOf(after)}` : line,
@@ -81,7 +85,7 @@ export function checkClientName(name: string): void {
   )
 }
 
-function bootstrapOf(cluster: ClusterRecord): string {
+function bootstrapOf(cluster: ClusterFile): string {
   return allBrokers(cluster)
     .map((broker) => formatAddress(broker))
     .join(',')

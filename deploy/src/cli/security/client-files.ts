@@ -12,35 +12,35 @@ export interface ClientFile {
   readonly bootstrap: string
   /** The CA certificate, PEM. */
   readonly ca: string
-  readonly proof: ClientCredentials
+  readonly credentials: ClientCredentials
 }
 
 /** Renders `client.env`, a file of environment variables. */
-export function renderProfile({ bootstrap, ca, proof }: ClientFile): string {
+export function renderProfile({ bootstrap, ca, credentials }: ClientFile): string {
   const values = {
     BOOTSTRAP: bootstrap,
     TLS_CA: ca,
-    ...('user' in proof
-      ? { USER: proof.user, PASSWORD: proof.password }
-      : { TLS_CERT: proof.certificate, TLS_KEY: proof.key }),
+    ...('user' in credentials
+      ? { USER: credentials.user, PASSWORD: credentials.password }
+      : { TLS_CERT: credentials.certificate, TLS_KEY: credentials.key }),
   }
   const lines = Object.entries(values).map(([name, value]) => `STRATALOG_${name}="${value.trimEnd()}"\n`)
   return `# For the CLI: stratalog --profile FILE ...; for services: node --env-file=FILE ...\n${lines.join('')}`
 }
 
-export function renderJavaProperties({ bootstrap, ca, proof }: ClientFile): string {
+export function renderJavaProperties({ bootstrap, ca, credentials }: ClientFile): string {
   const authProperties =
-    'user' in proof
+    'user' in credentials
       ? {
           'security.protocol': 'SASL_SSL',
           'sasl.mechanism': 'SCRAM-SHA-512',
-          'sasl.jaas.config': `org.apache.kafka.common.security.scram.ScramLoginModule required username=${quoted(proof.user)} password=${quoted(proof.password)};`,
+          'sasl.jaas.config': `org.apache.kafka.common.security.scram.ScramLoginModule required username=${quoteJaasString(credentials.user)} password=${quoteJaasString(credentials.password)};`,
         }
       : {
           'security.protocol': 'SSL',
           'ssl.keystore.type': 'PEM',
-          'ssl.keystore.certificate.chain': proof.certificate,
-          'ssl.keystore.key': proof.key,
+          'ssl.keystore.certificate.chain': credentials.certificate,
+          'ssl.keystore.key': credentials.key,
         }
   const values = {
     'bootstrap.servers': bootstrap,
@@ -48,17 +48,17 @@ export function renderJavaProperties({ bootstrap, ca, proof }: ClientFile): stri
     'ssl.truststore.type': 'PEM',
     'ssl.truststore.certificates': ca,
   }
-  const lines = Object.entries(values).map(([name, value]) => `${name}=${escaped(value)}\n`)
+  const lines = Object.entries(values).map(([name, value]) => `${name}=${escapePropertyValue(value)}\n`)
   return `# For Kafka's Java clients and tools: --command-config FILE. Java clients before 2.7 cannot read PEM.\n${lines.join('')}`
 }
 
 /** Quotes a JAAS string. */
-function quoted(text: string): string {
+function quoteJaasString(text: string): string {
   return `"${text.replaceAll(/["\\]/g, '\\$&')}"`
 }
 
 /** Escapes a value for a properties file, which Java may read as ISO 8859-1. */
-function escaped(value: string): string {
+function escapePropertyValue(value: string): string {
   return value
     .trimEnd()
     .replaceAll('\\', '\\\\')

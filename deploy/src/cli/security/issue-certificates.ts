@@ -7,7 +7,7 @@ import { updateAddresses } from './address-update.ts'
 import { type BrokerHost, parseBrokerHosts } from './broker-host.ts'
 import { addressSettings, renderBrokerSettings } from './broker-settings.ts'
 import { checkClientName, renewClient, updateBootstrap, writeClient } from './client-directory.ts'
-import { allBrokers, type ClusterRecord, renderCluster, SecurityDirectory } from './security-directory.ts'
+import { allBrokers, type ClusterFile, renderCluster, SecurityDirectory } from './security-directory.ts'
 import { reportWritten } from './written-files.ts'
 
 interface IssueOptions {
@@ -26,9 +26,9 @@ export async function issueCertificates(options: IssueOptions): Promise<void> {
   }
   for (const name of newClients) checkClientName(name)
   const directory = new SecurityDirectory(dir)
-  const [ca, before] = [await directory.readCa(), await directory.readCluster()]
+  const [ca, previousCluster] = [await directory.readCa(), await directory.readCluster()]
   const namedBrokers = parseBrokerHosts(broker)
-  const cluster = withBrokers(before, namedBrokers)
+  const cluster = withBrokers(previousCluster, namedBrokers)
   const { clusterId } = cluster
   // All certificates are issued before the first write, so that an invalid host name changes nothing.
   const issued = (renew ? allBrokers(cluster) : namedBrokers).map((each) => ({
@@ -44,12 +44,14 @@ export async function issueCertificates(options: IssueOptions): Promise<void> {
     if (await directory.has(`${brokerDirectory}/broker.toml`)) continue
     await directory.write(brokerDirectory, { 'broker.toml': renderBrokerSettings(each, cluster) })
   }
-  const existing = (await directory.listClients()).filter((name) => !newClients.includes(name))
+  const existingClients = (await directory.listClients()).filter((name) => !newClients.includes(name))
   const changedSettingsFiles =
-    broker.length === 0 && !renew ? [] : await updateBrokerSettings(directory, before, cluster, output)
-  const changedProfiles = await Promise.all(existing.map((name) => updateBootstrap(directory, name, before, cluster)))
+    broker.length === 0 && !renew ? [] : await updateBrokerSettings(directory, previousCluster, cluster, output)
+  const changedProfiles = await Promise.all(
+    existingClients.map((name) => updateBootstrap(directory, name, previousCluster, cluster)),
+  )
   await directory.write('.', { 'cluster.json': renderCluster(cluster) })
-  const renewed = renew ? existing : []
+  const renewed = renew ? existingClients : []
   for (const name of renewed) await renewClient(directory, ca, cluster, { name, days })
   for (const name of newClients) await writeClient(directory, ca, cluster, { name, days, password: null })
 
@@ -70,8 +72,8 @@ export async function issueCertificates(options: IssueOptions): Promise<void> {
  */
 async function updateBrokerSettings(
   directory: SecurityDirectory,
-  before: ClusterRecord,
-  after: ClusterRecord,
+  before: ClusterFile,
+  after: ClusterFile,
   output: OutputFormat,
 ): Promise<string[]> {
   const changed: string[] = []
@@ -98,7 +100,7 @@ async function updateBrokerSettings(
 }
 
 /** Adds the named brokers to the cluster record. A broker that is already listed gets the new address. */
-function withBrokers(cluster: ClusterRecord, namedBrokers: readonly BrokerHost[]): ClusterRecord {
+function withBrokers(cluster: ClusterFile, namedBrokers: readonly BrokerHost[]): ClusterFile {
   const { clusterId, founders, joined } = cluster
   const withNewAddress = (known: BrokerHost): BrokerHost =>
     namedBrokers.find(({ brokerId }) => brokerId === known.brokerId) ?? known

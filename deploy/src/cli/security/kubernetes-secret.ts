@@ -1,4 +1,7 @@
-/** `stratalog security kubernetes-secret`: the brokers' files as the Secret that deploy/kubernetes/secured mounts. */
+/**
+ * `stratalog security kubernetes-secret`: prints the brokers' certificates, keys and admin password as a Kubernetes
+ * Secret. The manifests in deploy/kubernetes/secured mount that Secret.
+ */
 import { writeOutput } from '../output/standard-streams.ts'
 import { allBrokers, SecurityDirectory } from './security-directory.ts'
 

@@ -40,6 +40,7 @@ interface RevokeOptions extends SelectionOptions {
 interface RevocationRow {
   /** The argument of `security unrevoke`. */
   readonly id: string
+  /** A description of the revoked certificates. */
   readonly revokes: string
 }
 
@@ -78,11 +79,13 @@ export async function unrevokeCertificates(ids: readonly string[], options: Sele
     throw usageError('no revocation given', `${SELECTION_HINT}, or an id from \`stratalog security revocations\``)
   }
   const removed = await withClient(options, async ({ admin }) => {
-    const present = await readRevocations(admin)
+    const currentRevocations = await readRevocations(admin)
     const found = [
-      ...wantedIds.flatMap((id) => requireMatches(present, id, (entry) => revocationId(entry) === id)),
-      ...selected.flatMap((each) => requireMatches(present, revocationId(each), (entry) => selects(each, entry))),
-      ...names.flatMap((name) => requireMatches(present, name, (entry) => ownerOf(entry) === name)),
+      ...wantedIds.flatMap((id) => requireMatches(currentRevocations, id, (entry) => revocationId(entry) === id)),
+      ...selected.flatMap((each) =>
+        requireMatches(currentRevocations, revocationId(each), (entry) => matchesSelection(each, entry)),
+      ),
+      ...names.flatMap((name) => requireMatches(currentRevocations, name, (entry) => ownerOf(entry) === name)),
     ]
     await admin.alterBrokerConfig(null, { set: revocationConfigChange('-', found), validateOnly })
     return found.map(rowOf)
@@ -111,8 +114,8 @@ async function certificateRevocations({ cert = [], serial = [], issuer }: Select
 }
 
 /**
- * Returns the revocations for `--broker` and `--client`: the certificate in the security directory, and all earlier
- * ones.
+ * Returns the revocations for `--broker` and `--client`. Each one revokes that broker's or client's certificate in the
+ * security directory, and all of its earlier certificates.
  */
 async function ownerRevocations(options: RevokeOptions): Promise<Revocation[]> {
   const hint = 'give the directory of `stratalog security init` with --dir, or use --cert FILE or --serial HEX'
@@ -195,7 +198,7 @@ function revocationConfigChange(sign: '+' | '-', revocations: readonly Revocatio
   return { [REVOKED_CERTIFICATES]: revocations.map((each) => sign + formatRevocation(each)).join(',') }
 }
 
-/** Errors: `NOT_FOUND` if no entry matches. */
+/** Returns the matching entries. Errors: `NOT_FOUND` if there are none. */
 function requireMatches(
   entries: readonly Revocation[],
   description: string,
@@ -208,7 +211,7 @@ function requireMatches(
 }
 
 /** Whether `selection` matches `entry`. `--serial` without `--issuer` matches that serial number under every CA. */
-function selects(selection: Revocation, entry: Revocation): boolean {
+function matchesSelection(selection: Revocation, entry: Revocation): boolean {
   const isAnyIssuer = selection.kind === 'serial' && selection.issuer === ''
   if (isAnyIssuer && entry.kind === 'serial') return entry.serial === selection.serial
   return revocationId(entry) === revocationId(selection)

@@ -1,4 +1,4 @@
-/** `stratalog security init`, and the entry point of the other `security` commands. */
+/** `stratalog security init`: creates a cluster's CA and certificates. Re-exports the other `security` commands. */
 import { randomBytes } from 'node:crypto'
 import { createClusterAuthority, issueBrokerCertificate } from '@stratalog/broker'
 import { usageError } from '../command-error.ts'
@@ -6,7 +6,7 @@ import type { OutputFormat } from '../output/failure.ts'
 import { parseBrokerHosts } from './broker-host.ts'
 import { renderBrokerSettings } from './broker-settings.ts'
 import { writeClient } from './client-directory.ts'
-import { type ClusterRecord, renderCluster, SecurityDirectory } from './security-directory.ts'
+import { type ClusterFile, renderCluster, SecurityDirectory } from './security-directory.ts'
 import { reportWritten } from './written-files.ts'
 
 export { issueCertificates } from './issue-certificates.ts'
@@ -15,8 +15,10 @@ export { checkSecurity } from './security-check.ts'
 
 interface InitOptions {
   readonly dir: string
+  /** Validity period of the broker and client certificates. */
   readonly days: number
   readonly output: OutputFormat
+  /** The values of `--broker`, which name the cluster's initial brokers and their hosts. */
   readonly broker: readonly string[]
   readonly clusterId?: string
 }
@@ -35,7 +37,7 @@ export async function initSecurity({
   if (!/^[\w-]{1,64}$/.test(clusterId)) {
     throw usageError(`invalid cluster id ${JSON.stringify(clusterId)}`, 'give up to 64 letters, digits, _ and -')
   }
-  const cluster: ClusterRecord = { clusterId, founders: parseBrokerHosts(broker), joined: [] }
+  const cluster: ClusterFile = { clusterId, founders: parseBrokerHosts(broker), joined: [] }
   const ca = createClusterAuthority(clusterId)
   const brokers = cluster.founders.map((each) => ({
     each,

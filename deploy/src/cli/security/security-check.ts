@@ -69,8 +69,8 @@ async function checkBroker(
   { tls, auth }: ClusterAccess,
   timeoutMs: number,
 ): Promise<BrokerCheck> {
-  const attempt = (security: Omit<ClusterAccess, 'bootstrap'>) => tryToCall(address, security, timeoutMs)
-  const [configuredError, plaintextError] = await Promise.all([
+  const attempt = (security: Omit<ClusterAccess, 'bootstrap'>) => probeCall(address, security, timeoutMs)
+  const [errorWithOwnOptions, plaintextError] = await Promise.all([
     attempt({ ...(tls === undefined ? {} : { tls }), ...(auth === undefined ? {} : { auth }) }),
     attempt({}),
   ])
@@ -81,7 +81,7 @@ async function checkBroker(
   const requiresAuthentication = unauthenticatedError?.code === 'SASL_AUTHENTICATION_FAILED'
   const isExpiring = validUntil !== null && validUntil.getTime() < Date.now() + RENEWAL_DAYS * DAY_MS
   const problems = [
-    ...(configuredError === null ? [] : [configuredError.message]),
+    ...(errorWithOwnOptions === null ? [] : [errorWithOwnOptions.message]),
     ...(acceptsPlaintext ? ['connections without TLS are accepted'] : []),
     ...(unauthenticatedError === null ? ['authentication is not required'] : []),
     ...(isExpiring ? ['the certificate expires soon'] : []),
@@ -100,7 +100,7 @@ async function checkBroker(
  * Makes a call that needs no permissions.
  * @returns the error, or null.
  */
-async function tryToCall(
+async function probeCall(
   address: BrokerAddress,
   security: Omit<ClusterAccess, 'bootstrap'>,
   timeoutMs: number,

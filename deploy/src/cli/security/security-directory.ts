@@ -17,7 +17,7 @@ import { EXIT_STATUS } from '../exit-status.ts'
 import type { BrokerHost } from './broker-host.ts'
 
 /** The content of `cluster.json`. */
-export interface ClusterRecord {
+export interface ClusterFile {
   readonly clusterId: string
   /** The brokers that were named in `security init`, sorted by id. */
   readonly founders: readonly BrokerHost[]
@@ -47,10 +47,10 @@ export class SecurityDirectory {
     return { certificate: await this.read('ca.pem'), key: await this.read('ca.key') }
   }
 
-  async readCluster(): Promise<ClusterRecord> {
+  async readCluster(): Promise<ClusterFile> {
     const text = await this.read('cluster.json')
     try {
-      return JSON.parse(text) as ClusterRecord
+      return JSON.parse(text) as ClusterFile
     } catch {
       throw new CommandError('INPUT_INVALID', `${join(this.path, 'cluster.json')} is not JSON`, DIRECTORY_HINT)
     }
@@ -111,11 +111,11 @@ export class SecurityDirectory {
   }
 }
 
-export function allBrokers({ founders, joined }: ClusterRecord): BrokerHost[] {
+export function allBrokers({ founders, joined }: ClusterFile): BrokerHost[] {
   return [...founders, ...joined]
 }
 
-export function renderCluster(record: ClusterRecord): string {
+export function renderCluster(record: ClusterFile): string {
   return `${JSON.stringify(record, null, 2)}\n`
 }
 

@@ -30,8 +30,8 @@ export async function addUser(name: string, options: AddOptions): Promise<void> 
     }
     const mechanisms = mechanism === 'both' ? undefined : [mechanism]
     await admin.security.setPassword(name, await readPassword(name), { mechanisms, iterations })
-    const sentence = exists ? `changed the password of user ${name}` : `added user ${name}`
-    printDone(sentence, { created: !exists, name }, output)
+    const message = exists ? `changed the password of user ${name}` : `added user ${name}`
+    printDone(message, { created: !exists, name }, output)
   })
 }
 

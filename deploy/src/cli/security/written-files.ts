@@ -1,12 +1,13 @@
-/** The report of `security init` and `security issue`. */
+/** Prints which files `stratalog security init` and `stratalog security issue` have written. */
 import type { OutputFormat } from '../output/failure.ts'
 import { printDocument } from '../output/printer.ts'
 
 export interface WrittenFiles {
   readonly dir: string
   readonly clusterId: string
-  /** The broker directories in `dir` that have a new certificate. `clients` lists the same for clients. */
+  /** The broker directories in `dir` that have a new certificate. */
   readonly brokers: readonly string[]
+  /** The client directories in `dir` that have a new certificate. */
   readonly clients: readonly string[]
   /** Existing files in `dir` whose addresses were updated. */
   readonly updated: readonly string[]

@@ -35,7 +35,7 @@ export async function dumpSegments(
   out.flush()
 }
 
-/** Errors: `SEGMENT_DAMAGED` (status 6). */
+/** Checks segments for corruption and prints a report. Errors: `SEGMENT_DAMAGED` (exit status 6). */
 export async function verifySegments(path: string, options: { readonly output: OutputFormat }): Promise<void> {
   const report = await withFileErrors(path, () => verifySegment(path))
   printDocument(report, () => renderTable(COLUMNS, report.segments), options.output)
@@ -56,7 +56,7 @@ const COLUMNS: readonly Column<SegmentVerdict>[] = [
 
 function stateOf({ problems, incompleteBytes }: SegmentVerdict): string {
   if (problems.length > 0) return `damaged (${problems.length})`
-  return incompleteBytes === 0 ? 'sound' : `sound, then ${formatBytes(incompleteBytes)} of an unfinished batch`
+  return incompleteBytes === 0 ? 'intact' : `intact, then ${formatBytes(incompleteBytes)} of an unfinished batch`
 }
 
 /** Runs `action`, and throws a CommandError if `path` is unreadable or is not a segment. */

@@ -1,5 +1,6 @@
 /**
- * `stratalog top`: shows cluster activity periodically, in place on a terminal, otherwise as one JSON object per line.
+ * `stratalog top`: shows cluster activity periodically. On a terminal it redraws the screen; otherwise it prints one
+ * JSON object per line.
  */
 
 import { type AdminClient, delay, isStratalogError } from '@stratalog/client'
@@ -37,7 +38,7 @@ async function refreshLoop(admin: AdminClient, options: TopOptions, signal: Abor
   const isInteractive = output === 'table' && process.stdout.isTTY === true
   using screen = new LiveScreen(process.stdout)
   let previousSample: ClusterSample | null = null
-  for (let page = 1; !signal.aborted; page++) {
+  for (let refreshCount = 1; !signal.aborted; refreshCount++) {
     try {
       const sample = await sampleCluster(admin, signal)
       const snapshot = snapshotOf(sample, previousSample, rows)
@@ -50,7 +51,7 @@ async function refreshLoop(admin: AdminClient, options: TopOptions, signal: Abor
       const remark = `retrying: ${error.code}: ${error.message}`
       if (isInteractive) screen.draw(renderTop(snapshotOf(previousSample, null, rows), new Date(), remark))
     }
-    if (page >= count) return
+    if (refreshCount >= count) return
     await delay(interval, signal).catch(() => undefined)
   }
 }

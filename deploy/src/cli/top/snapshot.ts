@@ -51,21 +51,29 @@ export interface Snapshot {
 }
 
 /**
- * @param before the previous sample; null for the first sample.
+ * @param previousSample the previous sample; null for the first sample.
  * @param rowsMax maximum number of rows in the topic list and in the group list.
  */
-export function snapshotOf(sample: ClusterSample, before: ClusterSample | null, rowsMax: number): Snapshot {
+export function snapshotOf(sample: ClusterSample, previousSample: ClusterSample | null, rowsMax: number): Snapshot {
   const { cluster, partitions } = sample
-  const rateOf = rates(sample, before)
+  const rateOf = createRateLookup(sample, previousSample)
   const totalRateOf = (chosen: readonly PartitionDescription[]): number | null =>
-    before === null ? null : chosen.reduce((sum, partition) => sum + rateOf(partition), 0)
+    previousSample === null ? null : chosen.reduce((sum, partition) => sum + rateOf(partition), 0)
   return {
     clusterId: cluster.clusterId,
     problems: cluster.causes.length > 0 ? cluster.causes.map(({ title }) => title) : cluster.problems,
     recordsPerSecond: totalRateOf(partitions),
     brokers: cluster.brokers.map(({ brokerId, state, leaderCount, logBytes, diskFreeBytes, diskBytes }) => {
-      const led = partitions.filter(({ leaderId }) => leaderId === brokerId)
-      return { brokerId, state, leaderCount, recordsPerSecond: totalRateOf(led), logBytes, diskFreeBytes, diskBytes }
+      const ledPartitions = partitions.filter(({ leaderId }) => leaderId === brokerId)
+      return {
+        brokerId,
+        state,
+        leaderCount,
+        recordsPerSecond: totalRateOf(ledPartitions),
+        logBytes,
+        diskFreeBytes,
+        diskBytes,
+      }
     }),
     topics: topicsOf(partitions, totalRateOf).slice(0, rowsMax),
     groups: sample.groups.map(activityOf).sort(byLag).slice(0, rowsMax),
@@ -73,14 +81,17 @@ export function snapshotOf(sample: ClusterSample, before: ClusterSample | null, 
 }
 
 /** Returns a function that gives a partition's records per second, or 0 if either sample lacks its end offset. */
-function rates({ atMs }: ClusterSample, before: ClusterSample | null): (partition: PartitionDescription) => number {
+function createRateLookup(
+  { atMs }: ClusterSample,
+  previousSample: ClusterSample | null,
+): (partition: PartitionDescription) => number {
   const previousEndOffsets = new Map(
-    before?.partitions.map((each) => [`${each.topic}-${each.partition}`, each.visibleEnd]),
+    previousSample?.partitions.map((each) => [`${each.topic}-${each.partition}`, each.visibleEnd]),
   )
-  const seconds = Math.max(1, atMs - (before?.atMs ?? 0)) / 1000
+  const seconds = Math.max(1, atMs - (previousSample?.atMs ?? 0)) / 1000
   return ({ topic, partition, visibleEnd }) => {
-    const from = previousEndOffsets.get(`${topic}-${partition}`) ?? null
-    return from === null || visibleEnd === null ? 0 : Math.max(0, visibleEnd - from) / seconds
+    const previousEndOffset = previousEndOffsets.get(`${topic}-${partition}`) ?? null
+    return previousEndOffset === null || visibleEnd === null ? 0 : Math.max(0, visibleEnd - previousEndOffset) / seconds
   }
 }
 

@@ -5,13 +5,13 @@ import { leftColumn, renderTable, rightColumn } from '../output/table.ts'
 import type { BrokerActivity, GroupActivity, Snapshot, TopicActivity } from './snapshot.ts'
 
 const UNKNOWN = '-'
-const PROBLEMS_MAX = 3
+const SHOWN_PROBLEMS_MAX = 3
 
 const BROKER_COLUMNS = [
   rightColumn<BrokerActivity>('BROKER', ({ brokerId }) => brokerId),
   leftColumn<BrokerActivity>('STATE', ({ state }) => state),
   rightColumn<BrokerActivity>('LEADS', ({ leaderCount }) => leaderCount),
-  rightColumn<BrokerActivity>('RECORDS/S', ({ recordsPerSecond }) => rate(recordsPerSecond)),
+  rightColumn<BrokerActivity>('RECORDS/S', ({ recordsPerSecond }) => formatRate(recordsPerSecond)),
   rightColumn<BrokerActivity>('SIZE', ({ logBytes }) => formatBytes(logBytes)),
   rightColumn<BrokerActivity>('FREE', ({ diskFreeBytes, diskBytes }) =>
     diskBytes === 0 ? UNKNOWN : `${formatBytes(diskFreeBytes)} of ${formatBytes(diskBytes)}`,
@@ -20,7 +20,7 @@ const BROKER_COLUMNS = [
 const TOPIC_COLUMNS = [
   leftColumn<TopicActivity>('TOPIC', ({ topic }) => topic),
   rightColumn<TopicActivity>('PARTITIONS', ({ partitionCount }) => partitionCount),
-  rightColumn<TopicActivity>('RECORDS/S', ({ recordsPerSecond }) => rate(recordsPerSecond)),
+  rightColumn<TopicActivity>('RECORDS/S', ({ recordsPerSecond }) => formatRate(recordsPerSecond)),
   rightColumn<TopicActivity>('SIZE', ({ logBytes }) => formatBytes(logBytes)),
 ]
 const GROUP_COLUMNS = [
@@ -36,10 +36,10 @@ const GROUP_COLUMNS = [
 export function renderTop(snapshot: Snapshot, at: Date, remark: string | null): string {
   const { clusterId, problems, recordsPerSecond, brokers, topics, groups } = snapshot
   const time = at.toISOString().slice(11, 19)
-  const more = problems.length > PROBLEMS_MAX ? [`and ${problems.length - PROBLEMS_MAX} more`] : []
-  const health = problems.length === 0 ? ['no problem known'] : [...problems.slice(0, PROBLEMS_MAX), ...more]
+  const more = problems.length > SHOWN_PROBLEMS_MAX ? [`and ${problems.length - SHOWN_PROBLEMS_MAX} more`] : []
+  const health = problems.length === 0 ? ['no problem known'] : [...problems.slice(0, SHOWN_PROBLEMS_MAX), ...more]
   return [
-    `${time} UTC  cluster ${clusterId}  ${rate(recordsPerSecond)} records/s${remark === null ? '' : `  ${remark}`}`,
+    `${time} UTC  cluster ${clusterId}  ${formatRate(recordsPerSecond)} records/s${remark === null ? '' : `  ${remark}`}`,
     ...health,
     '',
     renderTable(BROKER_COLUMNS, brokers),
@@ -48,6 +48,6 @@ export function renderTop(snapshot: Snapshot, at: Date, remark: string | null): 
   ].join('\n')
 }
 
-function rate(recordsPerSecond: number | null): string {
+function formatRate(recordsPerSecond: number | null): string {
   return recordsPerSecond === null ? UNKNOWN : formatCount(Math.round(recordsPerSecond))
 }

@@ -65,9 +65,11 @@ export async function listTopics(options: ClusterOptions & { readonly internal?:
       rightColumn('PARTITIONS', ({ partitions }) => partitions.length),
       rightColumn('REPLICAS', ({ replicationFactor }) => replicationFactor),
       rightColumn('RECORDS', (topic) =>
-        formatCount(sum(topic, ({ visibleEnd, logStartOffset }) => (visibleEnd ?? 0) - (logStartOffset ?? 0))),
+        formatCount(
+          sumOverPartitions(topic, ({ visibleEnd, logStartOffset }) => (visibleEnd ?? 0) - (logStartOffset ?? 0)),
+        ),
       ),
-      rightColumn('SIZE', (topic) => formatBytes(sum(topic, ({ logBytes }) => logBytes))),
+      rightColumn('SIZE', (topic) => formatBytes(sumOverPartitions(topic, ({ logBytes }) => logBytes))),
     ],
     options.output,
     topicAsJson,
@@ -119,7 +121,7 @@ export async function deleteRecords(topic: string, options: DeleteRecordsOptions
   const { partition, before, yes, dryRun, output } = options
   const name = `${topic}-${partition}`
   await withClient(options, async ({ admin }) => {
-    const beforeOffset = await deletionEnd(admin, { topic, partition }, before)
+    const beforeOffset = await resolveDeletionEnd(admin, { topic, partition }, before)
     const plan = await admin.deleteRecords({ topic, partition, beforeOffset, validateOnly: true })
     const { previousLogStartOffset, logStartOffset, visibleEnd } = plan
     const result = { topic, partition, ...plan }
@@ -150,7 +152,7 @@ export async function deleteRecords(topic: string, options: DeleteRecordsOptions
  * Resolves `--before` to the first offset to keep. `null` means that all committed records are deleted. A time after
  * the last record has the same effect.
  */
-async function deletionEnd(
+async function resolveDeletionEnd(
   admin: AdminClient,
   topicPartition: { readonly topic: string; readonly partition: number },
   before: DeletionEnd,
@@ -162,6 +164,9 @@ async function deletionEnd(
   return result?.offset ?? result?.visibleEnd ?? null
 }
 
-function sum(topic: TopicMetadata, measure: (partition: TopicMetadata['partitions'][number]) => number): number {
+function sumOverPartitions(
+  topic: TopicMetadata,
+  measure: (partition: TopicMetadata['partitions'][number]) => number,
+): number {
   return topic.partitions.reduce((total, partition) => total + measure(partition), 0)
 }

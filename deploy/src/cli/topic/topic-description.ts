@@ -1,4 +1,4 @@
-/** Output of `topic describe`, and topics as JSON. */
+/** Formats topics as tables for `stratalog topic describe`, and as JSON. */
 import {
   type ConfigEntry,
   formatAddress,

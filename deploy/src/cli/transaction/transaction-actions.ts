@@ -8,7 +8,7 @@ import { printDone, printListing } from '../output/printer.ts'
 import { formatDuration } from '../output/quantity.ts'
 import { leftColumn, rightColumn } from '../output/table.ts'
 
-/** Prints the known transactions, then throws the errors of coordinators that did not respond. */
+/** Prints the known transactions, then throws if any coordinator did not respond. */
 export async function listTransactions(options: ClusterOptions): Promise<void> {
   const { transactions, errors } = await withClient(options, ({ admin }) => admin.transactions.list())
   printListing<TransactionDescription>(

@@ -2,7 +2,8 @@
  * `npm run alerts`: runs three broker processes and a real Prometheus with the rules of deploy/monitoring. It kills a
  * broker, fills a disk and blocks a consumer. Each fault must raise only its own alert, and a healthy cluster none.
  *
- * Each minute in the rules is scaled to {@link RULE_MINUTE_S} seconds. Each broker has a small private in-memory disk.
+ * Each minute in the rules is scaled to {@link SECONDS_PER_RULE_MINUTE} seconds. Each broker has a small private
+ * in-memory disk.
  */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
@@ -19,13 +20,14 @@ import { type Fault, watchFault } from './alert-watch.ts'
 import { fastRules } from './fast-rules.ts'
 import { hasPrometheus, PrometheusProcess } from './prometheus-process.ts'
 
-const RULE_MINUTE_S = 4
+const SECONDS_PER_RULE_MINUTE = 4
 /** A fault's duration in scaled minutes. It exceeds the pending time of any alert that might wrongly fire. */
 const FAULT_MINUTES = 22
 const BROKER_IDS: readonly number[] = [1, 2, 3]
 const DISK_BYTES = 256 * 1024 * 1024
 const RECORD_INTERVAL_MS = 50
 const TOPIC = 'orders'
+/** This environment variable is set in the child process that may mount the private disks. */
 const HAS_DISKS_VARIABLE = 'ALERTS_HAVE_DISKS'
 const MONITORING = new URL('../../../monitoring/', import.meta.url)
 
@@ -34,7 +36,7 @@ interface Traffic extends AsyncDisposable {
   block(isBlocked: boolean): void
 }
 
-/** A producer, and a group with one member that reads all it sends. */
+/** Starts a producer, and a consumer group with one member that reads all produced records. */
 async function startTraffic(bootstrap: string): Promise<Traffic> {
   const client = createClient({ bootstrap })
   await client.admin.createTopic({ name: TOPIC, partitionCount: 6, replicationFactor: 3 })
@@ -69,25 +71,25 @@ async function startTraffic(bootstrap: string): Promise<Traffic> {
 }
 
 function faultsOf(brokers: DevCluster, traffic: Traffic): readonly Fault[] {
-  const lastsMs = FAULT_MINUTES * RULE_MINUTE_S * 1000
-  const nothing = async (): Promise<void> => undefined
+  const durationMs = FAULT_MINUTES * SECONDS_PER_RULE_MINUTE * 1000
+  const noOp = async (): Promise<void> => undefined
   const filler = join(brokers.broker(2).dataDir, 'filler')
   return [
-    { name: 'all is well', alert: null, durationMs: lastsMs, begin: nothing, end: nothing },
+    { name: 'all is well', alert: null, durationMs, begin: noOp, end: noOp },
     {
       name: 'a broker is killed',
       alert: 'StratalogBrokerDown',
-      durationMs: lastsMs,
+      durationMs,
       begin: () => brokers.broker(3).kill(),
       end: () => brokers.restart(3),
     },
     {
       name: 'a disk is full',
       alert: 'StratalogDiskFull',
-      durationMs: lastsMs,
+      durationMs,
       begin: async () => {
         const { bavail, bsize } = statfsSync(brokers.broker(2).dataDir)
-        // Leave half of the disk reserve free, because the broker's own store needs some space.
+        // Leave half of the disk reserve free, because the broker's key-value store needs some space.
         writeFileSync(filler, Buffer.alloc(bavail * bsize - DISK_BYTES * 0.03))
       },
       end: async () => rmSync(filler),
@@ -95,14 +97,14 @@ function faultsOf(brokers: DevCluster, traffic: Traffic): readonly Fault[] {
     {
       name: 'a consumer is blocked',
       alert: 'StratalogGroupStuck',
-      durationMs: lastsMs,
+      durationMs,
       begin: async () => traffic.block(true),
       end: async () => traffic.block(false),
     },
   ]
 }
 
-/** Checks that each dashboard query is valid and returns data, unless it only matches problems. */
+/** Checks that each dashboard query is valid and returns data. Queries for problems (`> 0`) may be empty. */
 async function checkDashboard(prometheus: PrometheusProcess): Promise<void> {
   const { panels } = JSON.parse(readFileSync(new URL('dashboard.json', MONITORING), 'utf8')) as {
     readonly panels: ReadonlyArray<{ readonly targets?: ReadonlyArray<{ readonly expr: string }> }>
@@ -118,21 +120,21 @@ async function checkDashboard(prometheus: PrometheusProcess): Promise<void> {
 }
 
 async function runAll(): Promise<void> {
-  using folder = new TemporaryDirectory()
-  using data = new TemporaryDirectory()
-  const disks = BROKER_IDS.map((id) => folder.join(`broker-${id}`))
+  using brokersDirectory = new TemporaryDirectory()
+  using prometheusDirectory = new TemporaryDirectory()
+  const disks = BROKER_IDS.map((id) => brokersDirectory.join(`broker-${id}`))
   for (const disk of disks) await mountSmallDisk(disk, DISK_BYTES)
   try {
     await using brokers = await DevCluster.start({
       brokerCount: BROKER_IDS.length,
-      dataDir: folder.path,
+      dataDir: brokersDirectory.path,
       basePort: 0,
       settings: { 'metrics.open': 'true' },
     })
     await using traffic = await startTraffic(brokers.bootstrap)
-    const rules = fastRules(readFileSync(new URL('alerts.yml', MONITORING), 'utf8'), RULE_MINUTE_S)
+    const rules = fastRules(readFileSync(new URL('alerts.yml', MONITORING), 'utf8'), SECONDS_PER_RULE_MINUTE)
     const targets = brokers.brokers.map(({ host, port }) => `${host}:${port}`)
-    await using prometheus = await PrometheusProcess.start({ folder: data.path, rules, targets })
+    await using prometheus = await PrometheusProcess.start({ directory: prometheusDirectory.path, rules, targets })
     // The first request to a broker takes longer than others, above all on a busy machine.
     while ((await prometheus.countSeries('up == 1')) < BROKER_IDS.length) await sleep(500)
     for (const fault of faultsOf(brokers, traffic)) await watchFault(prometheus, fault)

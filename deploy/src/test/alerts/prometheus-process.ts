@@ -7,7 +7,7 @@ import { freePorts } from '@stratalog/broker/free-ports'
 
 export interface PrometheusOptions {
   /** An empty directory. */
-  readonly folder: string
+  readonly directory: string
   /** Text of a file of alert rules. */
   readonly rules: string
   /** `HOST:PORT` of each broker. */
@@ -41,20 +41,20 @@ export class PrometheusProcess implements AsyncDisposable {
   }
 
   /** Resolves when Prometheus responds. */
-  static async start({ folder, rules, targets }: PrometheusOptions): Promise<PrometheusProcess> {
-    writeFileSync(join(folder, 'alerts.yml'), rules)
+  static async start({ directory, rules, targets }: PrometheusOptions): Promise<PrometheusProcess> {
+    writeFileSync(join(directory, 'alerts.yml'), rules)
     const config = {
       global: { scrape_interval: '2s', scrape_timeout: '2s', evaluation_interval: '1s' },
       rule_files: ['alerts.yml'],
       scrape_configs: [{ job_name: 'stratalog', static_configs: [{ targets }] }],
     }
     // JSON is YAML, too.
-    writeFileSync(join(folder, 'prometheus.yml'), JSON.stringify(config))
+    writeFileSync(join(directory, 'prometheus.yml'), JSON.stringify(config))
     const [port] = await freePorts(1)
     const address = `127.0.0.1:${port}`
     const flags = [
-      `--config.file=${join(folder, 'prometheus.yml')}`,
-      `--storage.tsdb.path=${join(folder, 'data')}`,
+      `--config.file=${join(directory, 'prometheus.yml')}`,
+      `--storage.tsdb.path=${join(directory, 'data')}`,
       `--web.listen-address=${address}`,
       '--log.level=warn',
     ]
@@ -70,7 +70,7 @@ export class PrometheusProcess implements AsyncDisposable {
     return started
   }
 
-  /** Names of the alerts that fire, each once, in order. */
+  /** Returns the names of the firing alerts, sorted and without duplicates. */
   async firingAlerts(): Promise<readonly string[]> {
     const { alerts } = await this.#get<{ readonly alerts: readonly Alert[] }>('/api/v1/alerts')
     const names = alerts.filter(({ state }) => state === 'firing').map(({ labels }) => labels['alertname'] ?? '')

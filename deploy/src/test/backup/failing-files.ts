@@ -5,7 +5,7 @@ import { BACKUP_FILES, type BackupFiles } from '../../cli/backup/backup-files.ts
  * Returns a file system whose modifying operations throw, starting with operation number `operation` (from 0).
  * Operations on the lock file never fail, because the test's process stays alive and must release the lock.
  */
-export function killedAt(operation: number): BackupFiles {
+export function filesKilledAtOperation(operation: number): BackupFiles {
   let count = 0
   let lockFd = -1
   const failIfKilled = (): void => {

@@ -1,4 +1,7 @@
-/** Steps of a random history that change consumer groups, classic groups and share groups. */
+/**
+ * Random operations on consumer groups, classic groups and share groups, for the backup tests. A `History` is one
+ * random sequence of such operations, and its `cluster` is the test cluster.
+ */
 import assert from 'node:assert/strict'
 import { isStratalogError } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
@@ -15,15 +18,16 @@ import {
 import { type History, PLAIN_TOPICS, SHARE_GROUPS } from './history.ts'
 import { eventually } from './site.ts'
 
-/** Kafka protocol codes: the config resource type of groups, then two acknowledge types of share groups. */
+/** Kafka's config resource type for groups. */
 export const GROUP_RESOURCE = 32
+// Kafka's acknowledge types for share groups.
 const ACCEPT = 1
 const RELEASE = 2
 
 export async function changeConsumerGroup(history: History): Promise<void> {
-  const { client } = history.site
+  const { client } = history.cluster
   const group = history.pick(['billing', 'search'])
-  const topic = await history.topic(history.pick(PLAIN_TOPICS))
+  const topic = await history.ensureTopic(history.pick(PLAIN_TOPICS))
   if (history.chance(0.15)) {
     await client.admin
       .deleteGroup(group)
@@ -39,9 +43,12 @@ export async function changeConsumerGroup(history: History): Promise<void> {
 }
 
 async function commit(history: History, group: string, topic: string): Promise<void> {
-  const offset = { ...(await history.position(await history.topic(topic))), metadata: history.pick(['', 'a note']) }
+  const offset = {
+    ...(await history.randomPosition(await history.ensureTopic(topic))),
+    metadata: history.pick(['', 'a note']),
+  }
   await eventually(async () => {
-    for (const { error } of await history.site.client.admin.commitOffsets(group, [offset])) assert.equal(error, null)
+    for (const { error } of await history.cluster.client.admin.commitOffsets(group, [offset])) assert.equal(error, null)
   })
 }
 
@@ -50,7 +57,7 @@ export async function changeClassicGroup(history: History): Promise<void> {
   const protocolType = history.pick(['consumer', 'connect'])
   const groupId = `classic-${protocolType}`
   await eventually(async () => {
-    using kafka = await history.site.connectKafkaCoordinator(groupId)
+    using kafka = await history.cluster.connectKafkaCoordinator(groupId)
     const protocols = [{ name: 'range', metadata: Buffer.alloc(0) }]
     const join = { groupId, sessionTimeoutMs: 30_000, rebalanceTimeoutMs: 1000, protocolType, protocols, memberId: '' }
     const { errorCode, memberId, generationId } = await kafka.call(JoinGroup, 3, join)
@@ -64,7 +71,7 @@ export async function changeClassicGroup(history: History): Promise<void> {
 
 /** Sets a group's settings, and usually lets a member accept some records and release the others. */
 export async function changeShareGroup(history: History): Promise<void> {
-  const { site } = history
+  const { cluster } = history
   const groupId = history.pick(SHARE_GROUPS)
   const settings = {
     'share.auto.offset.reset': 'earliest',
@@ -73,24 +80,26 @@ export async function changeShareGroup(history: History): Promise<void> {
   const configs = Object.entries(settings).map(([name, value]) => ({ name, value, configOperation: 0 }))
   const resources = [{ resourceType: GROUP_RESOURCE, resourceName: groupId, configs }]
   await eventually(async () => {
-    using kafka = await site.connectKafka()
+    using kafka = await cluster.connectKafka()
     assert.equal((await kafka.call(IncrementalAlterConfigs, 1, { resources })).responses[0]!.errorCode, 0)
   })
   if (history.chance(0.25)) return
-  const { name: topic } = await history.topic('shared', { 'queue.attempts': '1000' })
-  await Promise.all([0, 1, 2, 3].map(() => site.producer.send({ topic, partition: 0, value: history.uniqueValue() })))
-  const types = Array.from({ length: 3 }, () => history.pick([ACCEPT, ACCEPT, RELEASE]))
-  await eventually(() => shareRecords(history, groupId, topic, types))
+  const { name: topic } = await history.ensureTopic('shared', { 'queue.attempts': '1000' })
+  await Promise.all(
+    [0, 1, 2, 3].map(() => cluster.producer.send({ topic, partition: 0, value: history.uniqueValue() })),
+  )
+  const acknowledgeTypes = Array.from({ length: 3 }, () => history.pick([ACCEPT, ACCEPT, RELEASE]))
+  await eventually(() => fetchAndAcknowledge(history, groupId, topic, acknowledgeTypes))
 }
 
-async function shareRecords(
-  { site }: History,
+async function fetchAndAcknowledge(
+  { cluster }: History,
   groupId: string,
   topic: string,
-  types: readonly number[],
+  acknowledgeTypes: readonly number[],
 ): Promise<void> {
   const member = { groupId, memberId: 'member' }
-  using coordinator = await site.connectKafkaCoordinator(groupId)
+  using coordinator = await cluster.connectKafkaCoordinator(groupId)
   const joined = await coordinator.call(ShareGroupHeartbeat, 1, {
     ...member,
     memberEpoch: 0,
@@ -99,13 +108,13 @@ async function shareRecords(
   assert.equal(joined.errorCode, 0)
   const [described] = (await coordinator.call(Metadata, 12, { topics: [{ name: topic }] })).topics
   const { topicId, partitions } = described!
-  using leader = await site.connectKafka(partitions.find(({ partitionIndex }) => partitionIndex === 0)!.leaderId)
+  using leader = await cluster.connectKafka(partitions.find(({ partitionIndex }) => partitionIndex === 0)!.leaderId)
   const limits = {
     maxWaitMs: 1000,
     minBytes: 1,
     maxBytes: 1_000_000,
-    maxRecords: types.length,
-    batchSize: types.length,
+    maxRecords: acknowledgeTypes.length,
+    batchSize: acknowledgeTypes.length,
   }
   const topics = [{ topicId, partitions: [{ partitionIndex: 0, acknowledgementBatches: [] }] }]
   const { responses } = await leader.call(ShareFetch, 2, { ...member, shareSessionEpoch: 0, ...limits, topics })
@@ -114,7 +123,7 @@ async function shareRecords(
   })
   assert.ok(offsets.length > 0, 'the member gets records')
   const acknowledgementBatches = offsets.map((offset, index) => {
-    return { firstOffset: offset, lastOffset: offset, acknowledgeTypes: [types[index] ?? ACCEPT] }
+    return { firstOffset: offset, lastOffset: offset, acknowledgeTypes: [acknowledgeTypes[index] ?? ACCEPT] }
   })
   const acknowledged = await leader.call(ShareAcknowledge, 2, {
     ...member,

@@ -1,4 +1,7 @@
-/** The state of one random history: its source of randomness, and the names that it has used. */
+/**
+ * Shared state and helpers for one *history*: a random sequence of operations on a cluster, which is used to test
+ * backup and restore. Also defines the names of the topics, queues, groups and users that the operations use.
+ */
 import type { TopicMetadata } from '@stratalog/client'
 import { type TestRandom, testRandom } from '@stratalog/test-support'
 import type { BackupTestCluster } from './site.ts'
@@ -18,14 +21,14 @@ export function groupsOf(queue: string): readonly string[] {
 }
 
 export class History {
-  readonly site: BackupTestCluster
+  readonly cluster: BackupTestCluster
   readonly random: TestRandom
   /** Ends the transaction that is open; null while there is none. */
   endTransaction: (() => Promise<void>) | null = null
   #valueCount = 0
 
   constructor(site: BackupTestCluster, seed: number) {
-    this.site = site
+    this.cluster = site
     this.random = testRandom('backup history', seed)
   }
 
@@ -48,18 +51,18 @@ export class History {
   }
 
   /** Returns the topic's metadata, after creating the topic if it does not exist. */
-  async topic(name: string, configs: Readonly<Record<string, string>> = {}): Promise<TopicMetadata> {
-    const found = (await this.site.topics()).find((topic) => topic.name === name)
-    return found ?? (await this.site.client.admin.createTopic({ name, partitionCount: this.between(1, 2), configs }))
+  async ensureTopic(name: string, configs: Readonly<Record<string, string>> = {}): Promise<TopicMetadata> {
+    const found = (await this.cluster.topics()).find((topic) => topic.name === name)
+    return found ?? (await this.cluster.client.admin.createTopic({ name, partitionCount: this.between(1, 2), configs }))
   }
 
   /** A random offset in a random partition, between its log start and its end. */
-  async position({
+  async randomPosition({
     name: topic,
     partitions,
   }: TopicMetadata): Promise<{ topic: string; partition: number; offset: number }> {
     const { partition } = this.pick(partitions)
-    const [bounds] = await this.site.client.admin.listOffsets([{ topic, partition, position: 'latest' }])
+    const [bounds] = await this.cluster.client.admin.listOffsets([{ topic, partition, position: 'latest' }])
     if (bounds!.error !== null) throw bounds!.error
     return { topic, partition, offset: this.between(bounds!.logStartOffset, bounds!.visibleEnd) }
   }

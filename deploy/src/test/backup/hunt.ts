@@ -1,4 +1,7 @@
-/** Runs in a child process with a mutant: tries random histories until one of them fails. */
+/**
+ * The child process of a mutation test for backup and restore. It runs random sequences of operations against code with
+ * an injected bug, until one of them detects the bug.
+ */
 import { huntSeeds } from '@stratalog/broker/simulation'
 import { runRandomHistory } from './random-history.ts'
 

@@ -1,4 +1,7 @@
-/** Client-visible observations of every kind of state, in a form that is equal for a cluster and its restored copy. */
+/**
+ * Reads every kind of cluster state as clients see it. The results are normalized, so that a cluster and its restored
+ * copy compare equal.
+ */
 import assert from 'node:assert/strict'
 import {
   type CommittedOffset,
@@ -14,39 +17,40 @@ import { GROUP_RESOURCE } from './group-steps.ts'
 import { COMPACTED_TOPIC, groupsOf, PASSWORDS, QUEUES, SHARE_GROUPS } from './history.ts'
 import { type BackupTestCluster, type SeenRecord, textOf } from './site.ts'
 
-type Observation = (site: BackupTestCluster, topics: readonly TopicMetadata[]) => Promise<unknown>
+type Observation = (cluster: BackupTestCluster, topics: readonly TopicMetadata[]) => Promise<unknown>
 
 const isQueue = (name: string): boolean => QUEUES.includes(name)
-const isDead = (name: string): boolean => name.endsWith('.dead')
+const isDeadLetterTopic = (name: string): boolean => name.endsWith('.dead')
 
 export const OBSERVATIONS: Readonly<Record<StateKind, Observation>> = {
-  topic: (site, topics) =>
+  topic: (cluster, topics) =>
     byTopic(
       topics,
       () => true,
-      (topic) => describeTopic(site, topic),
+      (topic) => describeTopic(cluster, topic),
     ),
-  'compacted-topic': (site, topics) =>
+  'compacted-topic': (cluster, topics) =>
     byTopic(
       topics,
       (name) => name === COMPACTED_TOPIC,
-      async ({ name }) => latestValues(await site.records(name)),
+      async ({ name }) => latestValues(await cluster.records(name)),
     ),
   transaction: async ({ client }) => await client.admin.transactions.list(),
   'consumer-group': describeGroups,
   'classic-group': listKafkaGroups,
   'share-group': describeShareGroups,
-  queue: (site, topics) =>
+  queue: (cluster, topics) =>
     byTopic(topics, isQueue, ({ name }) =>
-      Promise.all(groupsOf(name).map((group) => describeQueue(site, name, group))),
+      Promise.all(groupsOf(name).map((group) => describeQueue(cluster, name, group))),
     ),
-  'queue-controls': (site, topics) =>
+  'queue-controls': (cluster, topics) =>
     byTopic(topics, isQueue, ({ name }) =>
-      Promise.all(groupsOf(name).map((group) => queueControls(site, name, group))),
+      Promise.all(groupsOf(name).map((group) => queueControls(cluster, name, group))),
     ),
-  'dead-letter': (site, topics) => byTopic(topics, isDead, ({ name }) => describeQueue(site, name, name)),
-  'delayed-job': (site, topics) => byTopic(topics, isQueue, ({ name }) => delayedJobs(site, name, false)),
-  schedule: (site, topics) => byTopic(topics, isQueue, ({ name }) => delayedJobs(site, name, true)),
+  'dead-letter': (cluster, topics) =>
+    byTopic(topics, isDeadLetterTopic, ({ name }) => describeQueue(cluster, name, name)),
+  'delayed-job': (cluster, topics) => byTopic(topics, isQueue, ({ name }) => delayedJobs(cluster, name, false)),
+  schedule: (cluster, topics) => byTopic(topics, isQueue, ({ name }) => delayedJobs(cluster, name, true)),
   user: describeUsers,
   acl: async ({ client }) => (await client.admin.security.listAcls()).map((acl) => JSON.stringify(acl)).sort(),
   quota: ({ client }) => client.admin.security.listQuotas(),
@@ -56,17 +60,20 @@ export const OBSERVATIONS: Readonly<Record<StateKind, Observation>> = {
   },
 }
 
-export async function observe(site: BackupTestCluster): Promise<Record<string, unknown>> {
-  const topics = await site.topics()
-  const all = Object.entries(OBSERVATIONS).map(async ([kind, observation]) => [kind, await observation(site, topics)])
+export async function observe(cluster: BackupTestCluster): Promise<Record<string, unknown>> {
+  const topics = await cluster.topics()
+  const all = Object.entries(OBSERVATIONS).map(async ([kind, observation]) => [
+    kind,
+    await observation(cluster, topics),
+  ])
   return Object.fromEntries(await Promise.all(all))
 }
 
-/** The jobs that each group has left, without the offsets and times that a job gets when it becomes due. */
-export async function observeJobs(site: BackupTestCluster): Promise<unknown> {
-  return await byTopic(await site.topics(), isQueue, async ({ name: queue }) => {
-    const { scheduled } = await site.client.call(QueuesService.describeQueue, { queue })
-    const { jobs } = await site.client.call(QueuesService.peekJobs, { queue, count: 1000 })
+/** Returns each queue's unfinished jobs. Omits offsets and times, because a delayed job gets them when it is due. */
+export async function observeJobs(cluster: BackupTestCluster): Promise<unknown> {
+  return await byTopic(await cluster.topics(), isQueue, async ({ name: queue }) => {
+    const { scheduled } = await cluster.client.call(QueuesService.describeQueue, { queue })
+    const { jobs } = await cluster.client.call(QueuesService.peekJobs, { queue, count: 1000 })
     return { scheduled, jobs: jobs.map((job) => JSON.stringify([job.delivery?.partition, contentOf(job)])).sort() }
   })
 }
@@ -81,23 +88,23 @@ async function byTopic(
 }
 
 async function describeTopic(
-  site: BackupTestCluster,
+  cluster: BackupTestCluster,
   { name, partitions, replicationFactor }: TopicMetadata,
 ): Promise<unknown> {
-  const { admin } = site.client
+  const { admin } = cluster.client
   const configs = (await admin.describeTopicConfig(name)).map(({ key, value }) => `${key}=${value}`)
   const offsetResults = await admin.listOffsets(
     partitions.map(({ partition }) => ({ topic: name, partition, position: 'latest' })),
   )
   for (const { error } of offsetResults) assert.equal(error, null)
-  // A queue's offset ranges are omitted, because each cluster deletes finished jobs at different times.
+  // A queue's offset ranges are omitted, because the two clusters delete finished jobs at different times.
   // The other observations show the jobs with their offsets.
   if (isQueue(name)) return { replicationFactor, configs, partitionCount: partitions.length }
   // The offsets of an emptied partition may differ, because deleting all records also writes a control batch.
   const ranges = offsetResults.map(({ logStartOffset: start, visibleEnd: end }) =>
     start === end && end > 0 ? 'emptied' : [start, end],
   )
-  return { replicationFactor, configs, ranges, records: name === COMPACTED_TOPIC ? null : await site.records(name) }
+  return { replicationFactor, configs, ranges, records: name === COMPACTED_TOPIC ? null : await cluster.records(name) }
 }
 
 function latestValues(records: readonly SeenRecord[]): SeenRecord[] {
@@ -105,8 +112,8 @@ function latestValues(records: readonly SeenRecord[]): SeenRecord[] {
   return [...latest.values()].filter(({ value }) => value !== null).sort((a, b) => a.offset - b.offset)
 }
 
-async function describeGroups(site: BackupTestCluster): Promise<unknown> {
-  const { admin } = site.client
+async function describeGroups(cluster: BackupTestCluster): Promise<unknown> {
+  const { admin } = cluster.client
   const { groups, errors } = await admin.listGroups()
   assert.deepEqual(errors, [])
   const described = groups.map(async ({ groupId, state, protocolType, isClassic }) => {
@@ -114,7 +121,7 @@ async function describeGroups(site: BackupTestCluster): Promise<unknown> {
       if (isStratalogError(error, 'INCONSISTENT_GROUP_PROTOCOL')) return []
       throw error
     })
-    const offsets = await Promise.all(committed.map((offset) => describeOffset(site, offset)))
+    const offsets = await Promise.all(committed.map((offset) => describeOffset(cluster, offset)))
     return { groupId, state, protocolType, isClassic, offsets: offsets.sort() }
   })
   return await Promise.all(described)
@@ -133,9 +140,9 @@ async function describeOffset(
   return `${topic}-${partition}@${isAtStart ? 'start' : offset} ${metadata}`
 }
 
-async function listKafkaGroups(site: BackupTestCluster): Promise<unknown> {
-  const lists = site.brokers.map(async (_, index) => {
-    using kafka = await site.connectKafka(index + 1)
+async function listKafkaGroups(cluster: BackupTestCluster): Promise<unknown> {
+  const lists = cluster.brokers.map(async (_, index) => {
+    using kafka = await cluster.connectKafka(index + 1)
     const { errorCode, groups } = await kafka.call(ListGroups, 5, {})
     assert.equal(errorCode, 0)
     return groups.map(({ groupId, groupType, groupState, protocolType }) =>
@@ -145,9 +152,9 @@ async function listKafkaGroups(site: BackupTestCluster): Promise<unknown> {
   return (await Promise.all(lists)).flat().sort()
 }
 
-async function describeShareGroups(site: BackupTestCluster, topics: readonly TopicMetadata[]): Promise<unknown> {
+async function describeShareGroups(cluster: BackupTestCluster, topics: readonly TopicMetadata[]): Promise<unknown> {
   const described = SHARE_GROUPS.map(async (groupId) => {
-    using kafka = await site.connectKafkaCoordinator(groupId)
+    using kafka = await cluster.connectKafkaCoordinator(groupId)
     const resources = [{ resourceType: GROUP_RESOURCE, resourceName: groupId, configurationKeys: null }]
     const [result] = (await kafka.call(DescribeConfigs, 4, { resources })).results
     assert.equal(result!.errorCode, 0)
@@ -162,7 +169,7 @@ async function describeShareGroups(site: BackupTestCluster, topics: readonly Top
       records: await byTopic(
         topics,
         (name) => name === 'shared',
-        ({ name }) => describeQueue(site, name, groupId),
+        ({ name }) => describeQueue(cluster, name, groupId),
       ),
     }
   })

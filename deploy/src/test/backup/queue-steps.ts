@@ -1,4 +1,7 @@
-/** Steps of a random history that change queues. No lock, delay or retry backoff expires while the history runs. */
+/**
+ * The queue operations of the randomized backup test, whose sequence of operations is called a *history*. No lock,
+ * delay or retry backoff expires while a history runs.
+ */
 import assert from 'node:assert/strict'
 import { QueueAdminService, QueuesService, type stratalog } from '@stratalog/proto'
 import { groupsOf, type History, HOUR_MS, JOB_IDS, QUEUES } from './history.ts'
@@ -14,10 +17,10 @@ async function randomQueue(history: History): Promise<string> {
     byKey: queue === 'keyed',
     partitionCount: queue === 'keyed' ? 2 : 0,
   }
-  const { client } = history.site
+  const { client } = history.cluster
   const { created } = await client.call(QueuesService.createQueue, { queue, ...options })
-  // An empty request registers the other groups now. A group that started later would see whichever finished jobs
-  // happen not to be deleted yet.
+  // Register the other groups now, with an empty request. If a group started later, its jobs would depend on timing,
+  // because it would receive the finished jobs that have not been deleted yet.
   for (const group of created ? groupsOf(queue).slice(1) : [])
     await client.call(QueuesService.settleJobs, { queue, group })
   return queue
@@ -35,7 +38,7 @@ function randomJob(history: History, queue: string): stratalog.v1.DelayedJob.$Pr
 async function putJobs(history: History, queue: string): Promise<void> {
   const jobs = Array.from({ length: history.between(2, 6) }, () => randomJob(history, queue))
   if (history.chance(0.4)) jobs.push({ ...randomJob(history, queue), id: history.pick(JOB_IDS), unlessPut: true })
-  await history.site.client.call(QueuesService.delayJobs, { queue, jobs })
+  await history.cluster.client.call(QueuesService.delayJobs, { queue, jobs })
 }
 
 /**
@@ -43,13 +46,13 @@ async function putJobs(history: History, queue: string): Promise<void> {
  * @param outcomeOf returns a job's outcome, or null to leave the job in flight.
  * @returns the results that were reported.
  */
-async function work(
+async function takeAndSettleJobs(
   history: History,
   queue: string,
   group: string,
   outcomeOf: () => Outcome | null,
 ): Promise<stratalog.v1.JobResult.$Properties[]> {
-  const { client } = history.site
+  const { client } = history.cluster
   const start = { queue, group, lockMs: HOUR_MS }
   const { jobs } = await client.call(QueuesService.takeJobs, { start, count: history.between(1, 5), waitMs: 50 })
   const results = jobs.flatMap(({ delivery }) => {
@@ -62,7 +65,7 @@ async function work(
 }
 
 export async function changeQueue(history: History): Promise<void> {
-  const { client } = history.site
+  const { client } = history.cluster
   const queue = await randomQueue(history)
   await putJobs(history, queue)
   const group = history.pick(groupsOf(queue))
@@ -75,7 +78,7 @@ export async function changeQueue(history: History): Promise<void> {
     if (last) await client.call(QueueAdminService.removeJob, { queue, group, id: `${last.partition}@${last.offset}` })
   }
   const outcomes = [{ done: true }, { done: true }, { retry: { delayMs: 20 * HOUR_MS } }, null]
-  await work(history, queue, group, () => history.pick(outcomes))
+  await takeAndSettleJobs(history, queue, group, () => history.pick(outcomes))
 }
 
 /** Sets a group's pause state, bindings and rate limit. The rate limit is too high to be reached. */
@@ -83,7 +86,7 @@ export async function changeQueueControls(history: History): Promise<void> {
   const queue = await randomQueue(history)
   const headers = [{ key: 'trace' }, { key: 'region', value: history.pick([Buffer.of(0xff, 0), Buffer.alloc(0)]) }]
   const bindings = [{ keyPattern: history.pick(['ann', '*', '#']) }, { headers }]
-  await history.site.client.call(QueueAdminService.alterQueue, {
+  await history.cluster.client.call(QueueAdminService.alterQueue, {
     queue,
     group: history.pick(groupsOf(queue)),
     paused: history.chance(0.3),
@@ -92,25 +95,27 @@ export async function changeQueueControls(history: History): Promise<void> {
   })
 }
 
-/** Fails jobs, and sometimes works on the dead letters. */
+/** Fails jobs so that they become dead letters, and sometimes processes some of those. */
 export async function addDeadLetters(history: History): Promise<void> {
-  const { client } = history.site
+  const { client } = history.cluster
   const queue = await randomQueue(history)
   await putJobs(history, queue)
   const takenCount = async (): Promise<number> => (await client.call(QueuesService.describeQueue, { queue })).taken
   const takenBefore = await takenCount()
-  await work(history, queue, queue, () => ({ fail: 'the handler has failed' }))
-  // A job counts as taken until its dead letter is written. A backup in between may restore that letter twice.
+  await takeAndSettleJobs(history, queue, queue, () => ({ fail: 'the handler has failed' }))
+  // A job counts as taken until its dead letter is written. Wait for that, because restoring a backup taken in
+  // between could duplicate the dead letter.
   await eventually(async () =>
     assert.ok((await takenCount()) <= takenBefore, 'the jobs have moved to the dead letters'),
   )
   await client.call(QueuesService.settleJobs, { queue })
-  const dead = `${queue}.dead`
-  if (history.chance(0.4)) await work(history, dead, dead, () => history.pick([{ done: true }, null]))
+  const deadLetterQueue = `${queue}.dead`
+  if (history.chance(0.4))
+    await takeAndSettleJobs(history, deadLetterQueue, deadLetterQueue, () => history.pick([{ done: true }, null]))
 }
 
 export async function changeDelayedJobs(history: History): Promise<void> {
-  const { client } = history.site
+  const { client } = history.cluster
   const queue = await randomQueue(history)
   const jobs = Array.from({ length: history.between(1, 4) }, () => ({
     ...randomJob(history, queue),
@@ -122,11 +127,12 @@ export async function changeDelayedJobs(history: History): Promise<void> {
 }
 
 export async function changeSchedule(history: History): Promise<void> {
-  const { client } = history.site
+  const { client } = history.cluster
   const queue = await randomQueue(history)
   const id = history.pick(['report', 'cleanup'])
   // The cron expression names a time so rare that it does not come while a test runs.
-  const times = history.pick([{ everyMs: 20 * HOUR_MS }, { cron: '17 3 29 2 *', timeZone: 'Europe/Berlin' }])
+  const recurrence = history.pick([{ everyMs: 20 * HOUR_MS }, { cron: '17 3 29 2 *', timeZone: 'Europe/Berlin' }])
   if (history.chance(0.2)) await client.call(QueuesService.cancelJob, { queue, id })
-  else await client.call(QueuesService.delayJobs, { queue, jobs: [{ ...randomJob(history, queue), id, ...times }] })
+  else
+    await client.call(QueuesService.delayJobs, { queue, jobs: [{ ...randomJob(history, queue), id, ...recurrence }] })
 }

@@ -145,7 +145,7 @@ test('a repeated restore neither fails on jobs that have become due nor enqueues
   await source.run('backup', directory.path, '--topic', 'late')
   target.passTime(2 * HOUR_MS)
   await target.run('restore', directory.path)
-  await target.whenNothingIsDue('late')
+  await target.waitUntilNoJobIsDue('late')
   await target.client.call(QueuesService.cancelJob, { queue: 'late', id: 'c' })
   await target.run('restore', directory.path)
   assert.deepEqual(await waiting(target, 'late'), ['due'])
@@ -192,7 +192,7 @@ test('no job is lost from a backup that is taken while workers finish, fail and 
   await working
   await target.run('restore', directory.path)
   await eventually(async () => {
-    await Promise.all(['busy', 'busy.dead'].map((queue) => target.whenNothingIsDue(queue)))
+    await Promise.all(['busy', 'busy.dead'].map((queue) => target.waitUntilNoJobIsDue(queue)))
     const results = (await target.records('results')).map(({ value }) => value)
     const found = new Set([...results, ...(await waiting(target, 'busy')), ...(await waiting(target, 'busy.dead'))])
     assert.deepEqual(

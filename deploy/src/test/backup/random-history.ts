@@ -1,6 +1,7 @@
 /**
- * Builds a random history with every kind of state on real brokers, and takes incremental backups at random points.
- * Then restores the last backup into an empty cluster, and compares what clients can observe in both clusters.
+ * A randomized test of backup and restore. It runs random steps that create every kind of state on real brokers, and
+ * takes incremental backups at random points. Then it restores the last backup into an empty cluster, and compares what
+ * clients can observe in both clusters.
  * The seed determines the steps, though not the brokers' timing.
  */
 import assert from 'node:assert/strict'
@@ -8,7 +9,7 @@ import { QueuesService, type StateKind } from '@stratalog/proto'
 import { BackupDirectory } from '../../cli/backup/backup-directory.ts'
 import { takeBackup } from '../../cli/backup/take-backup.ts'
 import { TemporaryDirectory } from '../temporary-directory.ts'
-import { killedAt } from './failing-files.ts'
+import { filesKilledAtOperation } from './failing-files.ts'
 import { History, HOUR_MS, JOB_IDS, QUEUES } from './history.ts'
 import { observe, observeJobs } from './observations.ts'
 import { BackupTestCluster, eventually } from './site.ts'
@@ -27,10 +28,10 @@ export async function runRandomHistory(seed: number): Promise<void> {
     'topic.defaults.retention.ms': seed % 2 === 0 ? -1 : 1000 * HOUR_MS,
   })
   const history = new History(source, seed)
-  if (history.chance(0.5)) await killedBackup(history, path, history.between(0, 12))
+  if (history.chance(0.5)) await runKilledBackup(history, path, history.between(0, 12))
   for (const kind of drawKinds(history)) {
     await STEPS[kind](history)
-    if (history.chance(0.05)) await killedBackup(history, path, history.between(0, 80))
+    if (history.chance(0.05)) await runKilledBackup(history, path, history.between(0, 80))
     if (history.chance(kind === 'compacted-topic' ? 0.6 : 0.1)) await backUp(history, path)
   }
   await endTransaction(history)
@@ -42,10 +43,10 @@ export async function runRandomHistory(seed: number): Promise<void> {
   await target.run('restore', path)
   if (history.chance(0.3)) await target.run('restore', path)
   if (history.chance(0.3)) await target.restart()
-  // Jobs in flight are redelivered after a restore as after a restart.
+  // A restore redelivers the jobs that were in flight. So does a restart, which makes the source comparable.
   await source.restart()
   await assertEqual(source, target, observe)
-  await assertSameFuture(source, target)
+  await assertSameBehaviorOverTime(source, target)
 }
 
 function drawKinds(history: History): StateKind[] {
@@ -58,13 +59,13 @@ function drawKinds(history: History): StateKind[] {
 }
 
 async function backUp(history: History, path: string): Promise<void> {
-  const topics = await history.site.topics()
+  const topics = await history.cluster.topics()
   const options = [
     ...(history.endTransaction === null ? [] : ['--transaction-wait', '1ms']),
     ...(history.chance(0.2) ? ['--prune'] : []),
     ...(history.chance(0.15) && topics.length > 0 ? ['--topic', history.pick(topics).name] : []),
   ]
-  await history.site.run('backup', path, ...options)
+  await history.cluster.run('backup', path, ...options)
   await endTransaction(history)
 }
 
@@ -74,8 +75,8 @@ async function endTransaction(history: History): Promise<void> {
 }
 
 /** Runs a backup that is killed at file operation number `operation`. It completes if it needs fewer operations. */
-async function killedBackup({ site }: History, path: string, operation: number): Promise<void> {
-  using folder = new BackupDirectory(path, killedAt(operation))
+async function runKilledBackup({ cluster }: History, path: string, operation: number): Promise<void> {
+  using folder = new BackupDirectory(path, filesKilledAtOperation(operation))
   const options = {
     topics: [],
     withAccess: true,
@@ -90,7 +91,7 @@ async function killedBackup({ site }: History, path: string, operation: number):
     onMissed: () => undefined,
     onLostFile: () => undefined,
   }
-  await takeBackup(site.client, folder, options).catch((error: unknown) => assert.match(String(error), /killed/))
+  await takeBackup(cluster.client, folder, options).catch((error: unknown) => assert.match(String(error), /killed/))
 }
 
 /**
@@ -100,7 +101,7 @@ async function killedBackup({ site }: History, path: string, operation: number):
 async function assertEqual(
   source: BackupTestCluster,
   target: BackupTestCluster,
-  observation: (site: BackupTestCluster) => Promise<unknown>,
+  observation: (cluster: BackupTestCluster) => Promise<unknown>,
 ): Promise<void> {
   await eventually(async () => {
     const [expected, actual] = await Promise.all([observation(source), observation(target)])
@@ -109,17 +110,17 @@ async function assertEqual(
 }
 
 /** Asserts that both clusters deduplicate the same job ids, and enqueue the same jobs as time passes. */
-async function assertSameFuture(source: BackupTestCluster, target: BackupTestCluster): Promise<void> {
-  const sites = [source, target]
+async function assertSameBehaviorOverTime(source: BackupTestCluster, target: BackupTestCluster): Promise<void> {
+  const clusters = [source, target]
   const queues = (await source.topics()).map(({ name }) => name).filter((name) => QUEUES.includes(name))
   const jobs = JOB_IDS.slice(0, 2).map((id) => ({ id, unlessPut: true, value: Buffer.from('again') }))
   const putAgain = ({ client }: BackupTestCluster): Promise<unknown> =>
     Promise.all(queues.map((queue) => eventually(() => client.call(QueuesService.delayJobs, { queue, jobs }))))
-  await Promise.all(sites.map(putAgain))
+  await Promise.all(clusters.map(putAgain))
   await assertEqual(source, target, observeJobs)
   for (const passedMs of [12 * HOUR_MS, 36 * HOUR_MS]) {
-    for (const site of sites) site.passTime(passedMs - site.passedMs)
-    await Promise.all(sites.flatMap((site) => queues.map((queue) => site.whenNothingIsDue(queue))))
+    for (const cluster of clusters) cluster.passTime(passedMs - cluster.clockAdvanceMs)
+    await Promise.all(clusters.flatMap((cluster) => queues.map((queue) => cluster.waitUntilNoJobIsDue(queue))))
     await assertEqual(source, target, observeJobs)
   }
 }

@@ -17,7 +17,7 @@ export interface SeenRecord {
   readonly headers: readonly (readonly [string, string | null])[]
 }
 
-const DEADLINE_MS = 30_000
+const TIMEOUT_MS = 30_000
 const POLL_MS = { first: 10, max: 2000 }
 const SETTINGS = {
   'log.cleaner.backoff.ms': 100,
@@ -32,7 +32,7 @@ export class BackupTestCluster implements AsyncDisposable {
   readonly client: Client
   readonly producer: Producer
   /** How far the brokers' clock has been advanced. */
-  passedMs = 0
+  clockAdvanceMs = 0
 
   private constructor(brokers: readonly TestBroker[]) {
     this.brokers = brokers
@@ -62,7 +62,7 @@ export class BackupTestCluster implements AsyncDisposable {
     return (await this.client.admin.listTopics()).sort((a, b) => (a.name < b.name ? -1 : 1))
   }
 
-  /** The committed records, by partition and offset. */
+  /** Reads the topic's committed records, sorted by partition and offset. */
   async records(topic: string): Promise<SeenRecord[]> {
     await using consumer = createConsumer(this.client)
     const found: SeenRecord[] = []
@@ -91,14 +91,14 @@ export class BackupTestCluster implements AsyncDisposable {
 
   passTime(ms: number): void {
     for (const broker of this.brokers) broker.passTime(ms)
-    this.passedMs += ms
+    this.clockAdvanceMs += ms
   }
 
-  async whenNothingIsDue(queue: string): Promise<void> {
+  async waitUntilNoJobIsDue(queue: string): Promise<void> {
     await eventually(async () => {
       const { jobs } = await this.client.call(BackupService.exportDelayedJobs, { queue })
       assert.ok(
-        jobs.every(({ dueMs }) => dueMs! > Date.now() + this.passedMs),
+        jobs.every(({ dueMs }) => dueMs! > Date.now() + this.clockAdvanceMs),
         `${queue} has due jobs`,
       )
     })
@@ -114,9 +114,9 @@ export function textOf(bytes: Uint8Array | null | undefined): string | null {
   return bytes ? Buffer.from(bytes).toString('latin1') : null
 }
 
-/** Repeats a check until it does not throw. Throws its last error at the deadline. */
-export async function eventually<Result>(check: () => Promise<Result>, deadlineMs = DEADLINE_MS): Promise<Result> {
-  const endMs = performance.now() + deadlineMs
+/** Repeats a check until it does not throw. Throws its last error after the timeout. */
+export async function eventually<Result>(check: () => Promise<Result>, timeoutMs = TIMEOUT_MS): Promise<Result> {
+  const endMs = performance.now() + timeoutMs
   for (let pauseMs = POLL_MS.first; ; pauseMs = Math.min(POLL_MS.max, pauseMs * 1.5)) {
     try {
       return await check()

@@ -1,4 +1,4 @@
-/** A step of a random history for every kind of state. */
+/** The steps of randomized backup tests: for each kind of cluster state, a function that changes it at random. */
 import type { StateKind } from '@stratalog/proto'
 import { changeClassicGroup, changeConsumerGroup, changeShareGroup } from './group-steps.ts'
 import { type History, PASSWORDS, PLAIN_TOPICS, USERS } from './history.ts'
@@ -24,14 +24,14 @@ export const STEPS: Readonly<Record<StateKind, (history: History) => Promise<voi
 }
 
 async function changeUser(history: History): Promise<void> {
-  const { security } = history.site.client.admin
+  const { security } = history.cluster.client.admin
   const user = history.pick(USERS)
   await security.setPassword(user, history.pick(PASSWORDS))
   if (history.chance(0.2)) await security.removeUser(user)
 }
 
 async function changeAcl(history: History): Promise<void> {
-  const { security } = history.site.client.admin
+  const { security } = history.cluster.client.admin
   const principal = `User:${history.pick(USERS)}`
   if (history.chance(0.2)) await security.deleteAcls([{ principal }])
   const operation = history.pick(['read', 'write'] as const)
@@ -45,7 +45,7 @@ async function changeQuota(history: History): Promise<void> {
   const entity = history.pick([{ user: 'ann' }, { clientId: 'reports' }, { user: 'bob', clientId: null }])
   const key = history.pick(['producer_byte_rate', 'consumer_byte_rate'] as const)
   const change = history.chance(0.2) ? { unset: [key] } : { set: { [key]: history.between(1, 9) * 1_000_000 } }
-  await history.site.client.admin.security.setQuotas(entity, change)
+  await history.cluster.client.admin.security.setQuotas(entity, change)
 }
 
 async function changeSetting(history: History): Promise<void> {
@@ -55,5 +55,5 @@ async function changeSetting(history: History): Promise<void> {
     [1, 'log.scrub.interval.ms', String(history.between(1, 9) * 86_400_000)],
   ] as const)
   const change = history.chance(0.2) ? { unset: [key] } : { set: { [key]: value } }
-  await history.site.client.admin.alterBrokerConfig(brokerId, change)
+  await history.cluster.client.admin.alterBrokerConfig(brokerId, change)
 }

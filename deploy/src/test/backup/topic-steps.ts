@@ -1,4 +1,4 @@
-/** Steps of a random history that change topics. */
+/** The steps that change topics in the randomized backup test. A `History` is the state of one random run. */
 import assert from 'node:assert/strict'
 import { clientBatch, WireClient } from '@stratalog/broker/testing'
 import { formatAddress } from '@stratalog/client'
@@ -17,8 +17,8 @@ export const COMPACTED_TOPIC_CONFIGS: Readonly<Record<string, string>> = {
 }
 
 export async function changeTopic(history: History): Promise<void> {
-  const { admin } = history.site.client
-  const topic = await history.topic(history.pick(PLAIN_TOPICS))
+  const { admin } = history.cluster.client
+  const topic = await history.ensureTopic(history.pick(PLAIN_TOPICS))
   const { name, partitions } = topic
   const draw = history.between(0, 9)
   if (draw === 0) return await admin.deleteTopic(name)
@@ -27,7 +27,7 @@ export async function changeTopic(history: History): Promise<void> {
   if (draw === 2) await admin.alterTopicConfig(name, { set: { 'retention.ms': history.pick(['-1', '8640000000']) } })
   if (draw === 3) await admin.alterTopicConfig(name, { set: { 'message.timestamp.type': 'LogAppendTime' } })
   if (draw === 4 || draw === 5) {
-    const { partition, offset } = await history.position(topic)
+    const { partition, offset } = await history.randomPosition(topic)
     await admin.deleteRecords({ topic: name, partition, beforeOffset: offset })
   }
   const { partition, replicas } = history.pick(partitions)
@@ -35,7 +35,7 @@ export async function changeTopic(history: History): Promise<void> {
 }
 
 async function produce(history: History, topic: string, partitionCount: number): Promise<void> {
-  await using producer = createProducer({ bootstrap: history.site.bootstrap }, { compression: history.pick(CODECS) })
+  await using producer = createProducer({ bootstrap: history.cluster.bootstrap }, { compression: history.pick(CODECS) })
   const sends = Array.from({ length: history.between(1, 12) }, () => {
     return producer.send({
       topic,
@@ -50,9 +50,9 @@ async function produce(history: History, topic: string, partitionCount: number):
 
 /** Overwrites and deletes keys, and usually waits until compaction has removed the old values and the tombstones. */
 export async function changeCompactedTopic(history: History): Promise<void> {
-  const { site } = history
-  const { admin } = site.client
-  const { name: topic } = await history.topic(COMPACTED_TOPIC, {
+  const { cluster } = history
+  const { admin } = cluster.client
+  const { name: topic } = await history.ensureTopic(COMPACTED_TOPIC, {
     ...COMPACTED_TOPIC_CONFIGS,
     'segment.ms': String(HOUR_MS),
   })
@@ -65,12 +65,12 @@ export async function changeCompactedTopic(history: History): Promise<void> {
     await send(history.pick(KEYS), history.chance(0.35) ? null : history.uniqueValue())
   }
   if (history.chance(0.75)) {
-    // Removing this tombstone takes a second round of compaction, which also merges batches.
+    // This extra tombstone forces the wait below to last for a second round of compaction, which also merges batches.
     await send('marker', null)
     await setSegmentMs(1)
     await eventually(async () => {
       await send('filler', Buffer.from('x'))
-      const records = (await site.records(topic)).filter(({ key }) => key !== 'filler')
+      const records = (await cluster.records(topic)).filter(({ key }) => key !== 'filler')
       assert.equal(new Set(records.map(({ key }) => key)).size, records.length, 'old values are removed')
       assert.ok(
         records.every(({ value }) => value !== null),
@@ -85,28 +85,28 @@ export async function changeCompactedTopic(history: History): Promise<void> {
 
 /** Commits or aborts a transaction, or leaves it open until after the next backup. */
 export async function runTransaction(history: History): Promise<void> {
-  const { name: topic } = await history.topic('ledger')
+  const { name: topic } = await history.ensureTopic('ledger')
   const end = await openTransaction(history, topic)
-  // An acknowledged record that the open transaction hides from readers.
-  if (history.chance(0.5)) await history.site.producer.send({ topic, partition: 0, value: history.uniqueValue() })
-  const isCommitted = history.chance(0.7)
-  if (history.endTransaction === null && history.chance(0.3)) history.endTransaction = () => end(isCommitted)
-  else await end(isCommitted)
+  // An acknowledged record that the open transaction hides from read-committed consumers.
+  if (history.chance(0.5)) await history.cluster.producer.send({ topic, partition: 0, value: history.uniqueValue() })
+  const shouldCommit = history.chance(0.7)
+  if (history.endTransaction === null && history.chance(0.3)) history.endTransaction = () => end(shouldCommit)
+  else await end(shouldCommit)
 }
 
 /**
- * Opens a transaction that writes records and stages an offset. It uses the wire protocol, because the producer would
- * buffer a small transaction until its commit.
+ * Opens a transaction that writes records and includes a group's offset. It uses the wire protocol, because the
+ * producer would buffer a small transaction until its commit.
  * @returns a function that ends the transaction.
  */
 export async function openTransaction(history: History, topic: string): Promise<(commit: boolean) => Promise<void>> {
-  const { client } = history.site
+  const { client } = history.cluster
   const groupId = 'exactly-once'
   const { transactions } = await client.call(TransactionsService.init, { count: 1, timeoutMs: 600_000 })
   const transaction = { producerId: transactions[0]!.producerId!, producerEpoch: transactions[0]!.producerEpoch ?? 0 }
   const options = { ...transaction, recordCount: 2, transactional: true, timestamp: Date.now() }
   const recordBatch = clientBatch(history.uniqueValue().toString('hex'), options)
-  const offset = await eventually(() => produceBatch(history.site, topic, recordBatch))
+  const offset = await eventually(() => produceBatch(history.cluster, topic, recordBatch))
   await client.groups.commitOffsets(groupId, [{ topic, partition: 0, offset }], null, { transaction })
   return async (commit) => {
     const ending = { transaction, commit, partitions: [{ topic, partition: 0 }], groupIds: [groupId] }

@@ -14,7 +14,7 @@ import { DevCluster } from '../../cli/cluster/dev-cluster.ts'
 import { TemporaryDirectory } from '../temporary-directory.ts'
 
 const DEADLINE_MS = 120_000
-/** Poll interval for conditions; each cluster query costs all brokers some work. */
+/** Poll interval for conditions. It is not shorter because each cluster query puts load on all brokers. */
 const POLL_MS = 100
 /** The delay between two records of each sender. */
 const SEND_INTERVAL_MS = 20
@@ -30,35 +30,35 @@ interface Acknowledged {
 export class TestCluster implements AsyncDisposable {
   readonly brokers: DevCluster
   readonly client: Client
-  readonly #folder: TemporaryDirectory
+  readonly #directory: TemporaryDirectory
   readonly #acknowledged = new Map<string, Acknowledged>()
   #sentCount = 0
 
-  private constructor(brokers: DevCluster, folder: TemporaryDirectory) {
+  private constructor(brokers: DevCluster, directory: TemporaryDirectory) {
     this.brokers = brokers
-    this.#folder = folder
+    this.#directory = directory
     this.client = createClient({ bootstrap: brokers.bootstrap })
   }
 
   static async start(brokerCount = 3, settings: Readonly<Record<string, string>> = {}): Promise<TestCluster> {
-    const folder = new TemporaryDirectory()
+    const directory = new TemporaryDirectory()
     const brokers = await DevCluster.start({
       brokerCount,
-      dataDir: folder.path,
+      dataDir: directory.path,
       basePort: 0,
       settings: { 'log.level': 'info', 'shutdown.grace.ms': '2000', ...settings },
     })
-    return new TestCluster(brokers, folder)
+    return new TestCluster(brokers, directory)
   }
 
   /** Data directory of a broker. */
   dataDir(brokerId: number): string {
-    return join(this.#folder.path, `broker-${brokerId}`)
+    return join(this.#directory.path, `broker-${brokerId}`)
   }
 
   /** Directory for brokers that a test adds itself. */
   get path(): string {
-    return this.#folder.path
+    return this.#directory.path
   }
 
   /** Creates a topic with replication factor 3. */
@@ -121,7 +121,7 @@ export class TestCluster implements AsyncDisposable {
   }
 
   /** Resolves when `condition` holds; a condition that throws is retried. */
-  async until(condition: () => Promise<boolean>, failure: () => string): Promise<void> {
+  async until(condition: () => Promise<boolean>, failureMessage: () => string): Promise<void> {
     const deadlineMs = performance.now() + DEADLINE_MS
     let cause: unknown
     while (performance.now() < deadlineMs) {
@@ -132,13 +132,13 @@ export class TestCluster implements AsyncDisposable {
       }
       await delay(POLL_MS)
     }
-    throw new Error(failure(), { cause })
+    throw new Error(failureMessage(), { cause })
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.client.close()
     await this.brokers.stop()
-    this.#folder[Symbol.dispose]()
+    this.#directory[Symbol.dispose]()
   }
 
   async #sendOne(producer: Producer, topic: string): Promise<void> {

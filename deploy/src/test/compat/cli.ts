@@ -1,10 +1,10 @@
-/** The CLI of this checkout, for the compatibility checks. */
+/** Runs this checkout's CLI against a cluster, for the compatibility checks between releases. */
 import assert from 'node:assert/strict'
 import { setTimeout as delay } from 'node:timers/promises'
 import { runCommand } from '../run-command.ts'
 
-const DEADLINE_MS = 120_000
-const POLL_MS = 200
+const HEALTH_TIMEOUT_MS = 120_000
+const POLL_INTERVAL_MS = 200
 
 export class Cli {
   readonly #bootstrap: string
@@ -33,12 +33,12 @@ export class Cli {
   }
 
   async awaitHealthy(): Promise<void> {
-    const deadlineMs = performance.now() + DEADLINE_MS
+    const deadlineMs = performance.now() + HEALTH_TIMEOUT_MS
     for (;;) {
       const { status, stdout, stderr } = await runCommand(['cluster', 'health'], { bootstrap: this.#bootstrap })
       if (status === 0) return
       assert.ok(performance.now() < deadlineMs, `the cluster is not healthy:\n${stdout}${stderr}`)
-      await delay(POLL_MS)
+      await delay(POLL_INTERVAL_MS)
     }
   }
 }

@@ -1,7 +1,9 @@
 /**
- * The queries of the compatibility checks, by file name. Each archive of an earlier release's data stores the results
- * in `expected/`. A `.txt` file holds lines, which are compared in any order because each line identifies its record or
- * entry. A `.json` file holds one value.
+ * The CLI queries that the compatibility checks run against the data of an earlier release. Each query is keyed by the
+ * name of the file that holds its expected result, in the `expected/` directory of that release's data archive.
+ *
+ * A `.txt` file holds lines, which are compared in any order because each line identifies its record or entry. A
+ * `.json` file holds one value.
  */
 import type { Cli } from './cli.ts'
 

@@ -58,7 +58,7 @@ export class ExampleProgram {
     this.#ended = once(this.#child, 'close')
   }
 
-  /** Resolves when the output holds that text. */
+  /** Resolves when the program's output contains `text`. */
   async waitForOutput(text: string): Promise<void> {
     while (!this.output.includes(text)) {
       const end = await Promise.race([this.#ended, once(this.#child.stdout!, 'data').then(() => null)])

@@ -15,7 +15,7 @@ interface Package {
   readonly exports?: Readonly<Record<string, string | { readonly types?: string }>>
 }
 
-/** A fenced block of a page. */
+/** A fenced code block of a documentation page. */
 export interface Example {
   /** The page's path, relative to the repository's root. */
   readonly page: string

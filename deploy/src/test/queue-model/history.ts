@@ -1,4 +1,7 @@
-/** One random history: a real broker, the public clients of its queue, and the model that they must agree with. */
+/**
+ * The state of one history (a random sequence of queue operations) in a model-based test: a real broker, the clients of
+ * its queue, and the model that they must agree with.
+ */
 import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
 import { type Client, createClient, SILENT_LOGGER } from '@stratalog/client'
 import { createQueue, type Job, type Queue } from '@stratalog/consumer'
@@ -23,7 +26,7 @@ const BINDINGS: readonly [Parameters<Queue['setBindings']>[0], (spec: JobSpec) =
 
 /** A job in flight, with the dedicated worker that holds it and its entry in the model. */
 export interface HeldJob {
-  readonly worker: Queue<string>
+  readonly newWorker: Queue<string>
   readonly job: Job<string>
   readonly entry: Entry
 }
@@ -46,7 +49,7 @@ export class History implements AsyncDisposable {
     this.broker = broker
     this.client = this.connect()
     this.random = testRandom('queue model', seed)
-    this.#queues = new Map(GROUPS.map((group) => [group, this.worker(group)]))
+    this.#queues = new Map(GROUPS.map((group) => [group, this.newWorker(group)]))
   }
 
   static async start(seed: number): Promise<History> {
@@ -61,7 +64,7 @@ export class History implements AsyncDisposable {
     return this.#queues.get(group)!
   }
 
-  worker(group: string, client: Client = this.client): Queue<string> {
+  newWorker(group: string, client: Client = this.client): Queue<string> {
     return createQueue<string>(client, QUEUE, { group })
   }
 
@@ -115,12 +118,12 @@ export class History implements AsyncDisposable {
   }
 
   /** Closes the workers that hold jobs, without an acknowledgement. */
-  async dropHeld(): Promise<void> {
-    await Promise.all(this.heldJobs.splice(0).map(({ worker }) => worker.close({ timeoutMs: 0 })))
+  async abandonHeldJobs(): Promise<void> {
+    await Promise.all(this.heldJobs.splice(0).map(({ newWorker }) => newWorker.close({ timeoutMs: 0 })))
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.dropHeld()
+    await this.abandonHeldJobs()
     await Promise.all([...this.#queues.values()].map((queue) => queue.close({ timeoutMs: 0 })))
     await this.client.close()
     await this.broker.close({ timeoutMs: 0 })

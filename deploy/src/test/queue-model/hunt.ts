@@ -1,4 +1,7 @@
-/** Runs in a child process with a mutant: tries random histories until one of them fails. */
+/**
+ * The child process of the queue's mutation tests. It runs random sequences of queue operations against code with an
+ * injected bug, one sequence per seed, until the queue disagrees with the reference model.
+ */
 import { huntSeeds } from '@stratalog/broker/simulation'
 import { runQueueHistory } from './run-history.ts'
 

@@ -1,5 +1,5 @@
 /**
- * An in-memory model of the guarantees in docs/queues.md for one queue. Time is counted in days, because a history
+ * An in-memory model of the guarantees in docs/queues.md for one queue. Time is counted in days, because the test
  * advances the broker's date by whole days and every delay expires partway through a day.
  *
  * The model does not predict which job a worker receives, only which ones it may receive.
@@ -12,6 +12,7 @@ export interface JobSpec {
   readonly value: string
   readonly key: string | null
   readonly region: string
+  /** The id that the producer gives to the job. A second job with the same id on the same day is dropped. */
   readonly putId: string | null
   readonly priority: Priority
   readonly attemptsMax: number | null
@@ -27,7 +28,7 @@ export interface Entry {
   isTaken: boolean
   readyDay: number
   attempts: number
-  /** Whether a broker restart may have forgotten the last attempt. */
+  /** Whether the broker may not have counted the last attempt, because it restarted. */
   isAttemptUncertain: boolean
   /**
    * Whether the job may have crashed its worker: a worker was lost while it held this job and others. Only one suspect
@@ -39,7 +40,7 @@ export interface Entry {
 export interface DeadLetter {
   readonly spec: JobSpec
   readonly group: string
-  /** The handler's message; null if no handler threw. */
+  /** The message of the error that the handler threw; null if no handler threw. */
   readonly message: string | null
 }
 
@@ -86,7 +87,7 @@ export class QueueModel {
   }
 
   /** Whether a job with this id was enqueued today. */
-  isRecent(putId: string): boolean {
+  wasEnqueuedToday(putId: string): boolean {
     return this.#recentIds.has(putId)
   }
 

@@ -25,7 +25,7 @@ const MUTANTS: readonly PlantedBug<object>[] = [
   mutant(
     'dead-letters-the-neighbours-of-a-crash',
     'coordinator/queues/crash-isolation.ts',
-    '!(hadNeighbours || isPrefetched)',
+    '!(wasHeldWithOthers || isPrefetched)',
     'true',
   ),
   mutant(
@@ -49,7 +49,7 @@ const MUTANTS: readonly PlantedBug<object>[] = [
   mutant(
     'keeps-the-schedules-of-a-deleted-queue',
     'service/queues/delayed-job-binding.ts',
-    'if (topicId === null || (isReliable && marker.topicId !== topicId)) {',
+    'if (topicId === null || (isMarkerReliable && marker.topicId !== topicId)) {',
     'if (topicId === null) return\n    if (false) {',
   ),
 ]

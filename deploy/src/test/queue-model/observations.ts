@@ -1,11 +1,11 @@
-/** Compares what the read-only calls report with the model. */
+/** Compares the results of a real queue's read-only calls with the state of the test's in-memory model of the queue. */
 import assert from 'node:assert/strict'
 import { setTimeout as delay } from 'node:timers/promises'
 import { DEADLINE_MS, GROUPS, type History } from './history.ts'
 
 const POLL_MS = { first: 2, max: 200 }
 
-export async function listOf<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
+export async function toArray<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
   const list: Item[] = []
   for await (const item of items) list.push(item)
   return list
@@ -28,7 +28,7 @@ export async function eventually(check: () => Promise<void>): Promise<void> {
  * Asserts that the broker agrees with the model. It retries, because due jobs are enqueued and failed jobs are
  * dead-lettered in the background.
  */
-export async function assertAgreement(history: History): Promise<void> {
+export async function assertMatchesModel(history: History): Promise<void> {
   await eventually(async () => {
     await assertScheduledJobs(history)
     for (const group of GROUPS) await assertJobs(history, group)
@@ -45,7 +45,7 @@ async function assertJobs(history: History, group: string): Promise<void> {
     return readyDay > model.day ? 'delayed' : 'ready'
   })
   const expected = entries.map(({ spec }, index) => `${spec.value} ${states[index]} ${spec.key} ${spec.putId}`)
-  const actual = (await listOf(queue.jobs())).map((job) => `${job.value} ${job.state} ${job.key} ${job.putId}`)
+  const actual = (await toArray(queue.jobs())).map((job) => `${job.value} ${job.state} ${job.key} ${job.putId}`)
   assert.deepEqual(actual.sort(), expected.sort(), `jobs of ${group}: ${actual}; expected ${expected}`)
   const { ready, taken, delayed, scheduled } = await queue.stats()
   assert.deepEqual(
@@ -61,13 +61,13 @@ async function assertJobs(history: History, group: string): Promise<void> {
 
 async function assertScheduledJobs(history: History): Promise<void> {
   const queue = history.queue()
-  const jobs = [...(await listOf(queue.schedules())), ...(await listOf(queue.delayedJobs()))]
+  const jobs = [...(await toArray(queue.schedules())), ...(await toArray(queue.delayedJobs()))]
   const expected = [...history.model.scheduled].map(([id, { spec }]) => `${id} ${spec.value}`)
   assert.deepEqual(jobs.map(({ id, value }) => `${id} ${value}`).sort(), expected.sort())
 }
 
 async function assertDeadLetters(history: History): Promise<void> {
-  const letters = await listOf(history.queue().dead.jobs())
+  const letters = await toArray(history.queue().dead.jobs())
   const actual = letters.map(({ value, group, error }) => {
     const isThrown = error.message.startsWith('failure of')
     if (isThrown) assert.match(error.stack ?? '', /worker-steps\.ts/)

@@ -1,8 +1,11 @@
-/** Steps of a random history that perform operator actions or advance the clock. */
+/**
+ * Steps of the randomized queue test that perform operator actions or advance the clock. Each step is applied to both
+ * the real queue and a reference model. A `History` is one test run, with its broker, its model and a log of its steps.
+ */
 import assert from 'node:assert/strict'
 import { DEAD_SUFFIX } from '@stratalog/proto'
 import { DAY_MS, GROUPS, type History, QUEUE } from './history.ts'
-import { listOf } from './observations.ts'
+import { toArray } from './observations.ts'
 import { acknowledgeHeld } from './worker-steps.ts'
 
 /** Limits how far the steps advance the clock, so that no dead letter reaches its retention of 30 days. */
@@ -33,7 +36,7 @@ export async function togglePause(history: History): Promise<void> {
 export async function redrive(history: History): Promise<void> {
   const { model } = history
   const { dead } = history.queue()
-  const all = await listOf(dead.jobs())
+  const all = await toArray(dead.jobs())
   const letters = all.length === 0 || history.chance(0.5) ? all : [history.pick(all)]
   history.log.push(`redrive ${letters.map(({ value, group }) => `${value} of ${group}`)}`)
   assert.equal(await dead.retry(letters === all ? {} : { ids: letters.map(({ id }) => id) }), letters.length)
@@ -47,7 +50,7 @@ export async function redrive(history: History): Promise<void> {
 export async function removeJob(history: History): Promise<void> {
   const group = history.pick(GROUPS)
   const queue = history.queue(group)
-  const jobs = (await listOf(queue.jobs())).filter(({ state }) => state !== 'taken')
+  const jobs = (await toArray(queue.jobs())).filter(({ state }) => state !== 'taken')
   // The model cannot distinguish the runs of a schedule.
   const unique = jobs.filter(
     ({ value }) => history.model.entriesOf(group).filter(({ spec }) => spec.value === value).length === 1,
@@ -76,9 +79,9 @@ export async function addPartitions(history: History): Promise<void> {
 }
 
 /**
- * Restarts the broker. Jobs in flight are redelivered, and their last attempt may be forgotten. Held jobs that are
- * expired or on their last attempt are acknowledged first, because the model cannot predict whether they would be
- * dead-lettered.
+ * Restarts the broker. Jobs that workers hold are redelivered, and the interrupted attempt may not be counted. Those
+ * that are expired or on their final attempt are acknowledged first, because the model cannot predict whether they
+ * would be dead-lettered.
  */
 export async function restart(history: History): Promise<void> {
   const { model } = history
@@ -91,14 +94,14 @@ export async function restart(history: History): Promise<void> {
     model.release(entry)
     entry.isAttemptUncertain = true
   }
-  await history.dropHeld()
+  await history.abandonHeldJobs()
 }
 
 /** Deletes the queue and creates it again. The new queue must inherit nothing from the deleted one. */
 export async function recreate(history: History): Promise<void> {
   history.log.push('delete the queue')
   await history.client.admin.deleteTopic(QUEUE)
-  await history.dropHeld()
+  await history.abandonHeldJobs()
   const topics = await history.client.admin.listTopics()
   if (topics.some(({ name }) => name === QUEUE + DEAD_SUFFIX))
     await history.client.admin.deleteTopic(QUEUE + DEAD_SUFFIX)

@@ -1,4 +1,7 @@
-/** Steps that put jobs, with random combinations of options. */
+/**
+ * Steps of the model-based queue test that enqueue jobs with random combinations of options. Each step acts on both the
+ * real queue and the model of a History, which is one random test run.
+ */
 import assert from 'node:assert/strict'
 import type { PutOptions } from '@stratalog/consumer'
 import { DAY_MS, type History } from './history.ts'
@@ -10,8 +13,8 @@ const SCHEDULE_IDS = ['daily', 'cron'] as const
 export async function put(history: History): Promise<void> {
   const { model } = history
   // Schedule ids are included, because putting a job with the id of a schedule must not affect that schedule.
-  const ids = ['a', 'b', ...SCHEDULE_IDS.filter((id) => model.scheduled.has(id) && !model.isRecent(id))]
-  const spec = drawJob(history, history.chance(0.3) ? history.pick(ids) : null)
+  const ids = ['a', 'b', ...SCHEDULE_IDS.filter((id) => model.scheduled.has(id) && !model.wasEnqueuedToday(id))]
+  const spec = randomJobSpec(history, history.chance(0.3) ? history.pick(ids) : null)
   history.log.push(`put ${JSON.stringify(spec)}`)
   await history.queue().put(spec.value, optionsOf(spec))
   model.put(spec)
@@ -20,7 +23,7 @@ export async function put(history: History): Promise<void> {
 /** Puts several jobs concurrently. They must be enqueued in the order of the calls. */
 export async function putConcurrently(history: History): Promise<void> {
   const specs = Array.from({ length: history.random.integer(2, 6) }, () => {
-    const spec = drawJob(history, null)
+    const spec = randomJobSpec(history, null)
     return history.chance(0.3) ? { ...spec, putId: `id of ${spec.value}` } : spec
   })
   history.log.push(`put concurrently ${JSON.stringify(specs)}`)
@@ -29,7 +32,7 @@ export async function putConcurrently(history: History): Promise<void> {
 }
 
 export async function putDelayed(history: History): Promise<void> {
-  const first = { ...drawJob(history, history.chance(0.3) ? 'later' : null), hasTtl: false }
+  const first = { ...randomJobSpec(history, history.chance(0.3) ? 'later' : null), hasTtl: false }
   const count = first.putId === null ? history.random.integer(1, 5) : 1
   const specs = Array.from({ length: count }, () => ({ ...first, value: history.nextValue() }))
   const days = history.pick([1, 1, 2])
@@ -49,15 +52,15 @@ export async function putDelayed(history: History): Promise<void> {
 export async function declareSchedule(history: History): Promise<void> {
   const { model } = history
   const id = history.pick(SCHEDULE_IDS)
-  if (!model.scheduled.has(id) && model.isRecent(id)) return
-  const spec = model.scheduled.get(id)?.spec ?? { ...drawJob(history, id), key: null, hasTtl: false }
+  if (!model.scheduled.has(id) && model.wasEnqueuedToday(id)) return
+  const spec = model.scheduled.get(id)?.spec ?? { ...randomJobSpec(history, id), key: null, hasTtl: false }
   history.log.push(`schedule ${JSON.stringify(spec)}`)
   const times = id === 'daily' ? { everyMs: DAY_MS } : { cron: `0 ${CRON_HOUR} * * *` }
   await history.queue().put(spec.value, { ...optionsOf(spec), ...times })
   model.schedule(id, spec, id === 'daily')
 }
 
-/** A time far from now, so that it is reached only when the history advances the clock by a day. */
+/** The UTC hour of the cron schedule. It is 12 hours away, so it is reached only when the test skips a day. */
 const CRON_HOUR = (new Date().getUTCHours() + 12) % 24
 
 export async function cancel(history: History): Promise<void> {
@@ -67,7 +70,7 @@ export async function cancel(history: History): Promise<void> {
   assert.equal(await (history.chance(0.5) ? queue.cancel(id) : queue.removeJob(id)), history.model.scheduled.delete(id))
 }
 
-function drawJob(history: History, putId: string | null): JobSpec {
+function randomJobSpec(history: History, putId: string | null): JobSpec {
   return {
     value: history.nextValue(),
     key: history.pick(KEYS),

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { messageOf } from '@stratalog/proto'
 import { GROUPS, History } from './history.ts'
-import { assertAgreement } from './observations.ts'
+import { assertMatchesModel } from './observations.ts'
 import {
   addPartitions,
   passDays,
@@ -23,6 +23,7 @@ import { abandonPoll, acknowledge, acknowledgeHeld, crash, take, work } from './
 type Step = (history: History) => Promise<void> | void
 
 const STEP_COUNT = 30
+/** Each kind of step, with its relative probability of being chosen. */
 const WEIGHTS: readonly [Step, number][] = [
   [put, 16],
   [putConcurrently, 6],
@@ -51,7 +52,7 @@ export async function runQueueHistory(seed: number): Promise<void> {
     await history.create()
     for (let count = 0; count < STEP_COUNT; count++) {
       await history.pick(STEPS)(history)
-      await assertAgreement(history)
+      await assertMatchesModel(history)
     }
     await drain(history)
   } catch (cause) {
@@ -64,10 +65,10 @@ async function drain(history: History): Promise<void> {
   for (const held of history.heldJobs) await acknowledgeHeld(history, held)
   for (const group of history.model.paused) await history.queue(group).resume()
   history.model.paused.clear()
-  await assertAgreement(history)
+  await assertMatchesModel(history)
   passDays(history, 2)
-  await assertAgreement(history)
+  await assertMatchesModel(history)
   for (const group of GROUPS) await work(history, group, false)
   assert.deepEqual(history.model.entries, [])
-  await assertAgreement(history)
+  await assertMatchesModel(history)
 }

@@ -1,4 +1,7 @@
-/** Steps of workers: each delivery is checked against the model. */
+/**
+ * The worker steps of the randomized queue test. Each delivery is checked against a model of the queue. A `History` is
+ * the state of one random run.
+ */
 import assert from 'node:assert/strict'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Job } from '@stratalog/consumer'
@@ -13,13 +16,13 @@ const OUTCOMES = ['done', 'done', 'done', 'fail', 'retry now', 'retry now', 'ret
 export async function take(history: History): Promise<void> {
   const group = history.pick(GROUPS)
   await acknowledgeSuspects(history, group)
-  const isExpected = history.model.deliverable(group).length > 0
-  const worker = history.worker(group)
-  const job = await worker.take({ waitMs: isExpected ? DEADLINE_MS : 0 })
+  const isJobExpected = history.model.deliverable(group).length > 0
+  const worker = history.newWorker(group)
+  const job = await worker.take({ waitMs: isJobExpected ? DEADLINE_MS : 0 })
   history.log.push(`${group} takes ${job?.value ?? 'nothing'}`)
   if (job === null) await worker.close()
-  else history.heldJobs.push({ worker, job, entry: receive(history, group, job) })
-  assert.equal(job !== null, isExpected, 'a job is delivered if the model has one')
+  else history.heldJobs.push({ newWorker: worker, job, entry: checkDelivery(history, group, job) })
+  assert.equal(job !== null, isJobExpected, 'a job is delivered if the model has one')
 }
 
 export async function acknowledge(history: History): Promise<void> {
@@ -28,7 +31,7 @@ export async function acknowledge(history: History): Promise<void> {
 
 export async function acknowledgeHeld(history: History, held: HeldJob): Promise<void> {
   history.heldJobs = history.heldJobs.filter((each) => each !== held)
-  await using worker = held.worker
+  await using worker = held.newWorker
   if (history.chance(0.2)) {
     await held.job.progress({ percent: 50 })
     assert.deepEqual(await worker.getJob(held.job.id).then((job) => job && 'progress' in job && job.progress), {
@@ -43,7 +46,7 @@ export async function acknowledgeHeld(history: History, held: HeldJob): Promise<
 
 /**
  * Runs a worker until the group has no job that it may receive.
- * @param mayFail false = every job succeeds.
+ * @param mayFail whether jobs may fail at random. If false, every job succeeds.
  */
 export async function work(history: History, group: string = history.pick(GROUPS), mayFail = true): Promise<void> {
   const { model } = history
@@ -53,10 +56,10 @@ export async function work(history: History, group: string = history.pick(GROUPS
   history.log.push(`${group} runs with concurrency ${concurrency}`)
   const { promise: drained, resolve, reject } = withResolvers<void>()
   const deadline = setTimeout(() => reject(new Error(`${group} did not receive its jobs`)), DEADLINE_MS)
-  const worker = history.worker(group)
+  const worker = history.newWorker(group)
   let runningCount = 0
   const handler = async (job: Job<string>): Promise<void> => {
-    const entry = receive(history, group, job)
+    const entry = checkDelivery(history, group, job)
     runningCount++
     await nextTurn()
     const error = drawOutcome(history, entry, mayFail)
@@ -75,18 +78,21 @@ export async function work(history: History, group: string = history.pick(GROUPS
   })
 }
 
-/** Simulates a worker that crashes while it holds jobs. A single job is blamed for it; several become suspects. */
+/**
+ * Simulates a worker that crashes while it holds jobs. If it held one job, that job has failed an attempt. If it held
+ * several, each becomes a "suspect": a job that may have caused the crash.
+ */
 export async function crash(history: History): Promise<void> {
   const { model } = history
   const group = history.pick(GROUPS)
   await acknowledgeSuspects(history, group)
   if (model.deliverable(group).length === 0) return
   const client = history.connect()
-  const taking = history.worker(group, client).take({ count: 3, waitMs: DEADLINE_MS })
+  const taking = history.newWorker(group, client).take({ count: 3, waitMs: DEADLINE_MS })
   const jobs = await taking.finally(() => client.close())
   history.log.push(`${group} crashes with ${jobs.map(({ value }) => value)}`)
   assert.ok(jobs.length > 0, 'a job is delivered if the model has one')
-  for (const entry of jobs.map((job) => receive(history, group, job))) {
+  for (const entry of jobs.map((job) => checkDelivery(history, group, job))) {
     if (jobs.length === 1) model.retry(entry, null, 0)
     else model.markSuspect(entry)
   }
@@ -108,7 +114,7 @@ export async function abandonPoll(history: History): Promise<void> {
   await untilWaitingWorkers(0)
 }
 
-/** Acknowledges the group's held suspect jobs, because a suspect in flight may hold back the group's other suspects. */
+/** Acknowledges the suspect jobs that the group's workers hold, because they may block delivery of other suspects. */
 async function acknowledgeSuspects(history: History, group: string): Promise<void> {
   for (const held of history.heldJobs) {
     if (held.entry.group === group && held.entry.isSuspect) await acknowledgeHeld(history, held)
@@ -124,7 +130,7 @@ class PlannedFailure extends Error {
   }
 }
 
-/** Draws the outcome of an attempt, and applies it to the model. Null = success. */
+/** Picks a random outcome for an attempt, and applies it to the model. Returns the failure, or null for success. */
 function drawOutcome(history: History, entry: Entry, mayFail = true): PlannedFailure | null {
   const { model } = history
   const { value, hasBackoff } = entry.spec
@@ -144,7 +150,7 @@ function drawOutcome(history: History, entry: Entry, mayFail = true): PlannedFai
   return new PlannedFailure(value, days === 1 && hasBackoff ? 'retry' : { retryAfterMs: (days * DAY_MS) / 2 })
 }
 
-function receive({ model }: History, group: string, job: Job<string>): Entry {
+function checkDelivery({ model }: History, group: string, job: Job<string>): Entry {
   const entry = model.deliver(group, job.value, job.attempt)
   const { key, putId, priority } = entry.spec
   assert.deepEqual({ key: job.key, putId: job.putId }, { key, putId })

@@ -11,7 +11,13 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { missingTool, testRandom } from '@stratalog/test-support'
 import { runCommand } from '../run-command.ts'
-import { type EnvironmentVariable, environmentOf, KUBERNETES, mergedVariables, readStatefulSet } from './pods.ts'
+import {
+  type EnvironmentVariable,
+  environmentOf,
+  KUBERNETES_DIRECTORY,
+  mergedVariables,
+  readStatefulSet,
+} from './pods.ts'
 import { readYaml } from './read-yaml.ts'
 import { readDockerfile } from './recipe.ts'
 import { BASE_ENVIRONMENT, Sandbox, sandboxSkipReason } from './sandbox.ts'
@@ -23,12 +29,12 @@ const START_MS = 180_000
 const SHUTDOWN_GRACE_MS = 10_000
 const NAMESPACE = 'default'
 
-const recipe = readDockerfile(new URL('../container/Dockerfile', KUBERNETES), BASE_ENVIRONMENT)
+const recipe = readDockerfile(new URL('../container/Dockerfile', KUBERNETES_DIRECTORY), BASE_ENVIRONMENT)
 const brokers = readStatefulSet('brokers/statefulset.yaml')
 const secured = readStatefulSet('secured/security.yaml')
 const [container] = brokers.spec.template.spec.containers
 
-const folder = fileURLToPath(KUBERNETES)
+const folder = fileURLToPath(KUBERNETES_DIRECTORY)
 
 test('the manifests are valid for Kubernetes, as they are and as kustomize joins them', (t) => {
   if (spawnSync('kubernetes-validate', ['--version']).status !== 0) return t.skip(missingTool('kubernetes-validate'))
@@ -51,7 +57,7 @@ test('the manifests are valid for Kubernetes, as they are and as kustomize joins
 
 test('services, budget and pods belong together, and pods have few privileges', () => {
   const { serviceName, template, podManagementPolicy } = brokers.spec
-  const services = readYaml(new URL('brokers/services.yaml', KUBERNETES)) as {
+  const services = readYaml(new URL('brokers/services.yaml', KUBERNETES_DIRECTORY)) as {
     metadata: { name: string }
     spec: { clusterIP?: string; publishNotReadyAddresses?: boolean; selector: object; ports: { targetPort: string }[] }
   }[]
@@ -110,7 +116,7 @@ function startPod(
     command: [recipe.command[0]!, ...container.args],
     files: {
       '/etc/hosts': `127.0.0.1 localhost\n${hosts.join('\n')}\n`,
-      '/etc/stratalog/broker.toml': readFileSync(new URL('brokers/broker.toml', KUBERNETES)),
+      '/etc/stratalog/broker.toml': readFileSync(new URL('brokers/broker.toml', KUBERNETES_DIRECTORY)),
       ...files,
     },
     hasHostNetwork: true,

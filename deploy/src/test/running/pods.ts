@@ -41,10 +41,10 @@ export interface StatefulSet {
   }
 }
 
-export const KUBERNETES: URL = new URL('../../../kubernetes/', import.meta.url)
+export const KUBERNETES_DIRECTORY: URL = new URL('../../../kubernetes/', import.meta.url)
 
 export function readStatefulSet(file: string): StatefulSet {
-  return readYaml(new URL(file, KUBERNETES))[0] as StatefulSet
+  return readYaml(new URL(file, KUBERNETES_DIRECTORY))[0] as StatefulSet
 }
 
 /** Merges like a strategic merge patch: the patch's entries come first, and each name occurs once. */

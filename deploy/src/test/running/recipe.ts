@@ -1,4 +1,4 @@
-/** Reads a Dockerfile as far as the tests need it: the instructions of its last stage, with variables replaced. */
+/** Parses the parts of a Dockerfile that the tests need, mainly from its last stage. Expands variables in `ENV`. */
 import { readFileSync } from 'node:fs'
 
 export interface Dockerfile {
@@ -14,8 +14,8 @@ export interface Dockerfile {
   readonly instructions: readonly (readonly [string, string])[]
 }
 
-/** @param base environment of the base image. */
-export function readDockerfile(path: string | URL, base: Readonly<Record<string, string>>): Dockerfile {
+/** @param baseEnvironment environment of the base image. */
+export function readDockerfile(path: string | URL, baseEnvironment: Readonly<Record<string, string>>): Dockerfile {
   const text = readFileSync(path, 'utf8')
     .replaceAll(/^\s*#.*\n/gm, '')
     .replaceAll(/\\\n\s*/g, '')
@@ -27,24 +27,25 @@ export function readDockerfile(path: string | URL, base: Readonly<Record<string,
       return [name, line.slice(name.length).trim()]
     })
   const lastStage = new Map(instructions.slice(instructions.findLastIndex(([name]) => name === 'FROM')))
-  const environment: Record<string, string> = { ...base }
+  const environment: Record<string, string> = { ...baseEnvironment }
   for (const [name, value] of instructions.slice(instructions.findLastIndex(([name]) => name === 'FROM'))) {
     if (name !== 'ENV') continue
     for (const pair of value.split(' ')) {
-      const at = pair.indexOf('=')
-      environment[pair.slice(0, at)] = pair
-        .slice(at + 1)
+      const equalsIndex = pair.indexOf('=')
+      environment[pair.slice(0, equalsIndex)] = pair
+        .slice(equalsIndex + 1)
         .replaceAll(/\$(\w+)/g, (_, variable: string) => environment[variable] ?? '')
     }
   }
-  const list = (value: string | undefined): string[] => JSON.parse(value?.replace(/^.*CMD /, '') ?? '[]') as string[]
+  const parseExecForm = (value: string | undefined): string[] =>
+    JSON.parse(value?.replace(/^.*CMD /, '') ?? '[]') as string[]
   return {
     environment,
     user: lastStage.get('USER') ?? '',
     volume: lastStage.get('VOLUME') ?? '',
     stopSignal: lastStage.get('STOPSIGNAL') ?? '',
-    command: [...list(lastStage.get('ENTRYPOINT')), ...list(lastStage.get('CMD'))],
-    healthCheck: list(lastStage.get('HEALTHCHECK')),
+    command: [...parseExecForm(lastStage.get('ENTRYPOINT')), ...parseExecForm(lastStage.get('CMD'))],
+    healthCheck: parseExecForm(lastStage.get('HEALTHCHECK')),
     instructions,
   }
 }

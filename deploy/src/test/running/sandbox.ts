@@ -16,7 +16,7 @@ import { completes, missingTool } from '@stratalog/test-support'
 const CHECKOUT = fileURLToPath(new URL('../../../..', import.meta.url))
 /** Host directories that stand in for the base image. */
 const BASE_DIRECTORIES = ['bin', 'lib', 'lib64', 'sbin', 'usr'] as const
-/** Where the base image has Node. */
+/** The directory of the Node binary in the emulated base image. */
 const NODE_DIRECTORY = '/base'
 
 /** The environment of the base image. */
@@ -39,22 +39,22 @@ export interface SandboxOptions {
   readonly command: readonly string[]
   /** Files to create in the sandbox, as contents by path. They are read-only for the user. */
   readonly files?: Readonly<Record<string, string | Uint8Array>>
-  /** Whether it shares the network of the host. */
+  /** Whether the sandbox shares the network of the host. */
   readonly hasHostNetwork?: boolean
 }
 
 export class Sandbox implements Disposable {
   readonly process: ChildProcess
-  readonly folder: string
+  readonly directory: string
   readonly #options: SandboxOptions
   output = ''
 
   constructor(options: SandboxOptions) {
     this.#options = options
     const { user, volume, environment, command, files = {}, hasHostNetwork = false } = options
-    this.folder = mkdtempSync(join(tmpdir(), 'stratalog-sandbox-'))
-    const root = join(this.folder, 'root')
-    const data = join(this.folder, 'volume')
+    this.directory = mkdtempSync(join(tmpdir(), 'stratalog-sandbox-'))
+    const root = join(this.directory, 'root')
+    const data = join(this.directory, 'volume')
     const bin = join(root, 'opt/stratalog/node_modules/.bin')
     for (const each of [...BASE_DIRECTORIES, 'dev', 'proc', 'tmp', NODE_DIRECTORY, volume]) {
       mkdirSync(join(root, each), { recursive: true })
@@ -71,7 +71,7 @@ export class Sandbox implements Disposable {
       writeFileSync(join(root, path), content, { mode: 0o440 })
       chownSync(join(root, path), 0, gid)
     }
-    chmodSync(this.folder, 0o755)
+    chmodSync(this.directory, 0o755)
     const script = [
       'set -e',
       ...(hasHostNetwork ? [] : ['ip link set lo up']),
@@ -101,24 +101,24 @@ export class Sandbox implements Disposable {
   run(command: readonly string[]): { readonly status: number | null; readonly text: string } {
     const { environment, hasHostNetwork = false } = this.#options
     const network = hasHostNetwork ? [] : ['--net']
-    const inside = this.#chrootCommand(join(this.folder, 'root'), command)
-    const args = ['--target', String(this.#firstPid()), '--mount', '--pid', ...network, 'sh', '-c', inside]
+    const chrootCommand = this.#chrootCommand(join(this.directory, 'root'), command)
+    const args = ['--target', String(this.#initPid()), '--mount', '--pid', ...network, 'sh', '-c', chrootCommand]
     const { status, stdout, stderr } = spawnSync('nsenter', args, { env: environment, encoding: 'utf8' })
     return { status, text: stdout + stderr }
   }
 
-  /** Sends a signal to the first process. Resolves with its exit status. */
+  /** Sends a signal to the sandbox's init process (PID 1). Resolves with its exit status. */
   async stop(signal: string): Promise<number | null> {
     const ended = once(this.process, 'exit')
-    process.kill(this.#firstPid(), signal as NodeJS.Signals)
+    process.kill(this.#initPid(), signal as NodeJS.Signals)
     const [status] = (await completes(ended, `the shutdown after ${signal}`)) as [number | null]
     return status
   }
 
   [Symbol.dispose](): void {
-    // Kill the sandbox's first process directly. It has changed its user, so it would outlive `unshare`.
-    if (this.process.exitCode === null) process.kill(this.#firstPid(), 'SIGKILL')
-    rmSync(this.folder, { recursive: true, force: true })
+    // Kill the sandbox's init process directly. It has changed its user, so it would outlive `unshare`.
+    if (this.process.exitCode === null) process.kill(this.#initPid(), 'SIGKILL')
+    rmSync(this.directory, { recursive: true, force: true })
   }
 
   #chrootCommand(root: string, command: readonly string[]): string {
@@ -128,8 +128,8 @@ export class Sandbox implements Disposable {
     return `/usr/sbin/chroot ${root} /usr/bin/${user} ${words}`
   }
 
-  /** Returns the host PID of the sandbox's first process. */
-  #firstPid(): number {
+  /** Returns the host PID of the sandbox's init process. */
+  #initPid(): number {
     const { pid } = this.process
     return Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim())
   }

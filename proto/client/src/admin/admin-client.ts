@@ -1,5 +1,6 @@
 /**
- * The admin API: topics, configuration, offsets, partitions, brokers, groups, and small amounts of plain records.
+ * The admin API. It manages topics, configuration, offsets, partitions, brokers and groups, and can write a few records
+ * without a producer.
  *
  * Each method is a unary call with a deadline, to any broker or to the group's coordinator. A change is durable when
  * the call resolves. If its response is lost, the change is retried and applied only once (send-change.ts).
@@ -121,8 +122,8 @@ export class AdminClient {
 
   /** Lists topics, sorted by name. Internal topics are included only with `includeInternal`. */
   async listTopics(options: CallOptions & { readonly includeInternal?: boolean } = {}): Promise<TopicMetadata[]> {
-    const { includeInternal = false, ...call } = options
-    const response = await this.#client.call(MetadataService.describeTopics, { includeInternal }, call)
+    const { includeInternal = false, ...callOptions } = options
+    const response = await this.#client.call(MetadataService.describeTopics, { includeInternal }, callOptions)
     const described = response.topics.map(toTopicMetadata)
     const topics = described.filter((topic): topic is TopicMetadata => !(topic instanceof StratalogError))
     return topics.sort((a, b) => (a.name < b.name ? -1 : 1))
@@ -208,7 +209,7 @@ export class AdminClient {
         const response = await this.#client.call(FetchService.listOffsets, request, { ...callOptions, broker })
         return response.answers.map(toOffsetResult)
       },
-      failed: failedOffsetResult,
+      toErrorResult: failedOffsetResult,
     })
   }
 
@@ -224,12 +225,13 @@ export class AdminClient {
         const response = await this.#client.call(FetchService.planSplits, request, { ...callOptions, broker })
         return response.answers.map(toSplitResult)
       },
-      failed: failedSplitResult,
+      toErrorResult: failedSplitResult,
     })
   }
 
   /**
-   * Deletes the oldest records on all replicas. Errors: OFFSET_OUT_OF_RANGE beyond the visible end; UNKNOWN_TOPIC_ID.
+   * Deletes the oldest records on all replicas. Errors: OFFSET_OUT_OF_RANGE if `beforeOffset` is beyond the last
+   * readable record; UNKNOWN_TOPIC_ID.
    */
   async deleteRecords(deletion: RecordDeletion, options: CallOptions = {}): Promise<RecordDeletionResult> {
     checkRequest('deleteRecords', deletion)
@@ -367,14 +369,15 @@ export class AdminClient {
     return toQuorum(await this.#client.call(AdminService.describeQuorum, {}, options))
   }
 
+  /** Writes a few records without a producer. The write is not idempotent and is never retried. */
   async produceRecords(request: PlainProduce, options: CallOptions = {}): Promise<PlainAck[]> {
     return await producePlain(this.#client, request, options)
   }
 
   async listGroups(options: ListGroupsOptions = {}): Promise<GroupList> {
-    const { states = [], withProgress = false, ...call } = options
+    const { states = [], withProgress = false, ...callOptions } = options
     const request = { states: fromGroupStates(states), withProgress }
-    const response = await this.#client.call(GroupsService.listGroups, request, call)
+    const response = await this.#client.call(GroupsService.listGroups, request, callOptions)
     const groups = response.groups.map(toListing)
     this.#client.groups.useListing(groups)
     return {
@@ -410,8 +413,8 @@ export class AdminClient {
   }
 
   /**
-   * Commits offsets from outside the group. Returns one result per offset, in order. Errors: UNKNOWN_MEMBER_ID while
-   * the group has members.
+   * Commits offsets without being a member of the group. Returns one result per offset, in order.
+   * Errors: UNKNOWN_MEMBER_ID while the group has members.
    */
   async commitOffsets(
     groupId: string,

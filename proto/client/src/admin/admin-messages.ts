@@ -1,4 +1,4 @@
-/** Conversions between AdminClient's plain values and the messages of the API. */
+/** Conversions between AdminClient's plain objects and the protobuf messages of the gRPC API. */
 import { fromErrorDetail, type StratalogError, stratalog } from '@stratalog/proto'
 import { fromEndpoint, nullIfNegative } from '../connection/address.ts'
 import type {
@@ -72,6 +72,7 @@ export function failedSplitResult({ topic, partition }: SplitQuery, error: Strat
   return { ...toLeaderResult({ topic, partition }), error, topicId: '', splits: [] }
 }
 
+/** The fields that offset results and split results share: the partition, and the state that its leader reported. */
 type LeaderResult = Omit<OffsetAnswer, 'offset' | 'timestamp'>
 
 function toLeaderResult(

@@ -24,9 +24,9 @@ export type ConfigValues = Readonly<Record<string, string | number | bigint | bo
 export interface NewTopic extends ChangeRequest {
   /** 1..249 of the characters a-z A-Z 0-9 . _ - */
   readonly name: string
-  /** 1..10,000; default: the broker's. */
+  /** 1..10,000; default: the broker's setting. */
   readonly partitionCount?: number | undefined
-  /** 1..number of brokers; default: the broker's. */
+  /** 1..number of brokers; default: the broker's setting. */
   readonly replicationFactor?: number | undefined
   readonly configs?: ConfigValues | undefined
 }
@@ -67,7 +67,10 @@ export interface BrokerConfigEntry {
   readonly documentation: string
 }
 
-/** The log start, the visible end, the record with the largest timestamp, or the first record at or after a time. */
+/**
+ * The log start, the visible end (one past the last committed record), the record with the largest timestamp, or the
+ * first record at or after a time.
+ */
 export type OffsetPosition = 'earliest' | 'latest' | 'max-timestamp' | { readonly timestamp: number }
 
 export interface OffsetQuery extends TopicPartition {
@@ -81,7 +84,7 @@ interface LeaderAnswer extends TopicPartition {
   readonly logStartOffset: number
   /** One past the last committed record. */
   readonly visibleEnd: number
-  /** End of the committed log. */
+  /** End of the committed log. Control batches and open transactions can put it beyond `visibleEnd`. */
   readonly highWatermark: number
 }
 
@@ -153,7 +156,7 @@ export interface BrokerDescription {
   readonly logBytes: number
   /** ms since 1970. */
   readonly startedAtMs: number
-  /** Release; empty when the broker is unreachable. */
+  /** The broker's release version; empty when the broker is unreachable. */
   readonly version: string
   /** Descriptions of the broker's problems. */
   readonly problems: readonly string[]
@@ -176,7 +179,7 @@ export interface PartitionCounts {
   readonly underReplicated: number
   /** Partitions whose replicas are being reassigned. */
   readonly moving: number
-  /** The largest number of partitions that the failure of one more broker would leave without a majority. */
+  /** The number of partitions that would lose their majority if one more broker failed, in the worst case. */
   readonly fragile: number
 }
 
@@ -194,7 +197,7 @@ export interface ClusterDescription {
   readonly brokerId: number
   readonly version: string
   readonly brokers: readonly BrokerDescription[]
-  /** The cluster's problems, one per cause, most urgent first. Empty from brokers of release 0.1.0. */
+  /** The root causes of the cluster's problems, most urgent first. Empty if the broker runs release 0.1.0. */
   readonly causes: readonly ClusterProblem[]
   /** Descriptions of the symptoms; empty when the cluster is healthy. */
   readonly problems: readonly string[]
@@ -280,7 +283,7 @@ export interface PartitionMove extends TopicPartition, ChangeRequest {
   readonly replicas: readonly number[]
 }
 
-/** The brokers of a partition's replicas. */
+/** The ids of the brokers that hold a partition's replicas. */
 export interface PartitionPlacement {
   readonly replicas: readonly number[]
   /** Empty when the partition is not being moved. */

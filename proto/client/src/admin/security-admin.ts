@@ -33,7 +33,7 @@ import type {
 const MECHANISMS = Object.keys(SCRAM_MECHANISMS) as ScramMechanism[]
 const ITERATIONS = { default: 4096, min: 4096, max: 16384 }
 
-const ACL_NAMES: OptionNames<AclFilter> = {
+const ACL_OPTION_NAMES: OptionNames<AclFilter> = {
   resourceType: true,
   pattern: true,
   name: true,
@@ -42,9 +42,9 @@ const ACL_NAMES: OptionNames<AclFilter> = {
   operation: true,
   permission: true,
 }
-const PASSWORD_NAMES: OptionNames<PasswordOptions> = { mechanisms: 'list', iterations: true }
-const ENTITY_NAMES: OptionNames<QuotaEntity> = { user: true, clientId: true, ip: true }
-const CHANGE_NAMES: OptionNames<QuotaChange> = { set: true, unset: 'list', validateOnly: true }
+const PASSWORD_OPTION_NAMES: OptionNames<PasswordOptions> = { mechanisms: 'list', iterations: true }
+const QUOTA_ENTITY_OPTION_NAMES: OptionNames<QuotaEntity> = { user: true, clientId: true, ip: true }
+const QUOTA_CHANGE_OPTION_NAMES: OptionNames<QuotaChange> = { set: true, unset: 'list', validateOnly: true }
 
 export class SecurityAdmin {
   readonly #client: RpcCaller
@@ -60,7 +60,7 @@ export class SecurityAdmin {
     passwordOptions: PasswordOptions = {},
     options: CallOptions = {},
   ): Promise<void> {
-    checkOptions('setPassword', passwordOptions, PASSWORD_NAMES)
+    checkOptions('setPassword', passwordOptions, PASSWORD_OPTION_NAMES)
     const iterations = checkedInteger('iterations', passwordOptions.iterations, ITERATIONS)
     if (checkedText('password', password) === '') {
       throw invalidOption('password', 'empty', 'a string of at least one character')
@@ -92,14 +92,14 @@ export class SecurityAdmin {
    * @returns warnings about ACLs that have no effect, because no request needs that operation on that resource.
    */
   async createAcls(acls: readonly NewAcl[], options: CallOptions = {}): Promise<string[]> {
-    for (const acl of acls) checkOptions('createAcls', acl, ACL_NAMES)
+    for (const acl of acls) checkOptions('createAcls', acl, ACL_OPTION_NAMES)
     const request = { acls: acls.map(aclMessage) }
     return (await sendChange(this.#client, AdminService.createAcls, request, options)).warnings
   }
 
   /** Lists ACLs, sorted by resource and then by principal. */
   async listAcls(filter: AclFilter = {}, options: CallOptions = {}): Promise<Acl[]> {
-    checkOptions('listAcls', filter, ACL_NAMES)
+    checkOptions('listAcls', filter, ACL_OPTION_NAMES)
     const { acls } = await this.#client.call(AdminService.listAcls, { filter: aclMessage(filter) }, options)
     return acls.map(toAcl)
   }
@@ -112,15 +112,15 @@ export class SecurityAdmin {
     filters: readonly AclFilter[],
     { validateOnly = false, ...options }: CallOptions & { readonly validateOnly?: boolean | undefined } = {},
   ): Promise<Acl[]> {
-    for (const filter of filters) checkOptions('deleteAcls', filter, ACL_NAMES)
+    for (const filter of filters) checkOptions('deleteAcls', filter, ACL_OPTION_NAMES)
     const request = { filters: filters.map(aclMessage), validateOnly }
     return (await sendChange(this.#client, AdminService.deleteAcls, request, options)).acls.map(toAcl)
   }
 
-  /** Errors: INVALID_REQUEST for a quota that brokers do not know. */
+  /** Sets or removes quotas of an entity. Errors: INVALID_REQUEST for a quota that brokers do not know. */
   async setQuotas(entity: QuotaEntity, change: QuotaChange, options: CallOptions = {}): Promise<void> {
-    checkOptions('the entity of setQuotas', entity, ENTITY_NAMES)
-    checkOptions('setQuotas', change, CHANGE_NAMES)
+    checkOptions('the entity of setQuotas', entity, QUOTA_ENTITY_OPTION_NAMES)
+    checkOptions('setQuotas', change, QUOTA_CHANGE_OPTION_NAMES)
     const { set = {}, unset = [], validateOnly = false } = change
     const request = { entity: entityMessage(entity), set, unset: [...unset], validateOnly }
     await sendChange(this.#client, AdminService.setQuotas, request, options)

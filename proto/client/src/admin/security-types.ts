@@ -6,9 +6,9 @@ export type ResourceType = keyof typeof RESOURCE_TYPES
 export type AclOperation = keyof typeof ACL_OPERATIONS
 
 export interface PasswordOptions {
-  /** Default: both, so that every client can authenticate. */
+  /** Default: both SCRAM-SHA-256 and SCRAM-SHA-512, so that every client can authenticate. */
   readonly mechanisms?: readonly ScramMechanism[] | undefined
-  /** 4096..16384; default 4096. */
+  /** The SCRAM iteration count, 4096..16384; default 4096. */
   readonly iterations?: number | undefined
 }
 
@@ -31,7 +31,7 @@ export interface Acl {
   readonly permission: keyof typeof ACL_PERMISSIONS
 }
 
-/** Omitted fields default to `literal`, `*` and `allow`. */
+/** An ACL to create. `pattern` defaults to `literal`, `host` to `*`, and `permission` to `allow`. */
 export type NewAcl = Omit<Acl, 'pattern' | 'host' | 'permission'> & Partial<Acl>
 
 /** Omitted fields match anything. */

@@ -20,6 +20,7 @@ export interface TransactionDescription extends TransactionId {
   readonly ageMs: number
   /** The partitions in which it blocks read-committed consumers. */
   readonly partitions: readonly TopicPartition[]
+  /** The groups that are participants of the transaction. */
   readonly groupIds: readonly string[]
 }
 

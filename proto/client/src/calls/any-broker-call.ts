@@ -24,7 +24,7 @@ export type Attempt<T> = (
 ) => Promise<CallOutcome<T>>
 
 export interface AnyBrokerOptions {
-  /** Whether the call may run at several brokers. */
+  /** Whether it is safe for several brokers to execute the call. */
   readonly repeatable: boolean
   readonly mayTryAnother: (failure: CallFailure) => boolean
   readonly signal: AbortSignal

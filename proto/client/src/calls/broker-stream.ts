@@ -22,10 +22,10 @@ export interface StreamMethod<RequestIn, ResponseOut> {
   readonly responseDeserialize: (bytes: Buffer) => ResponseOut
 }
 
-/** Called from the event loop, never from within a method of the stream. */
+/** The stream's event handlers. They are called from the event loop, never from within a method of the stream. */
 export interface StreamHandlers<Out> {
   readonly onMessage: (message: Out) => void
-  /** `null` when the broker ended the stream without an error. */
+  /** Called when the stream ends. `error` is `null` if the broker ended the stream without an error. */
   readonly onEnd: (error: StratalogError | null) => void
   /** Called when connected. Messages written earlier have been passed to the connection. */
   readonly onOpen?: () => void
@@ -111,7 +111,7 @@ export class BrokerStream<RequestIn, ResponseOut> {
   /**
    * Sends a message in order, immediately or once connected. Ignored after the stream has ended.
    *
-   * @param bytes its approximate size on the wire, for backpressure.
+   * @param bytes the message's approximate size on the wire, for backpressure.
    * @returns false if the caller should wait for `onDrain` or `drained()` before writing more. This message is sent
    * regardless.
    */
@@ -151,8 +151,8 @@ export class BrokerStream<RequestIn, ResponseOut> {
   /**
    * Closes the stream immediately; no further handler is called.
    *
-   * @param options `discardConnection` also closes the connection and drops its unsent data, for an unresponsive
-   * broker.
+   * @param options `discardConnection` also closes the connection and drops its unsent data. Use it when the broker
+   * is unresponsive.
    */
   close(options: { readonly discardConnection?: boolean } = {}): void {
     const { discardConnection = false } = options

@@ -7,29 +7,33 @@ export function fromCallError(error: ServiceError, address: BrokerAddress): Stra
   const encodedDetails = detailsOf(error.metadata)
   const brokerError = encodedDetails === null ? null : decodeStatusDetails(encodedDetails)
   if (brokerError !== null) return brokerError
-  const name = formatAddress(address)
+  const addressText = formatAddress(address)
   const details = error.details || error.message
   switch (error.code) {
     case status.DEADLINE_EXCEEDED:
-      return new StratalogError('REQUEST_TIMED_OUT', `broker ${name} did not respond in time`, { cause: error })
+      return new StratalogError('REQUEST_TIMED_OUT', `broker ${addressText} did not respond in time`, { cause: error })
     case status.CANCELLED:
     case status.UNAVAILABLE:
     case status.INTERNAL:
-      return new StratalogError('NETWORK_EXCEPTION', `the connection to broker ${name} was lost: ${details}`, {
+      return new StratalogError('NETWORK_EXCEPTION', `the connection to broker ${addressText} was lost: ${details}`, {
         cause: error,
       })
     case status.RESOURCE_EXHAUSTED:
-      return new StratalogError('MESSAGE_TOO_LARGE', `a message from or to broker ${name} is too large: ${details}`, {
-        cause: error,
-        hint: 'Request or send less at a time. Responses are limited by the client option receiveMessageBytesMax.',
-      })
+      return new StratalogError(
+        'MESSAGE_TOO_LARGE',
+        `a message from or to broker ${addressText} is too large: ${details}`,
+        {
+          cause: error,
+          hint: 'Request or send less at a time. Responses are limited by the client option receiveMessageBytesMax.',
+        },
+      )
     case status.UNIMPLEMENTED:
-      return new StratalogError('INVALID_REQUEST', `broker ${name} does not offer this call: ${details}`, {
+      return new StratalogError('INVALID_REQUEST', `broker ${addressText} does not offer this call: ${details}`, {
         cause: error,
         hint: 'The broker is older than this client, or the address is not a Stratalog broker.',
       })
     default:
-      return new StratalogError('UNKNOWN_SERVER_ERROR', `broker ${name}: ${details}`, { cause: error })
+      return new StratalogError('UNKNOWN_SERVER_ERROR', `broker ${addressText}: ${details}`, { cause: error })
   }
 }
 
@@ -54,7 +58,7 @@ export function unreachableHint(causes: readonly unknown[]): string {
   return isRejected ? CLOSED_AFTER_HANDSHAKE_HINT : UNREACHABLE_HINT
 }
 
-export function unreachable(address: BrokerAddress, cause: unknown): StratalogError {
+export function unreachableError(address: BrokerAddress, cause: unknown): StratalogError {
   const reason = cause instanceof Error ? cause.message || String((cause as NodeJS.ErrnoException).code) : String(cause)
   return new StratalogError('BROKER_NOT_AVAILABLE', `broker ${formatAddress(address)} cannot be reached: ${reason}`, {
     cause,

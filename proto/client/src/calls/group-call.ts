@@ -1,6 +1,6 @@
 /**
  * Calls to a group's coordinator. The coordinator is looked up on first use. It is looked up again when it redirects a
- * call, is unreachable, or stays silent after another broker has taken over.
+ * call or is unreachable, and when it does not respond and another broker has taken over.
  *
  * Retries use a capped, jittered backoff until the call's deadline. A call whose outcome is unknown, because the
  * connection broke after it was sent, is retried only if it is idempotent.
@@ -74,7 +74,7 @@ export class GroupCaller {
     this.#client = client
     this.#random = random
     const find: FindCoordinator = (groupId, options) => this.#lookUpCoordinator(groupId, options)
-    this.#committer = { client, accessKey: accessKeyOf(client.options), find }
+    this.#committer = { client, accessKey: accessKeyOf(client.options), findCoordinator: find }
   }
 
   /** The last known coordinator; `null` when it is not known. */
@@ -127,7 +127,7 @@ export class GroupCaller {
     for (let failureCount = 1; ; failureCount++) {
       const remainingMs = Math.max(1, Math.ceil(deadlineMs - performance.now()))
       try {
-        return await attempt(await this.#coordinator(groupId, { signal, timeoutMs: remainingMs }), remainingMs)
+        return await attempt(await this.#getCoordinator(groupId, { signal, timeoutMs: remainingMs }), remainingMs)
       } catch (error) {
         if (!isStratalogError(error)) throw error
         const isUncertain = UNCERTAIN_ERRORS.has(error.code)
@@ -181,7 +181,7 @@ export class GroupCaller {
     return committed.map(toCommitted)
   }
 
-  async #coordinator(groupId: string, options: CallOptions): Promise<Coordinator> {
+  async #getCoordinator(groupId: string, options: CallOptions): Promise<Coordinator> {
     const known = this.#coordinators.get(groupId)
     if (known !== undefined) return known
     const listed = this.#brokers.get(this.#listedCoordinatorIds.get(groupId) ?? null)

@@ -1,11 +1,11 @@
 /**
  * Batches the offset commits of all groups in this process into CommitGroups calls.
  *
- * There is one commit queue per coordinator and partition of `__consumer_offsets`. Clients that brokers cannot tell
- * apart (access-key.ts) use the same queues. Commits that arrive while their queue has a call in flight are sent
- * together in the next call. Busy groups therefore share calls, and a single group does not wait. All commits of a call
- * go to the same partition, so an unavailable partition does not delay other groups. Brokers that do not support
- * CommitGroups receive commits individually.
+ * There is one commit queue per coordinator and partition of `__consumer_offsets`. Clients share these queues if they
+ * look identical to a broker (access-key.ts). Commits that arrive while their queue has a call in flight are sent
+ * together in the next call. Busy groups therefore share calls, while a commit to an idle queue is not delayed. All
+ * commits of a call go to the same partition, so an unavailable partition does not delay other groups. Brokers that do
+ * not support CommitGroups receive commits individually.
  *
  * Invariant: each call uses the connection of a client that owns one of its commits. If that client closes during the
  * call, the owner of another commit retries the call, which is idempotent.
@@ -36,7 +36,7 @@ export interface Committer {
   readonly client: RpcCaller
   /** Equal for clients that may send each other's requests; see access-key.ts. */
   readonly accessKey: string
-  readonly find: FindCoordinator
+  readonly findCoordinator: FindCoordinator
 }
 
 interface PendingCommit {
@@ -137,7 +137,10 @@ export class GroupCommitCalls {
     return queue
   }
 
-  /** Batches the commits of one event loop turn, such as those triggered by the results of the previous call. */
+  /**
+   * Schedules the next call. It is deferred to the end of the event loop turn, so that it includes all commits of that
+   * turn, such as those triggered by the results of the previous call.
+   */
   #scheduleFlush(queue: CommitQueue): void {
     if (queue.isFlushScheduled) return
     if (queue.inFlightCallCount > 0) {
@@ -152,9 +155,9 @@ export class GroupCommitCalls {
     if (queue.waitTimer !== null) clearTimeout(queue.waitTimer)
     queue.waitTimer = null
     queue.isFlushScheduled = false
-    const due = queue.waiting.filter(({ isSettled }) => !isSettled)
+    const unsettled = queue.waiting.filter(({ isSettled }) => !isSettled)
     queue.waiting = []
-    for (const commits of this.#groupIntoCalls(queue.broker, due)) {
+    for (const commits of this.#groupIntoCalls(queue.broker, unsettled)) {
       queue.inFlightCallCount++
       void this.#send(queue.broker, commits).finally(() => {
         queue.inFlightCallCount--
@@ -170,11 +173,11 @@ export class GroupCommitCalls {
   }
 
   /** Divides the commits into calls. */
-  #groupIntoCalls(broker: BrokerAddress, due: readonly PendingCommit[]): PendingCommit[][] {
+  #groupIntoCalls(broker: BrokerAddress, unsettled: readonly PendingCommit[]): PendingCommit[][] {
     const isOneByOne = this.#isOneByOne(formatAddress(broker))
     const calls: PendingCommit[][] = []
     let sizeBytes = Number.POSITIVE_INFINITY
-    for (const each of due) {
+    for (const each of unsettled) {
       sizeBytes += each.sizeBytes
       if (!isOneByOne && sizeBytes <= CALL_BYTES_MAX) {
         calls.at(-1)!.push(each)
@@ -238,7 +241,8 @@ export class GroupCommitCalls {
     const timeoutMs = Math.max(1, Math.ceil(deadlineMs - performance.now()))
     const requests = commits.map(({ request }) => request)
     const first = requests[0]!
-    const { client, find } = commits[0]!.committer
+    const { client, findCoordinator } = commits[0]!.committer
+    // `callWithRole` fails the call if this broker is silent and another one has become the coordinator.
     return await callWithRole({
       broker,
       attempt: async (cancellation) => {
@@ -249,7 +253,8 @@ export class GroupCommitCalls {
         const { results } = await client.call(GroupsService.commitGroups, { commits: requests }, options)
         return results.map(({ error, offsets }) => (error ? fromErrorDetail(error) : (offsets ?? [])))
       },
-      findHolder: async (cancellation) => (await find(first.groupId, { signal: cancellation, timeoutMs })).broker,
+      findHolder: async (cancellation) =>
+        (await findCoordinator(first.groupId, { signal: cancellation, timeoutMs })).broker,
       silentMs: (each) => client.silentMs(each),
       signal,
     })

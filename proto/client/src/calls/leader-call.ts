@@ -22,7 +22,7 @@ interface LeaderCall<Query, Result> {
   /** Queries one broker about partitions that it leads. Returns the results in order. */
   readonly send: (broker: BrokerAddress, queries: readonly Query[], options: CallOptions) => Promise<Result[]>
   /** Builds the result for a query that could not be sent. */
-  readonly failed: (query: Query, error: StratalogError) => Result
+  readonly toErrorResult: (query: Query, error: StratalogError) => Result
 }
 
 /** A result, and whether its query should be retried. */
@@ -31,7 +31,7 @@ interface Reply<Result> {
   readonly mayRetry: boolean
 }
 
-/** How long partitions are retried, unless the deadline of the call is sooner. */
+/** How long failed queries are retried, unless the deadline of the call is sooner. */
 const RETRY_TIMEOUT_MS = 5_000
 
 /** Errors after which a retry, at the same or a new leader, may succeed. */
@@ -80,7 +80,7 @@ async function queryLeaders<Query extends PartitionQuery, Result extends Partiti
   client: RpcCaller,
   queries: readonly Query[],
   options: CallOptions,
-  { send, failed }: LeaderCall<Query, Result>,
+  { send, toErrorResult }: LeaderCall<Query, Result>,
 ): Promise<Reply<Result>[]> {
   const { metadata } = client
   const replies = new Array<Reply<Result>>(queries.length)
@@ -97,7 +97,7 @@ async function queryLeaders<Query extends PartitionQuery, Result extends Partiti
         const error = failureOf(thrown)
         // Here BROKER_NOT_AVAILABLE means that no broker can be reached. Such an outage rarely ends within seconds.
         const mayRetry = TRANSIENT_ERRORS.has(error.code) && error.code !== 'BROKER_NOT_AVAILABLE'
-        replies[index] = { result: failed(query, error), mayRetry }
+        replies[index] = { result: toErrorResult(query, error), mayRetry }
       }
     }),
   )
@@ -105,6 +105,7 @@ async function queryLeaders<Query extends PartitionQuery, Result extends Partiti
     [...groups.values()].map(async ({ broker, indexes }) => {
       const sentQueries = indexes.map((index) => queries[index]!)
       const { topic, partition } = sentQueries[0]!
+      // If the broker stays silent, `callWithRole` uses `findHolder` to check whether it is still the leader.
       const results = await callWithRole({
         broker,
         attempt: (signal) => send(broker, sentQueries, { ...options, signal }),
@@ -117,9 +118,9 @@ async function queryLeaders<Query extends PartitionQuery, Result extends Partiti
       }).catch(failureOf)
       indexes.forEach((index, position) => {
         const query = sentQueries[position]!
-        const received = results instanceof StratalogError ? failed(query, results) : results[position]
+        const received = results instanceof StratalogError ? toErrorResult(query, results) : results[position]
         const result =
-          received ?? failed(query, new StratalogError('UNKNOWN_SERVER_ERROR', 'the response lacks a result'))
+          received ?? toErrorResult(query, new StratalogError('UNKNOWN_SERVER_ERROR', 'the response lacks a result'))
         const { error } = result
         if (error !== null) metadata.applyLeaderHint(query.topic, query.partition, error.leader)
         replies[index] = { result, mayRetry: error !== null && TRANSIENT_ERRORS.has(error.code) }

@@ -1,4 +1,4 @@
-/** Unary calls that the broker may hold until something happens. */
+/** Identifies long polls: unary calls whose response the broker may delay until there is something to report. */
 import { FetchService, GroupsService, MetadataService, QueuesService } from '@stratalog/proto'
 
 /** Maps each method path to the request field that enables waiting; null if the method always waits. */

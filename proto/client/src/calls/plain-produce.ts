@@ -1,4 +1,4 @@
-/** Sends plain records to their partition leaders, which batch them. Nothing is retried. */
+/** Sends plain (unbatched) records to their partition leaders, which build the batches. Nothing is retried. */
 import {
   fromErrorDetail,
   isStratalogError,
@@ -39,9 +39,9 @@ export async function producePlain(
   const requestAcks = request.acks === 'leader' ? Acks.ACKS_LEADER : Acks.ACKS_ALL
   checkRequest('produceRecords', request)
   for (const record of records) checkRecord(topic, record)
-  warnOfUnit(client, request)
+  warnOfTimestampUnit(client, request)
   const acks = new Array<PlainAck>(records.length)
-  const parts = await byPartition(client, request, options)
+  const parts = await groupByPartition(client, request, options)
   const errors = await Promise.all(
     parts.map(async ({ broker, partition, indexes }) => {
       const message = {
@@ -70,7 +70,8 @@ export async function producePlain(
 }
 
 /**
- * Validates a record. Only null is a tombstone, so a missing value is rejected. Errors: INVALID_RECORD, INVALID_CONFIG.
+ * Validates a record. An undefined value is rejected, because a tombstone must be an explicit null.
+ * Errors: INVALID_RECORD, INVALID_CONFIG.
  */
 function checkRecord(topic: string, record: PlainRecord): void {
   checkRequest('a record of produceRecords', record)
@@ -83,7 +84,7 @@ function checkRecord(topic: string, record: PlainRecord): void {
 /** Clients that have already been warned about the timestamp unit. Each client is warned only once. */
 const warnedClients = new WeakSet<RpcCaller>()
 
-function warnOfUnit(client: RpcCaller, { topic, records }: PlainProduce): void {
+function warnOfTimestampUnit(client: RpcCaller, { topic, records }: PlainProduce): void {
   if (warnedClients.has(client)) return
   for (const { timestamp } of records) {
     const warning = timestamp === undefined ? null : unitWarning(topic, timestamp)
@@ -94,7 +95,7 @@ function warnOfUnit(client: RpcCaller, { topic, records }: PlainProduce): void {
   }
 }
 
-async function byPartition(
+async function groupByPartition(
   client: RpcCaller,
   request: PlainProduce,
   options: CallOptions,

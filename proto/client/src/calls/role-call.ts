@@ -33,7 +33,7 @@ export async function callWithRole<T>(call: RoleCall<T>): Promise<T> {
   const { broker, attempt, findHolder, silentMs, signal } = call
   const name = formatAddress(broker)
   const abortController = new AbortController()
-  const stop = onAbort(signal, (error) => abortController.abort(error))
+  const removeAbortListener = onAbort(signal, (error) => abortController.abort(error))
   let isChecking = false
   const checkHolder = async (): Promise<void> => {
     if (isChecking || silentMs(broker) < DOUBT_SILENCE_MS) return
@@ -49,7 +49,7 @@ export async function callWithRole<T>(call: RoleCall<T>): Promise<T> {
     return await attempt(abortController.signal)
   } finally {
     clearInterval(timer)
-    stop()
+    removeAbortListener()
     // Abort only if a lookup is in flight, because creating an error costs more than a typical call.
     if (isChecking) abortController.abort(new StratalogError('CANCELLED'))
   }

@@ -1,4 +1,4 @@
-/** The client interface that multi-step calls need. `Client` implements it. */
+/** The part of `Client` that is used by operations which consist of several RPCs. */
 import type { RpcMethod } from '@stratalog/proto'
 import type { CallOptions } from '../admin/admin-types.ts'
 import type { BrokerAddress } from '../connection/address.ts'

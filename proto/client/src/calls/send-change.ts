@@ -1,5 +1,6 @@
 /**
- * Sends cluster changes and retries them if the response is lost because the connection breaks or the broker stops.
+ * Sends requests that change the cluster ("changes"), such as creating a topic. A change is retried if its response is
+ * lost because the connection breaks or the broker stops.
  *
  * A change is retried on any broker until it gets a response or times out. A non-idempotent change carries an id that
  * the cluster uses for deduplication. Brokers of release 0.1.0 ignore the id, so a retry may fail on them, for example

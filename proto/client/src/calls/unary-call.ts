@@ -18,7 +18,7 @@ export interface CallFailure {
 /**
  * Makes one attempt. Never rejects: a failure is returned as a CallFailure.
  * @param timeoutMs the time until the response, including connecting.
- * @param mayBegin called once connected; if it returns false, nothing is sent and the outcome is CANCELLED.
+ * @param shouldSend called once connected; if it returns false, nothing is sent and the outcome is CANCELLED.
  */
 export async function callOnce<RequestIn, RequestOut, ResponseIn, ResponseOut>(
   connections: ConnectionSet,
@@ -26,7 +26,7 @@ export async function callOnce<RequestIn, RequestOut, ResponseIn, ResponseOut>(
   request: RequestIn,
   timeoutMs: number,
   signal: AbortSignal,
-  mayBegin: () => boolean = () => true,
+  shouldSend: () => boolean = () => true,
 ): Promise<{ readonly response: ResponseOut } | CallFailure> {
   const abortController = new AbortController()
   const stopListening = onAbort(signal, (error) => abortController.abort(error))
@@ -35,15 +35,15 @@ export async function callOnce<RequestIn, RequestOut, ResponseIn, ResponseOut>(
     const text = `broker ${formatAddress(connections.first.address)} ${timeoutReason} (${Math.round(timeoutMs)} ms)`
     abortController.abort(new StratalogError('REQUEST_TIMED_OUT', text))
   })
-  let stopRenewing: (() => void) | undefined
+  let stopRenewingCredentials: (() => void) | undefined
   const reservation = isLongPoll(method.path, request) ? connections.reserveLongLived() : null
   try {
     const connection =
       reservation === null ? connections.first : await withAbort(reservation.connection, abortController.signal)
     const { client, metadata } = await withAbort(connection.forCall(), abortController.signal)
-    if (!mayBegin()) return { error: new StratalogError('CANCELLED'), sent: false }
+    if (!shouldSend()) return { error: new StratalogError('CANCELLED'), sent: false }
     timeoutReason = 'did not respond in time'
-    stopRenewing = connection.keepAuthenticated(metadata)
+    stopRenewingCredentials = connection.keepAuthenticated(metadata)
     const outcome = await send(client, metadata, connection.address, method, request, abortController.signal)
     if ('error' in outcome) return { ...outcome, error: connection.classifyError(metadata, outcome.error) }
     connection.onCredentialsAccepted(metadata)
@@ -51,7 +51,7 @@ export async function callOnce<RequestIn, RequestOut, ResponseIn, ResponseOut>(
   } catch (error) {
     return { error: error as StratalogError, sent: false }
   } finally {
-    stopRenewing?.()
+    stopRenewingCredentials?.()
     reservation?.release()
     cancelDeadline()
     stopListening()
@@ -59,8 +59,8 @@ export async function callOnce<RequestIn, RequestOut, ResponseIn, ResponseOut>(
 }
 
 /**
- * Sends the request without a gRPC deadline. After a process pause, the timer of grpc-js would fail a call whose
- * response has arrived but has not been read yet (see deadline.ts).
+ * Sends the request. It sets no gRPC deadline, because after a process pause the timer of grpc-js would fail a call
+ * whose response has arrived but has not been read yet (see deadline.ts).
  */
 function send<RequestIn, RequestOut, ResponseIn, ResponseOut>(
   client: CallChannel,

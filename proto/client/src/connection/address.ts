@@ -39,13 +39,13 @@ export function parseAddresses(list: string | readonly string[], option: string)
   return texts.map((text) => parseAddress(text, option))
 }
 
-/** The leader that an error names, if it names one. */
+/** Returns the leader's address from an error's leader hint; null if the hint has no address. */
 export function fromLeaderHint(hint: LeaderHint | null): BrokerAddress | null {
   if (hint === null || hint.host === null || hint.port === null) return null
   return { brokerId: hint.leaderId, host: hint.host, port: hint.port }
 }
 
-/** Converts a protocol number in which -1 means none. */
+/** Converts a numeric protocol field, in which -1 means "no value", to a number or null. */
 export function nullIfNegative(value: number | null | undefined): number | null {
   return value === null || value === undefined || value < 0 ? null : value
 }

@@ -3,7 +3,10 @@ import { fromErrorDetail, type StratalogError, type stratalog } from '@stratalog
 
 export interface BrokerHost {
   readonly brokerId: number
-  /** If set, the host is not described, and the other fields are unknown. Release 0.1.0 gives INVALID_REQUEST. */
+  /**
+   * Why the host could not be described, or null. If it is set, the other fields are unknown. For a broker of release
+   * 0.1.0 the error is INVALID_REQUEST.
+   */
   readonly error: StratalogError | null
   /** Clock skew relative to the responding broker; accurate to half the round-trip time. */
   readonly clockAheadMs: number

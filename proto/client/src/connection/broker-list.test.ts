@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
-import { BrokerList } from './broker-list.ts'
+import { BrokerListRefresher } from './broker-list.ts'
 
 test('the broker list is refreshed soon, again after a failure, then rarely, and never after close', async ({
   mock,
@@ -12,7 +12,7 @@ test('the broker list is refreshed soon, again after a failure, then rarely, and
     askedCount++
     if (askedCount === 1) throw new StratalogError('NETWORK_EXCEPTION')
   }
-  const list = new BrokerList({ refresh, brokers: [] })
+  const list = new BrokerListRefresher({ refresh, brokers: [] })
   const after = async (ms: number): Promise<number> => {
     mock.timers.tick(ms)
     await new Promise((resolve) => setImmediate(resolve))
@@ -35,7 +35,7 @@ test('a client that has fetched topic metadata needs no initial refresh', async 
   const refresh = async (): Promise<void> => {
     askedCount++
   }
-  const list = new BrokerList({ refresh, brokers: [{ host: 'h', port: 1, brokerId: 1 }] })
+  const list = new BrokerListRefresher({ refresh, brokers: [{ host: 'h', port: 1, brokerId: 1 }] })
   list.startRefreshing('t')
   for (const [ms, count] of [
     [1000, 0],

@@ -8,7 +8,7 @@ import type { MetadataCache } from '../metadata-cache.ts'
 const INITIAL_DELAY_MS = 200
 const REFRESH_INTERVAL_MS = 5 * 60_000
 
-export class BrokerList {
+export class BrokerListRefresher {
   readonly #metadata: Pick<MetadataCache, 'brokers' | 'refresh'>
   #timer: NodeJS.Timeout | null = null
   #isClosed = false
@@ -30,8 +30,8 @@ export class BrokerList {
     this.#isClosed = true
   }
 
-  #scheduleRefresh(pauseMs: number, topic: string, isNeeded: () => boolean = () => true): void {
-    if (!this.#isClosed) this.#timer = setTimeout(() => void this.#refresh(topic, isNeeded()), pauseMs).unref()
+  #scheduleRefresh(delayMs: number, topic: string, isNeeded: () => boolean = () => true): void {
+    if (!this.#isClosed) this.#timer = setTimeout(() => void this.#refresh(topic, isNeeded()), delayMs).unref()
   }
 
   async #refresh(topic: string, isNeeded: boolean): Promise<void> {

@@ -4,7 +4,7 @@
  * grpc-js 1.14.7 has no connect timeout. If a host drops packets, or accepts and never responds, the socket can be
  * neither closed nor unreferenced, and it outlives the channel (grpc-node #2785; a test demonstrates it). Each new
  * channel is therefore preceded by this probe, whose socket can be destroyed. It costs two round trips per channel,
- * plus a handshake with TLS.
+ * plus a handshake if TLS is enabled.
  */
 import { connect as connectHttp2 } from 'node:http2'
 import { connect as connectTcp } from 'node:net'
@@ -14,7 +14,7 @@ import { startDeadline } from '../deadline.ts'
 import { type ClientTls, certificateError } from '../security/tls.ts'
 import type { BrokerAddress } from './address.ts'
 
-/** Resolves with the peer's limit of concurrent streams. Rejects with the system's error, a timeout, or the abort. */
+/** Resolves with the peer's limit of concurrent streams. Rejects on a connection error, a timeout, or an abort. */
 export function probeBroker(
   address: BrokerAddress,
   tls: ClientTls | null,
@@ -26,7 +26,7 @@ export function probeBroker(
     const openResources: { destroy(): void }[] = [socket]
     const finish = (outcome: Error | number): void => {
       cancelDeadline()
-      stop()
+      removeAbortListener()
       for (const each of openResources.toReversed()) each.destroy()
       if (typeof outcome === 'number') resolve(outcome)
       else reject(outcome)
@@ -38,15 +38,15 @@ export function probeBroker(
           : 'no response to the connection attempt'
       finish(new Error(`${reason} within ${timeoutMs} ms`))
     })
-    const stop = onAbort(signal, finish)
+    const removeAbortListener = onAbort(signal, finish)
     let isSecured = false
     const fail = (error: Error): void => {
-      const isUnexplained = isSecured && certificateError(address, error) === null
-      finish(isUnexplained ? new ClosedAfterHandshakeError(error) : error)
+      const isClosedAfterHandshake = isSecured && certificateError(address, error) === null
+      finish(isClosedAfterHandshake ? new ClosedAfterHandshakeError(error) : error)
     }
     socket.on('error', fail)
-    // Start TLS only after connecting. A socket that tries several addresses changes its handle until then, which TLS
-    // would not notice.
+    // Start TLS only after connecting. While a socket tries several addresses, it replaces its handle, and the TLS
+    // layer would not notice that.
     socket.once('connect', () => {
       const transport = tls === null ? socket : tls.start(socket, address.host)
       if (transport !== socket) transport.on('error', fail)

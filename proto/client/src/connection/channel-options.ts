@@ -7,9 +7,9 @@
  * - one shared connection for all channels to an address;
  * - channelz, which has a cost even when unused.
  *
- * grpc-js sends one ping per second, so that every connection receives data for connection-watch.ts to monitor. The
- * ping timeout is disabled because it would close working connections on a slow link: a ping queues behind earlier
- * writes, and the timeout ignores other incoming data.
+ * The options make grpc-js send one ping per second. A healthy connection therefore always receives data, and
+ * connection-watch.ts can treat silence as a failure. The ping timeout is disabled, because it would close working
+ * connections on a slow link, where a ping queues behind earlier writes and the timeout ignores other incoming data.
  */
 import type { ChannelOptions } from '@grpc/grpc-js'
 
@@ -19,7 +19,7 @@ const PING_INTERVAL_MS = 1_000
 /** The longest delay that a timer supports. */
 const NEVER_MS = 2 ** 31 - 1
 
-/** @param receiveMessageBytesMax largest message from the broker. */
+/** @param receiveMessageBytesMax the size limit for a message from the broker. */
 export function channelOptions(clientId: string, receiveMessageBytesMax: number): ChannelOptions {
   return {
     'grpc-node.flow_control_window': FLOW_CONTROL_WINDOW_BYTES,

@@ -1,5 +1,5 @@
 /**
- * All channels of one client, by broker address and purpose.
+ * All gRPC connections of one client, by broker address and purpose (the kind of traffic that a connection carries).
  *
  * Memory: one ConnectionSet for each broker and each of the four purposes. If a broker moves to another address, the
  * entry for the old address stays idle until the client is closed.
@@ -68,6 +68,7 @@ export class ConnectionPool {
     this.#authenticating.delete(connection)
   }
 
+  /** Returns how long ago the broker last sent any data, in ms; 0 if there is no connection to it. */
   silentMs(address: BrokerAddress): number {
     return this.#watch.silentMs(address)
   }

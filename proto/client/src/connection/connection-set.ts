@@ -1,5 +1,5 @@
 /**
- * The connections to one broker for one purpose.
+ * A pool of connections to one broker. All of them have the same purpose, that is, they carry one kind of traffic.
  *
  * A broker limits the number of concurrent calls on a connection, and HTTP/2 silently queues further calls. Long-lived
  * calls (streams and long polls) could block that queue indefinitely. They may therefore use only part of a
@@ -10,7 +10,10 @@ import type { BrokerConnection } from './connection.ts'
 
 /** Fraction of a connection's streams that stays free for short calls and re-authentication. */
 const RESERVED_FRACTION = 0.25
-/** With the broker's default stream limit, this allows 12,288 long-lived calls. Further ones wait for a stream. */
+/**
+ * Maximum connections in a set. With the broker's default stream limit, this allows 12,288 long-lived calls. Further
+ * calls wait for a stream.
+ */
 export const CONNECTION_COUNT_MAX = 64
 
 /** An HTTP/2 stream that is reserved on a connection for one call. */
@@ -33,7 +36,7 @@ export class ConnectionSet {
   readonly #onFull: () => void
   #isClosed = false
 
-  /** @param onFull called for each long-lived call that may have to wait, because no further connection is opened. */
+  /** @param onFull called for each long-lived call that may have to wait, because the connection limit is reached. */
   constructor(create: () => BrokerConnection, onFull: () => void) {
     this.first = create()
     this.#entries = [{ connection: this.first, longLivedCount: 0 }]

@@ -22,8 +22,8 @@ export class ConnectionWatch {
   #timer: NodeJS.Timeout | null = null
 
   /**
-   * @param onSuspect called when a broker is silent and has no small-message connection that could show whether it is
-   * alive.
+   * @param onSuspect called when a broker is silent and the client has no small-message connection to it. Only such a
+   * connection, which carries no bulk data, can show whether the broker is alive.
    */
   constructor(options: ResolvedClientOptions, onSuspect: (broker: BrokerAddress) => void) {
     this.#options = options
@@ -39,10 +39,16 @@ export class ConnectionWatch {
    * @param isSmall whether it carries small messages only.
    */
   add(address: BrokerAddress, socket: Socket, isSmall: boolean): void {
-    // `bytesRead` is accurate although HTTP/2 reads from the socket's handle directly, because the handle does the
+    // HTTP/2 reads directly from the socket's native handle. `bytesRead` is still accurate, because the handle does the
     // counting.
     const receivedBytes = (): number => socket.bytesRead
-    const connection: WatchedSocket = { address, broker: formatAddress(address), socket, isSmall, receivedBytes }
+    const connection: WatchedSocket = {
+      address,
+      broker: formatAddress(address),
+      socket,
+      isForSmallMessages: isSmall,
+      receivedBytes,
+    }
     this.#detector.add(connection)
     socket.once('close', () => {
       this.#detector.delete(connection)
@@ -58,6 +64,7 @@ export class ConnectionWatch {
     this.#detector.recordActivity(formatAddress(address))
   }
 
+  /** Returns how long ago the broker last sent any data, in ms; 0 if there is no connection to it. */
   silentMs(address: BrokerAddress): number {
     return this.#detector.silentMs(formatAddress(address))
   }

@@ -2,15 +2,15 @@
  * One channel (gRPC or in-process) to one broker for one purpose. It connects on demand and is replaced when it breaks.
  *
  * Invariant: at most one connection attempt runs; all callers of `ready` share its outcome.
- * Invariant: a channel that has left READY is never reused. grpc-js would reconnect it, but without a connect timeout
- * (broker-probe.ts).
+ * Invariant: a channel that has left the READY state is never reused, because grpc-js would reconnect it without a
+ * connect timeout (broker-probe.ts).
  * There is no backoff here; callers that retry have their own.
  */
 import type { Socket } from 'node:net'
 import { connectivityState, Client as GrpcClient, Metadata } from '@grpc/grpc-js'
 import { StratalogError } from '@stratalog/proto'
 import { abortError, onAbort } from '../abort.ts'
-import { unreachable } from '../calls/call-error.ts'
+import { unreachableError } from '../calls/call-error.ts'
 import { startDeadline } from '../deadline.ts'
 import type { ResolvedClientOptions } from '../options.ts'
 import { Reauthentication } from '../security/reauthentication.ts'
@@ -26,7 +26,7 @@ import type { CallChannel } from './local-transport.ts'
 export type Purpose = 'call' | 'produce' | 'fetch' | 'watch'
 
 /** Purposes whose messages are almost always small. */
-const SMALL_PURPOSES: ReadonlySet<Purpose> = new Set(['call', 'watch'] as const)
+const SMALL_MESSAGE_PURPOSES: ReadonlySet<Purpose> = new Set(['call', 'watch'] as const)
 
 const NO_OP = (): void => undefined
 
@@ -106,7 +106,7 @@ export class BrokerConnection {
     channel.close()
   }
 
-  /** Like {@link discard}, and drops data that is not sent yet. */
+  /** Like {@link discard}, but also resets the socket, which drops data that is not sent yet. */
   cut(channel: CallChannel): void {
     if (this.#channel === channel) this.#socket?.resetAndDestroy()
     this.discard(channel)
@@ -138,7 +138,7 @@ export class BrokerConnection {
       this.#watch.recordActivity(this.address)
       const onSocket = (socket: Socket): void => {
         this.#socket = socket
-        this.#watch.add(this.address, socket, SMALL_PURPOSES.has(this.purpose))
+        this.#watch.add(this.address, socket, SMALL_MESSAGE_PURPOSES.has(this.purpose))
       }
       const encrypt = tls === null ? null : (socket: Socket) => tls.start(socket, this.address.host)
       channel = new GrpcClient(
@@ -146,12 +146,12 @@ export class BrokerConnection {
         watchedCredentials(onSocket, encrypt),
         channelOptions(clientId, receiveMessageBytesMax),
       )
-      await becomesReady(channel, deadlineMs, signal)
+      await waitUntilReady(channel, deadlineMs, signal)
     } catch (error) {
       channel?.close()
       if (signal.aborted) throw abortError(signal)
       logger.debug({ broker: name, purpose: this.purpose, err: error }, 'broker cannot be reached')
-      throw certificateError(this.address, error) ?? unreachable(this.address, error)
+      throw certificateError(this.address, error) ?? unreachableError(this.address, error)
     }
     const connected = channel
     this.#channel = connected
@@ -163,8 +163,8 @@ export class BrokerConnection {
   }
 }
 
-/** Resolves once the channel is READY; rejects when an attempt failed, at the deadline, or at the signal. */
-function becomesReady(client: GrpcClient, deadlineMs: number, signal: AbortSignal): Promise<void> {
+/** Resolves once the channel is READY. Rejects if connecting fails, the deadline passes, or the signal is aborted. */
+function waitUntilReady(client: GrpcClient, deadlineMs: number, signal: AbortSignal): Promise<void> {
   return new Promise<void>((resolve, reject) => {
     const channel = client.getChannel()
     const cancelDeadline = startDeadline(deadlineMs - performance.now(), () =>

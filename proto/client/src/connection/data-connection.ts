@@ -1,8 +1,8 @@
 /**
  * A data connection is a plain TCP or TLS socket that carries a stream's bulk traffic without gRPC. For a fetch stream,
- * it takes over the responses and the credit; see `wants_data_connection` in fetch.proto.
+ * it carries the responses and the client's flow-control credit; see `wants_data_connection` in fetch.proto.
  *
- * Invariant: responses that arrive before {@link DataConnection.begin} are buffered, because the stream may still
+ * Invariant: responses that arrive before {@link DataConnection.begin} are buffered, because the gRPC stream may still
  * deliver earlier ones.
  */
 import { connect, type OnReadOpts, type Socket } from 'node:net'
@@ -14,7 +14,7 @@ import {
   StratalogError,
   type stratalog,
 } from '@stratalog/proto'
-import { unreachable } from '../calls/call-error.ts'
+import { unreachableError } from '../calls/call-error.ts'
 import type { ResolvedClientOptions } from '../options.ts'
 import type { BrokerAddress } from './address.ts'
 
@@ -26,7 +26,7 @@ export interface DataHandlers {
   readonly onEnd: (error: StratalogError | null) => void
 }
 
-/** Connects and presents the ticket. The socket closes after an error. */
+/** Opens a socket and sends `ticket`, which identifies the gRPC stream. The socket closes after an error. */
 export function connectData(
   { host, port }: BrokerAddress,
   ticket: Uint8Array,
@@ -70,7 +70,7 @@ export class DataConnection {
     }
     const socket = connectData(broker, ticket, options, { buffer: () => reader.place(), callback: onRead })
     this.#socket = socket
-    socket.on('error', (error) => this.#end(unreachable(broker, error)))
+    socket.on('error', (error) => this.#end(unreachableError(broker, error)))
     socket.on('end', () => this.#end(null))
     socket.on('close', () => this.#end(new StratalogError('NETWORK_EXCEPTION')))
   }
@@ -92,8 +92,8 @@ export class DataConnection {
   }
 
   /**
-   * Grants credit; allowed only after {@link begin}. The write buffer stays small, because new credit only follows data
-   * that earlier credit allowed.
+   * Grants the broker credit to send more data. Allowed only after {@link begin}. The socket's write buffer stays
+   * small, because the client grants new credit only after it has received data for earlier credit.
    */
   grant(credits: stratalog.v1.FetchCredit.$Properties[]): void {
     this.#socket.write(creditFrame(credits))

@@ -1,19 +1,20 @@
 /**
- * Frees frames early. A frame is the off-heap buffer into which grpc-js copies a message after a 5-byte prefix.
+ * Frees gRPC frames without waiting for garbage collection. A frame is the off-heap buffer into which grpc-js copies an
+ * outgoing message, behind a 5-byte prefix.
  *
- * Bulk streams allocate so many of them that they cause nearly all garbage collections (two fifths of a producer's CPU
- * time with 1 KiB records). The owner of a stream may therefore free a frame that is certainly no longer needed.
+ * Bulk streams allocate so many frames that these cause nearly all garbage collections, which take 40 % of a producer's
+ * CPU time with 1 KiB records. The owner of a stream may therefore free a frame once it is no longer needed.
  *
  * This module assumes that grpc-js calls only `copy(frame, 5)` on the object that a serializer returns. GatheredMessage
  * in proto makes the same assumption. The version of grpc-js is pinned, and a test frees frames of a real connection.
  */
 import { freeMemory } from '@stratalog/proto'
 
-/** Smaller frames may share memory with other buffers, and freeing them would gain little. */
+/** The smallest frame that is freed. Smaller ones may share memory with other buffers, and would gain little. */
 const FREED_BYTES_MIN = 64 * 1024
 
 /**
- * Wraps a serialised message.
+ * Wraps a serialised message, in order to capture the frame into which grpc-js copies it.
  * @param onFramed gets the frame as soon as the message is copied into it.
  */
 export function observeFrame(serialised: Buffer, onFramed: (frame: Uint8Array) => void): Buffer {

@@ -1,7 +1,7 @@
 /**
  * Connects to an in-process broker without a socket.
  *
- * Its channels behave like those of grpc-js, so calls and streams work unchanged. They are not monitored for silence,
+ * Its channels behave like those of grpc-js, so calls and streams work unchanged. They have no liveness check,
  * because neither side can fail without the other.
  */
 import type { Metadata, ServiceError } from '@grpc/grpc-js'
@@ -48,7 +48,7 @@ export interface LocalTransport {
   closeFirst(close: (options: CloseOptions) => Promise<void>): () => void
 }
 
-/** Errors: INVALID_CONFIG if it is not a transport, or if network options are also set. */
+/** Validates the `transport` option. Errors: INVALID_CONFIG if it is invalid, or if network options are also set. */
 export function checkLocalTransport(
   transport: LocalTransport,
   networkOptions: Readonly<Record<'bootstrap' | 'tls', unknown>>,

@@ -3,7 +3,8 @@ import type { StratalogError } from '@stratalog/proto'
 import type { Notices } from '../notices.ts'
 
 const NOTICE_SUBJECT = 'cluster'
-const OUTAGE_MS = 3_000
+/** An outage is reported once it has lasted this long. */
+const REPORT_AFTER_MS = 3_000
 
 export class OutageReporter {
   readonly #notices: Notices
@@ -25,7 +26,7 @@ export class OutageReporter {
     const outage = this.#outage
     outage.failureCount++
     const outageDurationMs = performance.now() - outage.sinceMs
-    if (outage.isReported || outage.failureCount < 2 || outageDurationMs < OUTAGE_MS) return
+    if (outage.isReported || outage.failureCount < 2 || outageDurationMs < REPORT_AFTER_MS) return
     outage.isReported = true
     this.#notices.reportOnce(NOTICE_SUBJECT, {
       code: 'BROKERS_UNREACHABLE',

@@ -5,7 +5,7 @@ import { SilenceDetector, type SilenceLimits, WATCH_TICK_MS } from './silence-de
 const LIMITS: SilenceLimits = { brokerMs: 10_000, smallConnectionMs: 30_000 }
 
 function line(broker: string, isSmall: boolean) {
-  const made = { broker, isSmall, count: 0, receivedBytes: () => made.count }
+  const made = { broker, isForSmallMessages: isSmall, count: 0, receivedBytes: () => made.count }
   return made
 }
 

@@ -1,11 +1,11 @@
 /**
- * Detects silent brokers from the bytes that their connections receive. Pure: time arrives through `tick`.
+ * Detects silent brokers from the bytes that their connections receive. It has no timer: the caller calls `tick`.
  *
  * Every connection is pinged, so even an idle connection receives data about once per second. However, a ping queues
  * behind earlier writes, which can take longer than any timeout on a slow link. Silence on a busy connection therefore
  * proves nothing, and bytes received on any connection to a broker count for all of its connections. If a silent broker
- * has no connection for small messages, the detector requests one. Continued silence then means that the broker or the
- * link is down.
+ * has no connection that is reserved for small messages, the detector asks the caller to open one. Continued silence
+ * then means that the broker or the link is down.
  *
  * Silence is counted in ticks, each capped at twice the normal interval, so that a process pause does not count as
  * broker silence.
@@ -17,8 +17,8 @@ export const WATCH_TICK_MS = 250
 export interface WatchedConnection {
   /** `host:port`. */
   readonly broker: string
-  /** Whether it carries only small messages, so that its silence is significant by itself. */
-  readonly isSmall: boolean
+  /** Whether it carries only small messages, so that pings are not delayed and silence indicates a failure. */
+  readonly isForSmallMessages: boolean
   readonly receivedBytes: () => number
 }
 
@@ -35,7 +35,7 @@ export interface SilenceLimits {
 
 export interface WatchFindings<Connection> {
   readonly dead: readonly Connection[]
-  /** One connection per silent broker that needs a small-message connection to test whether it is alive. */
+  /** One connection of each silent broker that should be probed over a new small-message connection. */
   readonly suspect: readonly Connection[]
 }
 
@@ -85,9 +85,9 @@ export class SilenceDetector<Connection extends WatchedConnection> {
   }
 
   tick(nowMs: number): WatchFindings<Connection> {
-    const sinceMs = this.#lastTickMs === null ? 0 : Math.max(0, nowMs - this.#lastTickMs)
+    const elapsedMs = this.#lastTickMs === null ? 0 : Math.max(0, nowMs - this.#lastTickMs)
     this.#lastTickMs = nowMs
-    const stepMs = Math.min(sinceMs, 2 * WATCH_TICK_MS)
+    const stepMs = Math.min(elapsedMs, 2 * WATCH_TICK_MS)
     for (const [broker, silentMs] of this.#silentMsByBroker) this.#silentMsByBroker.set(broker, silentMs + stepMs)
     for (const [connection, state] of this.#connections) {
       const receivedBytes = connection.receivedBytes()
@@ -104,7 +104,7 @@ export class SilenceDetector<Connection extends WatchedConnection> {
   #findDead(): Connection[] {
     const dead: Connection[] = []
     for (const [connection, { silentMs }] of this.#connections) {
-      const isDropped = connection.isSmall && silentMs >= this.#limits.smallConnectionMs
+      const isDropped = connection.isForSmallMessages && silentMs >= this.#limits.smallConnectionMs
       if (isDropped || this.silentMs(connection.broker) >= this.#limits.brokerMs) dead.push(connection)
     }
     return dead
@@ -113,7 +113,7 @@ export class SilenceDetector<Connection extends WatchedConnection> {
   #findSuspect(stepMs: number): Connection[] {
     const skipped = new Set<string>()
     const suspect: Connection[] = []
-    for (const { broker, isSmall } of this.#connections.keys()) if (isSmall) skipped.add(broker)
+    for (const { broker, isForSmallMessages } of this.#connections.keys()) if (isForSmallMessages) skipped.add(broker)
     for (const connection of this.#connections.keys()) {
       const silentMs = this.silentMs(connection.broker)
       const isDue = Math.floor(silentMs / PROBE_INTERVAL_MS) > Math.floor((silentMs - stepMs) / PROBE_INTERVAL_MS)

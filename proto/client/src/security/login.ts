@@ -1,8 +1,8 @@
 /**
  * Client authentication: every call carries a header derived from a password or token.
  *
- * A credentials provider is called for the first call, and again when most of a token's lifetime has passed or a broker
- * rejects it. Calls that start in the meantime share the result.
+ * A credentials provider is invoked before the first RPC, and again when most of a token's lifetime has passed or a
+ * broker rejects the token. RPCs that start while the provider is running share its result.
  */
 import { randomUUID } from 'node:crypto'
 import { Metadata } from '@grpc/grpc-js'
@@ -21,7 +21,7 @@ export interface PasswordLogin {
 }
 
 export interface TokenLogin {
-  /** Such as a JSON Web Token. */
+  /** A bearer token, such as a JSON Web Token. */
   readonly token: string
 }
 
@@ -42,12 +42,12 @@ const OPTIONS: OptionNames<PasswordLogin & TokenLogin> = { user: true, password:
 const RENEWAL_FRACTION = 0.8
 /** Minimum time for which a token is used regardless of its expiry, to tolerate clock skew. */
 const TOKEN_LIFETIME_MS_MIN = 1_000
-/** Delay after a failed renewal while the old token is still valid. */
-const RENEWAL_PAUSE_MS = 1_000
+/** Delay before a failed renewal is retried, if the old token is still valid. */
+const RENEWAL_RETRY_DELAY_MS = 1_000
 
 export class ClientLogin {
   readonly #auth: Credentials | CredentialsProvider
-  /** Metadata that a broker has accepted. */
+  /** The gRPC metadata objects whose credentials a broker has accepted. */
   readonly #acceptedMetadata = new WeakSet<Metadata>()
   readonly #sessionId: string = randomUUID()
   #header: Header | null = null
@@ -80,7 +80,7 @@ export class ClientLogin {
     const next = this.#refreshHeader()
     if (header === null || nowMs >= header.expiresAtMs) return next.then(({ metadata }) => metadata)
     next.catch(() => {
-      header.renewAtMs = performance.now() + RENEWAL_PAUSE_MS
+      header.renewAtMs = performance.now() + RENEWAL_RETRY_DELAY_MS
     })
     return header.metadata
   }
@@ -109,8 +109,9 @@ export class ClientLogin {
   }
 
   /**
-   * Classifies the error of a call with this metadata. A token that was accepted before has merely expired, so the call
-   * may be retried with the next token.
+   * Returns the error to report for a failed call that used this metadata. If a broker rejects provided credentials
+   * that it accepted before, they have merely expired. The error then becomes SESSION_ENDED, so that the call may be
+   * retried with new credentials.
    */
   classifyError(metadata: Metadata, error: StratalogError): StratalogError {
     const isRejected = error.code === 'SASL_AUTHENTICATION_FAILED'

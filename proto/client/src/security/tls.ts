@@ -25,8 +25,11 @@ export interface TlsOptions {
   readonly serverName?: string
 }
 
-const OPTIONS: OptionNames<TlsOptions> = { ca: true, cert: true, key: true, serverName: true }
-/** Error codes for an untrusted broker certificate, each with a hint. `ERR_SSL_` codes are alerts from the broker. */
+const OPTION_NAMES: OptionNames<TlsOptions> = { ca: true, cert: true, key: true, serverName: true }
+/**
+ * Error codes for an untrusted broker certificate, each with a hint. The last pattern excludes `ERR_SSL_` codes,
+ * because those are TLS alerts from the broker.
+ */
 const UNTRUSTED_CERTIFICATE_HINTS: readonly [RegExp, string][] = [
   [/ALTNAME/, 'Connect by a name that is in the certificate, or give tls.serverName.'],
   [/EXPIRED|NOT_YET_VALID/, "Replace the broker's certificate, and compare the clocks of both hosts."],
@@ -39,13 +42,13 @@ const UNTRUSTED_CERTIFICATE_HINTS: readonly [RegExp, string][] = [
 const CLIENT_CERTIFICATE_ALERT = /^ERR_SSL_.*ALERT_.*(CERT|UNKNOWN_CA|ACCESS_DENIED)/
 
 export class ClientTls {
-  /** The original options, for replay worker threads. */
+  /** The original options, kept so that they can be passed to the worker threads of a replay. */
   readonly #options: TlsOptions
   readonly #context: SecureContext
 
   /** Errors: INVALID_CONFIG if a certificate or key cannot be used. */
   constructor(options: TlsOptions) {
-    checkOptions('tls', options, OPTIONS)
+    checkOptions('tls', options, OPTION_NAMES)
     const { ca, cert, key } = options
     if ((cert === undefined) !== (key === undefined)) {
       throw invalidTlsOptionError(

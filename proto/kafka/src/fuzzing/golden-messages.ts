@@ -10,7 +10,7 @@ export interface GoldenMessage {
   readonly sender: string
   readonly api: Api<unknown, unknown>
   readonly version: number
-  /** Header and message, without the size. */
+  /** Header and message, without the size prefix. */
   readonly frame: Buffer
 }
 

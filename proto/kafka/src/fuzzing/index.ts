@@ -13,6 +13,7 @@ interface Target {
   readonly name: string
   readonly samples: () => readonly Buffer[]
   readonly parse: (input: Buffer) => void
+  /** Whether the error is the parser's own rejection of bad input, rather than a bug. */
   readonly isRefusal: (error: unknown) => boolean
 }
 
@@ -65,5 +66,5 @@ const responses: Target = {
   isRefusal,
 }
 
-/** Parsers of this package. */
+/** The fuzz targets for this package's parsers. */
 export const kafkaFuzzTargets: readonly Target[] = [requests, responses]

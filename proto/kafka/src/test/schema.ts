@@ -9,6 +9,7 @@ import { NO_UUID } from '../wire/message-type.ts'
 type Range = readonly [number, number]
 type Struct = { readonly [field: string]: unknown }
 
+/** A field of a message. `nullable` holds the versions in which it may be null. */
 interface Field {
   readonly name: string
   readonly type: string
@@ -27,7 +28,7 @@ export interface Schema {
   readonly fields: Field[]
 }
 
-/** A whole number from 0 up to, but not including, the limit. */
+/** Returns a random integer from 0 up to, but not including, the limit. */
 export type Random = (limit: number) => number
 
 interface EncodingStyle {
@@ -48,9 +49,9 @@ const HUGE_INTEGERS = [
   Number.POSITIVE_INFINITY,
   Number.NEGATIVE_INFINITY,
 ]
-/** Sizes on both sides of the writer's copy threshold. */
+/** Lengths of random byte fields, both below and above the size up to which KafkaWriter copies bytes. */
 const BYTE_COUNTS = [0, 1, 200, 3000]
-const ITEM_COUNT_END = 4
+const ITEM_COUNT_MAX_EXCLUSIVE = 4
 
 export function readSchemas(): Schema[] {
   const text = readFileSync(new URL('../../schema/messages.txt', import.meta.url), 'utf8')
@@ -124,7 +125,7 @@ export function findZeroSizeItems({ fields, flexible, versions }: Schema): strin
 function randomValue(field: Field, version: number, random: Random): unknown {
   if (field.nullable !== null && isWithin(field.nullable, version) && random(4) === 0) return null
   if (!field.isList) return randomItem(field, version, random)
-  return Array.from({ length: random(ITEM_COUNT_END) }, () => randomItem(field, version, random))
+  return Array.from({ length: random(ITEM_COUNT_MAX_EXCLUSIVE) }, () => randomItem(field, version, random))
 }
 
 function randomItem({ type, fields }: Field, version: number, random: Random): unknown {
@@ -157,41 +158,43 @@ function defaultOf({ type, isList, default: value, fields }: Field): unknown {
 function encodeStruct(fields: readonly Field[], struct: Struct, style: EncodingStyle, unknownTag?: Buffer): Buffer {
   const present = fields.filter(({ versions }) => isWithin(versions, style.version))
   const encode = (field: Field) => encodeValue(field, struct[field.name], style, unknownTag)
-  const plain = present.filter(({ tag }) => tag === null).map(encode)
-  if (!style.isFlexible) return Buffer.concat(plain)
+  const untagged = present.filter(({ tag }) => tag === null).map(encode)
+  if (!style.isFlexible) return Buffer.concat(untagged)
   const tagged = present
     .filter((field) => field.tag !== null && !isDeepStrictEqual(struct[field.name], defaultOf(field)))
     .sort((a, b) => Number(a.tag) - Number(b.tag))
     .map((field) => [Number(field.tag), encode(field)] as const)
   if (unknownTag !== undefined) tagged.push([10_000, unknownTag])
   const tags = tagged.flatMap(([tag, bytes]) => [uvarint(tag), uvarint(bytes.length), bytes])
-  return Buffer.concat([...plain, uvarint(tagged.length), ...tags])
+  return Buffer.concat([...untagged, uvarint(tagged.length), ...tags])
 }
 
 function encodeValue(field: Field, value: unknown, style: EncodingStyle, unknownTag?: Buffer): Buffer {
   const { isFlexible } = style
-  const lengthOf = (length: number, size: 2 | 4) => (isFlexible ? uvarint(length + 1) : integer(length, size))
+  const encodeLength = (length: number, size: 2 | 4) => (isFlexible ? uvarint(length + 1) : encodeInteger(length, size))
   if (field.isList) {
-    if (value === null) return lengthOf(-1, 4)
+    if (value === null) return encodeLength(-1, 4)
     const items = value as readonly unknown[]
     const item = { ...field, isList: false, nullable: null }
     return Buffer.concat([
-      lengthOf(items.length, 4),
+      encodeLength(items.length, 4),
       ...items.map((each) => encodeValue(item, each, style, unknownTag)),
     ])
   }
   if (field.type === 'struct') {
-    const nullMarker = field.nullable === null || field.tag !== null ? [] : [integer(value === null ? -1 : 1, 1)]
+    const nullMarker = field.nullable === null || field.tag !== null ? [] : [encodeInteger(value === null ? -1 : 1, 1)]
     return Buffer.concat(
       value === null ? nullMarker : [...nullMarker, encodeStruct(field.fields, value as Struct, style, unknownTag)],
     )
   }
   if (field.type === 'string') {
     const bytes = Buffer.from(String(value))
-    return value === null ? lengthOf(-1, 2) : Buffer.concat([lengthOf(bytes.length, 2), bytes])
+    return value === null ? encodeLength(-1, 2) : Buffer.concat([encodeLength(bytes.length, 2), bytes])
   }
   if (field.type === 'bytes' || field.type === 'records') {
-    return value === null ? lengthOf(-1, 4) : Buffer.concat([lengthOf((value as Buffer).length, 4), value as Buffer])
+    return value === null
+      ? encodeLength(-1, 4)
+      : Buffer.concat([encodeLength((value as Buffer).length, 4), value as Buffer])
   }
   return encodeFixed(field.type, value)
 }
@@ -199,14 +202,14 @@ function encodeValue(field: Field, value: unknown, style: EncodingStyle, unknown
 function encodeFixed(type: string, value: unknown): Buffer {
   if (type === 'uuid') return Buffer.from(String(value), 'hex')
   if (type === 'bool') return Buffer.of(value ? 1 : 0)
-  if (type !== 'float64') return integer(Number(value), INTEGER_BYTES[type] as number)
+  if (type !== 'float64') return encodeInteger(Number(value), INTEGER_BYTES[type] as number)
   const bytes = Buffer.alloc(8)
   bytes.writeDoubleBE(Number(value))
   return bytes
 }
 
 /** Encodes an integer of `size` bytes in big-endian two's complement. */
-function integer(value: number, size: number): Buffer {
+function encodeInteger(value: number, size: number): Buffer {
   const limit = 2n ** 63n
   const exact = Number.isFinite(value) ? BigInt(value) : value > 0 ? limit - 1n : -limit
   return Buffer.from(

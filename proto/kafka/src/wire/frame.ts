@@ -4,10 +4,11 @@ import { type Api, type Draft, isIn, type VersionRange } from './message-type.ts
 import { KafkaReader } from './reader.ts'
 import { KafkaWriter } from './writer.ts'
 
+/** The length of a frame's size prefix. */
 export const SIZE_BYTES = 4
 /**
- * ApiVersions responses always use the first header version, because the client does not yet know what the broker
- * supports.
+ * The API key of ApiVersions. Its responses always use header version 0, because the client does not yet know what the
+ * broker supports.
  */
 const API_VERSIONS_KEY = 18
 
@@ -34,8 +35,8 @@ export function readRequestHeader(reader: KafkaReader): RequestHeader {
 /**
  * Reads the rest of a request. Errors: KafkaMessageError, also for trailing bytes.
  * @param reader positioned after {@link readRequestHeader}.
- * @param ignoresRest accepts trailing bytes, as Kafka does: librdkafka sends three extra bytes when it requests all
- * topics.
+ * @param ignoresRest whether to accept trailing bytes, as Kafka does. This is needed because librdkafka sends three
+ * extra bytes when it requests all topics.
  */
 export function readRequest<Request>(
   { request, name }: Pick<Api<Request, unknown>, 'request' | 'name'>,
@@ -64,7 +65,7 @@ export function encodeResponse<Response>(
   writer.int32(correlationId)
   if (key !== API_VERSIONS_KEY && isIn(response.flexible, version)) writer.uvarint(0)
   response.write(writer, version, message)
-  return withSize(writer)
+  return finishFrame(writer)
 }
 
 export function encodeRequest<Request>(
@@ -82,7 +83,7 @@ export function encodeRequest<Request>(
   writer.plainString(clientId)
   if (isIn(request.flexible, version)) writer.uvarint(0)
   request.write(writer, version, message)
-  return withSize(writer)
+  return finishFrame(writer)
 }
 
 /** Decodes a response frame that is given without its size prefix. Errors: KafkaMessageError. */
@@ -102,7 +103,7 @@ export function decodeResponse<Response>(
 }
 
 /** Writes the frame size into the four bytes that were reserved for it. */
-function withSize(writer: KafkaWriter): Uint8Array[] {
+function finishFrame(writer: KafkaWriter): Uint8Array[] {
   const size = writer.length - SIZE_BYTES
   const pieces = writer.finish()
   const first = pieces[0] as Buffer

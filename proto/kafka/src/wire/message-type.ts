@@ -28,7 +28,7 @@ export interface MessageType<Message> {
   write(writer: KafkaWriter, version: number, message: Draft<Message>): void
 }
 
-/** First and last, both inclusive. */
+/** The first and last version, both inclusive. */
 export type VersionRange = readonly [number, number]
 
 /** A request type and its response type. */
@@ -39,6 +39,7 @@ export interface Api<Request, Response> {
   readonly response: MessageType<Response>
 }
 
+/** Whether the range includes the version. A null range includes none. */
 export function isIn(range: VersionRange | null, version: number): boolean {
   return range !== null && version >= range[0] && version <= range[1]
 }

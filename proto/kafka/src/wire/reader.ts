@@ -117,7 +117,7 @@ export class KafkaReader {
   nullableBytes(): Buffer | null {
     const length = this.isFlexible ? this.uvarint() - 1 : this.int32()
     if (length < 0) return this.#checkedNull(length)
-    // Empty values share one buffer, because a view takes far more memory than the one byte that encodes it.
+    // Empty values share one buffer, because a Buffer view takes far more memory than the one byte on the wire.
     if (length === 0) return NO_BYTES
     const at = this.#consume(length)
     return this.#bytes.subarray(at, at + length)
@@ -161,7 +161,7 @@ export class KafkaReader {
     this.#position = this.#tagEnd
   }
 
-  /** Reads a tagged field to its end. */
+  /** Reads the value of the tagged field that {@link beginTag} began, and checks that it has the declared length. */
   tagged<Value>(read: ReadItem<Value>, version: number): Value {
     const end = this.#tagEnd
     const value = read(this, version)
@@ -182,7 +182,7 @@ export class KafkaReader {
     if (length > STRING_BYTES_MAX) throw this.#error(`a string of ${length} bytes; the limit is ${STRING_BYTES_MAX}`)
     const at = this.#consume(length)
     const text = this.#bytes.toString('utf8', at, at + length)
-    // Decoding replaces invalid bytes, which would make different names equal.
+    // Reject invalid UTF-8, because decoding replaces invalid bytes and would make different names equal.
     if (text.includes('\ufffd') && !isUtf8(this.#bytes.subarray(at, at + length))) {
       throw this.#error('a string is not valid UTF-8')
     }

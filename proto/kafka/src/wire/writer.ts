@@ -19,14 +19,14 @@ export class KafkaWriter {
   #buffer: Buffer = Buffer.allocUnsafe(INITIAL_BYTES)
   #position = 0
   /** The start of the part of the buffer that is not yet among the pieces. */
-  #start = 0
+  #unflushedStart = 0
   readonly #pieces: Uint8Array[] = []
   #piecesLength = 0
   #taggedFieldDepth = 0
 
   /** Bytes written so far. */
   get length(): number {
-    return this.#piecesLength + this.#position - this.#start
+    return this.#piecesLength + this.#position - this.#unflushedStart
   }
 
   /** @returns all that was written, in order. The writer must not be used afterwards. */
@@ -133,12 +133,12 @@ export class KafkaWriter {
   /** Writes a tagged field, prefixed with its length. */
   tagged<Value>(tag: number, value: Value, version: number, write: WriteItem<Value>): void {
     this.uvarint(tag)
-    const start = this.#position - this.#start
+    const start = this.#position - this.#unflushedStart
     this.#taggedFieldDepth++
     write(this, version, value)
     this.#taggedFieldDepth--
-    const content = Buffer.from(this.#buffer.subarray(this.#start + start, this.#position))
-    this.#position = this.#start + start
+    const content = Buffer.from(this.#buffer.subarray(this.#unflushedStart + start, this.#position))
+    this.#position = this.#unflushedStart + start
     this.uvarint(content.length)
     this.#copy(content)
   }
@@ -182,10 +182,10 @@ export class KafkaWriter {
 
   /** Moves the buffered bytes into the pieces. */
   #flushToPieces(): void {
-    if (this.#position === this.#start) return
-    this.#pieces.push(this.#buffer.subarray(this.#start, this.#position))
-    this.#piecesLength += this.#position - this.#start
-    this.#start = this.#position
+    if (this.#position === this.#unflushedStart) return
+    this.#pieces.push(this.#buffer.subarray(this.#unflushedStart, this.#position))
+    this.#piecesLength += this.#position - this.#unflushedStart
+    this.#unflushedStart = this.#position
   }
 
   /** Reserves `length` bytes and returns their position. May replace `#buffer`. */
@@ -197,20 +197,22 @@ export class KafkaWriter {
       return at
     }
     // Earlier pieces keep referencing the old buffer.
-    const grown = Buffer.allocUnsafe(Math.max(this.#buffer.length * 2, end - this.#start))
-    this.#buffer.copy(grown, 0, this.#start, at)
+    const grown = Buffer.allocUnsafe(Math.max(this.#buffer.length * 2, end - this.#unflushedStart))
+    this.#buffer.copy(grown, 0, this.#unflushedStart, at)
     this.#buffer = grown
-    this.#position = end - this.#start
-    const newPosition = at - this.#start
-    this.#start = 0
+    this.#position = end - this.#unflushedStart
+    const newPosition = at - this.#unflushedStart
+    this.#unflushedStart = 0
     return newPosition
   }
 }
 
+/** Throws because a field is set that this version of the message does not have. Called by generated code. */
 export function refuseField(structure: string, field: string, version: number): never {
   throw new KafkaMessageError(`${structure} has no field ${field} in version ${version}`)
 }
 
+/** Throws because a field is null that is not nullable in this version of the message. Called by generated code. */
 export function refuseNull(structure: string, field: string, version: number): never {
   throw new KafkaMessageError(`${field} of ${structure} cannot be null in version ${version}`)
 }

@@ -8,7 +8,7 @@ import { messageOf } from '../../stratalog-error.ts'
 import { CorruptMessageError } from '../corrupt-message-error.ts'
 
 export interface BlockCodec {
-  /** @param level the codec's own scale; undefined = its default. Ignored by snappy and lz4. */
+  /** @param level the codec-specific compression level; undefined = the codec's default. Ignored by snappy and lz4. */
   compressSync(input: Buffer, level: number | undefined): Buffer
   compress(input: Buffer, level: number | undefined): Promise<Buffer>
   /** Errors: CORRUPT_MESSAGE for malformed input, and as soon as the output would exceed `maxBytes`. */
@@ -16,19 +16,25 @@ export interface BlockCodec {
   decompress(input: Buffer, maxBytes: number): Promise<Buffer>
 }
 
-/** Compresses and decompresses single blocks, without framing and limits. */
+/** Compresses and decompresses single blocks. The caller handles framing and size limits. */
 export interface RawBlocks {
-  /** @param chunk at most as long as the codec's blocks. */
+  /** @param chunk the data of one block; must not exceed the codec's block size. */
   compressSync(chunk: Buffer): Buffer
   compress(chunk: Buffer): Promise<Buffer>
-  /** @param sizeMax upper bound of the output, within the caller's limit. Throws on bad input. */
+  /**
+   * Decompresses a block. Throws on malformed input.
+   * @param sizeMax an upper bound of the output size in bytes. The caller must keep it within its own size limit.
+   */
   expandSync(block: Buffer, sizeMax: number): Buffer
   expand(block: Buffer, sizeMax: number): Promise<Buffer>
 }
 
-/** The uncompressed size of a written block. Match offsets in both formats have 16 bits, so they span 64 KiB. */
+/** The uncompressed size of the blocks that we write. Match offsets in snappy and lz4 have 16 bits, or 64 KiB. */
 export const CHUNK_BYTES_MAX: number = 64 * 1024
-/** Up to this size, a round trip to the thread pool (about 0.1 ms) takes longer than the work. */
+/**
+ * Data up to this size is processed on the calling thread, because a round trip to the thread pool (about 0.1 ms) would
+ * take longer than the work.
+ */
 export const SYNC_BYTES_MAX: number = 128 * 1024
 /**
  * Up to this output size (3 ms of work), blocks are decompressed on the calling thread, because waking a pool thread

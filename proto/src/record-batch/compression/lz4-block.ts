@@ -9,18 +9,19 @@ import { CorruptMessageError } from '../corrupt-message-error.ts'
 const HASH_BITS = 14
 const MIN_MATCH_BYTES = 4
 const LAST_LITERAL_BYTES = 5
+/** No match may begin within this many bytes of the end of a block. */
 const MATCH_SAFE_BYTES = 12
 
 /** Compresses one block of at most 64 KiB, as match offsets have 16 bits. The result may be longer than the input. */
 export function compressLz4Block(source: Buffer): Buffer {
   const target = Buffer.allocUnsafe(source.length + Math.ceil(source.length / 255) + 16)
   const table = new Uint16Array(1 << HASH_BITS)
-  const matchStartEnd = source.length - MATCH_SAFE_BYTES
+  const lastMatchStart = source.length - MATCH_SAFE_BYTES
   let to = 0
   let literalStart = 0
   let at = 1
   let misses = 0
-  while (at <= matchStartEnd) {
+  while (at <= lastMatchStart) {
     const word = source.readInt32LE(at)
     const slot = Math.imul(word, 0x9e3779b1) >>> (32 - HASH_BITS)
     const candidate = table[slot]!
@@ -43,10 +44,10 @@ export function compressLz4Block(source: Buffer): Buffer {
 /**
  * Decompresses `source[start, end)` into `target` at `to`; returns the position after the output.
  *
- * @param historyStart first byte of `target` that a match may refer to (earlier for linked blocks).
+ * @param historyStart first byte of `target` that a match may refer to (before `to` if blocks are linked).
  * @param targetEnd exclusive; output beyond it is CORRUPT_MESSAGE.
  */
-export function expandLz4Block(
+export function decompressLz4Block(
   source: Buffer,
   start: number,
   end: number,
@@ -109,6 +110,7 @@ function matchLength(source: Buffer, candidate: number, at: number): number {
   return length
 }
 
+/** Writes a sequence's token and the literals `source[start, end)` at `to`. Returns the position after them. */
 function emitLiterals(
   source: Buffer,
   start: number,
@@ -128,9 +130,9 @@ function emitLiterals(
 function emitLengthExtension(target: Buffer, to: number, length: number): number {
   if (length < 15) return to
   let at = to
-  let rest = length - 15
-  for (; rest >= 255; rest -= 255) target[at++] = 255
-  target[at++] = rest
+  let remainingLength = length - 15
+  for (; remainingLength >= 255; remainingLength -= 255) target[at++] = 255
+  target[at++] = remainingLength
   return at
 }
 

@@ -1,7 +1,7 @@
 /**
- * lz4 as Kafka uses it: one LZ4 frame, version 1, independent blocks, no checksums but the header's.
+ * The lz4 codec as Kafka uses it: one LZ4 frame of version 1, with independent blocks and only a header checksum.
  *
- * Kafka's Java client writes blocks of 64 KiB and reads any size. With native code, records of up to 4 MiB are written
+ * Kafka's Java client writes blocks of 64 KiB and reads any size. With native code, inputs of up to 4 MiB are written
  * as one block, which decompresses in one step. That covers nearly every batch. Larger inputs are split into 64 KiB
  * blocks, because they go through the thread pool, and the native package retains one block's memory per thread.
  *
@@ -21,7 +21,7 @@ import {
   SYNC_BYTES_MAX,
   SYNC_EXPAND_BYTES_MAX,
 } from './block-codec.ts'
-import { compressLz4Block, expandLz4Block } from './lz4-block.ts'
+import { compressLz4Block, decompressLz4Block } from './lz4-block.ts'
 import {
   checkLz4Content,
   expandLz4Frame,
@@ -53,11 +53,11 @@ const SCRATCH_BYTES = 1024 * 1024
 export const jsLz4Codec: Lz4Codec = lz4CodecOf(CHUNK_BYTES_MAX, {
   compressSync: compressLz4Block,
   compress: async (chunk) => compressLz4Block(chunk),
-  expandSync: expandIndependentBlock,
-  expand: async (block, sizeMax) => expandIndependentBlock(block, sizeMax),
+  expandSync: decompressIndependentBlock,
+  expand: async (block, sizeMax) => decompressIndependentBlock(block, sizeMax),
 })
 
-/** Null where the native package is not installed. */
+/** Returns the native codec, or null if the native package is not installed. */
 export const nativeLz4Codec: () => Lz4Codec | null = onFirstCall(() => {
   const native = loadNative<NativeLz4>('lz4-napi')
   return native === null ? null : lz4CodecOf(LZ4_BLOCK_BYTES_MAX, nativeBlocks(native))
@@ -71,15 +71,15 @@ export const lz4Codec: BlockCodec = {
   compress: (input, level) => nativeOrJsCodec().compress(input, level),
   decompressSync(input, maxBytes) {
     const frame = parseLz4Frame(input)
-    return expandInWasm(input, maxBytes, frame) ?? nativeOrJsCodec().decompressSync(input, maxBytes, frame)
+    return decompressInWasm(input, maxBytes, frame) ?? nativeOrJsCodec().decompressSync(input, maxBytes, frame)
   },
   async decompress(input, maxBytes) {
     const frame = parseLz4Frame(input)
-    return expandInWasm(input, maxBytes, frame) ?? nativeOrJsCodec().decompress(input, maxBytes, frame)
+    return decompressInWasm(input, maxBytes, frame) ?? nativeOrJsCodec().decompress(input, maxBytes, frame)
   },
 }
 
-function expandInWasm(input: Buffer, maxBytes: number, frame: Lz4Frame): Buffer | null {
+function decompressInWasm(input: Buffer, maxBytes: number, frame: Lz4Frame): Buffer | null {
   if (frame.outputBytesMax > SYNC_EXPAND_BYTES_MAX) return null
   const output = wasmLz4()?.expand(input, frame, maxBytes) ?? null
   return output === null ? null : checkLz4Content(output, frame)
@@ -159,9 +159,9 @@ function withSizePrefix(block: Buffer, sizeMax: number, scratch?: Buffer): Buffe
   return prefixed
 }
 
-function expandIndependentBlock(block: Buffer, sizeMax: number): Buffer {
+function decompressIndependentBlock(block: Buffer, sizeMax: number): Buffer {
   const output = Buffer.allocUnsafe(sizeMax)
-  return output.subarray(0, expandLz4Block(block, 0, block.length, output, 0, 0, sizeMax))
+  return output.subarray(0, decompressLz4Block(block, 0, block.length, output, 0, 0, sizeMax))
 }
 
 function bytesOf(input: Buffer, block: Lz4FrameBlock): Buffer {

@@ -1,15 +1,16 @@
 /**
  * The LZ4 frame around blocks: `magic, FLG, BD, [content size], HC, blocks, end mark, [content checksum]`.
  *
- * It is parsed completely before any block is decompressed, so a malformed frame costs nothing. The input must be
- * exactly one frame; dictionaries are rejected. Source: lz4/lz4 doc/lz4_Frame_format.md; Kafka Lz4BlockInputStream.
+ * A frame is parsed completely before any block is decompressed, so no decompression is wasted on a malformed one. The
+ * input must be exactly one frame; dictionaries are rejected.
+ * Source: lz4/lz4 doc/lz4_Frame_format.md; Kafka Lz4BlockInputStream.
  */
 import { CorruptMessageError } from '../corrupt-message-error.ts'
-import { expandLz4Block } from './lz4-block.ts'
+import { decompressLz4Block } from './lz4-block.ts'
 import { xxhash32 } from './xxhash32.ts'
 
 const FRAME_MAGIC = 0x184d_2204
-/** Version 01, independent blocks, 64 KiB blocks, and their header checksum: what Kafka's Java client writes. */
+/** The frame header that Kafka's Java client writes: version 01, independent blocks of 64 KiB, and header checksum. */
 const SMALL_BLOCKS_HEADER = Buffer.from('04224d18604082', 'hex')
 const INDEPENDENT_BLOCKS_AND_CONTENT_SIZE = 0x68
 const SIZE_CODE_MIN = 4
@@ -25,7 +26,7 @@ export interface Lz4FrameBlock {
   readonly start: number
   readonly end: number
   readonly compressed: boolean
-  /** Upper bound of its output. */
+  /** Upper bound of the block's decompressed size, in bytes. */
   readonly sizeMax: number
 }
 
@@ -92,17 +93,25 @@ export function parseLz4Frame(input: Buffer): Lz4Frame {
 /** Decompresses a frame's blocks in order, in JavaScript. Errors: CORRUPT_MESSAGE for output beyond `maxBytes`. */
 export function expandLz4Frame(input: Buffer, frame: Lz4Frame, maxBytes: number): Buffer {
   const output = Buffer.allocUnsafe(Math.min(frame.outputBytesMax, maxBytes))
-  let to = 0
+  let outputPosition = 0
   for (const { start, end, compressed, sizeMax } of frame.blocks) {
-    const blockEnd = Math.min(output.length, to + sizeMax)
+    const blockEnd = Math.min(output.length, outputPosition + sizeMax)
     if (compressed) {
-      to = expandLz4Block(input, start, end, output, to, frame.linked ? 0 : to, blockEnd)
+      outputPosition = decompressLz4Block(
+        input,
+        start,
+        end,
+        output,
+        outputPosition,
+        frame.linked ? 0 : outputPosition,
+        blockEnd,
+      )
     } else {
-      if (end - start > blockEnd - to) throw lz4Error('records decompress beyond the limit', start)
-      to += input.copy(output, to, start, end)
+      if (end - start > blockEnd - outputPosition) throw lz4Error('records decompress beyond the limit', start)
+      outputPosition += input.copy(output, outputPosition, start, end)
     }
   }
-  return output.subarray(0, to)
+  return output.subarray(0, outputPosition)
 }
 
 /** Checks the output against header and trailer, and returns it. */

@@ -13,6 +13,10 @@ import type { Lz4Frame } from './lz4-frame.ts'
 /** The exports of lz4-expand.wat. */
 interface Exports {
   readonly memory: { readonly buffer: ArrayBuffer }
+  /**
+   * Decompresses the block in `[at, end)` to the address `to`. Matches may refer back as far as `history`, and the
+   * output may extend to `limit`. Returns the end of the output, or -1 on failure.
+   */
   expand(at: number, end: number, to: number, history: number, limit: number): number
 }
 
@@ -22,7 +26,7 @@ declare const WebAssembly: {
   readonly Instance: new (module: object) => { readonly exports: Exports }
 }
 
-/** The most bytes that a copy in the WebAssembly code may access past its end. */
+/** The WebAssembly code may access up to this many bytes past the end of a range that it copies. */
 const OVERRUN_BYTES = 64
 
 export class WasmLz4 {
@@ -53,7 +57,10 @@ export class WasmLz4 {
   }
 }
 
-/** Null where there is no WebAssembly, no vector instructions, or no address space for its memory (`ulimit -v`). */
+/**
+ * Returns this thread's decompressor. Returns null if WebAssembly or vector instructions are unavailable, or if there
+ * is not enough address space for the WebAssembly memory (`ulimit -v`).
+ */
 export const wasmLz4: () => WasmLz4 | null = onFirstCall(() => {
   try {
     return new WasmLz4()

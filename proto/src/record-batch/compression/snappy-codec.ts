@@ -1,9 +1,10 @@
 /**
- * snappy as Kafka frames it, like snappy-java ("xerial"): a 16-byte header, then blocks of `int32 length, raw snappy
- * block`. A section without the header is one raw block, as some clients send it.
+ * The snappy codec, with the framing that Kafka uses (snappy-java's "xerial" format): a 16-byte header, followed by raw
+ * snappy blocks, each prefixed with its int32 length. Some clients omit the framing, so input without the header is
+ * treated as one raw block.
  *
- * Invariant: no block is decompressed until the stated sizes of all blocks are known to be plausible and within the
- * limit.
+ * Invariant: no block is decompressed until the declared output sizes of all blocks are known to be plausible and
+ * within the size limit.
  */
 
 import { CorruptMessageError } from '../corrupt-message-error.ts'
@@ -32,7 +33,7 @@ interface NativeSnappy {
 
 interface SnappyBlock {
   readonly bytes: Buffer
-  /** Stated size of the output. */
+  /** The decompressed size that the block declares. */
   readonly sizeBytes: number
 }
 
@@ -43,7 +44,7 @@ export const jsSnappyCodec: BlockCodec = snappyCodecOf({
   expand: async (block, sizeBytes) => expandSnappyBlock(block, sizeBytes),
 })
 
-/** Null where the native package is not installed. */
+/** Returns the native codec, or null if the native package is not installed. */
 export const nativeSnappyCodec: () => BlockCodec | null = onFirstCall(() => {
   const native = loadNative<NativeSnappy>('snappy')
   return native === null ? null : snappyCodecOf(nativeBlocks(native))
@@ -81,8 +82,8 @@ function snappyCodecOf(raw: RawBlocks): BlockCodec {
 }
 
 /**
- * Adapts the native package. It sets `copyOutputData`, because otherwise each result is an external buffer, which costs
- * six times as much as compressing.
+ * Adapts the native package. It sets `copyOutputData`, because otherwise each result is an external buffer.
+ * Creating such a buffer takes six times as long as the compression itself.
  */
 function nativeBlocks(snappy: NativeSnappy): RawBlocks {
   const compressOptions = { copyOutputData: true } as const

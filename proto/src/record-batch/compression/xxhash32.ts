@@ -21,22 +21,22 @@ export function xxhash32(buffer: Buffer, start: number, end: number): number {
       c = round(c, buffer.readInt32LE(at + 8))
       d = round(d, buffer.readInt32LE(at + 12))
     }
-    hash = (rotate(a, 1) + rotate(b, 7) + rotate(c, 12) + rotate(d, 18)) | 0
+    hash = (rotateLeft(a, 1) + rotateLeft(b, 7) + rotateLeft(c, 12) + rotateLeft(d, 18)) | 0
   }
   hash = (hash + end - start) | 0
   for (; at + 4 <= end; at += 4) {
-    hash = Math.imul(rotate((hash + Math.imul(buffer.readInt32LE(at), P3)) | 0, 17), P4)
+    hash = Math.imul(rotateLeft((hash + Math.imul(buffer.readInt32LE(at), P3)) | 0, 17), P4)
   }
-  for (; at < end; at++) hash = Math.imul(rotate((hash + Math.imul(buffer[at]!, P5)) | 0, 11), P1)
+  for (; at < end; at++) hash = Math.imul(rotateLeft((hash + Math.imul(buffer[at]!, P5)) | 0, 11), P1)
   hash = Math.imul(hash ^ (hash >>> 15), P2)
   hash = Math.imul(hash ^ (hash >>> 13), P3)
   return (hash ^ (hash >>> 16)) >>> 0
 }
 
-function round(lane: number, word: number): number {
-  return Math.imul(rotate((lane + Math.imul(word, P2)) | 0, 13), P1)
+function round(accumulator: number, word: number): number {
+  return Math.imul(rotateLeft((accumulator + Math.imul(word, P2)) | 0, 13), P1)
 }
 
-function rotate(value: number, bits: number): number {
+function rotateLeft(value: number, bits: number): number {
   return (value << bits) | (value >>> (32 - bits))
 }

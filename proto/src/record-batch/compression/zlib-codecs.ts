@@ -1,9 +1,11 @@
 /**
- * gzip (one RFC 1952 stream) and zstd (one RFC 8878 frame) by node:zlib.
+ * The gzip and zstd codecs, built on node:zlib. They compress a *section*, which is the records part of a batch, to one
+ * RFC 1952 stream or one RFC 8878 frame.
  *
- * Output beyond the limit stops decompression immediately. zstd also allocates the window that a frame declares; zlib
- * rejects more than 128 MiB. Bytes after the first zstd frame are ignored (see client-framing.ts). Small sections are
- * processed on the calling thread, because a stream and the thread pool would cost more than the work.
+ * Decompression stops as soon as the output exceeds `maxBytes`. In addition to the output, zstd allocates the window
+ * that a frame declares; node:zlib rejects windows above 128 MiB. Bytes after the first zstd frame are ignored (see
+ * client-framing.ts). Small sections are processed on the calling thread, because a stream and the thread pool would
+ * cost more than the work.
  */
 import { promisify } from 'node:util'
 import { constants, gunzip, gunzipSync, gzip, gzipSync, type ZlibOptions, type ZstdOptions } from 'node:zlib'
@@ -26,7 +28,7 @@ interface OutputLimits {
   readonly maxOutputLength: number
 }
 
-/** Output is collected in chunks of this size; each full chunk is another trip to the thread pool. */
+/** Bounds on the size of the chunks in which output is collected. Each full chunk costs a trip to the thread pool. */
 const OUTPUT_CHUNK_BYTES_MIN = 64 * 1024
 const OUTPUT_CHUNK_BYTES_MAX = 256 * 1024
 /** Sections up to this size are processed on the calling thread. */
@@ -45,7 +47,10 @@ export const gzipCodec: BlockCodec = zlibCodec({
   }),
 })
 
-/** Levels 1..22 (negative ones are faster), default 3. Errors: UNSUPPORTED_COMPRESSION_TYPE on a Node without it. */
+/**
+ * Returns the zstd codec. Levels 1..22, default 3; negative levels are faster still.
+ * Errors: UNSUPPORTED_COMPRESSION_TYPE if this version of Node lacks zstd.
+ */
 export const zstdCodec: () => BlockCodec = onFirstCall(() => {
   const { zstdCompress, zstdCompressSync, zstdDecompress, zstdDecompressSync } = nodeZstd()
   return zlibCodec({
@@ -79,7 +84,7 @@ function zlibCodec<Options>(format: ZlibFormat<Options>): BlockCodec {
     },
     async decompress(input, maxBytes) {
       try {
-        return await expand(format, input, maxBytes)
+        return await decompressInlineOrPooled(format, input, maxBytes)
       } catch (error) {
         throw corruptSection(format.name, error)
       }
@@ -91,7 +96,11 @@ function zlibCodec<Options>(format: ZlibFormat<Options>): BlockCodec {
  * Decompresses on the calling thread if input and output are small. If a small input turns out to have a large output,
  * decompression starts over in the thread pool.
  */
-async function expand<Options>(format: ZlibFormat<Options>, input: Buffer, maxBytes: number): Promise<Buffer> {
+async function decompressInlineOrPooled<Options>(
+  format: ZlibFormat<Options>,
+  input: Buffer,
+  maxBytes: number,
+): Promise<Buffer> {
   const syncBytesMax = Math.min(maxBytes, SYNC_BYTES_MAX)
   if (input.length <= SMALL_BYTES_MAX) {
     try {

@@ -1,8 +1,8 @@
 /**
- * Beanstalkd, a work queue, with its log on disk.
+ * Installs and starts the work queue Beanstalkd for benchmarks, with its write-ahead log on disk.
  *
- * Durability (beanstalkd(1), `-f 0`): every write of the log is synced before the response. That is durability
- * class D2: one replica, fsynced.
+ * Durability (beanstalkd(1), `-f 0`): every write of the log is synced before the response. The benchmarks
+ * call that durability class D2: one replica, fsynced.
  */
 import { join } from 'node:path'
 import { freePorts } from 'stratalog'
@@ -15,7 +15,7 @@ import type { ServerGroup } from '../server-group.ts'
 const SERVER = 'beanstalkd'
 const JOB_BYTES_MAX = 8 * 1024 * 1024
 
-/** Needs Debian or a derivative, and root. Stops the service that the package starts. */
+/** The installation commands. They need Debian or a derivative, and root. They stop the service that apt starts. */
 const recipe: Recipe = {
   commands: ['command -v beanstalkd || (apt-get install -y beanstalkd && service beanstalkd stop)'],
 }

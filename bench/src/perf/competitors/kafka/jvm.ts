@@ -47,22 +47,22 @@ logger.sender.level=error
  * Returns the `java` arguments that run a main class with Kafka's jars on the class path.
  *
  * @param directory the directory that was passed to {@link writeLogConfiguration}
- * @param classes an additional directory for the class path
+ * @param extraClassDirectory an additional directory for the class path
  */
 export function javaArgs(
   directory: string,
   flags: readonly string[],
   mainClass: string,
   args: readonly string[],
-  classes?: string,
+  extraClassDirectory?: string,
 ): string[] {
-  return [...flags, ...commonArgs(directory, classes), mainClass, ...args]
+  return [...flags, ...commonArgs(directory, extraClassDirectory), mainClass, ...args]
 }
 
-function commonArgs(directory: string, classes?: string): string[] {
+function commonArgs(directory: string, extraClassDirectory?: string): string[] {
   const archive = existsSync(KAFKA_CLASS_ARCHIVE) ? [`-XX:SharedArchiveFile=${KAFKA_CLASS_ARCHIVE}`] : []
-  // The archive is used only if the class path begins with the one it was created with.
-  const classPath = classes === undefined ? KAFKA_CLASS_PATH : `${KAFKA_CLASS_PATH}:${classes}`
+  // The JVM uses the class data sharing archive only if the class path begins with the archive's own class path.
+  const classPath = extraClassDirectory === undefined ? KAFKA_CLASS_PATH : `${KAFKA_CLASS_PATH}:${extraClassDirectory}`
   return [...archive, `-Dlog4j2.configurationFile=${join(directory, LOG_CONFIGURATION_FILE)}`, '-cp', classPath]
 }
 

@@ -6,7 +6,10 @@ import type { SystemLoad } from '../../systems/system.ts'
 import type { ClientProgram } from './client-programs.ts'
 import { type ProgramLoadOptions, runProgramLoad } from './program-load.ts'
 
-/** Clients by the names used in workload files. A `program` runs separately; a `library` runs in the load process. */
+/**
+ * Clients by the names used in workload files. A `program` is a separate executable. A `library` is a Node package that
+ * runs in the benchmark's own load generator process.
+ */
 const CLIENTS = {
   java: { program: 'java' },
   'java-tls': { program: 'java', usesTls: true },
@@ -17,7 +20,7 @@ const CLIENTS = {
 
 interface ProgramClient {
   readonly program: ClientProgram
-  /** If set, the servers use the files of `writeTlsFiles` for both client and inter-broker connections. */
+  /** If set, client and inter-broker connections use TLS, with the files that `writeTlsFiles` creates. */
   readonly usesTls?: true
 }
 

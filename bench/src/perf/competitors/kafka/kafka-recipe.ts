@@ -28,11 +28,11 @@ const ARCHIVING_NODE: KafkaNode = {
   controllerPort: 39092,
   dataDirectory: join(COMPETITORS_DIRECTORY, 'kafka/archive-data'),
 }
-const ARCHIVE_SECONDS = 30
+const ARCHIVING_RUN_SECONDS = 30
 const JAVA = `java -cp '${KAFKA_CLASS_PATH}'`
 const ARCHIVING_CONFIG_PATH = 'kafka/archive.properties'
 
-/** Adds Log4j, which is part of Kafka's distribution but not of its Maven artifacts. */
+/** The Maven project that lists Kafka's jars. It adds Log4j, which Kafka's Maven artifacts do not include. */
 const POM = `<project>
   <modelVersion>4.0.0</modelVersion>
   <groupId>peers</groupId>
@@ -55,7 +55,7 @@ function dependency(group: string, artifact: string, version: string): string {
 
 const packages = Object.entries(CLIENT_PACKAGES).map(([name, version]) => `${name}@${version}`)
 
-/** Needs a JDK from version 17 on, Maven, npm, and Python with pip. */
+/** The installation steps. They need JDK 17 or later, Maven, npm, and Python with pip. */
 export const kafkaRecipe: Recipe = {
   files: {
     'kafka/pom.xml': POM,
@@ -65,7 +65,7 @@ export const kafkaRecipe: Recipe = {
     'mvn -q -B -f kafka/pom.xml dependency:copy-dependencies -DincludeScope=runtime -DoutputDirectory=libs',
     `npm install --prefix . --ignore-scripts --no-audit --no-fund ${packages.join(' ')}`,
     `${JAVA} kafka.tools.StorageTool format --ignore-formatted --cluster-id=stratalog-class-archiv --config=${ARCHIVING_CONFIG_PATH}`,
-    `timeout ${ARCHIVE_SECONDS} ${JAVA} -XX:ArchiveClassesAtExit=${KAFKA_CLASS_ARCHIVE} kafka.Kafka ${ARCHIVING_CONFIG_PATH}; test -f ${KAFKA_CLASS_ARCHIVE}`,
+    `timeout ${ARCHIVING_RUN_SECONDS} ${JAVA} -XX:ArchiveClassesAtExit=${KAFKA_CLASS_ARCHIVE} kafka.Kafka ${ARCHIVING_CONFIG_PATH}; test -f ${KAFKA_CLASS_ARCHIVE}`,
     `rm -r ${ARCHIVING_NODE.dataDirectory}`,
     `python3 -m pip install --quiet --upgrade --target ${PYTHON_PACKAGES_DIRECTORY} ${PYTHON_PACKAGE}`,
   ],

@@ -1,4 +1,4 @@
-/** Apache Kafka: nodes that are both broker and controller, with a fresh cluster id. */
+/** Starts a new Apache Kafka cluster for benchmarks. Each node is both broker and controller. */
 import { randomBytes } from 'node:crypto'
 import { cp, mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -20,6 +20,7 @@ const ID_BYTES = 16
 export const kafkaSystem: SystemKind = {
   name: 'kafka',
   title: 'Apache Kafka',
+  // Durability classes: one replica (D1, D2) or a majority (D3, D4), each in memory or fsynced.
   classes: ['D1', 'D2', 'D3', 'D4'],
   clients: KAFKA_CLIENTS,
   recipe: kafkaRecipe,

@@ -1,5 +1,6 @@
 /**
- * Runs loads through Kafka's Java client and through librdkafka's Python package. The programs are in bench/drivers.
+ * Runs benchmark workloads ("loads") through Kafka's Java client and through librdkafka's Python package. Each runs in
+ * a separate client program from bench/drivers.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -11,7 +12,7 @@ import { tlsFilesIn } from '../../cluster/tls-files.ts'
 import { readProcessStats } from '../../host-usage/process-stats.ts'
 import { DEFAULT_BATCHING, type LoadResult } from '../../load/job.ts'
 import { LatencyHistogram, type LatencySummary } from '../../load/latency-histogram.ts'
-import { type Measured, Meter } from '../../load/meter.ts'
+import { type Measurement, Meter } from '../../load/meter.ts'
 import { makePayloadPool } from '../../load/payload.ts'
 import type { SystemLoad } from '../../systems/system.ts'
 import { killedWithParent } from '../bound-command.ts'
@@ -28,20 +29,21 @@ export interface ProgramLoadOptions {
 }
 
 /** The kinds of load that each client supports, and the latencies that each kind measures. */
-const LATENCIES: Readonly<Record<ClientProgram, Readonly<Partial<Record<SystemLoad['kind'], readonly string[]>>>>> = {
-  java: {
-    produce: [],
-    consume: [],
-    'paced-produce': ['produce', 'sendDelay'],
-    'timed-consume': ['endToEnd'],
-    'queue-put': [],
-    'queue-take': [],
-    'queue-work': [],
-    'commit-offsets': ['commit'],
-    transactions: ['transaction'],
-  },
-  librdkafka: { produce: [], consume: [] },
-}
+const LATENCY_NAMES: Readonly<Record<ClientProgram, Readonly<Partial<Record<SystemLoad['kind'], readonly string[]>>>>> =
+  {
+    java: {
+      produce: [],
+      consume: [],
+      'paced-produce': ['produce', 'sendDelay'],
+      'timed-consume': ['endToEnd'],
+      'queue-put': [],
+      'queue-take': [],
+      'queue-work': [],
+      'commit-offsets': ['commit'],
+      transactions: ['transaction'],
+    },
+    librdkafka: { produce: [], consume: [] },
+  }
 const CLIENT_PROCESS_NAME = 'client'
 /** Batching for queue loads, with Kafka's default linger. Without linger, every second job is synced separately. */
 const QUEUE_BATCHING: Batching = { ...DEFAULT_BATCHING, lingerMs: 5 }
@@ -52,19 +54,19 @@ export async function runProgramLoad(
   load: SystemLoad,
   { address, directory, serverPids, signal, usesTls }: ProgramLoadOptions,
 ): Promise<LoadResult | null> {
-  const latencyNames = LATENCIES[program][load.kind]
+  const latencyNames = LATENCY_NAMES[program][load.kind]
   if (latencyNames === undefined || (load.writerCount ?? 1) > 1 || (load.keyCount ?? 0) > 0) return null
   const isQueue = load.workQueue !== undefined
   const isWriter = load.kind.endsWith('produce') || load.kind === 'queue-put' || load.kind === 'transactions'
   const prefix = join(directory, `${load.topic}-${load.kind}-`)
-  const values = `${prefix}values`
-  if (isWriter) await writeFile(values, (await makePayloadPool(load.valueBytes, load.valueKind)).joined())
+  const valuesPath = `${prefix}values`
+  if (isWriter) await writeFile(valuesPath, (await makePayloadPool(load.valueBytes, load.valueKind)).joined())
   const batching = load.batching ?? (isQueue ? QUEUE_BATCHING : DEFAULT_BATCHING)
   const programName = programNameOf(load)
   const readerSettings = programName === 'load' ? consumerSettings(program) : {}
   const settings = isWriter ? producerSettings(program, batching) : readerSettings
   const target = { 'client.bootstrap.servers': address, ...(usesTls ? tlsSettings(directory) : {}) }
-  const args = { ...loadArguments(load), values, latencies: prefix, ...target, ...settings }
+  const args = { ...loadArguments(load), values: valuesPath, latencies: prefix, ...target, ...settings }
   const { command, env } = await programCommand(program, programName)
   const [file, ...commandArgs] = [...command, ...Object.entries(args).map(([name, value]) => `${name}=${value}`)]
   const child = spawn(...killedWithParent(file!, commandArgs), {
@@ -89,7 +91,7 @@ export async function runProgramLoad(
   if (status !== 0 || result === null) throw new Error(`${load.kind} through ${program} ended with status ${status}`)
   const latencies: Record<string, LatencySummary> = {}
   for (const name of latencyNames) latencies[name] = await readAndDeleteLatencies(`${prefix}${name}`)
-  if (isWriter) await rm(values)
+  if (isWriter) await rm(valuesPath)
   return { ...result, latencies }
 }
 
@@ -99,6 +101,10 @@ function programNameOf({ workQueue, commits, transactions }: SystemLoad): string
   return workQueue === undefined ? 'load' : 'queue'
 }
 
+/**
+ * The program's arguments for a load. `lanes` is the number of concurrent calls or jobs, and `uncountedReadings` is the
+ * number of warm-up passes over the topic.
+ */
 function loadArguments(load: SystemLoad): Record<string, string | number> {
   const { kind, topic, partitionCount, valueBytes, recordCount, warmUpCount = 0, placement = 'in-turn' } = load
   const { secondsMax = Number.MAX_SAFE_INTEGER / 1e9, ratePerSecond = 1, uncountedReadings = 0 } = load
@@ -168,7 +174,7 @@ function tlsSettings(directory: string): Record<string, string> {
 function parseResultLine(
   line: string,
   bytesPerValue: number,
-  { serverCpuSeconds }: Measured,
+  { serverCpuSeconds }: Measurement,
   pid: number | undefined,
 ): Omit<LoadResult, 'latencies'> {
   const [records = Number.NaN, writtenCount = Number.NaN, seconds = Number.NaN] = line.split(' ').slice(1).map(Number)

@@ -23,6 +23,6 @@ export function renderNatsConfig(node: NatsNode, cluster: readonly NatsNode[], i
     jetstream,
     ...(cluster.length > 1 && { cluster: { name: 'bench', listen: `127.0.0.1:${clusterPort}`, routes } }),
   }
-  // The servers' own format accepts JSON.
+  // NATS has its own configuration format, but also accepts JSON.
   return JSON.stringify(config, null, 2)
 }

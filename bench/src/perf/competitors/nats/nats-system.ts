@@ -21,7 +21,7 @@ import { type NatsNode, renderNatsConfig } from './nats-config.ts'
 const PACKAGES = { '@nats-io/jetstream': '3.4.0', '@nats-io/transport-node': '3.5.0' }
 const SERVER = join(COMPETITORS_DIRECTORY, 'bin/nats-server')
 
-/** Needs Go. */
+/** The commands that install the server and its client packages. They need the Go toolchain. */
 const recipe: Recipe = {
   commands: ['GOBIN="$PWD/bin" go install github.com/nats-io/nats-server/v2@v2.14.5', npmInstallCommand(PACKAGES)],
 }

@@ -1,6 +1,6 @@
 /**
- * RabbitMQ, as packaged by Debian. Each partition is a queue with a replica on every node. Quorum queues and streams
- * are measured as two separate systems.
+ * Installs and starts RabbitMQ, as packaged by Debian, for the benchmarks. Each partition is a queue with a replica on
+ * every node. Quorum queues and streams are measured as two separate systems.
  *
  * A publisher confirm guarantees that a majority of the replicas has written the record (RabbitMQ's documentation,
  * "Quorum Queues" and "Streams"). Quorum queues have also synced it (durability class D4). Streams leave syncing to the
@@ -16,7 +16,7 @@ import { installedVersion, startRabbitmqCluster } from './rabbitmq-cluster.ts'
 
 const PACKAGES = { 'rabbitmq-client': '5.0.8' }
 
-/** Needs Debian or a derivative, and root. Stops the service that the package starts. */
+/** The installation commands. They need root on Debian or a derivative, and stop the service that apt starts. */
 const recipe: Recipe = {
   commands: [
     'test -x /usr/sbin/rabbitmq-server || (apt-get install -y rabbitmq-server && service rabbitmq-server stop)',

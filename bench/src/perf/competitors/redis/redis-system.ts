@@ -1,9 +1,9 @@
 /**
- * Redis with a stream for each partition and an append-only file.
+ * Runs Redis as a benchmark competitor, with one Redis stream per partition and the append-only file enabled.
  *
  * Durability (redis.conf, `appendfsync`): with `always` the file is synced once per turn of the event loop, before the
  * writes of that turn are acknowledged (durability class D2). With `everysec` it is synced once per second, and
- * acknowledgements do not wait for that (D1). Redis keeps all data in memory, so a load must fit there.
+ * acknowledgements do not wait for that (D1). Redis keeps all data in memory, so a benchmark's data must fit in RAM.
  */
 import { join } from 'node:path'
 import { freePorts } from 'stratalog'
@@ -16,7 +16,7 @@ import type { ServerGroup } from '../server-group.ts'
 const PACKAGES = { ioredis: '6.2.0', bullmq: '6.7.12' }
 const SERVER = 'redis-server'
 
-/** Needs Debian or a derivative, and root. Stops the service that the package starts. */
+/** Installs Redis and its clients, and stops the service that the package starts. Needs Debian or similar, and root. */
 const recipe: Recipe = {
   commands: [
     'command -v redis-server || (apt-get install -y redis-server && service redis-server stop)',

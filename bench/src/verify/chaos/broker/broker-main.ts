@@ -17,7 +17,7 @@ import type { BrokerCommand, BrokerMessage, BrokerSpec } from './broker-messages
 const NO_LOSS: PowerLossReport = { lostChangeCount: 0, lostBytes: 0, tornPaths: [], undoneNameCount: 0 }
 
 const spec = JSON.parse(process.argv[2] ?? '{}') as BrokerSpec
-const lossyFileSystem = spec.atticDir === null ? null : await LossyFileSystem.create(spec.atticDir)
+const lossyFileSystem = spec.deletedFilesDir === null ? null : await LossyFileSystem.create(spec.deletedFilesDir)
 const diskLogger = createLogger({ level: 'info', brokerId: Number(spec.settings['broker.id']) })
 const disk = new FaultyFileSystem(lossyFileSystem ?? new NodeFileSystem(), diskLogger)
 disk.setFaults(spec.diskFaults)

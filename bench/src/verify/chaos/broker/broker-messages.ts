@@ -9,7 +9,7 @@ export interface BrokerSpec {
    * Directory that keeps deleted files, so that a power cut can undo unsynced deletions. If it is set, the disk loses
    * unsynced data at a power cut. If it is null, the disk loses nothing.
    */
-  readonly atticDir: string | null
+  readonly deletedFilesDir: string | null
   readonly diskFaults: DiskFaults
 }
 

@@ -18,8 +18,8 @@ export interface ChaosBrokerOptions {
   /** `host:port` for clients. */
   readonly address: string
   readonly settings: Readonly<Record<string, string>>
-  /** Called at each start: whether the disk loses unsynced data at a power cut. */
-  readonly isNextLossy: () => boolean
+  /** Called at each start. Returns whether the new process's disk loses unsynced data in a simulated power loss. */
+  readonly shouldUseLossyDisk: () => boolean
   readonly startTimeoutMs: number
   /** Additional environment variables. */
   readonly environment: Readonly<Record<string, string>>
@@ -27,6 +27,7 @@ export interface ChaosBrokerOptions {
 }
 
 const STOP_TIMEOUT_MS = 30_000
+/** `.ts` when running from source, `.js` when compiled. */
 const EXTENSION = import.meta.filename.slice(-3)
 
 export class ChaosBroker {
@@ -97,7 +98,7 @@ export class ChaosBroker {
   }
 
   /** Sets the broker's disk faults, which also apply after restarts. */
-  async setDisk(faults: DiskFaults): Promise<void> {
+  async setDiskFaults(faults: DiskFaults): Promise<void> {
     this.#diskFaults = faults
     const child = this.#child
     if (this.#state !== 'running' || child === null) return
@@ -129,8 +130,8 @@ export class ChaosBroker {
     const { options } = this
     mkdirSync(dirname(options.logPath), { recursive: true })
     const log = openSync(options.logPath, 'a')
-    const atticDir = options.isNextLossy() ? `${options.dataDir}.attic` : null
-    const spec: BrokerSpec = { settings: options.settings, atticDir, diskFaults: this.#diskFaults }
+    const atticDir = options.shouldUseLossyDisk() ? `${options.dataDir}.attic` : null
+    const spec: BrokerSpec = { settings: options.settings, deletedFilesDir: atticDir, diskFaults: this.#diskFaults }
     const main = fileURLToPath(new URL(`./broker-main${EXTENSION}`, import.meta.url))
     const conditions = EXTENSION === '.ts' ? ['--conditions=typescript-source'] : []
     const child = spawn(process.execPath, [...conditions, main, JSON.stringify(spec)], {

@@ -23,7 +23,7 @@ export interface ChaosClusterOptions {
   /** Whether peers talk through the proxy; without it links cannot be cut. */
   readonly hasProxy: boolean
   /** Called at each start of a broker: whether its disk loses unsynced data at a power cut. Default: never. */
-  readonly isNextLossy?: () => boolean
+  readonly losesUnsyncedData?: () => boolean
   readonly settings?: Readonly<Record<string, string>>
   /** Additional environment variables for the broker with this name (`broker-1`, ...). Default: none. */
   readonly environmentFor?: (name: string) => Readonly<Record<string, string>>
@@ -88,7 +88,7 @@ export class ChaosCluster implements AsyncDisposable {
           'shutdown.grace.ms': '5000',
           ...options.settings,
         },
-        isNextLossy: options.isNextLossy ?? (() => false),
+        shouldUseLossyDisk: options.losesUnsyncedData ?? (() => false),
         startTimeoutMs: START_TIMEOUT_MS,
         environment: options.environmentFor?.(`broker-${id}`) ?? {},
         onUnexpectedExit: (message) =>
@@ -127,7 +127,7 @@ export class ChaosCluster implements AsyncDisposable {
     await this.proxy?.setRules([])
     for (const broker of this.brokers) {
       broker.resume()
-      await broker.setDisk({})
+      await broker.setDiskFaults({})
     }
     await Promise.all(this.brokers.map((broker) => broker.start()))
   }
@@ -140,7 +140,7 @@ export class ChaosCluster implements AsyncDisposable {
    * Replaces each mounted test disk with a plain directory that holds a copy of its content. The disks themselves
    * disappear when the run ends.
    */
-  async keepDisks(): Promise<void> {
+  async preserveDiskContents(): Promise<void> {
     for (const dataDir of this.#mountPoints.splice(0)) {
       await cp(dataDir, `${dataDir}.kept`, { recursive: true })
       await unmountSmallDisk(dataDir)

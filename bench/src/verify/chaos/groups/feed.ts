@@ -2,16 +2,16 @@
 import { createProducer } from '@stratalog/producer'
 import type { FeedJob, RunningClient } from '../workload/job.ts'
 import { type GroupHistory, openGroupHistory } from './group-history.ts'
-import { realValues } from './real-records.ts'
+import { loadRealisticValues } from './real-records.ts'
 
 const TICK_MS = 10
 const OUTSTANDING_MAX = 20_000
 const DELIVERY_TIMEOUT_MS = 120_000
 
-/** Finishes when all records are acknowledged. Fails if a record is rejected. */
+/** Starts writing. The result's `ended` resolves when all records are acknowledged, and rejects if a write fails. */
 export async function feed(job: FeedJob): Promise<RunningClient> {
   const { bootstrap, historyPath, topic, partitionCount, recordCount, rate, input } = job
-  const values = await realValues(input)
+  const values = await loadRealisticValues(input)
   const history = openGroupHistory(historyPath)
   const acknowledged = new AcknowledgedRanges(history)
   const producer = createProducer(
@@ -26,8 +26,8 @@ export async function feed(job: FeedJob): Promise<RunningClient> {
 
   const ended = new Promise<void>((resolve, reject) => {
     const tick = (): void => {
-      const target = isStopped ? sentCount : Math.min(recordCount, ((performance.now() - startedMs) * rate) / 1000)
-      while (sentCount < target && sentCount - acknowledgedCount < OUTSTANDING_MAX) send()
+      const dueCount = isStopped ? sentCount : Math.min(recordCount, ((performance.now() - startedMs) * rate) / 1000)
+      while (sentCount < dueCount && sentCount - acknowledgedCount < OUTSTANDING_MAX) send()
       acknowledged.flush()
       if ((isStopped || sentCount >= recordCount) && acknowledgedCount === sentCount) resolve()
     }
@@ -55,7 +55,7 @@ export async function feed(job: FeedJob): Promise<RunningClient> {
   }
 }
 
-/** Joins consecutive offsets of a partition into one event. */
+/** Writes acknowledged offsets to the history, with one event for each range of consecutive offsets of a partition. */
 class AcknowledgedRanges {
   readonly #history: GroupHistory
   readonly #ranges = new Map<number, { readonly first: number; count: number }>()

@@ -38,7 +38,7 @@ export interface GroupVerdict {
   readonly duplicateCount: number
   /** Number of records processed during or after the loss of their partition. */
   readonly lateCount: number
-  /** Number of times that a resumed member still read a partition that another member owned. */
+  /** Number of times that a former owner, such as one resumed after a pause, read a partition that had a new owner. */
   readonly staleReadCount: number
   readonly ownershipCount: number
   /** How much the group epoch increased during the run. */
@@ -51,13 +51,13 @@ const EXAMPLES_MAX = 5
 
 export class GroupChecker {
   readonly #sessionTimeoutMs: number
-  readonly #stuckMs: number
+  readonly #stuckAfterMs: number
   readonly #trackers = new Map<string, OwnershipTracker>()
   readonly #counts = new RecordCounts()
   readonly #violations = new Map<GroupViolationKind, { count: number; examples: string[] }>()
   readonly #processChanges = new Map<string, { readonly at: number; readonly what: ProcessChange }[]>()
   readonly #faults: Record<string, number> = {}
-  readonly #seenOffsets = new Map<number, number>()
+  readonly #lastCommittedOffsets = new Map<number, number>()
   #lateCount = 0
   #staleReadCount = 0
   #lastWrittenMs = 0
@@ -65,13 +65,13 @@ export class GroupChecker {
   #lastEpoch = 0
   #endMs = 0
 
-  /** @param stuckMs how long the owner of a partition with new records may process nothing, excluding pauses */
-  constructor(sessionTimeoutMs: number, stuckMs: number) {
+  /** @param stuckAfterMs how long the owner of a partition with new records may process nothing, excluding pauses */
+  constructor(sessionTimeoutMs: number, stuckAfterMs: number) {
     this.#sessionTimeoutMs = sessionTimeoutMs
-    this.#stuckMs = stuckMs
+    this.#stuckAfterMs = stuckAfterMs
   }
 
-  /** @param source name of the history */
+  /** @param source the name of the history file that the event comes from */
   add(source: string, event: GroupEvent): void {
     this.#endMs = Math.max(this.#endMs, event.at)
     switch (event.kind) {
@@ -109,8 +109,8 @@ export class GroupChecker {
       owners.sort((a, b) => a.memberEpoch - b.memberEpoch || a.sinceMs - b.sinceMs)
       this.#checkSuccession(owners)
     }
-    for (const { partition, first, count } of this.#counts.missing()) {
-      this.#recordViolation('not-processed', `partition ${partition}: ${count} from offset ${first} on`, count)
+    for (const { partition, firstOffset, count } of this.#counts.missing()) {
+      this.#recordViolation('not-processed', `partition ${partition}: ${count} from offset ${firstOffset} on`, count)
     }
     const { writtenCount, processedCount, duplicateCount } = this.#counts
     const violations = [...this.#violations].map(([kind, found]) => ({ kind, ...found }))
@@ -157,7 +157,7 @@ export class GroupChecker {
       }
     }
     const currentOffsets = new Map(offsets)
-    for (const [partition, before] of this.#seenOffsets) {
+    for (const [partition, before] of this.#lastCommittedOffsets) {
       const offset = currentOffsets.get(partition) ?? null
       if (offset !== null && offset >= before) continue
       this.#recordViolation(
@@ -165,9 +165,10 @@ export class GroupChecker {
         `the coordinator at ${at}: partition ${partition} from ${before} to ${offset}`,
       )
     }
-    for (const [partition, offset] of currentOffsets) this.#seenOffsets.set(partition, offset)
+    for (const [partition, offset] of currentOffsets) this.#lastCommittedOffsets.set(partition, offset)
   }
 
+  /** Checks a partition's owners, in order: they must not overlap in time or go back behind a committed offset. */
   #checkSuccession(owners: readonly Ownership[]): void {
     /** The highest committed offset so far, and the member that committed it. */
     let highestCommitted = 0
@@ -195,14 +196,14 @@ export class GroupChecker {
       if (previous === undefined) return
       if (previous.lastProgressMs > sinceMs) this.#staleReadCount++
       if (previous.untilMs <= sinceMs || this.#wasFenced(previous, sinceMs)) return
-      const until = previous.end === 'open' ? 'to the end of it' : `until ${previous.untilMs}`
-      this.#recordViolation('two-owners', `${name}, though ${previous.source} had it ${until} (${previous.end})`)
+      const until = previous.endReason === 'open' ? 'to the end of it' : `until ${previous.untilMs}`
+      this.#recordViolation('two-owners', `${name}, though ${previous.source} had it ${until} (${previous.endReason})`)
     })
   }
 
   /** Whether the coordinator was allowed to reassign this owner's partition at time `at`. */
-  #wasFenced({ source, end, wasFenced }: Ownership, at: number): boolean {
-    if (end === 'lost' || wasFenced) return true
+  #wasFenced({ source, endReason, wasFenced }: Ownership, at: number): boolean {
+    if (endReason === 'lost' || wasFenced) return true
     return this.#pausesOf(source).some(([fromMs, toMs]) => fromMs < at && toMs - fromMs >= this.#sessionTimeoutMs)
   }
 
@@ -210,12 +211,12 @@ export class GroupChecker {
     const pauses = this.#pausesOf(source)
     for (const [fromMs, toMs] of gaps) {
       const endMs = Math.min(toMs, this.#lastWrittenMs)
-      const paused = pauses.reduce(
+      const pausedMs = pauses.reduce(
         (sum, [from, to]) => sum + Math.max(0, Math.min(to, endMs) - Math.max(from, fromMs)),
         0,
       )
-      const idleMs = endMs - fromMs - paused
-      if (idleMs <= this.#stuckMs) continue
+      const idleMs = endMs - fromMs - pausedMs
+      if (idleMs <= this.#stuckAfterMs) continue
       this.#recordViolation(
         'stuck',
         `partition ${partition}, ${source}: nothing from ${fromMs} on for ${Math.round(idleMs)} ms`,
@@ -228,6 +229,7 @@ export class GroupChecker {
     return end?.at ?? this.#endMs
   }
 
+  /** Returns the start and end times of the periods in which the source's process was paused. */
   #pausesOf(source: string): (readonly [number, number])[] {
     const pauses: (readonly [number, number])[] = []
     let fromMs: number | null = null

@@ -1,6 +1,6 @@
 /**
- * Events of a consumer group fault-injection run. Each member process, the feed (the producer) and the run itself write
- * one NDJSON file. Times are milliseconds of the host's monotonic clock, which all processes share.
+ * Events of a consumer group fault-injection run. The member processes, the producer and the test driver each write
+ * their own NDJSON file. Times are milliseconds of the host's monotonic clock, which all processes share.
  */
 import type { FaultEvent } from '../../history/index.ts'
 
@@ -39,7 +39,7 @@ export interface WrittenEvent extends Timed {
 
 export type ProcessChange = 'started' | 'killed' | 'stopped' | 'paused' | 'resumed'
 
-/** The group as the coordinator describes it. */
+/** The coordinator's description of the group at one point in time. */
 export interface GroupDescriptionEvent extends Timed {
   readonly kind: 'seen'
   readonly state: string

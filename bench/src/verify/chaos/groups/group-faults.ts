@@ -37,6 +37,7 @@ const BROKER_FAULTS = {
 }
 
 export function groupFaults(sessionTimeoutMs: number): GroupFaults {
+  // Each of these ranges bounds how long a fault lasts.
   const holdUpToSessionExpiry = { holdMsMin: sessionTimeoutMs / 10, holdMsMax: sessionTimeoutMs + TIMEOUT_MARGIN_MS }
   const holdPastSessionTimeout = {
     holdMsMin: sessionTimeoutMs + TIMEOUT_MARGIN_MS,

@@ -1,6 +1,6 @@
 /**
- * History files of a consumer group fault-injection run. They are unbuffered, so a member's `processed` events are in
- * the file before it commits their offsets.
+ * Writes and reads the files that record the events of a fault-injection test of consumer groups. Writes are not
+ * buffered, so the `processed` event of a record is in the file before the member commits that record's offset.
  */
 import { HistoryFile, readLines } from '../workload/history-file.ts'
 import type { GroupEvent } from './group-event.ts'

@@ -1,5 +1,6 @@
 /**
- * Polls the coordinator for the group's state, records it in the history, and detects when the group has settled.
+ * Polls the coordinator for a consumer group's state, records it in the test's history, and detects when the group has
+ * settled.
  *
  * A group has settled when it is stable, every member is in it, and every partition has an owner. In addition, each
  * partition must have no lag, or its committed offset must have grown since the wait began.
@@ -23,7 +24,7 @@ export interface GroupWatchOptions {
 export interface SettleResult {
   readonly isSettled: boolean
   readonly tookMs: number
-  /** The remaining problems. If the group has settled, the problems of the last failed check. */
+  /** The problems found by the last poll at which the group had not settled. */
   readonly problems: readonly string[]
 }
 

@@ -1,4 +1,7 @@
-/** The report of the scenario `groups` as text. */
+/**
+ * Renders the report of the fault-injection scenario `groups` as text. A consumer group has "settled" when it is
+ * stable again after a fault, with all of its members and with an owner for every partition.
+ */
 import { percentile } from '../../../perf/results/statistics.ts'
 import { plainTable } from '../../../terminal/text-table.ts'
 import { faultsLine, findingLines } from '../report.ts'

@@ -16,10 +16,10 @@ export interface HandOver {
 }
 
 /**
- * Hand-overs of one partition.
+ * Returns the hand-overs of one partition.
  *
  * @param owners the partition's successive owners
- * @param pausesOf returns the intervals in which a member process was paused, ms
+ * @param pausesOf returns the intervals, in ms, in which a member process was paused. `source` is the process's name.
  */
 export function handOversOf(
   owners: readonly Ownership[],
@@ -28,7 +28,7 @@ export function handOversOf(
   return owners.slice(1).map((owner, index) => {
     const previous = owners[index]!
     const { sinceMs } = owner
-    if (previous.end !== 'revoked') {
+    if (previous.endReason !== 'revoked') {
       // Records that a paused member processes after it is resumed do not count as progress of the group.
       const pause = pausesOf(previous.source).find(([fromMs, toMs]) => fromMs < sinceMs && sinceMs <= toMs)
       const fromMs = Math.min(previous.lastProgressMs, pause?.[0] ?? Number.POSITIVE_INFINITY)

@@ -24,7 +24,7 @@ const SLOW_MS_MAX = 5
 const STALL_TIMEOUT_MS = 3000
 const FENCING_ERROR_CODES: ReadonlySet<string> = new Set(['UNKNOWN_MEMBER_ID', 'FENCED_MEMBER_EPOCH'])
 
-export function groupMember(job: GroupMemberJob): RunningClient {
+export function startGroupMember(job: GroupMemberJob): RunningClient {
   const member = new Member(job)
   const running = member.run()
   // The member finishes by itself only if it fails.
@@ -118,6 +118,7 @@ class Member {
 
   async #process({ partition, offset }: ConsumerRecord, context: HandlerContext): Promise<void> {
     if (Math.random() < SLOW_CHANCE) await sleep(Math.random() * SLOW_MS_MAX)
+    // A record is late if its partition was lost while it was being processed.
     const isLate = context.signal.aborted ? { isLate: true as const } : {}
     this.#history.append({ kind: 'processed', partition, offset, ...isLate })
     this.counts.processed++

@@ -1,6 +1,6 @@
 /**
- * A client that keeps its name while its processes are killed, paused, stopped and restarted: a group member, a queue
- * worker, a service or a transactional client.
+ * A client of a fault-injection run: a group member, a queue worker, a service or a transactional client. It keeps its
+ * name while its process is killed, paused, stopped and restarted.
  */
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -118,6 +118,7 @@ export class GroupMember {
     return join(this.#options.directory, 'history', `${this.#source}.ndjson`)
   }
 
+  /** The name of the current process in the history: the member's name and its start count. */
   get #source(): string {
     return `${this.name}.${this.#startCount}`
   }

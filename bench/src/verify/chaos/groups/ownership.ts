@@ -12,19 +12,19 @@ export interface Ownership {
   /** The member's epoch at the assignment. A later owner never has a lower one. */
   readonly memberEpoch: number
   /** How the ownership ended. `open` means that it lasted until the process exited or the run ended. */
-  end: 'open' | 'revoked' | 'lost'
+  endReason: 'open' | 'revoked' | 'lost'
   untilMs: number
   firstProcessedOffset: number | null
   lastProcessedOffset: number | null
   firstProcessedMs: number | null
-  /** When the last record was processed; `sinceMs` before there is one. */
+  /** When the last record was processed; equals `sinceMs` until a record is processed. */
   lastProgressMs: number
   /** The first GAPS_MAX intervals of at least GAP_MS_MIN in which no record was processed. */
   readonly gaps: (readonly [fromMs: number, toMs: number])[]
   /** First and last offset whose commit was acknowledged. */
   firstCommitted: number | null
   lastCommitted: number | null
-  /** A commit was refused because the member was no longer in the group. */
+  /** Whether a commit was rejected because the member was no longer in the group. */
   wasFenced: boolean
 }
 
@@ -34,7 +34,7 @@ const GAPS_MAX = 1000
 
 export type ReportViolation = (kind: MemberViolation, text: string) => void
 
-/** Violations that the events of one process show. */
+/** The violations that can be detected from the events of a single process. */
 export type MemberViolation = 'not-owned' | 'not-in-order' | 'commit-went-back' | 'assigned-twice'
 
 export class OwnershipTracker {
@@ -66,25 +66,25 @@ export class OwnershipTracker {
         for (const [partition, offset] of event.offsets) this.#onCommitted(partition, offset)
         return
       case 'fenced':
-        for (const ownership of this.#current.values()) if (ownership.end === 'open') ownership.wasFenced = true
+        for (const ownership of this.#current.values()) if (ownership.endReason === 'open') ownership.wasFenced = true
     }
   }
 
-  #begin(partition: number, at: number, memberEpoch: number): void {
-    if (this.#current.get(partition)?.end === 'open') {
-      this.#report('assigned-twice', `${this.#source} was assigned partition ${partition} at ${at} while owning it`)
+  #begin(partition: number, atMs: number, memberEpoch: number): void {
+    if (this.#current.get(partition)?.endReason === 'open') {
+      this.#report('assigned-twice', `${this.#source} was assigned partition ${partition} at ${atMs} while owning it`)
     }
     const ownership: Ownership = {
       partition,
       source: this.#source,
-      sinceMs: at,
+      sinceMs: atMs,
       memberEpoch,
-      end: 'open',
+      endReason: 'open',
       untilMs: Number.POSITIVE_INFINITY,
       firstProcessedOffset: null,
       lastProcessedOffset: null,
       firstProcessedMs: null,
-      lastProgressMs: at,
+      lastProgressMs: atMs,
       gaps: [],
       firstCommitted: null,
       lastCommitted: null,
@@ -94,34 +94,34 @@ export class OwnershipTracker {
     this.ownerships.push(ownership)
   }
 
-  #end(partition: number, end: 'revoked' | 'lost', at: number): void {
+  #end(partition: number, end: 'revoked' | 'lost', atMs: number): void {
     const ownership = this.#current.get(partition)
-    if (ownership === undefined || ownership.end !== 'open') return
-    ownership.end = end
-    ownership.untilMs = at
-    recordGap(ownership, at)
+    if (ownership === undefined || ownership.endReason !== 'open') return
+    ownership.endReason = end
+    ownership.untilMs = atMs
+    recordGap(ownership, atMs)
   }
 
-  #onProcessed(partition: number, offset: number, at: number): void {
+  #onProcessed(partition: number, offset: number, atMs: number): void {
     const ownership = this.#current.get(partition)
-    if (ownership === undefined || ownership.end === 'revoked') {
+    if (ownership === undefined || ownership.endReason === 'revoked') {
       const when = ownership === undefined ? 'before its assignment' : 'after its revocation'
-      this.#report('not-owned', `${this.#source} processed ${partition}@${offset} at ${at}, ${when}`)
+      this.#report('not-owned', `${this.#source} processed ${partition}@${offset} at ${atMs}, ${when}`)
       return
     }
-    if (ownership.end === 'lost') return
+    if (ownership.endReason === 'lost') return
     const { lastProcessedOffset } = ownership
     if (lastProcessedOffset !== null && offset <= lastProcessedOffset) {
       this.#report(
         'not-in-order',
-        `${this.#source} processed ${partition}@${offset} at ${at}, after ${lastProcessedOffset}`,
+        `${this.#source} processed ${partition}@${offset} at ${atMs}, after ${lastProcessedOffset}`,
       )
     }
     ownership.firstProcessedOffset ??= offset
     ownership.lastProcessedOffset = offset
-    ownership.firstProcessedMs ??= at
-    recordGap(ownership, at)
-    ownership.lastProgressMs = at
+    ownership.firstProcessedMs ??= atMs
+    recordGap(ownership, atMs)
+    ownership.lastProgressMs = atMs
   }
 
   #onCommitted(partition: number, offset: number): void {
@@ -137,13 +137,13 @@ export class OwnershipTracker {
 }
 
 /** Ends an ownership that is still open when its process exits or the run ends. */
-export function closeOwnership(ownership: Ownership, at: number): void {
-  if (ownership.end !== 'open') return
-  ownership.untilMs = at
-  recordGap(ownership, at)
+export function closeOwnership(ownership: Ownership, atMs: number): void {
+  if (ownership.endReason !== 'open') return
+  ownership.untilMs = atMs
+  recordGap(ownership, atMs)
 }
 
-function recordGap(ownership: Ownership, at: number): void {
+function recordGap(ownership: Ownership, atMs: number): void {
   const { lastProgressMs, gaps } = ownership
-  if (at - lastProgressMs >= GAP_MS_MIN && gaps.length < GAPS_MAX) gaps.push([lastProgressMs, at])
+  if (atMs - lastProgressMs >= GAP_MS_MIN && gaps.length < GAPS_MAX) gaps.push([lastProgressMs, atMs])
 }

@@ -3,8 +3,11 @@ import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { readFlights } from 'stratalog'
 
-/** Returns the lines of the `.log` files in `directory`, or the flights if it is null. Throws if there are no lines. */
-export async function realValues(directory: string | null): Promise<readonly Buffer[]> {
+/**
+ * Returns the lines of the `.log` files in `directory`, and throws if there are none. If `directory` is null, returns
+ * the demo's flight records.
+ */
+export async function loadRealisticValues(directory: string | null): Promise<readonly Buffer[]> {
   if (directory === null) return (await readFlights()).map(({ value }) => Buffer.from(value))
   const names = (await readdir(directory)).filter((name) => name.endsWith('.log')).sort()
   const values: Buffer[] = []

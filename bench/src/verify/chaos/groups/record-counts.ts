@@ -25,32 +25,32 @@ export class RecordCounts {
   /** Number of times that records were processed again. */
   duplicateCount = 0
 
-  markWritten(partition: number, first: number, count: number): void {
+  markWritten(partition: number, firstOffset: number, count: number): void {
     const counts = this.#countsOf(partition)
-    counts.ensureCapacity(first + count - 1)
-    counts.written.fill(1, first, first + count)
+    counts.ensureCapacity(firstOffset + count - 1)
+    counts.written.fill(1, firstOffset, firstOffset + count)
     this.writtenCount += count
   }
 
   markProcessed(partition: number, offset: number): void {
     const counts = this.#countsOf(partition)
     counts.ensureCapacity(offset)
-    const before = counts.processed[offset]!
-    if (before > 0) this.duplicateCount++
-    if (before < COUNT_MAX) counts.processed[offset] = before + 1
+    const previousCount = counts.processed[offset]!
+    if (previousCount > 0) this.duplicateCount++
+    if (previousCount < COUNT_MAX) counts.processed[offset] = previousCount + 1
     this.processedCount++
   }
 
   /** Ranges of records that were written and never processed. */
-  *missing(): Generator<{ readonly partition: number; readonly first: number; readonly count: number }> {
+  *missing(): Generator<{ readonly partition: number; readonly firstOffset: number; readonly count: number }> {
     for (const [partition, { written, processed }] of this.#partitions) {
-      let first: number | null = null
+      let firstOffset: number | null = null
       for (let offset = 0; offset <= written.length; offset++) {
         const isMissing = written[offset] === 1 && processed[offset] === 0
-        if (isMissing) first ??= offset
-        else if (first !== null) {
-          yield { partition, first, count: offset - first }
-          first = null
+        if (isMissing) firstOffset ??= offset
+        else if (firstOffset !== null) {
+          yield { partition, firstOffset, count: offset - firstOffset }
+          firstOffset = null
         }
       }
     }

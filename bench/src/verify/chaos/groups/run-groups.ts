@@ -5,7 +5,8 @@
  * ```
  * members and feed start ─> faults ─> heal ─> the group settles ─> feed ends ─> lag 0 ─> members close ─> check
  * ```
- * The feed is the producer. The group has settled when it is stable, complete and making progress; see `GroupWatch`.
+ * The feed is the producer. The group has *settled* when it is stable, has all its members and is making progress; see
+ * `GroupWatch`.
  */
 import { readdir } from 'node:fs/promises'
 import { basename, join } from 'node:path'
@@ -31,7 +32,7 @@ export interface GroupRunOptions extends FaultRunOptions {
   readonly sessionTimeoutMs: number
   /** Maximum time for the group to settle after the last fault, ms. */
   readonly settleTargetMs: number
-  /** Directory of `.log` files whose lines are written; null = the demo's flights. */
+  /** Directory of `.log` files whose lines become the records; null = the sample flight records. */
   readonly input: string | null
 }
 
@@ -105,7 +106,7 @@ class GroupRun implements AsyncDisposable {
     if (finalSettle.isSettled && finalSettle.tookMs > settleTargetMs)
       run.problems.push(notSettledMessage('the last fault', finalSettle, settleTargetMs))
     run.log(`settled ${Math.round(finalSettle.tookMs)} ms after the last fault; the feed continues to its end`)
-    await run.attempt('the feed', () => (this.#options.recordCount === null ? feed.stop() : feed.done))
+    await run.runRecordingFailure('the feed', () => (this.#options.recordCount === null ? feed.stop() : feed.done))
     const drained = await watch.waitUntilSettled(DRAIN_TIMEOUT_MS, true)
     if (!drained.isSettled) run.problems.push(notSettledMessage('the end of the feed', drained, DRAIN_TIMEOUT_MS))
     await watch.stop()
@@ -165,7 +166,7 @@ class GroupRun implements AsyncDisposable {
       },
       history: this.#history,
       // Hold the last fault until the affected members' sessions have expired, so the group need not wait for them.
-      lastHoldMsMin: sessionTimeoutMs,
+      lastFaultDurationMsMin: sessionTimeoutMs,
     })
   }
 
@@ -179,7 +180,7 @@ class GroupRun implements AsyncDisposable {
   #close(): Promise<number[]> {
     const closing = this.#members.map(async (member) => {
       const startedMs = performance.now()
-      await this.#run.attempt(`closing ${member.name}`, () => member.stop())
+      await this.#run.runRecordingFailure(`closing ${member.name}`, () => member.stop())
       return performance.now() - startedMs
     })
     return Promise.all(closing)

@@ -1,4 +1,4 @@
-/** A client library as fault-injection runs use it: to send single values, and to read partitions from any offset. */
+/** The interface through which fault-injection runs use a client library to send values and to read partitions. */
 
 export const LIBRARY_NAMES = ['stratalog', 'java', 'librdkafka'] as const
 /** Stratalog's own library, or a Kafka client. */
@@ -21,7 +21,7 @@ export type Outcome =
       readonly durability?: string
       /** Epoch of the leader that responded, if known. */
       readonly leader?: number
-      /** The send was a retry of a value that the broker had already written. */
+      /** Whether the send was a retry of a value that the broker had already written. */
       readonly isDuplicate: boolean
     }
   /** `fail`: the value was rejected and is in no log. `info`: the outcome is unknown. A fatal error ends the sender. */
@@ -30,14 +30,14 @@ export type Outcome =
 export interface SenderOptions {
   readonly bootstrap: string
   readonly clientId: string
-  /** Kafka's libraries are idempotent only with `all`. */
+  /** The acknowledgement level. Kafka's producers are idempotent only with `all`. */
   readonly acks: 'all' | 'leader'
   readonly deliveryTimeoutMs: number
 }
 
 /** An idempotent producer. */
 export interface Sender {
-  /** Values of a partition are sent in the order of the calls. Never rejects. */
+  /** Sends one value. Values for the same partition are sent in call order. Never rejects. */
   send(record: SentRecord): Promise<Outcome>
   /** Waits up to `timeoutMs` for pending outcomes, then abandons them. */
   close(timeoutMs: number): Promise<void>
@@ -64,13 +64,13 @@ export interface ReaderOptions {
 export interface Reader extends AsyncDisposable {
   /** Yields the batches read. After it throws a StratalogError, a new reader must be opened. */
   batches(): AsyncIterable<ReadBatch>
-  /** Must be called between two batches. */
+  /** Moves the read position. Must not be called while a batch is being delivered. */
   seek(target: TopicPartition, offset: number): Promise<void>
 }
 
 export interface ClientLibrary {
-  /** Whether other values are still written exactly once after one was rejected or timed out. */
-  readonly toleratesFailures: boolean
+  /** Whether a sender still writes its other values exactly once after a send was rejected or timed out. */
+  readonly staysIdempotentAfterFailure: boolean
   openSender(options: SenderOptions): Sender
   openReader(options: ReaderOptions): Promise<Reader>
 }

@@ -1,4 +1,7 @@
-/** Runs a client program of bench/drivers as a child process, with one command or response per line. */
+/**
+ * Runs a client program from bench/drivers as a child process. Commands go to its standard input and responses come
+ * from its standard output, one per line.
+ */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'

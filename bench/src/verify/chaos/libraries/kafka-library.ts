@@ -1,6 +1,6 @@
 /**
- * Kafka's Java client and librdkafka, each in a process of its own behind a pipe; bench/drivers/KafkaPipe.java
- * describes the protocol.
+ * Lets fault-injection runs use Kafka's Java client and librdkafka. Each client runs in a child process that is
+ * controlled through a pipe; bench/drivers/KafkaPipe.java describes the protocol.
  */
 import { StratalogError } from '@stratalog/client'
 import {
@@ -20,11 +20,12 @@ import type {
   TopicPartition,
 } from './client-library.ts'
 import { ClientPipe } from './client-pipe.ts'
-import { PolledBatch, recordOf } from './polled-batch.ts'
+import { PolledBatch, parseRecordLine } from './polled-batch.ts'
 
 const REQUEST_TIMEOUT_MS = 10_000
 /** Kept below the topics' size limit, so that an oversized value is sent alone and does not fail other values. */
 const BATCH_BYTES_MAX = 16 * 1024
+/** As in Jepsen, the kind `info` means that it is unknown whether the value was written. */
 const CLIENT_CLOSED: Outcome = { kind: 'info', error: 'CLIENT_CLOSED', isFatal: true }
 
 export async function kafkaLibrary(program: ClientProgram): Promise<ClientLibrary> {
@@ -32,7 +33,7 @@ export async function kafkaLibrary(program: ClientProgram): Promise<ClientLibrar
   return {
     // After a failure librdkafka bumps its epoch, and resends batches that other partitions may already have written
     // under the old epoch.
-    toleratesFailures: program === 'java',
+    staysIdempotentAfterFailure: program === 'java',
     openSender: (options) => new PipedSender(command, options),
     openReader: async (options) => new PipedReader(command, program, options),
   }
@@ -40,8 +41,8 @@ export async function kafkaLibrary(program: ClientProgram): Promise<ClientLibrar
 
 class PipedSender implements Sender {
   readonly #pipe: ClientPipe
-  readonly #waiting = new Map<string, (outcome: Outcome) => void>()
-  readonly #reading: Promise<void>
+  readonly #pendingSends = new Map<string, (outcome: Outcome) => void>()
+  readonly #responseLoop: Promise<void>
   #lastId = 0
   #hasExited = false
 
@@ -57,33 +58,33 @@ class PipedSender implements Sender {
       'request.timeout.ms': Math.min(REQUEST_TIMEOUT_MS, deliveryTimeoutMs),
     }
     this.#pipe = new ClientPipe(command, ['produce', ...settingArguments(settings)])
-    this.#reading = this.#readResponses()
+    this.#responseLoop = this.#readResponses()
   }
 
   async send({ topic, partition, value }: SentRecord): Promise<Outcome> {
     if (this.#hasExited) return CLIENT_CLOSED
     const id = String(++this.#lastId)
     this.#pipe.sendCommand('send', id, topic, partition, value.toString('base64'))
-    return await new Promise((resolve) => this.#waiting.set(id, resolve))
+    return await new Promise((resolve) => this.#pendingSends.set(id, resolve))
   }
 
-  /** Needs no timeout, because the program waits only as long as its delivery timeout allows. */
+  /** Waits for the program to exit. No timeout is needed, because the program's delivery timeout limits the wait. */
   async close(): Promise<void> {
     await this.#pipe.close()
-    await this.#reading
+    await this.#responseLoop
   }
 
   async #readResponses(): Promise<void> {
     for await (const line of this.#pipe.responses) {
       const [kind, id = '', detail = ''] = line.split(' ')
-      const resolve = this.#waiting.get(id)
-      this.#waiting.delete(id)
+      const resolve = this.#pendingSends.get(id)
+      this.#pendingSends.delete(id)
       if (kind === 'ok') resolve?.({ kind, offset: Number(detail), isDuplicate: false })
       else resolve?.({ kind: kind === 'fail' ? kind : 'info', error: detail, isFatal: kind === 'fatal' })
     }
     this.#hasExited = true
-    for (const resolve of this.#waiting.values()) resolve(CLIENT_CLOSED)
-    this.#waiting.clear()
+    for (const resolve of this.#pendingSends.values()) resolve(CLIENT_CLOSED)
+    this.#pendingSends.clear()
   }
 }
 
@@ -119,7 +120,7 @@ class PipedReader implements Reader {
       const [kind, ...words] = line.split(' ')
       if (kind === 'error') throw parseReadError(words)
       if (kind === 'record') {
-        const record = recordOf(words)
+        const record = parseRecordLine(words)
         if (batch?.add(record) === true) continue
         if (batch !== null && this.#isWanted(batch)) yield batch
         batch = new PolledBatch(record)

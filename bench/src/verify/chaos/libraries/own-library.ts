@@ -1,9 +1,9 @@
-/** Stratalog's own producer and consumer. */
+/** Adapts Stratalog's own producer and consumer to the client interface of the chaos tests. */
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer, isStratalogError, type Producer } from '@stratalog/producer'
 import type { ClientLibrary, Outcome, Sender, SenderOptions, SentRecord } from './client-library.ts'
 
-/** Idle time after which a consumer closes a connection. This detects a paused broker, which keeps it open. */
+/** Idle time after which a consumer closes a connection. This detects a paused broker, whose connections stay open. */
 const STALL_TIMEOUT_MS = 5000
 const REQUEST_TIMEOUT_MS = 10_000
 
@@ -19,7 +19,7 @@ const DEFINITE_FAILURES: ReadonlySet<string> = new Set([
 const FATAL_FAILURES: ReadonlySet<string> = new Set(['CLIENT_CLOSED', 'INVALID_PRODUCER_EPOCH', 'UNKNOWN_PRODUCER_ID'])
 
 export const stratalogLibrary: ClientLibrary = {
-  toleratesFailures: true,
+  staysIdempotentAfterFailure: true,
   openSender: (options) => new StratalogSender(options),
   openReader: async ({ bootstrap, clientId, partitions, signal }) => {
     const consumer = createConsumer(
@@ -58,6 +58,7 @@ class StratalogSender implements Sender {
       return { kind: 'ok', offset, durability, isDuplicate, ...(isDuplicate ? {} : { leader: leaderEpoch }) }
     } catch (error) {
       const code = isStratalogError(error) ? error.code : String(error)
+      // As in Jepsen, `info` means that the outcome is unknown.
       const kind = DEFINITE_FAILURES.has(code) ? 'fail' : 'info'
       return { kind, error: code, isFatal: FATAL_FAILURES.has(code) }
     }

@@ -42,7 +42,13 @@ export class PolledBatch implements ReadBatch {
 }
 
 /** Parses the fields of a `record` response line. */
-export function recordOf([topic = '', partition, offset, leaderEpoch, value = '']: readonly string[]): PolledRecord {
+export function parseRecordLine([
+  topic = '',
+  partition,
+  offset,
+  leaderEpoch,
+  value = '',
+]: readonly string[]): PolledRecord {
   return {
     topic,
     partition: Number(partition),

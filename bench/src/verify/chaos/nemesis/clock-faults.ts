@@ -11,7 +11,7 @@ export interface ClockFaultContext {
 
 const HOUR_SECONDS = 3600
 const CLOCK_OFFSETS_SECONDS = [-HOUR_SECONDS, 0, HOUR_SECONDS]
-const PAUSE_MS_MAX = 1000
+const JUMP_INTERVAL_MS_MAX = 1000
 
 export const CLOCK_FAULTS: Readonly<Record<string, FaultKind<ClockFaultContext>>> = {
   'clock-jumps': {
@@ -25,7 +25,7 @@ export const CLOCK_FAULTS: Readonly<Record<string, FaultKind<ClockFaultContext>>
       const stopping = new AbortController()
       const jumping = (async () => {
         while (!stopping.signal.aborted) {
-          await sleep(random() * PAUSE_MS_MAX)
+          await sleep(random() * JUMP_INTERVAL_MS_MAX)
           jump(pick(random, clocks.names))
         }
       })()

@@ -8,7 +8,7 @@ import { type ActiveFault, type FaultContext, type FaultKind, pick, randomLeader
 
 const DISK_FAULT_DEFAULTS = { brokersMin: 3, holdMsMin: 1000, holdMsMax: 6000 } as const
 
-/** Maximum time until a flipped bit is detected, ms. Scrubbing all segments takes seconds. */
+/** How long to wait for a broker to detect a flipped bit. Its background check of all segments takes seconds. */
 const DETECTION_TIMEOUT_MS = 180_000
 
 export const DISK_FAULTS = {
@@ -17,7 +17,7 @@ export const DISK_FAULTS = {
     text: "a broker's disk is full",
     begin: async (context) => {
       const broker = await randomLeader(context)
-      await broker.setDisk({ isFull: true })
+      await broker.setDiskFaults({ isFull: true })
       return { detail: broker.name, end: () => heal(broker) }
     },
   },
@@ -27,7 +27,7 @@ export const DISK_FAULTS = {
     begin: async (context) => {
       const broker = await randomLeader(context)
       const syncDelayMs = 100 + Math.floor(context.random() * 500)
-      await broker.setDisk({ syncDelayMs })
+      await broker.setDiskFaults({ syncDelayMs })
       return { detail: `${broker.name}, ${syncDelayMs} ms`, end: () => heal(broker) }
     },
   },
@@ -39,10 +39,10 @@ export const DISK_FAULTS = {
     begin: async (context) => {
       const broker = await randomLeader(context)
       broker.setExitExpected(true)
-      await broker.setDisk({ syncFails: true })
+      await broker.setDiskFaults({ syncFails: true })
       const end = async (): Promise<void> => {
         await heal(broker)
-        // A broker that may have lost data is restarted.
+        // Restart the broker, because it may have lost data.
         await broker.kill()
         await broker.start()
       }
@@ -57,10 +57,10 @@ export const DISK_FAULTS = {
     holdMsMax: 10_000,
     begin: async (context) => {
       const affected = context.random() < 0.5 ? context.cluster.brokers : [await randomLeader(context)]
-      await Promise.all(affected.map((broker) => broker.setDisk({ hangs: true })))
+      await Promise.all(affected.map((broker) => broker.setDiskFaults({ hangs: true })))
       // No restart: the brokers must recover by themselves.
       const end = async (): Promise<void> => {
-        await Promise.all(affected.map((broker) => broker.setDisk({})))
+        await Promise.all(affected.map((broker) => broker.setDiskFaults({})))
       }
       return { detail: affected.map(({ name }) => name).join(', '), end }
     },
@@ -130,7 +130,7 @@ export const DISK_FAULTS = {
     begin: async (context) => {
       const broker = pick(context.random, context.cluster.brokers)
       const { dataDir } = broker.options
-      const copy = join(context.scratch, 'copy')
+      const copy = join(context.scratchDirectory, 'copy')
       await broker.kill()
       await cp(dataDir, copy, { recursive: true })
       await broker.start()
@@ -147,7 +147,7 @@ export const DISK_FAULTS = {
 
 /** Clears the broker's disk faults, and restarts it if it has exited. */
 async function heal(broker: ChaosBroker): Promise<void> {
-  await broker.setDisk({})
+  await broker.setDiskFaults({})
   await broker.start()
   broker.setExitExpected(false)
 }

@@ -1,6 +1,7 @@
 /**
- * Sets the wall clocks of a run's processes with libfaketime: each process rereads a file with its offset once per
- * second. The machine's clock, and the monotonic clocks that order the histories, are unaffected.
+ * Shifts the wall clocks of a chaos run's processes with libfaketime. Once per second, each process rereads a file that
+ * holds its clock offset. The machine's clock is unaffected, and so are the monotonic clocks by which the recorded
+ * operations are ordered.
  */
 import { existsSync, mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -25,7 +26,7 @@ export class FakeClocks {
   }
 
   /**
-   * Returns null if libfaketime is not installed.
+   * Locates libfaketime and creates an instance that uses it. Returns null if the library is not installed.
    *
    * @param directory directory for the offset files
    */

@@ -1,4 +1,7 @@
-/** A fault begins, lasts for a while, and ends. All its random choices come from its own seed. */
+/**
+ * Types and helpers for injecting faults into a cluster. A fault begins, lasts for a while, and ends. All its random
+ * choices come from its own seed.
+ */
 import type { ChaosBroker } from '../broker/chaos-broker.ts'
 import type { ChaosCluster } from '../broker/chaos-cluster.ts'
 import type { WatchedPartition } from '../broker/cluster-health.ts'
@@ -8,8 +11,8 @@ export interface FaultContext {
   readonly partitions: readonly WatchedPartition[]
   /** Returns a seeded random number in [0, 1). */
   readonly random: () => number
-  /** A directory for copies; empty, and removed after the fault. */
-  readonly scratch: string
+  /** An empty directory in which the fault can keep copies of files. It is removed after the fault. */
+  readonly scratchDirectory: string
 }
 
 export interface ActiveFault {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { chooseFaults, FAULTS, type PlannedFault, planFaults } from './faults.ts'
+import { chooseFaults, DEFAULT_FAULTS, type PlannedFault, planFaults } from './faults.ts'
 
 function take(plan: Iterator<PlannedFault>, count: number): PlannedFault[] {
   return Array.from({ length: count }, () => plan.next().value as PlannedFault)
@@ -20,7 +20,7 @@ test('every kind occurs once per round, for a duration within its limits', () =>
     const faults = take(plan, names.length)
     assert.deepEqual(faults.map(({ name }) => name).sort(), [...names].sort())
     for (const { name, holdMs } of faults) {
-      assert.ok(holdMs >= FAULTS[name]!.holdMsMin && holdMs <= FAULTS[name]!.holdMsMax)
+      assert.ok(holdMs >= DEFAULT_FAULTS[name]!.holdMsMin && holdMs <= DEFAULT_FAULTS[name]!.holdMsMax)
     }
   }
 })

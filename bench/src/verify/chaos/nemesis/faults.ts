@@ -8,7 +8,7 @@ import { NETWORK_FAULTS } from './network-faults.ts'
 import { FATAL_FAULTS, PROCESS_FAULTS } from './process-faults.ts'
 
 /** The faults that a run uses by default. */
-export const FAULTS: Readonly<Record<string, FaultKind>> = {
+export const DEFAULT_FAULTS: Readonly<Record<string, FaultKind>> = {
   ...PROCESS_FAULTS,
   ...NETWORK_FAULTS,
   ...DISK_FAULTS,
@@ -17,7 +17,7 @@ export const FAULTS: Readonly<Record<string, FaultKind>> = {
 
 /** All faults, including those that run only when requested by name. */
 export const FAULTS_BY_NAME: Readonly<Record<string, FaultKind>> = {
-  ...FAULTS,
+  ...DEFAULT_FAULTS,
   ...FATAL_FAULTS,
   ...FULL_DISK_FAULTS,
 }
@@ -29,17 +29,17 @@ export interface PlannedFault {
   /** How long the fault lasts. */
   readonly holdMs: number
   /** The pause between this fault and the next. */
-  readonly restMs: number
+  readonly pauseAfterMs: number
   /** Whether the next fault waits until the cluster has recovered. */
   readonly waitsForHealth: boolean
 }
 
-const REST_MS_MAX = 2000
+const PAUSE_MS_MAX = 2000
 
 /** Returns the names of the faults that apply to a cluster of this size. Throws on an unknown name. */
 export function chooseFaults(names: readonly string[] | null, brokerCount: number): string[] {
-  checkFaultNames(names ?? [], Object.keys(FAULTS), (name) => name in FAULTS_BY_NAME)
-  const applicable = (names ?? Object.keys(FAULTS)).filter(
+  checkFaultNames(names ?? [], Object.keys(DEFAULT_FAULTS), (name) => name in FAULTS_BY_NAME)
+  const applicable = (names ?? Object.keys(DEFAULT_FAULTS)).filter(
     (name) => (FAULTS_BY_NAME[name]!.brokersMin ?? 1) <= brokerCount,
   )
   if (applicable.length === 0) throw new Error(`none of the faults suits ${brokerCount} brokers`)
@@ -77,7 +77,7 @@ export function* planFaults(
         name,
         seed: Math.floor(random() * 2 ** 32),
         holdMs: Math.round(holdMsMin + random() * (holdMsMax - holdMsMin)),
-        restMs: Math.round(random() * REST_MS_MAX),
+        pauseAfterMs: Math.round(random() * PAUSE_MS_MAX),
         waitsForHealth: random() < 0.7,
       }
     }

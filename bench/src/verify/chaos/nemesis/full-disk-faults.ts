@@ -20,16 +20,16 @@ export const FULL_DISK_FAULTS = {
     begin: async ({ cluster, random }) => {
       const count = pick(random, [1, Math.ceil(cluster.ids.length / 2), cluster.ids.length])
       const affected = shuffled(random, cluster.brokers).slice(0, count)
-      const isKilled = random() < 0.5
-      const releases = await Promise.all(affected.map((broker) => fill(cluster, broker)))
+      const shouldKill = random() < 0.5
+      const releases = await Promise.all(affected.map((broker) => keepDiskFull(cluster, broker)))
       const end = async (): Promise<void> => {
         await Promise.all(releases.map((release) => release()))
         await sleep(random() * 2000)
-        await Promise.all(cluster.brokers.map((broker) => (isKilled ? broker.kill() : broker.stop())))
+        await Promise.all(cluster.brokers.map((broker) => (shouldKill ? broker.kill() : broker.stop())))
         await Promise.all(cluster.brokers.map((broker) => broker.start()))
       }
       const ids = affected.map(({ brokerId }) => brokerId).sort()
-      return { detail: `brokers ${ids.join(' ')}, then all are ${isKilled ? 'killed' : 'stopped'}`, end }
+      return { detail: `brokers ${ids.join(' ')}, then all are ${shouldKill ? 'killed' : 'stopped'}`, end }
     },
   },
 } as const satisfies Record<string, FaultKind>
@@ -38,10 +38,10 @@ export const FULL_DISK_FAULTS = {
  * Keeps a broker's disk full.
  * @returns a function that frees the space again
  */
-async function fill({ hasSmallDisks }: ChaosCluster, broker: ChaosBroker): Promise<() => Promise<void>> {
+async function keepDiskFull({ hasSmallDisks }: ChaosCluster, broker: ChaosBroker): Promise<() => Promise<void>> {
   if (!hasSmallDisks) {
-    await broker.setDisk({ isFull: true })
-    return () => broker.setDisk({})
+    await broker.setDiskFaults({ isFull: true })
+    return () => broker.setDiskFaults({})
   }
   // Brokers ignore `lost+found`, because file systems create that directory for their own use.
   const directory = join(broker.options.dataDir, 'lost+found')
@@ -63,13 +63,13 @@ async function fill({ hasSmallDisks }: ChaosCluster, broker: ChaosBroker): Promi
 async function grow(path: string): Promise<void> {
   const file = await open(path, 'a')
   try {
-    for (const bytes of CHUNK_BYTES) await growBy(file, Buffer.alloc(bytes, 0xff))
+    for (const bytes of CHUNK_BYTES) await growUntilFull(file, Buffer.alloc(bytes, 0xff))
   } finally {
     await file.close()
   }
 }
 
-async function growBy(file: Awaited<ReturnType<typeof open>>, chunk: Buffer): Promise<void> {
+async function growUntilFull(file: Awaited<ReturnType<typeof open>>, chunk: Buffer): Promise<void> {
   for (;;) {
     try {
       await file.write(chunk)

@@ -1,4 +1,4 @@
-/** Faults of the links between brokers, through the proxy. */
+/** Network faults between brokers, injected by the proxy that carries their traffic. */
 import {
   faultsBetween,
   isolated,
@@ -9,8 +9,10 @@ import {
 } from '../network/link-rules.ts'
 import { type ActiveFault, type FaultContext, type FaultKind, pick, randomLeader, shuffled } from './fault.ts'
 
+/** A fault needs at least `brokersMin` brokers, and lasts for a random time between `holdMsMin` and `holdMsMax`. */
 const LINK_FAULT_DEFAULTS = { brokersMin: 3, holdMsMin: 1500, holdMsMax: 8000 } as const
 
+/** Returns one of two ways to break a link: silently deliver nothing, or refuse and reset connections. */
 function randomCutRule(random: () => number): LinkRule {
   return random() < 0.5 ? { isCut: true } : { isRefused: true }
 }

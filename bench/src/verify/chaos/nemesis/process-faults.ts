@@ -104,7 +104,7 @@ export const PROCESS_FAULTS = {
 async function powerLoss({ cluster, random }: FaultContext): Promise<ActiveFault> {
   const seeds = cluster.brokers.map(() => Math.floor(random() * 2 ** 32))
   const reports = await Promise.all(cluster.brokers.map((broker, index) => broker.losePower(seeds[index]!)))
-  const lost = reports.map((report, index) => {
+  const lossDescriptions = reports.map((report, index) => {
     if (report === null) return `broker ${index + 1} had already exited`
     const { lostBytes, tornPaths, undoneNameCount } = report
     return `broker ${index + 1}: ${lostBytes} bytes lost, ${tornPaths.length} torn, ${undoneNameCount} directory changes undone`
@@ -112,7 +112,7 @@ async function powerLoss({ cluster, random }: FaultContext): Promise<ActiveFault
   const end = async (): Promise<void> => {
     await Promise.all(cluster.brokers.map((broker) => broker.start()))
   }
-  return { detail: lost.join('; '), end }
+  return { detail: lossDescriptions.join('; '), end }
 }
 
 /** Faults that must cause data loss, to show that the suite detects it. They run only when requested by name. */
@@ -123,11 +123,11 @@ export const FATAL_FAULTS = {
     holdMsMax: 0,
     begin: async (context) => {
       const { brokers } = context.cluster
-      for (const broker of brokers) await broker.setDisk({ syncLies: true })
+      for (const broker of brokers) await broker.setDiskFaults({ syncLies: true })
       await sleep(4000)
       const active = await powerLoss({ ...context, random: () => 0 })
       const end = async (): Promise<void> => {
-        for (const broker of brokers) await broker.setDisk({})
+        for (const broker of brokers) await broker.setDiskFaults({})
         await active.end()
       }
       return { ...active, end }

@@ -1,6 +1,7 @@
 /**
- * A proxy between the brokers that forwards bytes according to the rules of each link. The first frame of a connection
- * identifies the broker that opened it. Without rules the proxy is transparent.
+ * A TCP proxy between the brokers that injects network faults. Each direction of a link can have a rule that describes
+ * its fault. Without rules the proxy is transparent. The first frame of a connection (the hello) identifies the broker
+ * that opened it.
  */
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
@@ -22,6 +23,7 @@ const NO_RULE: LinkRule = {}
 
 export class FaultProxy {
   readonly #servers = new Map<number, Server>()
+  /** Each pump forwards the bytes of one direction of one connection. */
   readonly #pumps = new Set<LinkPump>()
   readonly #sockets = new Set<Socket>()
   #rules = new Map<string, LinkRule>()
@@ -63,6 +65,7 @@ export class FaultProxy {
     const onData = (bytes: Buffer): void => {
       hello = Buffer.concat([hello, bytes])
       const source = helloBrokerId(hello)
+      // 'more' means that the hello is not complete yet.
       if (source === 'more') return
       client.off('data', onData)
       if (source === 'unknown') client.destroy()

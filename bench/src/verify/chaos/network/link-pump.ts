@@ -1,5 +1,6 @@
 /**
- * One direction of a proxied connection: passes bytes from one socket to the other according to the link's rule.
+ * One direction of a proxied connection: passes bytes from one socket to the other according to the link's rule,
+ * which specifies the injected delays, stalls and failures.
  *
  * Preserves byte order. Stops reading while more than 1 MiB is buffered, like a full TCP window.
  */
@@ -35,12 +36,12 @@ export class LinkPump {
 
   enqueue(bytes: Buffer): void {
     const rule = this.#rule()
-    if (chance(rule.resetChance)) {
+    if (happensWithProbability(rule.resetChance)) {
       this.#from.destroy()
       this.#to.destroy()
       return
     }
-    const stallMs = chance(rule.stallChance) ? (rule.stallMs ?? 0) : 0
+    const stallMs = happensWithProbability(rule.stallChance) ? (rule.stallMs ?? 0) : 0
     const delayMs = (rule.delayMs ?? 0) + Math.random() * (rule.jitterMs ?? 0) + stallMs
     const dueMs = Math.max(performance.now() + delayMs, this.#buffered.at(-1)?.dueMs ?? 0)
     this.#buffered.push({ bytes, dueMs })
@@ -87,6 +88,6 @@ export class LinkPump {
   }
 }
 
-function chance(probability: number | undefined): boolean {
+function happensWithProbability(probability: number | undefined): boolean {
   return probability !== undefined && Math.random() < probability
 }

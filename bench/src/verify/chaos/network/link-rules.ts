@@ -1,8 +1,8 @@
 /**
- * Network faults between brokers: a rule for each ordered pair.
+ * Network faults between brokers. A fault applies a rule to one link.
  *
- * A link is one direction: the bytes that `from` sends to `to`, on any connection. A rule does not affect the opposite
- * direction. That is harsher than a real network, where TCP stalls in both directions.
+ * A link has one direction: it carries the bytes that broker `from` sends to broker `to`, on any connection. A rule
+ * does not affect the opposite direction. That is harsher than a real network, where TCP stalls in both directions.
  */
 
 export interface LinkRule {
@@ -32,6 +32,7 @@ export function faultsBetween(sideA: readonly number[], sideB: readonly number[]
   return sideA.flatMap((a) => sideB.filter((b) => b !== a).flatMap((b) => [fault(a, b, rule), fault(b, a, rule)]))
 }
 
+/** Applies the rule in both directions between the broker and all other brokers. */
 export function isolated(broker: number, all: readonly number[], rule: LinkRule): LinkFault[] {
   return faultsBetween(
     [broker],

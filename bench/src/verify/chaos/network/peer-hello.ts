@@ -1,5 +1,5 @@
 /**
- * Reads which broker opened a connection: its id in the hello, which is the first frame.
+ * Finds out which broker opened a peer connection, by reading the broker id from the first frame (the hello).
  *
  * A frame begins with two big-endian uint32 values: the length of the rest of the frame, and the length of the header.
  * The header is a protobuf PeerFrame. Its field 1 is a PeerHello, in which field 4 is the broker id (proto/schema,

@@ -1,4 +1,7 @@
-/** The proxy's process: gets its targets first, then rules, and acknowledges each message when it has taken effect. */
+/**
+ * Entry point of the child process that runs the fault-injecting proxy. The parent first sends the brokers to proxy,
+ * then fault rules. Each message is acknowledged once it has taken effect.
+ */
 import { FaultProxy, type ProxyTarget } from './fault-proxy.ts'
 import type { LinkFault } from './link-rules.ts'
 
@@ -19,6 +22,7 @@ process.on('message', (command: ProxyCommand) => {
 })
 process.once('disconnect', () => process.exit(0))
 
+/** Returns the proxy's port for each broker id after `listen`, and an empty object after `rules`. */
 async function execute(command: ProxyCommand): Promise<Record<number, number>> {
   if (command.kind === 'rules') {
     proxy?.setRules(command.faults)

@@ -1,4 +1,4 @@
-/** The proxy in a process of its own, so that a busy run does not slow the brokers' links. */
+/** Runs the fault-injection proxy in a child process, so that load on the test process does not slow broker traffic. */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
@@ -8,18 +8,19 @@ import type { ProxyCommand } from './proxy-main.ts'
 
 const EXTENSION = import.meta.filename.slice(-3)
 
+/** The proxy's listening port for each broker id. */
 type Ports = Readonly<Record<number, number>>
 
 /** Controls the proxy process, which acknowledges commands in order. */
 export class ProxyProcess {
   readonly #child: ChildProcess
-  #waiting: { readonly resolve: (ports: Ports) => void; readonly reject: (error: Error) => void }[] = []
+  #pendingCommands: { readonly resolve: (ports: Ports) => void; readonly reject: (error: Error) => void }[] = []
 
   private constructor(child: ChildProcess) {
     this.#child = child
-    child.on('message', ({ ports }: { ports: Ports }) => this.#waiting.shift()?.resolve(ports))
+    child.on('message', ({ ports }: { ports: Ports }) => this.#pendingCommands.shift()?.resolve(ports))
     child.once('exit', () => {
-      for (const { reject } of this.#waiting.splice(0)) reject(new Error('the proxy process has exited'))
+      for (const { reject } of this.#pendingCommands.splice(0)) reject(new Error('the proxy process has exited'))
     })
   }
 
@@ -45,7 +46,7 @@ export class ProxyProcess {
 
   #sendCommand(command: ProxyCommand): Promise<Ports> {
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ resolve, reject })
+      this.#pendingCommands.push({ resolve, reject })
       this.#child.send(command, (error) => {
         if (error) reject(error)
       })

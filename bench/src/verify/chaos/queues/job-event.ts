@@ -17,7 +17,10 @@ export interface SeenDelivery {
   readonly job: number
   readonly id: string
   readonly attempt: number
-  /** The worker's own delivery counter. `attempt` is not unique, because a new coordinator may repeat it. */
+  /**
+   * The worker's own count of deliveries, which identifies this one. `attempt` cannot do that, because a new
+   * coordinator may repeat an attempt number.
+   */
   readonly serial: number
 }
 
@@ -28,8 +31,9 @@ export type JobEvent = Timed &
     | { readonly kind: 'put'; readonly job: number; readonly delayMs: number }
     /** `put` has resolved. */
     | { readonly kind: 'stored'; readonly job: number }
+    /** A worker has begun to process the job. */
     | ({ readonly kind: 'begun' } & SeenDelivery)
-    /** The worker's outcome for the job; written before it is sent. */
+    /** The worker is about to send the job's outcome (`how`) to the broker. */
     | ({ readonly kind: 'ending'; readonly how: JobOutcome } & SeenDelivery)
     /** The broker has responded. `refusal` is its error code, or null if it accepted the outcome. */
     | ({ readonly kind: 'ended'; readonly how: JobOutcome; readonly refusal: string | null } & SeenDelivery)
@@ -51,7 +55,7 @@ export function openQueueHistory(path: string): QueueHistory {
   return new HistoryFile<QueueEvent>(path, 0)
 }
 
-/** Skips the last line if it is incomplete, which happens when the process was killed. */
+/** Reads a history. Skips the last line if it is incomplete, which happens when the process was killed. */
 export async function* readQueueHistory(path: string): AsyncGenerator<QueueEvent> {
   for await (const line of readLines(path)) if (line.endsWith('}')) yield JSON.parse(line) as QueueEvent
 }

@@ -1,22 +1,29 @@
-/** The planned behaviour of each job of a queue run, derived from its number so that all processes agree. */
+/**
+ * The planned behaviour of each job in a work queue fault-injection run. It is derived from the job's number, so that
+ * all processes agree on it.
+ */
 
 export interface PlannedJob {
+  /** The job's number. */
   readonly job: number
 }
 
 /** The number of the first probe job. Probes are put after each recovery, to measure the delivery latency. */
 export const FIRST_PROBE_JOB = 1_000_000_000
-const DELAYED_EVERY = 20
+const JOBS_PER_DELAYED_JOB = 20
 const DELAY_MS_MIN = 500
 const DELAY_MS_MAX = 4000
 
-/** Returns 0 for a job without delay. */
+/** Returns the delay with which a job is put; 0 for a job without delay. */
 export function delayMsOf(job: number): number {
-  if (job >= FIRST_PROBE_JOB || job % DELAYED_EVERY !== 0) return 0
+  if (job >= FIRST_PROBE_JOB || job % JOBS_PER_DELAYED_JOB !== 0) return 0
   return DELAY_MS_MIN + ((job * 37) % (DELAY_MS_MAX - DELAY_MS_MIN))
 }
 
-/** Returns the outcome that the worker must produce for this attempt, and how long processing takes. */
+/**
+ * Returns the outcome that the worker must produce for this attempt, and how long processing takes. With `throw` the
+ * job is retried; with `fail` it fails permanently.
+ */
 export function plannedWork(
   job: number,
   attempt: number,

@@ -1,4 +1,7 @@
-/** Puts numbered jobs at a steady rate, some of them delayed. */
+/**
+ * A chaos-test client that enqueues numbered jobs at a steady rate, some of them with a delay. The job numbers are
+ * `first`, `first + step`, and so on; `rate` is in jobs per second.
+ */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createQueue } from '@stratalog/consumer'
 import { isStratalogError } from '@stratalog/proto'
@@ -32,10 +35,10 @@ export function putJobs({ bootstrap, historyPath, queue: name, rate, first, step
   }
   const run = async (): Promise<void> => {
     const startedMs = performance.now()
-    for (let sent = 0; !isStopped; await sleep(TICK_MS)) {
+    for (let sentCount = 0; !isStopped; await sleep(TICK_MS)) {
       const dueCount = ((performance.now() - startedMs) * rate) / 1000
-      for (; sent < dueCount && inFlight.size < IN_FLIGHT_MAX; sent++) {
-        const putting = put(first + sent * step).finally(() => inFlight.delete(putting))
+      for (; sentCount < dueCount && inFlight.size < IN_FLIGHT_MAX; sentCount++) {
+        const putting = put(first + sentCount * step).finally(() => inFlight.delete(putting))
         inFlight.add(putting)
       }
     }

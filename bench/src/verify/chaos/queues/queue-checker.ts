@@ -25,18 +25,22 @@ export interface QueueVerdict {
     readonly count: number
     readonly examples: readonly string[]
   }[]
+  /** Number of jobs whose `put` was acknowledged. */
   readonly storedCount: number
+  /** Number of jobs that were dead-lettered. */
   readonly deadCount: number
   /** Number of duplicate dead letters. They arise if a coordinator fails after writing one but before recording it. */
   readonly repeatedDeadCount: number
   /** Number of deliveries. */
   readonly deliveryCount: number
-  /** Jobs that more than one worker reported as finished. */
+  /** Number of jobs that were reported as done more than once. */
   readonly repeatedCount: number
   /**
-   * Latencies from `put` to delivery, for jobs that were put while workers were waiting and no fault was active, ms.
+   * Latencies in ms from `put` to delivery, for probe jobs: jobs that were put while workers were waiting and no fault
+   * was active.
    */
   readonly waitsMs: readonly number[]
+  /** Number of injected faults, by fault name. */
   readonly faults: Readonly<Record<string, number>>
 }
 
@@ -53,7 +57,9 @@ interface Delivery extends SeenDelivery {
   endingMs: number
   /** When the broker acknowledged that the job is finished. Null until then. */
   finishedMs: number | null
+  /** Whether the broker rejected the worker's outcome. */
   isRefused: boolean
+  /** The outcome that the worker chose. Null until then. */
   how: 'done' | 'retry' | 'fail' | null
 }
 
@@ -62,10 +68,11 @@ interface JobState {
   delayMs: number
   storedMs: number | null
   readonly deliveries: Delivery[]
+  /** The dead letters that were found for the job. */
   readonly dead: { readonly attempt: number }[]
 }
 
-interface Span {
+interface TimeSpan {
   readonly fromMs: number
   toMs: number
 }
@@ -77,10 +84,10 @@ const CLOCK_TOLERANCE_MS = 5
 export class QueueChecker {
   readonly #limits: QueueLimits
   readonly #jobs = new Map<number, JobState>()
-  readonly #pauses = new Map<string, Span[]>()
+  readonly #pauses = new Map<string, TimeSpan[]>()
   readonly #exitTimesMs = new Map<string, number>()
-  readonly #faultSpans: Span[] = []
-  readonly #faults: Record<string, number> = {}
+  readonly #faultSpans: TimeSpan[] = []
+  readonly #faultCounts: Record<string, number> = {}
   readonly #violations = new Map<QueueViolationKind, { count: number; examples: string[] }>()
 
   constructor(limits: QueueLimits) {
@@ -110,12 +117,13 @@ export class QueueChecker {
       case 'dead':
         this.#stateOf(event.job).dead.push(event)
         break
+      // The cluster has recovered from all earlier faults.
       case 'calm':
         for (const span of this.#faultSpans) span.toMs = Math.min(span.toMs, at)
         break
       case 'fault':
         if (event.phase === 'end') break
-        this.#faults[event.fault] = (this.#faults[event.fault] ?? 0) + 1
+        this.#faultCounts[event.fault] = (this.#faultCounts[event.fault] ?? 0) + 1
         this.#faultSpans.push({ fromMs: at, toMs: Number.POSITIVE_INFINITY })
         break
       case 'process':
@@ -128,7 +136,7 @@ export class QueueChecker {
     let [storedCount, deadCount, repeatedDeadCount, deliveryCount, repeatedCount] = [0, 0, 0, 0, 0]
     for (const [job, jobState] of this.#jobs) {
       jobState.deliveries.sort((a, b) => a.begunMs - b.begunMs)
-      this.#checkEnd(job, jobState)
+      this.#checkFinalState(job, jobState)
       this.#checkDeliveries(job, jobState)
       const waitMs = job < FIRST_PROBE_JOB ? null : this.#waitMs(jobState)
       if (waitMs !== null) waitsMs.push(waitMs)
@@ -142,7 +150,7 @@ export class QueueChecker {
     }
     const violations = [...this.#violations].map(([kind, found]) => ({ kind, ...found }))
     const counts = { storedCount, deadCount, repeatedDeadCount, deliveryCount, repeatedCount }
-    return { valid: violations.length === 0, violations, ...counts, waitsMs, faults: this.#faults }
+    return { valid: violations.length === 0, violations, ...counts, waitsMs, faults: this.#faultCounts }
   }
 
   #updateDelivery(source: string, event: Extract<QueueEvent, { readonly kind: 'ending' | 'ended' | 'lost' }>): void {
@@ -156,7 +164,7 @@ export class QueueChecker {
     else if (event.how !== 'retry') delivery.finishedMs = at
   }
 
-  #checkEnd(job: number, { storedMs, deliveries, dead }: JobState): void {
+  #checkFinalState(job: number, { storedMs, deliveries, dead }: JobState): void {
     const isDone = deliveries.some(({ how, isRefused }) => how === 'done' && !isRefused)
     if (storedMs !== null && !isDone && dead.length === 0) {
       this.#recordViolation('not-done', `job ${job}, ${describeDeliveries(deliveries)}`)

@@ -6,7 +6,7 @@ import { NETWORK_FAULTS } from '../nemesis/network-faults.ts'
 import { PROCESS_FAULTS } from '../nemesis/process-faults.ts'
 import { isolated } from '../network/link-rules.ts'
 
-/** @param lockMs the job lock duration, which takes the place of the session timeout in the fault durations */
+/** @param lockMs the job lock duration. It replaces a group's session timeout as the basis of fault durations. */
 export function queueFaults(lockMs: number): Readonly<Record<string, FaultKind<GroupFaultContext>>> {
   return {
     ...groupFaults(lockMs),

@@ -1,4 +1,4 @@
-/** The report of the scenario `queues` as text. */
+/** Renders the report of the chaos scenario `queues` as text. */
 import { percentile } from '../../../perf/results/statistics.ts'
 import { faultsLine, findingLines } from '../report.ts'
 import { QUEUE_VIOLATIONS } from './queue-checker.ts'

@@ -1,6 +1,6 @@
 /**
- * The scenario `queues`: jobs are put and worked on, while workers and brokers are killed, paused and cut off; at the
- * end the histories are checked.
+ * The scenario `queues`: jobs are enqueued and processed while workers and brokers are killed, paused and disconnected.
+ * Each process records its events in a history, and the histories are checked at the end.
  *
  * ```
  * fault ─> heal ─> no backlog, and new jobs start promptly ─> next fault ... ─> the queue is empty ─> check
@@ -48,7 +48,10 @@ const POLL_INTERVAL_MS = 200
 const STUCK_MS = 30_000
 /** Longer than STUCK_MS, because the last jobs may have to wait for the longest retry backoff. */
 const DRAIN_STUCK_MS = 60_000
-/** Number of consecutive checks that must find waiting workers and at most half a second's worth of ready jobs. */
+/**
+ * The queue counts as idle after this many consecutive polls have found waiting workers, and no more ready jobs than
+ * are enqueued in half a second.
+ */
 const IDLE_POLLS_MIN = 10
 const PROBE_COUNT = 10
 const PROBE_PAUSE_MS = 50
@@ -90,15 +93,15 @@ class QueueRun implements AsyncDisposable {
     await run.waitForClusterRecovery('the start')
     await Promise.all(this.#workers.map((worker) => worker.start()))
     const producers = await Promise.all(
-      Array.from({ length: PRODUCER_COUNT }, (_, first) => {
+      Array.from({ length: PRODUCER_COUNT }, (_, producerIndex) => {
         const job = {
           kind: 'put-jobs',
           queue: QUEUE,
           rate: rate / PRODUCER_COUNT,
-          first,
+          first: producerIndex,
           step: PRODUCER_COUNT,
         } as const
-        return run.startClient(`putter-${first + 1}`, job)
+        return run.startClient(`putter-${producerIndex + 1}`, job)
       }),
     )
     await this.#recoverAndProbe('the start')
@@ -109,7 +112,7 @@ class QueueRun implements AsyncDisposable {
       names,
       kinds,
       contextOf: (context) => ({ ...context, members: this.#workers, coordinator: () => this.#coordinator }),
-      waitForRecovery: (after) => this.#recoverAndProbe(after),
+      waitForRecovery: (precedingEvent) => this.#recoverAndProbe(precedingEvent),
       history: this.#history,
     })
     await run.cluster.heal()
@@ -118,12 +121,12 @@ class QueueRun implements AsyncDisposable {
       await worker.start()
     }
     await this.#recoverAndProbe('the last fault')
-    for (const producer of producers) await run.attempt(`stopping ${producer.name}`, () => producer.stop())
+    for (const producer of producers) await run.runRecordingFailure(`stopping ${producer.name}`, () => producer.stop())
     await this.#waitFor('the last job', DRAIN_STUCK_MS, (stats) => {
       return stats.ready + stats.taken + stats.delayed + stats.scheduled === 0
     })
-    await run.attempt('reading the dead letters', () => this.#recordDeadLetters())
-    for (const worker of this.#workers) await run.attempt(`closing ${worker.name}`, () => worker.stop())
+    await run.runRecordingFailure('reading the dead letters', () => this.#recordDeadLetters())
+    for (const worker of this.#workers) await run.runRecordingFailure(`closing ${worker.name}`, () => worker.stop())
     await this.#queue.close()
     await run.stopCluster()
     this.#history.close()
@@ -148,22 +151,22 @@ class QueueRun implements AsyncDisposable {
   }
 
   /** Waits for full recovery from a fault, then puts probe jobs that must be delivered promptly. */
-  async #recoverAndProbe(after: string): Promise<void> {
+  async #recoverAndProbe(precedingEvent: string): Promise<void> {
     const run = this.#run
-    await run.waitForClusterRecovery(after)
+    await run.waitForClusterRecovery(precedingEvent)
     // Jobs that producers buffered during the fault may arrive in a burst after the cluster has recovered.
     let idlePolls = 0
     const isIdle = ({ ready, waitingWorkers }: Counts): boolean => {
       idlePolls = ready <= this.#options.rate / 2 && waitingWorkers > 0 ? idlePolls + 1 : 0
       return idlePolls >= IDLE_POLLS_MIN
     }
-    if (!(await this.#waitFor(after, STUCK_MS, isIdle))) return
-    await run.attempt(`finding the coordinator after ${after}`, async () => {
+    if (!(await this.#waitFor(precedingEvent, STUCK_MS, isIdle))) return
+    await run.runRecordingFailure(`finding the coordinator after ${precedingEvent}`, async () => {
       const address = formatAddress(await this.#groups.findCoordinator(QUEUE, {}))
       this.#coordinator = run.cluster.brokers.find(({ options }) => options.address === address)!
     })
     this.#history.append({ kind: 'calm' })
-    await run.attempt(`jobs after ${after}`, async () => {
+    await run.runRecordingFailure(`jobs after ${precedingEvent}`, async () => {
       for (let count = 0; count < PROBE_COUNT; count++) {
         const job = this.#nextProbeJob++
         this.#history.append({ kind: 'put', job, delayMs: 0 })
@@ -175,8 +178,11 @@ class QueueRun implements AsyncDisposable {
     await sleep(this.#options.waitMsMax)
   }
 
-  /** @returns whether the condition was reached; false, with a problem recorded, after `stuckMs` without progress. */
-  async #waitFor(after: string, stuckMs: number, isReached: (stats: Counts) => boolean): Promise<boolean> {
+  /**
+   * Polls the queue's counts until `isReached` is true.
+   * @returns false, and records a problem, if the queue makes no progress for `stuckMs`.
+   */
+  async #waitFor(precedingEvent: string, stuckMs: number, isReached: (stats: Counts) => boolean): Promise<boolean> {
     const startedMs = performance.now()
     let progress = { doneCount: 0, atMs: startedMs }
     let lastStatus = 'the queue does not respond'
@@ -189,7 +195,8 @@ class QueueRun implements AsyncDisposable {
         const doneCount = state.partitions.reduce((sum, { firstOpenOffset }) => sum + (firstOpenOffset ?? 0), 0)
         if (isReached(state)) {
           const tookMs = performance.now() - startedMs
-          if (tookMs > 1000) this.#run.log(`  ${after}: done after ${Math.round(tookMs)} ms; before: ${lastStatus}`)
+          if (tookMs > 1000)
+            this.#run.log(`  ${precedingEvent}: done after ${Math.round(tookMs)} ms; before: ${lastStatus}`)
           return true
         }
         lastStatus = JSON.stringify(state)
@@ -199,7 +206,7 @@ class QueueRun implements AsyncDisposable {
       }
       await sleep(POLL_INTERVAL_MS)
     }
-    this.#run.problems.push(`the queue made no progress for ${stuckMs} ms after ${after}: ${lastStatus}`)
+    this.#run.problems.push(`the queue made no progress for ${stuckMs} ms after ${precedingEvent}: ${lastStatus}`)
     return false
   }
 

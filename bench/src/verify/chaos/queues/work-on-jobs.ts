@@ -16,8 +16,8 @@ const ABANDON_CHANCE = 0.1
 const ABANDON_MS_MAX = 400
 const TAKE_TIMEOUT_MS = 30_000
 
-export function workOnJobs(job: QueueWorkerJob): RunningClient {
-  const { bootstrap, historyPath, name, queue: queueName, lockMs, usesManualTake } = job
+export function workOnJobs(workerConfig: QueueWorkerJob): RunningClient {
+  const { bootstrap, historyPath, name, queue: queueName, lockMs, usesManualTake } = workerConfig
   const history = openQueueHistory(historyPath)
   const options = { bootstrap, clientId: name, requestTimeoutMs: 15_000 }
   const queue = createQueue<PlannedJob>(options, queueName, { lockMs })
@@ -53,7 +53,7 @@ class Worker {
 
   /** The handler for `queue.run`. It acknowledges every second job explicitly, and leaves the others to `run`. */
   async handle(job: Job<PlannedJob>): Promise<void> {
-    const delivery = this.#begin(job)
+    const delivery = this.#recordDelivery(job)
     const { outcome, durationMs } = plannedWork(delivery.job, job.attempt)
     await sleep(durationMs)
     if (outcome === 'throw') {
@@ -72,7 +72,7 @@ class Worker {
         const count = Math.random() < 0.5 ? 1 : 3
         const signal = AbortSignal.any([takeTimeout, this.#signal])
         const jobs = await this.#queue.take({ count, signal })
-        for (const [job, delivery] of jobs.map((each) => [each, this.#begin(each)] as const)) {
+        for (const [job, delivery] of jobs.map((each) => [each, this.#recordDelivery(each)] as const)) {
           const { outcome, durationMs } = plannedWork(delivery.job, job.attempt)
           await sleep(durationMs)
           await this.#reportOutcome(job, delivery, outcome === 'throw' ? 'retry' : outcome)
@@ -86,7 +86,7 @@ class Worker {
     }
   }
 
-  #begin(job: Job<PlannedJob>): SeenDelivery {
+  #recordDelivery(job: Job<PlannedJob>): SeenDelivery {
     this.handledCount++
     const delivery = { job: job.value.job, id: job.id, attempt: job.attempt, serial: this.handledCount }
     this.#history.append({ kind: 'begun', ...delivery })
@@ -96,6 +96,7 @@ class Worker {
 
   async #reportOutcome(job: Job<PlannedJob>, delivery: SeenDelivery, how: JobOutcome): Promise<void> {
     this.#history.append({ kind: 'ending', how, ...delivery })
+    // The error code, if reporting the outcome fails.
     let refusal: string | null = null
     try {
       if (how === 'done') await job.done()

@@ -27,7 +27,7 @@ const VIOLATIONS_SHOWN_MAX = 10
 export class ResultChecker {
   readonly #topics: readonly string[]
   readonly #results = new Map<string, Result>()
-  readonly #lastOfKey = new Map<string, Result>()
+  readonly #lastResultByKey = new Map<string, Result>()
   readonly #services = new Set<string>()
   readonly #violations: string[] = []
   #violationCount = 0
@@ -46,10 +46,10 @@ export class ResultChecker {
     const first = this.#results.get(name)
     if (first === undefined) this.#results.set(name, result)
     else this.#recordViolation(`${describeResult(result)} is there twice, first by ${first.by}`)
-    const last = this.#lastOfKey.get(`${topic} ${key}`)
+    const last = this.#lastResultByKey.get(`${topic} ${key}`)
     if (last !== undefined && last.order > order)
       this.#recordViolation(`${describeResult(result)} comes after ${describeResult(last)}`)
-    this.#lastOfKey.set(`${topic} ${key}`, result)
+    this.#lastResultByKey.set(`${topic} ${key}`, result)
   }
 
   /** @param orderCount number of orders written, numbered from 0 */
@@ -63,10 +63,10 @@ export class ResultChecker {
       if (result.order >= orderCount)
         this.#recordViolation(`${describeResult(result)} is there, and there is no such order`)
     }
-    const hidden = this.#violationCount - this.#violations.length
+    const omittedCount = this.#violationCount - this.#violations.length
     return {
       valid: this.#violationCount === 0,
-      violations: hidden === 0 ? this.#violations : [...this.#violations, `and ${hidden} more`],
+      violations: omittedCount === 0 ? this.#violations : [...this.#violations, `and ${omittedCount} more`],
       resultCount: this.#results.size,
       serviceCount: this.#services.size,
     }

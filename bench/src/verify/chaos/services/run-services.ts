@@ -36,9 +36,10 @@ const ORDERS_TOPIC = 'orders'
 const RESULT_TOPICS = ['invoices', 'ledger'] as const
 const PARTITION_COUNT = 6
 const KEY_COUNT = 100
-const FEED_EVERY_MS = 50
+const PRODUCE_INTERVAL_MS = 50
 /**
- * Maximum lifetime of a working process: some are killed before their first transaction has ended, others after a few.
+ * Maximum time from a process's first record until it is killed. Some processes are killed before their first
+ * transaction has ended, others after a few transactions.
  */
 const LIFE_MS_MAX = 1200
 /** Time without progress that counts as stuck, even on a slow machine. */
@@ -65,7 +66,7 @@ export async function runServices(options: ServiceRunOptions): Promise<ServiceRe
 class ServiceRun {
   readonly #options: ServiceRunOptions
   readonly #run: FaultRun
-  readonly #stopFeed = new AbortController()
+  readonly #stopProducing = new AbortController()
   #orderCount = 0
   #killCount = 0
   /** Number of kills that have happened or are about to. */
@@ -85,40 +86,40 @@ class ServiceRun {
       await admin.createTopic({ name, partitionCount: PARTITION_COUNT, replicationFactor }, { timeoutMs: 30_000 })
     }
     await run.waitForClusterRecovery('the start')
-    const feed = run.attempt('writing orders', () => this.#feed())
+    const producing = run.runRecordingFailure('writing orders', () => this.#produceOrders())
     const services = Array.from({ length: serviceCount }, (_, index) => this.#createService(`service-${index + 1}`))
     await Promise.all(services.map((service, index) => this.#killRepeatedly(service, seededRandom(seed + index))))
     run.log(`${this.#orderCount} orders; the last processes serve what is left`)
-    this.#stopFeed.abort()
-    await feed
+    this.#stopProducing.abort()
+    await producing
     await Promise.all(services.map((service) => service.start()))
     await this.#waitUntilAllServed()
-    for (const service of services) await run.attempt(`stopping ${service.name}`, () => service.stop())
+    for (const service of services) await run.runRecordingFailure(`stopping ${service.name}`, () => service.stop())
     const checker = new ResultChecker(RESULT_TOPICS)
-    await run.attempt('reading the results', () => this.#readResults(checker))
+    await run.runRecordingFailure('reading the results', () => this.#readResults(checker))
     const verdict = checker.finish(this.#orderCount)
     await run.stopCluster()
     return { ...run.report(verdict.valid), verdict, killCount: this.#killCount, orderCount: this.#orderCount }
   }
 
-  async #feed(): Promise<void> {
+  async #produceOrders(): Promise<void> {
     const { cluster } = this.#run
     await using producer = createProducer({ bootstrap: cluster.bootstrap, clientId: 'orders' })
     const startedMs = performance.now()
-    while (!this.#stopFeed.signal.aborted) {
-      const due = Math.floor(((performance.now() - startedMs) * this.#options.rate) / 1000)
-      const count = due - this.#orderCount
+    while (!this.#stopProducing.signal.aborted) {
+      const dueOrderCount = Math.floor(((performance.now() - startedMs) * this.#options.rate) / 1000)
+      const count = dueOrderCount - this.#orderCount
       const orders = Array.from({ length: count }, (_, index) => {
         const order = this.#orderCount + index
         return { topic: ORDERS_TOPIC, key: `customer-${order % KEY_COUNT}`, value: String(order) }
       })
       if (count > 0) await producer.sendBatch(orders)
       this.#orderCount += count
-      await sleep(FEED_EVERY_MS)
+      await sleep(PRODUCE_INTERVAL_MS)
     }
   }
 
-  /** Returns when the planned number of kills over all services is reached, or on a problem. */
+  /** Starts and kills a service in a loop, until the total number of kills is reached or a problem is reported. */
   async #killRepeatedly(service: GroupMember, random: () => number): Promise<void> {
     while (this.#plannedKillCount < this.#options.killCount && this.#run.problems.length === 0) {
       this.#plannedKillCount++
@@ -176,22 +177,22 @@ class ServiceRun {
   }
 
   /**
-   * Writes an end marker to each partition, and reads up to it. The current readable end is not enough: a killed
-   * process may have left uncommitted records, which block readers until the cluster aborts its transaction.
+   * Writes a sentinel record to each partition, and reads up to it. Reading to the last stable offset is not enough,
+   * because a killed process may have left an open transaction, which blocks readers until the cluster aborts it.
    */
   async #readResults(checker: ResultChecker): Promise<void> {
     const { cluster } = this.#run
     await using producer = createProducer({ bootstrap: cluster.bootstrap, clientId: 'ends' })
     const partitions = RESULT_TOPICS.flatMap((topic) => partitionsOf(topic, PARTITION_COUNT))
-    const endMarkers = partitions.map((partition) => ({ ...partition, key: null, value: 'end' }))
-    await producer.sendBatch(endMarkers)
+    const sentinels = partitions.map((partition) => ({ ...partition, key: null, value: 'end' }))
+    await producer.sendBatch(sentinels)
     await using consumer = createConsumer({ bootstrap: cluster.bootstrap, clientId: 'results' })
     const signal = AbortSignal.timeout(STUCK_MS)
     const results = await consumer.assign({ topics: [...RESULT_TOPICS], from: 'earliest' }, { signal })
-    let remainingMarkerCount = endMarkers.length
+    let remainingSentinelCount = sentinels.length
     for await (const { topic, key, value } of results) {
       if (key !== null) checker.add({ topic, key: String(key), ...(JSON.parse(String(value)) as ResultValue) })
-      else if (--remainingMarkerCount === 0) return
+      else if (--remainingSentinelCount === 0) return
     }
   }
 }

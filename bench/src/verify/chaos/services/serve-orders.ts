@@ -2,8 +2,8 @@
  * A service that reads orders and writes results, as described in docs/transactions.md: `consumer.run` with a producer
  * for its transactions.
  *
- * Some handlers throw after they have sent something, and are called again. When the run fails with a transient error,
- * it restarts, like an application under a supervisor.
+ * Some handler calls throw after they have sent a result, and are retried. When `consumer.run` fails with a transient
+ * error, the service restarts it, like an application under a supervisor.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createConsumer, isStratalogError } from '@stratalog/consumer'
@@ -66,7 +66,7 @@ async function run(
   transactions: ReturnType<typeof createProducer>,
 ): Promise<void> {
   const by = `${name}.${startCount}`
-  let isWorking = false
+  let hasReportedWorking = false
   await consumer.run({
     group,
     topics: [orders],
@@ -78,8 +78,8 @@ async function run(
     maxDeliveries: null,
     transactions,
     handler: async ({ key, value }, { tx }) => {
-      if (!isWorking) process.send?.({ kind: 'working' } satisfies ClientMessage)
-      isWorking = true
+      if (!hasReportedWorking) process.send?.({ kind: 'working' } satisfies ClientMessage)
+      hasReportedWorking = true
       if (Math.random() < SLOW_CHANCE) await sleep(Math.random() * SLOW_MS_MAX)
       const isDropped = Math.random() < FAIL_CHANCE
       const result = JSON.stringify({ order: Number(value), by, isDropped } satisfies ResultValue)

@@ -1,4 +1,4 @@
-/** The report of the scenario `services` as text. */
+/** Renders the report of the fault-injection scenario `services` as text. */
 import { findingLines } from '../report.ts'
 import type { ServiceReport } from './run-services.ts'
 

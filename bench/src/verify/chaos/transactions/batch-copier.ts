@@ -1,5 +1,6 @@
 /**
- * Copies batches between topics with any client library. Each batch and its consumed offset commit in one transaction.
+ * A chaos test client that copies batches between topics with any client library. One transaction writes the copies and
+ * commits the batch's offset. All reads and writes are recorded in the history, the event log that is checked later.
  */
 import type { ReadBatch, TopicPartition } from '../libraries/client-library.ts'
 import type { HistoryFile } from '../workload/history-file.ts'
@@ -28,6 +29,7 @@ export class BatchCopier<Tx extends SendingTransaction> {
   }
 
   /**
+   * Writes a new value to the target topic for each record of the batch, with the probability `job.share`.
    * @param offsets the batch's offset range, with an exclusive end
    * @param commitOffsets adds the group's new offset to the transaction
    * @returns whether the transaction was committed
@@ -39,8 +41,8 @@ export class BatchCopier<Tx extends SendingTransaction> {
   ): Promise<boolean> {
     const { job, number: consumer, history, lane } = this.#options
     const { partitions, group, to, share } = job
-    const { number } = this.#partition(batch)
-    const count = appendBatch(history, consumer, number, batch)
+    const { number: partitionNumber } = this.#partition(batch)
+    const count = appendBatch(history, consumer, partitionNumber, batch)
     const targets = partitions.filter(({ topic }) => topic === to)
     const sentCount = Array.from({ length: count }, Math.random).filter((chance) => chance < share).length
     const outcome = await lane.run(async (transaction) => {
@@ -48,7 +50,7 @@ export class BatchCopier<Tx extends SendingTransaction> {
         const valueCount = Math.floor((sentCount + index) / targets.length)
         if (valueCount > 0) await transaction.send(target, Array(valueCount).fill(VALUE_BYTES))
       }
-      await transaction.commitOffsets(group, [number, ...offsets], commitOffsets)
+      await transaction.commitOffsets(group, [partitionNumber, ...offsets], commitOffsets)
       if (Math.random() < FAIL_CHANCE) transaction.fail()
     })
     if (outcome === 'ok') this.counts.copied += count

@@ -10,16 +10,16 @@ import type { ClientMessage } from '../workload/job.ts'
  */
 const REQUEST_EXPIRY_MS = 30_000
 /** Probability of pausing before anything is sent. Otherwise the pause comes during the commit or soon after it. */
-const IMMEDIATE_CHANCE = 0.2
+const IMMEDIATE_PAUSE_PROBABILITY = 0.2
 
 export class CommitPause {
-  #requestedMs = Number.NEGATIVE_INFINITY
+  #requestedAtMs = Number.NEGATIVE_INFINITY
   /** Duration of the last commit. */
-  #commitMs = 5
+  #lastCommitDurationMs = 5
 
   /** Requests that the process pause during its next commit. */
   request(): void {
-    this.#requestedMs = performance.now()
+    this.#requestedAtMs = performance.now()
   }
 
   /**
@@ -28,13 +28,13 @@ export class CommitPause {
    */
   begin(): () => void {
     const beganMs = performance.now()
-    if (beganMs - this.#requestedMs < REQUEST_EXPIRY_MS) {
-      this.#requestedMs = Number.NEGATIVE_INFINITY
-      if (Math.random() < IMMEDIATE_CHANCE) pauseProcess()
-      else setTimeout(pauseProcess, Math.random() * 1.5 * this.#commitMs)
+    if (beganMs - this.#requestedAtMs < REQUEST_EXPIRY_MS) {
+      this.#requestedAtMs = Number.NEGATIVE_INFINITY
+      if (Math.random() < IMMEDIATE_PAUSE_PROBABILITY) pauseProcess()
+      else setTimeout(pauseProcess, Math.random() * 1.5 * this.#lastCommitDurationMs)
     }
     return () => {
-      this.#commitMs = performance.now() - beganMs
+      this.#lastCommitDurationMs = performance.now() - beganMs
     }
   }
 }

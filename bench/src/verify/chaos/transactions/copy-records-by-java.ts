@@ -1,5 +1,7 @@
 /**
- * A member of a group that reads one topic and writes to another in the same transactions, with Kafka's Java client.
+ * A chaos-test client that copies records from one topic to another with Kafka's Java client. It reads as a member of a
+ * consumer group, and commits its offsets in the same transactions as its writes. A *lane* is a sequence of
+ * transactions that run one after another; this client has one.
  */
 import { HistoryFile } from '../workload/history-file.ts'
 import type { CopyRecordsJob, RunningClient } from '../workload/job.ts'
@@ -11,8 +13,8 @@ import { laneNumber, TRANSACTION_TIMEOUT_MS, TransactionLane } from './transacti
 const DELIVERY_TIMEOUT_MS = 120_000
 
 export async function copyRecordsByJava(job: CopyRecordsJob): Promise<RunningClient> {
-  const { bootstrap, name, group, from, sessionTimeoutMs, historyPath } = job
-  const number = laneNumber(job.client, job.startCount, 0)
+  const { bootstrap, name, group, from: sourceTopic, sessionTimeoutMs, historyPath } = job
+  const laneId = laneNumber(job.client, job.startCount, 0)
   const history = new HistoryFile(historyPath, 0)
   const pause = new CommitPause()
   const stopping = new AbortController()
@@ -23,10 +25,10 @@ export async function copyRecordsByJava(job: CopyRecordsJob): Promise<RunningCli
     name,
     transactionTimeoutMs: TRANSACTION_TIMEOUT_MS,
     deliveryTimeoutMs: DELIVERY_TIMEOUT_MS,
-    member: { group, topic: from, sessionTimeoutMs },
+    member: { group, topic: sourceTopic, sessionTimeoutMs },
   })
-  const lane = new TransactionLane({ producer: client.lane(0), number, history, pause, signal })
-  const copier = new BatchCopier({ job, number, history, lane })
+  const lane = new TransactionLane({ producer: client.lane(0), number: laneId, history, pause, signal })
+  const copier = new BatchCopier({ job, number: laneId, history, lane })
   const ended = copyAll(client, copier, signal)
   return {
     ended,

@@ -23,7 +23,7 @@ export function copyRecords(job: CopyRecordsJob): RunningClient {
   const ended = member.run()
   return {
     ended,
-    pauseAtCommit: () => member.pause.request(),
+    pauseAtCommit: () => member.commitPause.request(),
     stop: async () => {
       await member.stop()
       await ended
@@ -34,7 +34,7 @@ export function copyRecords(job: CopyRecordsJob): RunningClient {
 
 class StratalogCopier {
   readonly copier: BatchCopier<Transaction>
-  readonly pause = new CommitPause()
+  readonly commitPause = new CommitPause()
   readonly #job: CopyRecordsJob
   readonly #history: HistoryFile
   readonly #producer: Producer
@@ -45,19 +45,25 @@ class StratalogCopier {
     const { bootstrap, historyPath, name, client, startCount } = job
     this.#job = job
     // This number identifies the member in the history, both as a producer and as a consumer.
-    const number = laneNumber(client, startCount, 0)
+    const memberNumber = laneNumber(client, startCount, 0)
     this.#history = new HistoryFile(historyPath, 0)
     this.#producer = createProducer({ bootstrap, clientId: name }, { requestTimeoutMs: REQUEST_TIMEOUT_MS })
     const { signal } = this.#stopping
     const history = this.#history
-    const lane = new TransactionLane({ producer: this.#producer, number, history, pause: this.pause, signal })
-    this.copier = new BatchCopier({ job, number, history, lane })
+    const lane = new TransactionLane({
+      producer: this.#producer,
+      number: memberNumber,
+      history,
+      pause: this.commitPause,
+      signal,
+    })
+    this.copier = new BatchCopier({ job, number: memberNumber, history, lane })
   }
 
   async run(): Promise<void> {
     while (!this.#stopping.signal.aborted) {
       try {
-        await this.#subscribe()
+        await this.#subscribeAndCopy()
       } catch (error) {
         if (!isStratalogError(error)) throw error
         console.error(new Date().toISOString(), error.code, error.message)
@@ -73,7 +79,7 @@ class StratalogCopier {
     await this.#subscription?.close()
   }
 
-  async #subscribe(): Promise<void> {
+  async #subscribeAndCopy(): Promise<void> {
     const { bootstrap, name, group, from, sessionTimeoutMs } = this.#job
     await using reader = createConsumer(
       { bootstrap, clientId: name, requestTimeoutMs: REQUEST_TIMEOUT_MS },

@@ -6,7 +6,7 @@ import { StratalogError } from '@stratalog/client'
 import { type ClientProgram, programCommand } from '../../../perf/competitors/kafka/client-programs.ts'
 import type { SentRecord, TopicPartition } from '../libraries/client-library.ts'
 import { ClientPipe } from '../libraries/client-pipe.ts'
-import { PolledBatch, recordOf } from '../libraries/polled-batch.ts'
+import { PolledBatch, parseRecordLine } from '../libraries/polled-batch.ts'
 import { type SendingTransaction, type TransactionSource, UnknownOutcomeError } from './transaction-lane.ts'
 
 const REQUEST_TIMEOUT_MS = 10_000
@@ -17,7 +17,7 @@ export interface ProgramOptions {
   readonly name: string
   readonly transactionTimeoutMs: number
   readonly deliveryTimeoutMs: number
-  /** Null for a client that only produces. */
+  /** The settings of a client that also consumes as a group member; null for a client that only produces. */
   readonly member: { readonly group: string; readonly topic: string; readonly sessionTimeoutMs: number } | null
 }
 
@@ -113,7 +113,7 @@ export class ProgramTransactions {
         this.#endCallbacks.delete(lane)
       } else if (kind === 'assigned') this.#assigned.push({ topic: words[0]!, partition: Number(words[1]) })
       else if (kind === 'record') {
-        const record = recordOf(words)
+        const record = parseRecordLine(words)
         if (this.#batches.at(-1)?.add(record) !== true) this.#batches.push(new PolledBatch(record))
       } else this.#endPoll(kind === 'error' ? (words[0] ?? '') : null)
     }

@@ -1,7 +1,7 @@
 /**
- * The scenario `transactions`. Writers write to several partitions atomically. Copiers copy records between topics and
- * commit their offsets in the same transaction. Meanwhile clients and brokers are killed, paused and cut off. At the
- * end, everything is read and the histories are checked.
+ * The chaos scenario `transactions`. Writers write to several partitions atomically. Copiers copy records between
+ * topics and commit their offsets in the same transaction. Meanwhile clients and brokers are killed, paused and
+ * disconnected. At the end, all partitions are read, and the histories (each client's recorded events) are checked.
  *
  * ```
  *  fault ─> heal ─> a transaction over all partitions is committed, none stays open ─> next fault ...
@@ -68,11 +68,12 @@ const COPIER_GROUPS = [
   { group: 'alpha-to-beta', from: 'alpha', to: 'beta', share: 1 },
   { group: 'beta-to-alpha', from: 'beta', to: 'alpha', share: 0.25 },
 ] as const
+/** The numbers that identify the readers in the history. */
 const READERS = [1, 2]
 const FINAL_READER = 9
-/** Time by which the cluster must have aborted an abandoned transaction. */
+/** The age at which an abandoned transaction must have been aborted by the cluster. */
 const OVERDUE_MS = TRANSACTION_TIMEOUT_MS + 2000
-/** Timeout of a transaction while there is no fault. */
+/** Timeout of a probe: a transaction that the run itself commits while there is no fault. */
 const PROBE_TIMEOUT_MS = 30_000
 const PROBE_VALUE_BYTES = 64
 const POLL_INTERVAL_MS = 200
@@ -123,6 +124,7 @@ class TransactionRun implements AsyncDisposable {
   readonly #history: HistoryFile
   readonly #random: () => number
   readonly #producer: Producer
+  /** Runs the probe transactions one after another, and records them in the history. */
   readonly #lane: TransactionLane<Transaction>
   readonly #writers: readonly GroupMember[]
   readonly #copiers: readonly GroupMember[]
@@ -195,7 +197,7 @@ class TransactionRun implements AsyncDisposable {
       contextOf: (context) => {
         return { ...context, members, coordinator: () => this.#coordinator, clocks: this.#clocks }
       },
-      waitForRecovery: (after) => this.#recoverAndProbe(after),
+      waitForRecovery: (precedingEvent) => this.#recoverAndProbe(precedingEvent),
       history: this.#history,
     })
     await run.cluster.heal()
@@ -245,7 +247,10 @@ class TransactionRun implements AsyncDisposable {
     })!
   }
 
-  /** Retries like a producer, because even a healthy cluster moves leadership back to the preferred brokers. */
+  /**
+   * Returns the id of a transaction coordinator. Retries on errors as a producer does, because even a healthy cluster
+   * moves leadership back to the preferred brokers.
+   */
   async #transactionCoordinatorId(): Promise<number> {
     const untilMs = performance.now() + STUCK_MS
     for (;;) {
@@ -259,17 +264,17 @@ class TransactionRun implements AsyncDisposable {
   }
 
   /** Waits for full recovery from a fault, and commits a transaction, which must succeed. */
-  async #recoverAndProbe(after: string): Promise<void> {
+  async #recoverAndProbe(precedingEvent: string): Promise<void> {
     const run = this.#run
-    await run.waitForClusterRecovery(after)
-    await run.attempt(`finding a coordinator after ${after}`, () => this.#findCoordinator())
-    await this.#commitEverywhere(after)
-    await this.#waitUntilNoneOpen(after, OVERDUE_MS)
-    await this.#waitForClientProgress(after)
+    await run.waitForClusterRecovery(precedingEvent)
+    await run.runRecordingFailure(`finding a coordinator after ${precedingEvent}`, () => this.#findCoordinator())
+    await this.#commitToAllPartitions(precedingEvent)
+    await this.#waitUntilNoneOpen(precedingEvent, OVERDUE_MS)
+    await this.#waitForClientProgress(precedingEvent)
   }
 
   /** Waits until every running client has written something to its history. */
-  async #waitForClientProgress(after: string): Promise<void> {
+  async #waitForClientProgress(precedingEvent: string): Promise<void> {
     const waiting = [...this.#writers, ...this.#copiers].map((member) => ({ member, bytes: member.historyBytes }))
     const untilMs = performance.now() + CLIENT_STUCK_MS
     for (;;) {
@@ -277,7 +282,7 @@ class TransactionRun implements AsyncDisposable {
       if (stuck.length === 0) return
       if (performance.now() > untilMs) {
         const names = stuck.map(({ member }) => member.name).join(', ')
-        this.#run.problems.push(`${names} did nothing for ${CLIENT_STUCK_MS} ms after ${after}`)
+        this.#run.problems.push(`${names} did nothing for ${CLIENT_STUCK_MS} ms after ${precedingEvent}`)
         return
       }
       await sleep(POLL_INTERVAL_MS)
@@ -285,8 +290,8 @@ class TransactionRun implements AsyncDisposable {
   }
 
   /** Writes a value to each partition in one transaction. */
-  async #commitEverywhere(after: string): Promise<void> {
-    await this.#run.attempt(`a transaction after ${after}`, async () => {
+  async #commitToAllPartitions(precedingEvent: string): Promise<void> {
+    await this.#run.runRecordingFailure(`a transaction after ${precedingEvent}`, async () => {
       const startedMs = performance.now()
       const outcome = await this.#lane.run(async (transaction) => {
         for (const partition of PARTITIONS) await transaction.send(partition, [PROBE_VALUE_BYTES])
@@ -298,7 +303,7 @@ class TransactionRun implements AsyncDisposable {
   }
 
   /** Waits until no open transaction is at least `ageMsMin` old. The cluster must end such transactions by itself. */
-  async #waitUntilNoneOpen(after: string, ageMsMin: number): Promise<void> {
+  async #waitUntilNoneOpen(precedingEvent: string, ageMsMin: number): Promise<void> {
     const untilMs = performance.now() + OVERDUE_MS
     let lastStatus = ''
     while (performance.now() < untilMs) {
@@ -313,27 +318,27 @@ class TransactionRun implements AsyncDisposable {
       }
       await sleep(POLL_INTERVAL_MS)
     }
-    this.#run.problems.push(`transactions are open ${OVERDUE_MS} ms after ${after}: ${lastStatus}`)
+    this.#run.problems.push(`transactions are open ${OVERDUE_MS} ms after ${precedingEvent}: ${lastStatus}`)
   }
 
   /** Waits for copying to progress, stops the clients, and reads all partitions from the beginning. */
   async #readAll(reader: ClientProcess): Promise<void> {
     const run = this.#run
-    for (const writer of this.#writers) await run.attempt(`stopping ${writer.name}`, () => writer.stop())
+    for (const writer of this.#writers) await run.runRecordingFailure(`stopping ${writer.name}`, () => writer.stop())
     await this.#waitForCopyProgress()
-    for (const copier of this.#copiers) await run.attempt(`stopping ${copier.name}`, () => copier.stop())
+    for (const copier of this.#copiers) await run.runRecordingFailure(`stopping ${copier.name}`, () => copier.stop())
     await this.#waitUntilNoneOpen('the end of all clients', 0)
-    await run.attempt('a transaction after those of the clients', () => this.#commitAndAwaitVisible())
-    await run.attempt('reading the committed offsets', () => this.#recordGroupOffsets())
+    await run.runRecordingFailure('a transaction after those of the clients', () => this.#commitAndAwaitVisible())
+    await run.runRecordingFailure('reading the committed offsets', () => this.#recordGroupOffsets())
     // Each partition must end with a value: a trailing abort marker would count towards the end but never be read.
-    await run.attempt('the last transaction', () => this.#commitAndAwaitVisible())
+    await run.runRecordingFailure('the last transaction', () => this.#commitAndAwaitVisible())
     run.log('final reads')
-    await run.attempt('final reads', async () => {
+    await run.runRecordingFailure('final reads', async () => {
       const timeoutMs = this.#options.healthTimeoutMs
       const job = { kind: 'final-read', partitions: PARTITIONS, consumer: FINAL_READER, timeoutMs } as const
       await (await run.startClient('final', job)).done
     })
-    await run.attempt('stopping the reader', () => reader.stop())
+    await run.runRecordingFailure('stopping the reader', () => reader.stop())
   }
 
   /**
@@ -342,7 +347,7 @@ class TransactionRun implements AsyncDisposable {
    */
   async #commitAndAwaitVisible(): Promise<void> {
     const before = await this.#endOffsets()
-    await this.#commitEverywhere('the end of all clients')
+    await this.#commitToAllPartitions('the end of all clients')
     const untilMs = performance.now() + STUCK_MS
     for (;;) {
       const ends = await this.#endOffsets()
@@ -365,16 +370,16 @@ class TransactionRun implements AsyncDisposable {
   }
 
   /**
-   * Waits until each partition with records left to copy has progressed or finished; copying everything may take
-   * minutes.
+   * Waits until copying has progressed or finished on each partition. It does not wait until everything is copied,
+   * because that may take minutes.
    */
   async #waitForCopyProgress(): Promise<void> {
     const initialOffsets = new Map<string, number | null>()
-    let progress = { left: '', atMs: performance.now() }
+    let progress = { stalledText: '', atMs: performance.now() }
     for (;;) {
       const stalled = await this.#describeStalledPartitions(initialOffsets)
       if (stalled === '') return
-      if (stalled !== progress.left) progress = { left: stalled, atMs: performance.now() }
+      if (stalled !== progress.stalledText) progress = { stalledText: stalled, atMs: performance.now() }
       if (performance.now() - progress.atMs > STUCK_MS) {
         this.#run.problems.push(`nothing was copied for ${STUCK_MS} ms: ${stalled}`)
         return

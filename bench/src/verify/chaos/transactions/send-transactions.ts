@@ -18,8 +18,8 @@ import {
   type TransactionSource,
 } from './transaction-lane.ts'
 
-const PARTITIONS_MAX = 4
-const VALUES_MAX = 3
+const PARTITIONS_PER_TRANSACTION_MAX = 4
+const VALUES_PER_PARTITION_MAX = 3
 const VALUE_BYTES_MIN = 32
 const VALUE_BYTES_MAX = 1024
 const FAIL_CHANCE = 0.1
@@ -27,7 +27,7 @@ const EMPTY_CHANCE = 0.02
 const BUFFER_BYTES = 1024 * 1024
 const REQUEST_TIMEOUT_MS = 10_000
 /** Transactions that exceed BUFFER_BYTES. */
-const LARGE = { chance: 0.01, failChance: 0.5, valueCount: 40, valueBytes: 32 * 1024 }
+const LARGE_TRANSACTIONS = { chance: 0.01, failChance: 0.5, valueCount: 40, valueBytes: 32 * 1024 }
 
 export async function sendTransactions(job: SendTransactionsJob): Promise<RunningClient> {
   const { historyPath, client, startCount, laneCount } = job
@@ -64,7 +64,7 @@ interface TransactionsClient {
   close(): Promise<void>
 }
 
-/** All lanes share a producer. */
+/** Creates a Stratalog client. All lanes share its producer. */
 function stratalogClient({ bootstrap, name: clientId, deliveryTimeoutMs }: SendTransactionsJob): TransactionsClient {
   const requestTimeoutMs = Math.min(REQUEST_TIMEOUT_MS, deliveryTimeoutMs)
   const producer = createProducer(
@@ -74,6 +74,7 @@ function stratalogClient({ bootstrap, name: clientId, deliveryTimeoutMs }: SendT
   return { lane: () => producer, close: () => producer.close() }
 }
 
+/** Starts an external program that runs the transactions with a Kafka client library. */
 function programClient(
   { bootstrap, name, deliveryTimeoutMs }: SendTransactionsJob,
   program: ClientProgram,
@@ -87,17 +88,24 @@ async function fillTransaction(
   { partitions }: SendTransactionsJob,
 ): Promise<void> {
   if (Math.random() < EMPTY_CHANCE) return
-  const isLarge = Math.random() < LARGE.chance
+  const isLarge = Math.random() < LARGE_TRANSACTIONS.chance
   const unusedPartitions = [...partitions]
-  for (let count = randomIntBelow(PARTITIONS_MAX) + 1; count > 0 && unusedPartitions.length > 0; count--) {
+  for (
+    let count = randomIntBelow(PARTITIONS_PER_TRANSACTION_MAX) + 1;
+    count > 0 && unusedPartitions.length > 0;
+    count--
+  ) {
     const [partition] = unusedPartitions.splice(randomIntBelow(unusedPartitions.length), 1)
-    await transaction.send(partition!, isLarge ? Array(LARGE.valueCount).fill(LARGE.valueBytes) : randomValueLengths())
+    await transaction.send(
+      partition!,
+      isLarge ? Array(LARGE_TRANSACTIONS.valueCount).fill(LARGE_TRANSACTIONS.valueBytes) : randomValueLengths(),
+    )
   }
-  if (Math.random() < (isLarge ? LARGE.failChance : FAIL_CHANCE)) transaction.fail()
+  if (Math.random() < (isLarge ? LARGE_TRANSACTIONS.failChance : FAIL_CHANCE)) transaction.fail()
 }
 
 function randomValueLengths(): number[] {
-  return Array.from({ length: randomIntBelow(VALUES_MAX) + 1 }, () => {
+  return Array.from({ length: randomIntBelow(VALUES_PER_PARTITION_MAX) + 1 }, () => {
     return VALUE_BYTES_MIN + randomIntBelow(VALUE_BYTES_MAX - VALUE_BYTES_MIN)
   })
 }

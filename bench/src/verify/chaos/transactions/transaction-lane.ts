@@ -1,6 +1,6 @@
 /**
- * A lane is a sequence of transactions, run one after another. It records each transaction's sends, reads and outcome
- * in the history.
+ * Runs the transactions of a fault-injection test. A *lane* is a sequence of transactions that run one after another.
+ * It records each transaction's sends, reads and outcome in the test's history file.
  *
  * Several lanes may share a producer, and their transactions then run concurrently. The history treats each lane as a
  * separate producer with its own values.
@@ -43,12 +43,16 @@ export interface LaneOptions<Tx extends SendingTransaction> {
   /** Identifies the lane in the history. */
   readonly number: number
   readonly history: HistoryFile
+  /** Pauses this process during a commit when the parent process requests it. */
   readonly pause: CommitPause | null
   /** Stops the queries for an unknown outcome, which then stays unknown. */
   readonly signal: AbortSignal
 }
 
-/** Number of a lane in the history: client 3, in its second process, has lanes 3002000, 3002001, ... */
+/**
+ * Returns the id of a lane in the history. For example, client 3 in its second process (`startCount` 2) has the lanes
+ * 3002000, 3002001, ...
+ */
 export function laneNumber(client: number, startCount: number, lane: number): number {
   return client * 1_000_000 + startCount * 1000 + lane
 }
@@ -71,43 +75,43 @@ export class TransactionLane<Tx extends SendingTransaction> {
   /** Runs one transaction and returns its outcome. Throws only unplanned errors of `work`. */
   async run(work: (transaction: LaneTransaction<Tx>) => Promise<void>): Promise<TransactionOutcome> {
     const { producer, number, history, pause } = this.#options
-    const name = { producer: number, transaction: this.#transactionCount++ }
+    const transactionKey = { producer: number, transaction: this.#transactionCount++ }
     try {
       let onCommitFinished = (): void => {}
       await producer.transaction(async (tx) => {
-        const laneTransaction = new LaneTransaction(tx, name, history, this.#sequences)
+        const laneTransaction = new LaneTransaction(tx, transactionKey, history, this.#sequences)
         await work(laneTransaction)
         const { reads, group } = laneTransaction
-        history.append({ kind: 'commit', ...name, reads, group })
+        history.append({ kind: 'commit', ...transactionKey, reads, group })
         onCommitFinished = pause?.begin() ?? onCommitFinished
       })
       onCommitFinished()
-      history.append({ kind: 'ended', ...name, outcome: 'ok' })
+      history.append({ kind: 'ended', ...transactionKey, outcome: 'ok' })
       return 'ok'
     } catch (error) {
-      if (error instanceof TransactionOutcomeError) return await this.#queryOutcome(name, error)
+      if (error instanceof TransactionOutcomeError) return await this.#queryOutcome(transactionKey, error)
       if (error instanceof UnknownOutcomeError) {
-        history.append({ kind: 'ended', ...name, outcome: 'unknown', error: error.message })
+        history.append({ kind: 'ended', ...transactionKey, outcome: 'unknown', error: error.message })
         return 'unknown'
       }
       if (!isStratalogError(error) && !(error instanceof PlannedFailure)) throw error
       const code = isStratalogError(error) ? error.code : error.name
-      history.append({ kind: 'ended', ...name, outcome: 'failed', error: code })
+      history.append({ kind: 'ended', ...transactionKey, outcome: 'failed', error: code })
       return 'failed'
     }
   }
 
-  async #queryOutcome(name: TransactionKey, error: TransactionOutcomeError): Promise<TransactionOutcome> {
+  async #queryOutcome(transactionKey: TransactionKey, error: TransactionOutcomeError): Promise<TransactionOutcome> {
     const { history, signal } = this.#options
-    history.append({ kind: 'ended', ...name, outcome: 'unknown', error: error.message })
+    history.append({ kind: 'ended', ...transactionKey, outcome: 'unknown', error: error.message })
     do {
       try {
         const outcome = (await error.outcome()) === 'committed' ? 'ok' : 'failed'
-        history.append({ kind: 'ended', ...name, outcome })
+        history.append({ kind: 'ended', ...transactionKey, outcome })
         return outcome
       } catch (queryError) {
         if (!isStratalogError(queryError)) throw queryError
-        console.error(new Date().toISOString(), JSON.stringify(name), queryError.code, queryError.message)
+        console.error(new Date().toISOString(), JSON.stringify(transactionKey), queryError.code, queryError.message)
       }
     } while (!signal.aborted)
     return 'unknown'
@@ -119,25 +123,25 @@ export class LaneTransaction<Tx extends SendingTransaction> {
   reads: readonly OffsetRange[] = []
   group: string | null = null
   readonly #transaction: Tx
-  readonly #name: TransactionKey
+  readonly #key: TransactionKey
   readonly #history: HistoryFile
   readonly #sequences: Map<number, number>
 
-  constructor(transaction: Tx, name: TransactionKey, history: HistoryFile, sequences: Map<number, number>) {
+  constructor(transaction: Tx, key: TransactionKey, history: HistoryFile, sequences: Map<number, number>) {
     this.#transaction = transaction
-    this.#name = name
+    this.#key = key
     this.#history = history
     this.#sequences = sequences
   }
 
-  /** Sends a value of each of these lengths. */
-  async send({ number, topic, partition }: RunPartition, lengths: readonly number[]): Promise<void> {
+  /** Sends one record to the partition for each value size in `valueSizes`. */
+  async send({ number, topic, partition }: RunPartition, valueSizes: readonly number[]): Promise<void> {
     const first = this.#sequences.get(number) ?? 0
-    this.#sequences.set(number, first + lengths.length)
-    this.#history.append({ kind: 'invoke', ...this.#name, partition: number, first, count: lengths.length })
-    for (const [index, length] of lengths.entries()) {
-      const name = { producer: this.#name.producer, partition: number, sequence: first + index }
-      await this.#transaction.send({ topic, partition, value: encodeValue(name, length) })
+    this.#sequences.set(number, first + valueSizes.length)
+    this.#history.append({ kind: 'invoke', ...this.#key, partition: number, first, count: valueSizes.length })
+    for (const [index, length] of valueSizes.entries()) {
+      const valueId = { producer: this.#key.producer, partition: number, sequence: first + index }
+      await this.#transaction.send({ topic, partition, value: encodeValue(valueId, length) })
     }
   }
 

@@ -1,4 +1,4 @@
-/** Reads a run's history files, merges them by time, and checks them. */
+/** Reads the event histories that a chaos run has recorded, merges them by time, and checks them for anomalies. */
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { HistoryChecker, mergeEvents, type Verdict } from '../../history/index.ts'
@@ -15,7 +15,10 @@ export interface HistoryFindings {
 /** How long after a fault's end a gap in the writes is still attributed to it, ms. */
 const FAULT_ATTRIBUTION_MS = 3000
 
-/** Checks all `.ndjson` files of the directory. Throws HistoryFormatError if an event is malformed. */
+/**
+ * Checks all `.ndjson` files of the directory. Throws HistoryFormatError if an event is malformed.
+ * @param durability the durability that `acks=all` acknowledgements must report; null = any.
+ */
 export async function checkHistories(directory: string, durability: string | null): Promise<HistoryFindings> {
   const names = (await readdir(directory)).filter((name) => name.endsWith('.ndjson')).sort()
   const checker = new HistoryChecker(durability)

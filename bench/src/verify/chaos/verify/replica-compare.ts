@@ -27,7 +27,10 @@ interface Batch {
   readonly bytes: Buffer
 }
 
-/** Compares all replicas with the first in [0, highWatermark). A replica is left out after its first difference. */
+/**
+ * Compares every replica with the first replica, over the offsets [0, highWatermark). Once a replica differs, the rest
+ * of its log is not compared.
+ */
 export async function compareReplicas(
   replicas: readonly ReplicaDirectory[],
   highWatermark: number,
@@ -37,7 +40,7 @@ export async function compareReplicas(
   let comparedBytes = 0
   const [first, ...others] = replicas.map((replica) => ({ ...replica, batches: batchesOf(replica.directory) }))
   if (first === undefined) return { comparedBatches, comparedBytes, problems }
-  const differing = new Set<number>()
+  const differingBrokerIds = new Set<number>()
   let offset = 0
   while (offset < highWatermark) {
     const batch = await next(first.batches)
@@ -48,10 +51,10 @@ export async function compareReplicas(
       break
     }
     for (const { brokerId, directory, batches } of others) {
-      if (differing.has(brokerId)) continue
+      if (differingBrokerIds.has(brokerId)) continue
       const other = await next(batches)
       if (typeof other !== 'string' && other.bytes.equals(batch.bytes)) continue
-      differing.add(brokerId)
+      differingBrokerIds.add(brokerId)
       problems.push(
         `${directory} differs from ${first.directory} at offset ${offset} (high watermark ${highWatermark}): ${describe(other)}`,
       )
@@ -83,6 +86,7 @@ function describe(batch: Batch | string): string {
   return `found a batch with offsets [${batch.baseOffset}, ${batch.nextOffset}) and ${batch.bytes.length} bytes`
 }
 
+/** Returns the next batch, or the reason why there is none. */
 async function next(batches: AsyncGenerator<Batch, string>): Promise<Batch | string> {
   const { value } = await batches.next()
   return value ?? 'no more batches'

@@ -4,7 +4,7 @@
  */
 import { feed } from '../groups/feed.ts'
 import { kafkaMember } from '../groups/kafka-member.ts'
-import { groupMember } from '../groups/member.ts'
+import { startGroupMember } from '../groups/member.ts'
 import { loadLibrary } from '../libraries/load-library.ts'
 import { putJobs } from '../queues/put-jobs.ts'
 import { workOnJobs } from '../queues/work-on-jobs.ts'
@@ -32,8 +32,8 @@ async function run(job: ClientJob): Promise<void> {
   })
   process.send?.({ kind: 'started' } satisfies ClientMessage)
   await Promise.race([client.ended, stopped])
-  const notes = await client.stop()
-  process.send?.({ kind: 'done', counters: notes } satisfies ClientMessage, () => process.exit(0))
+  const counters = await client.stop()
+  process.send?.({ kind: 'done', counters } satisfies ClientMessage, () => process.exit(0))
 }
 
 async function start(job: ClientJob): Promise<RunningClient> {
@@ -47,7 +47,7 @@ async function start(job: ClientJob): Promise<RunningClient> {
     case 'feed':
       return feed(job)
     case 'group-member':
-      return job.library === 'stratalog' ? groupMember(job) : await kafkaMember(job, job.library)
+      return job.library === 'stratalog' ? startGroupMember(job) : await kafkaMember(job, job.library)
     case 'put-jobs':
       return putJobs(job)
     case 'queue-worker':

@@ -1,4 +1,7 @@
-/** A client in a process of its own, so that faults of brokers do not affect it and its load does not slow the run. */
+/**
+ * Runs a client of the chaos test in a child process. That way, faults injected into brokers do not affect the client,
+ * and the client's load does not slow down the process that controls the test.
+ */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, mkdirSync, openSync } from 'node:fs'
@@ -7,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { isProcessStopped } from '../../../perf/host-usage/process-stats.ts'
 import type { ClientCommand, ClientJob, ClientMessage } from './job.ts'
 
-const EXTENSION = import.meta.filename.slice(-3)
+const MODULE_FILE_EXTENSION = import.meta.filename.slice(-3)
 /** Maximum time for a transactional client to commit a transaction, whatever has happened to the brokers. */
 const COMMIT_TIMEOUT_MS = 60_000
 /** How long a client may take to stop. This exceeds the longest delivery timeout. */
@@ -48,7 +51,7 @@ export class ClientProcess {
   ): Promise<ClientProcess> {
     mkdirSync(dirname(logPath), { recursive: true })
     const log = openSync(logPath, 'a')
-    const child = fork(join(import.meta.dirname, `client-main${EXTENSION}`), [JSON.stringify(job)], {
+    const child = fork(join(import.meta.dirname, `client-main${MODULE_FILE_EXTENSION}`), [JSON.stringify(job)], {
       execArgv: process.execArgv,
       env: { ...process.env, ...environment },
       stdio: ['ignore', log, log, 'ipc'],

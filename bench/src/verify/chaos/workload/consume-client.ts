@@ -2,8 +2,8 @@
  * Consumers of a fault-injection run. Each reads all partitions with a real client library and records every batch in
  * the history.
  *
- * Each seeks back now and then, and sometimes replaces its subscription by a new one. Meanwhile another client polls
- * the leaders for the end offsets.
+ * Each consumer occasionally seeks backwards, or replaces its subscription with a new one. Meanwhile another client
+ * polls the leaders for the end offsets.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createClient, isStratalogError } from '@stratalog/client'
@@ -17,7 +17,7 @@ const END_OFFSET_POLL_MS = 50
 /** Mean time between two seeks, and between two subscriptions, ms. */
 const SEEK_EVERY_MS = 4000
 const SUBSCRIBE_EVERY_MS = 15_000
-const SEEK_RECORDS_MAX = 3000
+const SEEK_DISTANCE_MAX = 3000
 
 export function consume(job: ConsumeJob, library: ClientLibrary): RunningClient {
   const history = new HistoryFile(job.historyPath)
@@ -29,13 +29,13 @@ export function consume(job: ConsumeJob, library: ClientLibrary): RunningClient 
     ),
     pollEndOffsets(job, history, stopping.signal, counts),
   ]
-  const flushing = setInterval(() => history.flush(), 200)
+  const flushTimer = setInterval(() => history.flush(), 200)
   return {
     ended: new Promise(() => {}),
     stop: async () => {
       stopping.abort()
       await Promise.all(work)
-      clearInterval(flushing)
+      clearInterval(flushTimer)
       history.close()
       return counts
     },
@@ -119,8 +119,8 @@ class ConsumerLoad {
   /** Seeks backwards. Called between two batches, so that none is being delivered when the position changes. */
   #seek(reader: Reader): void {
     const { number, topic, partition } = this.#job.partitions[Math.floor(Math.random() * this.#job.partitions.length)]!
-    const back = Math.floor(Math.random() * SEEK_RECORDS_MAX)
-    const offset = Math.max(0, (this.#positions.get(number) ?? 0) - back)
+    const distance = Math.floor(Math.random() * SEEK_DISTANCE_MAX)
+    const offset = Math.max(0, (this.#positions.get(number) ?? 0) - distance)
     this.#recordSeek(number, offset)
     this.#positions.set(number, offset)
     this.#counts.seeks++
@@ -161,6 +161,7 @@ async function pollEndOffsets(
   const asker = job.consumers[0] ?? 0
   for (let turn = 0; !stopping.aborted; turn++) {
     const { number, topic, partition } = job.partitions[turn % job.partitions.length]!
+    // The history records the request as `ask` and the response as `bounds`. `asker` identifies this client.
     history.append({ kind: 'ask', asker, partition: number })
     try {
       const query = [{ topic, partition, position: 'latest' }] as const

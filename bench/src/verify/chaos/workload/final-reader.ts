@@ -1,7 +1,9 @@
 /**
- * The final reads: queries each partition's end offset, then reads everything up to it.
+ * The consumer that reads all data at the end of a fault-injection test. It queries each partition's end offset, and
+ * then reads everything up to that offset.
  *
- * Completion is detected by position, not by the last record. Fails if the partitions cannot be read in time.
+ * A partition is complete when the consumer's position reaches its end, even if no record has the last offset. The read
+ * fails if it does not finish in time.
  */
 import { createConsumer, StratalogError } from '@stratalog/consumer'
 import { HistoryFile } from './history-file.ts'
@@ -24,7 +26,7 @@ export function finalRead(job: FinalReadJob): RunningClient {
 }
 
 async function readAll(job: FinalReadJob, history: HistoryFile, counts: { records: number }): Promise<void> {
-  const { bootstrap, consumer: number, timeoutMs, partitions } = job
+  const { bootstrap, consumer: consumerId, timeoutMs, partitions } = job
   const signal = AbortSignal.timeout(timeoutMs)
   await using consumer = createConsumer({ bootstrap, clientId: 'chaos-final' }, { stallTimeoutMs: 5000 })
   const queries = partitions.map(({ topic, partition }) => ({ topic, partition, position: 'latest' as const }))
@@ -32,13 +34,14 @@ async function readAll(job: FinalReadJob, history: HistoryFile, counts: { record
   const assignments = partitions.map(({ topic, partition }) => ({ topic, partition, offset: 0 }))
   const subscription = await consumer.assign({ partitions: assignments, until: 'end' }, { signal })
   for (const { number: partition } of partitions) {
-    history.append({ kind: 'place', consumer: number, partition, offset: 0 })
+    // A `place` event records the offset at which a consumer starts reading.
+    history.append({ kind: 'place', consumer: consumerId, partition, offset: 0 })
   }
   for await (const batch of subscription.batches()) {
     const { number: partition } = partitions.find(
       (each) => each.topic === batch.topic && each.partition === batch.partition,
     )!
-    counts.records += appendBatch(history, number, partition, batch)
+    counts.records += appendBatch(history, consumerId, partition, batch)
   }
   for (const [index, { number: partition, topic }] of partitions.entries()) {
     const { error, visibleEnd, highWatermark } = ends[index]!

@@ -1,8 +1,11 @@
-/** Jobs and messages of client processes. Partitions are numbered over all topics of the run. */
+/**
+ * The jobs (workload descriptions) that the client processes of a fault-injection run execute, and the messages that
+ * they exchange with the parent process. Partitions are numbered across all topics of the run.
+ */
 import type { LibraryName } from '../libraries/client-library.ts'
 
 export interface RunPartition {
-  /** Identifies the partition in the history. */
+  /** Identifies the partition in the history, which is the recorded log of client operations. */
   readonly number: number
   readonly topic: string
   readonly partition: number
@@ -14,7 +17,7 @@ interface Job {
   readonly partitions: readonly RunPartition[]
 }
 
-/** Producers in one process, each with values of its own. */
+/** Runs several producers in one process. Each sends its own distinct values. */
 export interface ProduceJob extends Job {
   readonly kind: 'produce'
   readonly library: LibraryName
@@ -31,21 +34,21 @@ export interface ProduceJob extends Job {
   readonly recordBytesMax: number
 }
 
-/** Consumers in one process; each reads all partitions, seeks now and then, and queries end offsets. */
+/** Runs several consumers in one process. Each reads all partitions, seeks occasionally, and queries end offsets. */
 export interface ConsumeJob extends Job {
   readonly kind: 'consume'
   readonly library: LibraryName
   readonly consumers: readonly number[]
 }
 
-/** Reads all partitions from the beginning to the end as it is now, then ends. */
+/** Reads all partitions from the beginning to their current end, and then exits. */
 export interface FinalReadJob extends Job {
   readonly kind: 'final-read'
   readonly consumer: number
   readonly timeoutMs: number
 }
 
-/** Writes real records to each partition of a topic in turn. */
+/** Writes realistic records (see `input`) to the partitions of a topic in turn. */
 export interface FeedJob {
   readonly kind: 'feed'
   readonly bootstrap: string
@@ -55,7 +58,7 @@ export interface FeedJob {
   readonly recordCount: number
   /** Records per second. */
   readonly rate: number
-  /** Directory of `.log` files; null = the demo's flights. */
+  /** A directory of `.log` files to take the records from; null = the demo's flight records. */
   readonly input: string | null
 }
 
@@ -73,7 +76,7 @@ export interface GroupMemberJob {
   readonly autoCommitIntervalMs: number
 }
 
-/** Puts numbered jobs into a queue. */
+/** Enqueues numbered queue jobs. */
 export interface PutJobsJob {
   readonly kind: 'put-jobs'
   readonly bootstrap: string
@@ -130,7 +133,7 @@ export interface CopyRecordsJob extends TransactionJob {
   readonly sessionTimeoutMs: number
 }
 
-/** Reads orders and writes a result of each into several topics, in transactions. */
+/** Reads order records and, for each order, writes a result to several topics, in transactions. */
 export interface ServeOrdersJob {
   readonly kind: 'serve-orders'
   readonly bootstrap: string
@@ -175,6 +178,6 @@ export interface RunningClient {
   readonly ended: Promise<void>
   /** Makes the next transaction commit pause the process (SIGSTOP). */
   pauseAtCommit?(): void
-  /** Closes the clients; resolves with their counts. */
+  /** Closes the clients, and resolves with their counters. */
   stop(): Promise<Record<string, number>>
 }

@@ -2,8 +2,8 @@
  * Merges the send outcomes of individual values into history events. A run of consecutive values with the same outcome
  * and consecutive offsets becomes one event.
  *
- * An outcome is written after it occurs, by at most one turn of the event loop. An event's timestamp is therefore never
- * earlier than its outcomes.
+ * An event is written and timestamped after its outcomes have occurred, at most one turn of the event loop later. Its
+ * timestamp is therefore never earlier than those outcomes.
  */
 import type { HistoryEvent } from '../../history/index.ts'
 import type { HistoryFile, Untimed } from './history-file.ts'
@@ -18,11 +18,13 @@ type Outcome =
       /** Epoch of the leader that responded; unset when unknown. */
       readonly leader?: number
     }
+  /** As in Jepsen, `fail` means that the write was rejected, and `info` that its outcome is unknown. */
   | { readonly kind: 'fail' | 'info'; readonly error: string }
 
 interface Run {
   readonly producer: number
   readonly partition: number
+  /** The sequence number of the first value. */
   readonly first: number
   count: number
   readonly outcome: Outcome
@@ -31,7 +33,7 @@ interface Run {
 export class OutcomeRuns {
   readonly #history: HistoryFile
   readonly #runs = new Map<string, Run>()
-  #isScheduled = false
+  #isFlushScheduled = false
 
   constructor(history: HistoryFile) {
     this.#history = history
@@ -48,13 +50,13 @@ export class OutcomeRuns {
       this.#write(run)
     }
     this.#runs.set(key, { producer, partition, first: sequence, count: 1, outcome })
-    if (this.#isScheduled) return
-    this.#isScheduled = true
+    if (this.#isFlushScheduled) return
+    this.#isFlushScheduled = true
     setImmediate(() => this.flush())
   }
 
   flush(): void {
-    this.#isScheduled = false
+    this.#isFlushScheduled = false
     for (const run of this.#runs.values()) this.#write(run)
     this.#runs.clear()
   }

@@ -4,7 +4,7 @@
  */
 import { createProducer, isStratalogError, type Producer } from '@stratalog/producer'
 
-const OUTSTANDING_MAX = 20_000
+const IN_FLIGHT_MAX = 20_000
 const INTERVAL_MS = 1
 
 export class Probe {
@@ -14,9 +14,9 @@ export class Probe {
   readonly counts = { sent: 0, ok: 0, failed: 0 }
   readonly #value = Buffer.alloc(32)
   #startedMs: number = performance.now()
-  #outstanding = 0
-  #lastOkMs: number | null = null
-  #longestMs = 0
+  #inFlightCount = 0
+  #lastAckMs: number | null = null
+  #longestGapMs = 0
   #errorCodes: string[] = []
 
   constructor(bootstrap: string, target: { readonly topic: string; readonly partition: number }) {
@@ -28,9 +28,9 @@ export class Probe {
   /** Returns and resets the longest gap and the errors since the last call. A gap that is still open counts too. */
   takeGap(): { readonly gapMs: number; readonly errorCodes: readonly string[] } {
     const nowMs = performance.now()
-    const gapMs = Math.max(this.#longestMs, this.#lastOkMs === null ? 0 : nowMs - this.#lastOkMs)
+    const gapMs = Math.max(this.#longestGapMs, this.#lastAckMs === null ? 0 : nowMs - this.#lastAckMs)
     const errorCodes = this.#errorCodes
-    this.#longestMs = 0
+    this.#longestGapMs = 0
     this.#errorCodes = []
     return { gapMs, errorCodes }
   }
@@ -42,27 +42,28 @@ export class Probe {
 
   #tick(): void {
     const dueCount = Math.floor((performance.now() - this.#startedMs) / INTERVAL_MS)
-    // Skip the values that became due while this process was stalled, because they would hide a gap.
-    const skipped = dueCount - this.counts.sent - 10
-    if (skipped > 0) this.#startedMs += skipped * INTERVAL_MS
+    // Send at most 10 values per tick. Skip any others that became due while this process was stalled, because they
+    // would hide a gap.
+    const skippedCount = dueCount - this.counts.sent - 10
+    if (skippedCount > 0) this.#startedMs += skippedCount * INTERVAL_MS
     const targetCount = Math.min(dueCount, this.counts.sent + 10)
-    while (this.counts.sent < targetCount && this.#outstanding < OUTSTANDING_MAX) this.#send()
+    while (this.counts.sent < targetCount && this.#inFlightCount < IN_FLIGHT_MAX) this.#send()
   }
 
   #send(): void {
     this.counts.sent++
-    this.#outstanding++
+    this.#inFlightCount++
     this.#producer.send({ ...this.#partition, value: this.#value }).then(
       () => {
         const nowMs = performance.now()
-        if (this.#lastOkMs !== null) this.#longestMs = Math.max(this.#longestMs, nowMs - this.#lastOkMs)
-        this.#lastOkMs = nowMs
+        if (this.#lastAckMs !== null) this.#longestGapMs = Math.max(this.#longestGapMs, nowMs - this.#lastAckMs)
+        this.#lastAckMs = nowMs
         this.counts.ok++
-        this.#outstanding--
+        this.#inFlightCount--
       },
       (error: unknown) => {
         this.counts.failed++
-        this.#outstanding--
+        this.#inFlightCount--
         this.#errorCodes.push(isStratalogError(error) ? error.code : String(error))
       },
     )

@@ -2,7 +2,7 @@
  * Producers of a fault-injection run. Each is an idempotent producer of a real client library, and sends unique values
  * at a steady rate.
  *
- * Values are sent when they are due, without waiting for acknowledgements, while at most OUTSTANDING_MAX are in flight.
+ * Values are sent when they are due, without waiting for acknowledgements. At most `IN_FLIGHT_MAX` are in flight.
  * Each burst of a few values goes to one partition. An occasional value exceeds the topic's size limit, and must be
  * rejected and never read.
  */
@@ -15,15 +15,18 @@ import { OutcomeRuns } from './outcome-runs.ts'
 
 const TICK_MS = 5
 const BURST_MAX = 8
-const OUTSTANDING_MAX = 20_000
-/** How long `close` waits for acknowledgements, ms. Values without one then have an unknown outcome. */
+const IN_FLIGHT_MAX = 20_000
+/** How long `close` waits for acknowledgements, ms. Values that are still unacknowledged have an unknown outcome. */
 const CLOSE_TIMEOUT_MS = 30_000
 const OVERSIZED_CHANCE = 0.001
-/** Minimum delivery timeout for libraries that do not tolerate failures: long enough that no value times out. */
+/**
+ * Minimum delivery timeout for libraries that lose exactly-once delivery after a failed send. It is long enough that no
+ * value times out.
+ */
 const DELIVERY_TIMEOUT_MS_MIN = 120_000
 /**
- * Size of the range of producer numbers that each producer of the job gets. After a fatal error, its replacement takes
- * the next number.
+ * How many producer numbers are reserved for each producer of the job. A producer number identifies a producer instance
+ * in the history. After a fatal error, the instance is replaced by one with the next number.
  */
 const PRODUCER_NUMBER_RANGE = 1000
 
@@ -33,12 +36,12 @@ export function produce(job: ProduceJob, library: ClientLibrary): RunningClient 
   const history = new HistoryFile(job.historyPath)
   const outcomes = new OutcomeRuns(history)
   const loads = job.producers.map((spec) => new ProducerLoad(job, spec, library, history, outcomes))
-  const flushing = setInterval(() => history.flush(), 200)
+  const flushTimer = setInterval(() => history.flush(), 200)
   return {
     ended: new Promise(() => {}),
     stop: async () => {
       const counts = await Promise.all(loads.map((load) => load.stop()))
-      clearInterval(flushing)
+      clearInterval(flushTimer)
       outcomes.flush()
       history.close()
       return sum(counts)
@@ -57,8 +60,8 @@ class ProducerLoad {
   readonly #counts = { sent: 0, ok: 0, refused: 0, unknown: 0, duplicates: 0, producers: 1 }
   #sender: Sender
   #producerNumber: number
-  #sequences: number[]
-  #outstanding = 0
+  #nextSequences: number[]
+  #inFlightCount = 0
   #scheduledCount = 0
 
   constructor(
@@ -75,22 +78,22 @@ class ProducerLoad {
     this.#outcomes = outcomes
     this.#producerNumber = spec.producer * PRODUCER_NUMBER_RANGE
     this.#sender = this.#openSender()
-    this.#sequences = job.partitions.map(() => 0)
+    this.#nextSequences = job.partitions.map(() => 0)
     this.#timer = setInterval(() => this.#tick(), TICK_MS)
   }
 
   async stop(): Promise<Record<string, number>> {
     clearInterval(this.#timer)
     await this.#sender.close(CLOSE_TIMEOUT_MS)
-    while (this.#outstanding > 0) await sleep(5)
+    while (this.#inFlightCount > 0) await sleep(5)
     return this.#counts
   }
 
   #openSender(): Sender {
     const { acks } = this.#spec
     const { bootstrap } = this.#job
-    const shortestMs = this.#library.toleratesFailures ? 0 : DELIVERY_TIMEOUT_MS_MIN
-    const deliveryTimeoutMs = Math.max(shortestMs, this.#spec.deliveryTimeoutMs)
+    const timeoutMsMin = this.#library.staysIdempotentAfterFailure ? 0 : DELIVERY_TIMEOUT_MS_MIN
+    const deliveryTimeoutMs = Math.max(timeoutMsMin, this.#spec.deliveryTimeoutMs)
     return this.#library.openSender({ bootstrap, clientId: `chaos-${this.#producerNumber}`, acks, deliveryTimeoutMs })
   }
 
@@ -99,20 +102,20 @@ class ProducerLoad {
     while (this.#scheduledCount < dueCount) {
       const count = Math.min(1 + Math.floor(Math.random() * BURST_MAX), Math.ceil(dueCount - this.#scheduledCount))
       this.#scheduledCount += count
-      if (this.#outstanding + count <= OUTSTANDING_MAX) this.#sendBurst(count)
+      if (this.#inFlightCount + count <= IN_FLIGHT_MAX) this.#sendBurst(count)
     }
   }
 
   #sendBurst(count: number): void {
     const index = Math.floor(Math.random() * this.#job.partitions.length)
     const { number: partition, topic, partition: topicPartition } = this.#job.partitions[index]!
-    const first = this.#sequences[index]!
-    this.#sequences[index] = first + count
+    const first = this.#nextSequences[index]!
+    this.#nextSequences[index] = first + count
     const producer = this.#producerNumber
     this.#history.append({ kind: 'invoke', producer, partition, first, count })
     const { valueBytesMin, valueBytesMax } = this.#spec
     for (let sequence = first; sequence < first + count; sequence++) {
-      const isOversized = this.#library.toleratesFailures && Math.random() < OVERSIZED_CHANCE
+      const isOversized = this.#library.staysIdempotentAfterFailure && Math.random() < OVERSIZED_CHANCE
       const length = isOversized
         ? this.#job.recordBytesMax + 1
         : valueBytesMin + Math.floor(Math.random() * (valueBytesMax - valueBytesMin + 1))
@@ -122,10 +125,10 @@ class ProducerLoad {
   }
 
   async #send(producer: number, partition: number, sequence: number, record: SentRecord): Promise<void> {
-    this.#outstanding++
+    this.#inFlightCount++
     this.#counts.sent++
     const outcome = await this.#sender.send(record)
-    this.#outstanding--
+    this.#inFlightCount--
     if (outcome.kind === 'ok') {
       const { isDuplicate, ...acknowledged } = outcome
       this.#counts.ok++
@@ -143,7 +146,7 @@ class ProducerLoad {
     const old = this.#sender
     this.#producerNumber++
     this.#counts.producers++
-    this.#sequences = this.#job.partitions.map(() => 0)
+    this.#nextSequences = this.#job.partitions.map(() => 0)
     this.#sender = this.#openSender()
     old.close(0).catch((error: unknown) => console.error(error))
   }

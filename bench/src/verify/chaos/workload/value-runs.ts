@@ -1,6 +1,7 @@
 /**
- * Converts a consumed batch into history events. It splits the batch into runs of consecutive values, and invalid
- * records that no producer sent to this partition.
+ * Converts a consumed batch into events of the test's history. Valid records are grouped into runs: values from one
+ * producer with consecutive sequence numbers and offsets, as `[offset, producer, first sequence, count]`. Records that
+ * no producer sent to this partition are reported as invalid.
  */
 import { decodeValue, type ValueRun } from '../../history/index.ts'
 import type { ReadBatch } from '../libraries/client-library.ts'
@@ -30,16 +31,19 @@ export function batchContent(
   const runs: [number, number, number, number][] = []
   const invalidRecords: { offset: number; reason: string }[] = []
   for (const { offset, rawValue } of records) {
-    const name = decodeValue(rawValue)
-    if (typeof name === 'string') invalidRecords.push({ offset, reason: name })
-    else if (name.partition !== partition)
-      invalidRecords.push({ offset, reason: `a value of partition ${name.partition}` })
+    const decoded = decodeValue(rawValue)
+    if (typeof decoded === 'string') invalidRecords.push({ offset, reason: decoded })
+    else if (decoded.partition !== partition)
+      invalidRecords.push({ offset, reason: `a value of partition ${decoded.partition}` })
     else {
       const run = runs.at(-1)
-      const isNext =
-        run !== undefined && run[1] === name.producer && run[2] + run[3] === name.sequence && run[0] + run[3] === offset
-      if (isNext) run[3]++
-      else runs.push([offset, name.producer, name.sequence, 1])
+      const continuesRun =
+        run !== undefined &&
+        run[1] === decoded.producer &&
+        run[2] + run[3] === decoded.sequence &&
+        run[0] + run[3] === offset
+      if (continuesRun) run[3]++
+      else runs.push([offset, decoded.producer, decoded.sequence, 1])
     }
   }
   return { runs, invalidRecords }

@@ -1,9 +1,9 @@
-/** Checks a history that is written out in a test, with its events in list order. */
+/** Test helpers that run the history checker on a list of events. */
 import type { AnomalyKind } from '../anomaly.ts'
 import { HistoryChecker, type Verdict } from '../history-checker.ts'
 import type { HistoryEvent } from '../history-event.ts'
 
-/** An event without `at`, which is derived from its position in the list. */
+/** An event without its timestamp `at`. `check` uses the event's index in the list as the timestamp. */
 export type Untimed<E> = E extends HistoryEvent ? Omit<E, 'at'> : never
 
 export function check(events: readonly Untimed<HistoryEvent>[]): Verdict {

@@ -14,7 +14,7 @@ export const UNIFORM_NUMBERS: fc.Arbitrary<fc.Stream<number>> = fc.infiniteStrea
   fc.nat(9999).map((number) => number / 10_000),
 )
 
-interface Slot {
+interface LoggedValue {
   readonly producer: number
   readonly sequence: number
   readonly epoch: number
@@ -28,7 +28,7 @@ interface Reader {
 interface RandomPartition {
   readonly partition: number
   /** The value at each offset, or null for a control batch. */
-  readonly log: (Slot | null)[]
+  readonly log: (LoggedValue | null)[]
   readonly nextSequences: number[]
   readonly readers: Reader[]
   epoch: number
@@ -41,7 +41,10 @@ export interface RandomHistoryOptions {
   readonly consumers: number
 }
 
-/** Returns a history in time order whose only possible anomaly is the allowed `send-skip`. */
+/**
+ * Returns a history in time order. Its only possible anomaly is `send-skip`, which is allowed: other records lie
+ * between two consecutive values of one producer.
+ */
 export function randomHistory(random: Random, options: RandomHistoryOptions): HistoryEvent[] {
   return new RandomHistory(random, options).run()
 }
@@ -111,11 +114,12 @@ class RandomHistory {
     const runs: [number, number, number, number][] = []
     const epoch = partition.log[reader.position]?.epoch
     for (let remaining = 1 + this.#randomIntBelow(8); remaining > 0; remaining--) {
-      const slot = partition.log[reader.position]
-      if (slot === undefined || slot === null || slot.epoch !== epoch) break
+      const loggedValue = partition.log[reader.position]
+      if (loggedValue === undefined || loggedValue === null || loggedValue.epoch !== epoch) break
       const last = runs.at(-1)
-      if (last !== undefined && last[1] === slot.producer && last[2] + last[3] === slot.sequence) last[3]++
-      else runs.push([reader.position, slot.producer, slot.sequence, 1])
+      if (last !== undefined && last[1] === loggedValue.producer && last[2] + last[3] === loggedValue.sequence)
+        last[3]++
+      else runs.push([reader.position, loggedValue.producer, loggedValue.sequence, 1])
       reader.position++
     }
     if (epoch === undefined) return
@@ -148,7 +152,8 @@ class RandomHistory {
   #finish(partition: RandomPartition): void {
     const reader = { consumer: this.#options.consumers, position: 0 }
     this.#push({ kind: 'place', consumer: reader.consumer, ...at(partition), offset: 0 })
-    while (partition.log.slice(reader.position).some((slot) => slot !== null)) this.#poll(partition, reader)
+    while (partition.log.slice(reader.position).some((loggedValue) => loggedValue !== null))
+      this.#poll(partition, reader)
     this.#push({ kind: 'final', ...at(partition), ...endOffsetsOf(partition) })
   }
 
@@ -162,10 +167,11 @@ class RandomHistory {
   }
 }
 
+/** The fields that every event has. The time `at` is a placeholder, which `#push` replaces. */
 function at({ partition }: RandomPartition): { at: number; partition: number } {
   return { at: 0, partition }
 }
 
 function endOffsetsOf({ log }: RandomPartition): { visibleEnd: number; highWatermark: number } {
-  return { visibleEnd: log.findLastIndex((slot) => slot !== null) + 1, highWatermark: log.length }
+  return { visibleEnd: log.findLastIndex((loggedValue) => loggedValue !== null) + 1, highWatermark: log.length }
 }

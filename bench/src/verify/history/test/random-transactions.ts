@@ -6,20 +6,22 @@
 import type { HistoryEvent, OffsetRange, ValueRun } from '../history-event.ts'
 import type { Random } from './random-history.ts'
 
-interface Slot {
+/** A record's value: its producer and that producer's sequence number. */
+interface RecordValue {
   readonly producer: number
   readonly sequence: number
 }
 
 /** The value at each offset, or null for a transaction marker or a record of an aborted transaction. */
-type Log = (Slot | null)[]
+type Log = (RecordValue | null)[]
 
-interface Sent extends Slot {
+interface SentValue extends RecordValue {
   readonly partition: number
 }
 
 interface Writer {
   producer: number
+  /** The number of the writer's next transaction. */
   transaction: number
   nextSequences: number[]
 }
@@ -34,7 +36,7 @@ export const GROUP = 'copiers'
 const READER_COUNT = 2
 const FINAL_READER = READER_COUNT
 
-/** Returns a history in time order whose only possible anomaly is the allowed `send-skip`. */
+/** Returns a history in time order in which the checker may find only `send-skip`, an allowed anomaly. */
 export function randomTransactions(random: Random, options: RandomTransactionsOptions): HistoryEvent[] {
   return new RandomTransactions(random, options).run()
 }
@@ -65,12 +67,12 @@ class RandomTransactions {
       const writer = this.#randomIntBelow(this.#writers.length)
       const choice = this.#random()
       if (choice < 0.4) this.#transact(writer, this.#randomPartitions(), [], null)
-      else if (choice < 0.7) this.#copy(writer, this.#randomIntBelow(this.#logs.length))
+      else if (choice < 0.7) this.#consumeAndProduce(writer, this.#randomIntBelow(this.#logs.length))
       else this.#poll(this.#randomIntBelow(READER_COUNT), this.#randomIntBelow(this.#logs.length))
     }
     for (const [partition, log] of this.#logs.entries()) {
       this.#poll(FINAL_READER, partition, log.length)
-      const visibleEnd = log.findLastIndex((slot) => slot !== null) + 1
+      const visibleEnd = log.findLastIndex((value) => value !== null) + 1
       this.#push({ kind: 'final', at: 0, partition, visibleEnd, highWatermark: log.length })
       const offset = this.#groupOffsets[partition]!
       this.#push({ kind: 'group-offset', at: 0, group: GROUP, partition, offset })
@@ -79,7 +81,7 @@ class RandomTransactions {
   }
 
   /** Processes the records after the group's committed offset. */
-  #copy(writer: number, partition: number): void {
+  #consumeAndProduce(writer: number, partition: number): void {
     const first = this.#groupOffsets[partition]!
     const end = Math.min(first + 1 + this.#randomIntBelow(5), this.#logs[partition]!.length)
     if (end === first) return
@@ -89,15 +91,15 @@ class RandomTransactions {
 
   /** Runs one transaction, and returns whether it was committed. */
   #transact(
-    index: number,
+    writerIndex: number,
     partitions: readonly number[],
     reads: readonly OffsetRange[],
     group: string | null,
   ): boolean {
-    const writer = this.#writers[index]!
+    const writer = this.#writers[writerIndex]!
     const { producer } = writer
     const transaction = writer.transaction++
-    const sent: Sent[] = []
+    const sent: SentValue[] = []
     for (const partition of partitions) {
       const first = writer.nextSequences[partition]!
       const count = 1 + this.#randomIntBelow(3)
@@ -108,12 +110,12 @@ class RandomTransactions {
     const isCommitRequested = this.#random() < 0.9
     if (isCommitRequested) this.#push({ kind: 'commit', at: 0, producer, transaction, reads, group })
     const isCommitted = isCommitRequested && this.#random() < 0.8
-    for (const { partition, ...slot } of sent) this.#logs[partition]!.push(isCommitted ? slot : null)
+    for (const { partition, ...value } of sent) this.#logs[partition]!.push(isCommitted ? value : null)
     for (const partition of partitions) this.#logs[partition]!.push(null)
     if (this.#random() < 0.3) this.#poll(this.#randomIntBelow(READER_COUNT), this.#randomIntBelow(this.#logs.length))
-    const fate = this.#random()
-    if (fate < 0.1) this.#writers[index] = this.#newWriter()
-    else if (fate < 0.2 && isCommitRequested)
+    const outcomeRoll = this.#random()
+    if (outcomeRoll < 0.1) this.#writers[writerIndex] = this.#newWriter()
+    else if (outcomeRoll < 0.2 && isCommitRequested)
       this.#push({ kind: 'ended', at: 0, producer, transaction, outcome: 'unknown' })
     else this.#push({ kind: 'ended', at: 0, producer, transaction, outcome: isCommitted ? 'ok' : 'failed' })
     return isCommitted
@@ -126,8 +128,8 @@ class RandomTransactions {
     this.#positions[consumer]![partition] = end
     const runs: ValueRun[] = []
     for (let offset = first; offset < end; offset++) {
-      const slot = log[offset]
-      if (slot !== null && slot !== undefined) runs.push([offset, slot.producer, slot.sequence, 1])
+      const value = log[offset]
+      if (value !== null && value !== undefined) runs.push([offset, value.producer, value.sequence, 1])
     }
     if (runs.length > 0) this.#push({ kind: 'poll', at: 0, consumer, partition, epoch: 1, runs })
   }

@@ -1,6 +1,6 @@
 /**
- * Trials (random request sequences that are sent to both Kafka and Stratalog) that commit, fetch and delete the offsets
- * of a group, with and without a member.
+ * Generates trials that commit, fetch and delete the offsets of a group, which has either one member or none. A trial
+ * is a random sequence of requests that is sent to both Kafka and Stratalog, so that the responses can be compared.
  */
 import {
   DeleteGroups,
@@ -19,11 +19,12 @@ import type { Choices, Step, Trial } from './trial.ts'
 /** The topic to which a {@link GroupMember} subscribes. */
 const SUBSCRIBED_TOPIC = 'committed'
 const OTHER_TOPIC = 'committed-elsewhere'
+/** The error codes COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE and NOT_COORDINATOR. */
 const COORDINATOR_NOT_READY = [14, 15, 16]
-const OFFSETS = [-1, -2, -3, -1000, 2 ** 31, Number.MAX_SAFE_INTEGER, Number.POSITIVE_INFINITY]
-const METADATA = [null, 'note', 'ü'.repeat(4096), 'x'.repeat(4096), 'x'.repeat(4097)]
+const EDGE_CASE_OFFSETS = [-1, -2, -3, -1000, 2 ** 31, Number.MAX_SAFE_INTEGER, Number.POSITIVE_INFINITY]
+const EDGE_CASE_METADATA = [null, 'note', 'ü'.repeat(4096), 'x'.repeat(4096), 'x'.repeat(4097)]
 
-/** The trial group's member on each broker, by the broker's address. */
+/** The member that the trial has added to its group on each of the compared brokers, by broker address. */
 type Members = Map<string, Pick<GroupMember, 'memberId' | 'generationId'>>
 
 export async function createCommitTopics(target: RequestTarget): Promise<void> {
@@ -31,12 +32,12 @@ export async function createCommitTopics(target: RequestTarget): Promise<void> {
 }
 
 export const commitTrial: Trial = (choices) => {
-  const suffix = choices.mostly('', [' with spaces', '/ü:€', '\t', 'x'.repeat(300), 'x'.repeat(20_000)])
+  const suffix = choices.usuallyOr('', [' with spaces', '/ü:€', '\t', 'x'.repeat(300), 'x'.repeat(20_000)])
   const groupId = choices.name + suffix
   const members: Members = new Map()
   const step = (): Step => {
     const commitStep = (): Step => commit(choices, groupId, members)
-    return choices.mostly(commitStep, [() => deleteOffset(choices, groupId), () => deleteGroup(groupId)])()
+    return choices.usuallyOr(commitStep, [() => deleteOffset(choices, groupId), () => deleteGroup(groupId)])()
   }
   const start = prepare(groupId, choices.oneOf([false, false, true]), members)
   return [start, ...choices.arrayOf(3, 6, () => [step(), fetch(choices, groupId)]).flat(), describe(groupId)]
@@ -74,24 +75,24 @@ function awaitCoordinator({ connection }: RequestTarget, groupId: string): Promi
 function commit(choices: Choices, groupId: string, members: Members): Step {
   const version = choices.between(2, 9)
   const partition = {
-    partitionIndex: choices.mostly(choices.between(0, 1), [2, -1]),
-    committedOffset: choices.oneOf([choices.between(0, 100), choices.oneOf(OFFSETS)]),
-    committedLeaderEpoch: version < 6 ? -1 : choices.mostly(-1, [0, 7, -2, 2 ** 31 - 1]),
-    committedMetadata: choices.mostly<string | null>('', METADATA),
+    partitionIndex: choices.usuallyOr(choices.between(0, 1), [2, -1]),
+    committedOffset: choices.oneOf([choices.between(0, 100), choices.oneOf(EDGE_CASE_OFFSETS)]),
+    committedLeaderEpoch: version < 6 ? -1 : choices.usuallyOr(-1, [0, 7, -2, 2 ** 31 - 1]),
+    committedMetadata: choices.usuallyOr<string | null>('', EDGE_CASE_METADATA),
   }
   const topics = [
     {
-      name: choices.mostly(SUBSCRIBED_TOPIC, [OTHER_TOPIC, OTHER_TOPIC, 'no-such-topic', 'a/b']),
+      name: choices.usuallyOr(SUBSCRIBED_TOPIC, [OTHER_TOPIC, OTHER_TOPIC, 'no-such-topic', 'a/b']),
       partitions: [partition],
     },
   ]
   const identity = {
-    ...choices.mostly<object>({}, [{ memberId: '' }, { memberId: 'unknown' }]),
-    ...choices.mostly<object>(
+    ...choices.usuallyOr<object>({}, [{ memberId: '' }, { memberId: 'unknown' }]),
+    ...choices.usuallyOr<object>(
       {},
       [-2, -1, 0, 5].map((generationIdOrMemberEpoch) => ({ generationIdOrMemberEpoch })),
     ),
-    ...(version >= 7 && choices.mostly<object>({}, [{ groupInstanceId: 'instance' }])),
+    ...(version >= 7 && choices.usuallyOr<object>({}, [{ groupInstanceId: 'instance' }])),
   }
   return {
     api: 'OffsetCommit',

@@ -13,7 +13,7 @@ import { commitTrial, createCommitTopics } from './commit-trials.ts'
 import { brokerConfigTrial, groupConfigTrial, RESOURCE_TYPES, topicConfigTrial } from './config-trials.ts'
 import { listSettings } from './config-values.ts'
 import { type Difference, KNOWN_DIFFERENCES } from './known-differences.ts'
-import { createBarrier } from './metadata-barrier.ts'
+import { createMetadataBarrierTopic } from './metadata-barrier.ts'
 import { Choices, type Step, type Trial } from './trial.ts'
 
 const KAFKA_DOC_URL = new URL('../../../../../docs/kafka.md', import.meta.url)
@@ -29,31 +29,32 @@ export async function compareRandomRequests(
 ): Promise<void> {
   const firstSeed = Number(process.env['TEST_SEED'] ?? randomInt(2 ** 30))
   const trialCount = TRIAL_COUNT * Number(process.env['TEST_DEPTH'] ?? 1)
-  const page = await readFile(KAFKA_DOC_URL, 'utf8')
-  const documentedDifferences = KNOWN_DIFFERENCES.filter(({ docPhrase }) => page.includes(docPhrase))
+  const kafkaDoc = await readFile(KAFKA_DOC_URL, 'utf8')
+  const documentedDifferences = KNOWN_DIFFERENCES.filter(({ docPhrase }) => kafkaDoc.includes(docPhrase))
   for (const [family, trial] of Object.entries(await prepareTrials(addresses))) {
     const name = `differential: ${family}, ${trialCount} trials from TEST_SEED=${firstSeed}`
     if (!isChosen(name)) continue
     let failedCount = 0
-    let listedCount = 0
+    let documentedCount = 0
     for (let seed = firstSeed; seed < firstSeed + trialCount; seed++) {
       const difference = await firstDifference(addresses, trial(new Choices(family, seed)))
       if (difference === null) continue
       if (documentedDifferences.some(({ matches }) => matches(difference))) {
-        listedCount++
+        documentedCount++
       } else {
         failedCount++
         report.failed(`differential: ${family}, TEST_SEED=${seed}`, formatDifference(difference))
       }
     }
-    if (failedCount === 0) report.passed(name, `${listedCount} ended at a listed difference`)
+    if (failedCount === 0) report.passed(name, `${documentedCount} ended at a listed difference`)
   }
 }
 
+/** Creates the topics that the trials need. Returns the trial generators, by the name of their family of requests. */
 async function prepareTrials(addresses: Addresses): Promise<Record<string, Trial>> {
   for (const address of addresses) {
     using connection = await RawConnection.open(address)
-    await createBarrier({ address, connection })
+    await createMetadataBarrierTopic({ address, connection })
     await createCommitTopics({ address, connection })
   }
   using connection = await RawConnection.open(addresses[0])
@@ -79,7 +80,7 @@ async function firstDifference(addresses: Addresses, steps: readonly Step[]): Pr
     ])
     // An error on Kafka counts as a difference even if Stratalog fails in the same way, because nothing was compared.
     if (kafka instanceof Error || !isDeepStrictEqual(kafka, stratalog)) {
-      return { step, earlier: steps.slice(0, index), kafka, stratalog }
+      return { step, earlierSteps: steps.slice(0, index), kafka, stratalog }
     }
   }
   return null
@@ -89,7 +90,7 @@ function outcomeOf(step: Step, target: RequestTarget): Promise<unknown> {
   return step.run(target).catch((error: Error) => error)
 }
 
-function formatDifference({ step, earlier, kafka, stratalog }: Difference): string {
+function formatDifference({ step, earlierSteps, kafka, stratalog }: Difference): string {
   const show = (value: unknown): string =>
     inspect(value instanceof Error ? `failed: ${value.message}` : value, {
       depth: null,
@@ -97,9 +98,9 @@ function formatDifference({ step, earlier, kafka, stratalog }: Difference): stri
       compact: true,
       maxStringLength: 80,
     })
-  const requests = [...earlier.slice(-1), step].map(({ api, input }) => `  ${api} ${show(input)}`)
+  const requests = [...earlierSteps.slice(-1), step].map(({ api, input }) => `  ${api} ${show(input)}`)
   return [
-    `step ${earlier.length + 1}`,
+    `step ${earlierSteps.length + 1}`,
     ...requests,
     `  Kafka:     ${show(kafka)}`,
     `  Stratalog: ${show(stratalog)}`,

@@ -1,10 +1,10 @@
 /**
- * Trials (random request sequences that are sent to both Kafka and Stratalog) that change the settings of a topic, a
- * group or a broker, and read them back.
+ * Trials that change the settings of a topic, a group or a broker, and read them back. A trial is a random sequence of
+ * requests that is sent to both Kafka and Stratalog.
  */
 import { AlterConfigs, CreateTopics, DescribeConfigs, IncrementalAlterConfigs } from '@stratalog/kafka'
 import { type KnownSetting, type Resource, randomSetting } from './config-values.ts'
-import { passBarrier } from './metadata-barrier.ts'
+import { awaitMetadataApplied } from './metadata-barrier.ts'
 import type { Choices, Step, Trial } from './trial.ts'
 
 export const RESOURCE_TYPES = { topic: 2, broker: 4, group: 32 } as const
@@ -25,7 +25,7 @@ export function topicConfigTrial(knownSettings: readonly KnownSetting[]): Trial 
           (await target.connection.call(CreateTopics, 7, { topics, timeoutMs: 10_000 })).topics[0]?.errorCode
         const errorCode = await send([{ ...topic, configs }])
         if (errorCode !== 0) await send([topic])
-        await passBarrier(target)
+        await awaitMetadataApplied(target)
         return errorCode
       },
     }
@@ -38,7 +38,7 @@ export function groupConfigTrial(knownSettings: readonly KnownSetting[]): Trial 
     randomChangeSteps(choices, knownSettings, { resourceType: RESOURCE_TYPES.group, resourceName: choices.name })
 }
 
-/** Uses `validateOnly`, because applying a value such as `max.connections=0` would break the test. */
+/** A trial for broker settings. It only validates them, as a value such as `max.connections=0` would break the test. */
 export function brokerConfigTrial(knownSettings: readonly KnownSetting[]): Trial {
   return (choices) => {
     const resource = { resourceType: RESOURCE_TYPES.broker, resourceName: choices.oneOf(['', '1']) }
@@ -49,10 +49,10 @@ export function brokerConfigTrial(knownSettings: readonly KnownSetting[]): Trial
 
 function randomChangeSteps(choices: Choices, knownSettings: readonly KnownSetting[], resource: Resource): Step[] {
   const change = (): Step => {
-    const settings = choices.arrayOf(1, choices.mostly(1, [3]), () => randomSetting(choices, knownSettings))
-    const validateOnly = choices.mostly(false, [false, true])
-    if (choices.mostly(false, [true])) return alter(resource, settings, validateOnly)
-    const operation = (): number => choices.mostly<number>(OPERATIONS.set, Object.values(OPERATIONS))
+    const settings = choices.arrayOf(1, choices.usuallyOr(1, [3]), () => randomSetting(choices, knownSettings))
+    const validateOnly = choices.usuallyOr(false, [false, true])
+    if (choices.usuallyOr(false, [true])) return alter(resource, settings, validateOnly)
+    const operation = (): number => choices.usuallyOr<number>(OPERATIONS.set, Object.values(OPERATIONS))
     const configs = settings.map((setting) => ({ ...setting, configOperation: operation() }))
     return alterIncrementally(resource, configs, validateOnly)
   }
@@ -82,7 +82,7 @@ function readBack(resource: Resource): Step {
     api: 'DescribeConfigs',
     input: resource,
     run: async (target) => {
-      await passBarrier(target)
+      await awaitMetadataApplied(target)
       const resources = [{ ...resource, configurationKeys: null }]
       const [result] = (await target.connection.call(DescribeConfigs, 4, { resources })).results
       const overrides = (result?.configs ?? []).filter(({ configSource }) => OVERRIDE_SOURCES.includes(configSource))

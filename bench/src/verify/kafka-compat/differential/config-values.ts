@@ -46,7 +46,7 @@ const LISTS = [
 ]
 
 /** Candidate values, by the setting's type code in DescribeConfigs. */
-const VALUES: Readonly<Record<number, readonly string[]>> = {
+const VALUES_BY_TYPE: Readonly<Record<number, readonly string[]>> = {
   1: ['true', 'false', 'TRUE', ' False ', 'yes', '1'],
   2: WORDS,
   3: [...INTEGERS, ...BOUNDARY_INTEGERS, ...UNUSUALLY_FORMATTED_INTEGERS],
@@ -55,7 +55,7 @@ const VALUES: Readonly<Record<number, readonly string[]>> = {
   6: ['0', '1', '0.5', '.25', '1.', '1e-2', '0.01d', '0.123456789012', '1.5', '-0.1', 'NaN'],
   7: LISTS,
 }
-const FOR_ANY_TYPE = ['', ' ', 'other', null]
+const UNTYPED_VALUES = ['', ' ', 'other', null]
 
 /** Lists a resource's settings, except for the read-only ones. */
 export async function listSettings({ connection }: RequestTarget, resource: Resource): Promise<KnownSetting[]> {
@@ -69,11 +69,11 @@ export async function listSettings({ connection }: RequestTarget, resource: Reso
 
 export function randomSetting(choices: Choices, known: readonly KnownSetting[]): Setting {
   const { name, configType, value } = choices.oneOf(known)
-  const valueOfType = choices.oneOf(VALUES[configType] ?? FOR_ANY_TYPE)
+  const valueOfType = choices.oneOf(VALUES_BY_TYPE[configType] ?? UNTYPED_VALUES)
   const unusual = [
     { name, value },
-    { name, value: choices.oneOf(FOR_ANY_TYPE) },
+    { name, value: choices.oneOf(UNTYPED_VALUES) },
     { name: choices.oneOf(['no.such.setting', name.toUpperCase(), '']), value: valueOfType },
   ]
-  return choices.mostly({ name, value: valueOfType }, unusual)
+  return choices.usuallyOr({ name, value: valueOfType }, unusual)
 }

@@ -7,14 +7,15 @@ import type { Step } from './trial.ts'
 export interface Difference {
   readonly step: Step
   /** The earlier steps of the same trial. */
-  readonly earlier: readonly Step[]
+  readonly earlierSteps: readonly Step[]
+  /** Kafka's response to the step, or the error that the step threw. Likewise for `stratalog`. */
   readonly kafka: unknown
   readonly stratalog: unknown
 }
 
 export interface KnownDifference {
   /**
-   * A phrase from this difference's row in docs/kafka.md. If the page lacks the phrase, the difference fails the test.
+   * A phrase from this difference's row in docs/kafka.md. The difference is tolerated only if that page has the phrase.
    */
   readonly docPhrase: string
   readonly matches: (difference: Difference) => boolean
@@ -45,8 +46,8 @@ function brokerSettingRejectedOnlyByStratalog(isSelected: (setting: Setting) => 
     kafka === 0 && isRejection(stratalog) && settingsOf(step, 'broker').some(isSelected)
 }
 
-function isAfterDeleteRecords({ step, earlier }: Difference): boolean {
-  const apis = [...earlier, step].map(({ api }) => api)
+function isAfterProduceFollowingDeleteRecords({ step, earlierSteps }: Difference): boolean {
+  const apis = [...earlierSteps, step].map(({ api }) => api)
   const isAboutOffsets = ['Produce', 'ListOffsets', 'DeleteRecords'].includes(step.api)
   return isAboutOffsets && apis.includes('DeleteRecords') && apis.lastIndexOf('Produce') > apis.indexOf('DeleteRecords')
 }
@@ -55,9 +56,9 @@ function isAfterDeleteRecords({ step, earlier }: Difference): boolean {
  * Matches a group whose first commit was rejected. Kafka keeps that group in memory without writing a record, so only
  * some requests see it.
  */
-function isAfterRejectedFirstCommit({ step, earlier, kafka, stratalog }: Difference): boolean {
+function isAfterRejectedFirstCommit({ step, earlierSteps, kafka, stratalog }: Difference): boolean {
   const isMissingOnlyInStratalog = [stratalog].flat()[0] === GROUP_ID_NOT_FOUND && [kafka].flat()[0] === 0
-  return isMissingOnlyInStratalog && step.api !== 'OffsetCommit' && earlier.some(hasOversizedMetadata)
+  return isMissingOnlyInStratalog && step.api !== 'OffsetCommit' && earlierSteps.some(hasOversizedMetadata)
 }
 
 function hasOversizedMetadata({ input }: Step): boolean {
@@ -66,7 +67,7 @@ function hasOversizedMetadata({ input }: Step): boolean {
 }
 
 export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
-  { docPhrase: 'DeleteRecords may also leave a gap', matches: isAfterDeleteRecords },
+  { docPhrase: 'DeleteRecords may also leave a gap', matches: isAfterProduceFollowingDeleteRecords },
   { docPhrase: 'a first commit whose partitions are all rejected', matches: isAfterRejectedFirstCommit },
   {
     docPhrase: 'accepted although there is no tiered storage',

@@ -11,12 +11,15 @@ const RESOURCE = { resourceType: 2, resourceName: 'barrier' }
 const KEY = 'retention.ms'
 let barrierCount = 0
 
-export async function createBarrier(target: RequestTarget): Promise<void> {
+/**
+ * Creates the barrier topic. `awaitMetadataApplied` changes one of its settings and waits until that change is visible.
+ */
+export async function createMetadataBarrierTopic(target: RequestTarget): Promise<void> {
   await createTopic(target, RESOURCE.resourceName)
 }
 
 /** Resolves when the broker has applied every change that was acknowledged before the call. */
-export async function passBarrier({ connection }: RequestTarget): Promise<void> {
+export async function awaitMetadataApplied({ connection }: RequestTarget): Promise<void> {
   const value = String(++barrierCount)
   const configs = [{ name: KEY, configOperation: 0, value }]
   await connection.call(IncrementalAlterConfigs, 1, { resources: [{ ...RESOURCE, configs }] })

@@ -1,4 +1,7 @@
-/** Building blocks of the differential test. A trial is a seeded random sequence of steps that both brokers receive. */
+/**
+ * Building blocks of the differential test, which compares Stratalog with Apache Kafka. A trial is a seeded random
+ * sequence of steps that is run against both brokers.
+ */
 import { seededRandom } from '@stratalog/broker/testing'
 import type { RequestTarget } from '../requests/request-case.ts'
 
@@ -16,7 +19,7 @@ export type Trial = (choices: Choices) => Step[]
 
 /** The seeded random choices of one trial. */
 export class Choices {
-  /** A name that no other trial uses. */
+  /** A name for the trial's topics and groups. No other trial uses it. */
   readonly name: string
   readonly #random: () => number
 
@@ -30,7 +33,7 @@ export class Choices {
   }
 
   /** Returns `usual` four times out of five, so that most requests have at most one unusual field. */
-  mostly<Item>(usual: Item, unusual: readonly Item[]): Item {
+  usuallyOr<Item>(usual: Item, unusual: readonly Item[]): Item {
     return this.#random() < 0.8 ? usual : this.oneOf(unusual)
   }
 

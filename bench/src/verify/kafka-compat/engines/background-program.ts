@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-const DEADLINE_MS = 300_000
+const WAIT_TIMEOUT_MS = 300_000
 const STOP_TIMEOUT_MS = 60_000
 const POLL_MS = 500
 const OUTPUT_TAIL_CHARACTERS = 3000
@@ -39,7 +39,7 @@ export class BackgroundProgram implements AsyncDisposable {
    * Throws if the program exits or five minutes pass. The message includes the end of its output.
    */
   async waitUntil(description: string, isDone: () => Promise<boolean>): Promise<void> {
-    const deadlineMs = performance.now() + DEADLINE_MS
+    const deadlineMs = performance.now() + WAIT_TIMEOUT_MS
     let reason = ''
     for (;;) {
       try {

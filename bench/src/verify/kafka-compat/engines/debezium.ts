@@ -22,7 +22,7 @@ const TABLE_TOPIC = 'shop.shop.products'
 const HISTORY_TOPIC = 'schema-history.shop'
 const ROW_COUNT = 500
 const JSON_CONVERTER = 'org.apache.kafka.connect.json.JsonConverter'
-/** Expected settings by topic. Debezium itself chooses those of the history topic. */
+/** Expected settings by topic. Debezium itself chooses the settings of the schema history topic. */
 const EXPECTED_SETTINGS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   [TABLE_TOPIC]: { 'compression.type': 'lz4', 'cleanup.policy': 'compact', 'delete.retention.ms': '7776000000' },
   [CONNECTOR]: { 'compression.type': 'lz4' },

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createClient } from '@stratalog/client'
 import type { Report } from '../report.ts'
-import { startReference, startStratalog } from '../servers.ts'
+import { startApacheKafka, startStratalog } from '../servers.ts'
 import { installConnect } from './java-programs.ts'
 import {
   clientOf,
@@ -18,7 +18,7 @@ import {
   startMirrorMaker,
 } from './mirror-program.ts'
 import { checkSettingsKept } from './mirror-settings.ts'
-import { FIRST_TIMESTAMP_MS, STEP_MS } from './numbered-records.ts'
+import { FIRST_TIMESTAMP_MS, TIMESTAMP_STEP_MS } from './numbered-records.ts'
 import { assertSameElements } from './same-elements.ts'
 
 /** The names that the example in the docs uses. */
@@ -36,9 +36,9 @@ export async function checkMirrorMaker(report: Report): Promise<void> {
   await withClusters(async (setup) => {
     const records = await writeOrders(setup.kafka)
     await report.check('MirrorMaker 2 copies a topic and the offsets of its groups from Apache Kafka', () =>
-      checkMirrorIn(setup, records),
+      checkMirrorToStratalog(setup, records),
     )
-    await report.check('MirrorMaker 2 copies them back', () => checkMirrorBack(setup, records))
+    await report.check('MirrorMaker 2 copies them back', () => checkMirrorToKafka(setup, records))
   })
 }
 
@@ -54,7 +54,7 @@ async function withClusters(run: (setup: MirrorSetup) => Promise<void>): Promise
   const directory = await mkdtemp(join(tmpdir(), 'stratalog-mirror-'))
   try {
     const jars = await installConnect()
-    await using kafka = await startReference()
+    await using kafka = await startApacheKafka()
     await using stratalog = await startStratalog(3)
     await run({ directory, jars, kafka: kafka.brokers, stratalog: stratalog.brokers })
   } finally {
@@ -66,7 +66,7 @@ async function withClusters(run: (setup: MirrorSetup) => Promise<void>): Promise
 async function writeOrders(brokers: string): Promise<string[]> {
   const messages = Array.from({ length: PARTITION_COUNT * RECORD_COUNT }, (_, number) => ({
     partition: number % PARTITION_COUNT,
-    timestamp: String(FIRST_TIMESTAMP_MS + number * STEP_MS),
+    timestamp: String(FIRST_TIMESTAMP_MS + number * TIMESTAMP_STEP_MS),
     key: `key-${number % 100}`,
     value: String(number),
   }))
@@ -90,7 +90,7 @@ async function writeOrders(brokers: string): Promise<string[]> {
   return messages.map(lineOf)
 }
 
-async function checkMirrorIn(setup: MirrorSetup, records: readonly string[]): Promise<void> {
+async function checkMirrorToStratalog(setup: MirrorSetup, records: readonly string[]): Promise<void> {
   const { stratalog } = setup
   await mirror(setup, stratalog, (text) => text)
   assertSameElements(await readFromStratalog(stratalog, TOPIC), records, 'the copied records')
@@ -99,8 +99,8 @@ async function checkMirrorIn(setup: MirrorSetup, records: readonly string[]): Pr
   if (retention?.value !== RETENTION_MS) throw new Error(`the copy has a retention.ms of ${retention?.value}`)
 }
 
-/** Deletes the topic in Kafka first, as the migration guide instructs. */
-async function checkMirrorBack(setup: MirrorSetup, records: readonly string[]): Promise<void> {
+/** Checks mirroring from Stratalog to Kafka. It first deletes the topic in Kafka, as the migration guide instructs. */
+async function checkMirrorToKafka(setup: MirrorSetup, records: readonly string[]): Promise<void> {
   const { kafka } = setup
   const admin = clientOf(kafka).admin()
   await admin.connect()

@@ -11,12 +11,13 @@ export interface MirrorSetup {
   readonly directory: string
   /** The class path. */
   readonly jars: string
-  /** The bootstrap servers of each cluster. */
+  /** The bootstrap servers of the Kafka cluster. */
   readonly kafka: string
+  /** The bootstrap servers of the Stratalog cluster. */
   readonly stratalog: string
 }
 
-/** @param editConfig edits the configuration from the migration guide */
+/** Starts MirrorMaker with the migration guide's configuration, as modified by `editConfig`. */
 export async function startMirrorMaker(
   { directory, jars, kafka, stratalog }: MirrorSetup,
   editConfig: (text: string) => string,

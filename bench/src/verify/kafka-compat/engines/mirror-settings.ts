@@ -19,7 +19,7 @@ interface SourceTopic {
 const RECORD_COUNT = 60
 const INFINITE_RETENTION = { 'retention.ms': '9223372036854775807' }
 
-const MIRRORED: readonly SourceTopic[] = [
+const MIRRORED_TOPICS: readonly SourceTopic[] = [
   { name: 'history', partitionCount: 1, settings: { ...INFINITE_RETENTION, 'retention.bytes': '-1' } },
   {
     name: 'compressed',
@@ -75,23 +75,24 @@ export async function checkSettingsKept(setup: MirrorSetup): Promise<void> {
   const [source, target] = [clientOf(setup.kafka).admin(), clientOf(setup.stratalog).admin()]
   await Promise.all([source.connect(), target.connect()])
   try {
-    const records = await fillSource(setup.kafka, source)
+    const records = await populateSource(setup.kafka, source)
     const withTopics = (text: string): string =>
-      text.replace('topics = orders', `topics = ${[...MIRRORED, CANARY].map(({ name }) => name).join(', ')}`)
+      text.replace('topics = orders', `topics = ${[...MIRRORED_TOPICS, CANARY].map(({ name }) => name).join(', ')}`)
     await createCanary(setup, target)
     {
       await using program = await startMirrorMaker(setup, withTopics)
       await program.waitUntil('the records were copied', async () => {
-        for (const { name } of MIRRORED)
+        for (const { name } of MIRRORED_TOPICS)
           assertSameElements(await readFromStratalog(setup.stratalog, name), records.get(name) ?? [], name)
         return true
       })
     }
+    // The first run excluded two timestamp settings, as the guide specifies. This run copies them too.
     await using program = await startMirrorMaker(setup, (text) =>
       withTopics(text).replace(', message.timestamp.before.max.ms, message.timestamp.type', ''),
     )
     await program.waitUntil('the remaining settings were copied', async () => {
-      for (const topic of [...MIRRORED, CANARY]) await assertSameTopic(setup, target, topic)
+      for (const topic of [...MIRRORED_TOPICS, CANARY]) await assertSameTopic(setup, target, topic)
       return true
     })
   } finally {
@@ -103,8 +104,8 @@ export async function checkSettingsKept(setup: MirrorSetup): Promise<void> {
  * Creates the source topics and returns their records. The settings are applied last, so that some topics hold records
  * that their final settings would reject.
  */
-async function fillSource(brokers: string, admin: Admin): Promise<ReadonlyMap<string, readonly string[]>> {
-  const all = [...MIRRORED, CANARY]
+async function populateSource(brokers: string, admin: Admin): Promise<ReadonlyMap<string, readonly string[]>> {
+  const all = [...MIRRORED_TOPICS, CANARY]
   const topics = all.map(({ name, partitionCount }) => {
     return { topic: name, numPartitions: partitionCount, configEntries: entriesOf(INFINITE_RETENTION) }
   })
@@ -113,7 +114,7 @@ async function fillSource(brokers: string, admin: Admin): Promise<ReadonlyMap<st
   const producer = clientOf(brokers).producer()
   await producer.connect()
   try {
-    for (const { name, partitionCount } of MIRRORED) {
+    for (const { name, partitionCount } of MIRRORED_TOPICS) {
       const messages = Array.from({ length: RECORD_COUNT }, (_, number) => ({
         partition: number % partitionCount,
         timestamp: String(FIRST_TIMESTAMP_MS + number),

@@ -11,9 +11,9 @@ export interface StoredRecord {
   readonly value: string
 }
 
-/** Timestamp of record 0. Each later record adds STEP_MS. */
+/** Timestamp of record 0. Each later record adds TIMESTAMP_STEP_MS. */
 export const FIRST_TIMESTAMP_MS = Date.UTC(2026, 0, 1)
-export const STEP_MS = 1000
+export const TIMESTAMP_STEP_MS = 1000
 const KEY_COUNT = 100
 
 /** Writes the records from `start` up to `end`, spread over the partitions by their keys. */
@@ -25,7 +25,7 @@ export async function writeNumbered(client: Client, topic: string, start: number
       topic,
       key: `key-${number % KEY_COUNT}`,
       value: String(number),
-      timestamp: FIRST_TIMESTAMP_MS + number * STEP_MS,
+      timestamp: FIRST_TIMESTAMP_MS + number * TIMESTAMP_STEP_MS,
     }
   })
   await producer.sendBatch(records)

@@ -7,12 +7,12 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type Client, createClient } from '@stratalog/client'
 import { COMPETITORS_DIRECTORY } from '../../../perf/competitors/install-directory.ts'
-import { installPython } from '../python-packages.ts'
+import { installPythonPackage } from '../python-packages.ts'
 import type { Report } from '../report.ts'
 import { outputOf } from '../run-process.ts'
 import { type StratalogServer, startStratalog } from '../servers.ts'
 import { BackgroundProgram } from './background-program.ts'
-import { FIRST_TIMESTAMP_MS, readAll, STEP_MS, type StoredRecord, writeNumbered } from './numbered-records.ts'
+import { FIRST_TIMESTAMP_MS, readAll, type StoredRecord, TIMESTAMP_STEP_MS, writeNumbered } from './numbered-records.ts'
 import { readDocExample } from './page-example.ts'
 import { assertSameElements } from './same-elements.ts'
 
@@ -25,7 +25,7 @@ const RECORD_COUNT = 6000
 const PARTITION_COUNT = 3
 const SPLIT_COUNT = 8
 /** The record numbers to replay by time, with an exclusive end. */
-const TIME_RANGE = [1000, 4000] as const
+const BY_TIME_RECORD_RANGE = [1000, 4000] as const
 /** The offset range to replay in each partition. */
 const OFFSET_RANGE = [100, 900] as const
 
@@ -63,7 +63,8 @@ export async function checkSpark(report: Report): Promise<void> {
 }
 
 /**
- * Returns the environment for Spark's programs: two cores, a small heap, and a connector cache that outlives the run.
+ * Returns the environment variables for Spark's programs. They select two cores and a small heap, and keep the
+ * downloaded Kafka connector for later runs.
  */
 async function sparkEnvironment(directory: string): Promise<Record<string, string>> {
   const settings = {
@@ -79,7 +80,7 @@ async function sparkEnvironment(directory: string): Promise<Record<string, strin
   const java = '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC'
   const confs = Object.entries(settings).map(([name, value]) => `--conf ${name}=${value}`)
   return {
-    PYTHONPATH: await installPython(SPARK),
+    PYTHONPATH: await installPythonPackage(SPARK),
     PYSPARK_SUBMIT_ARGS: `--master local[2] --driver-memory 600m --driver-java-options '${java}' ${confs.join(' ')} pyspark-shell`,
   }
 }
@@ -107,7 +108,10 @@ async function runStreamingQuery(spark: Spark, { brokers, cluster }: StratalogSe
 /** The options of each replay, by output directory. */
 const REPLAYS: Readonly<Record<string, readonly string[]>> = {
   all: [`minPartitions=${SPLIT_COUNT}`],
-  'by-time': [`startingTimestamp=${timeOf(TIME_RANGE[0])}`, `endingTimestamp=${timeOf(TIME_RANGE[1])}`],
+  'by-time': [
+    `startingTimestamp=${timeOf(BY_TIME_RECORD_RANGE[0])}`,
+    `endingTimestamp=${timeOf(BY_TIME_RECORD_RANGE[1])}`,
+  ],
   'by-offset': [
     `startingOffsets=${formatOffsetsOption(OFFSET_RANGE[0])}`,
     `endingOffsets=${formatOffsetsOption(OFFSET_RANGE[1])}`,
@@ -115,8 +119,8 @@ const REPLAYS: Readonly<Record<string, readonly string[]>> = {
 }
 
 /**
- * Runs the replays. Returns the rows of each output directory, including the streaming query's, formatted by {@link
- * lineOf}.
+ * Runs the replays. Returns the rows of each output directory, including that of the streaming query. Rows have the
+ * format of {@link lineOf}.
  */
 async function replay({ directory, env }: Spark, brokers: string): Promise<Map<string, string[]>> {
   const source = [`kafka.bootstrap.servers=${brokers}`, `subscribe=${TOPIC}`]
@@ -136,7 +140,7 @@ async function checkReplays(
   const expected = {
     all: records,
     'by-time': records.filter(
-      ({ timestamp }) => timestamp >= timeOf(TIME_RANGE[0]) && timestamp < timeOf(TIME_RANGE[1]),
+      ({ timestamp }) => timestamp >= timeOf(BY_TIME_RECORD_RANGE[0]) && timestamp < timeOf(BY_TIME_RECORD_RANGE[1]),
     ),
     'by-offset': records.filter(({ offset }) => offset >= OFFSET_RANGE[0] && offset < OFFSET_RANGE[1]),
   }
@@ -155,7 +159,7 @@ async function finishedOffsets(checkpoint: string): Promise<Record<string, numbe
 }
 
 function timeOf(number: number): number {
-  return FIRST_TIMESTAMP_MS + number * STEP_MS
+  return FIRST_TIMESTAMP_MS + number * TIMESTAMP_STEP_MS
 }
 
 /** Formats the same offset for every partition, as Spark's options expect it. */

@@ -1,4 +1,4 @@
-/** Sends the same requests to two brokers, and shows where their responses differ. */
+/** Sends the same requests to Apache Kafka and to Stratalog, and reports where their responses differ. */
 import { readFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import { isDeepStrictEqual } from 'node:util'
@@ -38,28 +38,28 @@ export async function compareRequests(
   report: Report,
   isChosen: (name: string) => boolean,
 ): Promise<void> {
-  const page = await readFile(KAFKA_DOC_PATH, 'utf8')
+  const kafkaDocText = await readFile(KAFKA_DOC_PATH, 'utf8')
   for (const [family, cases] of Object.entries(CASES)) {
     for (const each of cases) {
       const name = `${family}: ${each.name}`
       if (!isChosen(name)) continue
-      const [expected, found] = await Promise.all(addresses.map((address) => outcomeOf(each, address)))
-      if (typeof expected === 'string' && expected.startsWith(FAILURE_PREFIX) && expected === found) {
+      const [expected, actual] = await Promise.all(addresses.map((address) => outcomeOf(each, address)))
+      if (typeof expected === 'string' && expected.startsWith(FAILURE_PREFIX) && expected === actual) {
         report.failed(name, `nothing was compared, because both brokers ${expected}`)
-      } else if (isDeepStrictEqual(expected, found)) {
+      } else if (isDeepStrictEqual(expected, actual)) {
         report.passed(name, each.difference === undefined ? '' : 'the same, although a difference is listed')
-      } else if (each.difference !== undefined && page.includes(each.difference)) {
+      } else if (each.difference !== undefined && kafkaDocText.includes(each.difference)) {
         report.passed(name, `differs: ${each.difference}`)
-      } else report.failed(name, `Kafka:     ${textOf(expected)}\nStratalog: ${textOf(found)}`)
+      } else report.failed(name, `Kafka:     ${textOf(expected)}\nStratalog: ${textOf(actual)}`)
     }
   }
 }
 
 /** The result of the case, or the reason why it failed. */
-async function outcomeOf(each: RequestCase, address: string): Promise<unknown> {
+async function outcomeOf(requestCase: RequestCase, address: string): Promise<unknown> {
   try {
     using connection = await RawConnection.open(address)
-    return await each.run({ address, connection })
+    return await requestCase.run({ address, connection })
   } catch (error) {
     return `${FAILURE_PREFIX}${(error as Error).message}`
   }

@@ -12,9 +12,16 @@ function int32(value: number): Buffer {
   return bytes
 }
 
-/** @param head the API key and version, in hexadecimal */
-function frameOf(head: string): Buffer {
-  const content = Buffer.concat([Buffer.from(head, 'hex'), Buffer.from('00000001ffff', 'hex'), Buffer.alloc(20)])
+/**
+ * Builds a request frame with correlation id 1, no client id and a body of zeros.
+ * @param keyAndVersionHex the API key and version, in hexadecimal
+ */
+function frameOf(keyAndVersionHex: string): Buffer {
+  const content = Buffer.concat([
+    Buffer.from(keyAndVersionHex, 'hex'),
+    Buffer.from('00000001ffff', 'hex'),
+    Buffer.alloc(20),
+  ])
   return Buffer.concat([int32(content.length), content])
 }
 
@@ -30,7 +37,7 @@ function rawBytesCase(name: string, bytes: Buffer): RequestCase {
 export const connectCases: readonly RequestCase[] = [
   requestCase('ApiVersions: a version that is too high gets a version 0 response', async ({ address }) => {
     using connection = await RawConnection.open(address)
-    // A request that is invalid only in its version: the response uses version 0, and the connection stays open.
+    // ApiVersions of version 99. The broker must respond in version 0 and keep the connection open.
     const frame = frameOf('00120063')
     connection.sendBytes(frame)
     await connection.outcome()

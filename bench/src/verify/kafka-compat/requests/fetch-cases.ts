@@ -1,4 +1,7 @@
-/** Fetch cases: the returned batches, the reported end offsets, and the errors when nothing can be read. */
+/**
+ * Cases that compare Stratalog's responses to Fetch, ListOffsets and OffsetForLeaderEpoch with Kafka's: the returned
+ * batches, the reported end offsets, and the errors when nothing can be read.
+ */
 import {
   type Draft,
   Fetch,
@@ -70,7 +73,7 @@ async function mapSequentially<Item, Result>(
   return results
 }
 
-const fetches: readonly RequestCase[] = [
+const basicFetchCases: readonly RequestCase[] = [
   requestCase('Fetch in its versions', async (target) => {
     await createTopic(target, TOPIC)
     for (let batch = 0; batch < BATCH_COUNT; batch++) await produce(target, TOPIC, batchOf(RECORDS_PER_BATCH))
@@ -110,7 +113,7 @@ const fetches: readonly RequestCase[] = [
   }),
 ]
 
-const validations: readonly RequestCase[] = [
+const validationCases: readonly RequestCase[] = [
   requestCase('Fetch with extreme limits', (target) =>
     mapSequentially<FetchSpec, unknown>(
       [
@@ -180,7 +183,7 @@ async function currentEpoch({ connection }: RequestTarget): Promise<number> {
   return (await connection.call(ListOffsets, 7, { replicaId: -1, topics })).topics[0]!.partitions[0]!.leaderEpoch
 }
 
-const epochs: readonly RequestCase[] = [
+const epochCases: readonly RequestCase[] = [
   requestCase('OffsetForLeaderEpoch: the current epoch in each version, and listed twice', async (target) => {
     const query = { partition: 0, leaderEpoch: await currentEpoch(target) }
     return [
@@ -204,7 +207,7 @@ const epochs: readonly RequestCase[] = [
   ]),
 ]
 
-const offsets: readonly RequestCase[] = [
+const offsetCases: readonly RequestCase[] = [
   requestCase('ListOffsets: ends, beginnings and times', async (target) => {
     const times = [-1, -2, -3, 0, 1_700_000_000_002, 1_700_000_000_003, 1_700_000_000_004, 1_800_000_000_000]
     return mapSequentially(times, (timestamp) => listOffset(target, timestamp))
@@ -235,4 +238,10 @@ const offsets: readonly RequestCase[] = [
   }),
 ]
 
-export const fetchCases: readonly RequestCase[] = [...fetches, ...validations, ...sessionCases, ...offsets, ...epochs]
+export const fetchCases: readonly RequestCase[] = [
+  ...basicFetchCases,
+  ...validationCases,
+  ...sessionCases,
+  ...offsetCases,
+  ...epochCases,
+]

@@ -1,4 +1,4 @@
-/** Incremental fetch sessions (KIP-227): epochs, what a response includes, and how a session ends. */
+/** Comparison cases for incremental fetch sessions (KIP-227): epochs, response contents, and how a session ends. */
 import { DeleteTopics, type Draft, Fetch, type FetchRequest, Produce } from '@stratalog/kafka'
 import { iterateBatches } from '@stratalog/proto/records'
 import { type RequestCase, type RequestTarget, requestCase } from './request-case.ts'
@@ -23,7 +23,10 @@ class Session {
     return new Session(target, topic, await createTopic(target, topic, {}, PARTITION_COUNT))
   }
 
-  /** Fetches at `offsets`, by partition. Returns the error, the session's state, and the partitions in the response. */
+  /**
+   * Fetches at `offsets`, which maps partitions to offsets. Returns the error code, whether the response has the same,
+   * a new or no session id, and a summary of each partition in the response.
+   */
   async fetch(
     sessionEpoch: number,
     offsets: Readonly<Record<number, number>> = {},
@@ -44,13 +47,13 @@ class Session {
     })
     const session = sessionId === this.#id ? 'same' : 'new'
     if (sessionId !== 0) this.#id = sessionId
-    const found = responses.flatMap((topic) =>
+    const partitionSummaries = responses.flatMap((topic) =>
       topic.partitions.map(({ partitionIndex, errorCode, highWatermark, records }) => {
         const batchCount = [...iterateBatches(records ?? Buffer.alloc(0))].length
         return `${partitionIndex}: error ${errorCode}, end ${highWatermark}, ${batchCount} batches`
       }),
     )
-    return [errorCode, sessionId === 0 ? 'none' : session, ...found.sort()]
+    return [errorCode, sessionId === 0 ? 'none' : session, ...partitionSummaries.sort()]
   }
 
   async produce(...partitions: number[]): Promise<void> {

@@ -1,4 +1,4 @@
-/** Classic groups: joining, the responses to each member, and offset commits. */
+/** Kafka compatibility test cases for classic groups: joining, the responses to each member, and offset commits. */
 import { DeleteGroups, DescribeGroups, FindCoordinator, ListGroups, OffsetDelete, OffsetFetch } from '@stratalog/kafka'
 import { GroupMember } from './group-member.ts'
 import { groupSettingCases } from './group-setting-cases.ts'
@@ -10,7 +10,7 @@ const TOPIC = 'committed'
 const OTHER_PROTOCOL = { name: 'other', metadata: Buffer.from('x') }
 
 /** Creates a group with one member, and returns that member, which is the group's leader. */
-async function stableGroup(target: RequestTarget, groupId: string): Promise<GroupMember> {
+async function createStableGroup(target: RequestTarget, groupId: string): Promise<GroupMember> {
   const member = await GroupMember.open(target, groupId)
   await member.join()
   await member.sync({ [member.memberId]: 'all' })
@@ -60,24 +60,24 @@ const joining: readonly RequestCase[] = [
     return outcomes
   }),
   requestCase('JoinGroup: rejected requests', async (target) => {
-    using member = await stableGroup(target, 'refusing')
+    using member = await createStableGroup(target, 'refusing')
     using other = await GroupMember.open(target, 'refusing')
-    const code = async (request: object) => (await other.tryJoin(request, 3)).errorCode
+    const joinErrorCode = async (request: object) => (await other.tryJoin(request, 3)).errorCode
     return [
-      await code({ protocols: [OTHER_PROTOCOL] }),
-      await code({ protocolType: 'connect' }),
-      await code({ protocols: [] }),
-      await code({ sessionTimeoutMs: 10 }),
-      await code({ sessionTimeoutMs: 100_000_000 }),
-      await code({ memberId: 'nobody' }),
-      await code({ groupId: '' }),
+      await joinErrorCode({ protocols: [OTHER_PROTOCOL] }),
+      await joinErrorCode({ protocolType: 'connect' }),
+      await joinErrorCode({ protocols: [] }),
+      await joinErrorCode({ sessionTimeoutMs: 10 }),
+      await joinErrorCode({ sessionTimeoutMs: 100_000_000 }),
+      await joinErrorCode({ memberId: 'nobody' }),
+      await joinErrorCode({ groupId: '' }),
       await member.heartbeat(),
     ]
   }),
   requestCase(
     'a second member: the first is notified by its heartbeat, and both get the next generation',
     async (target) => {
-      using first = await stableGroup(target, 'two')
+      using first = await createStableGroup(target, 'two')
       using second = await GroupMember.open(target, 'two')
       const joining = second.join()
       let heartbeat = 0
@@ -115,7 +115,7 @@ const joining: readonly RequestCase[] = [
 const members: readonly RequestCase[] = [
   requestCase('requests of unknown members and old generations', async (target) => {
     await createTopic(target, TOPIC)
-    using member = await stableGroup(target, 'strict')
+    using member = await createStableGroup(target, 'strict')
     return {
       heartbeats: [await member.heartbeat({ memberId: 'nobody' }), await member.heartbeat({ generationId: 77 })],
       commits: [
@@ -127,16 +127,16 @@ const members: readonly RequestCase[] = [
     }
   }),
   requestCase('DescribeGroups, ListGroups: a group with a member, and one without', async (target) => {
-    using member = await stableGroup(target, 'seen')
-    const listedAs = async () => {
+    using member = await createStableGroup(target, 'seen')
+    const listedEntries = async () => {
       const { groups } = await target.connection.call(ListGroups, 5, {})
       return groups
         .filter(({ groupId }) => groupId === 'seen')
         .map(({ groupState, groupType, protocolType }) => [groupState, groupType, protocolType])
     }
-    const whileStable = [await describeGroup(target, 'seen'), await listedAs()]
+    const whileStable = [await describeGroup(target, 'seen'), await listedEntries()]
     await member.leave()
-    return [...whileStable, await describeGroup(target, 'seen'), await listedAs()]
+    return [...whileStable, await describeGroup(target, 'seen'), await listedEntries()]
   }),
   requestCase('groups that do not exist', async (target) => [
     await describeGroup(target, 'no-such-group'),
@@ -148,7 +148,7 @@ const members: readonly RequestCase[] = [
 
 const offsets: readonly RequestCase[] = [
   requestCase('committed offsets, with and without a member', async (target) => {
-    using member = await stableGroup(target, 'offsets')
+    using member = await createStableGroup(target, 'offsets')
     const outcomes = [await member.commit(TOPIC, 5), await fetchCommittedOffset(target, 'offsets')]
     await member.leave()
     const withoutMembership = { generationIdOrMemberEpoch: -1, memberId: '' }
@@ -160,7 +160,7 @@ const offsets: readonly RequestCase[] = [
     return outcomes
   }),
   requestCase('DeleteGroups and OffsetDelete: only without members', async (target) => {
-    using member = await stableGroup(target, 'deleted')
+    using member = await createStableGroup(target, 'deleted')
     await member.commit(TOPIC, 1)
     const topics = [{ name: TOPIC, partitions: [{ partitionIndex: 0 }] }]
     const remove = async () => {

@@ -1,4 +1,4 @@
-/** One member of a classic group that sends raw requests. */
+/** A test member of a consumer group. It sends the classic group protocol's requests without a client library. */
 import {
   type Draft,
   FindCoordinator,
@@ -60,8 +60,13 @@ export class GroupMember implements Disposable {
   async tryJoin(request: Draft<JoinGroupRequest> = {}, version = 7): Promise<JoinGroupResponse> {
     const timeouts = { sessionTimeoutMs: SESSION_TIMEOUT_MS, rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS }
     const identity = { groupId: this.#groupId, memberId: this.memberId }
-    const kind = { protocolType: 'consumer', protocols: [PROTOCOL] }
-    const joined = await this.#connection.call(JoinGroup, version, { ...timeouts, ...identity, ...kind, ...request })
+    const protocolFields = { protocolType: 'consumer', protocols: [PROTOCOL] }
+    const joined = await this.#connection.call(JoinGroup, version, {
+      ...timeouts,
+      ...identity,
+      ...protocolFields,
+      ...request,
+    })
     if (joined.memberId !== '') this.memberId = joined.memberId
     if (joined.errorCode === 0) this.generationId = joined.generationId
     return joined

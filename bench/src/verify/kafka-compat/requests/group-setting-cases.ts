@@ -1,4 +1,4 @@
-/** Group settings: names, parsing, ranges and lifetime. */
+/** Test cases that compare Stratalog's group settings with Kafka's: their names, parsing, valid ranges and lifetime. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ConsumerGroupHeartbeat, DeleteGroups, DescribeConfigs, IncrementalAlterConfigs } from '@stratalog/kafka'
@@ -31,7 +31,10 @@ async function overriddenSettings(target: RequestTarget, groupId: string): Promi
   return Object.fromEntries(overrides?.map(({ name, value }) => [name, value]) ?? [])
 }
 
-/** Creates a case that applies each list of changes to a separate group. */
+/**
+ * Creates a case that applies each list of changes to a separate group.
+ * @param difference the documented reason why Stratalog responds differently from Kafka, if it does.
+ */
 function changesCase(name: string, lists: readonly (readonly Change[])[], difference?: string): RequestCase {
   const run = async (target: RequestTarget) => {
     const codes = []

@@ -1,4 +1,4 @@
-/** Validation of group requests: unusual ids, offsets, epochs and subscriptions. */
+/** Compares how Stratalog and Kafka validate group requests with unusual ids, offsets, epochs and subscriptions. */
 import {
   ConsumerGroupDescribe,
   ConsumerGroupHeartbeat,
@@ -59,7 +59,7 @@ function groupCase(name: string, run: (requests: GroupRequests) => Promise<unkno
   )
 }
 
-/** Single requests that return their error codes. */
+/** Sends individual group requests, and returns the error codes and other comparable parts of their responses. */
 class GroupRequests {
   readonly target: RequestTarget
   readonly call: RequestTarget['connection']['call']
@@ -178,7 +178,7 @@ const CLASSIC_JOINS: Readonly<Record<string, object>> = {
 }
 
 /** Commits and fetches offsets with valid and invalid member ids and epochs. */
-function identitySteps(requests: GroupRequests, groupId: string, memberId: string, epoch: number) {
+function runIdentitySteps(requests: GroupRequests, groupId: string, memberId: string, epoch: number) {
   const commit = (
     id: string,
     generationIdOrMemberEpoch: number,
@@ -210,7 +210,7 @@ function identitySteps(requests: GroupRequests, groupId: string, memberId: strin
   })
 }
 
-async function classicCodes({ call }: GroupRequests, groupId: string) {
+async function classicErrorCodes({ call }: GroupRequests, groupId: string) {
   const identity = { groupId, memberId: 'unknown', generationId: 1 }
   const leaveResponse = await call(LeaveGroup, 4, { groupId, members: [{ memberId: 'unknown' }] })
   return {
@@ -223,16 +223,16 @@ async function classicCodes({ call }: GroupRequests, groupId: string) {
 }
 
 /** Sends each kind of group request to a group in a given state, and returns the responses. */
-function stateSteps(requests: GroupRequests, groupId: string, memberId = 'm', epoch = 1) {
+function runAllGroupRequests(requests: GroupRequests, groupId: string, memberId = 'm', epoch = 1) {
   return runSteps({
     describe: () => requests.describe(groupId),
-    classic: () => classicCodes(requests, groupId),
+    classic: () => classicErrorCodes(requests, groupId),
     heartbeat: () => requests.heartbeat(groupId, 5, { memberId: 'unknown' }),
     leave: () => requests.heartbeat(groupId, -1, { memberId: 'unknown' }),
     deleteUnknownOffset: () => requests.deleteOffset(groupId, 'unknown'),
     deleteUnknownPartition: () => requests.deleteOffset(groupId, TOPIC, 9),
     deleteNoOffsets: async () => (await requests.call(OffsetDelete, 0, { groupId, topics: [] })).errorCode,
-    identities: () => identitySteps(requests, groupId, memberId, epoch),
+    identities: () => runIdentitySteps(requests, groupId, memberId, epoch),
     commitOther: () => requests.commit(groupId, {}, { partitionIndex: 1 }),
     deleteOffset: () => requests.deleteOffset(groupId),
     describeAgain: () => requests.describe(groupId),
@@ -263,7 +263,7 @@ export const groupValidationCases: readonly RequestCase[] = [
         commitOther: () => requests.commit(groupId, {}, { partitionIndex: 1 }),
         fetch: () => requests.fetch(groupId),
         describe: () => requests.describe(groupId),
-        classic: () => classicCodes(requests, groupId),
+        classic: () => classicErrorCodes(requests, groupId),
         deleteOffset: () => requests.deleteOffset(groupId),
         join: async () => (await requests.join(groupId)).errorCode,
         deleteGroup: () => requests.deleteGroup(groupId),
@@ -279,18 +279,18 @@ export const groupValidationCases: readonly RequestCase[] = [
       return (await member.join(request)).errorCode
     }),
   ),
-  groupCase('requests to a group that does not exist', (requests) => stateSteps(requests, 'state-absent')),
+  groupCase('requests to a group that does not exist', (requests) => runAllGroupRequests(requests, 'state-absent')),
   groupCase('requests to a group that has only offsets', async (requests) => {
     await requests.commit('state-simple')
-    return await stateSteps(requests, 'state-simple')
+    return await runAllGroupRequests(requests, 'state-simple')
   }),
   groupCase('requests to a classic group', async (requests) => {
     using member = await GroupMember.open(requests.target, 'state-classic')
     await member.join()
     await member.sync()
-    const stable = await stateSteps(requests, 'state-classic', member.memberId, member.generationId)
+    const stable = await runAllGroupRequests(requests, 'state-classic', member.memberId, member.generationId)
     await member.leave()
-    return { stable, empty: await stateSteps(requests, 'state-classic') }
+    return { stable, empty: await runAllGroupRequests(requests, 'state-classic') }
   }),
   groupCase(
     'DescribeGroups: an empty consumer group',
@@ -307,8 +307,8 @@ export const groupValidationCases: readonly RequestCase[] = [
   }),
   groupCase('requests to a consumer group', async (requests) => {
     const { memberEpoch } = await requests.join('state-consumer')
-    const stable = await stateSteps(requests, 'state-consumer', 'm', memberEpoch)
+    const stable = await runAllGroupRequests(requests, 'state-consumer', 'm', memberEpoch)
     await requests.heartbeat('state-consumer', -1)
-    return { stable, empty: await stateSteps(requests, 'state-consumer') }
+    return { stable, empty: await runAllGroupRequests(requests, 'state-consumer') }
   }),
 ]

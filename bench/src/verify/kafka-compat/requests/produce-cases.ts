@@ -1,4 +1,7 @@
-/** Produce cases: which batches are accepted, and the errors for the others. */
+/**
+ * Kafka compatibility test cases for Produce, ListOffsets and InitProducerId: which batches a broker accepts, and which
+ * errors it returns for the others.
+ */
 import { Fetch, InitProducerId, ListOffsets, Metadata, Produce } from '@stratalog/kafka'
 import { encodeLeaderChange } from '@stratalog/proto/records'
 import { withRetries } from '../../../retried.ts'
@@ -11,7 +14,7 @@ const TIMEOUT_MS = 10_000
 /** A value size that exceeds the topic's limit. */
 const LARGE_BYTES = 1_200_000
 
-async function codesOf(target: RequestTarget, records: Buffer | null, version?: number, acks?: number) {
+async function produceAndSummarize(target: RequestTarget, records: Buffer | null, version?: number, acks?: number) {
   const { errorCode, baseOffset, recordErrors } = await produce(target, TOPIC, records, version, acks)
   return { errorCode, hasOffset: baseOffset >= 0, refusedRecords: recordErrors.map(({ batchIndex }) => batchIndex) }
 }
@@ -51,7 +54,7 @@ const rejectionCases: readonly RequestCase[] = [
   requestCase('acks: 1 and -1 are answered, others refused', async (target) => {
     await createTopic(target, TOPIC, { 'max.message.bytes': '1048588' })
     const outcomes = []
-    for (const acks of [1, -1, 2, -2]) outcomes.push(await codesOf(target, batchOf(1), 9, acks))
+    for (const acks of [1, -1, 2, -2]) outcomes.push(await produceAndSummarize(target, batchOf(1), 9, acks))
     return outcomes
   }),
   requestCase('acks 0: no response is sent', async (target) => {
@@ -67,19 +70,22 @@ const rejectionCases: readonly RequestCase[] = [
     return connection.outcome()
   }),
   requestCase('one batch per partition', async (target) => [
-    await codesOf(target, Buffer.concat([batchOf(1), batchOf(1)])),
-    await codesOf(target, Buffer.alloc(0)),
+    await produceAndSummarize(target, Buffer.concat([batchOf(1), batchOf(1)])),
+    await produceAndSummarize(target, Buffer.alloc(0)),
   ]),
   requestCase('a wrong checksum, a control batch, half a batch', async (target) => [
-    await codesOf(
+    await produceAndSummarize(
       target,
       withChange(batchOf(2), (batch) => batch.writeUInt8(batch.at(-1)! ^ 1, batch.length - 1)),
     ),
-    await codesOf(target, encodeLeaderChange({ leaderId: 1, voterIds: [1], grantingVoterIds: [1], timestamp: 5 })),
-    await codesOf(target, batchOf(2).subarray(0, 70)),
+    await produceAndSummarize(
+      target,
+      encodeLeaderChange({ leaderId: 1, voterIds: [1], grantingVoterIds: [1], timestamp: 5 }),
+    ),
+    await produceAndSummarize(target, batchOf(2).subarray(0, 70)),
   ]),
   requestCase('a batch that is too large', async (target) =>
-    codesOf(target, batchOf(1, { recordOf: () => ({ key: 'a', value: Buffer.alloc(LARGE_BYTES) }) })),
+    produceAndSummarize(target, batchOf(1, { recordOf: () => ({ key: 'a', value: Buffer.alloc(LARGE_BYTES) }) })),
   ),
   requestCase('records without a key in a compacted topic', async (target) => {
     await createTopic(target, 'compacted', { 'cleanup.policy': 'compact' })
@@ -91,8 +97,8 @@ const rejectionCases: readonly RequestCase[] = [
     return { errorCode, refusedRecords: recordErrors.map(({ batchIndex }) => batchIndex) }
   }),
   requestCase('zstd before version 7, and from it on', async (target) => [
-    await codesOf(target, batchOf(1, { codec: 'zstd' }), 6),
-    await codesOf(target, batchOf(1, { codec: 'zstd' }), 7),
+    await produceAndSummarize(target, batchOf(1, { codec: 'zstd' }), 6),
+    await produceAndSummarize(target, batchOf(1, { codec: 'zstd' }), 7),
   ]),
   requestCase('a topic or partition that does not exist, by name and by id', async ({ connection }) => {
     const partitionData = [{ index: 0, records: batchOf(1) }]
@@ -111,14 +117,14 @@ const rejectionCases: readonly RequestCase[] = [
 const offsetCases: readonly RequestCase[] = [
   requestCase('ListOffsets: the end counts a record that was acknowledged with acks=1', async (target) => {
     await createTopic(target, 'acks-1')
-    let behindCount = 0
+    let staleEndCount = 0
     for (let round = 0; round < 50; round++) {
       const { baseOffset } = await produce(target, 'acks-1', batchOf(1), 9, 1)
       const topics = [{ name: 'acks-1', partitions: [{ partitionIndex: 0, timestamp: -1 }] }]
       const response = await target.connection.call(ListOffsets, 7, { replicaId: -1, topics })
-      if (response.topics[0]!.partitions[0]!.offset <= baseOffset) behindCount++
+      if (response.topics[0]!.partitions[0]!.offset <= baseOffset) staleEndCount++
     }
-    return behindCount
+    return staleEndCount
   }),
   ...[1, 6, 7, 8, 9, 10, 11].map((version) =>
     requestCase(`ListOffsets ${version}: every position, of records and of an unknown topic`, async (target) => {
@@ -169,7 +175,7 @@ export const produceCases: readonly RequestCase[] = [
     return codes
   }),
   sequenceCase('repeated batches', 'repeated', [
-    ...[0, 1, 2, 3, 4, 5].map((at) => [0, at] as const),
+    ...[0, 1, 2, 3, 4, 5].map((sequence) => [0, sequence] as const),
     [0, 5],
     [0, 1],
     [0, 0],

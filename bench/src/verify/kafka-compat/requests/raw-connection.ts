@@ -64,7 +64,7 @@ export class RawConnection implements Disposable {
     this.#socket.destroy()
   }
 
-  /** @returns null when the connection is closed. */
+  /** Waits for the next response frame, and returns it without its size prefix; null if the connection is closed. */
   async #nextFrame(): Promise<Buffer | null> {
     for (;;) {
       const size = this.#received.length < SIZE_BYTES ? Number.POSITIVE_INFINITY : this.#received.readInt32BE()

@@ -1,4 +1,4 @@
-/** Cases for the validation of batch headers and records, and for the topic settings that affect it. */
+/** Kafka compatibility cases for the validation of batch headers and records, including related topic settings. */
 import { randomBytes } from 'node:crypto'
 import { Fetch } from '@stratalog/kafka'
 import { type CompressionName, crc32c, readBatchHeader } from '@stratalog/proto/records'
@@ -13,28 +13,33 @@ const UNDECODABLE = 'a batch that cannot be decoded gets an error that names the
 const UNREPRESENTABLE = 'the log stores only batches that every consumer can read'
 
 /** Produces the batch. Returns the error code and the indexes of the rejected records. */
-async function resultOf(target: RequestTarget, topic: string, batch: Buffer, version?: number): Promise<unknown> {
+async function produceResultOf(
+  target: RequestTarget,
+  topic: string,
+  batch: Buffer,
+  version?: number,
+): Promise<unknown> {
   const { errorCode, recordErrors } = await produce(target, topic, batch, version)
   return [errorCode, recordErrors.map(({ batchIndex }) => batchIndex)]
 }
 
 /** Applies `edit` to a batch, by default one with two records, and recomputes its CRC. */
-function edited(edit: (batch: Buffer) => unknown, batch = batchOf(2)): Buffer {
+function editedBatch(edit: (batch: Buffer) => unknown, batch = batchOf(2)): Buffer {
   edit(batch)
   batch.writeUInt32BE(crc32c(batch, 21, batch.length), 17)
   return batch
 }
 
-function headerCase(name: string, edit: (batch: Buffer) => unknown, difference?: string): RequestCase {
+function headerCase(name: string, edit: (batch: Buffer) => unknown, documentedDifference?: string): RequestCase {
   const run = async (target: RequestTarget): Promise<unknown> => {
     const topic = `header-${name.replaceAll(/\W+/g, '-')}`
     await createTopic(target, topic)
-    return await resultOf(target, topic, edited(edit))
+    return await produceResultOf(target, topic, editedBatch(edit))
   }
-  return requestCase(`header: ${name}`, run, difference)
+  return requestCase(`header: ${name}`, run, documentedDifference)
 }
 
-function timedBatch(timestamps: readonly number[], codec: CompressionName = 'none'): Buffer {
+function batchWithTimestamps(timestamps: readonly number[], codec: CompressionName = 'none'): Buffer {
   return batchOf(timestamps.length, { codec, recordOf: (at) => ({ key: 'k', value: 'v', timestamp: timestamps[at] }) })
 }
 
@@ -89,18 +94,21 @@ const timestampCases: readonly RequestCase[] = [
     const nowMs = Date.now()
     const mixed = [nowMs, nowMs - 2 * HOUR_MS, -1, nowMs + 2 * HOUR_MS, nowMs]
     return [
-      await resultOf(target, 'timed', timedBatch([nowMs - HOUR_MS / 2, nowMs + HOUR_MS / 2])),
-      await resultOf(target, 'timed', timedBatch([-1])),
-      await resultOf(target, 'timed', timedBatch(mixed)),
-      await resultOf(target, 'timed', timedBatch(mixed, 'lz4')),
-      await resultOf(target, 'timed-by-broker', timedBatch(mixed)),
+      await produceResultOf(target, 'timed', batchWithTimestamps([nowMs - HOUR_MS / 2, nowMs + HOUR_MS / 2])),
+      await produceResultOf(target, 'timed', batchWithTimestamps([-1])),
+      await produceResultOf(target, 'timed', batchWithTimestamps(mixed)),
+      await produceResultOf(target, 'timed', batchWithTimestamps(mixed, 'lz4')),
+      await produceResultOf(target, 'timed-by-broker', batchWithTimestamps(mixed)),
     ]
   }),
   requestCase('a record without a key and one with an invalid timestamp', async (target) => {
     await createTopic(target, 'timed-keys', { 'cleanup.policy': 'compact', 'message.timestamp.before.max.ms': '60000' })
     const records = [{ key: 'k', timestamp: Date.now() }, { timestamp: Date.now() }, { key: 'k' }, {}]
     const batch = (count: number): Buffer => batchOf(count, { recordOf: (at) => ({ value: 'v', ...records[at] }) })
-    return [await resultOf(target, 'timed-keys', batch(2)), await resultOf(target, 'timed-keys', batch(4))]
+    return [
+      await produceResultOf(target, 'timed-keys', batch(2)),
+      await produceResultOf(target, 'timed-keys', batch(4)),
+    ]
   }),
 ]
 
@@ -117,13 +125,13 @@ const compressionCases: readonly RequestCase[] = [
     await createTopic(target, 'shrinks', { 'compression.type': 'gzip', 'max.message.bytes': '5000' })
     const recordOf = () => ({ value: Buffer.alloc(10_000) })
     return [
-      await resultOf(target, 'grows', batchOf(1, { codec: 'gzip', recordOf })),
-      await resultOf(target, 'shrinks', batchOf(1, { recordOf })),
+      await produceResultOf(target, 'grows', batchOf(1, { codec: 'gzip', recordOf })),
+      await produceResultOf(target, 'shrinks', batchOf(1, { recordOf })),
     ]
   }),
   requestCase('compression.type=zstd for a request that predates zstd', async (target) => {
     await createTopic(target, 'zstd-only', { 'compression.type': 'zstd' })
-    return await resultOf(target, 'zstd-only', batchOf(1), 6)
+    return await produceResultOf(target, 'zstd-only', batchOf(1), 6)
   }),
   requestCase('max.decompressed.message.bytes', async (target) => {
     const limit = { 'max.decompressed.message.bytes': '1000' }

@@ -8,8 +8,9 @@ export interface RequestTarget {
 }
 
 /**
- * A case sends requests and returns the results that must be equal on every broker. The results exclude generated ids,
- * times and error messages. The cases of a file run sequentially, and use their own topic and group names.
+ * A case sends requests and returns the results that must be equal for Stratalog and Kafka. The results exclude
+ * generated ids, times and error messages. The cases of a file run sequentially, and use their own topic and group
+ * names.
  */
 export interface RequestCase {
   readonly name: string

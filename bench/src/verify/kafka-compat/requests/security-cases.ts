@@ -1,4 +1,4 @@
-/** Cases for the administration of users, ACLs and quotas. */
+/** Kafka compatibility test cases for the requests that administer users, ACLs and quotas. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import {
   AlterClientQuotas,
@@ -28,7 +28,7 @@ async function createAcls({ connection }: RequestTarget, creations: readonly obj
   return results.map(({ errorCode }) => errorCode)
 }
 
-async function aclNames({ connection }: RequestTarget, filter: object) {
+async function describeAclCounts({ connection }: RequestTarget, filter: object) {
   const { errorCode, resources } = await connection.call(DescribeAcls, 3, { ...EVERY_ACL, ...filter })
   return [errorCode, resources.map(({ resourceName, acls }) => `${resourceName} ${acls.length}`).sort()]
 }
@@ -57,24 +57,24 @@ const acls: readonly RequestCase[] = [
       { ...ACL, resourceName: 'gua', resourcePatternType: PATTERN_TYPES.prefixed },
       { ...ACL, resourceName: '*', principal: 'User:*' },
     ])
-    const guarded = { resourceTypeFilter: RESOURCE_TYPES.topic, resourceNameFilter: 'guarded' }
+    const topicFilter = { resourceTypeFilter: RESOURCE_TYPES.topic, resourceNameFilter: 'guarded' }
     const found = []
     for (const filter of [
       {},
-      guarded,
-      { ...guarded, patternTypeFilter: PATTERN_TYPES.match },
-      { ...guarded, patternTypeFilter: PATTERN_TYPES.literal },
-      { ...guarded, patternTypeFilter: PATTERN_TYPES.prefixed },
+      topicFilter,
+      { ...topicFilter, patternTypeFilter: PATTERN_TYPES.match },
+      { ...topicFilter, patternTypeFilter: PATTERN_TYPES.literal },
+      { ...topicFilter, patternTypeFilter: PATTERN_TYPES.prefixed },
       { principalFilter: 'User:*' },
       { operation: ACL_OPERATIONS.write },
       { resourceTypeFilter: RESOURCE_TYPES.cluster },
     ]) {
-      found.push(await aclNames(target, filter))
+      found.push(await describeAclCounts(target, filter))
     }
-    const filters = [{ ...EVERY_ACL, ...guarded }, EVERY_ACL, { ...EVERY_ACL, principalFilter: 'User:nobody' }]
+    const filters = [{ ...EVERY_ACL, ...topicFilter }, EVERY_ACL, { ...EVERY_ACL, principalFilter: 'User:nobody' }]
     const { filterResults } = await target.connection.call(DeleteAcls, 3, { filters })
     const deleted = filterResults.map(({ errorCode, matchingAcls }) => [errorCode, matchingAcls.length])
-    return [created, found, deleted, await aclNames(target, {})]
+    return [created, found, deleted, await describeAclCounts(target, {})]
   }),
 ]
 
@@ -149,7 +149,7 @@ const quotas: readonly RequestCase[] = [
   ),
   requestCase('DescribeClientQuotas: filters', async (target) => {
     const entities = [[user('alice')], [user('alice'), client('app')], [user(null)], [client('app')]]
-    const set = await alterQuotas(
+    const setResults = await alterQuotas(
       target,
       entities.map((entity, index) => [entity, PRODUCER_RATE_KEY, 1000 + index]),
     )
@@ -170,11 +170,11 @@ const quotas: readonly RequestCase[] = [
       const values = response.entries?.flatMap((entry) => entry.values.map(({ value }) => value)).sort()
       found.push([response.errorCode, values ?? null])
     }
-    const removed = await alterQuotas(
+    const removeResults = await alterQuotas(
       target,
       entities.map((entity) => [entity, PRODUCER_RATE_KEY, null]),
     )
-    return [set, found, removed]
+    return [setResults, found, removeResults]
   }),
 ]
 

@@ -1,4 +1,4 @@
-/** Which values of topic and broker settings are accepted, and how they are read back. */
+/** Kafka compatibility cases: which values of topic and broker settings are accepted, and how they are read back. */
 import { CreateTopics, DescribeConfigs, IncrementalAlterConfigs } from '@stratalog/kafka'
 import { withRetries } from '../../../retried.ts'
 import { type RequestCase, type RequestTarget, requestCase } from './request-case.ts'

@@ -1,4 +1,7 @@
-/** Comparison cases for share groups: the validation of heartbeats, fetches, acknowledgements and admin requests. */
+/**
+ * Test cases that compare how Kafka and Stratalog validate share group heartbeats, fetches, acknowledgements and admin
+ * requests. The third argument of `requestCase`, if any, says why Stratalog deliberately responds differently.
+ */
 import {
   AlterShareGroupOffsets,
   DeleteRecords,
@@ -55,9 +58,9 @@ async function createConsumerGroup(target: RequestTarget, name: string): Promise
 
 /** Runs the steps in order, and returns their outcomes by name. */
 async function runSteps<Step>(steps: Readonly<Record<string, Step>>, run: (step: Step) => Promise<unknown>) {
-  const found: Record<string, unknown> = {}
-  for (const [name, step] of Object.entries(steps)) found[name] = await run(step)
-  return found
+  const outcomes: Record<string, unknown> = {}
+  for (const [name, step] of Object.entries(steps)) outcomes[name] = await run(step)
+  return outcomes
 }
 
 async function alterOffsets({ connection }: RequestTarget, groupId: string, starts: StartOffsets) {
@@ -73,7 +76,11 @@ async function alterOffsets({ connection }: RequestTarget, groupId: string, star
 }
 
 /** Sends DescribeShareGroupOffsets, and returns the group's error code and a line for each partition. */
-async function offsets({ connection }: RequestTarget, groupId: string, requested: Record<string, number[]> | null) {
+async function describeOffsets(
+  { connection }: RequestTarget,
+  groupId: string,
+  requested: Record<string, number[]> | null,
+) {
   const topics = requested && Object.entries(requested).map(([topicName, partitions]) => ({ topicName, partitions }))
   const [group] = (await connection.call(DescribeShareGroupOffsets, 1, { groups: [{ groupId, topics }] })).groups
   const results = group?.topics.flatMap(({ topicName, topicId, partitions }) =>
@@ -94,7 +101,7 @@ async function deleteOffsets({ connection }: RequestTarget, groupId: string, nam
 }
 
 /** Sends ShareGroupDescribe, and returns the group's error code, state and members. */
-async function described({ connection }: RequestTarget, groupId: string) {
+async function describeGroup({ connection }: RequestTarget, groupId: string) {
   const [group] = (await connection.call(ShareGroupDescribe, 1, { groupIds: [groupId] })).groups
   const members = group?.members.map(({ memberId, rackId, subscribedTopicNames }) => {
     return [memberId, rackId, subscribedTopicNames]
@@ -106,7 +113,7 @@ function idPresenceText(topicId: string): string {
   return /[^0]/.test(topicId) ? 'with id' : 'without id'
 }
 
-const membership: readonly RequestCase[] = [
+const membershipCases: readonly RequestCase[] = [
   requestCase('ShareGroupHeartbeat: invalid fields', async (target) => {
     using member = await ShareMember.open(target, 'share-invalid', await createFilledTopic(target, 'share-invalid'))
     const join = { memberEpoch: 0, subscribedTopicNames: ['share-invalid'] }
@@ -140,39 +147,41 @@ const membership: readonly RequestCase[] = [
   ),
   requestCase('ShareGroupHeartbeat: a member that joins again receives its assignment', async (target) => {
     using member = (await createGroupWithMember(target, 'share-rejoined'))[0]
-    const again = await member.heartbeat({ memberEpoch: 0, subscribedTopicNames: ['share-rejoined'] })
+    const rejoinResponse = await member.heartbeat({ memberEpoch: 0, subscribedTopicNames: ['share-rejoined'] })
     const unchanged = await member.heartbeat()
     const full = await member.heartbeat({ subscribedTopicNames: ['share-rejoined'] })
     const none = await member.heartbeat({ subscribedTopicNames: [] })
     const leaveResponse = await member.heartbeat({ memberEpoch: -1 })
-    const counts = [again, unchanged, full, leaveResponse].map(({ assignment }) => assignment?.topicPartitions.length)
+    const counts = [rejoinResponse, unchanged, full, leaveResponse].map(
+      ({ assignment }) => assignment?.topicPartitions.length,
+    )
     return [counts, none.errorCode, leaveResponse.memberEpoch]
   }),
   requestCase('ShareGroupDescribe: groups in each state', async (target) => {
     using member = (await createGroupWithMember(target, 'share-described'))[0]
     await member.heartbeat({ rackId: 'east' })
-    const stable = await described(target, 'share-described')
+    const stable = await describeGroup(target, 'share-described')
     await member.heartbeat({ memberEpoch: -1 })
     using waiting = await ShareMember.open(target, 'share-waiting', UNKNOWN_TOPIC_ID)
     await waiting.heartbeat({ subscribedTopicNames: ['share-absent'] })
     const groups = { empty: 'share-described', unknown: 'share-absent', unnamed: '', 'no topic': 'share-waiting' }
-    return { stable, ...(await runSteps(groups, (groupId) => described(target, groupId))) }
+    return { stable, ...(await runSteps(groups, (groupId) => describeGroup(target, groupId))) }
   }),
   requestCase('share requests about a consumer group', async (target) => {
     const name = 'share-of-consumers'
     using member = await ShareMember.open(target, name, await createConsumerGroup(target, name))
     return {
       heartbeat: (await member.heartbeat({ subscribedTopicNames: [name] })).errorCode,
-      described: await described(target, name),
-      offsets: await offsets(target, name, { [name]: [0] }),
-      all: await offsets(target, name, null),
+      described: await describeGroup(target, name),
+      offsets: await describeOffsets(target, name, { [name]: [0] }),
+      all: await describeOffsets(target, name, null),
       altered: await alterOffsets(target, name, { [name]: { 0: 1 } }),
       removed: await deleteOffsets(target, name, [name]),
     }
   }),
 ]
 
-const fetching: readonly RequestCase[] = [
+const fetchCases: readonly RequestCase[] = [
   requestCase('ShareFetch: invalid fields', async (target) => {
     const [opened, topicId] = await createGroupWithMember(target, 'share-fetched')
     using member = opened
@@ -277,7 +286,7 @@ const adminCases: readonly RequestCase[] = [
     const topicId = await createFilledTopic(target, name)
     const altered = await alterOffsets(target, name, { [name]: { 0: 4 } })
     const { groups } = await target.connection.call(ListGroups, 5, { typesFilter: ['share'] })
-    const before = [await described(target, name), await offsets(target, name, null)]
+    const before = [await describeGroup(target, name), await describeOffsets(target, name, null)]
     using member = await ShareMember.open(target, name, topicId)
     await member.join(name)
     const withMember = [
@@ -308,7 +317,7 @@ const adminCases: readonly RequestCase[] = [
       'offset -1': [name, { [name]: { 0: -1 } }],
     }
     return await runSteps(requests, async ([groupId, starts]) => {
-      return [await alterOffsets(target, groupId, starts), await offsets(target, name, { [name]: [0] })]
+      return [await alterOffsets(target, groupId, starts), await describeOffsets(target, name, { [name]: [0] })]
     })
   }),
   requestCase(
@@ -319,7 +328,7 @@ const adminCases: readonly RequestCase[] = [
       return await runSteps({ beyond: 100, negative: -5 }, async (offset) => {
         return [
           await alterOffsets(target, name, { [name]: { 0: offset } }),
-          await offsets(target, name, { [name]: [0] }),
+          await describeOffsets(target, name, { [name]: [0] }),
         ]
       })
     },
@@ -337,7 +346,7 @@ const adminCases: readonly RequestCase[] = [
       'unknown topic': [name, { 'share-absent': [0] }],
       'unread topic': [name, { 'share-untouched': [0] }],
     }
-    return await runSteps(requests, ([groupId, topics]) => offsets(target, groupId, topics))
+    return await runSteps(requests, ([groupId, topics]) => describeOffsets(target, groupId, topics))
   }),
   requestCase('DeleteShareGroupOffsets: unknown groups and topics', async (target) => {
     const name = 'share-removed'
@@ -353,8 +362,8 @@ const adminCases: readonly RequestCase[] = [
       valid: [name, [name]],
     }
     const removed = await runSteps(requests, ([groupId, topics]) => deleteOffsets(target, groupId, topics))
-    return [removed, await offsets(target, name, null)]
+    return [removed, await describeOffsets(target, name, null)]
   }),
 ]
 
-export const shareCases: readonly RequestCase[] = [...membership, ...fetching, ...adminCases]
+export const shareCases: readonly RequestCase[] = [...membershipCases, ...fetchCases, ...adminCases]

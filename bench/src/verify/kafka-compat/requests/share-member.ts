@@ -22,7 +22,7 @@ export interface FetchOutcome {
   readonly errorCode: number
   /** The error code and the acknowledge error code of the first partition; zeros if the response has none. */
   readonly partitionErrors: readonly [number, number]
-  /** First offset, last offset and delivery count, with adjacent ranges merged. */
+  /** The acquired ranges as [first offset, last offset, delivery count], with adjacent ranges merged. */
   readonly acquired: readonly (readonly number[])[]
 }
 
@@ -34,6 +34,7 @@ export async function awaitCoordinator({ connection }: RequestTarget, groupId: s
     const { coordinators } = await connection.call(FindCoordinator, 4, { coordinatorKeys: [groupId] })
     const leaveResponse = await connection.call(ShareGroupHeartbeat, 1, { groupId, memberId: 'probe', memberEpoch: -1 })
     const errorCode = coordinators[0]?.errorCode || leaveResponse.errorCode
+    // COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR
     if ([14, 15, 16].includes(errorCode)) throw new Error(`no coordinator: ${errorCode}`)
   })
 }

@@ -1,4 +1,7 @@
-/** Comparison cases for Metadata requests and topic administration. */
+/**
+ * Test cases that compare how Kafka and Stratalog respond to Metadata and topic administration requests. The optional
+ * last argument of `requestCase` describes an expected difference.
+ */
 
 import {
   AlterConfigs,
@@ -19,8 +22,8 @@ import { batchOf, createTopic, produce } from './topics.ts'
 const TOPIC = 'described'
 const TIMEOUT_MS = 10_000
 const TOPIC_RESOURCE = 2
-const SET = 0
-const DELETE = 1
+const SET_OPERATION = 0
+const DELETE_OPERATION = 1
 
 async function metadataOf({ connection }: RequestTarget, version: number, topics: readonly object[] | null) {
   const response = await connection.call(Metadata, version, { topics, allowAutoTopicCreation: version < 4 })
@@ -50,7 +53,7 @@ async function tryCreateTopic({ connection }: RequestTarget, topic: object, vali
   ])
 }
 
-const metadata: readonly RequestCase[] = [
+const metadataCases: readonly RequestCase[] = [
   requestCase('Metadata in its versions', async (target) => {
     await createTopic(target, TOPIC, {}, 2)
     const outcomes = []
@@ -82,7 +85,7 @@ const metadata: readonly RequestCase[] = [
   ),
 ]
 
-const creation: readonly RequestCase[] = [
+const administrationCases: readonly RequestCase[] = [
   requestCase('CreateTopics: rejected requests', async (target) => {
     const setting = (name: string, value: string | null) => ({ name: 'refused', configs: [{ name, value }] })
     const invalidTopics = [
@@ -155,7 +158,7 @@ const creation: readonly RequestCase[] = [
   }),
 ]
 
-const settings: readonly RequestCase[] = [
+const configCases: readonly RequestCase[] = [
   requestCase(
     'DescribeConfigs lists the settings of a topic',
     async (target) => {
@@ -189,10 +192,10 @@ const settings: readonly RequestCase[] = [
     }
     const resources = [{ ...resource, configs: [{ name: 'retention.ms', value: '3000' }] }]
     return [
-      await alterOne('retention.ms', SET, '2000'),
-      await alterOne('retention.ms', DELETE, null),
-      await alterOne('no.such.setting', SET, '1'),
-      await alterOne('retention.ms', SET, 'long'),
+      await alterOne('retention.ms', SET_OPERATION, '2000'),
+      await alterOne('retention.ms', DELETE_OPERATION, null),
+      await alterOne('no.such.setting', SET_OPERATION, '1'),
+      await alterOne('retention.ms', SET_OPERATION, 'long'),
       (await connection.call(AlterConfigs, 2, { resources })).responses[0]?.errorCode,
     ]
   }),
@@ -202,4 +205,9 @@ const settings: readonly RequestCase[] = [
   }),
 ]
 
-export const topicCases: readonly RequestCase[] = [...metadata, ...creation, ...settings, ...settingValueCases]
+export const topicCases: readonly RequestCase[] = [
+  ...metadataCases,
+  ...administrationCases,
+  ...configCases,
+  ...settingValueCases,
+]

@@ -1,4 +1,4 @@
-/** Topics and records for the comparison of responses. */
+/** Creates topics and record batches for the tests that compare Stratalog's responses with Apache Kafka's. */
 import { CreateTopics, ListOffsets, NO_UUID, Produce, type ProduceResponse } from '@stratalog/kafka'
 import { type BuildOptions, type CompressionName, RecordBatchBuilder, type RecordInput } from '@stratalog/proto/records'
 import { withRetries } from '../../../retried.ts'

@@ -122,7 +122,7 @@ class TransactionalProducer {
   }
 
   /** Returns the timestamp of the record that ListOffsets finds, or -1. */
-  async find(timestamp: number, isolationLevel: number): Promise<number> {
+  async findByTimestamp(timestamp: number, isolationLevel: number): Promise<number> {
     const topics = [{ name: this.#name, partitions: [{ partitionIndex: 0, timestamp }] }]
     const response = await this.#target.connection.call(ListOffsets, 7, { replicaId: -1, isolationLevel, topics })
     return response.topics[0]!.partitions[0]!.timestamp
@@ -134,18 +134,21 @@ class TransactionalProducer {
   }
 }
 
-/** @param version the version of EndTxn */
+/**
+ * A case that ends a transaction, and then sends EndTxn again with the same outcome and with the opposite one.
+ * @param version the version of EndTxn
+ */
 function endCase(version: number, isCommit: boolean): RequestCase {
   const outcome = isCommit ? 'commit' : 'abort'
   return requestCase(`EndTxn ${version}: ${outcome}, then both again`, async (target) => {
     const producer = await TransactionalProducer.start(target, `end-${version}-${outcome}`)
     const { identity } = producer
     if (version < 5) await producer.addPartition()
-    const written = await producer.write(version < 5 ? 9 : 12)
-    const ended = await producer.end(version, isCommit)
+    const writeErrorCode = await producer.write(version < 5 ? 9 : 12)
+    const endResult = await producer.end(version, isCommit)
     return [
-      written,
-      ended,
+      writeErrorCode,
+      endResult,
       await producer.end(version, isCommit, identity),
       await producer.end(version, !isCommit, identity),
     ]
@@ -182,7 +185,7 @@ function wrongIdentityCase(name: string, send: IdentityRequest): RequestCase {
       return found.coordinators[0]!.errorCode
     })
     const { producerId, producerEpoch } = producer.identity
-    // Skip these for Produce, because the encoder cannot build a batch with a negative id or epoch.
+    // Produce skips the cases with a negative id or epoch, because the encoder cannot build such a batch.
     const sendNegative = name.startsWith('Produce') ? () => null : send
     await createTopic(target, `${id}-unused`)
     return {
@@ -197,6 +200,7 @@ function wrongIdentityCase(name: string, send: IdentityRequest): RequestCase {
   })
 }
 
+/** A case that looks up offsets by timestamp while a transaction is open, and again after it has ended. */
 function searchCase(committed: boolean): RequestCase {
   const outcome = committed ? 'commit' : 'abort'
   return requestCase(
@@ -205,17 +209,18 @@ function searchCase(committed: boolean): RequestCase {
       const producer = await TransactionalProducer.start(target, `searched-${outcome}`)
       const search = async (): Promise<number[]> => {
         const found = []
-        for (const level of [0, 1])
-          for (const timestamp of [0, -3, 1_700_000_000_001]) found.push(await producer.find(timestamp, level))
+        for (const isolationLevel of [0, 1])
+          for (const timestamp of [0, -3, 1_700_000_000_001])
+            found.push(await producer.findByTimestamp(timestamp, isolationLevel))
         return found
       }
       await producer.write(12)
-      const open = await search()
+      const resultsWhileOpen = await search()
       await producer.end(5, committed)
       await withRetries(async () => {
-        if ((await producer.find(0, 1)) < 0) throw new Error('the transaction is still open')
+        if ((await producer.findByTimestamp(0, 1)) < 0) throw new Error('the transaction is still open')
       })
-      return [open, await search()]
+      return [resultsWhileOpen, await search()]
     },
     'searches by time find records, never transaction markers',
   )
@@ -241,17 +246,17 @@ export const transactionCases: readonly RequestCase[] = [
       const { identity } = producer
       if (version < 12) await producer.addPartition()
       await producer.write(version)
-      const started = await producer.init()
-      const ended = await producer.end(version < 12 ? 3 : 5, true, identity)
-      return [started, ended, await producer.write(version, identity), await producer.init(identity)]
+      const initErrorCode = await producer.init()
+      const endResult = await producer.end(version < 12 ? 3 : 5, true, identity)
+      return [initErrorCode, endResult, await producer.write(version, identity), await producer.init(identity)]
     }),
   ),
   requestCase('AddPartitionsToTxn: before the first batch, with an epoch of another client', async (target) => {
     const producer = await TransactionalProducer.start(target, 'joining')
     const { identity } = producer
-    const written = await producer.write(9)
+    const writeErrorCode = await producer.write(9)
     await producer.init()
-    return [written, await producer.addPartition(identity), await producer.addPartition()]
+    return [writeErrorCode, await producer.addPartition(identity), await producer.addPartition()]
   }),
   requestCase('TxnOffsetCommit: the group is added explicitly, or implicitly from version 5', async (target) => {
     const producer = await TransactionalProducer.start(target, 'offsets')
@@ -259,10 +264,10 @@ export const transactionCases: readonly RequestCase[] = [
       const found = await target.connection.call(FindCoordinator, 4, { keyType: 0, coordinatorKeys: ['offsets'] })
       return found.coordinators[0]!.errorCode
     })
-    const refused = await producer.commitOffset(3)
+    const errorBeforeAddingGroup = await producer.commitOffset(3)
     const beforeKip890 = [await producer.addGroup(), await producer.commitOffset(3), await producer.end(3, true)]
     await producer.init()
-    return [refused, beforeKip890, await producer.commitOffset(5), await producer.end(5, true)]
+    return [errorBeforeAddingGroup, beforeKip890, await producer.commitOffset(5), await producer.end(5, true)]
   }),
   requestCase('InitProducerId: with the epoch that the client has, again, and with an older one', async (target) => {
     const producer = await TransactionalProducer.start(target, 'renewed')

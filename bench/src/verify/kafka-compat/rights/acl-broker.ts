@@ -106,8 +106,8 @@ export class AclBroker implements KafkaTarget, Disposable {
     })
   }
 
-  /** Re-creates the topic and group if a request has deleted them, and deletes what a request has created. */
-  async restore(): Promise<void> {
+  /** Undoes a tested request: re-creates TOPIC and GROUP if they were deleted, and deletes NEW_TOPIC. */
+  async undoRequestEffects(): Promise<void> {
     await this.#admin.call(DeleteTopics, 6, { topics: [{ name: NEW_TOPIC }], timeoutMs: TIMEOUT_MS })
     const topic = { name: TOPIC, numPartitions: 1, replicationFactor: 1 }
     const [created] = (await this.#admin.call(CreateTopics, 7, { topics: [topic], timeoutMs: TIMEOUT_MS })).topics

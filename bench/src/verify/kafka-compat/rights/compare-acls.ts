@@ -1,4 +1,4 @@
-/** Generates random ACLs, and reports where two brokers authorize differently. */
+/** Generates random ACLs, and reports any difference between the authorization decisions of Kafka and Stratalog. */
 import { randomInt } from 'node:crypto'
 import { seededRandom } from '@stratalog/broker/testing'
 import { DescribeCluster, DescribeGroups, InitProducerId, Metadata } from '@stratalog/kafka'
@@ -16,11 +16,11 @@ const { topic, group, cluster } = RESOURCE_TYPES
 export async function compareAcls(
   addresses: readonly [string, string],
   report: Report,
-  isChosen: (name: string) => boolean,
+  isCheckSelected: (name: string) => boolean,
 ): Promise<void> {
   const seed = Number(process.env['TEST_SEED'] ?? randomInt(2 ** 31))
   const name = `rights: what ${ROUND_COUNT} sets of random ACLs allow, TEST_SEED=${seed}`
-  if (!isChosen(name)) return
+  if (!isCheckSelected(name)) return
   const random = seededRandom(seed)
   using kafka = await AclBroker.connect(addresses[0])
   using stratalog = await AclBroker.connect(addresses[1])
@@ -29,7 +29,7 @@ export async function compareAcls(
   await report.check(name, async () => {
     for (let round = 0; round < ROUND_COUNT; round++) {
       const acls = Array.from({ length: 1 + Math.floor(random() * ACLS_MAX) }, () => randomAcl(random))
-      const [expected, found] = await Promise.all(brokers.map((broker) => allowedBy(broker, acls)))
+      const [expected, found] = await Promise.all(brokers.map((broker) => authorizationsUnder(broker, acls)))
       if (expected !== found) throw new Error(`${JSON.stringify(acls)}\nKafka:     ${expected}\nStratalog: ${found}`)
     }
   })
@@ -55,7 +55,7 @@ function randomAcl(random: () => number): AclMessage {
 }
 
 /** Returns the user's authorized operations on each resource as bit masks, and whether it gets a producer id. */
-async function allowedBy(broker: AclBroker, acls: readonly AclMessage[]): Promise<string> {
+async function authorizationsUnder(broker: AclBroker, acls: readonly AclMessage[]): Promise<string> {
   await broker.setAcls(acls)
   const { topics } = await broker.kafka(Metadata, 12, {
     topics: NAMES.map((name) => ({ name })),

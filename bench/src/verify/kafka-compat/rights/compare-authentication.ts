@@ -63,16 +63,19 @@ const EXCHANGES: Readonly<Record<string, Exchange>> = {
   ],
   'bare messages after a handshake of version 0': async (connection) => [
     await handshake(connection, 'PLAIN', 0),
-    await bareMessage(connection, `\0${USER}\0${PASSWORD}`),
+    await sendBareMessage(connection, `\0${USER}\0${PASSWORD}`),
     await sendApiVersions(connection),
   ],
   'a wrong password in a bare message': async (connection) => [
     await handshake(connection, 'PLAIN', 0),
-    await bareMessage(connection, `\0${USER}\0wrong`),
+    await sendBareMessage(connection, `\0${USER}\0wrong`),
   ],
 }
 
-/** @param addresses HOST:PORT of Apache Kafka and of Stratalog. Both must enforce ACLs and have the test users. */
+/**
+ * Runs each selected exchange against both brokers, and reports it as failed if their reactions differ.
+ * @param addresses HOST:PORT of Apache Kafka and of Stratalog. Both must enforce ACLs and have the test users.
+ */
 export async function compareAuthentication(
   addresses: readonly [string, string],
   report: Report,
@@ -82,8 +85,8 @@ export async function compareAuthentication(
     const name = `rights: login, ${exchangeName}`
     if (!isChosen(name)) continue
     await report.check(name, async () => {
-      const [expected, found] = await Promise.all(addresses.map((address) => transcriptOf(address, exchange)))
-      if (expected !== found) throw new Error(`Kafka:     ${expected}\nStratalog: ${found}`)
+      const [expected, actual] = await Promise.all(addresses.map((address) => transcriptOf(address, exchange)))
+      if (expected !== actual) throw new Error(`Kafka:     ${expected}\nStratalog: ${actual}`)
     })
   }
 }
@@ -126,7 +129,7 @@ function sendMetadata(connection: RawConnection): Promise<unknown> {
 }
 
 /** Sends a SASL message with only a size prefix, as clients do after a version 0 handshake. */
-async function bareMessage(connection: RawConnection, text: string): Promise<string> {
+async function sendBareMessage(connection: RawConnection, text: string): Promise<string> {
   const size = Buffer.alloc(4)
   size.writeInt32BE(Buffer.byteLength(text))
   connection.sendBytes(Buffer.concat([size, Buffer.from(text)]))

@@ -1,6 +1,6 @@
 /**
- * Grants a user one permission at a time, and reports where two brokers respond to the same requests with different
- * errors.
+ * Grants a user one permission at a time, and reports where Apache Kafka and Stratalog respond to the same requests
+ * with different errors.
  */
 import { readFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
@@ -29,16 +29,16 @@ const DIFFERENCES: Readonly<Record<string, string>> = {
 }
 
 /** One kind of Kafka request, with the permissions that it needs. */
-type Row = (typeof KAFKA_ROWS)[number]
+type PermissionCase = (typeof KAFKA_ROWS)[number]
 
-/** @param addresses HOST:PORT of Apache Kafka and of Stratalog. Both must enforce ACLs and have the {@link USERS}. */
+/** @param addresses HOST:PORT of Apache Kafka and of Stratalog. Both must enforce ACLs and have the test users. */
 export async function comparePermissions(
   addresses: readonly [string, string],
   report: Report,
   isChosen: (name: string) => boolean,
 ): Promise<void> {
   const rows = KAFKA_ROWS.filter((row) => isChosen(nameOf(row)))
-  const page = await readFile(KAFKA_DOC_PATH, 'utf8')
+  const kafkaDoc = await readFile(KAFKA_DOC_PATH, 'utf8')
   using kafka = await AclBroker.connect(addresses[0])
   using stratalog = await AclBroker.connect(addresses[1])
   const differences = new Map(rows.map((row) => [row, [] as string[]]))
@@ -57,18 +57,18 @@ export async function comparePermissions(
     const difference = DIFFERENCES[name]
     if (lines.length === 0) {
       report.passed(name, difference === undefined ? '' : 'the same, although a difference is listed')
-    } else if (difference !== undefined && page.includes(difference)) report.passed(name, `differs: ${difference}`)
+    } else if (difference !== undefined && kafkaDoc.includes(difference)) report.passed(name, `differs: ${difference}`)
     else report.failed(name, lines.join('\n'))
   }
 }
 
-function nameOf({ request, remark }: Row): string {
+function nameOf({ request, remark }: PermissionCase): string {
   return `rights: ${request}${remark === '' ? '' : `, ${remark}`}`
 }
 
 /** The permission sets to test: none, each one alone, and the combinations that some requests need. */
-function grantsFor(rows: readonly Row[]): [readonly RightName[], readonly Row[]][] {
-  const combinations = new Map<string, [readonly RightName[], Row[]]>()
+function grantsFor(rows: readonly PermissionCase[]): [readonly RightName[], readonly PermissionCase[]][] {
+  const combinations = new Map<string, [readonly RightName[], PermissionCase[]]>()
   for (const row of rows) {
     const granted = row.needs.flatMap(({ anyOf }) => anyOf.slice(0, 1))
     if (granted.length < 2) continue
@@ -78,19 +78,23 @@ function grantsFor(rows: readonly Row[]): [readonly RightName[], readonly Row[]]
   }
   return [
     [[], rows],
-    ...RIGHTS.map((permission): [RightName[], readonly Row[]] => [[permission], rows]),
+    ...RIGHTS.map((permission): [RightName[], readonly PermissionCase[]] => [[permission], rows]),
     ...combinations.values(),
   ]
 }
 
-async function outcomesOf(broker: AclBroker, rows: readonly Row[], granted: readonly RightName[]): Promise<string[]> {
-  await broker.restore()
+async function outcomesOf(
+  broker: AclBroker,
+  rows: readonly PermissionCase[],
+  granted: readonly RightName[],
+): Promise<string[]> {
+  await broker.undoRequestEffects()
   await broker.grant(granted)
   const outcomes: string[] = []
   for (const row of rows) {
     try {
       outcomes.push(outcomeOf(row, await row.send(broker)))
-      if (expectedRefusal(row, granted) === null) await broker.restore()
+      if (expectedRefusal(row, granted) === null) await broker.undoRequestEffects()
     } catch (error) {
       outcomes.push((error as Error).message)
     }
@@ -98,7 +102,7 @@ async function outcomesOf(broker: AclBroker, rows: readonly Row[], granted: read
   return outcomes
 }
 
-function outcomeOf(row: Row, response: unknown): string {
+function outcomeOf(row: PermissionCase, response: unknown): string {
   const codes = [...new Set(errorCodesIn(response))]
   if (codes.length > 0) return `error ${codes.join(', ')}`
   return (row.isComplete as (response: unknown) => boolean)(response) ? 'no error' : 'incomplete response'

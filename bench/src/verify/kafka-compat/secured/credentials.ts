@@ -1,4 +1,4 @@
-/** Credentials for the programs in `bench/programs/kafka`. The README.md there lists the environment variables. */
+/** Builds the environment variables that pass credentials to the programs in `bench/programs/kafka`; see its README. */
 import { createHash } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
 import type { SecuredCluster } from './secured-cluster.ts'

@@ -1,4 +1,4 @@
-/** Checks that every client can write and read on a secured cluster, and reports the reason when it is rejected. */
+/** Checks that every client library can write and read on a secured cluster, and prints the cause when rejected. */
 import { TokenIssuer } from '@stratalog/broker/testing'
 import { type ClientProgram, prepareClient, stratalogProgram } from '../client-programs.ts'
 import { checkRoundTrip, WRITTEN_PREFIX } from '../clients.ts'
@@ -17,11 +17,11 @@ export interface SecuredClient {
    * Formats the broker list as the program's only argument. Set for programs that write and read {@link ORDERS_TOPIC}
    * until they are stopped.
    */
-  readonly target?: (brokers: string) => string
+  readonly formatTarget?: (brokers: string) => string
   /** The client authenticates as the administrator, with the `client.properties` that `security init` wrote. */
   readonly isAdmin?: true
-  /** Patterns for this client's error messages, where those in {@link REJECTION_PATTERNS} do not match. */
-  readonly reasons?: Partial<Readonly<Record<Rejection, RegExp>>>
+  /** Overrides {@link REJECTION_PATTERNS} for a client whose error messages differ. */
+  readonly rejectionPatterns?: Partial<Readonly<Record<Rejection, RegExp>>>
 }
 
 export const USER = 'app'
@@ -50,14 +50,14 @@ const CLIENTS: readonly SecuredClient[] = [
     name: 'confluent-kafka 2.16.0',
     mechanism: 'SCRAM-SHA-256',
     // This client does not distinguish a wrong host name from a wrong CA.
-    reasons: { 'a wrong host name': /certificate verify failed/ },
+    rejectionPatterns: { 'a wrong host name': /certificate verify failed/ },
   },
   { name: 'kafkajs 2.2.4', mechanism: 'PLAIN' },
   {
     name: '@platformatic/kafka 2.12.1',
     mechanism: 'SCRAM-SHA-512',
     // The broker's message is nested one `cause` deeper than Node prints.
-    reasons: { 'a wrong password': /SASL authentication failed/ },
+    rejectionPatterns: { 'a wrong password': /SASL authentication failed/ },
   },
   { name: 'aiokafka 0.14.0', mechanism: 'PLAIN' },
   { name: 'kafka-python 3.0.13', mechanism: 'OAUTHBEARER' },
@@ -66,20 +66,20 @@ const CLIENTS: readonly SecuredClient[] = [
   {
     name: 'kafka-go 0.4.51',
     mechanism: 'SCRAM-SHA-256',
-    reasons: { 'no permission on the topic': /Unknown Topic Or Partition/ },
+    rejectionPatterns: { 'no permission on the topic': /Unknown Topic Or Partition/ },
   },
   { name: 'stratalog', mechanism: 'Basic', prepare: async () => stratalogProgram() },
-  { name: 'grpcio', mechanism: 'Basic', prepare: pythonGrpcProgram, target: firstBroker, isAdmin: true },
-  { name: 'grpc-go', mechanism: 'Basic', prepare: goGrpcProgram, target: (brokers) => brokers, isAdmin: true },
+  { name: 'grpcio', mechanism: 'Basic', prepare: pythonGrpcProgram, formatTarget: firstBroker, isAdmin: true },
+  { name: 'grpc-go', mechanism: 'Basic', prepare: goGrpcProgram, formatTarget: (brokers) => brokers, isAdmin: true },
 ]
 
 /** Returns the selected clients that can run on this machine. */
 export async function securedClients(
   report: Report,
-  isChosen: (client: SecuredClient) => boolean,
+  isSelected: (client: SecuredClient) => boolean,
 ): Promise<ReadonlyMap<SecuredClient, ClientProgram>> {
   const programs = new Map<SecuredClient, ClientProgram>()
-  for (const client of CLIENTS.filter(isChosen)) {
+  for (const client of CLIENTS.filter(isSelected)) {
     try {
       programs.set(client, await (client.prepare ?? (() => prepareClient(client.name)))())
     } catch (error) {
@@ -89,8 +89,8 @@ export async function securedClients(
   return programs
 }
 
-export async function checkSecured(report: Report, isChosen: (name: string) => boolean): Promise<void> {
-  const programs = await securedClients(report, ({ name }) => isChosen(name))
+export async function checkSecured(report: Report, isSelected: (name: string) => boolean): Promise<void> {
+  const programs = await securedClients(report, ({ name }) => isSelected(name))
   if (programs.size === 0) return
   await using cluster = await SecuredCluster.start()
   await cluster.run(['user', 'add', USER], PASSWORD)
@@ -110,12 +110,12 @@ async function checkWriteAndRead(
   client: SecuredClient,
   program: ClientProgram,
 ): Promise<void> {
-  const admin = await cluster.admin()
+  const admin = await cluster.adminAccess()
   const credentials =
     client.isAdmin === true ? { mechanism: client.mechanism, ...admin.auth } : credentialsOf(cluster, client)
   const env = { ...program.env, ...(await environmentOf(cluster, credentials)) }
-  if (client.target !== undefined) {
-    const command = [...program.command, client.target(cluster.addresses())]
+  if (client.formatTarget !== undefined) {
+    const command = [...program.command, client.formatTarget(cluster.addresses())]
     await runUntil({ command, env, expected: LAST_ORDER_PATTERN, timeoutMs: RESPONSE_TIMEOUT_MS })
   } else await checkRoundTrip({ ...program, env }, admin)
 }
@@ -142,9 +142,10 @@ async function checkRejection(
   const brokers = cluster.addresses(rejection === 'a wrong host name' ? 'localhost' : undefined)
   const name = `${client.name} is rejected for ${rejection}`
   try {
-    const args = client.target === undefined ? ['write', brokers, PRIVATE_TOPIC, '1'] : [client.target(brokers)]
+    const args =
+      client.formatTarget === undefined ? ['write', brokers, PRIVATE_TOPIC, '1'] : [client.formatTarget(brokers)]
     const command = [...program.command, ...args]
-    const expected = client.reasons?.[rejection] ?? REJECTION_PATTERNS[rejection]
+    const expected = client.rejectionPatterns?.[rejection] ?? REJECTION_PATTERNS[rejection]
     const { tookMs, text } = await runUntil({ command, env, expected, timeoutMs: RESPONSE_TIMEOUT_MS })
     report.passed(name, `${(tookMs / 1000).toFixed(1)} s: ${text}`)
   } catch (error) {

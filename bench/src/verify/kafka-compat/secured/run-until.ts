@@ -2,14 +2,14 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 
-export interface Expectation {
+export interface RunUntilOptions {
   readonly command: readonly string[]
   readonly env: Readonly<Record<string, string>>
   readonly expected: RegExp
   readonly timeoutMs: number
 }
 
-export interface Printed {
+export interface MatchedOutput {
   readonly tookMs: number
   /** The expected text and the rest of its line. */
   readonly text: string
@@ -18,18 +18,19 @@ export interface Printed {
 const TEXT_CHARACTERS_MAX = 160
 
 /**
- * Stops the client once it has printed the text, because many rejected clients retry indefinitely.
+ * Runs the client, and stops it once it has printed the expected text. It must be stopped because many clients retry
+ * indefinitely after they are rejected.
  *
  * Throws if the client exits first or times out.
  */
-export async function runUntil({ command, env, expected, timeoutMs }: Expectation): Promise<Printed> {
+export async function runUntil({ command, env, expected, timeoutMs }: RunUntilOptions): Promise<MatchedOutput> {
   const startedMs = performance.now()
   const [program = '', ...args] = command
   const child = spawn(program, args, { env: { ...process.env, ...env }, stdio: ['ignore', 'pipe', 'pipe'] })
   const kill = () => child.kill('SIGKILL')
   process.once('exit', kill)
   let text = ''
-  let printed: Printed | null = null
+  let printed: MatchedOutput | null = null
   const onOutput = (chunk: string): void => {
     text += chunk
     const found = printed === null ? expected.exec(text) : null

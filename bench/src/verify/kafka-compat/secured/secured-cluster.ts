@@ -21,7 +21,7 @@ export class SecuredCluster implements AsyncDisposable {
   readonly #directory: string
   readonly #ports: readonly number[]
   readonly #brokers: ChildProcess[] = []
-  readonly #kill = () => {
+  readonly #killBrokers = () => {
     for (const broker of this.#brokers) broker.kill('SIGKILL')
   }
 
@@ -34,11 +34,11 @@ export class SecuredCluster implements AsyncDisposable {
   static async start(extraSettings: Readonly<Record<string, string>> = {}): Promise<SecuredCluster> {
     const directory = await mkdtemp(join(tmpdir(), 'stratalog-secured-'))
     const cluster = new SecuredCluster(directory, await freePorts(BROKER_IDS.length))
-    process.once('exit', cluster.#kill)
+    process.once('exit', cluster.#killBrokers)
     try {
-      await cluster.#init('security')
+      await cluster.#runSecurityInit('security')
       // A CA that the brokers do not trust.
-      await cluster.#init('foreign')
+      await cluster.#runSecurityInit('foreign')
       await writeFile(join(directory, 'keys.json'), cluster.tokens.keys)
       await Promise.all(BROKER_IDS.map((brokerId) => cluster.#startBroker(brokerId, extraSettings)))
       return cluster
@@ -64,24 +64,24 @@ export class SecuredCluster implements AsyncDisposable {
   }
 
   /** Returns the administrator's connection settings for Stratalog's own client. */
-  async admin(): Promise<ClientAccess & { readonly auth: { readonly user: string; readonly password: string } }> {
+  async adminAccess(): Promise<ClientAccess & { readonly auth: { readonly user: string; readonly password: string } }> {
     const ca = await readFile(this.path('ca.pem'))
     const password = await readFile(this.path('broker-1/admin.password'), 'utf8')
     return { bootstrap: this.addresses(), tls: { ca }, auth: { user: 'admin', password } }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    process.off('exit', this.#kill)
+    process.off('exit', this.#killBrokers)
     const running = this.#brokers.filter(({ exitCode, signalCode }) => exitCode === null && signalCode === null)
-    const ended = Promise.all(running.map((broker) => once(broker, 'exit')))
+    const exited = Promise.all(running.map((broker) => once(broker, 'exit')))
     for (const broker of running) broker.kill('SIGTERM')
-    const timer = setTimeout(this.#kill, STOP_TIMEOUT_MS)
-    await ended
+    const timer = setTimeout(this.#killBrokers, STOP_TIMEOUT_MS)
+    await exited
     clearTimeout(timer)
     await rm(this.#directory, { recursive: true, force: true })
   }
 
-  async #init(directory: string): Promise<void> {
+  async #runSecurityInit(directory: string): Promise<void> {
     const brokers = this.#ports.flatMap((port, index) => ['--broker', `${BROKER_IDS[index]}=${HOST}:${port}`])
     await outputOf([...COMMAND, 'security', 'init', '--dir', join(this.#directory, directory), ...brokers])
   }
@@ -99,11 +99,11 @@ export class SecuredCluster implements AsyncDisposable {
     const broker = spawn(program, args, { stdio: ['ignore', 'pipe', log.fd] })
     this.#brokers.push(broker)
     await log.close()
-    const ended = once(broker, 'exit').then(async () => {
+    const exited = once(broker, 'exit').then(async () => {
       throw new Error(`broker ${brokerId} exited: ${(await readFile(logPath, 'utf8')).slice(-1500)}`)
     })
-    ended.catch(() => {})
+    exited.catch(() => {})
     // The broker prints a line when it is ready.
-    await Promise.race([once(broker.stdout!, 'data'), ended])
+    await Promise.race([once(broker.stdout!, 'data'), exited])
   }
 }

@@ -12,10 +12,11 @@ import { SecuredCluster } from './secured-cluster.ts'
 const SESSION_MS = 60_000
 const SESSION_COUNT = 3
 const TIMEOUT_MS = 900_000
-const PREFIX = 'sessions-'
+const TOPIC_PREFIX = 'sessions-'
 /**
- * The programs cannot pause, so a byte rate quota makes their writes last for SESSION_COUNT sessions. The record count
- * assumes at least 90 bytes per record, and that the first ten seconds of quota can be used in an initial burst.
+ * The byte rate quota. The client programs cannot pause between records, so the quota makes their writes last for
+ * SESSION_COUNT sessions. RECORD_COUNT assumes at least 90 bytes per record, and that the first ten seconds of quota
+ * can be used in an initial burst.
  */
 const BYTES_PER_SECOND = 600
 const RECORD_COUNT = 1_400
@@ -25,14 +26,14 @@ export async function checkSessions(report: Report, isChosen: (name: string) => 
   if (programs.size === 0) return
   await using cluster = await SecuredCluster.start({ 'connections.max.reauth.ms': String(SESSION_MS) })
   await cluster.run(['user', 'add', USER], PASSWORD)
-  await cluster.run(['acl', 'add', '--allow', USER, '--producer', '--topic', PREFIX, '--prefix'])
-  await using admin = createClient(await cluster.admin())
+  await cluster.run(['acl', 'add', '--allow', USER, '--producer', '--topic', TOPIC_PREFIX, '--prefix'])
+  await using admin = createClient(await cluster.adminAccess())
   await admin.admin.security.setQuotas(
     { user: USER, clientId: null },
     { set: { producer_byte_rate: BYTES_PER_SECOND } },
   )
   const check = async ([client, program]: [SecuredClient, ClientProgram]): Promise<void> => {
-    const topic = PREFIX + client.name.replace(/\W+/g, '-')
+    const topic = TOPIC_PREFIX + client.name.replace(/\W+/g, '-')
     await admin.admin.createTopic({ name: topic, partitionCount: 1, replicationFactor: 3 })
     const env = { ...program.env, ...(await environmentOf(cluster, credentialsOf(cluster, client))) }
     const startMs = performance.now()

@@ -1,5 +1,7 @@
 /**
  * The broker's mutants: deliberate bugs in the log, storage, replication, read path and handling of lost replicas.
+ * The simulation must detect them. Each lists its name, the origin of the bug, the file to change, the text to find,
+ * its replacement, and an optional focus.
  */
 import type { BrokerFaultKind } from '@stratalog/broker/simulation'
 import { type Mutant, plant } from './mutant.ts'
@@ -25,7 +27,7 @@ const WIPES: { readonly faults: readonly BrokerFaultKind[] } = {
 const SLOW_DISK = { syncMaxMs: 150, slowReadRate: 0 }
 const FAILING_STORES: Mutant['focus'] = { faults: ['failing-store', 'failing-store', 'kill', 'power-loss', 'isolate'] }
 const FULL_DISKS: Mutant['focus'] = { faults: ['full-disk', 'full-disk', 'isolate', 'transfer', 'kill'] }
-/** Enough busy partitions that syncs are shared while the disk hangs. */
+/** Has enough busy partitions that several of them share one disk sync while the disk hangs. */
 const HANGING_DISKS: Mutant['focus'] = {
   faults: ['hanging-disk'],
   brokerCount: 3,
@@ -248,7 +250,7 @@ export const MUTANTS: readonly Mutant[] = [
     'freed-while-sent',
     'this project (frame-memory.ts)',
     'replication/disk-space-gate.ts',
-    '      holdSent(message)\n',
+    '      retainMessageBatches(message)\n',
     '',
   ),
   plant('freed-while-cached', 'this project (frame-memory.ts)', 'log/tail-cache.ts', '    holdMemory(batch)\n', ''),
@@ -288,7 +290,7 @@ export const MUTANTS: readonly Mutant[] = [
     'change-of-members-not-stored-before-its-entry',
     'etcd #12359',
     'replication/log-persister.ts',
-    '      if (changesMembers(request)) await state.storeChanges(entries)\n',
+    '      if (changesMembers(request)) await state.storeMembershipChanges(entries)\n',
     '',
     { faults: ['move', 'move', 'kill', 'power-loss', 'power-loss-all'], brokerCount: 5, faultEveryMs: 500 },
   ),

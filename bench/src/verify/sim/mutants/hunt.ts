@@ -2,6 +2,7 @@
 import { drawBrokerOptions, huntSeeds } from '@stratalog/broker/simulation'
 import { runChecked } from '../simulator.ts'
 
+/** Simulation options that override the random ones, to make this mutant easier to detect. */
 const focus = JSON.parse(process.argv[2]!) as object
 
 await huntSeeds(

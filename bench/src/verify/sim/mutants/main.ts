@@ -1,5 +1,8 @@
-/** `npm run mutants -- --broker`: applies each mutant in turn and prints which invariant catches it. */
+/**
+ * `npm run mutants -- --broker`: mutation testing of the broker. Simulates each mutant (a deliberate bug), by default
+ * for up to `minutes`, and prints which invariant catches it.
+ */
 import { runHuntCommand } from '@stratalog/broker/simulation'
-import { MUTANT_HUNT } from './mutant-hunt.ts'
+import { BROKER_MUTATION_TEST } from './mutant-hunt.ts'
 
-await runHuntCommand({ ...MUTANT_HUNT, minutes: 5 }, process.argv.slice(2))
+await runHuntCommand({ ...BROKER_MUTATION_TEST, minutes: 5 }, process.argv.slice(2))

@@ -1,11 +1,12 @@
-/** The mutation testing setup of the broker. */
+/** Configures mutation testing of the broker, in which the simulation must detect each deliberate bug (mutant). */
 import type { BugHunt } from '@stratalog/broker/simulation'
 import { MUTANTS } from './catalogue.ts'
 import type { Mutant } from './mutant.ts'
 
-export const MUTANT_HUNT: BugHunt<NonNullable<Mutant['focus']>> = {
+export const BROKER_MUTATION_TEST: BugHunt<NonNullable<Mutant['focus']>> = {
   bugs: MUTANTS,
   sources: new URL('../../../../../broker/src/', import.meta.url),
   script: new URL('./hunt.ts', import.meta.url),
+  // A seed that runs longer than this is considered stuck, and the mutant counts as detected.
   stuckMs: 120_000,
 }

@@ -1,6 +1,7 @@
 /** Mutants (deliberate bugs for mutation testing) in the transaction state of partitions. */
 import { type Mutant, plant } from './mutant.ts'
 
+// A mutant's "focus" is a set of simulation options that make its bug more likely to occur.
 const TRANSACTION_FOCUS: Mutant['focus'] = {
   transactionEveryMs: 50,
   faults: ['isolate', 'halves', 'kill', 'restart', 'transfer', 'power-loss'],
@@ -80,7 +81,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     'this project (compaction.ts)',
     'log/compaction/compaction.ts',
     'trackedBaseOffsets !== null ? removableEnd : 0',
-    'trackedBaseOffsets !== null ? Math.max(0, lastRecord) : 0',
+    'trackedBaseOffsets !== null ? Math.max(0, lastRecordOffset) : 0',
     COMPACTION_FOCUS,
   ),
   plant(

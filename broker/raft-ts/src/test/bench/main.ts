@@ -1,9 +1,9 @@
 /**
- * `npm run bench`: measures the core alone, to separate the library's cost from the broker's.
+ * `npm run bench`: measures the Raft core alone, to separate the library's cost from the broker's.
  *
- * Groups of three nodes run in memory. Writes are durable immediately, and messages are passed by reference. It first
- * measures proposals per second with 1, 16 and 256 in flight. It then measures the cost of ticking 10,000 idle groups,
- * with and without quiescence. Use Node's `--cpu-prof` for a profile.
+ * Groups of three nodes run in memory. Writes are durable immediately, and messages are passed by reference. The
+ * benchmark measures proposals per second with 1, 16 and 256 in flight, then the cost of ticking 10,000 idle groups,
+ * with and without quiescence (idle groups stop their heartbeats). Use Node's `--cpu-prof` for a profile.
  */
 import { confStateOf } from '../../core/conf-change.ts'
 import type { Message } from '../../core/messages.ts'
@@ -84,41 +84,41 @@ class ThreeNodeGroup {
 }
 
 function benchProposals(inFlight: number, seconds: number): void {
-  const trio = new ThreeNodeGroup()
-  const { leader } = trio
-  const run = (until: number): void => {
+  const group = new ThreeNodeGroup()
+  const { leader } = group
+  const run = (untilCpuMs: number): void => {
     let count = 0
-    while (cpuMs() < until) {
+    while (cpuMs() < untilCpuMs) {
       for (let i = 0; i < inFlight; i++) leader.propose({ length: 1, bytes: PAYLOAD.length, data: PAYLOAD })
-      trio.runUntilIdle()
+      group.runUntilIdle()
       count += inFlight
-      if (count % 65_536 < inFlight) for (const { node, storage } of trio.nodes) storage.compactTo(node.commit)
+      if (count % 65_536 < inFlight) for (const { node, storage } of group.nodes) storage.compactTo(node.commit)
     }
   }
   run(cpuMs() + 500)
-  const started = cpuMs()
-  const before = leader.commit
-  run(started + seconds * 1000)
-  const elapsed = (cpuMs() - started) / 1000
-  const rate = Math.round((leader.commit - before) / elapsed)
+  const startCpuMs = cpuMs()
+  const commitBefore = leader.commit
+  run(startCpuMs + seconds * 1000)
+  const elapsedSeconds = (cpuMs() - startCpuMs) / 1000
+  const rate = Math.round((leader.commit - commitBefore) / elapsedSeconds)
   console.log(
     `proposals, ${String(inFlight).padStart(3)} in flight: ${rate.toLocaleString('en')} committed entries per second of one core, all three nodes on it`,
   )
 }
 
-function benchIdle(groups: number, quiesceAfterTicks: number): void {
-  const trios = Array.from({ length: groups }, () => new ThreeNodeGroup({ quiesceAfterTicks }))
-  for (let i = 0; i < 30; i++) for (const trio of trios) trio.tick()
+function benchIdle(groupCount: number, quiesceAfterTicks: number): void {
+  const idleGroups = Array.from({ length: groupCount }, () => new ThreeNodeGroup({ quiesceAfterTicks }))
+  for (let i = 0; i < 30; i++) for (const group of idleGroups) group.tick()
   const rounds = 20
   const heapBefore = process.memoryUsage().heapUsed
-  const started = cpuMs()
-  for (let i = 0; i < rounds; i++) for (const trio of trios) trio.tick()
-  const tickMs = (cpuMs() - started) / rounds
+  const startCpuMs = cpuMs()
+  for (let i = 0; i < rounds; i++) for (const group of idleGroups) group.tick()
+  const tickMs = (cpuMs() - startCpuMs) / rounds
   const tickMsPerNode = tickMs / 3
-  const heapGrowthBytes = (process.memoryUsage().heapUsed - heapBefore) / rounds / groups / 3
+  const heapGrowthBytes = (process.memoryUsage().heapUsed - heapBefore) / rounds / groupCount / 3
   const name = quiesceAfterTicks === 0 ? 'each heartbeat built, delivered and answered' : 'silent'
   console.log(
-    `${groups.toLocaleString('en')} idle groups, ${name}: ${tickMsPerNode.toFixed(2)} ms of a core per node and tick, ` +
+    `${groupCount.toLocaleString('en')} idle groups, ${name}: ${tickMsPerNode.toFixed(2)} ms of a core per node and tick, ` +
       `${tickMsPerNode.toFixed(2)} % at 100 ms ticks, ${Math.max(0, Math.round(heapGrowthBytes))} bytes allocated per group and tick`,
   )
 }

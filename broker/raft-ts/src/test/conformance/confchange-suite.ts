@@ -11,7 +11,7 @@ import { Tracker } from '../../core/tracker.ts'
 import { argOf, type Directive } from './datadriven.ts'
 import { describeConfig, describeProgress } from './describe.ts'
 
-const ERRORS: Record<MembershipError, string> = {
+const ETCD_ERROR_TEXTS: Record<MembershipError, string> = {
   'already-joint': 'config is already joint',
   'not-joint': "can't leave a non-joint config",
   'no-voters': "can't make a zero-voter config joint",
@@ -20,12 +20,15 @@ const ERRORS: Record<MembershipError, string> = {
   'all-voters-removed': 'removed all voters',
 }
 
-const KINDS = { v: 'add-voter', l: 'add-learner', r: 'remove', u: 'update' } as const
+const STEP_KINDS = { v: 'add-voter', l: 'add-learner', r: 'remove', u: 'update' } as const
 
 /** Parses steps such as `v1 l2 r3 u4`. Steps with node id 0 are ignored, as the scripts expect. */
 export function parseSteps(text: string): ConfChangeStep[] {
   const words = text.split(/\s+/).filter((word) => word !== '')
-  const steps = words.map((word) => ({ kind: KINDS[word[0] as keyof typeof KINDS], id: Number(word.slice(1)) }))
+  const steps = words.map((word) => ({
+    kind: STEP_KINDS[word[0] as keyof typeof STEP_KINDS],
+    id: Number(word.slice(1)),
+  }))
   return steps.filter((step) => step.id !== 0)
 }
 
@@ -42,7 +45,7 @@ export class ConfChangeSuite {
     const result = this.#apply(directive, this.#tracker.confState)
     const probeFrom = Math.max(this.#lastIndex, 1) - 1
     this.#lastIndex++
-    if (result.kind === 'refused') return ERRORS[result.reason]
+    if (result.kind === 'refused') return ETCD_ERROR_TEXTS[result.reason]
     this.#tracker.configure(result.confState, result.fresh, probeFrom)
     const lines = this.#tracker.members.map((peer) => `${peer.id}: ${describeProgress(peer)}`)
     return [describeConfig(this.#tracker.confState), ...lines].join('\n')

@@ -29,7 +29,7 @@ export function parseScript(text: string): Directive[] {
       lineIndex++
       continue
     }
-    const start = lineIndex + 1
+    const startLineNumber = lineIndex + 1
     while (line.endsWith('\\')) {
       lineIndex++
       line = `${line.slice(0, -1)} ${lines[lineIndex]!.trim()}`
@@ -47,12 +47,18 @@ export function parseScript(text: string): Directive[] {
       lineIndex++
     }
     const { command, args } = parseCommand(line)
-    directives.push({ line: start, command, args, input: input.join('\n').trim(), expected: expected.join('\n') })
+    directives.push({
+      line: startLineNumber,
+      command,
+      args,
+      input: input.join('\n').trim(),
+      expected: expected.join('\n'),
+    })
   }
   return directives
 }
 
-/** Splits a command line into its words and lists. */
+/** Splits a command line into the command and its arguments. Whitespace inside parentheses does not split. */
 export function parseCommand(line: string): { command: string; args: CommandArg[] } {
   const words: string[] = []
   let word = ''

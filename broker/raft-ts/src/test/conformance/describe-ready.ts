@@ -1,4 +1,4 @@
-/** Formats a Ready as etcd/raft's scripts print it. */
+/** Formats a Ready (a Raft node's pending output) as etcd/raft's test scripts print it. */
 import type { Message } from '../../core/messages.ts'
 import type { Ready } from '../../core/ready.ts'
 import {

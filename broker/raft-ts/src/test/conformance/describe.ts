@@ -1,6 +1,6 @@
 /**
- * Formats raft-ts's messages, entries and states as etcd/raft's scripts print them. Every entry in the scripts has
- * length 1, so its end position equals its etcd log index.
+ * Formats raft-ts's messages, entries and states as etcd/raft's test scripts print them. Every entry in the scripts
+ * has length 1, so its end position equals its etcd log index.
  */
 import type { ConfChange, ConfState } from '../../core/conf-change.ts'
 import type { Entry } from '../../core/entry.ts'

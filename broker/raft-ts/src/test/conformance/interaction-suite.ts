@@ -11,7 +11,7 @@ import { isVoter } from '../../core/membership.ts'
 import type { Message } from '../../core/messages.ts'
 import { propose, proposeConfChange } from '../../core/proposals.ts'
 import type { Ready } from '../../core/ready.ts'
-import { applied, markStored } from '../../core/ready-builder.ts'
+import { markApplied, markStored } from '../../core/ready-builder.ts'
 import type { ProposeResult } from '../../core/results.ts'
 import { step } from '../../core/step.ts'
 import { tick } from '../../core/tick.ts'
@@ -42,7 +42,7 @@ interface Delivery {
   readonly local: boolean
   readonly type: string
   readonly text: string
-  /** Delivers it to the node and returns an error message, or null on success. */
+  /** Performs the delivery and returns an error message, or null on success. */
   deliver(): string | null
 }
 
@@ -61,7 +61,7 @@ export class InteractionSuite {
         error ??= this.#handle(command, args, '')
       }
     }
-    if (error !== null && this.#output.quiet) return error
+    if (error !== null && this.#output.isQuiet) return error
     if (error !== null) this.#output.write(error)
     return this.#output.text === '' ? 'ok' : this.#output.text
   }
@@ -83,7 +83,7 @@ export class InteractionSuite {
       case 'process-apply-thread':
         return this.#forEachNode(args, 'processing apply thread', (node) => this.#processApply(node))
       case 'raft-state':
-        return this.#showState()
+        return this.#printState()
       case 'transfer-leadership': {
         const from = this.#node(argOf(args, 'from')![0]!)
         transferLeadership(from.raft, Number(argOf(args, 'to')![0]))
@@ -106,9 +106,9 @@ export class InteractionSuite {
         return this.#proposeConfChange(node, args, input)
       case 'compact':
         node.storage.compactTo(Number(args[1]!.key))
-        return this.#showLog(node)
+        return this.#printLog(node)
       case 'raft-log':
-        return this.#showLog(node)
+        return this.#printLog(node)
       case 'status':
         for (const peer of raft.role === 'leader' ? raft.tracker.members : []) {
           this.#output.line(`${peer.id}: ${describeProgress(peer)}`)
@@ -165,7 +165,7 @@ export class InteractionSuite {
     return proposalError(propose(node.raft, { length: 1, bytes: 0, data: '' }))
   }
 
-  #showState(): null {
+  #printState(): null {
     for (const { id, raft } of this.#nodes) {
       const voter = isVoter(raft.confState, id) ? '(Voter)' : '(Non-Voter)'
       this.#output.line(
@@ -175,7 +175,7 @@ export class InteractionSuite {
     return null
   }
 
-  #showLog(node: ScriptNode): null {
+  #printLog(node: ScriptNode): null {
     const { storage } = node
     const [start, end] = [storage.startPosition(), storage.endPosition()]
     if (start === end) {
@@ -282,7 +282,7 @@ export class InteractionSuite {
     this.#output.line('Responses:')
     this.#output.line(text)
     const deliver = (): null => {
-      applied(node.raft, entries[entries.length - 1]!.end)
+      markApplied(node.raft, entries[entries.length - 1]!.end)
       return null
     }
     this.#queue.push({ to: node.id, local: true, type: 'MsgStorageApplyResp', text, deliver })
@@ -326,7 +326,7 @@ export class InteractionSuite {
   }
 
   #stabilizeOnce(nodes: readonly ScriptNode[]): boolean {
-    let worked = false
+    let didWork = false
     const runPhase = (
       hasWork: (node: ScriptNode) => boolean,
       title: string,
@@ -336,7 +336,7 @@ export class InteractionSuite {
         if (!hasWork(node)) continue
         this.#output.line(`> ${node.id} ${title}`)
         this.#output.indent(() => work(node))
-        worked = true
+        didWork = true
       }
     }
     runPhase(
@@ -363,7 +363,7 @@ export class InteractionSuite {
         while (node.applyWork.length > 0) this.#processApply(node)
       },
     )
-    return worked
+    return didWork
   }
 }
 
@@ -375,12 +375,15 @@ function responsesToPeers(node: ScriptNode, ready: Ready<string>): Message<strin
   return (ready.persist?.responses ?? []).filter((message) => message.to !== node.id)
 }
 
-/** Emulates etcd's `Advance`: delivers the node's responses to itself, then reports the stored and applied entries. */
+/**
+ * Emulates etcd's `Advance`: delivers the responses that the node addressed to itself, then reports the stored and
+ * applied entries.
+ */
 function advance(node: ScriptNode, ready: Ready<string>): void {
   if (ready.persist !== null) {
     node.builder.release()
     for (const message of ready.persist.responses) if (message.to === node.id) step(node.raft, message)
     markStored(node.raft, ready.persist)
   }
-  if (ready.committed !== null) applied(node.raft, ready.committed.to)
+  if (ready.committed !== null) markApplied(node.raft, ready.committed.to)
 }

@@ -1,4 +1,7 @@
-/** `npm run conformance [name]`: runs etcd/raft's scripts against raft-ts and prints both scores. */
+/**
+ * `npm run conformance [name]`: runs etcd/raft's test scripts against raft-ts and prints two scores. `strict` counts
+ * the script commands whose output matches exactly, and `semantic` those that match if log lines are ignored.
+ */
 import { runScripts, scriptsDirectory } from './score.ts'
 
 const directory = scriptsDirectory()

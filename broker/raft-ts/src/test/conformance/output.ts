@@ -1,4 +1,4 @@
-/** Collects the output of a script's commands: text, indented blocks, and log lines at the enabled level. */
+/** Collects the output of a conformance test script: text, indented blocks, and log lines at the enabled level. */
 import { LEVELS, type LogLine } from './render-trace.ts'
 
 /** A buffer with a log level; at level `none` nothing is kept. */
@@ -7,7 +7,7 @@ export class Output {
   /** The lowest enabled log level, as an index into `LEVELS`. */
   level = 0
 
-  get quiet(): boolean {
+  get isQuiet(): boolean {
     return this.level === LEVELS.length - 1
   }
 
@@ -21,7 +21,7 @@ export class Output {
   }
 
   write(text: string): void {
-    if (!this.quiet) this.text += text
+    if (!this.isQuiet) this.text += text
   }
 
   line(text: string): void {

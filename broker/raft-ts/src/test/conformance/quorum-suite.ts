@@ -14,13 +14,13 @@ export function runQuorum(directive: Directive): string {
   const voters = [...new Set([...ids, ...outgoing])]
   const values = argOf(directive.args, directive.command === 'vote' ? 'votes' : 'idx') ?? []
   if (values.length !== voters.length) {
-    const shown = values.map((value) =>
+    const shownValues = values.map((value) =>
       directive.command === 'vote' ? 'nyz'.indexOf(value) + 1 : value.replace('_', '0'),
     )
     return `error: mismatched input (explicit or _) for voters map[${voters
       .sort((a, b) => a - b)
       .map((id) => `${id}:{}`)
-      .join(' ')}]: [${shown.join(' ')}]`
+      .join(' ')}]: [${shownValues.join(' ')}]`
   }
   const valueByVoter = new Map<NodeId, string>()
   voters.forEach((id, i) => {
@@ -39,15 +39,15 @@ function runVote(ids: NodeId[], outgoing: NodeId[] | null, valueByVoter: Map<Nod
 }
 
 function runCommitted(ids: NodeId[], outgoing: NodeId[], valueByVoter: Map<NodeId, string>): string {
-  const reached = (voters: NodeId[]): number =>
+  const majorityPosition = (voters: NodeId[]): number =>
     reachedByMajority([...new Set(voters)].map((id) => Number(valueByVoter.get(id) ?? 0)))
-  const position = Math.min(reached(ids), reached(outgoing))
+  const position = Math.min(majorityPosition(ids), majorityPosition(outgoing))
   if (position !== bruteForceCommit(new Set(ids), new Set(outgoing), valueByVoter)) return 'differs from counting'
-  const all = [...new Set([...ids, ...outgoing])].sort((a, b) => a - b)
-  return `${renderChart(all, valueByVoter)}${position === Number.POSITIVE_INFINITY ? '∞' : position}`
+  const allVoterIds = [...new Set([...ids, ...outgoing])].sort((a, b) => a - b)
+  return `${renderChart(allVoterIds, valueByVoter)}${position === Number.POSITIVE_INFINITY ? '∞' : position}`
 }
 
-/** Computes the commit position by brute force: the greatest position that enough voters of each half have reached. */
+/** Computes the commit position by brute force: the highest position that a majority of each voter set has reached. */
 function bruteForceCommit(ids: Set<NodeId>, outgoing: Set<NodeId>, valueByVoter: Map<NodeId, string>): number {
   const majorityPosition = (voters: Set<NodeId>): number => {
     if (voters.size === 0) return Number.POSITIVE_INFINITY

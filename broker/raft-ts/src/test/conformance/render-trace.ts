@@ -1,4 +1,7 @@
-/** Renders raft-ts's trace events as the log lines that etcd/raft's scripts expect. Only the strict score uses them. */
+/**
+ * Renders raft-ts's trace events as the log lines that etcd/raft's test scripts expect. Only the strict conformance
+ * score compares log lines.
+ */
 import type { NodeId } from '../../core/ids.ts'
 import type { Raft } from '../../core/raft.ts'
 import type { TraceEvent } from '../../core/trace.ts'

@@ -1,6 +1,7 @@
 /**
- * Runs the conformance scripts and scores the output. The *semantic* score ignores log lines, which are specific to
- * etcd; the *strict* score compares every byte.
+ * Runs etcd/raft's test scripts against this implementation and scores the output. A directive is one command of a
+ * script with its expected output. The *semantic* score ignores log lines, which are specific to etcd; the *strict*
+ * score compares every byte.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
@@ -53,7 +54,7 @@ export function runScripts(directory: string, filter = '', onInexact: (failure: 
         const actual = runCatchingErrors(run, directive)
         if (trimmed(actual) === trimmed(directive.expected)) strict++
         else onInexact({ ...directive, script: `${suiteName}/${file}`, actual })
-        if (withoutLog(actual) === withoutLog(directive.expected)) semantic++
+        if (withoutLogLines(actual) === withoutLogLines(directive.expected)) semantic++
         else failures.push({ ...directive, script: `${suiteName}/${basename(file)}`, actual })
       }
     }
@@ -80,7 +81,7 @@ function createSuiteRunner(suiteName: string): (directive: Directive) => string 
 }
 
 /** Drops log lines, so that an output of only log lines equals "ok". */
-function withoutLog(text: string): string {
+function withoutLogLines(text: string): string {
   const lines = text.split('\n').filter((line) => !/^\s*(DEBUG|INFO|WARN|ERROR) /.test(line))
   const rest = trimmed(lines.join('\n'))
   return rest === '' ? 'ok' : rest

@@ -1,6 +1,7 @@
 /**
- * One node of an interaction script: the core with its storage, driven the way etcd's harness drives its RawNode,
- * either synchronously (a Ready is stored and applied immediately) or with separate append and apply work.
+ * One Raft node, with its storage, in an interaction test script of etcd/raft. It is driven as etcd's harness drives
+ * its RawNode. In synchronous mode, each Ready is stored and applied immediately. In asynchronous mode, storage writes
+ * and committed entries are queued in `appendWork` and `applyWork`.
  */
 import type { ConfState } from '../../core/conf-change.ts'
 import { applyConfChange } from '../../core/configuration.ts'
@@ -16,6 +17,7 @@ import { MemoryStorage } from '../../memory-storage.ts'
 
 /** Storage whose newest snapshot is always the state machine's present state, as in etcd's harness. */
 class ScriptStorage extends MemoryStorage<string> {
+  /** The successive states of the state machine, oldest first. */
   history: Snapshot[] = []
 
   override snapshot(): Snapshot {
@@ -28,7 +30,7 @@ class ScriptStorage extends MemoryStorage<string> {
   }
 }
 
-/** A node with the state machine "append every payload to a string". */
+/** A node whose state machine appends every payload to a string. */
 export class ScriptNode {
   readonly id: number
   readonly async: boolean

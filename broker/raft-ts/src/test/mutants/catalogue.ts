@@ -1,4 +1,4 @@
-/** All mutants of raft-ts. */
+/** All mutants of raft-ts: deliberately injected bugs that the tests must detect. */
 import { ELECTION_MUTANTS } from './election-mutants.ts'
 import { LOG_MUTANTS } from './log-mutants.ts'
 import { MEMBERSHIP_MUTANTS } from './membership-mutants.ts'

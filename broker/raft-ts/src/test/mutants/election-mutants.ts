@@ -1,4 +1,7 @@
-/** Mutants of elections, terms and votes. */
+/**
+ * Mutants (deliberate bugs for mutation testing) in elections, terms and votes. Each has a name, the origin of the bug,
+ * a file, the text to find and its replacement. `focus` holds simulator options that make the bug likely to show.
+ */
 import { type Mutant, plant } from './mutant.ts'
 
 export const ELECTION_MUTANTS: readonly Mutant[] = [
@@ -28,8 +31,8 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     'asks-for-votes-with-an-unflushed-log',
     'found here while the simulator was written',
     'core/election.ts',
-    "const held = kind !== 'pre-vote' && (!raft.log.unstable.empty || raft.mayForget())",
-    'const held = false',
+    "const mustWaitForPersist = kind !== 'pre-vote' && (!raft.log.unstable.empty || raft.mayForget())",
+    'const mustWaitForPersist = false',
   ),
   plant(
     'vote-kept-in-a-new-term',
@@ -177,7 +180,11 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
       { file: 'core/step.ts', find: "type === 'heartbeat' || type === 'quiesce')", replace: "type === 'heartbeat')" },
       // This guard makes a woken leader send heartbeats, which would mask the edit above, so it is removed too.
       // Removing only the guard violates no invariant.
-      { file: 'core/quiescence.ts', find: 'peer.heardAt <= raft.wokenAt && end <= raft.wokenEnd', replace: 'false' },
+      {
+        file: 'core/quiescence.ts',
+        find: 'peer.lastHeardTick <= raft.wokenAt && end <= raft.wokenEnd',
+        replace: 'false',
+      },
     ],
     focus: { heartbeatTicks: 3, electionTicks: 20, raft: { preVote: false, checkQuorum: true, quiesceAfterTicks: 3 } },
   },
@@ -217,7 +224,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
         find: 'if (peer.match !== end || peer.state',
         replace: 'if (peer.state',
       },
-      { file: 'core/follower.ts', find: '  if (!same || !log', replace: '  if (same === !same || !log' },
+      { file: 'core/follower.ts', find: '    !isSameLog ||\n', replace: '' },
     ],
     focus: { heartbeatTicks: 3, electionTicks: 10, raft: { quiesceAfterTicks: 3 } },
   },

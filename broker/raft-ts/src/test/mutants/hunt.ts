@@ -1,13 +1,16 @@
-/** Runs in a child process with a mutant applied: simulates seeds until one violates an invariant. */
+/**
+ * The child process of a mutation test. It runs with one mutant (a deliberate bug) applied, and simulates seed after
+ * seed until an invariant is violated.
+ */
 import { drawOptions, huntSeeds, simulate } from '../../testing/index.ts'
 import type { Focus } from './mutant.ts'
 
-const focus = JSON.parse(process.argv[2]!) as Focus
+const fixedOptions = JSON.parse(process.argv[2]!) as Focus
 
 await huntSeeds(async (seed) => {
-  const drawn = drawOptions(seed)
+  const seedOptions = drawOptions(seed)
   try {
-    return simulate({ ...drawn, ...focus, raft: { ...drawn.raft, ...focus.raft } }).violation
+    return simulate({ ...seedOptions, ...fixedOptions, raft: { ...seedOptions.raft, ...fixedOptions.raft } }).violation
   } catch (error) {
     return { invariant: 'exception', message: String(error) }
   }

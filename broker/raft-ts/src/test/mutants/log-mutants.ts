@@ -1,4 +1,9 @@
-/** Mutants of the log: appending, truncating, confirming and committing entries. */
+/**
+ * Mutants (deliberate bugs for mutation testing) in the code that appends, truncates, confirms and commits entries.
+ *
+ * The arguments of `plant` are: name, source of the bug, file, text to find, and replacement. `focus` holds simulator
+ * options that are fixed for a mutant.
+ */
 import { type Mutant, plant } from './mutant.ts'
 
 export const LOG_MUTANTS: readonly Mutant[] = [
@@ -6,8 +11,8 @@ export const LOG_MUTANTS: readonly Mutant[] = [
     'commits-an-older-term-by-counting',
     'Raft figure 8, §5.4.2',
     'core/replication.ts',
-    '  if (reached <= raft.termStart || reached',
-    '  if (reached',
+    '  if (majorityPosition <= raft.termStart || majorityPosition',
+    '  if (majorityPosition',
   ),
   plant(
     'leader-counts-itself-before-its-write-is-durable',
@@ -125,15 +130,15 @@ export const LOG_MUTANTS: readonly Mutant[] = [
     'whole-window-again-after-each-setback',
     'found here by the simulator',
     'core/progress.ts',
-    "if (this.state === 'replicate') this.inflights.narrow()",
-    "if (this.state === 'replicate') this.inflights.widen()",
+    "if (this.state === 'replicate') this.inflights.resetWindowToOne()",
+    "if (this.state === 'replicate') this.inflights.openFullWindow()",
   ),
   plant(
     'known-match-rounded-down-to-a-known-boundary',
     'found here by the simulator',
     'core/leader.ts',
-    'if (bounded >= peer.match) probe = Math.max(probe, peer.match)',
-    'if (bounded < 0) probe = Math.max(probe, peer.match)',
+    'if (clampedHint >= peer.match) probePosition = Math.max(probePosition, peer.match)',
+    'if (clampedHint < 0) probePosition = Math.max(probePosition, peer.match)',
   ),
   plant(
     'boundary-of-a-sent-message-forgotten',
@@ -146,8 +151,8 @@ export const LOG_MUTANTS: readonly Mutant[] = [
     'append-that-begins-below-the-commit-position-is-dropped',
     'found here by the simulator, with a storage that does not know every boundary',
     'core/follower.ts',
-    'if (rest.length > 0 && rest[0]!.base === log.committed) {',
-    'if (rest.length > 0 && rest[0]!.base < log.committed) {',
+    'if (uncommitted.length > 0 && uncommitted[0]!.base === log.committed) {',
+    'if (uncommitted.length > 0 && uncommitted[0]!.base < log.committed) {',
   ),
   plant(
     'uncommitted-bytes-never-freed',

@@ -1,4 +1,7 @@
-/** `npm run mutants`: applies each mutant in turn and prints which invariant catches it. */
+/**
+ * `npm run mutants`: applies each mutant (a deliberate bug) in turn and prints which invariant catches it. A "hunt" is
+ * the search for a simulation seed that detects a mutant.
+ */
 import { runHuntCommand } from '../../testing/index.ts'
 import { MUTANT_HUNT } from './mutant-hunt.ts'
 

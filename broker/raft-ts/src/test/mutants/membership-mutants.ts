@@ -1,4 +1,7 @@
-/** Mutants of membership changes, snapshots and reads. */
+/**
+ * Mutants (deliberate bugs that the simulator must catch) in membership changes, snapshots and reads. A mutant's
+ * `focus` overrides the simulator's random options, for a bug that shows only in a corner case.
+ */
 import { type Mutant, plant } from './mutant.ts'
 
 export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
@@ -26,15 +29,15 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     'joint-commit-asks-one-half-only',
     'dissertation 4.3',
     'core/tracker.ts',
-    'const incoming = reachedByMajority(this.#matches(this.#incoming))\n    if (this.#outgoing.length === 0) return incoming',
-    'const incoming = reachedByMajority(this.#matches(this.#incoming))\n    if (this.#outgoing.length >= 0) return incoming',
+    'const incoming = reachedByMajority(this.#matchPositions(this.#incoming))\n    if (this.#outgoing.length === 0) return incoming',
+    'const incoming = reachedByMajority(this.#matchPositions(this.#incoming))\n    if (this.#outgoing.length >= 0) return incoming',
   ),
   plant(
     'joint-vote-asks-one-half-only',
     'dissertation 4.3',
     'core/quorum.ts',
-    'const second = voteResult(outgoing, votes)',
-    'const second = outgoing.length < 0 ? voteResult(outgoing, votes) : first',
+    'const outgoingResult = voteResult(outgoing, votes)',
+    'const outgoingResult = outgoing.length < 0 ? voteResult(outgoing, votes) : incomingResult',
   ),
   plant(
     'joint-configuration-without-the-outgoing-half',
@@ -133,7 +136,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     'chunk-of-a-state-after-a-gap-is-taken',
     'Raft figure 13, InstallSnapshot 3 to 5',
     'core/snapshot-chunks.ts',
-    "if (chunk.offset > this.#received) return this.#refuse('gap')",
+    "if (chunk.offset > this.#receivedBytes) return this.#refuse('gap')",
     "if (chunk.offset > data.length) return this.#refuse('gap')",
   ),
   plant(
@@ -190,8 +193,8 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     'read-confirmed-by-one-node',
     'dissertation 6.4',
     'core/read-index.ts',
-    'if (read.round === 0 || read.round > confirmed) break',
-    'if (read.round === 0 || confirmed < 0) break',
+    'if (read.round === 0 || read.round > confirmedRound) break',
+    'if (read.round === 0 || confirmedRound < 0) break',
   ),
   plant(
     'read-joins-a-round-that-has-left',

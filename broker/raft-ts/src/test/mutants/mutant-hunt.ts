@@ -1,4 +1,4 @@
-/** The mutation testing setup of raft-ts. */
+/** The mutation testing setup of raft-ts: the mutants (`bugs`), and the simulator script that must catch them. */
 import type { BugHunt } from '../../testing/index.ts'
 import { MUTANTS } from './catalogue.ts'
 import type { Focus } from './mutant.ts'

@@ -1,7 +1,12 @@
-/** Mutants of recovery, which a node runs after it may have lost entries that it acknowledged before an fsync. */
+/**
+ * Mutants (deliberate bugs for mutation testing) in the recovery code. A node runs recovery if it may have lost entries
+ * that it acknowledged before an fsync.
+ *
+ * The arguments of `plant` are: name, source of the bug, file, text to find, replacement, and simulator options.
+ */
 import { type Mutant, plant } from './mutant.ts'
 
-/** Small groups with few faults other than power loss and broken connections. */
+/** The simulator options for these mutants: small groups with few faults other than power loss and broken links. */
 const FOCUS: Mutant['focus'] = {
   memoryAcks: true,
   voterCount: 3,

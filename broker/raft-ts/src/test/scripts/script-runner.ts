@@ -1,5 +1,6 @@
 /**
- * Runs raft-ts's own scripts. Each sends commands to an in-memory group and lists the expected trace.
+ * Runs the test scripts that were written for raft-ts, as opposed to etcd's conformance scripts. Each script sends
+ * commands to an in-memory Raft group and lists the expected trace.
  *
  * Commands for the whole group:
  *

@@ -1,4 +1,7 @@
-/** Mutation testing: applies one mutant at a time and runs a simulator against it in a child process. */
+/**
+ * Mutation testing: applies one mutant at a time and runs a simulator against it in a child process. In the exported
+ * names, a *bug* is a mutant, and a *hunt* is a series of simulator runs that tries to catch it.
+ */
 import { spawn } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
 import { createInterface } from 'node:readline'
@@ -27,7 +30,7 @@ export interface HuntResult {
   readonly detail: string
 }
 
-/** A line of the child's output: the seed that it starts, or the violation that this seed found. */
+/** A line of the child's output: the seed that it is about to run, or the violation that this seed found. */
 interface SeedMessage {
   readonly seed: number
   readonly invariant?: string
@@ -87,7 +90,7 @@ export async function huntBug<Focus>(
   return { bug, invariant, seed, seconds: (Date.now() - startMs) / 1000, detail }
 }
 
-/** Runs seeds from 1 on until one of them violates an invariant, and reports each to the parent process. */
+/** Runs seeds 1, 2, 3, ... until a run violates an invariant. Reports each seed and the violation to the parent. */
 export async function huntSeeds(
   run: (seed: number) => Promise<{ readonly invariant: string; readonly message: string } | null>,
 ): Promise<void> {

@@ -1,6 +1,6 @@
 /**
- * The command that runs every mutant of a catalogue and prints which invariant catches it. Exits with 1 if a mutant
- * survives.
+ * The mutation testing command. It runs the simulator against every mutant (a deliberately introduced bug) of a
+ * catalogue, and prints which invariant catches it. Such a run is called a hunt. Exits with 1 if a mutant survives.
  *
  * Arguments: mutant names (default: all), `--minutes M` (the time limit per mutant), and `--jobs N` (how many mutants
  * run at a time, default 2).
@@ -16,7 +16,7 @@ export interface HuntCommand<Focus> extends BugHunt<Focus> {
 /** Runs the command and sets the exit status of this process. */
 export async function runHuntCommand<Focus>(hunt: HuntCommand<Focus>, argv: readonly string[]): Promise<void> {
   try {
-    const results = await huntAll(hunt, argv)
+    const results = await testMutants(hunt, argv)
     process.exitCode = results.every(({ invariant }) => invariant !== null) ? 0 : 1
   } catch (error) {
     console.error((error as Error).message)
@@ -24,13 +24,13 @@ export async function runHuntCommand<Focus>(hunt: HuntCommand<Focus>, argv: read
   }
 }
 
-async function huntAll<Focus>(hunt: HuntCommand<Focus>, argv: readonly string[]): Promise<readonly HuntResult[]> {
-  const text = { type: 'string' } as const
-  const flag = { type: 'boolean', default: false } as const
+async function testMutants<Focus>(hunt: HuntCommand<Focus>, argv: readonly string[]): Promise<readonly HuntResult[]> {
+  const stringOption = { type: 'string' } as const
+  const booleanOption = { type: 'boolean', default: false } as const
   const { values, positionals: names } = parseArgs({
     args: argv.filter((each) => each !== '--'),
     // `--broker` is accepted and ignored: `deploy/bootstrap.mjs` uses it to select the simulator.
-    options: { minutes: text, jobs: text, broker: flag },
+    options: { minutes: stringOption, jobs: stringOption, broker: booleanOption },
     allowPositionals: true,
   })
   const minutes = parsePositive('--minutes', values.minutes ?? String(hunt.minutes))

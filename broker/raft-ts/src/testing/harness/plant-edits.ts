@@ -1,6 +1,6 @@
 /**
- * Preloaded with `node --import`: applies the mutant in {@link PLANTED_BUG} to the sources as they are loaded. Throws
- * if a file to be changed no longer contains the expected text.
+ * Preloaded with `node --import`: applies a mutant (a deliberate bug, for mutation testing) to the sources as they are
+ * loaded. Throws if a file to be changed no longer contains the expected text.
  */
 import { registerHooks } from 'node:module'
 import { applyEdit, type PlantedBug } from './planted-bug.ts'

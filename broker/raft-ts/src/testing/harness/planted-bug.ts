@@ -1,8 +1,8 @@
-/** A mutant: edits of the source text that introduce a bug. */
+/** Defines mutants for mutation testing. A mutant is a set of source text edits that plant a deliberate bug. */
 
 /** One replacement; `find` occurs exactly once in the file. */
 export interface Edit {
-  /** Path relative to the catalogue's source directory. */
+  /** Path relative to the source directory that is being mutated. */
   readonly file: string
   readonly find: string
   readonly replace: string
@@ -30,9 +30,9 @@ export function plant<Focus>(
   return { name, source, edits: [{ file, find, replace }], focus }
 }
 
-/** Applies an edit. Throws unless `edit.find` occurs exactly once, which detects changes of the source. */
-export function applyEdit(source: string, edit: Edit, bug: string): string {
-  const count = source.split(edit.find).length - 1
-  if (count !== 1) throw new Error(`${bug}: found ${count} times in ${edit.file}: ${edit.find}`)
-  return source.replace(edit.find, () => edit.replace)
+/** Applies an edit. Throws unless `edit.find` occurs exactly once, so that an outdated mutant is noticed. */
+export function applyEdit(sourceText: string, edit: Edit, mutantName: string): string {
+  const count = sourceText.split(edit.find).length - 1
+  if (count !== 1) throw new Error(`${mutantName}: found ${count} times in ${edit.file}: ${edit.find}`)
+  return sourceText.replace(edit.find, () => edit.replace)
 }

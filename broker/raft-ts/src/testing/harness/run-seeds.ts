@@ -27,7 +27,7 @@ export interface SeedArguments {
   readonly minutes: number
   /** Print every event. */
   readonly trace: boolean
-  /** Run every seed twice and compare the hashes. */
+  /** Run every seed twice and compare the hashes of the traces, to check that the simulation is deterministic. */
   readonly twice: boolean
 }
 

@@ -1,4 +1,4 @@
-/** The tests of a simulation: a fixed set of seeds, regression seeds, and seeds from `TEST_SEED`. */
+/** Defines the tests that run a simulation with fixed seeds, regression seeds, and seeds starting at `TEST_SEED`. */
 import { test } from 'node:test'
 import { testSeedRange } from '@stratalog/test-support'
 

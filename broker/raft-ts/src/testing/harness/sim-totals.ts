@@ -15,7 +15,7 @@ export interface SeedReport {
   readonly elections: number
   /** How often each kind of fault occurred. */
   readonly faults: ReadonlyMap<string, number>
-  /** How long the healed cluster took to recover; null when it could not. */
+  /** How long the cluster took to recover after all faults had ended; null if it could not recover. */
   readonly recoveryMs: number | null
   readonly violation: Error | null
 }

@@ -1,9 +1,9 @@
-/** Simulated clients that propose and read, at leaders and at other nodes. */
+/** Simulated clients that send proposals and read requests, both to leaders and to other nodes. */
 import type { Cluster } from './cluster.ts'
 import { Random } from './random.ts'
 import type { SimNode } from './sim-node.ts'
 
-/** Proposes and reads on its own schedule until stopped. */
+/** Sends proposals and read requests at random intervals until it is stopped. */
 export class Clients {
   readonly #cluster: Cluster
   readonly #random: Random
@@ -48,8 +48,8 @@ export class Clients {
     const payload = this.#nextPayload++
     const length = this.#random.between(1, spanMax)
     const bytes = Math.max(minBytes, this.#random.between(0, payloadMaxBytes))
-    this.#cluster.input(node, (raw) => {
-      const result = raw.propose({ length, bytes, data: payload })
+    this.#cluster.input(node, (rawNode) => {
+      const result = rawNode.propose({ length, bytes, data: payload })
       if (result.kind !== 'accepted') return
       node.proposals.push({ end: result.end, term: result.term, payload })
       this.#cluster.logEvent(
@@ -72,10 +72,11 @@ export class Clients {
 
   #read(node: SimNode): void {
     const { reads, ledger } = this.#cluster
-    const context = this.#nextReadId++
-    reads.set(context, ledger.committedEnd)
-    this.#cluster.input(node, (raw) => {
-      if (raw.readIndex(context).kind !== 'pending') reads.delete(context)
+    const readId = this.#nextReadId++
+    // Records the committed end at the time of the request, to check the read's result against it.
+    reads.set(readId, ledger.committedEnd)
+    this.#cluster.input(node, (rawNode) => {
+      if (rawNode.readIndex(readId).kind !== 'pending') reads.delete(readId)
     })
   }
 

@@ -15,7 +15,7 @@ import type { Snapshot } from '../../core/storage.ts'
 import { MemoryStorage } from '../../memory-storage.ts'
 import { RawNode } from '../../raw-node.ts'
 import { linearizableRead } from './invariants/commits.ts'
-import { configurationsAgree, showConf } from './invariants/membership.ts'
+import { configurationsAgree, formatConfState } from './invariants/membership.ts'
 import { Ledger } from './ledger.ts'
 import { Observer } from './observer.ts'
 import { Random } from './random.ts'
@@ -49,11 +49,13 @@ export class Cluster {
   readonly random: Random
   readonly network: SimNetwork
   readonly nodes: Map<NodeId, SimNode> = new Map()
+  /** The group's global history (leaders, votes and entries), against which invariants are checked. */
   readonly ledger: Ledger = new Ledger()
   readonly observer: Observer
   readonly hash: TraceHash = new TraceHash()
   /** Reads in flight: maps each read's id to the end of the committed log at the time of the request. */
   readonly reads: Map<number, number> = new Map()
+  /** The number of completed reads. */
   readCount = 0
   /** True once all faults have ended: disks are fast and nothing is delayed. */
   healed = false
@@ -123,11 +125,11 @@ export class Cluster {
     const storage = new SimStorage({
       log,
       snapshot: () => this.#makeSnapshot(node, log),
-      mustLoad: () => this.#mustLoad(node),
+      mustLoad: () => this.#maybeDelayRead(node),
       coarse: this.options.coarseBoundaries,
     })
     node.storage = storage
-    this.#guard(() => {
+    this.#withInvariantReporting(() => {
       node.raw = new RawNode<number>({
         ...this.options.raft,
         id: node.id,
@@ -138,8 +140,10 @@ export class Cluster {
         random: () => this.#faultRandom.next(),
         mayStand: () => !this.#electionRandom.chance(this.options.heldBack),
         applied: node.app.position,
-        // Recovery never times out, so everything that is committed must survive.
-        ...(this.options.memoryAcks ? { mayForget: () => node.disk.mayForget, recoveryTicks: 1e9 } : {}),
+        // The huge `recoveryTicks` means that recovery never times out, so that no committed entry may ever be lost.
+        ...(this.options.memoryAcks
+          ? { mayForget: () => node.disk.hasAcknowledgedUnsyncedEntries, recoveryTicks: 1e9 }
+          : {}),
       })
     })
     storage.start()
@@ -164,10 +168,10 @@ export class Cluster {
     // Resume at the applied position only if the stored configuration and commit position are consistent with it.
     const canResumeAtApplied =
       this.options.rememberApplied && position > start && position <= commit && confPosition === node.app.confPosition
-    const at = canResumeAtApplied ? position : start
+    const resumePosition = canResumeAtApplied ? position : start
     node.app = {
-      position: at,
-      hash: this.ledger.committedAt(at)?.hash ?? 0,
+      position: resumePosition,
+      hash: this.ledger.committedAt(resumePosition)?.hash ?? 0,
       confState,
       confPosition: confPosition ?? 0,
     }
@@ -178,7 +182,7 @@ export class Cluster {
   }
 
   /** Decides at random whether a read of entries returns `pending`. If so, schedules the end of the load. */
-  #mustLoad(node: SimNode): boolean {
+  #maybeDelayRead(node: SimNode): boolean {
     if (this.healed || !this.#faultRandom.chance(this.options.coldReads)) return false
     this.after(node, this.#faultRandom.between(1, 50), () => {
       node.storage!.markLoaded()
@@ -221,20 +225,20 @@ export class Cluster {
     if (isQuiescent) this.observer.onQuiescentTick(node)
   }
 
-  /** Gives a node an input, then handles the resulting work. */
+  /** Runs `act`, which passes an input to the node's RawNode, and then handles the resulting work. */
   input(node: SimNode, act: (raw: RawNode<number>) => void): void {
     const { raw } = node
     if (raw === null) return
-    this.#guard(() => {
+    this.#withInvariantReporting(() => {
       act(raw)
       // Check now, before any other event, that the entries a leader commits are on disk.
-      if (raw.isLeader) this.observer.commit(node)
+      if (raw.isLeader) this.observer.checkCommit(node)
       this.processReadys(node)
     })
   }
 
   /** Reports a failed assertion in the core like any other violation. */
-  #guard(act: () => void): void {
+  #withInvariantReporting(act: () => void): void {
     try {
       act()
     } catch (error) {
@@ -250,7 +254,7 @@ export class Cluster {
       this.#handleReady(node, node.raw.ready())
     }
     if (node.raw === null) return
-    this.observer.commit(node)
+    this.observer.checkCommit(node)
     if (node.raw.recovering || !node.disk.durable.isRecovering) return
     this.observer.onRecovered(node)
     node.disk.markRecovered()
@@ -259,7 +263,7 @@ export class Cluster {
   #handleReady(node: SimNode, ready: Ready<number>): void {
     const { observer } = this
     if (ready.persist !== null) this.#persist(node, ready.persist)
-    observer.commit(node)
+    observer.checkCommit(node)
     if (ready.softState !== null) {
       const { role, term, leaderId } = ready.softState
       this.hash.add(term)
@@ -295,7 +299,7 @@ export class Cluster {
   #persist(node: SimNode, request: PersistRequest<number>): void {
     this.observer.beforeWrite(node, request)
     node.disk.submit(request)
-    this.observer.written(node, request)
+    this.observer.onWritten(node, request)
     this.hash.add(node.writtenEnd)
     this.logEvent(node.id, () => {
       const { truncateTo, snapshot, entries, hardState } = request
@@ -371,7 +375,7 @@ export class Cluster {
     const confState = raw.applyConfChange(change, end)
     configurationsAgree(this.ledger, node, confState, Math.max(end, app.confPosition))
     if (end <= app.confPosition) return
-    this.logEvent(node.id, () => `applies the change at ${end}: ${showConf(confState)}`)
+    this.logEvent(node.id, () => `applies the change at ${end}: ${formatConfState(confState)}`)
     this.observer.onConfChange(node, app.confState, confState)
     app.confState = confState
     app.confPosition = end
@@ -380,7 +384,7 @@ export class Cluster {
     // committed up to that position.
     const mayPersist = raw.status().persistedPosition >= end
     if (this.#faultRandom.chance(0.7) && mayPersist) node.disk.durable.saveConfState(confState, end)
-    this.observer.commit(node)
+    this.observer.checkCommit(node)
   }
 
   #readDone(node: SimNode, context: number, position: number): void {

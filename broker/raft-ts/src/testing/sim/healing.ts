@@ -1,5 +1,5 @@
 /**
- * The second phase of a run: all faults end, and the group must recover.
+ * The second phase of a simulation run: all faults end, and the Raft group must recover.
  *
  * Within a bounded time it elects a leader, commits a new proposal, and brings every member's log to the same committed
  * end. A group with quiescence enabled must quiesce, send nothing, and wake when it is needed.
@@ -44,11 +44,11 @@ export class Healing {
     if (this.#cluster.options.restsFirst)
       this.#runUntil('quiesce without new proposals', () => this.#isQuiescedAndCaughtUp())
     this.#runUntil('recover', () => this.#pollRecovery())
-    const tookMs = this.#cluster.timeline.now - startMs
+    const recoveryMs = this.#cluster.timeline.now - startMs
     if (this.#cluster.random.chance(0.5)) this.#checkLeaderRemoval()
     if ((this.#cluster.options.raft.quiesceAfterTicks ?? 0) > 0) this.#checkQuiescence()
     else this.#checkStableLeader()
-    return tookMs
+    return recoveryMs
   }
 
   #clearFaults(): void {
@@ -87,7 +87,7 @@ export class Healing {
     }
   }
 
-  /** Advances time. */
+  /** Runs the simulation for this much virtual time. */
   #advance(durationMs: number): void {
     const { timeline } = this.#cluster
     const until = timeline.now + durationMs
@@ -104,8 +104,8 @@ export class Healing {
     const { confState } = leader.app
     for (const node of this.#cluster.nodes.values()) {
       if (node.wiped || !leader.raw!.status().leaderReady) continue
-      const member = isMember(confState, node.id)
-      if (member || !node.up || node === leader) continue
+      const isStillMember = isMember(confState, node.id)
+      if (isStillMember || !node.up || node === leader) continue
       node.retired = true
       this.#cluster.crash(node)
     }
@@ -123,8 +123,8 @@ export class Healing {
   }
 
   /**
-   * Returns whether the group has a leader, has committed a new proposal, and all members have caught up. Until then,
-   * also makes that proposal and leaves a joint configuration.
+   * Returns whether the group has a leader, has committed a new proposal, and all members have caught up. As a side
+   * effect, it submits that proposal and makes the leader leave a joint configuration.
    */
   #pollRecovery(): boolean {
     const leader = this.#operator.leader()
@@ -167,8 +167,8 @@ export class Healing {
   #checkLeaderRemoval(): void {
     const oldLeader = this.#operator.leader()!
     const { voters, votersOutgoing } = oldLeader.app.confState
-    const alive = voters.every((id) => this.#cluster.nodes.get(id)?.wiped === false)
-    if (!alive || voters.length < 3 || votersOutgoing.length > 0) return
+    const areVotersIntact = voters.every((id) => this.#cluster.nodes.get(id)?.wiped === false)
+    if (!areVotersIntact || voters.length < 3 || votersOutgoing.length > 0) return
     const transition = this.#cluster.random.pick(['auto', 'implicit'] as const)
     if (!this.#operator.propose(oldLeader, { transition, steps: [{ kind: 'remove', id: oldLeader.id }] })) return
     this.#requireNewCommit()
@@ -205,7 +205,8 @@ export class Healing {
     if (members.length < voters.length + learners.length) return
     // A learner woken by a delayed message stays awake but sends nothing, because it does not campaign.
     const isQuiet = (): boolean => members.every((node) => !isVoter(leader.app.confState, node.id) || isQuiescent(node))
-    // Delayed messages from before the healing, and messages that crossed the last `quiesce`, may wake the group again.
+    // The group may wake again, because of delayed messages from before the healing, or because of messages that were
+    // in flight when the last `quiesce` message was sent.
     this.#advance(LATE_MAX_MS)
     this.#runUntil('quiesce', isQuiet)
     this.#advance(POLL_INTERVAL_MS)
@@ -276,8 +277,8 @@ export function canRecover(cluster: Cluster): boolean {
   for (const node of cluster.nodes.values()) if (!node.wiped) confStates.push(node.app.confState)
   return confStates.every(({ voters, votersOutgoing }) =>
     [voters, votersOutgoing].every((ids) => {
-      const alive = ids.filter((id) => hasIntactLog(cluster.nodes.get(id)))
-      return ids.length === 0 || alive.length >= majorityOf(ids.length)
+      const intactVoterIds = ids.filter((id) => hasIntactLog(cluster.nodes.get(id)))
+      return ids.length === 0 || intactVoterIds.length >= majorityOf(ids.length)
     }),
   )
 }

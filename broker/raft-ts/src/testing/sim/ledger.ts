@@ -15,14 +15,14 @@ export interface KnownEntry {
   readonly prevTerm: Term
 }
 
-/** The committed log at a boundary: the entry that ends there and a hash of everything up to it. */
+/** A point in the committed log between two entries: the entry that ends there, and a hash of the log up to there. */
 export interface CommittedPoint {
   readonly entry: Entry<number> | null
   readonly term: Term
   readonly hash: number
 }
 
-/** The end of what a leader of `term` has committed. */
+/** The position up to which the leader of `term` has committed the log. */
 export interface CommitRecord {
   readonly term: Term
   readonly end: Position
@@ -43,7 +43,7 @@ export class Ledger {
   readonly #payloads: Set<number> = new Set()
 
   /** The entry with this end and term, if it was ever in a log. */
-  known(end: Position, term: Term): KnownEntry | undefined {
+  findEntry(end: Position, term: Term): KnownEntry | undefined {
     return this.#entries.get(end)?.find((known) => known.entry.term === term)
   }
 
@@ -95,7 +95,7 @@ export class Ledger {
   }
 }
 
-/** Hash of the state that an application is in after one more entry. */
+/** Extends the hash of an application's state with one more applied entry. */
 export function hashOf(previousHash: number, entry: Entry<number>): number {
   let hash = Math.imul(previousHash ^ entry.base, 0x01000193)
   hash = Math.imul(hash ^ entry.end, 0x01000193)

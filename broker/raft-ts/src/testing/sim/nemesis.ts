@@ -1,5 +1,6 @@
 /**
- * Injects faults one after another, each for a limited time, drawn from the kinds that the seed allows.
+ * Injects faults one after another, each for a limited time. Their kinds are picked at random from those that the
+ * run's seed enables.
  *
  * Invariant: only faults that Raft must survive are injected. A crash loses only unsynced data. A node whose disk is
  * wiped is replaced by a node with a new id.
@@ -62,11 +63,11 @@ export class Nemesis {
       case 'compaction':
         return this.#injectNodeFault(kind)
       case 'power-loss':
-        return this.#powerLoss()
+        return this.#losePower()
       case 'membership':
         return this.#operator.changeMembers()
       case 'transfer':
-        return this.#operator.transfer()
+        return this.#operator.transferLeadership()
       case 'loss':
         return this.#degradeLinks({ loss: this.#random.pick([0.1, 0.3, 0.6]) })
       case 'delay':
@@ -74,9 +75,9 @@ export class Nemesis {
       case 'duplication':
         return this.#degradeLinks({ duplication: this.#random.pick([0.3, 1]), late: 0.05 })
       case 'flapping':
-        return this.#flap()
+        return this.#flapNetwork()
       default:
-        return this.#partitionAs(kind, this.#random.between(500, 6000))
+        return this.#partitionNetwork(kind, this.#random.between(500, 6000))
     }
   }
 
@@ -109,7 +110,7 @@ export class Nemesis {
         this.#restartLater(node, random.between(500, 4000))
         return true
       case 'skew':
-        this.#skew(node)
+        this.#skewClock(node)
         return true
       case 'campaign':
         this.#cluster.input(node, (raw) => raw.campaign())
@@ -139,7 +140,7 @@ export class Nemesis {
     })
   }
 
-  #powerLoss(): boolean {
+  #losePower(): boolean {
     if (this.#cluster.options.memoryAcks) {
       const node = this.#pickVictim()
       if (node === null || !this.#operator.mayLoseData(node.id)) return false
@@ -159,7 +160,7 @@ export class Nemesis {
     return true
   }
 
-  #skew(node: SimNode): void {
+  #skewClock(node: SimNode): void {
     const normalTickMs = node.tickMs
     node.tickMs = Math.max(10, Math.round(normalTickMs * this.#random.pick([0.25, 0.5, 2, 4])))
     this.#cluster.timeline.after(this.#random.between(500, 8000), () => {
@@ -176,20 +177,20 @@ export class Nemesis {
     return true
   }
 
-  #flap(): boolean {
+  #flapNetwork(): boolean {
     const electionMs = this.#cluster.options.electionTicks * this.#cluster.options.tickMs
     const shape = this.#random.pick(['isolate', 'halves', 'one-way'] as const)
-    const times = this.#random.between(2, 6)
+    const flapCount = this.#random.between(2, 6)
     const periodMs = Math.round(electionMs * (0.5 + 1.5 * this.#random.next()))
-    for (let i = 0; i < times; i++) {
+    for (let i = 0; i < flapCount; i++) {
       this.#cluster.timeline.after(i * periodMs, () => {
-        if (this.#running) this.#partitionAs(shape, periodMs >> 1)
+        if (this.#running) this.#partitionNetwork(shape, periodMs >> 1)
       })
     }
     return true
   }
 
-  #partitionAs(kind: FaultKind, durationMs: number): boolean {
+  #partitionNetwork(kind: FaultKind, durationMs: number): boolean {
     const { network, timeline } = this.#cluster
     const random = this.#random
     const ids = [...this.#cluster.nodes.values()].filter((node) => !node.wiped).map((node) => node.id)

@@ -1,5 +1,6 @@
 /**
- * Watches every node after every event and compares what it does with the ledger.
+ * Checks Raft's invariants on every simulated node after every event. It compares the node's actions with the ledger,
+ * the simulation's global record of votes, leaders and committed entries.
  *
  * The checks are incremental: each looks only at what an event has changed, so that watching costs about as much as the
  * nodes themselves.
@@ -55,6 +56,7 @@ import { assertInvariant } from './violation.ts'
 export class Observer {
   readonly #ledger: Ledger
   readonly #nodes: ReadonlyMap<number, SimNode>
+  /** Whether nodes report only the committed positions to the application, without the entries. */
   readonly #positionsOnly: boolean
   readonly #proposalsMayRepeat: boolean
   readonly #messageMaxBytes: number
@@ -65,7 +67,7 @@ export class Observer {
    */
   readonly #checksQuorum: boolean
   /** The term that each node last reported, to check that a pre-vote does not change it. */
-  readonly #softTerms: Map<number, number> = new Map()
+  readonly #reportedTerms: Map<number, number> = new Map()
   acknowledgedCount = 0
 
   constructor(ledger: Ledger, nodes: ReadonlyMap<number, SimNode>, options: SimOptions) {
@@ -88,11 +90,11 @@ export class Observer {
     node.configuredAtTick = 0
     node.lastHeardTicks.clear()
     node.commit = node.raw!.commit
-    this.#softTerms.set(node.id, node.term)
+    this.#reportedTerms.set(node.id, node.term)
     if (node.commit > node.disk.written.startPosition()) committedIsImmutable(this.#ledger, node, node.commit)
   }
 
-  /** A message has reached a node. */
+  /** Records that a message has reached a node. */
   onMessageReceived(node: SimNode, message: Message<number>): void {
     node.lastHeardTicks.set(message.from, node.ticks)
   }
@@ -119,16 +121,16 @@ export class Observer {
     if (leader.raw.status().quiescent) quiescentIsCaughtUp(node, leader)
   }
 
-  /** A finished write has been reported. */
+  /** Checks a node that has been notified that a write is durable. */
   onWriteDurable(node: SimNode): void {
     flushedWithinWritten(node)
     progressConsistent(node)
   }
 
-  /** A node reports its role. */
+  /** Checks a node that reports its role. */
   onRoleChange(node: SimNode, state: SoftState): void {
-    preVoteKeepsTerm(node, state.role, state.term, this.#softTerms.get(node.id) ?? 0)
-    this.#softTerms.set(node.id, state.term)
+    preVoteKeepsTerm(node, state.role, state.term, this.#reportedTerms.get(node.id) ?? 0)
+    this.#reportedTerms.set(node.id, state.term)
     node.isLeader = state.role === 'leader'
     if (!node.isLeader) return
     leaderIsVoter(node, node.app.confState)
@@ -146,7 +148,7 @@ export class Observer {
     if (!node.isLeader) promisedIsRecovered(this.#ledger, node)
   }
 
-  /** A node requests a write; called before the write. */
+  /** Checks a node's write request before it is executed. */
   beforeWrite(node: SimNode, request: PersistRequest<number>): void {
     committedIsKept(node, request)
     snapshotIsCommitted(this.#ledger, node, request)
@@ -156,13 +158,13 @@ export class Observer {
     termAndVoteMonotonic(node, request.hardState)
   }
 
-  /** A write has been handed to the disk. */
-  written(node: SimNode, request: PersistRequest<number>): void {
+  /** Checks a write that has been handed to the disk. */
+  onWritten(node: SimNode, request: PersistRequest<number>): void {
     logMatching(this.#ledger, node, request.entries)
     oneChangeAtATime(node, request.entries)
   }
 
-  /** A message leaves a node. */
+  /** Checks a message that a node sends. */
   message(node: SimNode, message: Message<number>): void {
     checkVoteResponse(this.#ledger, node, message)
     recordPromise(node, message)
@@ -173,7 +175,7 @@ export class Observer {
   }
 
   /** Checks the commit position, which any event may have moved. */
-  commit(node: SimNode): void {
+  checkCommit(node: SimNode): void {
     const commit = node.raw!.commit
     if (commit === node.commit) return
     const ledger = this.#ledger
@@ -207,16 +209,16 @@ export class Observer {
     laterLeadersHaveCommitted(ledger, this.#nodes.values(), status.term, commit)
   }
 
-  /** A node applies what is committed. */
+  /** Applies committed entries to a node's application, and checks the result. */
   apply(node: SimNode, batch: Committed<number>): void {
     stateMachineSafety(this.#ledger, node, node.app, batch)
     applyEntries(node.app, batch)
     if (this.#positionsOnly) node.app.hash = this.#ledger.committedAt(node.app.position)?.hash ?? 0
     else stateIsTheSame(this.#ledger, node, node.app)
-    this.#acknowledge(node)
+    this.#acknowledgeProposals(node)
   }
 
-  #acknowledge(node: SimNode): void {
+  #acknowledgeProposals(node: SimNode): void {
     const { proposals } = node
     let count = 0
     while (count < proposals.length && proposals[count]!.end <= node.commit) {

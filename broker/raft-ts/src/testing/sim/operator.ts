@@ -9,14 +9,14 @@ import type { NodeId } from '../../core/ids.ts'
 import { changeMembership, isJoint, isMember, isVoter } from '../../core/membership.ts'
 import { majorityOf } from '../../core/quorum.ts'
 import type { Cluster } from './cluster.ts'
-import { removalKeepsLiveMajority, showConf } from './invariants/membership.ts'
+import { formatConfState, removalKeepsLiveMajority } from './invariants/membership.ts'
 import { Random } from './random.ts'
 import type { SimNode } from './sim-node.ts'
 
 const MEMBER_COUNT_MAX = 7
-const PROPOSED_COUNT_MAX = 12
+const TRACKED_PROPOSALS_MAX = 12
 
-/** Administers one group. */
+/** Administers one Raft group. */
 export class Operator {
   readonly #cluster: Cluster
   readonly #random: Random
@@ -45,7 +45,7 @@ export class Operator {
     const leader = this.leader()
     if (leader === null) return false
     const confState = leader.app.confState
-    const change = isJoint(confState) ? LEAVE_JOINT : this.#drawChange(confState)
+    const change = isJoint(confState) ? LEAVE_JOINT : this.#randomChange(confState)
     return change !== null && this.propose(leader, change)
   }
 
@@ -56,13 +56,16 @@ export class Operator {
     for (const id of [...result.confState.voters, ...result.confState.learners]) this.#ensureNode(id)
     let accepted = false
     const before = leader.app.confState
-    this.#cluster.input(leader, (raw) => {
-      const proposeResult = raw.proposeConfChange(change)
+    this.#cluster.input(leader, (rawNode) => {
+      const proposeResult = rawNode.proposeConfChange(change)
       accepted = proposeResult.kind === 'accepted'
       if (accepted) removalKeepsLiveMajority(leader, before, result.confState, this.#cluster.options.electionTicks)
-      this.#cluster.logEvent(leader.id, () => `is asked for ${showConf(result.confState)}: ${proposeResult.kind}`)
+      this.#cluster.logEvent(
+        leader.id,
+        () => `is asked for ${formatConfState(result.confState)}: ${proposeResult.kind}`,
+      )
     })
-    if (accepted) this.#proposed = [...this.#proposed, result.confState].slice(-PROPOSED_COUNT_MAX)
+    if (accepted) this.#proposed = [...this.#proposed, result.confState].slice(-TRACKED_PROPOSALS_MAX)
     return accepted
   }
 
@@ -73,11 +76,11 @@ export class Operator {
   }
 
   /** Transfers leadership to a random voter. */
-  transfer(): boolean {
+  transferLeadership(): boolean {
     const leader = this.leader()
     if (leader === null) return false
     const to = this.#random.pick(leader.app.confState.voters)
-    this.#cluster.input(leader, (raw) => raw.transferLeadership(to))
+    this.#cluster.input(leader, (rawNode) => rawNode.transferLeadership(to))
     return true
   }
 
@@ -87,14 +90,14 @@ export class Operator {
     const from = durable.startPosition()
     const to = Math.min(node.app.position, durable.endPosition())
     if (to <= from) return false
-    const at = durable.boundaryAtOrBelow(this.#random.between(from, to))
-    if (at <= from) return false
+    const newStart = durable.boundaryAtOrBelow(this.#random.between(from, to))
+    if (newStart <= from) return false
     // The membership up to here must be stored before the log that records it is dropped.
     const { confState, confPosition } = node.app
     durable.saveConfState(confState, confPosition)
-    durable.compactTo(at)
-    written.compactTo(at)
-    this.#cluster.logEvent(node.id, () => `drops its log below ${at}`)
+    durable.compactTo(newStart)
+    written.compactTo(newStart)
+    this.#cluster.logEvent(node.id, () => `drops its log below ${newStart}`)
     return true
   }
 
@@ -131,7 +134,7 @@ export class Operator {
   #retry(step: () => boolean, attempts: number): void {
     if (attempts === 0) return
     this.#cluster.timeline.after(this.#random.between(300, 1500), () => {
-      // In a healed group, `Healing` decides the next step.
+      // Once all faults have ended (`healed`), the `Healing` class takes over and decides the next step.
       if (!this.#cluster.healed && !step()) this.#retry(step, attempts - 1)
     })
   }
@@ -157,13 +160,13 @@ export class Operator {
     if (!this.#cluster.nodes.has(id)) this.#cluster.add(id, confStateOf([]), 10)
   }
 
-  #drawChange(confState: ConfState): ConfChange | null {
+  #randomChange(confState: ConfState): ConfChange | null {
     const random = this.#random
     const steps: ConfChangeStep[] = []
     const touched = new Set<NodeId>()
     const count = random.pick([1, 1, 1, 2, 3])
     for (let i = 0; i < count; i++) {
-      const step = this.#drawStep(confState)
+      const step = this.#randomStep(confState)
       if (step === null || touched.has(step.id)) continue
       touched.add(step.id)
       steps.push(step)
@@ -172,7 +175,7 @@ export class Operator {
     return { transition: random.pick(['auto', 'auto', 'implicit', 'explicit'] as const), steps }
   }
 
-  #drawStep(confState: ConfState): ConfChangeStep | null {
+  #randomStep(confState: ConfState): ConfChangeStep | null {
     const random = this.#random
     const { voters, learners } = confState
     const canAdd = voters.length + learners.length < MEMBER_COUNT_MAX

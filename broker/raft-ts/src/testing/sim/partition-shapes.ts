@@ -24,11 +24,11 @@ export function halves(ids: readonly NodeId[], random: Random, cut: Cut): void {
 export function ring(ids: readonly NodeId[], random: Random, cut: Cut): void {
   const order = random.shuffled(ids)
   const count = order.length
-  const reach = Math.ceil(((count >> 1) + 1 - 1) / 2)
+  const neighboursPerSide = Math.ceil(((count >> 1) + 1 - 1) / 2)
   for (let i = 0; i < count; i++) {
     for (let j = i + 1; j < count; j++) {
       const distance = Math.min(j - i, count - (j - i))
-      if (distance > reach) cutBothDirections(cut, order[i]!, order[j]!)
+      if (distance > neighboursPerSide) cutBothDirections(cut, order[i]!, order[j]!)
     }
   }
 }

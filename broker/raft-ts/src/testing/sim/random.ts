@@ -49,12 +49,12 @@ export class Random {
     return probability > 0 && this.next() < probability
   }
 
-  /** One element of a list that is not empty. */
+  /** A random element of a non-empty list. */
   pick<T>(list: readonly T[]): T {
     return list[this.below(list.length)]!
   }
 
-  /** The elements in another order, as a new list. */
+  /** A copy of the list in random order. */
   shuffled<T>(list: readonly T[]): T[] {
     const result = list.slice()
     for (let i = result.length - 1; i > 0; i--) {

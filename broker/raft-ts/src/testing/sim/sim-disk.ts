@@ -5,8 +5,8 @@
  * Invariant: a crash leaves `durable` plus a prefix of the writes in flight, the last of which may be torn.
  *
  * Log and hard state are in different files, so term and vote may be ahead of the log or behind it. A request that
- * needs no sync counts as done before it is durable, and may be lost. When entries are acknowledged from memory,
- * "durable" means that they survive a process crash; a power loss may still lose them.
+ * needs no sync counts as done before it is durable, and may be lost. With `memoryAcks`, entries are acknowledged
+ * without an fsync. "Durable" then means that they survive a process crash; a power loss may still lose them.
  */
 import { invariant } from '../../core/invariant.ts'
 import type { PersistRequest } from '../../core/ready.ts'
@@ -24,7 +24,7 @@ export class SimDisk {
   #syncingWriteCount = 0
   /** The latest hard state from a write that needed no sync. It becomes durable with the next sync. */
   #unsyncedHardState: HardState | null = null
-  /** Whether entries that a power loss may lose are reported as durable. */
+  /** Whether entries are reported as durable without an fsync, so that a power loss may lose them. */
   readonly #memoryAcks: boolean
   /** End of the part of the log that is guaranteed to survive a power loss. */
   #syncedEnd: number
@@ -47,7 +47,7 @@ export class SimDisk {
   }
 
   /** Whether a power loss would lose entries that were reported as durable. */
-  get mayForget(): boolean {
+  get hasAcknowledgedUnsyncedEntries(): boolean {
     return this.#memoryAcks && this.durable.endPosition() > this.#syncedEnd
   }
 
@@ -95,9 +95,9 @@ export class SimDisk {
     const end = surviving.endPosition()
     const guaranteedEnd = Math.min(Math.max(start, this.#syncedEnd), end)
     surviving.truncateTo(surviving.boundaryAtOrBelow(random.between(guaranteedEnd, end)))
-    surviving.isRecovering ||= this.mayForget
+    surviving.isRecovering ||= this.hasAcknowledgedUnsyncedEntries
     const { hardState } = surviving
-    // A commit position is only stored for what is synced.
+    // Only synced entries are recorded as committed, so the stored commit position cannot exceed the surviving log.
     if (hardState !== null)
       surviving.hardState = { ...hardState, commit: Math.min(hardState.commit, surviving.endPosition()) }
     return new SimDisk(surviving, this.#memoryAcks)
@@ -131,7 +131,7 @@ export class SimDisk {
       if (random.chance(survivalProbability)) tear(surviving, request, random)
       break
     }
-    surviving.hardState = reconcile(hardStateOnDisk, surviving)
+    surviving.hardState = repairHardState(hardStateOnDisk, surviving)
     return new SimDisk(surviving, this.#memoryAcks, this.#syncedEnd)
   }
 }
@@ -151,7 +151,7 @@ function tear(surviving: MemoryStorage<number>, request: PersistRequest<number>,
  *   together with the entry, so no vote in it can have been sent.
  * - The commit position is never taken from a write whose entries were lost.
  */
-function reconcile(hardStateOnDisk: HardState | null, surviving: MemoryStorage<number>): HardState | null {
+function repairHardState(hardStateOnDisk: HardState | null, surviving: MemoryStorage<number>): HardState | null {
   const logTerm = surviving.termAt(surviving.endPosition())
   invariant(typeof logTerm === 'number', 'a log knows the term of its end')
   const { hardState } = surviving

@@ -10,7 +10,7 @@ import type { Random } from './random.ts'
 import type { LinkOptions } from './sim-options.ts'
 import type { Timeline } from './timeline.ts'
 
-/** Maximum delay of a late message, in milliseconds. */
+/** Maximum delay in ms of a message that is randomly chosen to be late, which also lets later messages overtake it. */
 export const LATE_MAX_MS = 10_000
 /** Upper bound of node ids. The key of a link is `from * ID_RANGE + to`. */
 const ID_RANGE = 1024
@@ -23,7 +23,7 @@ export interface NetworkCallbacks {
   snapshotSent(message: SnapshotMessage): void
 }
 
-/** All links. */
+/** The links between all nodes of a simulation. */
 export class SimNetwork {
   /** The current link behaviour; faults replace and restore it. */
   link: LinkOptions
@@ -32,7 +32,7 @@ export class SimNetwork {
   readonly #random: Random
   readonly #callbacks: NetworkCallbacks
   readonly #cutLinks: Set<number> = new Set()
-  /** When the last message of each ordered link arrives. */
+  /** For each link that preserves message order, the arrival time of the last message sent. */
   readonly #lastArrival: Map<number, number> = new Map()
 
   constructor(timeline: Timeline, random: Random, link: LinkOptions, callbacks: NetworkCallbacks) {

@@ -1,8 +1,7 @@
 /**
- * One simulated process: a RawNode, its disk, the application's state, and what the observer remembers of it.
+ * One simulated process: a RawNode, its disk, the application's state, and the state that the invariant checks track.
  *
- * A node that is down has no `raw`, and restarts from its disk. The fields below the comment "Observed" are used only
- * by the invariant checks. Observed fields that record a promise to other nodes survive restarts.
+ * While a node is down, its `raw` is null. It restarts from its disk.
  */
 import type { ConfState } from '../../core/conf-change.ts'
 import type { NodeId, Position, Term } from '../../core/ids.ts'
@@ -13,7 +12,7 @@ import type { RawNode } from '../../raw-node.ts'
 import type { SimDisk } from './sim-disk.ts'
 import type { SimStorage } from './sim-storage.ts'
 
-/** The replicated application: a hash over all that it has applied, and the membership. */
+/** The replicated application: a hash of all applied entries, and the membership. */
 export interface AppState {
   position: Position
   hash: number
@@ -23,6 +22,7 @@ export interface AppState {
 
 /** A proposal that waits for its commit. */
 export interface PendingProposal {
+  /** The end position of its log entry. */
   readonly end: Position
   readonly term: Term
   readonly payload: number
@@ -42,7 +42,7 @@ export class SimNode {
   app: AppState
   /** Counts starts, so that tasks scheduled for an earlier incarnation do not run in a later one. */
   incarnation = 0
-  /** Time of a tick on this node's own clock, in milliseconds. */
+  /** Duration of a tick on this node's own clock, in milliseconds. */
   tickMs: number
   priority: number
   /** Events deferred while the node is stalled (paused); null if it is not stalled. */
@@ -60,17 +60,19 @@ export class SimNode {
   retired = false
   proposals: PendingProposal[] = []
 
-  // Observed.
+  // The remaining fields are used only by the invariant checks. Fields that record what the node has promised to other
+  // nodes survive restarts.
   commit: Position = 0
   isLeader = false
-  /** The match position that it last acknowledged to a leader. */
+  /** The highest log end that this node has acknowledged to a leader, in the term of its last acknowledgement. */
   promised: { readonly term: Term; readonly end: Position } = { term: 0, end: 0 }
   term: Term = 0
   vote: NodeId | null = null
-  /** Ticks since the last start, and the tick at which each other node was last heard from in the present term. */
+  /** Ticks since the last start. */
   ticks = 0
+  /** For each other node, the tick at which it was last heard from in the current term. */
   readonly lastHeardTicks: Map<NodeId, number> = new Map()
-  /** The tick at which its configuration came into force. */
+  /** The tick at which the current membership took effect on this node. */
   configuredAtTick = 0
 
   constructor(id: NodeId, disk: SimDisk, confState: ConfState, tickMs: number, priority: number) {

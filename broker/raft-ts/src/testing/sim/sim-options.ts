@@ -1,5 +1,5 @@
 /**
- * The options that a seed selects: the size of the group, its Raft options, and the faults.
+ * Derives a simulation's options from its seed: the size of the group, its Raft options, and the faults.
  *
  * This is swarm testing: every seed draws its own mix. A run with only a few kinds of faults explores them more deeply
  * than a run with all kinds would. Mutually exclusive options are covered by different seeds.
@@ -42,11 +42,11 @@ export interface LinkOptions {
   readonly loss: number
   /** Probability that a message arrives twice. */
   readonly duplication: number
-  /** Longest usual delay, in milliseconds; the shortest is 1. */
+  /** Maximum delay of a message that is not `late`, in milliseconds; the minimum is 1. */
   readonly delayMaxMs: number
   /** Probability that a message arrives up to ten seconds late, perhaps after a restart of either side. */
   readonly late: number
-  /** Messages of one link stay in order, late ones and duplicates excepted. */
+  /** Whether the messages of one link stay in order, except for late messages and duplicates. */
   readonly ordered: boolean
 }
 
@@ -70,19 +70,19 @@ export interface SimOptions {
   readonly priorities: boolean
   /** Whether the storage also serves reads from writes in flight, instead of only from durable data. */
   readonly readsSeeCache: boolean
-  /** Probability that a read of entries returns `pending`. */
+  /** Probability that a read of entries returns `pending`, as if the entries first had to be loaded from disk. */
   readonly coldReads: number
   /** Whether the storage knows only some of the boundaries between entries. */
   readonly coarseBoundaries: boolean
   /** Longest time to apply what was committed, in milliseconds; 0 = immediately. */
   readonly applyMaxMs: number
-  /** Longest usual time of a sync, in milliseconds. */
+  /** Maximum duration of a sync when no disk fault is active, in milliseconds. */
   readonly syncMaxMs: number
   /** Whether one sync covers all writes that were queued during the previous sync. */
   readonly groupCommit: boolean
-  /** Probability that a write in flight survives a crash, in whole or torn. */
+  /** Probability that a write in flight survives a crash, completely or in part. */
   readonly survival: number
-  /** Whether entries are acknowledged before an fsync. Only a minority of the voters loses them at a time. */
+  /** Whether entries are acknowledged before an fsync. At most a minority of voters loses such entries at once. */
   readonly memoryAcks: boolean
   /** Whether some lost messages are reported to their sender with `reportUnreachable`. */
   readonly reportsUnreachable: boolean
@@ -169,8 +169,8 @@ function drawRaftOptions(random: Random, checkQuorum: boolean, quiescent: boolea
  * separate random stream, so that it does not change the other options of a seed.
  */
 function withCommitNews(seed: number, raft: Partial<RaftOptions<number>>): Partial<RaftOptions<number>> {
-  const isCarried = raft.batchAppends !== false && new Random(seed, 10).chance(0.5)
-  return { ...raft, commitNews: isCarried ? 'carried' : 'at-once' }
+  const isPiggybacked = raft.batchAppends !== false && new Random(seed, 10).chance(0.5)
+  return { ...raft, commitNews: isPiggybacked ? 'carried' : 'at-once' }
 }
 
 function drawLink(random: Random): LinkOptions {

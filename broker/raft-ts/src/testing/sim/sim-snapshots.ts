@@ -1,11 +1,12 @@
 /**
- * Transfers snapshots with state over the simulated network: split into chunks, reassembled, and delivered whole.
+ * Transfers snapshots that carry application state over the simulated network. The state is split into chunks,
+ * reassembled, and delivered whole.
  *
  * Drives `SnapshotSender` and `SnapshotReceiver` as an application would, under faults: chunks and responses are lost,
  * duplicated, reordered and delayed like any message, either side may crash, a restarted receiver has lost all chunks,
  * and a sender may give up partway.
  *
- * Invariant: a complete state is byte for byte the one that was sent.
+ * Invariant: a reassembled state is byte for byte the one that was sent.
  */
 import type { NodeId } from '../../core/ids.ts'
 import type { SnapshotMessage } from '../../core/messages.ts'
@@ -43,9 +44,11 @@ export class SnapshotTransfer {
   readonly #message: SnapshotMessage
   readonly #sender: SnapshotSender
   readonly #senderIncarnation: number
-  /** The receiver's last known offset, and the offset at which the sender last resumed. */
+  /** The byte offset that the receiver expects next, as far as the sender knows. */
   #receiverOffset = 0
+  /** The byte offset at which the sender last resumed after a gap. */
   #resumedOffset = -1
+  /** Whether the receiver has responded in the current retry interval. */
   #hasResponded = false
   #retryCount = 0
   #ended = false
@@ -153,7 +156,7 @@ export class SnapshotTransfer {
   }
 }
 
-/** The application's state as bytes. Length and content are derived from its hash. */
+/** Expands a simulated application's state, which is only a hash, into bytes. The hash determines their length too. */
 function stateOf(hash: number): Uint8Array {
   const bytes = new Uint8Array((hash >>> 0) % (STATE_BYTES_MAX + 1))
   for (let i = 0; i < bytes.length; i++) bytes[i] = byteOf(hash, i)

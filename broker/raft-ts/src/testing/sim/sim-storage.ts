@@ -4,16 +4,16 @@ import type { Position, Term } from '../../core/ids.ts'
 import type { InitialState, RaftStorage, Snapshot } from '../../core/storage.ts'
 import type { MemoryStorage } from '../../memory-storage.ts'
 
-/** A coarse storage knows one boundary per this many offsets. */
+/** A *coarse* storage knows only some of the boundaries between entries: one per this many offsets. */
 const COARSE_STEP = 50
 
 /** The node state that the storage reads. */
 export interface SimStorageSource {
-  /** The log as far as this storage sees it. */
+  /** The log from which this storage reads. */
   readonly log: MemoryStorage<number>
   /** The newest state of the application as a snapshot, if one can be made now. */
   snapshot(): Snapshot | 'unavailable'
-  /** Whether this read returns `pending`. If so, `markLoaded` is called later. */
+  /** Decides whether the current read misses the cache and returns `pending`. If so, `markLoaded` is called later. */
   mustLoad(): boolean
   /** Whether the storage knows only some of the boundaries between entries. */
   readonly coarse: boolean
@@ -22,7 +22,7 @@ export interface SimStorageSource {
 /** A RaftStorage over a MemoryStorage, with the delays of a real one. */
 export class SimStorage implements RaftStorage<number> {
   readonly #source: SimStorageSource
-  #loading = false
+  #isLoading = false
   #readsAreCached = true
 
   constructor(source: SimStorageSource) {
@@ -36,7 +36,7 @@ export class SimStorage implements RaftStorage<number> {
 
   /** Marks the pending entries as loaded, so that the next read returns them. */
   markLoaded(): void {
-    this.#loading = false
+    this.#isLoading = false
     this.#readsAreCached = true
   }
 
@@ -47,9 +47,9 @@ export class SimStorage implements RaftStorage<number> {
   entries(from: Position, to: Position, maxBytes: number): readonly Entry<number>[] | 'compacted' | 'pending' {
     const { log } = this.#source
     if (from < log.startPosition()) return 'compacted'
-    if (this.#loading) return 'pending'
+    if (this.#isLoading) return 'pending'
     if (!this.#readsAreCached && this.#source.mustLoad()) {
-      this.#loading = true
+      this.#isLoading = true
       return 'pending'
     }
     return log.entries(from, to, maxBytes)

@@ -24,6 +24,7 @@ export interface SimReport {
   readonly messages: number
   readonly simulatedMs: number
   readonly faults: ReadonlyMap<FaultKind, number>
+  /** The number of acknowledged proposals. */
   readonly acknowledged: number
   readonly reads: number
   readonly elections: number

@@ -12,11 +12,11 @@ interface Event {
 
 const SEQUENCE_RANGE = 0x1_0000_0000
 
-/** A queue of events to come. */
+/** A queue of scheduled events. */
 export class Timeline {
   /** Virtual milliseconds since the beginning. */
   now = 0
-  /** Events that have happened. */
+  /** The number of events that have run. */
   eventCount = 0
   #sequence = 0
   #heap: Event[] = []

@@ -1,5 +1,5 @@
 /**
- * A running hash over everything that happens in a run. Two runs of one seed must agree on it, on any machine.
+ * A hash of all events of a simulation run. Two runs with the same seed must produce the same hash, on any machine.
  */
 
 /** A 64-bit hash of a sequence of integers, computed as two 32-bit halves. */

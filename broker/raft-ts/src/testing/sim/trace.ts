@@ -1,4 +1,7 @@
-/** Traces a simulation run: formats events as text, and digests messages for the hash that identifies the run. */
+/**
+ * Traces a simulation run by formatting its events as text. Also computes message digests, which the simulator combines
+ * into a hash that identifies the run.
+ */
 import type { NodeId } from '../../core/ids.ts'
 import type { Message } from '../../core/messages.ts'
 
@@ -9,11 +12,11 @@ export interface SimTrace {
   describe(message: Message<number>): string
 }
 
-/** Creates a trace that formats each event as one line, with its time and node, and passes it to `line`. */
-export function traceLines(line: (text: string) => void): SimTrace {
+/** Creates a trace that formats each event as one line, with its time and node, and passes it to `writeLine`. */
+export function traceLines(writeLine: (text: string) => void): SimTrace {
   const trace = (timeMs: number, node: NodeId | null, text: string): void => {
     const nodePrefix = node === null ? '' : `${node} `
-    line(`${(timeMs / 1000).toFixed(3).padStart(8)}s ${nodePrefix}${text}`)
+    writeLine(`${(timeMs / 1000).toFixed(3).padStart(8)}s ${nodePrefix}${text}`)
   }
   return Object.assign(trace, { describe })
 }
@@ -31,7 +34,7 @@ function describeValue(value: unknown): string {
   return value.map((entry) => `[${entry.base},${entry.end})@${entry.term}`).join(' ') || 'none'
 }
 
-/** A digest that distinguishes messages. */
+/** Returns a 32-bit digest of the message's main fields. */
 export function messageDigest(message: Message<number>): number {
   const route = (message.from << 8) ^ message.to ^ (message.term << 16) ^ (message.type.length << 24)
   switch (message.type) {

@@ -1,4 +1,4 @@
-/** A test fixture with scripted classic members and a manual clock. */
+/** A group coordinator with a manual clock, to which tests send requests of Kafka's classic group protocol. */
 import assert from 'node:assert/strict'
 import { type ErrorName, StratalogError } from '@stratalog/proto'
 import { type Assignment, EMPTY_ASSIGNMENT } from '../../consumer-groups/assignment.ts'
@@ -12,8 +12,8 @@ import type {
   Result,
 } from '../../consumer-groups/group-types.ts'
 import { decodeRecord, encodeRecord } from '../../consumer-groups/record-codec.ts'
-import { CONFIG, subscribe, topic } from '../../consumer-groups/test/shard-fixture.ts'
-import { type TopicCatalog, topicsOf } from '../../consumer-groups/topic-catalog.ts'
+import { CONFIG, subscriptionTo, topic } from '../../consumer-groups/test/shard-fixture.ts'
+import { type TopicCatalog, topicCatalogOf } from '../../consumer-groups/topic-catalog.ts'
 import type { TransactionId } from '../../transactions/transaction-types.ts'
 import type { ClassicDescription } from '../classic-description.ts'
 import type { ClassicJoin, ClassicLeave, ClassicResponse, JoinResponse, SyncResponse } from '../classic-types.ts'
@@ -24,7 +24,7 @@ export interface Reply<Answer> {
   readonly response: Answer | StratalogError | null
 }
 
-export const TOPICS: TopicCatalog = topicsOf(1, [topic('orders', 1, 4)])
+export const TOPICS: TopicCatalog = topicCatalogOf(1, [topic('orders', 1, 4)])
 const FIRST_REQUEST_ID = 1
 
 export class ClassicFixture {
@@ -60,7 +60,7 @@ export class ClassicFixture {
       canSkipAssignment: true,
       ...overrides,
     }
-    return this.#exchange((requestId) => this.shard.classic.join(request, requestId, this.nowMs))
+    return this.#sendRequest((requestId) => this.shard.classic.join(request, requestId, this.nowMs))
   }
 
   /**
@@ -75,7 +75,7 @@ export class ClassicFixture {
   ): Reply<SyncResponse> {
     const bytes = new Map(Object.entries(assignments).map(([id, each]) => [id, Buffer.from(each as string)]))
     const request = { groupId: this.groupId, memberId, instanceId, generation, protocolType: null, protocol: null }
-    return this.#exchange((requestId) => {
+    return this.#sendRequest((requestId) => {
       return this.shard.classic.sync({ ...request, assignments: bytes }, requestId, this.nowMs)
     })
   }
@@ -121,12 +121,12 @@ export class ClassicFixture {
     memberEpoch = 0,
     owned: Assignment = EMPTY_ASSIGNMENT,
   ): Result<HeartbeatResponse> {
-    const subscription = memberEpoch === 0 ? subscribe(['orders']) : null
+    const subscription = memberEpoch === 0 ? subscriptionTo(['orders']) : null
     const request = { groupId: this.groupId, memberId, memberEpoch, instanceId: '', subscription, owned }
     return this.#recordResult(this.shard.heartbeat({ ...request, stalls: [], address: '10.0.0.2:1000' }, this.nowMs))
   }
 
-  describeAll(): GroupDescription {
+  describeGroup(): GroupDescription {
     const description = this.shard.describe(this.groupId, this.nowMs)
     if (description instanceof StratalogError) assert.fail(description.message)
     return description
@@ -163,12 +163,12 @@ export class ClassicFixture {
     overrides: (i: number) => Partial<ClassicJoin> = () => ({}),
   ): { ids: string[]; generation: number } {
     const first = Array.from({ length: count }, (_, i) => this.join('', overrides(i)))
-    // Members that completed a join on their own rejoin with the others.
+    // A member whose join completed before the others arrived must rejoin, so that all are in the same generation.
     const replies = first.map((reply, i) => {
       if (reply.response === null || reply.response instanceof StratalogError) return reply
       return count === 1 ? reply : this.join(reply.response.memberId, overrides(i))
     })
-    const joined = replies.map((reply) => joinedOf(reply))
+    const joined = replies.map((reply) => expectJoined(reply))
     const { generation, leaderId, members } = joined.find((each) => each.memberId === each.leaderId)!
     assert.equal(members.length, count)
     const assignments = Object.fromEntries(members.map(({ memberId }) => [memberId, `for ${memberId}`]))
@@ -192,7 +192,7 @@ export class ClassicFixture {
     return description instanceof StratalogError ? 'gone' : description.state
   }
 
-  #exchange<Response>(command: (requestId: number) => Result<null>): Reply<Response> {
+  #sendRequest<Response>(command: (requestId: number) => Result<null>): Reply<Response> {
     const requestId = this.#requestId++
     const reply: { response: ClassicResponse['response'] | null } = { response: null }
     this.#replies.set(requestId, reply)
@@ -226,7 +226,10 @@ export function protocols(...names: readonly string[]): ClassicJoin['protocols']
  * The join fields of a consumer.
  * @param owned the partitions that it keeps during the rebalance, as cooperative members do.
  */
-export function consumer(owned: Assignment = EMPTY_ASSIGNMENT, ...names: readonly string[]): Partial<ClassicJoin> {
+export function consumerJoinFields(
+  owned: Assignment = EMPTY_ASSIGNMENT,
+  ...names: readonly string[]
+): Partial<ClassicJoin> {
   const metadata = writeSubscription({ version: 1, topics: ['orders'], owned, generation: -1, rack: '' }, TOPICS)
   return { protocols: (names.length === 0 ? ['range'] : names).map((name) => ({ name, metadata })) }
 }
@@ -244,13 +247,13 @@ export function codeOf(outcome: unknown): ErrorName | null {
   return response instanceof StratalogError ? response.code : null
 }
 
-export function joinedOf({ response }: Reply<JoinResponse>): JoinResponse {
+export function expectJoined({ response }: Reply<JoinResponse>): JoinResponse {
   if (response === null || response instanceof StratalogError)
     assert.fail(`not joined: ${response?.message ?? 'it waits'}`)
   return response
 }
 
-export function assignedOf({ response }: Reply<SyncResponse>): string {
+export function assignmentTextOf({ response }: Reply<SyncResponse>): string {
   if (response === null || response instanceof StratalogError)
     assert.fail(`not assigned: ${response?.message ?? 'it waits'}`)
   return response.assignment.toString()

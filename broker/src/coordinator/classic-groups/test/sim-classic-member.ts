@@ -24,16 +24,17 @@ export interface ClassicWorld extends TransactionalWorld {
   /** Whether connections may break. */
   readonly isFaulty: boolean
   /** Sends a request to the coordinator. `onResponse` runs when all earlier records are committed. */
-  ask<Response>(
+  sendRequest<Response>(
     request: (shard: GroupShard, nowMs: number) => Result<Response>,
     onResponse: (response: Response | StratalogError) => void,
   ): void
-  /** Like `ask`, for JoinGroup and SyncGroup, whose response may come much later. */
+  /** Like `sendRequest`, for JoinGroup and SyncGroup, whose response may come much later. */
   exchange(
     request: (shard: GroupShard, requestId: number, nowMs: number) => Result<null>,
     onResponse: (response: JoinResponse | SyncResponse | StratalogError) => void,
   ): void
-  processed(topicId: string, partition: number, offset: number): void
+  /** Records that a member has processed the record at this offset. */
+  onProcessed(topicId: string, partition: number, offset: number): void
 }
 
 interface OwnedPartition {
@@ -55,18 +56,21 @@ export class SimClassicMember {
   readonly instanceId: string | null
   readonly #world: ClassicWorld
   readonly #isCooperative: boolean
-  readonly #held = new Map<string, OwnedPartition>()
+  readonly #ownedPartitions = new Map<string, OwnedPartition>()
   memberId = ''
   generation = -1
   isDead = false
   /** Whether the member has missed a generation. It then keeps reading, unaware that its partitions were reassigned. */
   hasMissedGeneration = false
-  /** The topics version with which this member last assigned, to rejoin when it changes; -1 unless it is the leader. */
+  /**
+   * The version of the topic catalog from which this member computed the last assignment; -1 unless it is the leader.
+   * The member rejoins when the version changes.
+   */
   #assignedVersion = -1
   #joinCount = 0
   #isJoining = false
   #pausedUntilMs = 0
-  /** The arrival time of the last request. */
+  /** The time at which the last request arrives at the coordinator. */
   #lastArrivalMs = 0
 
   constructor(world: ClassicWorld, groupId: string, name: string, instanceId: string | null, isCooperative: boolean) {
@@ -77,15 +81,17 @@ export class SimClassicMember {
     this.#isCooperative = isCooperative
     this.#join()
     this.#heartbeat()
-    this.#work()
+    this.#processRecords()
   }
 
   get owned(): Assignment {
-    return assignmentOf([...this.#held.values()].map(({ topicId, partition }) => [topicId, [partition]] as const))
+    return assignmentOf(
+      [...this.#ownedPartitions.values()].map(({ topicId, partition }) => [topicId, [partition]] as const),
+    )
   }
 
   holds(topicId: string, partition: number): boolean {
-    return this.#held.has(keyOf(topicId, partition))
+    return this.#ownedPartitions.has(keyOf(topicId, partition))
   }
 
   reads(topicName: string): boolean {
@@ -102,7 +108,7 @@ export class SimClassicMember {
 
   die(): void {
     this.isDead = true
-    this.#held.clear()
+    this.#ownedPartitions.clear()
   }
 
   leave(): void {
@@ -143,24 +149,24 @@ export class SimClassicMember {
       requiresMemberId: true,
       canSkipAssignment: true,
     }
-    this.#exchange<JoinResponse>(
+    this.#sendJoinOrSync<JoinResponse>(
       (shard, id, nowMs) => shard.classic.join(request, id, nowMs),
       joinNumber,
-      (answer) => {
-        if (!(answer instanceof StratalogError)) this.#onJoined(answer, joinNumber)
-        else if (answer.code === 'MEMBER_ID_REQUIRED') {
-          this.memberId = answer.metadata['memberId']!
+      (response) => {
+        if (!(response instanceof StratalogError)) this.#onJoined(response, joinNumber)
+        else if (response.code === 'MEMBER_ID_REQUIRED') {
+          this.memberId = response.metadata['memberId']!
           this.#join()
-        } else this.#onError(answer)
+        } else this.#onError(response)
       },
     )
   }
 
-  #onJoined(answer: JoinResponse, joinNumber: number): void {
-    const { memberId, generation, leaderId, skipsAssignment, members } = answer
+  #onJoined(response: JoinResponse, joinNumber: number): void {
+    const { memberId, generation, leaderId, skipsAssignment, members } = response
     this.memberId = memberId
-    // With server-side assignment (no leader id), each member has its own epoch, so a gap means nothing. The flag stays
-    // set until a SyncGroup response arrives, because that response may be lost.
+    // With server-side assignment (no leader id), each member has its own epoch, so a gap in generations means nothing.
+    // The flag stays set until a SyncGroup response arrives, because that response may be lost.
     this.hasMissedGeneration ||= leaderId !== '' && generation > this.generation + 1
     this.generation = generation
     const { topics } = this.#world
@@ -168,7 +174,7 @@ export class SimClassicMember {
     this.#assignedVersion = isLeader ? topics.version : -1
     const assignments = isLeader && !skipsAssignment ? assignAsLeader(members, topics) : new Map<string, Buffer>()
     const request = { groupId: this.groupId, ...this.#identity, protocolType: null, protocol: null, assignments }
-    this.#exchange<SyncResponse>(
+    this.#sendJoinOrSync<SyncResponse>(
       (shard, id, nowMs) => shard.classic.sync(request, id, nowMs),
       joinNumber,
       (synced) => {
@@ -181,13 +187,13 @@ export class SimClassicMember {
   #onAssigned(assignment: Assignment): void {
     this.#isJoining = false
     // Other members may have advanced these partitions.
-    if (this.hasMissedGeneration) this.#held.clear()
+    if (this.hasMissedGeneration) this.#ownedPartitions.clear()
     this.hasMissedGeneration = false
     const hasRevoked = this.#release((topicId, partition) => hasPartition(assignment, topicId, partition))
     for (const [topicId, partitions] of assignment) {
       for (const partition of partitions) {
         const key = keyOf(topicId, partition)
-        if (!this.#held.has(key)) this.#held.set(key, { topicId, partition, position: null })
+        if (!this.#ownedPartitions.has(key)) this.#ownedPartitions.set(key, { topicId, partition, position: null })
       }
     }
     this.#fetchOffsets()
@@ -200,7 +206,7 @@ export class SimClassicMember {
       return
     }
     if (code === 'UNKNOWN_MEMBER_ID' || code === 'ILLEGAL_GENERATION') {
-      this.#held.clear()
+      this.#ownedPartitions.clear()
       this.generation = -1
       if (code === 'UNKNOWN_MEMBER_ID') this.memberId = ''
     }
@@ -217,9 +223,9 @@ export class SimClassicMember {
       const identity = this.#identity
       this.#sendRequest(
         (shard, nowMs) => shard.classic.heartbeat(this.groupId, identity, nowMs),
-        (answer) => {
+        (response) => {
           if (this.#isJoining || generation !== this.generation || memberId !== this.memberId) return
-          if (answer instanceof StratalogError && answer.code !== 'NOT_COORDINATOR') this.#onError(answer)
+          if (response instanceof StratalogError && response.code !== 'NOT_COORDINATOR') this.#onError(response)
         },
       )
       if (this.#assignedVersion >= 0 && this.#assignedVersion !== this.#world.topics.version) this.#join()
@@ -227,28 +233,28 @@ export class SimClassicMember {
     this.#schedule(HEARTBEAT_MS, () => this.#heartbeat())
   }
 
-  #work(): void {
+  #processRecords(): void {
     const { random } = this.#world
-    for (const held of this.#held.values()) {
+    for (const held of this.#ownedPartitions.values()) {
       if (held.position === null || random.chance(0.3)) continue
-      this.#world.processed(held.topicId, held.partition, held.position)
+      this.#world.onProcessed(held.topicId, held.partition, held.position)
       held.position++
     }
     if (random.chance(0.3)) this.#commit()
     this.#fetchOffsets()
-    this.#schedule(50 + random.below(200), () => this.#work())
+    this.#schedule(50 + random.below(200), () => this.#processRecords())
   }
 
   /** Commits, then releases the partitions that are not kept. Returns whether there were any. */
   #release(isKept: (topicId: string, partition: number) => boolean): boolean {
-    const released = [...this.#held].filter(([, { topicId, partition }]) => !isKept(topicId, partition))
+    const released = [...this.#ownedPartitions].filter(([, { topicId, partition }]) => !isKept(topicId, partition))
     if (released.length > 0) this.#commit()
-    for (const [key] of released) this.#held.delete(key)
+    for (const [key] of released) this.#ownedPartitions.delete(key)
     return released.length > 0
   }
 
   #commit(): void {
-    const commits = [...this.#held.values()].flatMap(({ topicId, partition, position }) => {
+    const commits = [...this.#ownedPartitions.values()].flatMap(({ topicId, partition, position }) => {
       return position === null ? [] : [{ topicId, partition, offset: position, leaderEpoch: 1, metadata: '' }]
     })
     if (commits.length === 0 || this.generation < 0 || this.hasMissedGeneration) return
@@ -256,11 +262,11 @@ export class SimClassicMember {
     const commit = (
       transaction: TransactionId | null,
       offsets: readonly OffsetCommit[],
-      answer: (response: readonly CommittedOffset[] | StratalogError) => void,
+      onResponse: (response: readonly CommittedOffset[] | StratalogError) => void,
     ): void => {
       this.#sendRequest(
         (shard, nowMs) => shard.classic.commit(this.groupId, identity, offsets, nowMs, transaction),
-        answer,
+        onResponse,
       )
     }
     if (this.#world.random.chance(0.15)) this.#world.transact(this, commits, commit)
@@ -268,15 +274,15 @@ export class SimClassicMember {
   }
 
   #fetchOffsets(): void {
-    const withoutPosition = [...this.#held.values()].filter(({ position }) => position === null)
+    const withoutPosition = [...this.#ownedPartitions.values()].filter(({ position }) => position === null)
     if (withoutPosition.length === 0) return
     const wanted = assignmentOf(withoutPosition.map(({ topicId, partition }) => [topicId, [partition]] as const))
     this.#sendRequest(
       (shard) => shard.offsets.fetch(this.groupId, null, wanted, true),
-      (answer) => {
-        if (answer instanceof StratalogError) return
-        for (const { topicId, partition, offset, error } of answer) {
-          const held = this.#held.get(keyOf(topicId, partition))
+      (response) => {
+        if (response instanceof StratalogError) return
+        for (const { topicId, partition, offset, error } of response) {
+          const held = this.#ownedPartitions.get(keyOf(topicId, partition))
           if (error === null && held !== undefined && withoutPosition.includes(held))
             held.position ??= Math.max(offset, 0)
         }
@@ -290,16 +296,16 @@ export class SimClassicMember {
 
   #sendRequest<Response>(
     request: (shard: GroupShard, nowMs: number) => Result<Response>,
-    answer: (response: Response | StratalogError) => void,
+    onResponse: (response: Response | StratalogError) => void,
   ): void {
-    this.#send(() => this.#world.ask(request, (response) => this.#receive(() => answer(response))))
+    this.#send(() => this.#world.sendRequest(request, (response) => this.#receive(() => onResponse(response))))
   }
 
   /** Sends a JoinGroup or SyncGroup. Ignores the response to an outdated join, and rejoins if no response arrives. */
-  #exchange<Answer extends JoinResponse | SyncResponse>(
+  #sendJoinOrSync<Response extends JoinResponse | SyncResponse>(
     request: (shard: GroupShard, requestId: number, nowMs: number) => Result<null>,
     joinNumber: number,
-    answer: (response: Answer | StratalogError) => void,
+    onResponse: (response: Response | StratalogError) => void,
   ): void {
     let hasResponse = false
     this.#send(() =>
@@ -307,7 +313,7 @@ export class SimClassicMember {
         this.#receive(() => {
           if (hasResponse || joinNumber !== this.#joinCount) return
           hasResponse = true
-          answer(response as Answer | StratalogError)
+          onResponse(response as Response | StratalogError)
         }),
       ),
     )
@@ -316,16 +322,16 @@ export class SimClassicMember {
     })
   }
 
-  /** Requests arrive in order, but one is lost when the connection breaks. */
+  /** Delivers a request after a delay, in order. With faults enabled, it may be lost, as if the connection broke. */
   #send(deliver: () => void): void {
     const { timeline, random, isFaulty } = this.#world
     this.#lastArrivalMs = Math.max(this.#lastArrivalMs, timeline.now + 1 + random.below(isFaulty ? 200 : 5))
     if (!isFaulty || !random.chance(0.03)) timeline.after(this.#lastArrivalMs - timeline.now, deliver)
   }
 
-  #receive(take: () => void): void {
+  #receive(handleResponse: () => void): void {
     const { random, isFaulty } = this.#world
-    if (!isFaulty || !random.chance(0.03)) this.#schedule(1 + random.below(5), take)
+    if (!isFaulty || !random.chance(0.03)) this.#schedule(1 + random.below(5), handleResponse)
   }
 
   #schedule(delayMs: number, step: () => void): void {

@@ -7,7 +7,7 @@ import type { TopicCatalog } from '../../consumer-groups/topic-catalog.ts'
 import type { JoinedMember } from '../classic-types.ts'
 import { readSubscription, writeAssignment } from '../consumer-protocol.ts'
 
-interface Reader {
+interface Subscriber {
   readonly memberId: string
   readonly topics: ReadonlySet<string>
   readonly owned: Assignment
@@ -17,38 +17,38 @@ interface Reader {
 
 /** Assigns the partitions, and returns the encoded assignment by member id. */
 export function assignAsLeader(members: readonly JoinedMember[], topics: TopicCatalog): Map<string, Buffer> {
-  const readers = members.map(({ memberId, metadata }): Reader => {
+  const subscribers = members.map(({ memberId, metadata }): Subscriber => {
     const subscription = readSubscription(metadata, topics)
     const owned = subscription?.owned ?? new Map()
     const { generation = -1 } = subscription ?? {}
     return { memberId, topics: new Set(subscription?.topics ?? []), owned, generation, assigned: [] }
   })
-  const latest = Math.max(...readers.map(({ generation }) => generation))
+  const latestGeneration = Math.max(...subscribers.map(({ generation }) => generation))
   const partitionCount = [...topics.byId.values()].reduce((sum, topic) => sum + topic.partitionCount, 0)
-  const quota = Math.ceil(partitionCount / Math.max(1, readers.length))
-  const free: { readonly name: string; readonly topicId: string; readonly partition: number }[] = []
+  const quota = Math.ceil(partitionCount / Math.max(1, subscribers.length))
+  const unowned: { readonly name: string; readonly topicId: string; readonly partition: number }[] = []
   for (const { name, topicId, partitionCount: count } of topics.byId.values()) {
     for (let partition = 0; partition < count; partition++) {
-      // Like Kafka's leaders, ignore ownership from before a generation that the member missed.
-      const owner = readers.find((reader) => {
-        return reader.generation === latest && reader.owned.get(topicId)?.includes(partition)
+      // As Kafka's assignors do, ignore the partitions claimed by a member that has missed the latest generation.
+      const owner = subscribers.find((subscriber) => {
+        return subscriber.generation === latestGeneration && subscriber.owned.get(topicId)?.includes(partition)
       })
       // A partition that must move stays unassigned until its owner has released it.
-      if (owner === undefined) free.push({ name, topicId, partition })
+      if (owner === undefined) unowned.push({ name, topicId, partition })
       else if (owner.topics.has(name) && owner.assigned.length < quota) owner.assigned.push([topicId, [partition]])
     }
   }
-  for (const { name, topicId, partition } of free) {
-    leastLoaded(readers.filter((reader) => reader.topics.has(name)))?.assigned.push([topicId, [partition]])
+  for (const { name, topicId, partition } of unowned) {
+    leastLoaded(subscribers.filter((subscriber) => subscriber.topics.has(name)))?.assigned.push([topicId, [partition]])
   }
   return new Map(
-    readers.map(({ memberId, assigned }) => [memberId, writeAssignment(assignmentOf(assigned), 1, topics)]),
+    subscribers.map(({ memberId, assigned }) => [memberId, writeAssignment(assignmentOf(assigned), 1, topics)]),
   )
 }
 
-function leastLoaded(readers: readonly Reader[]): Reader | undefined {
-  let found: Reader | undefined
-  for (const reader of readers)
-    if (found === undefined || reader.assigned.length < found.assigned.length) found = reader
+function leastLoaded(subscribers: readonly Subscriber[]): Subscriber | undefined {
+  let found: Subscriber | undefined
+  for (const subscriber of subscribers)
+    if (found === undefined || subscriber.assigned.length < found.assigned.length) found = subscriber
   return found
 }

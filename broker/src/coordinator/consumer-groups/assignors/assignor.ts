@@ -11,7 +11,7 @@ export interface AssignorMember {
   readonly memberId: string
   /** Failure domain; null when unknown. */
   readonly rack: string | null
-  /** The existing topics that it subscribes to, by name. Members with equal subscriptions share one array. */
+  /** The existing topics that it subscribes to, sorted by name. Members with equal subscriptions share one array. */
   readonly topics: readonly TopicSummary[]
   readonly previous: Assignment
 }
@@ -29,28 +29,31 @@ export interface SubscribedTopic {
 
 /** All topics with subscribers, sorted by name. */
 export function subscribedTopics(members: readonly AssignorMember[]): readonly SubscribedTopic[] {
-  // Members with equal subscriptions form one class.
+  // Group the members into classes with equal subscriptions. Each class maps its topics to its members' indexes.
   const classes = new Map<readonly TopicSummary[], number[]>()
   for (const [i, { topics }] of members.entries()) {
-    const positions = classes.get(topics)
-    if (positions === undefined) classes.set(topics, [i])
-    else positions.push(i)
+    const memberIndexes = classes.get(topics)
+    if (memberIndexes === undefined) classes.set(topics, [i])
+    else memberIndexes.push(i)
   }
-  const lists = [...classes]
-  if (lists.length === 1) return lists[0]![0].map((topic) => ({ topic, subscribers: lists[0]![1] }))
-  const classesOf = new Map<TopicSummary, number[]>()
-  for (const [c, [topics]] of lists.entries()) {
+  const classEntries = [...classes]
+  if (classEntries.length === 1)
+    return classEntries[0]![0].map((topic) => ({ topic, subscribers: classEntries[0]![1] }))
+  const classIndexesByTopic = new Map<TopicSummary, number[]>()
+  for (const [c, [topics]] of classEntries.entries()) {
     for (const topic of topics) {
-      const classIndexes = classesOf.get(topic)
-      if (classIndexes === undefined) classesOf.set(topic, [c])
+      const classIndexes = classIndexesByTopic.get(topic)
+      if (classIndexes === undefined) classIndexesByTopic.set(topic, [c])
       else classIndexes.push(c)
     }
   }
-  const merged = new Map<string, readonly number[]>()
-  const subscribed = [...classesOf].map(([topic, classIndexes]) => {
+  const subscribersByClassSet = new Map<string, readonly number[]>()
+  const subscribed = [...classIndexesByTopic].map(([topic, classIndexes]) => {
     const key = classIndexes.join()
-    const subscribers = merged.get(key) ?? classIndexes.flatMap((c) => lists[c]![1]).sort((left, right) => left - right)
-    merged.set(key, subscribers)
+    const subscribers =
+      subscribersByClassSet.get(key) ??
+      classIndexes.flatMap((c) => classEntries[c]![1]).sort((left, right) => left - right)
+    subscribersByClassSet.set(key, subscribers)
     return { topic, subscribers }
   })
   return subscribed.sort((left, right) => (left.topic.name < right.topic.name ? -1 : 1))

@@ -9,6 +9,7 @@ import type { PartitionPlan } from './partition-plan.ts'
 
 interface Entry {
   readonly load: number
+  /** The member's index. */
   readonly member: number
 }
 
@@ -25,7 +26,7 @@ export class LoadHeap {
     for (const member of members) this.push(member)
   }
 
-  /** Adds an entry with the member's current load. Call it for a new member, and when a member must move up. */
+  /** Adds an entry with the member's current load. Call it for a new member, or one that must move toward the top. */
   push(member: number): void {
     this.#heap.push({ load: this.#loads[member]!, member })
   }

@@ -17,6 +17,7 @@ export class PartitionPlan {
   /** The owner at each position: an index in `members`, or {@link UNASSIGNED}. */
   readonly owners: Int32Array
   readonly loads: Int32Array
+  /** The topic at each position: an index in `topics`. */
   readonly #topicAt: Int32Array
 
   constructor(members: readonly AssignorMember[], topics: readonly SubscribedTopic[]) {
@@ -49,26 +50,26 @@ export class PartitionPlan {
 
   /** Gives members their previous partitions, except those that no longer exist or that they no longer subscribe to. */
   keepPrevious(): void {
-    const indexOf = new Map(this.topics.map(({ topic }, t) => [topic.topicId, t]))
-    const subscribed = new Map<readonly unknown[], ReadonlySet<string>>()
+    const topicIndexById = new Map(this.topics.map(({ topic }, topicIndex) => [topic.topicId, topicIndex]))
+    const topicIdsBySubscription = new Map<readonly unknown[], ReadonlySet<string>>()
     for (const [i, { previous, topics }] of this.members.entries()) {
-      let ids = subscribed.get(topics)
+      let ids = topicIdsBySubscription.get(topics)
       if (ids === undefined) {
         ids = new Set(topics.map((topic) => topic.topicId))
-        subscribed.set(topics, ids)
+        topicIdsBySubscription.set(topics, ids)
       }
       for (const [topicId, partitions] of previous) {
-        const t = indexOf.get(topicId)
-        if (t === undefined || !ids.has(topicId)) continue
-        for (const partition of partitions) this.#keep(t, partition, i)
+        const topicIndex = topicIndexById.get(topicId)
+        if (topicIndex === undefined || !ids.has(topicId)) continue
+        for (const partition of partitions) this.#keep(topicIndex, partition, i)
       }
     }
   }
 
   /** Racks with a replica of the partition; none when unknown. */
   racksAt(position: number): readonly string[] {
-    const t = this.#topicAt[position]!
-    return this.topics[t]!.topic.racks?.[position - this.topicStarts[t]!] ?? []
+    const topicIndex = this.#topicAt[position]!
+    return this.topics[topicIndex]!.topic.racks?.[position - this.topicStarts[topicIndex]!] ?? []
   }
 
   /** Whether a replica of the partition is in the member's rack. */
@@ -91,9 +92,9 @@ export class PartitionPlan {
     return entries.map((each) => assignmentOf(each))
   }
 
-  #keep(t: number, partition: number, member: number): void {
-    if (partition >= this.topics[t]!.topic.partitionCount) return
-    const position = this.topicStarts[t]! + partition
+  #keep(topicIndex: number, partition: number, member: number): void {
+    if (partition >= this.topics[topicIndex]!.topic.partitionCount) return
+    const position = this.topicStarts[topicIndex]! + partition
     if (this.owners[position] === UNASSIGNED) this.assign(position, member)
   }
 }

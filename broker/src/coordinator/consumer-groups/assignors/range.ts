@@ -1,8 +1,9 @@
 /**
  * The range assignor: each topic's partitions are divided into as many ranges as the topic has subscribers.
  *
- * Members that subscribe to the same topics get the same partition numbers of each topic. Joining topics by key
- * depends on this.
+ * Members that subscribe to the same topics get the same partition numbers of each topic. Applications that join
+ * topics by key (co-partitioning) depend on this.
+ *
  * If the division leaves a remainder, the first members get one extra partition, so topics with few partitions skew the
  * load toward them. Previous assignments and racks are ignored. Source: Kafka's RangeAssignor.
  */

@@ -1,4 +1,8 @@
-/** The uniform assignor for members that subscribe to the same topics (uniform.ts, step 2). */
+/**
+ * The uniform assignor for members that subscribe to the same topics (uniform.ts, step 2).
+ *
+ * A *position* is a partition's index in the plan. A member's *load* is the number of partitions that it owns.
+ */
 import { invariant } from '@stratalog/proto'
 import { heapsByRack, LoadHeap } from './load-heap.ts'
 import { type PartitionPlan, UNASSIGNED } from './partition-plan.ts'
@@ -26,12 +30,13 @@ function dropSurplus(plan: PartitionPlan, basePartitionCount: number, extraCount
     return load - basePartitionCount - 1
   })
   if (surplus.every((count) => count === 0)) return remainingExtraCount
+  // First drop the partitions that have no replica in their owner's rack.
   drop(plan, surplus, (position, owner) => !plan.isLocal(position, owner))
   drop(plan, surplus, () => true)
   return remainingExtraCount
 }
 
-/** Drops partitions from the end, so that members keep their first ones. */
+/** Unassigns surplus partitions that match `predicate`, last position first, so that members keep their first ones. */
 function drop(plan: PartitionPlan, surplus: Int32Array, predicate: (position: number, owner: number) => boolean): void {
   for (let position = plan.size - 1; position >= 0; position--) {
     const owner = plan.owners[position]!
@@ -41,31 +46,32 @@ function drop(plan: PartitionPlan, surplus: Int32Array, predicate: (position: nu
   }
 }
 
+/** Assigns the unassigned partitions to the least loaded members, preferring members in the rack of a replica. */
 class Distribution {
   readonly #plan: PartitionPlan
   readonly #basePartitionCount: number
   #remainingExtraCount: number
-  readonly #all: LoadHeap
-  readonly #byRack: ReadonlyMap<string, LoadHeap>
+  readonly #allMembers: LoadHeap
+  readonly #membersByRack: ReadonlyMap<string, LoadHeap>
 
   constructor(plan: PartitionPlan, basePartitionCount: number, remainingExtraCount: number) {
     this.#plan = plan
     this.#basePartitionCount = basePartitionCount
     this.#remainingExtraCount = remainingExtraCount
-    this.#all = new LoadHeap(plan.loads, plan.members.keys())
-    this.#byRack = heapsByRack(plan, plan.members.keys())
+    this.#allMembers = new LoadHeap(plan.loads, plan.members.keys())
+    this.#membersByRack = heapsByRack(plan, plan.members.keys())
   }
 
   distribute(): void {
-    const free: number[] = []
+    const withoutRackMatch: number[] = []
     for (let position = 0; position < this.#plan.size; position++) {
       if (this.#plan.owners[position] !== UNASSIGNED) continue
       const member = this.#leastLoadedIn(this.#plan.racksAt(position))
-      if (member === null) free.push(position)
+      if (member === null) withoutRackMatch.push(position)
       else this.#assign(position, member)
     }
-    for (const position of free) {
-      const member = this.#all.peek()
+    for (const position of withoutRackMatch) {
+      const member = this.#allMembers.peek()
       invariant(member !== null && this.#hasCapacity(member), 'no member has capacity for an unassigned partition')
       this.#assign(position, member)
     }
@@ -79,7 +85,7 @@ class Distribution {
   #leastLoadedIn(racks: readonly string[]): number | null {
     let best: number | null = null
     for (const rack of racks) {
-      const member = this.#byRack.get(rack)?.peek() ?? null
+      const member = this.#membersByRack.get(rack)?.peek() ?? null
       if (member === null || !this.#hasCapacity(member)) continue
       if (best === null || this.#plan.loads[member]! < this.#plan.loads[best]!) best = member
     }

@@ -1,4 +1,9 @@
-/** The uniform assignor for members that subscribe to different topics (uniform.ts, step 3). */
+/**
+ * The uniform assignor for members that subscribe to different topics (uniform.ts, step 3).
+ *
+ * A member's *load* is the number of partitions that it owns. A partition's *position* is its index in the plan's array
+ * of the partitions of all topics.
+ */
 import { invariant } from '@stratalog/proto'
 import { heapsByRack, LoadHeap } from './load-heap.ts'
 import { type PartitionPlan, UNASSIGNED } from './partition-plan.ts'
@@ -8,23 +13,23 @@ import { type PartitionPlan, UNASSIGNED } from './partition-plan.ts'
  * squared loads.
  */
 export function balanceMixed(plan: PartitionPlan): void {
-  distributeFree(plan)
+  assignUnowned(plan)
   for (let hasMoved = true; hasMoved; ) {
     hasMoved = false
-    for (const t of plan.topics.keys()) if (balanceTopic(plan, t)) hasMoved = true
+    for (const topicIndex of plan.topics.keys()) if (balanceTopic(plan, topicIndex)) hasMoved = true
   }
 }
 
-/** Assigns the free partitions, starting with the topics that have the fewest subscribers and so the least choice. */
-function distributeFree(plan: PartitionPlan): void {
+/** Assigns the unowned partitions. Topics with the fewest subscribers go first, because they leave the least choice. */
+function assignUnowned(plan: PartitionPlan): void {
   const order = [...plan.topics.keys()].sort((left, right) => {
     const difference = plan.topics[left]!.subscribers.length - plan.topics[right]!.subscribers.length
     return difference === 0 ? left - right : difference
   })
   const pools = new Map<readonly number[], SubscriberPool>()
-  for (const t of order) {
-    const { subscribers } = plan.topics[t]!
-    for (let position = plan.topicStarts[t]!; position < plan.topicStarts[t + 1]!; position++) {
+  for (const topicIndex of order) {
+    const { subscribers } = plan.topics[topicIndex]!
+    for (let position = plan.topicStarts[topicIndex]!; position < plan.topicStarts[topicIndex + 1]!; position++) {
       if (plan.owners[position] !== UNASSIGNED) continue
       let pool = pools.get(subscribers)
       if (pool === undefined) {
@@ -61,12 +66,12 @@ class SubscriberPool {
 }
 
 /** Moves a topic's partitions from its most to its least loaded subscriber until their loads differ by at most one. */
-function balanceTopic(plan: PartitionPlan, t: number): boolean {
-  const { subscribers } = plan.topics[t]!
+function balanceTopic(plan: PartitionPlan, topicIndex: number): boolean {
+  const { subscribers } = plan.topics[topicIndex]!
   const { loads, owners } = plan
-  if (!isUneven(plan, t)) return false
+  if (!isUneven(plan, topicIndex)) return false
   const positionsByOwner = new Map<number, number[]>()
-  for (let position = plan.topicStarts[t]!; position < plan.topicStarts[t + 1]!; position++) {
+  for (let position = plan.topicStarts[topicIndex]!; position < plan.topicStarts[topicIndex + 1]!; position++) {
     const owner = owners[position]!
     const positions = positionsByOwner.get(owner)
     if (positions === undefined) positionsByOwner.set(owner, [position])
@@ -84,7 +89,7 @@ function balanceTopic(plan: PartitionPlan, t: number): boolean {
       mostLoadedHeap.pop()
       continue
     }
-    const position = positions.splice(choosePartitionToMove(plan, t, positions, from, to), 1)[0]!
+    const position = positions.splice(choosePartitionToMove(plan, topicIndex, positions, from, to), 1)[0]!
     plan.assign(position, to)
     hasMoved = true
     leastLoadedHeap.push(from)
@@ -95,25 +100,28 @@ function balanceTopic(plan: PartitionPlan, t: number): boolean {
   }
 }
 
-function isUneven(plan: PartitionPlan, t: number): boolean {
+function isUneven(plan: PartitionPlan, topicIndex: number): boolean {
   let min = Number.POSITIVE_INFINITY
-  for (const i of plan.topics[t]!.subscribers) min = Math.min(min, plan.loads[i]!)
-  for (let position = plan.topicStarts[t]!; position < plan.topicStarts[t + 1]!; position++) {
+  for (const i of plan.topics[topicIndex]!.subscribers) min = Math.min(min, plan.loads[i]!)
+  for (let position = plan.topicStarts[topicIndex]!; position < plan.topicStarts[topicIndex + 1]!; position++) {
     if (plan.loads[plan.owners[position]!]! - min >= 2) return true
   }
   return false
 }
 
-/** Picks the partition to move: one that becomes rack-local, else one that loses no rack locality, else the last. */
+/**
+ * Returns the index in `positions` of the partition to move. It prefers a partition that becomes rack-local, then one
+ * that does not lose rack locality. Among equally good partitions it takes the last.
+ */
 function choosePartitionToMove(
   plan: PartitionPlan,
-  t: number,
+  topicIndex: number,
   positions: readonly number[],
   from: number,
   to: number,
 ): number {
   const last = positions.length - 1
-  if (plan.topics[t]!.topic.racks === null) return last
+  if (plan.topics[topicIndex]!.topic.racks === null) return last
   const score = (position: number): number =>
     (plan.isLocal(position, to) ? 1 : 0) - (plan.isLocal(position, from) ? 1 : 0)
   let best = last

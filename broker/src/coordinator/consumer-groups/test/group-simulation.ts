@@ -33,11 +33,11 @@ import {
   type Subscription,
   TEMPORARY_LEAVE_EPOCH,
 } from '../group-types.ts'
-import { type TopicCatalog, type TopicSummary, topicsOf } from '../topic-catalog.ts'
+import { type TopicCatalog, type TopicSummary, topicCatalogOf } from '../topic-catalog.ts'
 import { CONFIG, topicId } from './shard-fixture.ts'
 import { SimCoordinator } from './sim-coordinator.ts'
 import { SimMember, type SimWorld } from './sim-member.ts'
-import { SimTransactions, type Stage, type TransactionalMember } from './sim-transactions.ts'
+import { SimTransactions, type StageOffsets, type TransactionalMember } from './sim-transactions.ts'
 
 /** How long faults are injected. */
 const FAULTY_MS = 60_000
@@ -64,21 +64,21 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
   readonly #transactions: SimTransactions
   readonly #members: SimMember[] = []
   readonly #classicMembers: SimClassicMember[] = []
-  /** Whether classic members keep their partitions while a group rebalances: all do, or none. */
+  /** Whether classic members keep their partitions while a group rebalances. It applies to all of them alike. */
   readonly #isCooperative: boolean
-  #topics: TopicCatalog = topicsOf(1, [])
+  #topics: TopicCatalog = topicCatalogOf(1, [])
   #topicCount = 0
   #memberCount = 0
   #isFaulty = true
-  /** Whether the leader receives no topic changes, because it is about to fail. */
+  /** Set while topic changes are withheld from the coordinator, because it is about to fail over. */
   #skipsTopicUpdates = false
   /** The committed offset of each group and partition, according to the committed log. */
   readonly #committed = new Map<string, number>()
-  readonly #described = new Map<string, ReadonlyMap<string, MemberDescription>>()
-  #describedVersion = -1
+  readonly #membersByGroupCache = new Map<string, ReadonlyMap<string, MemberDescription>>()
+  #cacheVersion = -1
   /** By member id: the epoch with which it was last added. A delayed join may add a member again after its removal. */
   readonly #joinEpochs = new Map<string, number>()
-  /** The end of the contiguous range of processed offsets. */
+  /** The end of the contiguous range of processed offsets, by topic id and partition. */
   readonly #processedEnd = new Map<string, number>()
 
   constructor(seed: number) {
@@ -122,7 +122,7 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     return this.#isFaulty
   }
 
-  ask<Response>(
+  sendRequest<Response>(
     request: (shard: GroupShard, nowMs: number) => Result<Response>,
     onResponse: (response: Response | StratalogError) => void,
   ): void {
@@ -134,7 +134,10 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     request: (shard: GroupShard, requestId: number, nowMs: number) => Result<null>,
     onResponse: (response: JoinResponse | SyncResponse | StratalogError) => void,
   ): void {
-    this.#coordinator.exchange((shard, requestId) => request(shard, requestId, this.#coordinator.nowMs), onResponse)
+    this.#coordinator.handleClassic(
+      (shard, requestId) => request(shard, requestId, this.#coordinator.nowMs),
+      onResponse,
+    )
     this.#checkOwners()
   }
 
@@ -157,14 +160,14 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     const { groupId, memberId } = sender
     const caller = { memberId, memberEpoch }
     this.#send(onResponse, (reply) => {
-      const checked = (response: readonly CommittedOffset[] | StratalogError): void => {
+      const checkAndReply = (response: readonly CommittedOffset[] | StratalogError): void => {
         const isCommitted = transaction === null && !(response instanceof StratalogError)
         if (isCommitted) this.#checkAcknowledged(groupId, commits, response)
         reply(response)
       }
       const response = this.#coordinator.handle(
         (shard) => shard.offsets.commit(groupId, caller, commits, this.#coordinator.nowMs, transaction),
-        checked,
+        checkAndReply,
       )
       if (response instanceof StratalogError) return
       for (const { topicId: id, partition, error } of response) {
@@ -180,23 +183,24 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
   ): void {
     const { groupId, memberId, memberEpoch } = sender
     this.#send(onResponse, (reply) => {
-      const checkStart = this.#transactions.expectStart(groupId)
-      const checked = (response: readonly CommittedOffset[] | StratalogError): void => {
+      const checkStart = this.#transactions.startOffsetChecker(groupId)
+      const checkAndReply = (response: readonly CommittedOffset[] | StratalogError): void => {
         if (!(response instanceof StratalogError)) checkStart(response)
         reply(response)
       }
       this.#coordinator.handle(
         (shard) => shard.offsets.fetch(groupId, { memberId, memberEpoch }, partitions, true),
-        checked,
+        checkAndReply,
       )
     })
   }
 
-  transact(member: TransactionalMember, commits: readonly OffsetCommit[], stage: Stage): void {
+  transact(member: TransactionalMember, commits: readonly OffsetCommit[], stage: StageOffsets): void {
     this.#transactions.transact(member, commits, stage)
   }
 
-  processed(id: string, partition: number, offset: number): void {
+  /** Records that a member has processed an offset, and checks that no earlier offset was skipped. */
+  onProcessed(id: string, partition: number, offset: number): void {
     const key = `${id}/${partition}`
     const end = this.#processedEnd.get(key) ?? 0
     assert.ok(offset <= end, `offset ${offset} of ${key} is processed, and ${end} was not`)
@@ -266,12 +270,12 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
   /** Replaces the coordinator. The next leader's topic catalog may be newer or older than the previous leader's. */
   #failOver(): void {
     const former = this.#topics
-    const isAhead = this.random.chance(0.4)
-    this.#skipsTopicUpdates = isAhead
+    const isNextLeaderAhead = this.random.chance(0.4)
+    this.#skipsTopicUpdates = isNextLeaderAhead
     if (this.random.chance(0.4)) this.#growTopic()
     if (this.random.chance(0.2)) this.#deleteTopic()
     this.#skipsTopicUpdates = false
-    this.#coordinator.failOver(isAhead ? this.#topics : former)
+    this.#coordinator.failOver(isNextLeaderAhead ? this.#topics : former)
     this.timeline.after(this.random.below(2000), () => this.#coordinator.setTopics(this.#topics))
   }
 
@@ -347,7 +351,7 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
   }
 
   #setTopics(topics: readonly TopicSummary[]): void {
-    this.#topics = topicsOf(this.#topics.version + 1, topics)
+    this.#topics = topicCatalogOf(this.#topics.version + 1, topics)
     if (!this.#skipsTopicUpdates) this.#coordinator.setTopics(this.#topics)
   }
 
@@ -384,17 +388,17 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     if (holder instanceof SimClassicMember)
       return holder.generation !== member.memberEpoch || holder.hasMissedGeneration
     const joinEpoch = this.#joinEpochs.get(memberId) ?? 0
-    const isOfRemovedMember = holder.memberEpoch < joinEpoch && joinEpoch <= member.memberEpoch
-    return isOfRemovedMember || holder.memberEpoch > member.memberEpoch
+    const hasEpochFromBeforeRemoval = holder.memberEpoch < joinEpoch && joinEpoch <= member.memberEpoch
+    return hasEpochFromBeforeRemoval || holder.memberEpoch > member.memberEpoch
   }
 
   /** Returns the coordinator's view of a group's members, which is cached until the coordinator's state changes. */
   #membersOf(groupId: string): ReadonlyMap<string, MemberDescription> {
     const { version } = this.#coordinator
-    if (version !== this.#describedVersion) this.#described.clear()
-    this.#describedVersion = version
-    const members = this.#described.get(groupId) ?? this.#describeMembers(groupId)
-    this.#described.set(groupId, members)
+    if (version !== this.#cacheVersion) this.#membersByGroupCache.clear()
+    this.#cacheVersion = version
+    const members = this.#membersByGroupCache.get(groupId) ?? this.#describeMembers(groupId)
+    this.#membersByGroupCache.set(groupId, members)
     return members
   }
 
@@ -445,9 +449,10 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     this.#coordinator.checkFollower()
     this.#transactions.checkHealed()
     for (const groupId of ALL_GROUP_IDS) {
-      const isHere = (each: SimMember | SimClassicMember): boolean => !each.isDead && each.groupId === groupId
-      const serverAssignedMembers = this.#members.filter(isHere)
-      const members = [...serverAssignedMembers, ...this.#classicMembers.filter(isHere)]
+      const isLiveGroupMember = (each: SimMember | SimClassicMember): boolean =>
+        !each.isDead && each.groupId === groupId
+      const serverAssignedMembers = this.#members.filter(isLiveGroupMember)
+      const members = [...serverAssignedMembers, ...this.#classicMembers.filter(isLiveGroupMember)]
       if (members.length === 0) continue
       const group = this.#coordinator.describe(groupId)
       assert.equal(group?.state, 'stable', `group ${groupId} is stuck`)

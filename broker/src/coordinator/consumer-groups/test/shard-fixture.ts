@@ -1,4 +1,4 @@
-/** A test fixture with a shard, a manual clock and scripted members. */
+/** A test fixture with a GroupShard (a coordinator's group state), a manual clock and scripted members. */
 import assert from 'node:assert/strict'
 import { type ErrorName, StratalogError } from '@stratalog/proto'
 import type { Outcome as TransactionOutcome } from '../../transactions/transaction-types.ts'
@@ -18,7 +18,7 @@ import type {
   Result,
   Subscription,
 } from '../group-types.ts'
-import { type TopicCatalog, type TopicSummary, topicsDelta, topicsOf } from '../topic-catalog.ts'
+import { type TopicCatalog, type TopicSummary, topicCatalogOf, topicsDelta } from '../topic-catalog.ts'
 
 /** Settings of the tests. */
 export const CONFIG: GroupConfig = {
@@ -52,12 +52,12 @@ export function topic(
 }
 
 /** Builds an assignment with these partitions of the topic `topicId(id)`. */
-export function parts(id: number, ...partitions: number[]): Assignment {
+export function topicAssignment(id: number, ...partitions: number[]): Assignment {
   return assignmentOf([[topicId(id), partitions]])
 }
 
 /** A subscription to these topics. */
-export function subscribe(topics: readonly string[], overrides: Partial<Subscription> = {}): Subscription {
+export function subscriptionTo(topics: readonly string[], overrides: Partial<Subscription> = {}): Subscription {
   return {
     topics,
     topicPattern: '',
@@ -96,7 +96,7 @@ export class ShardFixture {
 
   constructor(topics: readonly TopicSummary[], config: Partial<GroupConfig> = {}) {
     this.config = { ...CONFIG, ...config }
-    this.topics = topicsOf(1, topics)
+    this.topics = topicCatalogOf(1, topics)
     this.shard = new GroupShard(this.config)
     this.shard.becomeLeader(this.topics, this.nowMs)
   }
@@ -125,11 +125,11 @@ export class ShardFixture {
     instanceId = '',
   ): HeartbeatResponse {
     const owned = assignmentOf([])
-    return ok(this.heartbeat(memberId, { subscription: subscribe(topics, overrides), instanceId, owned })).response
+    return ok(this.heartbeat(memberId, { subscription: subscriptionTo(topics, overrides), instanceId, owned })).response
   }
 
   /** Sends the heartbeat of an existing member, and asserts that it succeeded. */
-  stay(memberId: string, memberEpoch: number, owned: Assignment | null = null): HeartbeatResponse {
+  heartbeatOk(memberId: string, memberEpoch: number, owned: Assignment | null = null): HeartbeatResponse {
     return ok(this.heartbeat(memberId, { memberEpoch, owned })).response
   }
 
@@ -141,8 +141,8 @@ export class ShardFixture {
     return this.#recordResult(this.shard.offsets.commit(this.groupId, caller, commits, this.nowMs))
   }
 
-  /** Commits offsets with the transaction of producer 7 that has this epoch. */
-  stage(
+  /** Commits offsets within a transaction. The transaction is identified by producer id 7 and `producerEpoch`. */
+  commitInTransaction(
     caller: MemberIdentity | null,
     producerEpoch: number,
     ...commits: OffsetCommit[]
@@ -151,7 +151,7 @@ export class ShardFixture {
     return this.#recordResult(this.shard.offsets.commit(this.groupId, caller, commits, this.nowMs, transaction))
   }
 
-  /** Ends the transaction of producer 7 that has this epoch. */
+  /** Ends the transaction that is identified by producer id 7 and `producerEpoch`. */
   endTransaction(producerEpoch: number, outcome: TransactionOutcome): readonly GroupRecord[] {
     return ok(this.#recordResult(this.shard.offsets.endStaged(this.groupId, 7, producerEpoch + 1, outcome, this.nowMs)))
       .records
@@ -164,7 +164,7 @@ export class ShardFixture {
   }
 
   setTopics(...topics: TopicSummary[]): GroupChange[] {
-    const after = topicsOf(this.topics.version + 1, topics)
+    const after = topicCatalogOf(this.topics.version + 1, topics)
     const delta = topicsDelta(this.topics, after)
     this.topics = after
     return this.#recordChanges(this.shard.topicsChanged(delta, this.nowMs))
@@ -187,7 +187,7 @@ export class ShardFixture {
     for (let round = 0; round < 20; round++) {
       let hasChange = false
       for (const [id, { memberEpoch }] of members) {
-        const response = this.stay(id, memberEpoch, owned.get(id)!)
+        const response = this.heartbeatOk(id, memberEpoch, owned.get(id)!)
         if (response.assignment === null) continue
         hasChange = true
         owned.set(id, response.assignment)
@@ -223,6 +223,11 @@ export class ShardFixture {
 }
 
 /** An offset commit for a partition. */
-export function at(id: number, partition: number, offset: number, overrides: Partial<OffsetCommit> = {}): OffsetCommit {
+export function commitAt(
+  id: number,
+  partition: number,
+  offset: number,
+  overrides: Partial<OffsetCommit> = {},
+): OffsetCommit {
   return { topicId: topicId(id), partition, offset, leaderEpoch: 1, metadata: '', ...overrides }
 }

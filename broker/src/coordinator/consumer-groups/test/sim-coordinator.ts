@@ -1,5 +1,6 @@
 /**
- * A simulated coordinator: a leader shard, a log with delayed commits, and failovers that truncate it at any record.
+ * A simulated group coordinator. It has the leader's state machine (a GroupShard) and a log whose records are committed
+ * after a delay. A failover truncates the log at any uncommitted record.
  *
  * Every record is encoded and decoded. The leader's state must equal that of a follower that applies the same records
  * (`mirror`). This is checked for the changed groups after each event, and for all groups before a failover and at the
@@ -17,14 +18,13 @@ import { decodeRecord, encodeRecord } from '../record-codec.ts'
 import { NO_TOPICS, type TopicCatalog, topicsDelta } from '../topic-catalog.ts'
 
 /** A response that is sent when all records before `end` are committed. */
-interface Parked {
+interface PendingResponse {
   readonly end: number
   readonly release: () => void
 }
 
 type ClassicReply = (response: ClassicResponse['response']) => void
 
-/** See the file's header. */
 export class SimCoordinator {
   readonly config: GroupConfig
   readonly #timeline: Timeline
@@ -37,15 +37,18 @@ export class SimCoordinator {
   #mirror: GroupShard
   #log: GroupRecord[] = []
   #committedEnd = 0
-  #parked: Parked[] = []
+  #pendingResponses: PendingResponse[] = []
   /** Pending JoinGroup and SyncGroup requests, by id. */
-  readonly #waiting = new Map<number, ClassicReply>()
+  readonly #classicReplies = new Map<number, ClassicReply>()
   #lastRequestId = 0
   #changeCount = 0
   #topics: TopicCatalog = NO_TOPICS
   /** Groups with records since the last check. */
-  readonly #changed = new Set<string>()
-  /** Members that were woken because something changed for them. After a failover, all members count as woken. */
+  readonly #changedGroupIds = new Set<string>()
+  /**
+   * Members that the shard has woken: it has requested that their long-poll heartbeat be handled again, because
+   * something changed for them. After a failover, all members count as woken.
+   */
   readonly #woken = new Set<string>()
 
   constructor(config: GroupConfig, timeline: Timeline, random: Random, onCommitted: (record: GroupRecord) => void) {
@@ -79,18 +82,18 @@ export class SimCoordinator {
       this.check()
     }
     const response = isError ? result : result.response
-    this.#park(() => onResponse(response))
+    this.#respondAfterCommit(() => onResponse(response))
     return response
   }
 
   /** Runs a JoinGroup or SyncGroup, whose response may wait for other members. */
-  exchange(event: (shard: GroupShard, requestId: number) => Result<null>, response: ClassicReply): void {
+  handleClassic(event: (shard: GroupShard, requestId: number) => Result<null>, response: ClassicReply): void {
     const requestId = ++this.#lastRequestId
-    this.#waiting.set(requestId, response)
+    this.#classicReplies.set(requestId, response)
     const result = event(this.shard, requestId)
     if (result instanceof StratalogError) {
-      this.#waiting.delete(requestId)
-      this.#park(() => response(result))
+      this.#classicReplies.delete(requestId)
+      this.#respondAfterCommit(() => response(result))
       return
     }
     this.#append(result)
@@ -113,17 +116,17 @@ export class SimCoordinator {
     const kept = this.#random.between(this.#committedEnd, this.#log.length)
     this.#log = this.#log.slice(0, kept)
     this.failoverCount++
-    this.#parked = []
-    const waiting = [...this.#waiting.values()]
-    this.#waiting.clear()
+    this.#pendingResponses = []
+    const waiting = [...this.#classicReplies.values()]
+    this.#classicReplies.clear()
     this.#timeline.after(1, () => {
       for (const response of waiting) response(new StratalogError('NOT_COORDINATOR'))
     })
     this.#commitUpTo(kept)
-    const checkpointed = rebuilt(this.config, [...rebuilt(this.config, this.#log).checkpoint()])
-    this.shard = rebuilt(this.config, this.#log)
+    const checkpointed = replayedShard(this.config, [...replayedShard(this.config, this.#log).checkpoint()])
+    this.shard = replayedShard(this.config, this.#log)
     assertSame(this.shard, checkpointed, 'the checkpoint applied')
-    this.#mirror = rebuilt(this.config, this.#log)
+    this.#mirror = replayedShard(this.config, this.#log)
     this.#topics = nextLeaderTopics
     this.#woken.clear()
     const changes = this.shard.becomeLeader(nextLeaderTopics, this.nowMs)
@@ -147,7 +150,7 @@ export class SimCoordinator {
   check(): void {
     this.shard.checkInvariants()
     assert.equal(this.shard.stateBytes, this.#mirror.stateBytes, "the leader's size is not that of a follower")
-    for (const groupId of this.#changed) {
+    for (const groupId of this.#changedGroupIds) {
       const [leaderRecords, followerRecords] = [this.shard, this.#mirror].map((shard) =>
         encodedRecords(shard.recordsOf(groupId)),
       )
@@ -157,7 +160,7 @@ export class SimCoordinator {
         `the leader's state of group ${groupId} is not what a follower applied`,
       )
     }
-    this.#changed.clear()
+    this.#changedGroupIds.clear()
     for (const { groupId } of this.shard.list()) {
       const group = this.describe(groupId)!
       for (const member of group.members) {
@@ -187,15 +190,15 @@ export class SimCoordinator {
       assert.ok('groupId' in decoded)
       this.#log.push(decoded)
       this.#mirror.apply(decoded)
-      this.#changed.add(decoded.groupId)
+      this.#changedGroupIds.add(decoded.groupId)
     }
     for (const memberId of wakes) this.#woken.add(memberId)
     this.#changeCount++
     for (const { requestId, response } of classicResponses) {
-      const reply = this.#waiting.get(requestId)
+      const reply = this.#classicReplies.get(requestId)
       assert.ok(reply !== undefined, 'a request is answered once')
-      this.#waiting.delete(requestId)
-      this.#park(() => reply(response))
+      this.#classicReplies.delete(requestId)
+      this.#respondAfterCommit(() => reply(response))
     }
     if (records.length === 0) return
     const { failoverCount } = this
@@ -205,21 +208,21 @@ export class SimCoordinator {
     })
   }
 
-  #park(release: () => void): void {
+  #respondAfterCommit(release: () => void): void {
     if (this.#committedEnd === this.#log.length) release()
-    else this.#parked.push({ end: this.#log.length, release })
+    else this.#pendingResponses.push({ end: this.#log.length, release })
   }
 
   #commitUpTo(end: number): void {
     for (; this.#committedEnd < end; this.#committedEnd++) this.#onCommitted(this.#log[this.#committedEnd]!)
-    const due = this.#parked.filter((parked) => parked.end <= this.#committedEnd)
-    this.#parked = this.#parked.filter((parked) => parked.end > this.#committedEnd)
+    const due = this.#pendingResponses.filter((parked) => parked.end <= this.#committedEnd)
+    this.#pendingResponses = this.#pendingResponses.filter((parked) => parked.end > this.#committedEnd)
     for (const { release } of due) release()
   }
 }
 
 /** A follower that has applied these records. */
-function rebuilt(config: GroupConfig, records: readonly GroupRecord[]): GroupShard {
+function replayedShard(config: GroupConfig, records: readonly GroupRecord[]): GroupShard {
   const shard = new GroupShard(config)
   for (const record of records) shard.apply(record)
   return shard
@@ -237,14 +240,14 @@ function assertSame(left: GroupShard, right: GroupShard, what: string): void {
 function encodedRecords(records: Iterable<GroupRecord>): string[] {
   return [...records]
     .map((record) => {
-      const { key, value } = encodeRecord(sorted(record))
+      const { key, value } = encodeRecord(withSortedMaps(record))
       return `${record.type} ${key.toString('hex')} ${value?.toString('hex')}`
     })
     .sort()
 }
 
 /** Sorts the record's maps, so that equal sets have equal bytes. */
-function sorted(record: GroupRecord): GroupRecord {
+function withSortedMaps(record: GroupRecord): GroupRecord {
   const inOrder = <Value>(map: ReadonlyMap<string, Value>) => new Map([...map].sort())
   if (record.type === 'target' && record.value !== null) {
     return { ...record, value: { partitions: inOrder(record.value.partitions) } }

@@ -37,8 +37,8 @@ export interface SimWorld extends TransactionalWorld {
     partitions: Assignment,
     onResponse: (response: readonly CommittedOffset[] | StratalogError) => void,
   ): void
-  /** The member has processed the record at `offset`. */
-  processed(topicId: string, partition: number, offset: number): void
+  /** Called when the member has processed the record at `offset`. */
+  onProcessed(topicId: string, partition: number, offset: number): void
 }
 
 /** A partition that the member holds. */
@@ -47,17 +47,17 @@ interface OwnedPartition {
   readonly partition: number
   /** The offset of the next record; null until the committed offset is known. */
   position: number | null
-  isLeaving: boolean
+  isRevoked: boolean
 }
 
-/** See the file's header. */
+/** A simulated consumer group member, as described in the file's header. */
 export class SimMember {
   readonly groupId: string
   readonly memberId: string
   readonly instanceId: string
   readonly #world: SimWorld
   #subscription: Subscription
-  readonly #held = new Map<string, OwnedPartition>()
+  readonly #ownedPartitions = new Map<string, OwnedPartition>()
   memberEpoch = 0
   /** Whether it has exited, and so neither sends nor receives. */
   isDead = false
@@ -66,8 +66,8 @@ export class SimMember {
   #needsFullHeartbeat = true
   /** The number of the pending request. Responses to other requests are stale. */
   #requestNumber = 0
-  #isWaiting = false
-  #intervalMs = 100
+  #isAwaitingResponse = false
+  #heartbeatIntervalMs = 100
 
   constructor(world: SimWorld, groupId: string, memberId: string, instanceId: string, subscription: Subscription) {
     this.#world = world
@@ -81,11 +81,13 @@ export class SimMember {
 
   /** The partitions that it may be reading. */
   get owned(): Assignment {
-    return assignmentOf([...this.#held.values()].map(({ topicId, partition }) => [topicId, [partition]] as const))
+    return assignmentOf(
+      [...this.#ownedPartitions.values()].map(({ topicId, partition }) => [topicId, [partition]] as const),
+    )
   }
 
   holds(topicId: string, partition: number): boolean {
-    return this.#held.has(keyOf(topicId, partition))
+    return this.#ownedPartitions.has(keyOf(topicId, partition))
   }
 
   get subscription(): Subscription {
@@ -108,7 +110,7 @@ export class SimMember {
 
   die(): void {
     this.isDead = true
-    this.#held.clear()
+    this.#ownedPartitions.clear()
   }
 
   /**
@@ -119,10 +121,10 @@ export class SimMember {
     this.#commit()
     this.die()
     this.isLeaving = true
-    this.#world.heartbeat({ ...this.#request(true), memberEpoch: epoch }, () => {})
+    this.#world.heartbeat({ ...this.#buildHeartbeat(true), memberEpoch: epoch }, () => {})
   }
 
-  #request(isFull: boolean): HeartbeatRequest {
+  #buildHeartbeat(isFull: boolean): HeartbeatRequest {
     return {
       groupId: this.groupId,
       memberId: this.memberId,
@@ -149,45 +151,47 @@ export class SimMember {
     const requestNumber = ++this.#requestNumber
     const isFull = this.#needsFullHeartbeat || this.memberEpoch === 0
     const subscription = this.#subscription
-    this.#isWaiting = true
-    this.#world.heartbeat(this.#request(isFull), (response) =>
+    this.#isAwaitingResponse = true
+    this.#world.heartbeat(this.#buildHeartbeat(isFull), (response) =>
       this.#schedule(0, () => {
-        if (requestNumber !== this.#requestNumber || !this.#isWaiting) return
-        this.#isWaiting = false
+        if (requestNumber !== this.#requestNumber || !this.#isAwaitingResponse) return
+        this.#isAwaitingResponse = false
         this.#onHeartbeatResponse(response)
         if (this.#subscription !== subscription) this.#needsFullHeartbeat = true
-        this.#schedule(this.#needsFullHeartbeat ? 1 : this.#intervalMs, () => this.#heartbeatIfDue(requestNumber))
+        this.#schedule(this.#needsFullHeartbeat ? 1 : this.#heartbeatIntervalMs, () =>
+          this.#heartbeatIfDue(requestNumber),
+        )
       }),
     )
     this.#schedule(2000, () => {
-      if (requestNumber === this.#requestNumber && this.#isWaiting) this.#heartbeat()
+      if (requestNumber === this.#requestNumber && this.#isAwaitingResponse) this.#heartbeat()
     })
   }
 
   #heartbeatIfDue(requestNumber: number): void {
-    if (requestNumber === this.#requestNumber && !this.#isWaiting) this.#heartbeat()
+    if (requestNumber === this.#requestNumber && !this.#isAwaitingResponse) this.#heartbeat()
   }
 
   #onHeartbeatResponse(response: HeartbeatResponse | StratalogError): void {
     if (response instanceof StratalogError) {
       if (response.code === 'UNKNOWN_MEMBER_ID' || response.code === 'FENCED_MEMBER_EPOCH') {
-        this.#held.clear()
+        this.#ownedPartitions.clear()
         this.memberEpoch = 0
       }
       this.#needsFullHeartbeat = true
-      this.#intervalMs = 500
+      this.#heartbeatIntervalMs = 500
       return
     }
     this.#needsFullHeartbeat = response.memberEpoch !== this.memberEpoch
     this.memberEpoch = response.memberEpoch
-    this.#intervalMs = response.heartbeatIntervalMs
+    this.#heartbeatIntervalMs = response.heartbeatIntervalMs
     if (response.assignment !== null) this.#onAssigned(response.assignment)
   }
 
   #onAssigned(assignment: Assignment): void {
-    for (const held of this.#held.values()) {
-      if (hasPartition(assignment, held.topicId, held.partition) || held.isLeaving) continue
-      held.isLeaving = true
+    for (const held of this.#ownedPartitions.values()) {
+      if (hasPartition(assignment, held.topicId, held.partition) || held.isRevoked) continue
+      held.isRevoked = true
       const slow = this.#world.random.chance(0.2)
       this.#schedule(this.#world.random.below(slow ? 8000 : 200), () => this.#release(held))
     }
@@ -195,37 +199,37 @@ export class SimMember {
     // partitions as owned.
     const { memberEpoch } = this
     this.#schedule(this.#world.random.chance(0.8) ? 0 : this.#world.random.below(1500), () => {
-      if (this.memberEpoch === memberEpoch) this.#take(assignment)
+      if (this.memberEpoch === memberEpoch) this.#acquirePartitions(assignment)
     })
   }
 
-  #take(assignment: Assignment): void {
+  #acquirePartitions(assignment: Assignment): void {
     for (const [topicId, partitions] of assignment) {
       for (const partition of partitions) {
-        if (this.#held.has(keyOf(topicId, partition))) continue
-        this.#held.set(keyOf(topicId, partition), { topicId, partition, position: null, isLeaving: false })
+        if (this.#ownedPartitions.has(keyOf(topicId, partition))) continue
+        this.#ownedPartitions.set(keyOf(topicId, partition), { topicId, partition, position: null, isRevoked: false })
       }
     }
-    this.#fetch()
+    this.#fetchOffsets()
   }
 
   #release(held: OwnedPartition): void {
-    if (this.#held.get(keyOf(held.topicId, held.partition)) !== held) return
+    if (this.#ownedPartitions.get(keyOf(held.topicId, held.partition)) !== held) return
     this.#commit()
-    this.#held.delete(keyOf(held.topicId, held.partition))
+    this.#ownedPartitions.delete(keyOf(held.topicId, held.partition))
     this.#needsFullHeartbeat = true
-    if (!this.#isWaiting) this.#heartbeat()
+    if (!this.#isAwaitingResponse) this.#heartbeat()
   }
 
-  #fetch(): void {
-    const withoutPosition = [...this.#held.values()].filter(({ position }) => position === null)
+  #fetchOffsets(): void {
+    const withoutPosition = [...this.#ownedPartitions.values()].filter(({ position }) => position === null)
     if (withoutPosition.length === 0 || this.memberEpoch === 0) return
     const wanted = assignmentOf(withoutPosition.map(({ topicId, partition }) => [topicId, [partition]] as const))
     this.#world.fetch(this, wanted, (response) =>
       this.#schedule(0, () => {
         if (response instanceof StratalogError) return
         for (const { topicId, partition, offset, error } of response) {
-          const held = this.#held.get(keyOf(topicId, partition))
+          const held = this.#ownedPartitions.get(keyOf(topicId, partition))
           if (error === null && held !== undefined && withoutPosition.includes(held))
             held.position ??= Math.max(offset, 0)
         }
@@ -236,18 +240,18 @@ export class SimMember {
   /** Processes its partitions and commits occasionally. */
   #work(): void {
     const { random } = this.#world
-    for (const held of this.#held.values()) {
-      if (held.position === null || held.isLeaving || random.chance(0.3)) continue
-      this.#world.processed(held.topicId, held.partition, held.position)
+    for (const held of this.#ownedPartitions.values()) {
+      if (held.position === null || held.isRevoked || random.chance(0.3)) continue
+      this.#world.onProcessed(held.topicId, held.partition, held.position)
       held.position++
     }
     if (random.chance(0.3)) this.#commit()
-    this.#fetch()
+    this.#fetchOffsets()
     this.#schedule(50 + random.below(200), () => this.#work())
   }
 
   #commit(): void {
-    const commits = [...this.#held.values()]
+    const commits = [...this.#ownedPartitions.values()]
       .filter(({ position }) => position !== null)
       .map(({ topicId, partition, position }) => ({
         topicId,
@@ -260,15 +264,15 @@ export class SimMember {
     if (commits.length === 0 || memberEpoch === 0) return
     if (this.#world.random.chance(0.75)) this.#world.commit(this, memberEpoch, commits, null, () => {})
     else {
-      this.#world.transact(this, commits, (transaction, marked, onResponse) =>
-        this.#world.commit(this, memberEpoch, marked, transaction, onResponse),
+      this.#world.transact(this, commits, (transaction, transactionCommits, onResponse) =>
+        this.#world.commit(this, memberEpoch, transactionCommits, transaction, onResponse),
       )
     }
   }
 }
 
 /** The empty assignment that a joining member reports. */
-export const NOTHING: Assignment = EMPTY_ASSIGNMENT
+export const JOINING_ASSIGNMENT: Assignment = EMPTY_ASSIGNMENT
 
 function keyOf(topicId: string, partition: number): string {
   return `${topicId}/${partition}`

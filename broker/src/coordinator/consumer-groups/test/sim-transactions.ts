@@ -1,10 +1,11 @@
 /**
  * Transactions of simulated members, and a transaction coordinator that never fails.
  *
- * A member stages offsets, and then commits, aborts or disappears. End markers are retried until the group confirms
- * them; all messages may be delayed, duplicated or lost. Groups query transactions that are old or whose member is
- * gone, and undecided ones are aborted.
+ * A member stages offsets (sends them to its group as part of a transaction), and then commits, aborts or disappears.
+ * End markers are retried until the group confirms them. All messages may be delayed, duplicated or lost. A group
+ * queries the outcome of a transaction that is old or whose member is gone. If there is none yet, it is aborted.
  *
+ * Checked invariants:
  * - A staged offset is visible if and only if its transaction is committed. To check this, each offset has the
  *   transaction's name as its metadata.
  * - A member that starts reading a partition never gets an offset below one that a transaction has committed.
@@ -20,7 +21,7 @@ import type { SimCoordinator } from './sim-coordinator.ts'
 type ResponseCallback<Response> = (response: Response | StratalogError) => void
 
 /** Sends offsets to a group, to be committed with the transaction. */
-export type Stage = (
+export type StageOffsets = (
   transaction: TransactionId,
   commits: readonly OffsetCommit[],
   onResponse: ResponseCallback<readonly CommittedOffset[]>,
@@ -32,8 +33,8 @@ export interface TransactionalMember {
 }
 
 export interface TransactionalWorld {
-  /** The member commits these offsets with a transaction of its own. */
-  transact(member: TransactionalMember, commits: readonly OffsetCommit[], stage: Stage): void
+  /** Starts a transaction in which the member tries to commit these offsets. */
+  transact(member: TransactionalMember, commits: readonly OffsetCommit[], stage: StageOffsets): void
 }
 
 export interface SimTransactionsOptions {
@@ -45,7 +46,7 @@ export interface SimTransactionsOptions {
     onResponse: (response: Response) => void,
     deliver: (reply: (response: Response) => void) => void,
   ) => void
-  /** The offset that is committed in the log; undefined = none, or the topic was deleted. */
+  /** The committed offset for a `group/topicId/partition` key; undefined = none, or the topic was deleted. */
   readonly committedOffset: (key: string) => number | undefined
   readonly hasTopic: (topicId: string) => boolean
 }
@@ -66,9 +67,9 @@ const RETRY_INTERVAL_MS = 300
 export class SimTransactions implements TransactionalWorld {
   readonly #options: SimTransactionsOptions
   readonly #transactions = new Map<string, Transaction>()
-  /** The next transactions of producers that have none open. */
-  readonly #free: TransactionId[] = []
-  /** Highest offset of committed transactions by group and partition. */
+  /** For each producer without an open transaction, the id of its next transaction. */
+  readonly #idleProducers: TransactionId[] = []
+  /** The highest offset that any transaction has committed, by group and partition. */
   readonly #committedFloors = new Map<string, number>()
   #producerCount = 0
 
@@ -76,15 +77,15 @@ export class SimTransactions implements TransactionalWorld {
     this.#options = options
   }
 
-  transact(member: TransactionalMember, commits: readonly OffsetCommit[], stage: Stage): void {
+  transact(member: TransactionalMember, commits: readonly OffsetCommit[], stage: StageOffsets): void {
     const { timeline, random } = this.#options
     const { groupId } = member
-    const id = this.#free.pop() ?? { producerId: ++this.#producerCount, producerEpoch: 0 }
+    const id = this.#idleProducers.pop() ?? { producerId: ++this.#producerCount, producerEpoch: 0 }
     const transaction: Transaction = { ...id, groupId, outcome: null, isEndMarkerPending: true, staged: [] }
     this.#transactions.set(nameOf(id), transaction)
     let hasResponse = false
-    const marked = commits.map((each) => ({ ...each, metadata: nameOf(id) }))
-    stage(id, marked, (response) => {
+    const taggedCommits = commits.map((each) => ({ ...each, metadata: nameOf(id) }))
+    stage(id, taggedCommits, (response) => {
       if (hasResponse || transaction.outcome !== null) return
       hasResponse = true
       const staged = Array.isArray(response) ? (response as readonly CommittedOffset[]) : []
@@ -131,7 +132,7 @@ export class SimTransactions implements TransactionalWorld {
   }
 
   /** Call it when an offset fetch is sent. Returns a function that checks the response against the commits so far. */
-  expectStart(groupId: string): (offsets: readonly CommittedOffset[]) => void {
+  startOffsetChecker(groupId: string): (offsets: readonly CommittedOffset[]) => void {
     const before = new Map(this.#committedFloors)
     return (offsets) => {
       for (const each of offsets) {
@@ -173,7 +174,7 @@ export class SimTransactions implements TransactionalWorld {
         this.#committedFloors.set(key, Math.max(each.offset, this.#committedFloors.get(key) ?? 0))
       }
     }
-    this.#free.push({ producerId, producerEpoch: producerEpoch + 1 })
+    this.#idleProducers.push({ producerId, producerEpoch: producerEpoch + 1 })
     this.#deliverEndMarker(transaction)
   }
 
@@ -188,9 +189,9 @@ export class SimTransactions implements TransactionalWorld {
     this.#options.timeline.after(RETRY_INTERVAL_MS, () => this.#deliverEndMarker(transaction))
   }
 
-  #sendEndMarker({ groupId, producerId, producerEpoch, outcome }: Transaction, confirmed: () => void): void {
+  #sendEndMarker({ groupId, producerId, producerEpoch, outcome }: Transaction, onConfirmed: () => void): void {
     const { coordinator, send } = this.#options
-    send(confirmed, (reply: (response: unknown) => void) =>
+    send(onConfirmed, (reply: (response: unknown) => void) =>
       coordinator.handle(
         (shard) => shard.offsets.endStaged(groupId, producerId, producerEpoch + 1, outcome!, coordinator.nowMs),
         reply,

@@ -22,13 +22,14 @@ const JOBS_PER_READ = 500
 export interface TestWorker {
   readonly worker: Worker
   readonly jobs: Delivery[]
+  /** The deliveries whose locks expired. */
   readonly lost: DeliveryId[]
 }
 
 export class OneQueue {
   readonly #rules: QueueRules
   readonly #options: Partial<JobDispatchOptions>
-  readonly #log = new GroupQueues(QUEUE_PARTITION.groupId)
+  readonly #savedState = new GroupQueues(QUEUE_PARTITION.groupId)
   readonly #contents: JobContent[] = []
   #epoch = 0
   #loadedCount = 0
@@ -46,7 +47,7 @@ export class OneQueue {
 
   /** Fails over to a coordinator with the saved state. Workers must rejoin. */
   failOver(): void {
-    this.ledger = new JobLedger(QUEUE_PARTITION, this.#log.get(QUEUE_PARTITION.topicId, 0), 0)
+    this.ledger = new JobLedger(QUEUE_PARTITION, this.#savedState.get(QUEUE_PARTITION.topicId, 0), 0)
     this.dispatch = new JobDispatch({
       groupId: QUEUE_PARTITION.groupId,
       ledgers: [this.ledger],
@@ -75,12 +76,12 @@ export class OneQueue {
     const worker = new Worker({
       lockMs: LOCK_MS,
       isBound: true,
-      end: () => undefined,
+      onEnd: () => undefined,
       ...options,
       deliver: (deliveries) => {
         for (const delivery of deliveries) jobs.push(delivery)
       },
-      lost: (deliveries) => lost.push(...deliveries),
+      onLost: (deliveries) => lost.push(...deliveries),
     })
     this.dispatch.grantCredit(worker, count)
     this.run()
@@ -88,7 +89,7 @@ export class OneQueue {
   }
 
   leave({ worker }: TestWorker): void {
-    this.dispatch.remove(worker)
+    this.dispatch.removeWorker(worker)
     this.run()
   }
 
@@ -96,7 +97,7 @@ export class OneQueue {
    * Reports the outcome of a delivery, as a worker does.
    * @returns the error code, or null.
    */
-  settle(delivery: DeliveryId, outcome: Outcome = { kind: 'done' }): string | null {
+  reportOutcome(delivery: DeliveryId, outcome: Outcome = { kind: 'done' }): string | null {
     const error = this.dispatch.applyResult({ delivery, outcome }, this.nowMs)
     this.run()
     return error?.code ?? null
@@ -110,11 +111,11 @@ export class OneQueue {
   /** Runs all pending work. */
   run(): void {
     for (let isIdle = false; !isIdle; ) {
-      const { dead, missing } = this.dispatch.run(this.nowMs)
+      const { dead, needingContent } = this.dispatch.run(this.nowMs)
       this.dead.push(...dead)
-      for (const position of missing) this.dispatch.addMissing(position, this.#contents[position.offset] ?? null)
-      for (const record of this.dispatch.takeChanges()) this.#log.apply(record)
-      const hasMore = this.dispatch.onSaved() || missing.length > 0
+      for (const position of needingContent) this.dispatch.addMissing(position, this.#contents[position.offset] ?? null)
+      for (const record of this.dispatch.takeChanges()) this.#savedState.apply(record)
+      const hasMore = this.dispatch.onSaved() || needingContent.length > 0
       isIdle = !this.#readAhead() && !hasMore
     }
   }

@@ -1,20 +1,23 @@
 /**
- * A seeded simulation of a queue under faults. Workers take jobs, finish them late or never, with or without
- * transactions, disconnect and return; the coordinator fails over and keeps only a prefix of the written records;
- * contents are evicted and read again; jobs are purged, deleted by retention, removed, or expire; the group's controls
- * change. Keys are spread over all partitions, whose reads lag in a by-key queue.
+ * A seeded simulation of a work queue under these faults:
+ * - Workers take jobs and finish them late or never, with or without transactions. They disconnect and return.
+ * - The coordinator fails over, and only a prefix of its written records survives.
+ * - Job contents are evicted from memory and read again.
+ * - Jobs are purged, deleted by retention or removed, or they expire.
+ * - The group's controls (pause, rate limit and job filters) change.
+ * - Jobs with the same key are spread over all partitions. In a queue that is ordered by key, partition reads lag.
  *
  * The invariants for jobs are in the sim-*.ts files. For workers:
  * - No worker waits while a job is deliverable.
- * - A waiting worker gets one job before another worker gets a second in the same round, and only one exclusive worker
- *   has jobs.
+ * - In one dispatch round, every waiting worker gets a job before any worker gets a second one.
+ * - Only one exclusive worker has jobs at a time.
  * - No priority waits for more than a dozen jobs of other priorities.
  * At the end faults stop, and every enqueued job is done, dropped or dead-lettered.
  */
 import assert from 'node:assert/strict'
 import { JOB_HEADERS, type StratalogError } from '@stratalog/proto'
 import { Random } from 'raft-ts/testing'
-import { type GroupRecord, QUEUE_PAGE_OFFSETS } from '../../consumer-groups/group-records.ts'
+import { type GroupRecord, OFFSETS_PER_QUEUE_PAGE } from '../../consumer-groups/group-records.ts'
 import { GroupShard } from '../../consumer-groups/group-shard.ts'
 import type { Result } from '../../consumer-groups/group-types.ts'
 import { CONFIG } from '../../consumer-groups/test/shard-fixture.ts'
@@ -47,6 +50,7 @@ interface HeldDelivery {
 
 interface SimWorker {
   worker: Worker
+  /** Whether the worker's jobs are released when it disconnects, instead of when their locks expire. */
   readonly isBound: boolean
   readonly isExclusive: boolean
 }
@@ -64,17 +68,17 @@ export class QueueSimulation implements TransactionsQueue {
   readonly #controls = new SimControls()
   readonly #crashes = new SimCrashes()
   readonly #changesControls: boolean
-  readonly #savesDeliveries: boolean
+  readonly #persistsDeliveryState: boolean
   /** By partition: the number of jobs that the coordinator knows to be in the log. */
   #knownCounts: number[] = Array.from({ length: PARTITIONS }, () => 0)
   /** The in-flight check of the partitions' ends that the dispatcher requested, and the job counts that it found. */
   #confirmation: { readonly ticket: number; readonly counts: number[] } | null = null
   #nowMs = 1000
   #isHealing = false
-  #isRunning = false
+  #isDispatching = false
   #epoch = 1
   /** The committed state. */
-  readonly #log = new GroupShard(CONFIG)
+  readonly #committedShard = new GroupShard(CONFIG)
   /** The current coordinator's in-memory state of the group. */
   #shard!: GroupShard
   /** The records that `#shard` has produced and that are not part of a save yet. */
@@ -94,30 +98,30 @@ export class QueueSimulation implements TransactionsQueue {
   #pendingDeadLetters: DispatchEffects['dead'][number][] = []
   /** Jobs whose contents are being read from the log. */
   #pendingContentReads: JobPosition[] = []
-  /** Claims that are limited to one partition, each with that partition. */
+  /** The claims (pending requests for jobs) that are limited to one partition, each with that partition. */
   readonly #partitionClaims = new Map<Claim, number>()
   #activeExclusiveWorker: SimWorker | null = null
   /** The number of jobs that each worker received in the current round. */
   readonly #roundDeliveryCounts = new Map<SimWorker, number>()
   /** The number of jobs in the current round that were delivered for the first time. */
-  #freshCount = 0
+  #firstDeliveryCount = 0
   /** By partition: how many new jobs of other partitions overtook its waiting jobs since it was last served. */
   readonly #overtaken = Array.from({ length: PARTITIONS }, () => ({ count: 0, nextOffset: 0 }))
 
   constructor(seed: number) {
     this.#random = new Random(seed)
     this.#rules = { ...RULES, isByKey: seed % 2 === 0, hasPriorities: seed % 3 === 0 }
-    this.#savesDeliveries = seed % 7 < 2
+    this.#persistsDeliveryState = seed % 7 < 2
     this.#changesControls = seed % 7 > 4
     this.#jobs = new SimJobs(PARTITIONS, {
       isByKey: this.#rules.isByKey,
       lockMs: LOCK_MS,
-      savesDeliveries: this.#savesDeliveries,
+      persistsDeliveryState: this.#persistsDeliveryState,
       accepts: (content) => this.#controls.accepts(content),
     })
     this.#transactions = new SimTransactions(this.#random, this)
     this.#coordinator = this.#newCoordinator()
-    for (let i = 0; i < 4; i++) this.#join(i > 0, seed % 5 === 0 && i > 1)
+    for (let i = 0; i < 4; i++) this.#addWorker(i > 0, seed % 5 === 0 && i > 1)
   }
 
   run(): void {
@@ -125,7 +129,7 @@ export class QueueSimulation implements TransactionsQueue {
     this.#isHealing = true
     this.#controls.current = { ...this.#controls.current, isPaused: false }
     this.#coordinator.dispatch.setControls(this.#controls.current)
-    for (let step = 0; step < HEALING_STEPS && !this.#isDone(); step++) this.#heal()
+    for (let step = 0; step < HEALING_STEPS && !this.#isDone(); step++) this.#stepWithoutFaults()
     for (const job of this.#jobs.all()) assert.ok(job.hasEnded, `job ${nameOf(job)} is neither done nor dead`)
     assert.equal(this.#coordinator.dispatch.takenCount, 0, 'no worker has a job, but some are taken')
   }
@@ -138,19 +142,19 @@ export class QueueSimulation implements TransactionsQueue {
     else if (roll < 90) this.#takeFromPartition(this.#random.below(PARTITIONS))
     else if (roll < 149) this.#reportRandomOutcome()
     else if (roll < 179) this.#endSave()
-    else if (roll < 185) this.#leave()
+    else if (roll < 185) this.#replaceRandomWorker()
     else if (roll < 191) this.#writeDeadLetter()
     else if (roll < 193) this.#nowMs += LOCK_MS
     else if (roll < 196) this.#dropOldJobs(this.#random.below(PARTITIONS))
     else if (roll < 200) this.#failOver()
-    else if (roll < 203) this.#remove()
+    else if (roll < 203) this.#removeRandomJob()
     else if (this.#changesControls) this.#changeControls()
     this.#stepTransactions()
     this.#runCoordinator()
   }
 
   /** Runs one step without faults, in which the workers are fast and correct. */
-  #heal(): void {
+  #stepWithoutFaults(): void {
     this.#nowMs += 20
     const [held] = this.#held
     if (held === undefined) this.#grantCredit()
@@ -182,7 +186,7 @@ export class QueueSimulation implements TransactionsQueue {
     forget(producerEpoch - 1, 'abort')
     dispatch.endStaged(producerId, producerEpoch - 1, 'abort')
     dispatch.endStaged(producerId, producerEpoch, 'commit')
-    for (const job of done) if (!job.hasEnded) this.#end(job)
+    for (const job of done) if (!job.hasEnded) this.#markEnded(job)
     this.#nextSaveCallbacks.push(() => {
       forget(producerEpoch, outcome)
       this.#nextSaveCallbacks.push(confirmed)
@@ -202,8 +206,8 @@ export class QueueSimulation implements TransactionsQueue {
   #put(): void {
     const partition = this.#random.below(PARTITIONS)
     // Leave gaps between offsets, so that the jobs spread over several pages (the unit in which job state is saved).
-    const gap = this.#random.below(5) === 0 ? this.#random.below(QUEUE_PAGE_OFFSETS) : 0
-    const offset = (this.#jobs.of(partition).at(-1)?.offset ?? -1) + 1 + gap
+    const gap = this.#random.below(5) === 0 ? this.#random.below(OFFSETS_PER_QUEUE_PAGE) : 0
+    const offset = (this.#jobs.inPartition(partition).at(-1)?.offset ?? -1) + 1 + gap
     const key = this.#random.below(5) === 0 ? null : Buffer.from(this.#pick(['a', 'b', 'c', 'd', 'e', 'f'])!)
     const headers: JobContent['headers'][number][] = []
     const option = <Value>(name: string, oneIn: number, value: Value): Value | null => {
@@ -225,17 +229,17 @@ export class QueueSimulation implements TransactionsQueue {
     this.#coordinator.dispatch.setControls(this.#controls.current)
   }
 
-  #remove(): void {
+  #removeRandomJob(): void {
     const job = this.#pick(this.#jobs.all().filter(({ hasEnded }) => !hasEnded))
     if (job === undefined || !this.#coordinator.dispatch.removeJob(job)) return
     job.isPurged = true
-    this.#end(job)
+    this.#markEnded(job)
   }
 
   #grantCredit(): void {
     const { worker } = this.#pick(this.#workers)!
-    const aheadCount = this.#random.below(4) === 0 ? 1 + this.#random.below(3) : 0
-    this.#coordinator.dispatch.grantCredit(worker, 1 + this.#random.below(3), aheadCount)
+    const prefetchCount = this.#random.below(4) === 0 ? 1 + this.#random.below(3) : 0
+    this.#coordinator.dispatch.grantCredit(worker, 1 + this.#random.below(3), prefetchCount)
   }
 
   #takeFromPartition(partition: number): void {
@@ -267,8 +271,8 @@ export class QueueSimulation implements TransactionsQueue {
       { kind: 'fail', reason: 'no' },
       { kind: 'give-back' },
     ]
-    const place = this.#random.below(outcomes.length + 2)
-    if (place < outcomes.length) this.#reportOutcome(held, outcomes[place]!)
+    const index = this.#random.below(outcomes.length + 2)
+    if (index < outcomes.length) this.#reportOutcome(held, outcomes[index]!)
     else this.#stage(held)
   }
 
@@ -287,11 +291,11 @@ export class QueueSimulation implements TransactionsQueue {
     const isOver = outcome.kind !== 'extend' && outcome.kind !== 'progress' && outcome.kind !== 'stage'
     if (isOver) this.#held = this.#held.filter((each) => each !== held)
     const { holder } = job
-    const isOther = holder !== null && (holder.epoch !== delivery.epoch || holder.attempt !== delivery.attempt)
-    assert.ok(error !== null || !isOther, `job ${nameOf(job)} is ended by a worker that does not have it`)
+    const isHeldByOther = holder !== null && (holder.epoch !== delivery.epoch || holder.attempt !== delivery.attempt)
+    assert.ok(error !== null || !isHeldByOther, `job ${nameOf(job)} is ended by a worker that does not have it`)
     if (error !== null || !isOver) return error
     job.holder = null
-    if (outcome.kind === 'done') this.#end(job)
+    if (outcome.kind === 'done') this.#markEnded(job)
     else if (outcome.kind === 'give-back') job.deliveryCount--
     else if (outcome.kind === 'retry') {
       this.#crashes.onResultReported(job)
@@ -301,7 +305,7 @@ export class QueueSimulation implements TransactionsQueue {
     return null
   }
 
-  #end(job: SimJob): void {
+  #markEnded(job: SimJob): void {
     job.hasEnded = true
     this.#nextSaveCallbacks.push(() => {
       job.isEndStored = true
@@ -310,14 +314,14 @@ export class QueueSimulation implements TransactionsQueue {
 
   /** Purges the jobs before a random offset, or deletes their records without notifying the queue. */
   #dropOldJobs(partition: number): void {
-    const jobs = this.#jobs.of(partition)
+    const jobs = this.#jobs.inPartition(partition)
     const endOffset = this.#pick(jobs)?.offset ?? 0
     const dropped = jobs.filter(({ offset }) => offset < endOffset)
     if (this.#random.below(2) === 0) {
       this.#coordinator.dispatch.skipTo(partition, endOffset)
       for (const job of dropped) {
         job.isPurged = true
-        this.#end(job)
+        this.#markEnded(job)
       }
     } else {
       this.#logStarts[partition] = Math.max(this.#logStarts[partition]!, endOffset)
@@ -325,26 +329,27 @@ export class QueueSimulation implements TransactionsQueue {
     }
   }
 
-  #leave(): void {
-    const place = this.#random.below(this.#workers.length)
-    const gone = this.#workers.splice(place, 1)[0]!
+  #replaceRandomWorker(): void {
+    const index = this.#random.below(this.#workers.length)
+    const leaving = this.#workers.splice(index, 1)[0]!
     const held = this.#held.filter(
-      ({ worker, delivery }) => worker === gone && this.#jobs.at(delivery).holder === delivery,
+      ({ worker, delivery }) => worker === leaving && this.#jobs.at(delivery).holder === delivery,
     )
-    this.#coordinator.dispatch.remove(gone.worker)
-    if (gone === this.#activeExclusiveWorker) this.#activeExclusiveWorker = null
+    this.#coordinator.dispatch.removeWorker(leaving.worker)
+    if (leaving === this.#activeExclusiveWorker) this.#activeExclusiveWorker = null
     for (const claim of this.#partitionClaims.keys())
-      if (claim.worker === gone.worker) this.#partitionClaims.delete(claim)
-    for (const { delivery } of gone.isBound ? held : []) {
+      if (claim.worker === leaving.worker) this.#partitionClaims.delete(claim)
+    for (const { delivery } of leaving.isBound ? held : []) {
       this.#onDeliveryLost(delivery)
       if (held.length > 1) this.#crashes.onLostWithOthers(this.#jobs.at(delivery))
     }
-    this.#join(gone.isBound, gone.isExclusive)
+    this.#addWorker(leaving.isBound, leaving.isExclusive)
   }
 
   #onDeliveryLost(delivery: JobPosition & { readonly attempt: number; readonly epoch: number }): void {
     const job = this.#jobs.at(delivery)
-    if (job.holder?.attempt === delivery.attempt && job.holder.epoch === delivery.epoch) this.#jobs.lose(job)
+    if (job.holder?.attempt === delivery.attempt && job.holder.epoch === delivery.epoch)
+      this.#jobs.recordLostDelivery(job)
   }
 
   #failOver(): void {
@@ -358,16 +363,18 @@ export class QueueSimulation implements TransactionsQueue {
     this.#pendingContentReads = []
     this.#partitionClaims.clear()
     this.#activeExclusiveWorker = null
-    for (const passed of this.#overtaken) passed.count = 0
+    for (const overtaken of this.#overtaken) overtaken.count = 0
     this.#confirmation = null
     this.#controls.failOver()
     this.#crashes.failOver()
     this.#epoch++
     const former = this.#coordinator
     this.#coordinator = this.#newCoordinator()
-    this.#jobs.takeOver(former, this.#coordinator, this.#nowMs)
+    this.#jobs.onFailover(former, this.#coordinator, this.#nowMs)
     for (const [partition, { nextOffset }] of this.#coordinator.ledgers.entries()) {
-      this.#loadedCounts[partition] = this.#jobs.of(partition).filter(({ offset }) => offset < nextOffset).length
+      this.#loadedCounts[partition] = this.#jobs
+        .inPartition(partition)
+        .filter(({ offset }) => offset < nextOffset).length
     }
     this.#knownCounts = [...this.#loadedCounts]
     for (const each of this.#workers) each.worker = this.#newWorker(each)
@@ -375,7 +382,7 @@ export class QueueSimulation implements TransactionsQueue {
 
   #newCoordinator(): Coordinator {
     this.#shard = new GroupShard(CONFIG)
-    for (const record of this.#log.checkpoint()) this.#shard.apply(record)
+    for (const record of this.#committedShard.checkpoint()) this.#shard.apply(record)
     this.#shard.becomeLeader(NO_TOPICS, this.#nowMs)
     const progress = this.#shard.queues.progress('g', TOPIC_ID, PARTITIONS)
     assert.ok('response' in progress)
@@ -393,36 +400,36 @@ export class QueueSimulation implements TransactionsQueue {
       staged,
       isBehind: (partition) => this.#loadedCounts[partition]! < this.#knownCounts[partition]!,
       mayExpire: () => true,
-      savesDeliveries: this.#savesDeliveries,
+      persistsDeliveryState: this.#persistsDeliveryState,
     })
     dispatch.setControls(this.#controls.current)
     return { ledgers, dispatch }
   }
 
-  #join(isBound: boolean, isExclusive: boolean): void {
-    const each: SimWorker = { isBound, isExclusive, worker: undefined as unknown as Worker }
-    each.worker = this.#newWorker(each)
-    this.#workers.push(each)
+  #addWorker(isBound: boolean, isExclusive: boolean): void {
+    const simWorker: SimWorker = { isBound, isExclusive, worker: undefined as unknown as Worker }
+    simWorker.worker = this.#newWorker(simWorker)
+    this.#workers.push(simWorker)
   }
 
-  #newWorker(each: SimWorker): Worker {
+  #newWorker(simWorker: SimWorker): Worker {
     const deliver = (deliveries: readonly Delivery[], kind: 'streamed' | 'prefetched'): void => {
-      this.#roundDeliveryCounts.set(each, (this.#roundDeliveryCounts.get(each) ?? 0) + deliveries.length)
-      for (const delivery of deliveries) this.#onDelivered(each, delivery, kind)
+      this.#roundDeliveryCounts.set(simWorker, (this.#roundDeliveryCounts.get(simWorker) ?? 0) + deliveries.length)
+      for (const delivery of deliveries) this.#onDelivered(simWorker, delivery, kind)
       const fresh = deliveries.filter(({ partition, offset }) => offset >= this.#overtaken[partition]!.nextOffset)
-      this.#freshCount += fresh.length
+      this.#firstDeliveryCount += fresh.length
     }
     return new Worker({
       lockMs: LOCK_MS,
-      isBound: each.isBound,
-      isExclusive: each.isExclusive,
-      end: () => undefined,
+      isBound: simWorker.isBound,
+      isExclusive: simWorker.isExclusive,
+      onEnd: () => undefined,
       deliver: (deliveries) => deliver(deliveries, 'streamed'),
       deliverPrefetched: (deliveries) => deliver(deliveries, 'prefetched'),
-      lost: (lost) => {
+      onLost: (lost) => {
         for (const delivery of lost) this.#onDeliveryLost(delivery)
         // An exclusive worker loses its role if its lock expired during a run, but not if its job was removed.
-        if (each === this.#activeExclusiveWorker && this.#isRunning) this.#activeExclusiveWorker = null
+        if (simWorker === this.#activeExclusiveWorker && this.#isDispatching) this.#activeExclusiveWorker = null
       },
     })
   }
@@ -436,43 +443,46 @@ export class QueueSimulation implements TransactionsQueue {
     this.#crashes.onDelivered(job, kind === 'single' ? null : worker.worker, this.#coordinator)
     this.#held.push({ worker, delivery })
     // A delivery that is saved before it is sent may arrive after another exclusive worker has become active.
-    if (!worker.isExclusive || this.#savesDeliveries) return
+    if (!worker.isExclusive || this.#persistsDeliveryState) return
     this.#activeExclusiveWorker ??= worker
     assert.equal(worker, this.#activeExclusiveWorker, 'two workers have jobs that want to be the only one')
   }
 
   #checkFairness(): void {
-    const most = Math.max(0, ...this.#roundDeliveryCounts.values())
+    const largestCount = Math.max(0, ...this.#roundDeliveryCounts.values())
     for (const each of this.#workers) {
       if (each.isExclusive || each.worker.claim.count === 0 || this.#roundDeliveryCounts.has(each)) continue
-      assert.ok(most < 2, `a worker gets ${most} jobs, and another one waits for its first`)
+      assert.ok(largestCount < 2, `a worker gets ${largestCount} jobs, and another one waits for its first`)
     }
   }
 
-  /** Checks for starvation after new jobs were delivered that could have had any priority. */
+  /** Checks that no priority is starved by the new jobs delivered in this round. Each partition is one priority. */
   #checkPriorities(): void {
-    const count = this.#freshCount
-    this.#freshCount = 0
-    const held = this.#jobs.heldPartitions(this.#coordinator, this.#nowMs)
+    const count = this.#firstDeliveryCount
+    this.#firstDeliveryCount = 0
+    const held = this.#jobs.blockedPartitions(this.#coordinator, this.#nowMs)
     for (const [partition, { nextOffset }] of this.#coordinator.ledgers.entries()) {
-      const passed = this.#overtaken[partition]!
-      const isWaiting = (this.#jobs.of(partition).at(-1)?.offset ?? -1) >= nextOffset
-      const isPassed =
-        isWaiting && !this.#coordinator.dispatch.awaitsRead && !held.has(partition) && nextOffset === passed.nextOffset
-      passed.count = isPassed ? passed.count + count : 0
-      passed.nextOffset = nextOffset
-      assert.ok(passed.count <= OVERTAKEN_COUNT_MAX, `jobs of priority ${partition} wait for all others`)
+      const overtaken = this.#overtaken[partition]!
+      const isWaiting = (this.#jobs.inPartition(partition).at(-1)?.offset ?? -1) >= nextOffset
+      const isOvertaken =
+        isWaiting &&
+        !this.#coordinator.dispatch.awaitsRead &&
+        !held.has(partition) &&
+        nextOffset === overtaken.nextOffset
+      overtaken.count = isOvertaken ? overtaken.count + count : 0
+      overtaken.nextOffset = nextOffset
+      assert.ok(overtaken.count <= OVERTAKEN_COUNT_MAX, `jobs of priority ${partition} wait for all others`)
     }
   }
 
-  /** Does what the owner of the queue does after every event. */
+  /** Does the coordinator's work after an event: reads jobs, dispatches them and saves changes. Checks invariants. */
   #runCoordinator(): void {
     const { dispatch } = this.#coordinator
     this.#readNew()
     if (this.#random.below(2) === 0) {
-      for (const place of this.#pendingContentReads.splice(0)) {
-        const { isDeleted, content } = this.#jobs.at(place)
-        dispatch.addMissing(place, isDeleted ? null : content)
+      for (const position of this.#pendingContentReads.splice(0)) {
+        const { isDeleted, content } = this.#jobs.at(position)
+        dispatch.addMissing(position, isDeleted ? null : content)
       }
     }
     if (this.#confirmation !== null && this.#random.below(2) === 0) {
@@ -482,13 +492,13 @@ export class QueueSimulation implements TransactionsQueue {
     }
     const mustServeWorkers = this.#runDispatch()
     const isRead = (job: SimJob): boolean => {
-      const isLoaded = this.#jobs.of(job.partition).indexOf(job) < this.#loadedCounts[job.partition]!
+      const isLoaded = this.#jobs.inPartition(job.partition).indexOf(job) < this.#loadedCounts[job.partition]!
       return isLoaded && dispatch.openJob(job)?.timestampMs !== null && !this.#transactions.mayHold(job)
     }
     this.#jobs.checkExpiry(this.#coordinator, this.#nowMs, isRead)
     this.#jobs.check(this.#coordinator, this.#nowMs, (job) => this.#transactions.mayHold(job))
     // In a by-key queue, jobs may wait for other jobs of their partition, so priorities are not checked.
-    if (this.#rules.hasPriorities && !this.#rules.isByKey && !this.#savesDeliveries) this.#checkPriorities()
+    if (this.#rules.hasPriorities && !this.#rules.isByKey && !this.#persistsDeliveryState) this.#checkPriorities()
     if (this.#save === null && (dispatch.hasChanges || this.#nextSaveCallbacks.length > 0)) {
       const changes = dispatch.takeChanges()
       const staged = dispatch.staged.takeUnsaved(TOPIC_ID, this.#nowMs)
@@ -496,24 +506,28 @@ export class QueueSimulation implements TransactionsQueue {
       this.#save = { records: this.#unsaved.splice(0), callbacks: this.#nextSaveCallbacks.splice(0) }
       this.#jobs.beginSave()
     }
-    const isAllRead = this.#loadedCounts.every((count, partition) => count === this.#jobs.of(partition).length)
+    const isAllRead = this.#loadedCounts.every((count, partition) => count === this.#jobs.inPartition(partition).length)
     if (mustServeWorkers && isAllRead && this.#pendingContentReads.length === 0 && !dispatch.awaitsRead) {
       this.#jobs.checkNothingReady(this.#coordinator, this.#awaitedPartitions(), this.#nowMs)
     }
   }
 
-  /** @returns whether a lack of jobs is the only valid reason for a worker to wait. */
+  /**
+   * Runs one dispatch round.
+   * @returns whether every waiting worker must get a job if one is available. That is not required while the group's
+   * controls hold jobs back, or while a job is suspected of crashing its workers.
+   */
   #runDispatch(): boolean {
     const coordinator = this.#coordinator
     this.#jobs.releaseExpiredLocks(coordinator, this.#nowMs)
     this.#roundDeliveryCounts.clear()
-    const hasUnwanted = this.#jobs.hasUnwanted(coordinator, this.#nowMs)
+    const hasUnwanted = this.#jobs.hasJobsToSkip(coordinator, this.#nowMs)
     const hadSuspects = this.#crashes.check(coordinator)
-    this.#isRunning = true
-    const { dead, missing, confirmation } = coordinator.dispatch.run(this.#nowMs)
-    this.#isRunning = false
+    this.#isDispatching = true
+    const { dead, needingContent, orderConfirmationTicket } = coordinator.dispatch.run(this.#nowMs)
+    this.#isDispatching = false
     const hasSuspects = this.#crashes.check(coordinator) || hadSuspects
-    if (!hasUnwanted && !hasSuspects && !this.#savesDeliveries) this.#checkFairness()
+    if (!hasUnwanted && !hasSuspects && !this.#persistsDeliveryState) this.#checkFairness()
     for (const each of dead) {
       const job = this.#jobs.at(each.delivery)
       job.isDeadLetterRequested = true
@@ -521,19 +535,19 @@ export class QueueSimulation implements TransactionsQueue {
       this.#crashes.checkDead(job, each)
     }
     this.#pendingDeadLetters.push(...dead)
-    this.#pendingContentReads.push(...missing)
-    if (confirmation !== null) {
-      const counts = coordinator.ledgers.map((_, partition) => this.#jobs.of(partition).length)
-      this.#confirmation = { ticket: confirmation, counts }
+    this.#pendingContentReads.push(...needingContent)
+    if (orderConfirmationTicket !== null) {
+      const counts = coordinator.ledgers.map((_, partition) => this.#jobs.inPartition(partition).length)
+      this.#confirmation = { ticket: orderConfirmationTicket, counts }
     }
-    return !hasSuspects && !this.#controls.holdsBack(this.#nowMs)
+    return !hasSuspects && !this.#controls.mayBlockDelivery(this.#nowMs)
   }
 
   #readNew(): void {
     const { dispatch, ledgers } = this.#coordinator
     for (const partition of ledgers.keys()) {
       if (this.#rules.isByKey && this.#random.below(3) > 0) continue
-      const jobs = this.#jobs.of(partition)
+      const jobs = this.#jobs.inPartition(partition)
       const fresh = jobs.slice(this.#loadedCounts[partition])
       if (fresh.some(({ isDeleted }) => isDeleted)) dispatch.dropDeleted(partition, this.#logStarts[partition]!)
       dispatch.addNewJobs(partition, fresh)
@@ -544,7 +558,7 @@ export class QueueSimulation implements TransactionsQueue {
   /** The partitions from which at least one worker is waiting for jobs. */
   #awaitedPartitions(): ReadonlySet<number> {
     // If deliveries are saved before they are sent, the simulation does not know which exclusive worker is active.
-    const exclusive = this.#workers.filter(({ isExclusive }) => isExclusive && !this.#savesDeliveries)
+    const exclusive = this.#workers.filter(({ isExclusive }) => isExclusive && !this.#persistsDeliveryState)
     const others = this.#workers.filter(({ isExclusive }) => !isExclusive)
     const waits = ({ worker }: SimWorker): boolean => worker.claim.count > 0
     const limited = [...this.#partitionClaims].filter(([{ worker, count }]) => count > 0 && !worker.options.isExclusive)
@@ -559,7 +573,7 @@ export class QueueSimulation implements TransactionsQueue {
   #endSave(): void {
     if (this.#save === null) return
     this.#apply(this.#save.records)
-    for (const answer of this.#save.callbacks) answer()
+    for (const callback of this.#save.callbacks) callback()
     this.#save = null
     this.#jobs.endSave()
     this.#coordinator.dispatch.onSaved()
@@ -568,7 +582,7 @@ export class QueueSimulation implements TransactionsQueue {
   #apply(records: readonly GroupRecord[]): void {
     for (const record of records) {
       const before = this.#firstOpenOffsets()
-      this.#log.apply(record)
+      this.#committedShard.apply(record)
       for (const [partition, first] of this.#firstOpenOffsets().entries()) {
         const former = before[partition]!
         assert.ok(first >= former, `the first open job of the log goes back from ${former} to ${first}`)
@@ -577,7 +591,7 @@ export class QueueSimulation implements TransactionsQueue {
   }
 
   #firstOpenOffsets(): readonly number[] {
-    const [starts = []] = this.#log.firstOpenOffsets(TOPIC_ID, PARTITIONS)
+    const [starts = []] = this.#committedShard.firstOpenOffsets(TOPIC_ID, PARTITIONS)
     return Array.from({ length: PARTITIONS }, (_, partition) => starts[partition] ?? 0)
   }
 
@@ -590,7 +604,7 @@ export class QueueSimulation implements TransactionsQueue {
         this.#failOver()
         return
       }
-      if (!job.hasEnded) this.#end(job)
+      if (!job.hasEnded) this.#markEnded(job)
       this.#coordinator.dispatch.deadLettered(dead)
     }
   }

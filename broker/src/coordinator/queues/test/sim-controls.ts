@@ -1,6 +1,6 @@
 /**
- * The randomly changing controls of a simulated group, and their invariants: no delivery while the group is paused,
- * none beyond its rate limit, and none of a job that is for another group or matches no binding.
+ * The randomly changing controls (pause, rate limit and bindings) of a simulated queue group. Checks that no job is
+ * delivered while the group is paused, beyond its rate limit, or if the job is for another group or matches no binding.
  */
 import { invariant, JOB_HEADERS } from '@stratalog/proto'
 import type { Random } from 'raft-ts/testing'
@@ -25,7 +25,7 @@ export class SimControls {
     if (this.current.rateLimit === null) this.#deliveryTimesMs = []
   }
 
-  /** The next coordinator starts its delivery count at zero. */
+  /** Forgets past deliveries, because a new coordinator starts counting for the rate limit at zero. */
   failOver(): void {
     this.#deliveryTimesMs = []
   }
@@ -37,7 +37,7 @@ export class SimControls {
   }
 
   /** Whether a worker may have to wait although there are jobs. */
-  holdsBack(nowMs: number): boolean {
+  mayBlockDelivery(nowMs: number): boolean {
     return this.current.isPaused || this.#recentCount(nowMs) >= RATE_LIMIT.max
   }
 

@@ -1,13 +1,13 @@
 /**
- * The invariants for simulated workers that lose jobs. A suspect is a job that may be what crashes its workers. It is
- * delivered alone, which is called a trial.
+ * Checks how the simulated queue isolates poison jobs. A job is *lost* if its worker disconnects or its lock expires.
+ * A *suspect* is a job that may be the cause of its workers' crashes. A *trial* is the delivery of a suspect by itself.
  * - A job is not dead-lettered because it was lost together with others, unless it was a suspect.
  * - A job that was lost together with others twice in a row is a suspect.
  * - The group has at most one suspect in flight, and a streaming worker holds no other job with it.
  */
 import { invariant } from '@stratalog/proto'
 import type { DeadJob } from '../queue-types.ts'
-import { isCondemned, SUSPECT_CRASH_COUNT } from '../stored-job.ts'
+import { awaitsDeadLetter, SUSPECT_CRASH_COUNT } from '../stored-job.ts'
 import type { Worker } from '../waiting-workers.ts'
 import { type Coordinator, nameOf, type SimJob } from './sim-jobs.ts'
 
@@ -44,19 +44,19 @@ export class SimCrashes {
   }
 
   checkDead(job: SimJob, { reason }: DeadJob): void {
-    const isForLoss = /^the (worker disconnected|lock expired)/.test(reason)
-    invariant(!isForLoss || !this.#innocent.has(job), () => `job ${nameOf(job)} is dead-lettered with its neighbours`)
+    const isDueToLoss = /^the (worker disconnected|lock expired)/.test(reason)
+    invariant(!isDueToLoss || !this.#innocent.has(job), () => `job ${nameOf(job)} is dead-lettered with its neighbours`)
   }
 
   /**
    * Checks the invariants. Called after every event.
-   * @returns whether there are suspects, for which workers may be held back.
+   * @returns whether there are suspects. While there are, workers may have to wait although jobs are available.
    */
   check({ ledgers }: Coordinator): boolean {
     const suspects = ledgers
       .flatMap((ledger) => [...ledger.openJobs()])
       .filter((job) => job.crashCount >= SUSPECT_CRASH_COUNT)
-    invariant(suspects.filter((job) => job.isTaken && !isCondemned(job)).length <= 1, 'two suspects are in flight')
+    invariant(suspects.filter((job) => job.isTaken && !awaitsDeadLetter(job)).length <= 1, 'two suspects are in flight')
     const { job, worker } = this.#trial ?? {}
     invariant(!job?.holder || !worker || worker.taken.size <= 1, 'a worker holds other jobs with a suspect')
     return suspects.length > 0

@@ -1,14 +1,15 @@
 /**
  * The jobs of a simulated queue, their states and their invariants.
  *
- * Throws InvariantError at the event that violates an invariant.
+ * A *save* is a write of job states to the coordinator's log. Saves are numbered consecutively.
+ * The methods throw InvariantError at the event that violates an invariant.
  */
 import { invariant } from '@stratalog/proto'
 import { EXPIRY_SCAN_MS } from '../backlog.ts'
 import type { JobDispatch } from '../job-dispatch.ts'
 import type { JobLedger } from '../job-ledger.ts'
 import type { Delivery, JobContent, JobPosition } from '../queue-types.ts'
-import { isCondemned, type Job } from '../stored-job.ts'
+import { awaitsDeadLetter, type Job } from '../stored-job.ts'
 
 export interface SimJob extends JobPosition {
   readonly content: JobContent
@@ -25,29 +26,29 @@ export interface SimJob extends JobPosition {
   overdueSinceMs: number | null
   /** Whether the current coordinator knows that it is done, purged or dead-lettered. */
   hasEnded: boolean
-  /** Whether that outcome was acknowledged. */
+  /** Whether the coordinator has acknowledged that the job has ended, so that the log must contain this outcome. */
   isEndStored: boolean
   /** Whether its record was deleted from the partition. */
   isDeleted: boolean
-  /** A purge was requested, possibly without a response: later jobs of its key may have begun. */
+  /** Whether a purge of the job was requested, even without a response. Later jobs of its key may then be delivered. */
   isPurged: boolean
   hasDeadLetter: boolean
   notBeforeMs: number
-  /** Upper bound of the attempts that count. */
+  /** Upper bound on the number of deliveries that count toward `attemptsMax`. */
   deliveryCount: number
   /** Whether the job was in flight at the last check. */
   wasTaken: boolean
-  /** The number of the save that stores it as finished. */
+  /** The sequence number of the save that stores the job as finished. */
   endSaveNumber: number
-  /** The number of the save that stores the outcome of its last delivery. */
+  /** The sequence number of the save that stores the outcome of the job's last delivery. */
   outcomeSaveNumber: number
 }
 
-export interface JobRulesOfQueue {
+export interface QueueRules {
   readonly lockMs: number
   readonly isByKey: boolean
-  readonly savesDeliveries: boolean
-  /** Whether the job is for the group now. */
+  readonly persistsDeliveryState: boolean
+  /** Whether the group currently accepts a job with this content. */
   readonly accepts: (content: JobContent) => boolean
 }
 
@@ -58,7 +59,7 @@ export interface Coordinator {
 }
 
 export class SimJobs {
-  readonly #rules: JobRulesOfQueue
+  readonly #rules: QueueRules
   readonly #partitions: readonly SimJob[][]
   readonly #all: SimJob[] = []
   /** Jobs that are not saved as finished. */
@@ -66,12 +67,12 @@ export class SimJobs {
   #startedSaveCount = 0
   #completedSaveCount = 0
 
-  constructor(partitionCount: number, rules: JobRulesOfQueue) {
+  constructor(partitionCount: number, rules: QueueRules) {
     this.#rules = rules
     this.#partitions = Array.from({ length: partitionCount }, () => [])
   }
 
-  of(partition: number): readonly SimJob[] {
+  inPartition(partition: number): readonly SimJob[] {
     return this.#partitions[partition]!
   }
 
@@ -123,24 +124,26 @@ export class SimJobs {
   }
 
   /**
-   * Whether some jobs count as available but are skipped when their turn comes, because they have expired, are not for
-   * the group, or were finished early.
+   * Whether some jobs count as available but will be skipped instead of delivered. Such a job has expired, is not
+   * accepted by the group, or was finished before its first delivery.
    */
-  hasUnwanted({ ledgers }: Coordinator, nowMs: number): boolean {
-    const hasEarly = ledgers.some((ledger) => ledger.finishedEarlyCount(0, Number.POSITIVE_INFINITY) > 0)
-    return hasEarly || this.#open.some((job) => !job.hasEnded && this.#isUnwanted(job, nowMs))
+  hasJobsToSkip({ ledgers }: Coordinator, nowMs: number): boolean {
+    const hasFinishedUndelivered = ledgers.some(
+      (ledger) => ledger.finishedAheadOfCursorCount(0, Number.POSITIVE_INFINITY) > 0,
+    )
+    return hasFinishedUndelivered || this.#open.some((job) => !job.hasEnded && this.#isExpiredOrFiltered(job, nowMs))
   }
 
   onDelivered(delivery: Delivery, nowMs: number): void {
     const job = this.at(delivery)
     const name = nameOf(job)
-    invariant(!job.isEndStored, () => `job ${name} has ended, and comes again`)
-    invariant(!job.hasDeadLetter, () => `job ${name} is with the dead letters, and comes again`)
+    invariant(!job.isEndStored, () => `job ${name} has ended, and is redelivered`)
+    invariant(!job.hasDeadLetter, () => `job ${name} is dead-lettered, and is redelivered`)
     invariant(job.holder === null, () => `job ${name} is given to two workers`)
     invariant(job.notBeforeMs <= nowMs, () => `job ${name} comes before its time`)
     invariant(
-      nowMs < job.expiryMs || this.#rules.savesDeliveries,
-      () => `job ${name} comes when it is not worth doing any more`,
+      nowMs < job.expiryMs || this.#rules.persistsDeliveryState,
+      () => `job ${name} is delivered after it has expired`,
     )
     invariant(
       job.outcomeSaveNumber <= this.#completedSaveCount,
@@ -155,8 +158,9 @@ export class SimJobs {
     invariant(delivery.content === job.content, () => `job ${name} has the content of another one`)
     if (this.#rules.isByKey) {
       for (const earlier of this.#earlierJobsWithSameKey(job)) {
-        const isOver = earlier.isEndStored || earlier.isDeleted || earlier.isPurged || this.#isUnwanted(earlier, nowMs)
-        invariant(isOver, () => `job ${name} comes before ${nameOf(earlier)} of the same key has ended`)
+        const hasReleasedKey =
+          earlier.isEndStored || earlier.isDeleted || earlier.isPurged || this.#isExpiredOrFiltered(earlier, nowMs)
+        invariant(hasReleasedKey, () => `job ${name} comes before ${nameOf(earlier)} of the same key has ended`)
       }
       const { key } = job.content
       const isShared = key !== null && this.#open.some(({ holder, content }) => holder && content.key?.equals(key))
@@ -169,12 +173,12 @@ export class SimJobs {
   releaseExpiredLocks({ ledgers }: Coordinator, nowMs: number): void {
     for (const job of this.#open) {
       const found = ledgers[job.partition]!.find(job.offset)
-      if (found === null || !found.isTaken || found.deadlineMs <= nowMs) this.lose(job)
+      if (found === null || !found.isTaken || found.deadlineMs <= nowMs) this.recordLostDelivery(job)
     }
   }
 
   /** Records that the job's worker lost it without reporting a result. */
-  lose(job: SimJob): void {
+  recordLostDelivery(job: SimJob): void {
     if (job.holder !== null && job.isPrefetched) job.deliveryCount--
     job.holder = null
   }
@@ -203,7 +207,7 @@ export class SimJobs {
     const nextMs = dispatch.nextDeadlineMs ?? Number.POSITIVE_INFINITY
     for (const job of this.#open) {
       const ledger = ledgers[job.partition]!
-      const open = ledger.find(job.offset)
+      const ledgerJob = ledger.find(job.offset)
       const isGone = isFinished(ledger, job)
       if (isGone && !job.hasEnded && !this.#rules.accepts(job.content)) {
         job.isPurged = true
@@ -215,29 +219,34 @@ export class SimJobs {
         isGone === job.hasEnded,
         () => `job ${nameOf(job)} is ${isGone ? 'lost' : 'there, though it has ended'}`,
       )
-      // It may have been released and then rejected within one run; new jobs wait for that save.
-      const isRejected = job.wasTaken && this.#isUnwanted(job, nowMs) && (open === null || isCondemned(open))
+      // One dispatch run may have released the job and then rejected it. New jobs must wait until that is saved.
+      const isRejected =
+        job.wasTaken && this.#isExpiredOrFiltered(job, nowMs) && (ledgerJob === null || awaitsDeadLetter(ledgerJob))
       if (isRejected) job.outcomeSaveNumber = this.#startedSaveCount + 1
-      if (open === null) continue
-      const isInFlight = open.isTaken || open.storedDelivery !== null
-      const isReleased = job.wasTaken && !isInFlight && open.deadlineMs !== Number.POSITIVE_INFINITY
+      if (ledgerJob === null) continue
+      const isInFlight = ledgerJob.isTaken || ledgerJob.storedDelivery !== null
+      const isReleased = job.wasTaken && !isInFlight && ledgerJob.deadlineMs !== Number.POSITIVE_INFINITY
       if (isReleased) job.outcomeSaveNumber = this.#startedSaveCount + 1
       job.wasTaken = isInFlight
-      if (open.deadlineMs === Number.POSITIVE_INFINITY || (open.isTaken && isStaged(job))) continue
-      const isLockBounded = !open.isTaken || (open.deadlineMs > nowMs && open.deadlineMs <= nowMs + this.#rules.lockMs)
+      if (ledgerJob.deadlineMs === Number.POSITIVE_INFINITY || (ledgerJob.isTaken && isStaged(job))) continue
+      const isLockBounded =
+        !ledgerJob.isTaken || (ledgerJob.deadlineMs > nowMs && ledgerJob.deadlineMs <= nowMs + this.#rules.lockMs)
       invariant(isLockBounded, () => `job ${nameOf(job)} stays with a silent worker for longer than its lock`)
       invariant(
-        open.deadlineMs <= nowMs || nextMs <= open.deadlineMs,
+        ledgerJob.deadlineMs <= nowMs || nextMs <= ledgerJob.deadlineMs,
         () => `no timer is set for when job ${nameOf(job)} is due`,
       )
     }
   }
 
-  /** Partitions whose new jobs wait for a save, either behind redeliveries or behind other jobs with the same key. */
-  heldPartitions({ ledgers }: Coordinator, nowMs: number): ReadonlySet<number> {
+  /**
+   * Returns the partitions in which new jobs must wait for a save, because they follow a redelivery or another job with
+   * the same key.
+   */
+  blockedPartitions({ ledgers }: Coordinator, nowMs: number): ReadonlySet<number> {
     const unsaved = this.#open.filter(({ partition, offset, outcomeSaveNumber, endSaveNumber }) => {
-      const open = ledgers[partition]!.find(offset)
-      const isDue = open === null || open.isTaken || open.deadlineMs <= nowMs
+      const ledgerJob = ledgers[partition]!.find(offset)
+      const isDue = ledgerJob === null || ledgerJob.isTaken || ledgerJob.deadlineMs <= nowMs
       return (
         (isDue && outcomeSaveNumber > this.#completedSaveCount) ||
         (this.#rules.isByKey && endSaveNumber > this.#completedSaveCount)
@@ -251,29 +260,32 @@ export class SimJobs {
   /** Checks that no job is deliverable in the partitions for which a worker is waiting. */
   checkNothingReady(coordinator: Coordinator, awaited: ReadonlySet<number>, nowMs: number): void {
     const { ledgers } = coordinator
-    const held = this.heldPartitions(coordinator, nowMs)
+    const held = this.blockedPartitions(coordinator, nowMs)
     for (const job of this.#open) {
       if (job.hasEnded || !awaited.has(job.partition) || held.has(job.partition)) continue
-      const open = ledgers[job.partition]!.find(job.offset)
-      invariant(open !== null, () => `a worker waits, and job ${nameOf(job)} is new`)
-      const isReady = !open.isTaken && open.deadlineMs <= nowMs && job.outcomeSaveNumber <= this.#completedSaveCount
+      const ledgerJob = ledgers[job.partition]!.find(job.offset)
+      invariant(ledgerJob !== null, () => `a worker waits, and job ${nameOf(job)} is new`)
+      const isReady =
+        !ledgerJob.isTaken && ledgerJob.deadlineMs <= nowMs && job.outcomeSaveNumber <= this.#completedSaveCount
       invariant(!isReady, () => `a worker waits, and job ${nameOf(job)} is ready`)
     }
   }
 
   /** Resets the model to the state that a new coordinator loads from the log. */
-  takeOver(former: Coordinator, next: Coordinator, nowMs: number): void {
+  onFailover(former: Coordinator, next: Coordinator, nowMs: number): void {
     for (const job of this.#all) {
       const ledger = next.ledgers[job.partition]!
-      const open = ledger.find(job.offset)
+      const ledgerJob = ledger.find(job.offset)
       const isGone = isFinished(ledger, job)
       const isCounted =
-        !this.#rules.savesDeliveries || isGone || countedAttemptsOf(open) >= (job.holder?.countedAttempts ?? 0)
+        !this.#rules.persistsDeliveryState ||
+        isGone ||
+        countedAttemptsOf(ledgerJob) >= (job.holder?.countedAttempts ?? 0)
       invariant(isCounted, () => `a worker held job ${nameOf(job)}, and the log does not count that attempt`)
       invariant(isGone || !job.isEndStored, () => `job ${nameOf(job)} had ended, and the log does not know it`)
       invariant(!isGone || job.hasEnded, () => `job ${nameOf(job)} had not ended, and is lost`)
       const before = former.ledgers[job.partition]!.find(job.offset)
-      const deliveryCount = countedAttemptsOf(open)
+      const deliveryCount = countedAttemptsOf(ledgerJob)
       const isKept = isGone || deliveryCount >= countedAttemptsOf(before) - 1
       invariant(
         isKept,
@@ -288,17 +300,17 @@ export class SimJobs {
             earlier.isDeleted ||
             earlier.expiryMs <= nowMs ||
             job.expiryMs <= nowMs,
-          () => `job ${nameOf(job)} has ended, and ${nameOf(earlier)} of its key comes again`,
+          () => `job ${nameOf(job)} has ended, and ${nameOf(earlier)} of its key is redelivered`,
         )
       }
-      // The log may not have the last delay, and does not count a delivery in flight.
+      // The log may lack the job's latest redelivery delay, and it does not count a delivery that is in flight.
       const notBeforeMs = !job.wasTaken && job.outcomeSaveNumber <= this.#completedSaveCount ? job.notBeforeMs : 0
       Object.assign(job, {
         hasEnded: isGone,
         holder: null,
         outcomeSaveNumber: 0,
         endSaveNumber: 0,
-        wasTaken: Boolean(open?.storedDelivery),
+        wasTaken: Boolean(ledgerJob?.storedDelivery),
       })
       Object.assign(job, {
         isEndStored: isGone,
@@ -321,13 +333,13 @@ export class SimJobs {
     }
   }
 
-  #isUnwanted({ expiryMs, content }: SimJob, nowMs: number): boolean {
+  #isExpiredOrFiltered({ expiryMs, content }: SimJob, nowMs: number): boolean {
     return expiryMs <= nowMs || !this.#rules.accepts(content)
   }
 }
 
 function isFinished(ledger: JobLedger, { offset }: JobPosition): boolean {
-  return ledger.find(offset) === null && (offset < ledger.nextOffset || ledger.isFinishedEarly(offset))
+  return ledger.find(offset) === null && (offset < ledger.nextOffset || ledger.isFinishedAheadOfCursor(offset))
 }
 
 function countedAttemptsOf(job: Job | null): number {

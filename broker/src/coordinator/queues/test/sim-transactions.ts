@@ -1,21 +1,22 @@
 /**
  * Transactions that acknowledge jobs of a simulated queue, using the core of the real transaction coordinator.
  *
- * A worker stages jobs, and commits only when the queue has confirmed them all. Otherwise it aborts, or it disappears,
- * in which case the queue queries the coordinator, which aborts. Coordinators fail over. Staging requests and end
- * markers may be delayed, and markers may be duplicated.
+ * A worker stages jobs, which means that it adds their acknowledgements to its transaction. It commits only when the
+ * queue has confirmed all staged jobs, and otherwise aborts. A worker may also disappear. The queue then queries the
+ * coordinator, which aborts the transaction. Coordinators fail over. Staging requests and transaction markers may be
+ * delayed, and markers may be duplicated.
  *
- * A job has one outcome: it is not delivered while a transaction that staged it may still commit or has committed.
+ * Invariant: a job is not delivered if a transaction that staged it has committed or may still commit.
  */
 import { invariant, StratalogError } from '@stratalog/proto'
 import type { Random } from 'raft-ts/testing'
-import type { StagedListing } from '../../consumer-groups/group-types.ts'
+import type { StagedTransactionSummary } from '../../consumer-groups/group-types.ts'
 import { group, TestCoordinator } from '../../transactions/test/shard-fixture.ts'
 import type { Marker, Outcome, TransactionId } from '../../transactions/transaction-types.ts'
 import { nameOf, type SimJob } from './sim-jobs.ts'
 
 interface SimTransaction extends TransactionId {
-  /** Each job, and whether the queue has confirmed it. */
+  /** Maps each staged job to whether the queue has confirmed it. */
   readonly jobs: Map<SimJob, boolean>
   outcome: Outcome | null
   /** Whether its worker will never end it. */
@@ -25,10 +26,10 @@ interface SimTransaction extends TransactionId {
 export interface TransactionsQueue {
   /**
    * Ends a transaction at the queue.
-   * @param done the jobs that are done if it commits.
-   * @param confirmed called when the result is saved.
+   * @param jobsDoneOnCommit the jobs that are done if it commits.
+   * @param onSaved called when the result is saved.
    */
-  endStaged(marker: Marker, done: Iterable<SimJob>, confirmed: () => void): void
+  endStaged(marker: Marker, jobsDoneOnCommit: Iterable<SimJob>, onSaved: () => void): void
 }
 
 const PARTICIPANT = group('g')
@@ -38,8 +39,8 @@ export class SimTransactions {
   readonly #random: Random
   readonly #queue: TransactionsQueue
   readonly #coordinator = new TestCoordinator()
-  #all: SimTransaction[] = []
-  /** The next transactions of producers that have none open. */
+  #transactions: SimTransaction[] = []
+  /** The id of the next transaction of each producer that has no open transaction. */
   readonly #nextTransactionIds: TransactionId[] = []
   /** Markers in flight to the queue. */
   #markers: Marker[] = []
@@ -51,36 +52,40 @@ export class SimTransactions {
 
   /** Picks a transaction for a worker to stage a job in. It may already be aborted. */
   pick(): SimTransaction {
-    const possible = this.#all.filter(
+    const candidates = this.#transactions.filter(
       ({ outcome, isAbandonedByWorker }) => outcome !== 'commit' && !isAbandonedByWorker,
     )
-    if (possible.length > 0 && this.#random.below(3) > 0) return possible[this.#random.below(possible.length)]!
+    if (candidates.length > 0 && this.#random.below(3) > 0) return candidates[this.#random.below(candidates.length)]!
     if (this.#coordinator.shard.freshIdCount < FRESH_ID_COUNT) this.#coordinator.addFreshIds(FRESH_ID_COUNT)
     const id = this.#nextTransactionIds.pop() ?? this.#coordinator.init()
     const transaction = { ...id, jobs: new Map(), outcome: null, isAbandonedByWorker: this.#random.below(8) === 0 }
-    this.#all.push(transaction)
+    this.#transactions.push(transaction)
     return transaction
   }
 
   /**
    * Records that the queue accepted the job.
-   * @returns a callback to call when that is saved.
+   * @returns a callback to call when the queue has saved the staged job.
    */
   recordStaged({ jobs }: SimTransaction, job: SimJob): () => void {
     jobs.set(job, jobs.get(job) ?? false)
     return () => jobs.set(job, true)
   }
 
-  /** @param staged the transactions that the queue could query. */
-  step(staged: readonly StagedListing[], nowMs: number, isHealing: boolean): void {
+  /**
+   * Advances the transactions by one simulation step.
+   * @param staged the transactions with staged jobs, whose outcome the queue may request from the coordinator.
+   * @param isHealing whether faults have stopped, so that every pending action happens immediately.
+   */
+  step(staged: readonly StagedTransactionSummary[], nowMs: number, isHealing: boolean): void {
     this.#coordinator.nowMs = nowMs
     const happensNow = (oneIn: number): boolean => isHealing || this.#random.below(oneIn) === 0
     if (!isHealing && this.#random.below(100) === 0) {
       this.#coordinator.failOver()
       this.#markers.push(...this.#coordinator.markers)
     }
-    for (const each of this.#all)
-      if (each.outcome === null && !each.isAbandonedByWorker && happensNow(12)) this.#decide(each)
+    for (const each of this.#transactions)
+      if (each.outcome === null && !each.isAbandonedByWorker && happensNow(12)) this.#commitOrAbort(each)
     for (const each of staged) if (happensNow(each.isAbandoned ? 3 : 20)) this.#queryCoordinator(each)
     const markers = this.#markers
     this.#markers = []
@@ -93,20 +98,20 @@ export class SimTransactions {
 
   /** Whether the queue may be withholding the job from other workers because a transaction staged it. */
   mayHold(job: SimJob): boolean {
-    return this.#all.some(({ jobs }) => jobs.has(job))
+    return this.#transactions.some(({ jobs }) => jobs.has(job))
   }
 
   checkDelivery(job: SimJob): void {
-    for (const { jobs, outcome, producerId, producerEpoch } of this.#all) {
-      const isFree = outcome === 'abort' || jobs.get(job) !== true
-      invariant(isFree, () => {
+    for (const { jobs, outcome, producerId, producerEpoch } of this.#transactions) {
+      const mayBeDelivered = outcome === 'abort' || jobs.get(job) !== true
+      invariant(mayBeDelivered, () => {
         const name = `transaction ${producerId}/${producerEpoch}`
         return `job ${nameOf(job)} is handed out, and ${name} ${outcome === null ? 'may be' : 'is'} committed`
       })
     }
   }
 
-  #decide(transaction: SimTransaction): void {
+  #commitOrAbort(transaction: SimTransaction): void {
     const { producerId, producerEpoch, jobs } = transaction
     const areAllConfirmed = [...jobs.values()].every((isConfirmed) => isConfirmed)
     const outcome = areAllConfirmed && this.#random.below(4) > 0 ? 'commit' : 'abort'
@@ -119,24 +124,24 @@ export class SimTransactions {
     if (next !== null) this.#nextTransactionIds.push(next)
   }
 
-  #queryCoordinator({ producerId, producerEpoch, ageMs, isAbandoned }: StagedListing): void {
+  #queryCoordinator({ producerId, producerEpoch, ageMs, isAbandoned }: StagedTransactionSummary): void {
     const verdict = this.#coordinator.queryOutcome({ producerId, producerEpoch }, PARTICIPANT, { ageMs, isAbandoned })
     this.#markers.push(...this.#coordinator.markers)
     if (verdict.kind === 'open') return
-    const transaction = this.#endedBy(verdict.marker)
+    const transaction = this.#transactionEndedBy(verdict.marker)
     if (transaction !== undefined) transaction.outcome ??= verdict.marker.outcome
     this.#deliver(verdict.marker)
   }
 
   #deliver(marker: Marker): void {
-    const jobs = marker.outcome === 'commit' ? this.#endedBy(marker)?.jobs.keys() : undefined
+    const jobs = marker.outcome === 'commit' ? this.#transactionEndedBy(marker)?.jobs.keys() : undefined
     this.#queue.endStaged(marker, jobs ?? [], () => {
-      this.#coordinator.confirm([marker])
+      this.#coordinator.confirmMarkersWritten([marker])
       this.#markers.push(...this.#coordinator.markers)
     })
   }
 
-  #endedBy({ producerId, producerEpoch }: Marker): SimTransaction | undefined {
-    return this.#all.find((each) => each.producerId === producerId && each.producerEpoch === producerEpoch - 1)
+  #transactionEndedBy({ producerId, producerEpoch }: Marker): SimTransaction | undefined {
+    return this.#transactions.find((each) => each.producerId === producerId && each.producerEpoch === producerEpoch - 1)
   }
 }

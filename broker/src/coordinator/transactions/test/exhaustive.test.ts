@@ -100,7 +100,7 @@ function shardOf({ record, confirmed }: State): TransactionShard {
   const shard = new TransactionShard(CONFIG)
   shard.apply(record)
   shard.becomeLeader(0)
-  for (const marker of confirmed) shard.markerWritten(marker)
+  for (const marker of confirmed) shard.onMarkerWritten(marker)
   return shard
 }
 
@@ -194,7 +194,7 @@ function* confirmations(state: State): Generator<Step> {
       const marker: Marker = { producerId: 0, producerEpoch: producerEpoch + 1, outcome: 'commit', participant }
       const isKnown = state.confirmed.some((each) => each.participant === participant)
       if (!isOwing || isKnown || state.partitions[index]!.epoch <= producerEpoch) continue
-      const { records } = shardOf(state).markerWritten(marker)
+      const { records } = shardOf(state).onMarkerWritten(marker)
       const what = `${index} confirms ${producerEpoch}`
       if (records.length > 0) yield { what, state: decided(state, records, []) }
       else yield { what, state: { ...state, confirmed: [...state.confirmed, marker] } }

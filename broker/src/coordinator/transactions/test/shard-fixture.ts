@@ -1,4 +1,4 @@
-/** A scripted coordinator for tests. Its log commits immediately, and it can fail over at any time. */
+/** A transaction coordinator that tests drive step by step. Its log commits immediately, and it can fail over. */
 import assert from 'node:assert/strict'
 import { type ErrorName, StratalogError } from '@stratalog/proto'
 import { decodeTransactionRecord, encodeTransactionRecord } from '../transaction-codec.ts'
@@ -31,7 +31,7 @@ export class TestCoordinator {
   readonly log: TransactionRecord[] = []
   nowMs = 1_700_000_000_000
   shard: TransactionShard
-  /** Markers of the last request, or of the last failover. */
+  /** The transaction markers that the last request or failover produced. */
   markers: readonly Marker[] = []
   #lastProducerId = 0
 
@@ -98,8 +98,8 @@ export class TestCoordinator {
     return this.commitResult(this.shard.queryOutcome(query, this.nowMs))
   }
 
-  confirm(markers: readonly Marker[]): void {
-    for (const marker of markers) this.commitResult<null>(this.shard.markerWritten(marker))
+  confirmMarkersWritten(markers: readonly Marker[]): void {
+    for (const marker of markers) this.commitResult<null>(this.shard.onMarkerWritten(marker))
   }
 }
 
@@ -113,7 +113,7 @@ export function assertRejected(result: Result<unknown>, code: ErrorName, text: R
   assert.match(result.message, text)
 }
 
-/** Asserts the error in a response, whose records must be committed before it is sent. */
+/** Asserts that the request was accepted, possibly with records to commit, and that its response carries the error. */
 export function assertResponseError(result: Result<EndResponse>, code: ErrorName): Change<EndResponse> {
   assert.ok(!(result instanceof StratalogError), String(result))
   assert.equal(result.response.error?.code, code)

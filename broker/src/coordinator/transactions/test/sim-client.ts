@@ -1,7 +1,7 @@
 /**
  * A simulated client that runs transactions sequentially. It writes to some participants, waits, and ends the
- * transaction, sometimes listing a participant that received nothing. It may exceed the timeout, change the outcome, or
- * crash. Requests without a response are retried.
+ * transaction, sometimes listing a participant that received nothing. It may exceed the timeout, abort instead of
+ * committing, or crash. Requests without a response are retried.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { Random, Timeline } from 'raft-ts/testing'
@@ -15,7 +15,7 @@ export interface ClientWorld {
   readonly timeline: Timeline
   readonly random: Random
   readonly participants: readonly SimParticipant[]
-  /** Whether clients may be slow and die. */
+  /** Whether clients may be slow or crash. */
   readonly isFaulty: boolean
   /** Whether the simulation is ending, so that clients begin no new transactions. */
   readonly isClosing: boolean

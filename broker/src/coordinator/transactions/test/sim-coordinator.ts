@@ -1,6 +1,6 @@
 /**
- * A simulated transaction coordinator: a leader shard, a log with delayed commits, and failovers that truncate it at
- * any record.
+ * A simulated transaction coordinator. It runs the real state machine (`TransactionShard`) on a simulated log, which
+ * commits records after a random delay. A failover truncates the log at a random uncommitted record.
  *
  * The deposed leader keeps running for a while, and responds to requests that need no commit. Every record is encoded
  * and decoded. A leader's state must equal that of a follower that applies the same records (`mirror`). This is checked
@@ -24,7 +24,7 @@ export interface CoordinatorWorld {
 }
 
 /** A response that is sent when all records before `end` are committed. */
-interface Parked {
+interface PendingResponse {
   readonly end: number
   readonly release: () => void
 }
@@ -35,7 +35,7 @@ interface Leader {
   readonly clockSkewMs: number
   readonly log: TransactionRecord[]
   committedEnd: number
-  parked: Parked[]
+  pendingResponses: PendingResponse[]
   isDeposed: boolean
 }
 
@@ -43,6 +43,7 @@ const START_MS = 1_700_000_000_000
 const MARKER_RETRY_MS = 200
 /** The maximum number of attempts to send an abort marker. After that, the participant must query the outcome. */
 const ABORT_ATTEMPTS_MAX = 2
+/** The shard is given more producer ids when it has fewer unused ones than this. */
 const FRESH_IDS_MIN = 10
 
 export class SimCoordinator {
@@ -75,15 +76,15 @@ export class SimCoordinator {
   }
 
   /**
-   * Sends a request to the broker that the sender believes is the leader. `answer` runs once all records that it
-   * depends on are committed.
+   * Sends a request to the broker that the sender believes is the leader. `respond` is called with the response, once
+   * all records that the response depends on are committed.
    */
   handle<Response>(
     request: (shard: TransactionShard, nowMs: number) => Result<Response>,
-    answer: (response: Response | StratalogError) => void,
+    respond: (response: Response | StratalogError) => void,
   ): void {
     const goesToDeposedLeader = this.#deposedLeader !== null && this.#world.random.chance(0.3)
-    this.#run(goesToDeposedLeader ? this.#deposedLeader! : this.#leader, request, answer)
+    this.#run(goesToDeposedLeader ? this.#deposedLeader! : this.#leader, request, respond)
   }
 
   tick(): void {
@@ -119,7 +120,7 @@ export class SimCoordinator {
     assertSame(shard, rebuildShard(this.#config, checkpoint), 'the checkpoint applied')
     this.#mirror = rebuildShard(this.#config, log)
     const clockSkewMs = this.#world.random.pick([0, 0, -3_600_000, 3_600_000])
-    const leader: Leader = { shard, clockSkewMs, log, committedEnd: log.length, parked: [], isDeposed: false }
+    const leader: Leader = { shard, clockSkewMs, log, committedEnd: log.length, pendingResponses: [], isDeposed: false }
     for (const marker of shard.becomeLeader(this.#nowOf(leader))) this.#send(leader, marker)
     return leader
   }
@@ -131,20 +132,20 @@ export class SimCoordinator {
   #run<Response>(
     leader: Leader,
     request: (shard: TransactionShard, nowMs: number) => Result<Response>,
-    answer: (response: Response | StratalogError) => void,
+    respond: (response: Response | StratalogError) => void,
   ): void {
     this.#addFreshIds(leader.shard)
     const result = request(leader.shard, this.#nowOf(leader))
     if (result instanceof StratalogError) {
-      this.#park(leader, () => answer(result))
+      this.#respondWhenCommitted(leader, () => respond(result))
       return
     }
     const { records, response, markers, needsLeadershipCheck = false } = result
     // A deposed leader's leadership is never confirmed.
     if (needsLeadershipCheck && leader.isDeposed) return
     this.#append(leader, records)
-    this.#park(leader, () => {
-      answer(response)
+    this.#respondWhenCommitted(leader, () => {
+      respond(response)
       for (const marker of markers) this.#send(leader, marker)
     })
   }
@@ -163,7 +164,7 @@ export class SimCoordinator {
     }
     if (leader.isDeposed) return
     for (const { producerId } of records) {
-      const [ours, theirs] = [leader.shard, this.#mirror].map((shard) => bytesOf(shard.recordsOf(producerId)))
+      const [ours, theirs] = [leader.shard, this.#mirror].map((shard) => encodeAsText(shard.recordsOf(producerId)))
       assert.deepEqual(ours, theirs, `the leader's state of producer ${producerId} is not what a follower applied`)
     }
     const end = leader.log.length
@@ -174,14 +175,14 @@ export class SimCoordinator {
   #commitUpTo(leader: Leader, end: number): void {
     if (leader.isDeposed) return
     for (; leader.committedEnd < end; leader.committedEnd++) this.#onCommitted(leader.log[leader.committedEnd]!)
-    const due = leader.parked.filter((parked) => parked.end <= leader.committedEnd)
-    leader.parked = leader.parked.filter((parked) => parked.end > leader.committedEnd)
+    const due = leader.pendingResponses.filter((pending) => pending.end <= leader.committedEnd)
+    leader.pendingResponses = leader.pendingResponses.filter((pending) => pending.end > leader.committedEnd)
     for (const { release } of due) release()
   }
 
-  #park(leader: Leader, release: () => void): void {
+  #respondWhenCommitted(leader: Leader, release: () => void): void {
     if (leader.committedEnd >= leader.log.length) release()
-    else leader.parked.push({ end: leader.log.length, release })
+    else leader.pendingResponses.push({ end: leader.log.length, release })
   }
 
   /** Called when a record is committed. */
@@ -199,7 +200,7 @@ export class SimCoordinator {
       this.#world.deliver(marker, () => {
         if (leader.isDeposed) return
         isConfirmed = true
-        this.#run(leader, (shard) => shard.markerWritten(marker), ignore)
+        this.#run(leader, (shard) => shard.onMarkerWritten(marker), ignore)
       })
       this.#world.timeline.after(MARKER_RETRY_MS, () => attempt(count + 1))
     }
@@ -225,13 +226,13 @@ function roundTrip(record: TransactionRecord): TransactionRecord {
 
 function assertSame(left: TransactionShard, right: TransactionShard, what: string): void {
   const [ours, theirs] = [left, right].map((shard) =>
-    shard.producerIds().flatMap((producerId) => bytesOf(shard.recordsOf(producerId))),
+    shard.producerIds().flatMap((producerId) => encodeAsText(shard.recordsOf(producerId))),
   )
   assert.deepEqual(ours?.sort(), theirs?.sort(), `the leader's state is not ${what}`)
   assert.equal(left.stateBytes, right.stateBytes, `the leader's size is not that of ${what}`)
 }
 
-function bytesOf(records: readonly TransactionRecord[]): string[] {
+function encodeAsText(records: readonly TransactionRecord[]): string[] {
   return records.map((record) => {
     const { key, value } = encodeTransactionRecord(record)
     return `${key} ${value}`

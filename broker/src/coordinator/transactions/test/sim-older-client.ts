@@ -1,9 +1,10 @@
 /**
- * A pre-KIP-890 client with a `transactional.id`. It keeps its producer id and epoch across transactions, adds each
- * participant before writing to it, and does not know the ids of its transactions.
+ * A simulated pre-KIP-890 ("V1") client with a `transactional.id`. It keeps its producer id and epoch across
+ * transactions, adds each participant (partition or group) before writing to it, and does not know the ids of its
+ * transactions.
  *
- * A delayed end request would end the next transaction, because the protocol cannot distinguish them. So requests that
- * the client has abandoned must be dropped with their connection.
+ * The protocol cannot distinguish consecutive transactions, so a delayed end request would end the next one. Requests
+ * that the client has abandoned must therefore be dropped, as they are when their connection closes.
  */
 import { invariant, isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { AddParticipantsRequest, RegisteredEndRequest, RegisterRequest } from '../transaction-requests.ts'
@@ -19,7 +20,7 @@ export interface V1Write extends Omit<AddParticipantsRequest, 'participants'> {
 
 export interface V1World extends Omit<ClientWorld, 'init' | 'write' | 'end' | 'onTransactionBegun'> {
   register(request: RegisterRequest, respond: (response: TransactionId | StratalogError) => void): void
-  /** This request and the next two are dropped, like their responses, once `isAwaited` returns false. */
+  /** `joinV1`, `writeV1` and `endV1` drop the request and its response once `isAwaited` returns false. */
   joinV1(
     joinRequest: AddParticipantsRequest,
     isAwaited: () => boolean,
@@ -53,7 +54,7 @@ export class SimV1Client extends SimProcess {
   begin(known: TransactionId | null = null): void {
     if (this.isDead || this.#world.isClosing) return
     const { transactionalId, timeoutMs } = { transactionalId: this.#transactionalId, timeoutMs: this.timeoutMs }
-    this.#repeatInOrder<TransactionId | StratalogError>(
+    this.#sendWithRetries<TransactionId | StratalogError>(
       (_, respond) => this.#world.register({ transactionalId, principal: '', timeoutMs, known }, respond),
       (response) => {
         if (!isStratalogError(response)) this.#run(response)
@@ -77,14 +78,14 @@ export class SimV1Client extends SimProcess {
   }
 
   #write(identity: TransactionId, participant: SimParticipant, next: () => void): void {
-    const named = { transactionalId: this.#transactionalId, transaction: identity }
-    const joinRequest = { ...named, participants: [participant.participant] }
-    this.#repeatInOrder<StratalogError | null>(
+    const ids = { transactionalId: this.#transactionalId, transaction: identity }
+    const joinRequest = { ...ids, participants: [participant.participant] }
+    this.#sendWithRetries<StratalogError | null>(
       (isAwaited, respond) => this.#world.joinV1(joinRequest, isAwaited, respond),
       (response) => {
         if (response?.retriable === true) return false
         if (response === null) this.#writeJoined(identity, participant, next)
-        else this.#giveUp(identity)
+        else this.#recoverFromFencing(identity)
         return true
       },
     )
@@ -92,11 +93,11 @@ export class SimV1Client extends SimProcess {
 
   #writeJoined(identity: TransactionId, participant: SimParticipant, next: () => void): void {
     const write = { transactionalId: this.#transactionalId, transaction: identity, timeoutMs: this.timeoutMs }
-    this.#repeatInOrder<SimTransaction | WriteResult>(
+    this.#sendWithRetries<SimTransaction | WriteResult>(
       (isAwaited, respond) => this.#world.writeV1(participant, write, isAwaited, respond),
       (response) => {
         if (response === 'busy') return false
-        if (typeof response === 'string') this.#giveUp(identity)
+        if (typeof response === 'string') this.#recoverFromFencing(identity)
         else {
           const { name } = this.transaction ?? response
           invariant(name === response.name, () => `one transaction is written as ${name} and as ${response.name}`)
@@ -110,7 +111,7 @@ export class SimV1Client extends SimProcess {
 
   #end(identity: TransactionId, outcome: Outcome): void {
     const endRequest = { transactionalId: this.#transactionalId, transaction: identity, outcome }
-    this.#repeatInOrder<StratalogError | null>(
+    this.#sendWithRetries<StratalogError | null>(
       (isAwaited, respond) => this.#world.endV1(endRequest, isAwaited, respond),
       (response) => {
         if (response?.retriable === true) return false
@@ -119,14 +120,14 @@ export class SimV1Client extends SimProcess {
         if (response === null) {
           ended?.recordClientOutcome(outcome)
           this.after(this.#world.random.below(50), () => this.#run(identity))
-        } else this.#giveUp(identity)
+        } else this.#recoverFromFencing(identity)
         return true
       },
     )
   }
 
   /** Registers again or restarts, after another client or the transaction timeout has fenced this client. */
-  #giveUp(identity: TransactionId): void {
+  #recoverFromFencing(identity: TransactionId): void {
     this.transaction = null
     if (this.#world.random.chance(0.5)) this.begin(identity)
     else this.#restart()
@@ -136,7 +137,8 @@ export class SimV1Client extends SimProcess {
     this.after(this.#world.random.below(RESTART_MS_MAX), () => this.begin())
   }
 
-  #repeatInOrder<Response>(
+  /** Retries a request until `handleResponse` returns true. Each attempt abandons the previous one. */
+  #sendWithRetries<Response>(
     send: (isAwaited: () => boolean, respond: (response: Response) => void) => void,
     handleResponse: (response: Response) => boolean,
   ): void {

@@ -9,10 +9,10 @@ import type { SimTransaction } from './sim-transaction.ts'
 
 export interface ParticipantWorld {
   readonly nowMs: number
-  /** Whether the log has the commit of the transaction. */
+  /** Whether the coordinator's log contains the transaction's commit. */
   isCommitted(transaction: TransactionId): boolean
   /** Queries the coordinator. The response may be lost. */
-  queryOutcome(query: OutcomeQuery, answer: (verdict: Verdict) => void): void
+  queryOutcome(query: OutcomeQuery, onResponse: (verdict: Verdict) => void): void
 }
 
 export type WriteResult =
@@ -57,13 +57,13 @@ export class SimParticipant {
     this.#producers.set(producerId, state)
     if (producerEpoch < state.producerEpoch) return 'fenced'
     if (state.open !== null && state.open.producerEpoch < producerEpoch) {
-      this.#ask(producerId, state.open)
+      this.#queryOutcome(producerId, state.open)
       return 'busy'
     }
     const { nowMs } = this.#world
     state.open ??= { producerEpoch, sinceMs: nowMs, nextQueryAtMs: nowMs + FIRST_QUERY_AFTER_MS, written: new Set() }
     state.producerEpoch = producerEpoch
-    transaction.write(this.key)
+    transaction.recordWrite(this.key)
     state.open.written.add(transaction)
     return 'written'
   }
@@ -74,9 +74,13 @@ export class SimParticipant {
     this.#producers.set(producerId, state)
     if (producerEpoch <= state.producerEpoch) return
     const { open } = state
-    const isOlder = open !== null && open.producerEpoch < producerEpoch - 1
+    const predatesMarkedTransaction = open !== null && open.producerEpoch < producerEpoch - 1
     for (const transaction of open?.written ?? []) {
-      transaction.end(this.key, isOlder ? 'abort' : outcome, this.#world.isCommitted(transaction.id))
+      transaction.recordEnd(
+        this.key,
+        predatesMarkedTransaction ? 'abort' : outcome,
+        this.#world.isCommitted(transaction.id),
+      )
     }
     state.open = null
     state.producerEpoch = producerEpoch
@@ -87,18 +91,18 @@ export class SimParticipant {
     for (const [producerId, { open }] of this.#producers) {
       if (open === null) continue
       const isDue = open.nextQueryAtMs <= this.#world.nowMs || this.#isAbandoned(open)
-      if (isDue) this.#ask(producerId, open)
+      if (isDue) this.#queryOutcome(producerId, open)
     }
   }
 
   /**
    * Checks that no transaction stays open for more than `graceMs` beyond its timeout.
-   * @param healedMs the time at which faults stopped.
+   * @param faultsEndedAtMs the time at which faults stopped.
    */
-  checkOpen(healedMs: number, graceMs: number): void {
+  checkOpen(faultsEndedAtMs: number, graceMs: number): void {
     for (const { open } of this.#producers.values()) {
       for (const { name, timeoutMs } of open?.written ?? []) {
-        const ageMs = this.#world.nowMs - Math.max(healedMs, open!.sinceMs)
+        const ageMs = this.#world.nowMs - Math.max(faultsEndedAtMs, open!.sinceMs)
         const isWithinTimeout = ageMs <= Math.max(timeoutMs, FIRST_QUERY_AFTER_MS) + graceMs
         invariant(
           isWithinTimeout,
@@ -108,7 +112,7 @@ export class SimParticipant {
     }
   }
 
-  #ask(producerId: number, open: OpenTransaction): void {
+  #queryOutcome(producerId: number, open: OpenTransaction): void {
     const { nowMs } = this.#world
     const transaction = { producerId, producerEpoch: open.producerEpoch }
     const query = { transaction, participant: this.participant, ageMs: nowMs - open.sinceMs }

@@ -30,15 +30,15 @@ export abstract class SimProcess {
   /** Retries a request until `handleResponse` returns true or the request is no longer needed. */
   protected retry<Response>(
     isWanted: () => boolean,
-    send: (answer: (response: Response) => void) => void,
+    send: (respond: (response: Response) => void) => void,
     handleResponse: (response: Response) => boolean,
   ): void {
     let isDone = false
-    const isOver = (): boolean => isDone || this.isDead || !isWanted()
+    const shouldStop = (): boolean => isDone || this.isDead || !isWanted()
     const attempt = (): void => {
-      if (isOver()) return
+      if (shouldStop()) return
       send((response) => {
-        if (!isOver()) isDone = handleResponse(response)
+        if (!shouldStop()) isDone = handleResponse(response)
       })
       this.#timeline.after(RETRY_MS, attempt)
     }

@@ -1,6 +1,7 @@
 /**
- * A simulated client with a `transactional.id` that another client may share. The later client fences the earlier one,
- * which then restarts. Participants join the transaction before they accept any of its data.
+ * A simulated client that registers a `transactional.id`, which another client may share. The later client fences the
+ * earlier one, which then restarts. Participants (partitions and groups) join a transaction before they accept its
+ * data.
  */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { EndResponse, RegisteredEndRequest, RegisterRequest } from '../transaction-requests.ts'
@@ -21,7 +22,7 @@ export interface RegisteredWorld extends ClientWorld {
   endRegistered(endRequest: RegisteredEndRequest, respond: (response: EndResponse | StratalogError) => void): void
 }
 
-const RESTART_MS_MAX = 2000
+const RESTART_DELAY_MS_MAX = 2000
 
 export class SimRegisteredClient extends SimProcess {
   readonly #world: RegisteredWorld
@@ -47,7 +48,7 @@ export class SimRegisteredClient extends SimProcess {
       () => true,
       (respond) => this.#world.register(request, respond),
       (response) => {
-        if (!isStratalogError(response)) this.#run(response)
+        if (!isStratalogError(response)) this.#runTransaction(response)
         else if (response.code === 'PRODUCER_FENCED') this.#restart()
         else return assertRetriable(response)
         return true
@@ -55,7 +56,7 @@ export class SimRegisteredClient extends SimProcess {
     )
   }
 
-  #run(id: TransactionId): void {
+  #runTransaction(id: TransactionId): void {
     const { random, participants, isClosing, isFaulty } = this.#world
     if (this.isDead || isClosing) return
     const transaction = new SimTransaction(id, this.timeoutMs)
@@ -103,7 +104,7 @@ export class SimRegisteredClient extends SimProcess {
         if (error === null) transaction.recordClientOutcome(outcome)
         if (error?.code === 'TRANSACTION_ABORTED') transaction.recordClientOutcome('abort')
         // Other errors leave the outcome unknown: a commit's response may be lost before another client takes over.
-        if (error === null && next !== null) this.after(this.#world.random.below(50), () => this.#run(next))
+        if (error === null && next !== null) this.after(this.#world.random.below(50), () => this.#runTransaction(next))
         else if (error?.code === 'TRANSACTION_ABORTED' && this.#world.random.chance(0.5)) this.begin(transaction.id)
         else this.#restart()
         return true
@@ -112,6 +113,6 @@ export class SimRegisteredClient extends SimProcess {
   }
 
   #restart(): void {
-    this.after(this.#world.random.below(RESTART_MS_MAX), () => this.begin())
+    this.after(this.#world.random.below(RESTART_DELAY_MS_MAX), () => this.begin())
   }
 }

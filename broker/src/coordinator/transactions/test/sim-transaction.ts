@@ -22,7 +22,7 @@ export class SimTransaction {
   }
 
   /** Records that a participant accepted data of the transaction. */
-  write(participant: string): void {
+  recordWrite(participant: string): void {
     invariant(
       !this.#outcomesByParticipant.has(participant),
       () => `${participant} takes data of ${this.name} behind its marker`,
@@ -32,11 +32,11 @@ export class SimTransaction {
 
   /**
    * Records that a participant ended the transaction.
-   * @param isDecided whether the coordinator's log has the commit.
+   * @param isCommitInLog whether the coordinator's log has the commit.
    */
-  end(participant: string, outcome: Outcome, isDecided: boolean): void {
+  recordEnd(participant: string, outcome: Outcome, isCommitInLog: boolean): void {
     const where = (): string => `${this.name} is ended with ${outcome} at ${participant}`
-    invariant(outcome === 'abort' || isDecided, () => `${where()}, which is not committed to the log`)
+    invariant(outcome === 'abort' || isCommitInLog, () => `${where()}, which is not committed to the log`)
     invariant(
       this.#clientOutcome === null || this.#clientOutcome === outcome,
       () => `${where()}; the client received ${this.#clientOutcome}`,

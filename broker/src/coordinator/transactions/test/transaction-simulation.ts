@@ -38,12 +38,14 @@ import type { SimProcess } from './sim-process.ts'
 import { type RegisteredWorld, SimRegisteredClient } from './sim-registered-client.ts'
 import { SimTransaction } from './sim-transaction.ts'
 
+/** How long faults are injected. */
 const FAULTY_MS = 20_000
+/** How long the simulation continues after the faults have stopped. */
 const HEALING_MS = 20_000
 /** The part of `HEALING_MS` reserved for cleaning up after the clients have stopped. */
 const CLOSING_MS = 8000
 /** Messages that were sent during the faults may arrive this late. */
-const LATE_MS = 8000
+const DUPLICATE_DELAY_MS_MAX = 8000
 /** The grace period after a transaction's timeout, and for delivering commit markers. */
 const GRACE_MS = 2000
 const TRANSACTIONAL_IDS = ['shared', 'own']
@@ -75,7 +77,7 @@ export class TransactionSimulation implements RegisteredWorld, V1World, Coordina
   readonly timeline: Timeline = new Timeline()
   readonly random: Random
   readonly participants: readonly SimParticipant[]
-  readonly #byKey: ReadonlyMap<string, SimParticipant>
+  readonly #participantsByKey: ReadonlyMap<string, SimParticipant>
   readonly #coordinator: SimCoordinator
   /** By name. */
   readonly #transactions = new Map<string, SimTransaction>()
@@ -88,7 +90,7 @@ export class TransactionSimulation implements RegisteredWorld, V1World, Coordina
     this.random = new Random(seed)
     this.#coordinator = new SimCoordinator(CONFIG, this)
     this.participants = PARTICIPANTS.map((participant) => new SimParticipant(participant, this))
-    this.#byKey = new Map(this.participants.map((each) => [each.key, each]))
+    this.#participantsByKey = new Map(this.participants.map((each) => [each.key, each]))
   }
 
   /**
@@ -100,7 +102,7 @@ export class TransactionSimulation implements RegisteredWorld, V1World, Coordina
     this.#every(250, () => {
       this.#coordinator.tick()
       for (const participant of this.participants) participant.tick()
-      this.#checkWaits()
+      this.#checkTimeLimits()
     })
     this.#every(300, () => this.isFaulty && this.#injectFaults())
     this.#runUntil(FAULTY_MS)
@@ -126,16 +128,18 @@ export class TransactionSimulation implements RegisteredWorld, V1World, Coordina
     this.#transactions.set(name, transaction)
   }
 
-  init(request: InitRequest, answer: (response: readonly TransactionId[] | StratalogError) => void): void {
-    this.#exchange(answer, (reply) => this.#coordinator.handle((shard, nowMs) => shard.init(request, nowMs), reply))
+  init(request: InitRequest, onResponse: (response: readonly TransactionId[] | StratalogError) => void): void {
+    this.#exchange(onResponse, (reply) => this.#coordinator.handle((shard, nowMs) => shard.init(request, nowMs), reply))
   }
 
-  end(endRequest: EndRequest, answer: (response: EndResponse | StratalogError) => void): void {
-    this.#exchange(answer, (reply) => this.#coordinator.handle((shard, nowMs) => shard.end(endRequest, nowMs), reply))
+  end(endRequest: EndRequest, onResponse: (response: EndResponse | StratalogError) => void): void {
+    this.#exchange(onResponse, (reply) =>
+      this.#coordinator.handle((shard, nowMs) => shard.end(endRequest, nowMs), reply),
+    )
   }
 
-  register(request: RegisterRequest, answer: (response: TransactionId | StratalogError) => void): void {
-    this.#exchange<TransactionId | StratalogError>(answer, (reply) =>
+  register(request: RegisterRequest, onResponse: (response: TransactionId | StratalogError) => void): void {
+    this.#exchange<TransactionId | StratalogError>(onResponse, (reply) =>
       this.#coordinator.handle<TransactionId | StratalogError>(
         (shard, nowMs) => shard.registered.register(request, nowMs),
         reply,
@@ -143,8 +147,8 @@ export class TransactionSimulation implements RegisteredWorld, V1World, Coordina
     )
   }
 
-  endRegistered(endRequest: RegisteredEndRequest, answer: (response: EndResponse | StratalogError) => void): void {
-    this.#exchange(answer, (reply) =>
+  endRegistered(endRequest: RegisteredEndRequest, onResponse: (response: EndResponse | StratalogError) => void): void {
+    this.#exchange(onResponse, (reply) =>
       this.#coordinator.handle((shard, nowMs) => shard.registered.end(endRequest, nowMs), reply),
     )
   }
@@ -153,10 +157,10 @@ export class TransactionSimulation implements RegisteredWorld, V1World, Coordina
     participant: SimParticipant,
     transaction: SimTransaction,
     transactionalId: string,
-    answer: (response: WriteResult) => void,
+    onResponse: (response: WriteResult) => void,
   ): void {
     const joinRequest = { transactionalId, transaction: transaction.id, participants: [participant.participant] }
-    this.#exchange(answer, (reply) =>
+    this.#exchange(onResponse, (reply) =>
       this.#exchange<StratalogError | null>(
         (error) => {
           if (error === null) reply(participant.write(transaction))
@@ -170,9 +174,9 @@ export class TransactionSimulation implements RegisteredWorld, V1World, Coordina
   joinV1(
     joinRequest: AddParticipantsRequest,
     isAwaited: () => boolean,
-    answer: (response: StratalogError | null) => void,
+    onResponse: (response: StratalogError | null) => void,
   ): void {
-    this.#exchangeInOrder(isAwaited, answer, (reply) =>
+    this.#exchangeInOrder(isAwaited, onResponse, (reply) =>
       this.#handle((shard, nowMs) => shard.v1Clients.join(joinRequest, nowMs), reply),
     )
   }
@@ -180,9 +184,9 @@ export class TransactionSimulation implements RegisteredWorld, V1World, Coordina
   endV1(
     endRequest: RegisteredEndRequest,
     isAwaited: () => boolean,
-    answer: (response: StratalogError | null) => void,
+    onResponse: (response: StratalogError | null) => void,
   ): void {
-    this.#exchangeInOrder(isAwaited, answer, (reply) =>
+    this.#exchangeInOrder(isAwaited, onResponse, (reply) =>
       this.#handle((shard, nowMs) => shard.v1Clients.end(endRequest, nowMs), reply),
     )
   }
@@ -191,10 +195,10 @@ export class TransactionSimulation implements RegisteredWorld, V1World, Coordina
     participant: SimParticipant,
     { transactionalId, transaction, timeoutMs }: V1Write,
     isAwaited: () => boolean,
-    answer: (response: SimTransaction | WriteResult) => void,
+    onResponse: (response: SimTransaction | WriteResult) => void,
   ): void {
     const translateRequest = { transactionalId, transaction, participant: participant.participant, baseSequence: 0 }
-    this.#exchangeInOrder(isAwaited, answer, (reply) =>
+    this.#exchangeInOrder(isAwaited, onResponse, (reply) =>
       this.#exchange<Translation | StratalogError>(
         (translation) => {
           if (translation instanceof StratalogError) {
@@ -216,12 +220,12 @@ export class TransactionSimulation implements RegisteredWorld, V1World, Coordina
 
   #handle(
     request: (shard: TransactionShard, nowMs: number) => Result<StratalogError | null>,
-    answer: (response: StratalogError | null) => void,
+    onResponse: (response: StratalogError | null) => void,
   ): void {
-    this.#coordinator.handle<StratalogError | null>(request, answer)
+    this.#coordinator.handle<StratalogError | null>(request, onResponse)
   }
 
-  /** Finds the transaction of a pre-KIP-890 client, which does not know its id. */
+  /** Finds or creates the transaction with this id, for a pre-KIP-890 client, which does not know the id itself. */
   #transactionOf(id: TransactionId, timeoutMs: number): SimTransaction {
     const transaction = new SimTransaction(id, timeoutMs)
     const known = this.#transactions.get(transaction.name)
@@ -230,14 +234,14 @@ export class TransactionSimulation implements RegisteredWorld, V1World, Coordina
     return transaction
   }
 
-  write(participant: SimParticipant, transaction: SimTransaction, answer: (response: WriteResult) => void): void {
-    this.#exchange(answer, (reply) => reply(participant.write(transaction)))
+  write(participant: SimParticipant, transaction: SimTransaction, onResponse: (response: WriteResult) => void): void {
+    this.#exchange(onResponse, (reply) => reply(participant.write(transaction)))
   }
 
-  queryOutcome(query: OutcomeQuery, answer: (verdict: Verdict) => void): void {
+  queryOutcome(query: OutcomeQuery, onResponse: (verdict: Verdict) => void): void {
     this.#exchange<Verdict | StratalogError>(
       (verdict) => {
-        if (!(verdict instanceof StratalogError)) answer(verdict)
+        if (!(verdict instanceof StratalogError)) onResponse(verdict)
       },
       (reply) => this.#coordinator.handle((shard, nowMs) => shard.queryOutcome(query, nowMs), reply),
     )
@@ -245,29 +249,32 @@ export class TransactionSimulation implements RegisteredWorld, V1World, Coordina
 
   deliver(marker: Marker, confirm: () => void): void {
     this.#exchange(confirm, (reply) => {
-      this.#byKey.get(participantKey(marker.participant))!.end(marker)
+      this.#participantsByKey.get(participantKey(marker.participant))!.end(marker)
       reply(undefined)
     })
   }
 
   #exchange<Response>(
-    answer: (response: Response) => void,
+    onResponse: (response: Response) => void,
     request: (reply: (response: Response) => void) => void,
   ): void {
-    this.#send(() => request((response) => this.#send(() => answer(response))))
+    this.#send(() => request((response) => this.#send(() => onResponse(response))))
   }
 
-  /** Uses one connection, which drops messages in flight when the client gives up, so nothing arrives late or twice. */
+  /**
+   * Sends a request and its response as over one connection. Messages in flight are dropped when the client gives up,
+   * so nothing arrives late or twice.
+   */
   #exchangeInOrder<Response>(
     isAwaited: () => boolean,
-    answer: (response: Response) => void,
+    onResponse: (response: Response) => void,
     request: (reply: (response: Response) => void) => void,
   ): void {
     const { random, timeline, isFaulty } = this
     const latencyMs = random.between(1, 10)
     if (isFaulty && random.chance(0.1)) return
     timeline.after(latencyMs, () => {
-      if (isAwaited()) request((response) => timeline.after(latencyMs, () => isAwaited() && answer(response)))
+      if (isAwaited()) request((response) => timeline.after(latencyMs, () => isAwaited() && onResponse(response)))
     })
   }
 
@@ -279,7 +286,7 @@ export class TransactionSimulation implements RegisteredWorld, V1World, Coordina
     }
     if (random.chance(0.05)) return
     timeline.after(random.chance(0.05) ? random.below(2000) : random.between(1, 10), arrive)
-    if (random.chance(0.1)) timeline.after(random.below(LATE_MS), arrive)
+    if (random.chance(0.1)) timeline.after(random.below(DUPLICATE_DELAY_MS_MAX), arrive)
   }
 
   #injectFaults(): void {
@@ -309,13 +316,13 @@ export class TransactionSimulation implements RegisteredWorld, V1World, Coordina
     client.begin()
   }
 
-  #checkWaits(): void {
-    const healedMs = this.nowMs - this.timeline.now + FAULTY_MS
-    if (this.nowMs < healedMs + GRACE_MS) return
-    for (const participant of this.participants) participant.checkOpen(healedMs, GRACE_MS)
+  #checkTimeLimits(): void {
+    const faultsEndedAtMs = this.nowMs - this.timeline.now + FAULTY_MS
+    if (this.nowMs < faultsEndedAtMs + GRACE_MS) return
+    for (const participant of this.participants) participant.checkOpen(faultsEndedAtMs, GRACE_MS)
     for (const { transaction, state, ageMs } of this.#coordinator.list()) {
       const { producerId, producerEpoch } = transaction
-      const isWithinGrace = state === 'open' || Math.min(ageMs, this.nowMs - healedMs) <= GRACE_MS
+      const isWithinGrace = state === 'open' || Math.min(ageMs, this.nowMs - faultsEndedAtMs) <= GRACE_MS
       invariant(isWithinGrace, () => `the commit of ${producerId}@${producerEpoch} is not confirmed for ${ageMs} ms`)
     }
   }

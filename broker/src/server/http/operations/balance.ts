@@ -15,11 +15,11 @@ export function balanceHandlers({ services }: HandlerOptions): Handlers<BalanceO
       return null
     },
     pauseBalancing: async (call) => {
-      await balance.pause(call, true)
+      await balance.setPaused(call, true)
       return null
     },
     resumeBalancing: async (call) => {
-      await balance.pause(call, false)
+      await balance.setPaused(call, false)
       return null
     },
   }

@@ -1,4 +1,4 @@
-/** Handlers for broker-local requests: probes, metrics and the OpenAPI description. */
+/** Handlers for broker-local requests: liveness and readiness probes, and the OpenAPI description. */
 import type { BrokerOperations } from '@stratalog/proto/http-api'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 

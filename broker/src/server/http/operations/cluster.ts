@@ -1,4 +1,4 @@
-/** Handlers for the cluster and its brokers. */
+/** HTTP handlers that describe and manage the cluster and its brokers. */
 import type { Broker, BrokerChange, Cluster, ClusterOperations } from '@stratalog/proto/http-api'
 import type { BrokerDescription, ClusterDescription } from '../../../service/cluster/cluster-api.ts'
 import type { Rates } from '../../../service/statistics/traffic-rates.ts'
@@ -20,7 +20,7 @@ export function clusterHandlers({ services, settings }: HandlerOptions): Handler
     },
     upgradeCluster: (call, { dryRun }, { featureLevel }) => cluster.upgrade(call, featureLevel ?? 0, dryRun),
     watchChanges: (call) => {
-      const events = call.openEvents()
+      const events = call.openEventStream()
       const stop = cluster.changes.watch((parts) => {
         for (const part of parts) events.send(part)
       })
@@ -34,6 +34,7 @@ export function clusterHandlers({ services, settings }: HandlerOptions): Handler
       changeAsJson(await cluster.drain(call, { brokerId, undo: true, validateOnly: dryRun, force: false })),
     decommissionBroker: async (call, { brokerId, dryRun }) =>
       changeAsJson(await cluster.decommission(call, { brokerId, cancel: false, validateOnly: dryRun, commandId: '' })),
+    // Cancels the decommissioning of a broker.
     keepBroker: async (call, { brokerId, dryRun }) =>
       changeAsJson(await cluster.decommission(call, { brokerId, cancel: true, validateOnly: dryRun, commandId: '' })),
   }

@@ -1,16 +1,19 @@
 /** Handlers for the cluster's history: per-minute metrics and the list of changes. */
 import type { ClusterOperations, History } from '@stratalog/proto/http-api'
 import { invalidField } from '../../../service/invalid-field.ts'
-import type { Values } from '../../../service/statistics/history.ts'
+import type { MinuteValues } from '../../../service/statistics/history.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 
 type Operations = Pick<ClusterOperations, 'readHistory' | 'listTrends' | 'listChanges'>
 
 export function historyHandlers({ services }: HandlerOptions): Handlers<Operations> {
-  const { minutes: history, changes } = services.history
+  const { minutes: minuteHistory, changes } = services.history
   return {
     readHistory: async (call, query): Promise<History> => {
-      const { endAtMs, recordsIn, bytesIn, bytesOut, writeP99Ms, lagMs, lagRecords } = await history.read(call, query)
+      const { endAtMs, recordsIn, bytesIn, bytesOut, writeP99Ms, lagMs, lagRecords } = await minuteHistory.read(
+        call,
+        query,
+      )
       return {
         endAtMs,
         recordsInPerSecond: [...recordsIn],
@@ -22,9 +25,9 @@ export function historyHandlers({ services }: HandlerOptions): Handlers<Operatio
       }
     },
     listTrends: async (call, { topics, groups }) => {
-      const trends = await history.trends(call, namesOf('topics', topics), namesOf('groups', groups))
+      const trends = await minuteHistory.trends(call, parseNames('topics', topics), parseNames('groups', groups))
       const { endAtMs } = trends
-      return { endAtMs, topics: objectOf(trends.topics), groups: objectOf(trends.groups) }
+      return { endAtMs, topics: toJsonObject(trends.topics), groups: toJsonObject(trends.groups) }
     },
     listChanges: async (call, { limit }) => {
       return { changes: (await changes.list(call, limit)).map((change) => ({ ...change, place: { ...change.place } })) }
@@ -33,14 +36,17 @@ export function historyHandlers({ services }: HandlerOptions): Handlers<Operatio
 }
 
 /** Parses a comma-separated list of percent-encoded names. Errors: INVALID_REQUEST. */
-function namesOf(parameter: string, text: string): string[] {
+function parseNames(parameter: string, text: string): string[] {
   try {
     return text === '' ? [] : text.split(',').map(decodeURIComponent)
   } catch {
-    throw invalidField(parameter, `${parameter} has a % that is not followed by two digits: write it as %25`)
+    throw invalidField(
+      parameter,
+      `${parameter} has a % that is not followed by two hexadecimal digits: write it as %25`,
+    )
   }
 }
 
-function objectOf(values: ReadonlyMap<string, Values>): Record<string, (number | null)[]> {
+function toJsonObject(values: ReadonlyMap<string, MinuteValues>): Record<string, (number | null)[]> {
   return Object.fromEntries(Array.from(values, ([name, list]) => [name, [...list]]))
 }

@@ -1,4 +1,4 @@
-/** Handlers for individual unfinished jobs of a queue. */
+/** HTTP handlers that list, get and remove the unfinished jobs of a queue. */
 import { StratalogError } from '@stratalog/proto'
 import type { JobEntry, JobsOperations } from '@stratalog/proto/http-api'
 import type { JobStatus } from '../../../service/queues/job-messages.ts'

@@ -1,4 +1,4 @@
-/** Enqueues a request body as a job. The job's options are stored in record headers. */
+/** Enqueues the body of an HTTP request as a job. The job's options are stored in record headers. */
 import { JOB_HEADERS, jobPlacement } from '@stratalog/proto'
 import type { PutAnswer, QueuesOperations } from '@stratalog/proto/http-api'
 import type { RecordHeader } from '@stratalog/proto/records'
@@ -26,7 +26,7 @@ export async function putJob(services: Services, call: HttpCall, parameters: Put
   if (timeZone !== '' && cron === '') throw invalidField('timeZone', 'timeZone is for jobs with cron only')
   const retryHeaders = retryHeadersOf(parameters)
   const job = await readJob(call, parameters, [...numberHeader('ttlMs', parameters.ttlMs), ...retryHeaders])
-  const { priorities, byKey, featureLevel, warnings } = await queues.topics.ensureToPut(
+  const { priorities, byKey, featureLevel, warnings } = await queues.topics.ensureExistsForPut(
     call,
     queue,
     priority !== undefined,
@@ -37,15 +37,17 @@ export async function putJob(services: Services, call: HttpCall, parameters: Put
   if (priority !== undefined && !priorities) {
     throw invalidField('priority', [`the queue '${queue}' has no priorities`, ...warnings.slice(-1)].join(': '))
   }
-  const level = PRIORITIES[priority ?? 'normal']
+  const priorityLevel = PRIORITIES[priority ?? 'normal']
   const isImmediate = delayMs === 0 && everyMs === 0 && cron === ''
   const warningsField = warnings.length > 0 && { warnings }
+  // A job with an id is stored as a delayed job even if it is due now. `unlessPut` then drops it as a duplicate if a
+  // job with that id was enqueued recently.
   if (!isImmediate || id !== '') {
     const times = { dueMs: queues.nowMs() + delayMs, delayMs, everyMs, cron, timeZone }
-    const delayed = { ...job, ...times, jobId: id || null, priority: level, unlessPut: isImmediate }
+    const delayed = { ...job, ...times, jobId: id || null, priority: priorityLevel, unlessPut: isImmediate }
     return { id: (await queues.delay(call, queue, [delayed])).ids[0]!, ...warningsField }
   }
-  const { partition, priorityHeader } = jobPlacement(level, byKey && job.key !== null)
+  const { partition, priorityHeader } = jobPlacement(priorityLevel, byKey && job.key !== null)
   if (priorityHeader !== null) job.headers.push({ key: JOB_HEADERS.priority, value: Buffer.from(priorityHeader) })
   const request = { topic: queue, partition: priorities ? partition : null, records: [job] }
   const [result] = await produce.appendRecords(call, { ...request, acks: 'all', timeoutMs: 0 })
@@ -53,10 +55,11 @@ export async function putJob(services: Services, call: HttpCall, parameters: Put
   return { id: `${result!.partition}@${result!.offset}`, ...warningsField }
 }
 
+/** Request-reply: enqueues the job, waits for its worker's response, and sends that as the HTTP response. */
 export async function requestJob({ queues }: Services, call: HttpCall, parameters: RequestParameters): Promise<null> {
   const { queue, timeoutMs, ttlMs } = parameters
   const job = await readJob(call, parameters, numberHeader('ttlMs', ttlMs))
-  await queues.topics.ensureToPut(call, queue, false)
+  await queues.topics.ensureExistsForPut(call, queue, false)
   const response = await queues.request(call, { queue, job, timeoutMs })
   call.send(200, { 'content-type': 'application/octet-stream' }, response ?? Buffer.alloc(0))
   return null

@@ -1,4 +1,7 @@
-/** Handlers that list queues, and that pause queue groups and set their rate limits and bindings. */
+/**
+ * HTTP handlers that list queues and change the controls of a queue's group: whether it is paused, its rate limit, and
+ * its bindings (filters on job keys and headers).
+ */
 import type {
   Binding,
   ControlsOperations,

@@ -17,6 +17,7 @@ type Outcome = JobResult['outcome']
 
 interface JobPath {
   readonly queue: string
+  /** The token of a taken job (see `deliveryOf`). */
   readonly job: string
   readonly group?: string
 }
@@ -28,7 +29,7 @@ export function queueHandlers({ services }: HandlerOptions): Handlers<QueuesOper
     { queue, job, group = '' }: JobPath,
     outcome: Outcome,
   ): Promise<null> => {
-    const [error = null] = await queues.settle(call, queue, group, [{ delivery: deliveryOf(job), outcome }])
+    const [error = null] = await queues.applyResults(call, queue, group, [{ delivery: deliveryOf(job), outcome }])
     if (error !== null) throw error
     return null
   }

@@ -5,6 +5,7 @@ import { allSettings } from '../../../config/load-config.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 import type { HttpCall } from '../http-call.ts'
 
+/** Maps the internal name for the origin of a setting's value to its name in the HTTP API. */
 const SOURCES: Readonly<Record<SettingSource, BrokerSetting['source']>> = {
   'dynamic-broker': 'broker',
   'dynamic-default': 'all-brokers',
@@ -18,9 +19,9 @@ const SOURCES: Readonly<Record<SettingSource, BrokerSetting['source']>> = {
 export function settingsHandlers({ services }: HandlerOptions): Handlers<SettingsOperations> {
   const { configs } = services
   const describe = async (call: HttpCall, brokerId: number | null): Promise<BrokerSettingList> => {
-    const table = allSettings()
+    const definitions = allSettings()
     const settings = await configs.nativeBrokerSettings(call, brokerId)
-    return { settings: settings.map((setting) => settingOf(setting, table.get(setting.name)?.allowed ?? '')) }
+    return { settings: settings.map((setting) => toApiSetting(setting, definitions.get(setting.name)?.allowed ?? '')) }
   }
   const change = async (
     call: HttpCall,
@@ -28,7 +29,7 @@ export function settingsHandlers({ services }: HandlerOptions): Handlers<Setting
     { set = {}, unset = [] }: SettingsOperations['changeSharedSettings']['body'],
     dryRun: boolean,
   ): Promise<BrokerSettingList> => {
-    await configs.changeBroker(call, brokerId, { set, unset }, dryRun)
+    await configs.changeBrokerSettings(call, brokerId, { set, unset }, dryRun)
     return await describe(call, brokerId)
   }
   return {
@@ -39,7 +40,7 @@ export function settingsHandlers({ services }: HandlerOptions): Handlers<Setting
   }
 }
 
-function settingOf(
+function toApiSetting(
   { name, value, source, isReadOnly, documentation }: DescribedSetting,
   allowed: string,
 ): BrokerSetting {

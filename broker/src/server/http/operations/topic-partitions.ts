@@ -11,19 +11,19 @@ type Operations = Pick<
 >
 
 /** The `beforeOffset` that deletes all committed records. */
-const BEFORE_END = -1
+const DELETE_ALL_OFFSET = -1
 
 export function topicPartitionHandlers({ services }: HandlerOptions): Handlers<Operations> {
   const { partitionList, cluster } = services
   return {
     listPartitions: async (call, { topic }) => {
-      return { partitions: (await partitionList.list(call, topic)).map(partitionOf) }
+      return { partitions: (await partitionList.list(call, topic)).map(partitionAsJson) }
     },
     describePartition: async (call, { topic, partition }) => {
       const found = await partitionList.inspect(call, topic, partition)
       const { flushedEndOffsets, leaders, segments, segmentCount, log } = found
       return {
-        ...partitionOf(found),
+        ...partitionAsJson(found),
         highWatermark: log?.highWatermark ?? null,
         flushedEndOffsets: { ...flushedEndOffsets },
         leaders: [...leaders],
@@ -39,7 +39,7 @@ export function topicPartitionHandlers({ services }: HandlerOptions): Handlers<O
       cluster.movePartition(call, { topic, partition, replicas, validateOnly: dryRun }),
     cancelMove: (call, name) => cluster.cancelMove(call, name, ''),
     deleteRecords: async (call, { topic, partition, before, topicId, dryRun }) => {
-      const beforeOffset = before === 'end' ? BEFORE_END : Number(before)
+      const beforeOffset = before === 'end' ? DELETE_ALL_OFFSET : Number(before)
       const request = { topic, partition, beforeOffset, topicId: topicIdOf(topicId), validateOnly: dryRun }
       const { logStartOffset, previousLogStartOffset, visibleEnd } = await cluster.deleteRecords(call, request)
       return { logStartOffset, previousLogStartOffset, endOffset: visibleEnd }
@@ -47,7 +47,7 @@ export function topicPartitionHandlers({ services }: HandlerOptions): Handlers<O
   }
 }
 
-function partitionOf({
+function partitionAsJson({
   partition,
   leaderId,
   leaderEpoch,

@@ -15,7 +15,7 @@ type Operations = Pick<
 
 /** Topic permissions that determine which actions the console offers. */
 const PERMISSIONS = ['read', 'write', 'alter', 'delete', 'alter-configs'] as const satisfies Topic['rights']
-/** HTTP requests are not retried automatically, so they need no deduplication. */
+/** A command id deduplicates retries. HTTP requests need none, because they are not retried automatically. */
 const NO_COMMAND_ID = ''
 
 export function topicHandlers({ services }: HandlerOptions): Handlers<Operations> {

@@ -16,11 +16,11 @@ import { invalidField } from '../../../service/invalid-field.ts'
 import type { AclApi } from '../../../service/security/acl-api.ts'
 import type { AclFilter } from '../../../service/security/acl-filter.ts'
 import type { NewAcl } from '../../../service/security/new-acl.ts'
-import { knownCode, knownCodeOr } from '../../known-code.ts'
+import { knownCode, knownCodeOrWildcard } from '../../known-code.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { errorFields, NO_ERROR, resultsOrError } from '../item-results.ts'
 
-/** Matches any value in a filter. */
+/** Kafka's code for a filter field that matches any value. */
 const ANY = 1
 
 export function aclHandlers(acls: AclApi): readonly KafkaHandler[] {
@@ -99,13 +99,13 @@ function newAclOf(creation: CreateAclsRequest['creations'][number]): NewAcl {
 function filterOf(filter: DescribeAclsRequest | DeleteAclsRequest['filters'][number]): AclFilter {
   const { resourceTypeFilter, patternTypeFilter, operation, permissionType } = filter
   return {
-    resourceType: knownCodeOr(ANY, 'resource_type_filter', RESOURCE_TYPES, resourceTypeFilter),
-    pattern: knownCodeOr(ANY, 'pattern_type_filter', PATTERN_TYPES, patternTypeFilter),
+    resourceType: knownCodeOrWildcard(ANY, 'resource_type_filter', RESOURCE_TYPES, resourceTypeFilter),
+    pattern: knownCodeOrWildcard(ANY, 'pattern_type_filter', PATTERN_TYPES, patternTypeFilter),
     name: filter.resourceNameFilter,
     principal: filter.principalFilter,
     host: filter.hostFilter,
-    operation: knownCodeOr(ANY, 'operation', ACL_OPERATIONS, operation),
-    permission: knownCodeOr(ANY, 'permission_type', ACL_PERMISSIONS, permissionType),
+    operation: knownCodeOrWildcard(ANY, 'operation', ACL_OPERATIONS, operation),
+    permission: knownCodeOrWildcard(ANY, 'permission_type', ACL_PERMISSIONS, permissionType),
   }
 }
 

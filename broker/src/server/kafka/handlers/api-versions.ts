@@ -8,7 +8,7 @@ export interface BrokerIdentity {
   readonly brokerId: number
 }
 
-const CLIENT_SOFTWARE_SINCE = 3
+const CLIENT_SOFTWARE_SINCE_VERSION = 3
 /** The Kafka feature levels that the broker reports. They cannot be changed. */
 const FEATURE_LEVELS: readonly (readonly [string, number])[] = [
   // The consumer group protocol (KIP-848).
@@ -50,15 +50,15 @@ export function apiVersionsHandler(
     const { clientSoftwareName, clientSoftwareVersion } = request
     const hasValidSoftwareFields =
       SOFTWARE_PATTERN.test(clientSoftwareName) && SOFTWARE_PATTERN.test(clientSoftwareVersion)
-    const hasOnlyOneTargetField = (request.clusterId === null) !== (request.nodeId === -1)
-    if ((apiVersion >= CLIENT_SOFTWARE_SINCE && !hasValidSoftwareFields) || hasOnlyOneTargetField) {
+    const hasOnlyClusterIdOrNodeId = (request.clusterId === null) !== (request.nodeId === -1)
+    if ((apiVersion >= CLIENT_SOFTWARE_SINCE_VERSION && !hasValidSoftwareFields) || hasOnlyClusterIdOrNodeId) {
       return { errorCode: KAFKA_ERRORS.INVALID_REQUEST }
     }
-    // The client followed an address that used to belong to another broker or cluster.
+    // A client expects another broker or cluster if this address used to belong to it.
     const expectsOtherBroker =
       request.clusterId !== null && (request.clusterId !== clusterId || request.nodeId !== brokerId)
     if (expectsOtherBroker) return { errorCode: KAFKA_ERRORS.REBOOTSTRAP_REQUIRED }
-    if (apiVersion < CLIENT_SOFTWARE_SINCE || !hasTransactions()) return { apiKeys }
+    if (apiVersion < CLIENT_SOFTWARE_SINCE_VERSION || !hasTransactions()) return { apiKeys }
     // Clients adopt features only if their epoch is higher than the one they know.
     return { apiKeys, ...FEATURES, finalizedFeaturesEpoch: 2 }
   })

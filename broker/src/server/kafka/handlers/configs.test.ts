@@ -7,7 +7,7 @@ import {
   KAFKA_ERRORS,
   ListConfigResources,
 } from '@stratalog/kafka'
-import { fixedSetting } from '../../../config/broker-settings.ts'
+import { describeReadOnlySetting } from '../../../config/broker-settings.ts'
 import { BrokerCore } from '../../../testing/broker-core.ts'
 import { type KafkaCall, kafkaCalls } from '../../../testing/clients/kafka-calls.ts'
 import { FakeFileSystem } from '../../../testing/disk/fake-file-system.ts'
@@ -20,7 +20,7 @@ const BROKER = 4
 const [SET, DELETE, APPEND, SUBTRACT] = [0, 1, 2, 3] as const
 
 async function started(): Promise<{ core: BrokerCore; call: KafkaCall }> {
-  const brokerSettings = [fixedSetting('group.session.timeout.ms', '45000', 'default', 'long', '')]
+  const brokerSettings = [describeReadOnlySetting('group.session.timeout.ms', '45000', 'default', 'long', '')]
   const parts = { fileSystem: new FakeFileSystem(), store: new MemoryStore(), clock: new ManualClock() }
   const core = await BrokerCore.start({ ...parts, clients: { brokerSettings } })
   return { core, call: kafkaCalls(configHandlers(core.clients)) }

@@ -128,9 +128,9 @@ async function incrementalAlterConfigs(
         return { key, value, operation }
       })
       const { resourceType, resourceName } = resource
-      if (resourceType === TOPIC) await configs.change(context, resourceName, changes, validateOnly)
-      else if (resourceType === GROUP) await configs.changeGroup(context, resourceName, changes, validateOnly)
-      else await configs.changeBrokerByOperations(context, brokerIdOf(resource), changes, validateOnly)
+      if (resourceType === TOPIC) await configs.changeTopicSettings(context, resourceName, changes, validateOnly)
+      else if (resourceType === GROUP) await configs.changeGroupSettings(context, resourceName, changes, validateOnly)
+      else await configs.changeBrokerSettingsIncrementally(context, brokerIdOf(resource), changes, validateOnly)
       return { errorMessage: null, resourceType, resourceName }
     },
     errorResult,
@@ -143,7 +143,7 @@ function brokerIdOf({ resourceType, resourceName }: Resource): number | null {
   if (resourceType !== BROKER) {
     throw invalidField(
       'resource_type',
-      `resource type is ${resourceType}; topics (2) and brokers (4) have settings of their own`,
+      `resource type is ${resourceType}; only topics (2), brokers (4) and groups (32) have settings`,
     )
   }
   if (resourceName === '') return null

@@ -12,7 +12,10 @@ import { coordinatorErrorCode, errorMessageOf } from '../error-codes.ts'
 import { type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { checkHeartbeat, JOIN_EPOCH } from './group-heartbeat-checks.ts'
 
-/** A session timeout spans at least this many heartbeat intervals. Used because the heartbeat result has no timeout. */
+/**
+ * A session timeout spans at least this many heartbeat intervals. The timeout is estimated from the interval, because
+ * the heartbeat result does not include it.
+ */
 const HEARTBEATS_PER_SESSION = 3
 
 type GroupSubscription = NonNullable<GroupHeartbeat['subscription']>
@@ -53,7 +56,7 @@ function heartbeatHandler({ groups, access }: Services): KafkaHandler {
 /** Converts the request, in which unchanged fields are null. */
 function heartbeatOf(request: ConsumerGroupHeartbeatRequest, memberId: string, clientId: string): GroupHeartbeat {
   const { groupId, memberEpoch, instanceId, topicPartitions } = request
-  const changes = changesOf(request)
+  const changes = subscriptionChangesOf(request)
   const isJoin = memberEpoch === JOIN_EPOCH
   const emptySubscription = {
     topics: [],
@@ -82,7 +85,7 @@ function heartbeatOf(request: ConsumerGroupHeartbeatRequest, memberId: string, c
   }
 }
 
-function changesOf(request: ConsumerGroupHeartbeatRequest): Partial<GroupSubscription> {
+function subscriptionChangesOf(request: ConsumerGroupHeartbeatRequest): Partial<GroupSubscription> {
   const { subscribedTopicNames, subscribedTopicRegex, serverAssignor, rackId, rebalanceTimeoutMs } = request
   return {
     ...(subscribedTopicNames === null ? {} : { topics: subscribedTopicNames }),
@@ -109,7 +112,7 @@ function describeHandler({ groups, access }: Services): KafkaHandler {
   return kafkaHandler(ConsumerGroupDescribe, [0, 1], async (context, { groupIds, includeAuthorizedOperations }) => {
     const describe = async (groupId: string) => {
       try {
-        const { state, groupEpoch, assignor, members } = await groups.classic.describeCoordinated(context, groupId)
+        const { state, groupEpoch, assignor, members } = await groups.classic.describeServerAssigned(context, groupId)
         return {
           groupId,
           groupState: STATES[state],

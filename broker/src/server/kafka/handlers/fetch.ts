@@ -20,13 +20,13 @@ const LEADERS_SINCE = 12
 /** First version with the leaders' endpoints. */
 const ENDPOINTS_SINCE = 16
 /**
- * The Fetch version that librdkafka 2.0 uses. That client stays with a follower after NOT_LEADER_OR_FOLLOWER unless the
- * response also names another replica.
+ * The Fetch version that librdkafka 2.0 uses. That client keeps fetching from a follower after NOT_LEADER_OR_FOLLOWER,
+ * unless the response also names another replica.
  */
-const REDIRECTED_ERRORS_VERSION = 11
+const LIBRDKAFKA_2_0_FETCH_VERSION = 11
 
 /** The partition errors that consumers handle. Any other error is fatal to them. */
-const KNOWN_TO_CONSUMERS: ReadonlySet<number> = new Set([
+const ERRORS_KNOWN_TO_CONSUMERS: ReadonlySet<number> = new Set([
   KAFKA_ERRORS.OFFSET_OUT_OF_RANGE,
   KAFKA_ERRORS.CORRUPT_MESSAGE,
   KAFKA_ERRORS.UNKNOWN_TOPIC_OR_PARTITION,
@@ -52,19 +52,19 @@ async function fetch(
 ): Promise<Draft<FetchResponse>> {
   if (!hasValidIsolation(request)) return failedRequest(request, KAFKA_ERRORS.UNKNOWN_SERVER_ERROR)
   const { sessionId, sessionEpoch, maxWaitMs, minBytes, maxBytes, replicaId, replicaState } = request
-  const { usesTopicIds, wanted, forgotten } = wantedPartitions(request, context.apiVersion)
+  const { usesTopicIds, wanted: requested, forgotten } = wantedPartitions(request, context.apiVersion)
   const isolation = isolationOf(request)
   const isFollower = replicaId >= 0 || replicaState.replicaId >= 0
   const fetched = await fetchSessions.fetch(context, {
     sessionId,
     sessionEpoch,
     usesTopicIds,
-    wanted,
+    wanted: requested,
     forgotten,
     isolation,
     maxWaitMs,
     minBytes,
-    // Even a limit of 0 gets the first batch.
+    // Even with a limit of 0, the response must include the first batch.
     maxBytes: Math.max(1, maxBytes),
     isFollower,
     rack: isFollower ? '' : request.rackId,
@@ -72,25 +72,25 @@ async function fetch(
   if (typeof fetched === 'string') return { errorCode: KAFKA_ERRORS[fetched] }
   context.onSent(fetched.release)
   const leaders = new LeaderHints(addresses, context)
-  // If the session has expired, return neither records nor an error, because the client may re-authenticate on this
-  // connection.
+  // If the client's authentication has expired, return neither records nor an error, because the client may
+  // re-authenticate on this connection.
   const hasAuthenticationExpired = revocationOf(context) !== null
-  const ignoresFollowerErrors = context.apiVersion === REDIRECTED_ERRORS_VERSION && request.rackId !== ''
-  const responseOf = ({ wanted, found }: FetchedPartition): PartitionResponse => {
-    if (found.error !== null) {
-      const errorResponse = errorResponseOf(wanted, found.error, context, leaders)
+  const ignoresFollowerErrors = context.apiVersion === LIBRDKAFKA_2_0_FETCH_VERSION && request.rackId !== ''
+  const responseOf = ({ requested, batches }: FetchedPartition): PartitionResponse => {
+    if (batches.error !== null) {
+      const errorResponse = errorResponseOf(requested, batches.error, context, leaders)
       const needsRedirect = ignoresFollowerErrors && errorResponse.errorCode === KAFKA_ERRORS.NOT_LEADER_OR_FOLLOWER
       if (!needsRedirect) return errorResponse
       return {
         ...errorResponse,
-        preferredReadReplica: errors.fallbackReplicaOf(wanted.topicKey, wanted.partition) ?? -1,
+        preferredReadReplica: errors.fallbackReplicaOf(requested.topicKey, requested.partition) ?? -1,
       }
     }
-    const returnedBatches = hasAuthenticationExpired ? { ...found, chunks: [], aborted: [] } : found
-    return batchesOf(wanted.partition, returnedBatches, isolation === 'committed')
+    const returnedBatches = hasAuthenticationExpired ? { ...batches, chunks: [], aborted: [] } : batches
+    return partitionResponseOf(requested.partition, returnedBatches, isolation === 'committed')
   }
   const responses = groupByTopic(fetched.partitions).map((partitions) => {
-    const { topicKey } = partitions[0]!.wanted
+    const { topicKey } = partitions[0]!.requested
     return { ...(usesTopicIds ? { topicId: topicKey } : { topic: topicKey }), partitions: partitions.map(responseOf) }
   })
   const nodeEndpoints = context.apiVersion >= ENDPOINTS_SINCE ? leaders.nodeEndpoints : []
@@ -112,13 +112,13 @@ function groupByTopic(partitions: readonly FetchedPartition[]): FetchedPartition
   const groups: FetchedPartition[][] = []
   for (const partition of partitions) {
     const last = groups.at(-1)
-    if (last?.[0]?.wanted.topicKey === partition.wanted.topicKey) last.push(partition)
+    if (last?.[0]?.requested.topicKey === partition.requested.topicKey) last.push(partition)
     else groups.push([partition])
   }
   return groups
 }
 
-function batchesOf(
+function partitionResponseOf(
   partitionIndex: number,
   { range, chunks, aborted, divergence, readReplica }: PartitionBatches,
   isReadCommitted: boolean,
@@ -158,5 +158,5 @@ function errorResponseOf(
 function errorCodeOf(error: StratalogError): number {
   if (error.code === 'LEADER_NOT_AVAILABLE') return KAFKA_ERRORS.NOT_LEADER_OR_FOLLOWER
   const code = kafkaErrorCode(error)
-  return KNOWN_TO_CONSUMERS.has(code) ? code : KAFKA_ERRORS.UNKNOWN_SERVER_ERROR
+  return ERRORS_KNOWN_TO_CONSUMERS.has(code) ? code : KAFKA_ERRORS.UNKNOWN_SERVER_ERROR
 }

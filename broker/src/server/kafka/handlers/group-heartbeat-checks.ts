@@ -6,7 +6,7 @@ import { invalidField } from '../../../service/invalid-field.ts'
 
 export const JOIN_EPOCH = 0
 const STATIC_LEAVE_EPOCH = -2
-/** From this version on members generate their own id. */
+/** The first API version in which members generate their own id. */
 const OWN_MEMBER_ID_VERSION = 1
 
 /** Returns null for a valid request, and otherwise an INVALID_REQUEST or UNSUPPORTED_ASSIGNOR error. */

@@ -6,17 +6,18 @@ import { revocationOf, whileAuthorized } from '../../../service/request-context.
 import { coordinatorErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 
-/** From this version on a new member is given its id before it joins. */
+/** From this version on, a new member is given its id before it joins. */
 const MEMBER_ID_REQUIRED_VERSION = 4
-/** From this version on the leader can be instructed to skip the assignment. */
+/** From this version on, the leader can be instructed to skip the assignment. */
 const SKIP_ASSIGNMENT_VERSION = 9
-/** From this version on an error response may omit the protocol. */
+/** From this version on, an error response may omit the protocol. */
 const NULL_PROTOCOL_VERSION = 7
-/** From this version on several members can leave in one request, each with its own result. */
+/** From this version on, several members can leave in one request, each with its own result. */
 const BATCHED_LEAVE_VERSION = 3
-/** From this version on SyncGroup must name the protocol. */
+/** From this version on, SyncGroup must name the protocol. */
 const SYNC_PROTOCOL_VERSION = 5
-const WAITS = { waits: true } as const
+/** Handler options for requests that may wait for other members. They are re-authorized while they wait. */
+const MAY_WAIT = { waits: true } as const
 
 export function groupMemberHandlers(groups: ClassicGroupApi): readonly KafkaHandler[] {
   return [joinHandler(groups), syncHandler(groups), heartbeatHandler(groups), leaveHandler(groups)]
@@ -59,7 +60,7 @@ function joinHandler(groups: ClassicGroupApi): KafkaHandler {
         return { errorCode: waitErrorCode(context, error), protocolName, memberId: assignedMemberId ?? memberId }
       }
     },
-    WAITS,
+    MAY_WAIT,
   )
 }
 
@@ -86,7 +87,7 @@ function syncHandler(groups: ClassicGroupApi): KafkaHandler {
         return { errorCode: waitErrorCode(context, error) }
       }
     },
-    WAITS,
+    MAY_WAIT,
   )
 }
 
@@ -143,7 +144,7 @@ function identityOf(request: {
   return { memberId: request.memberId, instanceId: instanceIdOf(request), generation: request.generationId }
 }
 
-/** A member with an empty instance id is dynamic. */
+/** Returns the member's static instance id, or null for a dynamic member. An empty id also means dynamic. */
 export function instanceIdOf({ groupInstanceId }: { readonly groupInstanceId: string | null }): string | null {
   return groupInstanceId === '' ? null : groupInstanceId
 }

@@ -23,11 +23,11 @@ import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.t
 import { instanceIdOf } from './group-members.ts'
 
 /** From this version on a request can query several groups, each with its own result. */
-const GROUPS_VERSION = 8
+const MULTIPLE_GROUPS_SINCE = 8
 /** From this version on clients understand unstable offsets and retry. */
-const UNSTABLE_VERSION = 7
+const UNSTABLE_OFFSETS_SINCE = 7
 /** From this version on a commit to an unknown group fails with GROUP_ID_NOT_FOUND. */
-const UNKNOWN_GROUP_VERSION = 9
+const GROUP_ID_NOT_FOUND_SINCE = 9
 const COORDINATOR_LOOKUP_ERRORS: ReadonlySet<number> = new Set([
   KAFKA_ERRORS.NOT_COORDINATOR,
   KAFKA_ERRORS.COORDINATOR_NOT_AVAILABLE,
@@ -43,7 +43,7 @@ function commitHandler(groups: ClassicGroupApi): KafkaHandler {
       request,
       (identity, offsets) => groups.commitOffsets(context, request.groupId, identity, offsets),
       coordinatorErrorCode,
-      context.apiVersion >= UNKNOWN_GROUP_VERSION,
+      context.apiVersion >= GROUP_ID_NOT_FOUND_SINCE,
     ),
   )
 }
@@ -114,7 +114,7 @@ type FetchedGroup = Draft<OffsetFetchResponse['groups'][number]>
 function fetchHandler(groups: ClassicGroupApi): KafkaHandler {
   return kafkaHandler(OffsetFetch, [1, 10], async (context, request) => {
     const { requireStable } = request
-    if (context.apiVersion >= GROUPS_VERSION) {
+    if (context.apiVersion >= MULTIPLE_GROUPS_SINCE) {
       const fetched = request.groups.map((each) => fetchGroup(groups, context, { ...each, requireStable }))
       return { groups: await Promise.all(fetched) }
     }
@@ -205,12 +205,13 @@ function fetchedPartition(partitionIndex: number, result: OffsetResult | undefin
  * Returns the error to repeat on each partition of a failed group; null omits the partitions. Version 1 always repeats
  * the error, because its response has no top-level error field.
  *
- * Coordinator errors are repeated as UNSTABLE_OFFSET_COMMIT. After such an error librdkafka looks up the new
- * coordinator, but it retries the request only if an offset was unstable. Otherwise it would never read the partitions.
+ * For a coordinator error, the partitions get UNSTABLE_OFFSET_COMMIT as a workaround for librdkafka. That client looks
+ * up the new coordinator, but retries the request only if an offset was unstable. Without the retry, it would never
+ * read the partitions.
  */
 function partitionErrorCode(errorCode: number, apiVersion: number): number | null {
   if (apiVersion === 1) return errorCode
-  const triggersRetry = apiVersion >= UNSTABLE_VERSION && COORDINATOR_LOOKUP_ERRORS.has(errorCode)
+  const triggersRetry = apiVersion >= UNSTABLE_OFFSETS_SINCE && COORDINATOR_LOOKUP_ERRORS.has(errorCode)
   return triggersRetry ? KAFKA_ERRORS.UNSTABLE_OFFSET_COMMIT : null
 }
 

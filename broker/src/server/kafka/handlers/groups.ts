@@ -1,4 +1,4 @@
-/** FindCoordinator, ListGroups, DescribeGroups, DeleteGroups. */
+/** Handlers for Kafka's FindCoordinator, ListGroups, DescribeGroups and DeleteGroups requests. */
 import {
   DeleteGroups,
   DescribeGroups,
@@ -19,12 +19,12 @@ import { coordinatorErrorCode, errorMessageOf } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 
 /** From this version on a request can look up several coordinators. */
-const KEYS_VERSION = 4
+const BATCHED_LOOKUP_VERSION = 4
 /** From this version on an unknown group is an error; earlier versions report it in the state `Dead`. */
-const UNKNOWN_GROUP_VERSION = 6
+const UNKNOWN_GROUP_ERROR_VERSION = 6
 /** The supported FindCoordinator key types: group and transactional id. */
-const GROUP_KEY = 0
-const TRANSACTION_KEY = 1
+const GROUP_KEY_TYPE = 0
+const TRANSACTION_KEY_TYPE = 1
 const SHARE_TYPE = 'share'
 
 const CLASSIC_STATES: Readonly<Record<ClassicDescription['state'], string>> = {
@@ -54,8 +54,8 @@ type Coordinator = FindCoordinatorResponse['coordinators'][number]
 
 function findHandler({ groups, transactions }: Services): KafkaHandler {
   const coordinatorOf = async (context: KafkaContext, id: string, keyType: number): Promise<LeaderEndpoint> => {
-    if (keyType === TRANSACTION_KEY) return await transactions.registered.findCoordinator(context, id)
-    if (keyType !== GROUP_KEY) throw unsupportedKeyType(keyType)
+    if (keyType === TRANSACTION_KEY_TYPE) return await transactions.registered.findCoordinator(context, id)
+    if (keyType !== GROUP_KEY_TYPE) throw unsupportedKeyType(keyType)
     return (await groups.findCoordinator(context, id)).coordinator
   }
   return kafkaHandler(FindCoordinator, [0, 6], async (context, { key, keyType, coordinatorKeys }) => {
@@ -70,14 +70,15 @@ function findHandler({ groups, transactions }: Services): KafkaHandler {
         return { key: id, nodeId: -1, host: '', port: -1, errorCode, errorMessage: errorMessageOf(error) }
       }
     }
-    if (context.apiVersion >= KEYS_VERSION) return { coordinators: await Promise.all(coordinatorKeys.map(find)) }
+    if (context.apiVersion >= BATCHED_LOOKUP_VERSION)
+      return { coordinators: await Promise.all(coordinatorKeys.map(find)) }
     const { key: _, ...found } = await find(key)
     return found
   })
 }
 
 function unsupportedKeyType(keyType: number): StratalogError {
-  const text = `coordinators of type ${keyType} are not supported: use type ${GROUP_KEY} for consumer groups or type ${TRANSACTION_KEY} for transactions`
+  const text = `coordinators of type ${keyType} are not supported: use type ${GROUP_KEY_TYPE} for consumer groups or type ${TRANSACTION_KEY_TYPE} for transactions`
   return new StratalogError('INVALID_REQUEST', text, { metadata: { field: 'key_type' } })
 }
 
@@ -139,7 +140,7 @@ function describeHandler({ groups, access }: Services): KafkaHandler {
         const errorCode = coordinatorErrorCode(error)
         const isUnknown = errorCode === KAFKA_ERRORS.GROUP_ID_NOT_FOUND
         const groupState = isUnknown ? 'Dead' : ''
-        if (context.apiVersion < UNKNOWN_GROUP_VERSION) {
+        if (context.apiVersion < UNKNOWN_GROUP_ERROR_VERSION) {
           return isUnknown ? { groupId, groupState, ...operationsOn(groupId) } : { groupId, groupState, errorCode }
         }
         return { groupId, groupState, errorCode, errorMessage: errorMessageOf(error) }

@@ -16,9 +16,9 @@ import { MemoryStore } from '../../../testing/disk/memory-store.ts'
 import { ManualClock, settled } from '../../../testing/manual-clock.ts'
 import { metadataHandlers } from './metadata.ts'
 
-async function started(createsTopics = true): Promise<{ core: BrokerCore; call: KafkaCall }> {
+async function started(autoCreatesTopics = true): Promise<{ core: BrokerCore; call: KafkaCall }> {
   const parts = { fileSystem: new FakeFileSystem(), store: new MemoryStore(), clock: new ManualClock() }
-  const core = await BrokerCore.start({ ...parts, clients: { createsTopics } })
+  const core = await BrokerCore.start({ ...parts, clients: { autoCreatesTopics } })
   return { core, call: kafkaCalls(metadataHandlers(core.clients)) }
 }
 

@@ -28,8 +28,8 @@ import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.t
 
 type ResponseTopic = Draft<MetadataResponse['topics'][number]>
 
-/** From this version on topics can be requested by id. */
-const TOPIC_IDS_SINCE = 12
+/** The first Metadata version in which topics can be requested by id. */
+const TOPIC_IDS_VERSION_MIN = 12
 /** The DescribeCluster endpoint type for brokers, the only one that is supported. */
 const BROKER_ENDPOINT_TYPE = 1
 
@@ -65,8 +65,8 @@ async function metadata(
     : await locator.find(context, references, request.allowAutoTopicCreation)
   // Read the brokers after the topics, so that the list includes every leader.
   const { brokers, clusterId, controllerId } = locator.members(context)
-  // A broker that is cut off from the majority also lists the brokers that it sees as down. Clients forget unlisted
-  // brokers, so they would otherwise be left with only this one.
+  // If this broker is cut off from the majority, also list the brokers that appear to be down. Clients forget unlisted
+  // brokers, so they would otherwise be left with only this broker.
   const isCutOff = 2 * brokers.filter(({ isUp }) => isUp).length < brokers.length
   return {
     brokers: brokers
@@ -76,7 +76,7 @@ async function metadata(
     controllerId,
     topics: topics.map((topic, index) => {
       return isStratalogError(topic)
-        ? unknownTopic(references[index]!, topic, operationsOn)
+        ? topicErrorMessage(references[index]!, topic, operationsOn)
         : topicMessage(topic, operationsOn)
     }),
     ...(includeClusterAuthorizedOperations ? { clusterAuthorizedOperations: clusterOperations(access, context) } : {}),
@@ -93,11 +93,11 @@ function referenceOf(
   { name, topicId }: { readonly name: string | null; readonly topicId: string },
   version: number,
 ): TopicReference {
-  return version >= TOPIC_IDS_SINCE && topicId !== NO_UUID ? { topicId } : { name: name ?? '' }
+  return version >= TOPIC_IDS_VERSION_MIN && topicId !== NO_UUID ? { topicId } : { name: name ?? '' }
 }
 
 /** @param operationsOn returns the client's authorized operations on a topic. */
-function unknownTopic(
+function topicErrorMessage(
   reference: TopicReference,
   error: StratalogError,
   operationsOn: (name: string) => number,
@@ -183,7 +183,7 @@ async function describePartitions(
   const operationsOn = (name: string): number => authorizedOperations(access, context, 'topic', name)
   return {
     topics: page.topics.map(({ name, topic, partitions }) => {
-      if (isStratalogError(topic)) return unknownTopic({ name }, topic, () => OPERATIONS_OMITTED)
+      if (isStratalogError(topic)) return topicErrorMessage({ name }, topic, () => OPERATIONS_OMITTED)
       return {
         ...topicMessage({ ...topic, partitions: [] }, operationsOn),
         partitions: partitions.map((partition) => ({

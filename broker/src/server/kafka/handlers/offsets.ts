@@ -28,7 +28,7 @@ export type OffsetServices = Pick<ClientServices, 'fetch' | 'cluster'>
 type Position = RecordOffsetQuery['position']
 
 /** The special timestamps of ListOffsets. Each maps to a position and the first request version that supports it. */
-const POSITIONS: ReadonlyMap<number, readonly [Position, number]> = new Map([
+const SPECIAL_TIMESTAMPS: ReadonlyMap<number, readonly [Position, number]> = new Map([
   [-1, ['latest', 1]],
   [-2, ['earliest', 1]],
   [-3, ['max-timestamp', 7]],
@@ -38,8 +38,8 @@ const POSITIONS: ReadonlyMap<number, readonly [Position, number]> = new Map([
   [-5, ['tiered', 9]],
   [-6, ['tiered', 11]],
 ])
-/** Older clients do not know OFFSET_NOT_AVAILABLE. */
-const NOT_AVAILABLE_SINCE = 5
+/** The first ListOffsets version whose clients know the error OFFSET_NOT_AVAILABLE. */
+const OFFSET_NOT_AVAILABLE_VERSION_MIN = 5
 
 export function offsetHandlers(services: OffsetServices): readonly KafkaHandler[] {
   const { fetch } = services
@@ -93,7 +93,7 @@ function byPartition<Query extends { readonly partitionIndex: number }>(
 /** Returns null for a position that this request version does not support. */
 function positionOf(timestamp: number, apiVersion: number): Position | null {
   if (timestamp >= 0) return timestamp
-  const known = POSITIONS.get(timestamp)
+  const known = SPECIAL_TIMESTAMPS.get(timestamp)
   return known !== undefined && apiVersion >= known[1] ? known[0] : null
 }
 
@@ -106,7 +106,7 @@ function offsetResponse(
     const { offset, timestampMs: timestamp, leaderEpoch } = result
     return { partitionIndex, offset, timestamp, ...(apiVersion >= 4 ? { leaderEpoch } : {}) }
   }
-  const isCodeUnknownToClient = result.code === 'OFFSET_NOT_AVAILABLE' && apiVersion < NOT_AVAILABLE_SINCE
+  const isCodeUnknownToClient = result.code === 'OFFSET_NOT_AVAILABLE' && apiVersion < OFFSET_NOT_AVAILABLE_VERSION_MIN
   return {
     partitionIndex,
     errorCode: isCodeUnknownToClient ? KAFKA_ERRORS.LEADER_NOT_AVAILABLE : kafkaErrorCode(result),

@@ -1,6 +1,6 @@
 /**
- * Produce appends whole batches from the request's buffer to the logs unchanged. InitProducerId allocates ids for
- * idempotent and transactional producers.
+ * Handlers for two Kafka requests. Produce appends the request's batches to the logs unchanged. InitProducerId
+ * allocates ids for idempotent and transactional producers.
  *
  * All batches of a request are submitted to their partitions before any is awaited, so that one sync makes them
  * durable.
@@ -42,7 +42,7 @@ type Outcome = ProduceOutcome | BatchRejection
 const IMPLICIT_ADD_PARTITION_SINCE = 12
 
 /** The error codes that a Produce response reports differently from other responses. */
-const TRANSLATED: Readonly<Partial<Record<StratalogError['code'], KafkaErrorName>>> = {
+const PRODUCE_ERROR_OVERRIDES: Readonly<Partial<Record<StratalogError['code'], KafkaErrorName>>> = {
   // Some clients treat DUPLICATE_SEQUENCE_NUMBER as success, but the offset of such an old batch is no longer known.
   DUPLICATE_SEQUENCE_NUMBER: 'OUT_OF_ORDER_SEQUENCE_NUMBER',
   // Transaction coordinator errors. Clients do not expect them from Produce, so most are mapped to a retriable code.
@@ -158,7 +158,7 @@ class RequestAppender {
   }
 
   #appendInTransaction(batch: TransactionalBatch, append: () => void, done: (outcome: Outcome) => void): void {
-    this.#services.transactions.batches.pass(this.#context, batch, (error) => {
+    this.#services.transactions.batches.holdUntilReady(this.#context, batch, (error) => {
       if (error === null) append()
       else done({ kind: 'error', error })
     })
@@ -237,7 +237,7 @@ function partitionResponseOf(
 }
 
 function errorCodeOf(error: StratalogError): number {
-  const name = TRANSLATED[error.code]
+  const name = PRODUCE_ERROR_OVERRIDES[error.code]
   return name === undefined ? kafkaErrorCode(error) : KAFKA_ERRORS[name]
 }
 

@@ -14,8 +14,8 @@ const SIZE_OVERHEAD_BYTES = 12
 const MAGIC_POSITION = 16
 const CODEC_POSITION = 22
 const CODEC_MASK = 7
-/** First Produce version with zstd, which older clients cannot read. */
-const ZSTD_SINCE = 7
+/** The first version of the Produce request that allows zstd compression. */
+const ZSTD_VERSION_MIN = 7
 /** A request's batches are copied if together they fill less than this fraction of their receive buffer. */
 const BUFFER_FRACTION_MIN = 1 / 4
 
@@ -36,8 +36,8 @@ export function rejectionOf(
   if (sizeBytes > records.length) return invalid(`a batch of ${sizeBytes} bytes in ${records.length}`)
   // An impossibly small size is not rejected here. Batch validation reports it as corruption.
   if (sizeBytes > CODEC_POSITION && sizeBytes < records.length) return invalid('there is more than one record batch')
-  if (version < ZSTD_SINCE && (records[CODEC_POSITION]! & CODEC_MASK) === Compression.zstd) {
-    const message = `zstd can be used from version ${ZSTD_SINCE} of the request on`
+  if (version < ZSTD_VERSION_MIN && (records[CODEC_POSITION]! & CODEC_MASK) === Compression.zstd) {
+    const message = `zstd can be used from version ${ZSTD_VERSION_MIN} of the request on`
     return { kind: 'refused', errorCode: KAFKA_ERRORS.UNSUPPORTED_COMPRESSION_TYPE, message }
   }
   if (transactionalId === null && isTransactional(records, 0)) {

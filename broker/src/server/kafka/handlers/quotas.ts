@@ -15,7 +15,7 @@ import type { QuotaApi, QuotaEntity, QuotaFilter } from '../../../service/securi
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { errorFields, NO_ERROR, resultsOrError } from '../item-results.ts'
 
-/** Kafka's names for the components of an entity. */
+/** Maps Kafka's entity types to the fields of a quota entity. */
 const FIELDS: ReadonlyMap<string, keyof QuotaEntity> = new Map([
   ['user', 'user'],
   ['client-id', 'clientId'],
@@ -88,21 +88,22 @@ function entityMessage(entity: QuotaEntity): EntityMessage {
   })
 }
 
-/** Kafka's match types for a filter component: an exact name, the default, or any. */
-const EXACT = 0
-const DEFAULT = 1
-const SPECIFIED = 2
+/** Kafka's match types for a filter component: an exact name, the default entity, or any name. */
+const MATCH_EXACT = 0
+const MATCH_DEFAULT = 1
+const MATCH_ANY = 2
 
 function filterOf({ components, strict }: DescribeClientQuotasRequest): QuotaFilter {
   const names: { -readonly [Field in keyof QuotaFilter['names']]: QuotaFilter['names'][Field] } = {}
   for (const { entityType, matchType, match } of components) {
-    if (matchType < EXACT || matchType > SPECIFIED) {
+    if (matchType < MATCH_EXACT || matchType > MATCH_ANY) {
       throw invalidField('match_type', `match_type is ${matchType}; it must be 0, 1 or 2`)
     }
-    if ((matchType === EXACT) !== (match !== null)) {
+    if ((matchType === MATCH_EXACT) !== (match !== null)) {
       throw invalidField('match', 'match must be set if and only if match_type is 0')
     }
-    names[fieldOf(entityType, names)] = matchType === SPECIFIED ? 'any' : { name: matchType === DEFAULT ? null : match }
+    names[fieldOf(entityType, names)] =
+      matchType === MATCH_ANY ? 'any' : { name: matchType === MATCH_DEFAULT ? null : match }
   }
   if (names.address !== undefined && (names.user !== undefined || names.clientId !== undefined)) {
     throw invalidField('components', 'ip cannot be combined with user or client-id')

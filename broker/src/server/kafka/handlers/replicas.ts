@@ -34,7 +34,7 @@ interface Services {
 const PREFERRED = 0
 const UNCLEAN = 1
 /** From this version on ElectLeaders has a top-level error. */
-const TOP_LEVEL_ERROR_SINCE = 1
+const TOP_LEVEL_ERROR_VERSION_MIN = 1
 /** The only partition that DescribeQuorum supports. */
 const METADATA_PARTITION = { topic: '__cluster_metadata', partition: 0 }
 
@@ -42,12 +42,16 @@ export function replicaHandlers(services: Services): readonly KafkaHandler[] {
   const { replicas } = services
   return [
     kafkaHandler(ListPartitionReassignments, [0, 0], (context, request) =>
-      orAuthorizationError(() => listMoves(replicas, context, request)),
+      orAuthorizationError(() => listReassignments(replicas, context, request)),
     ),
-    kafkaHandler(AlterPartitionReassignments, [0, 1], (context, request) => alterMoves(services, context, request)),
+    kafkaHandler(AlterPartitionReassignments, [0, 1], (context, request) =>
+      alterReassignments(services, context, request),
+    ),
     kafkaHandler(ElectLeaders, [0, 2], async (context, request) => {
       const response = await orAuthorizationError(() => electLeaders(replicas, context, request))
-      return context.apiVersion >= TOP_LEVEL_ERROR_SINCE ? response : { ...response, errorCode: KAFKA_ERRORS.NONE }
+      return context.apiVersion >= TOP_LEVEL_ERROR_VERSION_MIN
+        ? response
+        : { ...response, errorCode: KAFKA_ERRORS.NONE }
     }),
     kafkaHandler(DescribeLogDirs, [1, 5], (context, request) =>
       orAuthorizationError(() => describeLogDirs(replicas, context, request)),
@@ -58,7 +62,7 @@ export function replicaHandlers(services: Services): readonly KafkaHandler[] {
   ]
 }
 
-function listMoves(
+function listReassignments(
   replicas: ReplicaApi,
   context: KafkaContext,
   { topics }: ListPartitionReassignmentsRequest,
@@ -70,7 +74,7 @@ function listMoves(
   const moves = replicas.moves(context, requested)
   return {
     errorMessage: null,
-    topics: byTopic(moves, (name, partitions) => ({
+    topics: groupByTopic(moves, (name, partitions) => ({
       name,
       partitions: partitions.map(({ partition, replicas: currentReplicas, targetReplicas }) => {
         const removingReplicas = currentReplicas.filter((brokerId) => !targetReplicas.includes(brokerId))
@@ -85,7 +89,7 @@ function listMoves(
   }
 }
 
-async function alterMoves(
+async function alterReassignments(
   { cluster }: Services,
   context: KafkaContext,
   { topics, allowReplicationFactorChange }: AlterPartitionReassignmentsRequest,
@@ -110,9 +114,12 @@ async function alterMoves(
     errorMessage: null,
     ...topLevelError(results),
     allowReplicationFactorChange,
-    responses: byTopic(results, (name, partitions) => ({
+    responses: groupByTopic(results, (name, partitions) => ({
       name,
-      partitions: partitions.map(({ partition, error }) => ({ partitionIndex: partition, ...maybeError(error) })),
+      partitions: partitions.map(({ partition, error }) => ({
+        partitionIndex: partition,
+        ...optionalErrorFields(error),
+      })),
     })),
   }
 }
@@ -144,9 +151,9 @@ async function electLeaders(
   )
   return {
     ...topLevelError(elections),
-    replicaElectionResults: byTopic(elections, (topic, partitions) => ({
+    replicaElectionResults: groupByTopic(elections, (topic, partitions) => ({
       topic,
-      // A request without partitions gets results only for those that needed an election.
+      // If the request names no partitions, the response lists only the partitions that needed an election.
       partitionResult: partitions
         .filter(({ isNeeded }) => isNeeded || requested !== undefined)
         .map(({ partition, ...election }) => ({ partitionId: partition, ...electionResult(election) })),
@@ -156,7 +163,7 @@ async function electLeaders(
 
 function electionResult({ error, isNeeded }: Pick<Election, 'error' | 'isNeeded'>) {
   if (isNeeded || error !== null) {
-    const fields = maybeError(error)
+    const fields = optionalErrorFields(error)
     if (!isStratalogError(error, 'INELIGIBLE_REPLICA')) return fields
     return { ...fields, errorCode: KAFKA_ERRORS.PREFERRED_LEADER_NOT_AVAILABLE }
   }
@@ -175,7 +182,7 @@ function describeLogDirs(
     results: [
       {
         logDir: path,
-        topics: byTopic(stored, (name, storedPartitions) => ({
+        topics: groupByTopic(stored, (name, storedPartitions) => ({
           name,
           partitions: storedPartitions.map(({ partition, logBytes, lagOffsets }) => {
             return { partitionIndex: partition, partitionSize: logBytes, offsetLag: lagOffsets }
@@ -198,23 +205,23 @@ async function describeQuorum(
   const unsupported = requested.filter(
     ({ topic, partition }) => topic !== METADATA_PARTITION.topic || partition !== METADATA_PARTITION.partition,
   )
-  if (unsupported.length > 0) return { topics: byTopic(unsupported, noQuorumResult) }
+  if (unsupported.length > 0) return { topics: groupByTopic(unsupported, noQuorumResult) }
   const { leaderId, leaderEpoch, highWatermark, voters, learners, endpoints } = await replicas.quorum(context)
-  const hasDirectories = context.apiVersion >= 2
+  const includesDirectoryIds = context.apiVersion >= 2
   const partition = {
     partitionIndex: METADATA_PARTITION.partition,
     leaderId: leaderId ?? -1,
     leaderEpoch,
     highWatermark,
-    currentVoters: voters.map((member) => memberMessage(member, hasDirectories)),
-    observers: learners.map((member) => memberMessage(member, hasDirectories)),
+    currentVoters: voters.map((member) => memberMessage(member, includesDirectoryIds)),
+    observers: learners.map((member) => memberMessage(member, includesDirectoryIds)),
   }
   const nodes = endpoints.map(({ brokerId, host, port }) => {
     return { nodeId: brokerId, listeners: [{ name: 'PEER', host, port }] }
   })
   return {
     topics: [{ topicName: METADATA_PARTITION.topic, partitions: [partition] }],
-    ...(hasDirectories ? { nodes } : {}),
+    ...(includesDirectoryIds ? { nodes } : {}),
   }
 }
 
@@ -227,23 +234,23 @@ function noQuorumResult(topicName: string, partitions: readonly PartitionName[])
   }
 }
 
-function memberMessage(member: QuorumMember, hasDirectory: boolean) {
+function memberMessage(member: QuorumMember, includesDirectoryId: boolean) {
   const { brokerId, directoryId, logEndOffset, lastResponseAtMs, caughtUpAtMs } = member
   const digits = directoryId.replaceAll('-', '')
   return {
     replicaId: brokerId,
-    ...(hasDirectory ? { replicaDirectoryId: /^[0-9a-f]{32}$/.test(digits) ? digits : NO_UUID } : {}),
+    ...(includesDirectoryId ? { replicaDirectoryId: /^[0-9a-f]{32}$/.test(digits) ? digits : NO_UUID } : {}),
     logEndOffset: logEndOffset ?? -1,
     lastFetchTimestamp: lastResponseAtMs ?? -1,
     lastCaughtUpTimestamp: caughtUpAtMs ?? -1,
   }
 }
 
-function maybeError(error: StratalogError | null) {
+function optionalErrorFields(error: StratalogError | null) {
   return error === null ? { errorMessage: null } : errorFields(error)
 }
 
-function byTopic<Item extends PartitionName, Message>(
+function groupByTopic<Item extends PartitionName, Message>(
   items: readonly Item[],
   message: (topic: string, partitions: readonly Item[]) => Message,
 ): Message[] {

@@ -1,5 +1,5 @@
 /**
- * ShareFetch, ShareAcknowledge: records that are locked to one member of a share group at a time (KIP-932).
+ * Handles ShareFetch and ShareAcknowledge (KIP-932). A share group locks each record to one member at a time.
  *
  * ```
  *  ShareFetch ─► acknowledgements ─► coordinator
@@ -70,7 +70,10 @@ class ShareRequest {
     }
     const session = this.#openOrFindSession(request, shareSessionEpoch === OPENING_EPOCH)
     if ('errorCode' in session) return session
-    for (const { partitionIndex, errorCode, errorMessage, topicId } of await this.#acknowledge(session, request)) {
+    for (const { partitionIndex, errorCode, errorMessage, topicId } of await this.#applyAcknowledgements(
+      session,
+      request,
+    )) {
       this.#setResponse(topicId, partitionIndex, {
         acknowledgeErrorCode: errorCode,
         acknowledgeErrorMessage: errorMessage,
@@ -84,7 +87,7 @@ class ShareRequest {
       for (const { topicId, partitions } of forgottenTopicsData) {
         for (const partition of partitions) session.forget({ topicId, partition })
       }
-      const requestError = await this.#fetch(session, request)
+      const requestError = await this.#acquireRecords(session, request)
       if (requestError !== null) return requestError
     }
     return {
@@ -100,7 +103,7 @@ class ShareRequest {
   async acknowledge(request: ShareAcknowledgeRequest): Promise<Draft<ShareAcknowledgeResponse>> {
     const session = this.#openOrFindSession(request, false)
     if ('errorCode' in session) return session
-    const results = await this.#acknowledge(session, request)
+    const results = await this.#applyAcknowledgements(session, request)
     if (request.shareSessionEpoch === CLOSING_EPOCH) await this.#release(session)
     return {
       ...(this.#context.apiVersion > 1 ? { acquisitionLockTimeoutMs: session.lockMs } : {}),
@@ -130,7 +133,7 @@ class ShareRequest {
       return { errorCode: kafkaErrorCode(error), errorMessage: errorMessageOf(error) }
     }
     // If the connection closes, the member's records are released to other members.
-    shareSessions.onEnd((ended, isLost) => void this.#release(ended, isLost))
+    shareSessions.onEnd((endedSession, isConnectionLost) => void this.#release(endedSession, isConnectionLost))
     const session = mayOpen
       ? shareSessions.open(groupId, memberId)
       : shareSessions.find(groupId, memberId, shareSessionEpoch)
@@ -139,16 +142,16 @@ class ShareRequest {
     return session
   }
 
-  async #acknowledge(session: ShareSession, request: Pick<ShareAcknowledgeRequest, 'topics' | 'isRenewAck'>) {
+  async #applyAcknowledgements(session: ShareSession, request: Pick<ShareAcknowledgeRequest, 'topics' | 'isRenewAck'>) {
     const { shares, topicNames } = this.#services
-    const nameOf = (topicId: string): string | StratalogError => topicNames.of(this.#context, 'read', topicId)
-    const services = { context: this.#context, shares, nameOf, nowMs: () => shares.nowMs() }
+    const nameOf = (topicId: string): string | StratalogError => topicNames.resolve(this.#context, 'read', topicId)
+    const services = { context: this.#context, shares, topicNameOf: nameOf, nowMs: () => shares.nowMs() }
     const results: readonly AcknowledgedPartition[] = await acknowledge(services, session, request)
     return results.map(({ partition, ...result }) => ({ ...result, partitionIndex: partition }))
   }
 
-  /** @returns the error for the whole request, if there is one. */
-  async #fetch(
+  /** Acquires records and adds them to the partition responses. Returns the top-level error, or null. */
+  async #acquireRecords(
     session: ShareSession,
     request: ShareFetchRequest,
   ): Promise<{ readonly errorCode: number; readonly errorMessage: string } | null> {
@@ -158,7 +161,7 @@ class ShareRequest {
       deliver: ({ topicId, partition }, records, acquiredRecords) => {
         this.#setResponse(topicId, partition, { records, acquiredRecords })
       },
-      refuse: (topicPartition, error) => this.#setError(topicPartition, error),
+      addError: (topicPartition, error) => this.#setError(topicPartition, error),
     })
     try {
       await delivery.run(request, () => this.#responses.size === 0)
@@ -176,10 +179,11 @@ class ShareRequest {
 
   /**
    * Releases the session's records, so that other members can receive them immediately.
-   * @param isLost whether the connection was lost, in which case one of the records may have crashed the member.
+   * @param isConnectionLost whether the connection was lost, in which case one of the records may have crashed the
+   * member.
    */
-  async #release(session: ShareSession, isLost = false): Promise<void> {
-    const outcome: JobResult['outcome'] = isLost ? { kind: 'lost' } : { kind: 'retry', delayMs: 0 }
+  async #release(session: ShareSession, isConnectionLost = false): Promise<void> {
+    const outcome: JobResult['outcome'] = isConnectionLost ? { kind: 'lost' } : { kind: 'retry', delayMs: 0 }
     await settleRecords(this.#services, this.#context, session.groupId, session.release(), outcome)
   }
 

@@ -7,7 +7,7 @@ import { coordinatorErrorCode, errorMessageOf } from '../error-codes.ts'
 import { type KafkaHandler, kafkaHandler } from '../handler.ts'
 
 const LEAVE_EPOCH = -1
-/** The name of Kafka's only share assignor. Like Stratalog, it assigns a partition to several members. */
+/** The name of Kafka's only share assignor. As in Stratalog, several members can share a partition. */
 const ASSIGNOR = 'simple'
 
 interface Services {

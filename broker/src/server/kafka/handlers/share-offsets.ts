@@ -17,6 +17,7 @@ import { NO_ERROR } from '../item-results.ts'
 
 /** From this version on the response includes the lag. */
 const LAG_VERSION = 1
+/** The progress of an unknown partition. `openCount` is the number of unfinished records, which is reported as lag. */
 const NO_PROGRESS = { startOffset: -1, openCount: -1 }
 /** Errors that apply to the whole group instead of one topic. */
 const GROUP_ERRORS: ReadonlySet<number> = new Set([
@@ -81,7 +82,7 @@ function alterHandler(shares: ShareApi): KafkaHandler {
     }))
     return await buildResponse(shares.alterOffsets(context, groupId, wanted), (change, index) => ({
       topicName: nonEmptyTopics[index]!.topicName,
-      ...idOf(change),
+      ...topicIdFieldOf(change),
       partitions: nonEmptyTopics[index]!.partitions.map(({ partitionIndex }) => {
         const isUnknown = !isStratalogError(change) && (partitionIndex < 0 || partitionIndex >= change.partitionCount)
         return { partitionIndex, ...errorOf(isUnknown ? new StratalogError('UNKNOWN_TOPIC_OR_PARTITION') : change) }
@@ -94,7 +95,7 @@ function deleteHandler(shares: ShareApi): KafkaHandler {
   return kafkaHandler(DeleteShareGroupOffsets, [0, 0], async (context, { groupId, topics }) => {
     const wanted = topics.map(({ topicName }) => ({ name: topicName }))
     return await buildResponse(shares.deleteOffsets(context, groupId, wanted), (change, index) => {
-      return { topicName: topics[index]!.topicName, ...idOf(change), ...errorOf(change) }
+      return { topicName: topics[index]!.topicName, ...topicIdFieldOf(change), ...errorOf(change) }
     })
   })
 }
@@ -106,11 +107,11 @@ interface ErrorFields {
 
 /** Builds the response to an offset change: either one error for the whole group, or a result for each topic. */
 async function buildResponse<Result>(
-  changing: Promise<readonly OffsetChange[]>,
+  pendingChanges: Promise<readonly OffsetChange[]>,
   resultOf: (change: OffsetChange, index: number) => Result,
 ): Promise<ErrorFields | { readonly responses: readonly Result[] }> {
   try {
-    const changes = await changing
+    const changes = await pendingChanges
     const groupError = changes.map(errorOf).find(({ errorCode }) => GROUP_ERRORS.has(errorCode))
     return groupError ?? { responses: changes.map(resultOf) }
   } catch (error) {
@@ -124,6 +125,6 @@ function errorOf(change: OffsetChange): ErrorFields {
     : NO_ERROR
 }
 
-function idOf(change: OffsetChange): { readonly topicId?: string } {
+function topicIdFieldOf(change: OffsetChange): { readonly topicId?: string } {
   return isStratalogError(change) ? {} : { topicId: change.topicId }
 }

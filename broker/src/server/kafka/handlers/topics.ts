@@ -29,9 +29,10 @@ interface Services {
 type NewTopic = CreateTopicsRequest['topics'][number]
 
 /** A partition count or replication factor that selects the broker's default. */
-const DEFAULT = -1
+const USE_BROKER_DEFAULT = -1
+/** A command id lets the controller recognize a retried change. Kafka's requests have none. */
 const NO_COMMAND_ID = ''
-const PLAIN_DELETION = { commandId: NO_COMMAND_ID, topicId: Buffer.alloc(0), validateOnly: false }
+const DELETE_BY_NAME_OPTIONS = { commandId: NO_COMMAND_ID, topicId: Buffer.alloc(0), validateOnly: false }
 
 export function topicHandlers(services: Services): readonly KafkaHandler[] {
   return [
@@ -58,7 +59,7 @@ async function createTopics(
       if (isRepeated) throw duplicateTopicError(item.name)
       const { name } = item
       const options = { validateOnly, commandId: NO_COMMAND_ID }
-      const topic = await topics.create(context, { name, ...(await layoutOf(topics, context, item)), ...options })
+      const topic = await topics.create(context, { name, ...(await parseNewTopic(topics, context, item)), ...options })
       const created = { name, topicId: topic.topicId.toString('hex'), errorMessage: null }
       const settings = configs.settingsOf(context, topic)
       if (settings === null) return { ...created, topicConfigErrorCode: KAFKA_ERRORS.TOPIC_AUTHORIZATION_FAILED }
@@ -78,7 +79,7 @@ async function createTopics(
  * Parses a new topic's settings and placement. If they are invalid, the name is validated before that error is thrown,
  * because in Kafka errors about the name, such as TOPIC_ALREADY_EXISTS, take precedence.
  */
-async function layoutOf(topics: TopicApi, context: KafkaContext, topic: NewTopic) {
+async function parseNewTopic(topics: TopicApi, context: KafkaContext, topic: NewTopic) {
   try {
     return { configs: configsOf(topic), ...placementOf(topic) }
   } catch (error) {
@@ -93,10 +94,10 @@ async function layoutOf(topics: TopicApi, context: KafkaContext, topic: NewTopic
 
 function placementOf({ numPartitions, replicationFactor, assignments }: NewTopic) {
   const counts = {
-    partitionCount: numPartitions === DEFAULT ? null : numPartitions,
-    replicationFactor: replicationFactor === DEFAULT ? null : replicationFactor,
+    partitionCount: numPartitions === USE_BROKER_DEFAULT ? null : numPartitions,
+    replicationFactor: replicationFactor === USE_BROKER_DEFAULT ? null : replicationFactor,
   }
-  if (assignments.length === 0 && replicationFactor < 1 && replicationFactor !== DEFAULT) {
+  if (assignments.length === 0 && replicationFactor < 1 && replicationFactor !== USE_BROKER_DEFAULT) {
     const text = `replication factor is ${replicationFactor}; it must be at least 1, or -1 for the default`
     throw new StratalogError('INVALID_REPLICATION_FACTOR', text)
   }
@@ -134,7 +135,7 @@ async function deleteTopics(
         throw name === null ? invalidField('topic_id', `${topicId} is in the request twice`) : duplicateTopicError(name)
       if (name === null) return { topicId, ...(await topics.deleteById(context, topicId)) }
       if (topicId !== NO_UUID) throw invalidField('topic_id', 'a topic is named by its name or by its id, not by both')
-      const deleted = await topics.delete(context, { name, ...PLAIN_DELETION })
+      const deleted = await topics.delete(context, { name, ...DELETE_BY_NAME_OPTIONS })
       return { name, topicId: deleted.topicId.toString('hex') }
     },
     // If the caller may describe a topic that it specified by id, the response includes its name.

@@ -1,4 +1,4 @@
-/** ListTransactions, DescribeTransactions, DescribeProducers and WriteTxnMarkers, for `kafka-transactions`. */
+/** ListTransactions, DescribeTransactions, DescribeProducers and WriteTxnMarkers, for the tool `kafka-transactions`. */
 import {
   DescribeProducers,
   DescribeTransactions,
@@ -19,7 +19,7 @@ const STATES: Readonly<Record<RegisteredSummary['state'], string>> = {
   committed: 'CompleteCommit',
   aborted: 'CompleteAbort',
 }
-/** States that never occur here but are valid in a filter. */
+/** Kafka's transaction states that never occur in Stratalog, but are valid in a filter. */
 const OTHER_STATES: readonly string[] = ['PrepareAbort', 'Dead', 'PrepareEpochFence']
 
 export function transactionToolHandlers(transactions: TransactionServices): readonly KafkaHandler[] {
@@ -43,10 +43,10 @@ function listHandler({ descriptions }: TransactionServices): KafkaHandler {
     try {
       const all = await descriptions.list(context)
       const listed = all.filter(({ transaction, state, ageMs }) => {
-        const isOfState = stateFilters.length === 0 || stateFilters.includes(STATES[state])
-        const isOfProducer = producerIdFilters.length === 0 || producerIdFilters.includes(transaction.producerId)
-        const isOld = durationFilter < 0 || (ageMs !== null && ageMs > durationFilter)
-        return isOfState && isOfProducer && isOld
+        const matchesState = stateFilters.length === 0 || stateFilters.includes(STATES[state])
+        const matchesProducer = producerIdFilters.length === 0 || producerIdFilters.includes(transaction.producerId)
+        const matchesDuration = durationFilter < 0 || (ageMs !== null && ageMs > durationFilter)
+        return matchesState && matchesProducer && matchesDuration
       })
       return {
         unknownStateFilters,
@@ -102,8 +102,8 @@ function producersHandler({ descriptions }: TransactionServices): KafkaHandler {
 }
 
 /**
- * Supports only aborts, and passes them to the coordinator, which then sends the markers. Writing a marker directly
- * could contradict the coordinator's decision and break atomicity.
+ * Handles WriteTxnMarkers. It supports only aborts, and passes them to the coordinator, which then sends the markers.
+ * Writing a marker directly could contradict the coordinator's decision and break atomicity.
  */
 function markersHandler({ api }: TransactionServices): KafkaHandler {
   const abort = async (context: KafkaContext, producerId: number, producerEpoch: number): Promise<number> => {

@@ -3,7 +3,8 @@
  *
  * With `transaction.version` 2, partitions and groups are added implicitly and each transaction has its own epoch.
  * Pre-KIP-890 clients use older request versions. They add partitions and groups with explicit requests, and keep one
- * epoch for all transactions. The service `v1` handles their requests.
+ * epoch for all transactions. The service `v1` handles those requests. The service `registered` registers
+ * transactional ids and handles the requests of `transaction.version` 2.
  */
 import {
   AddOffsetsToTxn,
@@ -25,18 +26,18 @@ import { commitOffsets } from './group-offsets.ts'
 
 type Services = Pick<ClientServices, 'transactions' | 'groups'>
 
-/** From these versions on clients know PRODUCER_FENCED. */
+/** The first request versions whose clients understand the error PRODUCER_FENCED. */
 const FENCED_SINCE = { initProducerId: 4, others: 2 }
 /** From this version of EndTxn and TxnOffsetCommit on, each transaction has its own epoch. */
-const OWN_EPOCH_SINCE = 5
+const EPOCH_PER_TRANSACTION_SINCE = 5
 
 export function transactionHandlers(services: Services): readonly KafkaHandler[] {
   const { transactions } = services
   return [
-    endHandler(transactions),
-    partitionsHandler(transactions),
-    groupHandler(transactions),
-    offsetHandler(services),
+    endTxnHandler(transactions),
+    addPartitionsHandler(transactions),
+    addOffsetsHandler(transactions),
+    offsetCommitHandler(services),
   ]
 }
 
@@ -54,13 +55,13 @@ export async function registerProducer(
   }
 }
 
-function endHandler({ registered, v1, connections }: TransactionServices): KafkaHandler {
+function endTxnHandler({ registered, v1, connections }: TransactionServices): KafkaHandler {
   return kafkaHandler(EndTxn, [0, 5], async (context, request) => {
     const { transactionalId, producerId, producerEpoch, committed } = request
     const transaction = { producerId, producerEpoch }
     const outcome = committed ? 'commit' : 'abort'
     try {
-      if (context.apiVersion >= OWN_EPOCH_SINCE) {
+      if (context.apiVersion >= EPOCH_PER_TRANSACTION_SINCE) {
         return await registered.end(context, transactionalId, transaction, outcome)
       }
       if (connections.isAbandoned(context, transactionalId)) {
@@ -77,7 +78,7 @@ function endHandler({ registered, v1, connections }: TransactionServices): Kafka
 }
 
 /** Handles AddPartitionsToTxn up to version 3. Later versions are used only between Kafka brokers. */
-function partitionsHandler({ v1 }: TransactionServices): KafkaHandler {
+function addPartitionsHandler({ v1 }: TransactionServices): KafkaHandler {
   return kafkaHandler(AddPartitionsToTxn, [0, 3], async (context, request) => {
     const topics = request.v3AndBelowTopics
     const transactionIds = {
@@ -109,7 +110,7 @@ function codesOf(errors: readonly (StratalogError | null)[]): readonly number[] 
   return errors.map((error) => (error === null ? KAFKA_ERRORS.OPERATION_NOT_ATTEMPTED : kafkaErrorCode(error)))
 }
 
-function groupHandler({ v1 }: TransactionServices): KafkaHandler {
+function addOffsetsHandler({ v1 }: TransactionServices): KafkaHandler {
   return kafkaHandler(AddOffsetsToTxn, [0, 4], async (context, request) => {
     const { transactionalId, producerId, producerEpoch, groupId } = request
     try {
@@ -121,12 +122,13 @@ function groupHandler({ v1 }: TransactionServices): KafkaHandler {
   })
 }
 
-function offsetHandler({ transactions: { registered, v1 }, groups }: Services): KafkaHandler {
+function offsetCommitHandler({ transactions: { registered, v1 }, groups }: Services): KafkaHandler {
   return kafkaHandler(TxnOffsetCommit, [0, 6], (context, request) => {
     const { transactionalId, groupId, producerId, producerEpoch } = request
     const transaction = { producerId, producerEpoch }
     const join = async () => {
-      if (context.apiVersion < OWN_EPOCH_SINCE) return await v1.internalIdFor(groupId, { transactionalId, transaction })
+      if (context.apiVersion < EPOCH_PER_TRANSACTION_SINCE)
+        return await v1.internalIdFor(groupId, { transactionalId, transaction })
       await registered.joinGroup(transactionalId, transaction, groupId)
       return transaction
     }

@@ -1,4 +1,4 @@
-/** DescribeUserScramCredentials and AlterUserScramCredentials. */
+/** Handlers for the Kafka requests DescribeUserScramCredentials and AlterUserScramCredentials. */
 import {
   AlterUserScramCredentials,
   type AlterUserScramCredentialsRequest,
@@ -9,7 +9,7 @@ import {
   type Draft,
 } from '@stratalog/kafka'
 import { isStratalogError, nameOfCode, SCRAM_MECHANISMS, StratalogError } from '@stratalog/proto'
-import { type ScramMechanism, type UserApi, verifierOfSalted } from '../../../service/security/user-api.ts'
+import { type ScramMechanism, type UserApi, verifierOfSaltedPassword } from '../../../service/security/user-api.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { errorFields, NO_ERROR, resultsOrError } from '../item-results.ts'
 
@@ -45,7 +45,7 @@ type Alteration =
   | AlterUserScramCredentialsRequest['deletions'][number]
   | AlterUserScramCredentialsRequest['upsertions'][number]
 
-/** Returns one result per user, even if a request changes both of the user's mechanisms. */
+/** Returns one result per user, even if a request changes that user's credentials for both SCRAM mechanisms. */
 async function alterUsers(
   users: UserApi,
   context: KafkaContext,
@@ -76,7 +76,7 @@ function credentialChange(alteration: Alteration) {
   const saltedPassword = Buffer.from(alteration.saltedPassword)
   return {
     mechanism,
-    verifier: verifierOfSalted(mechanism, saltedPassword, { salt, iterations: alteration.iterations }),
+    verifier: verifierOfSaltedPassword(mechanism, saltedPassword, { salt, iterations: alteration.iterations }),
   }
 }
 

@@ -21,7 +21,7 @@ export interface Fault {
   readonly isWritten: boolean
 }
 
-export interface PutJob {
+export interface EnqueuedJob {
   /** The job's value. */
   readonly value: string
   readonly atMs: number
@@ -31,15 +31,15 @@ export class DelayedJobsFixture {
   readonly clock: ManualClock = new ManualClock()
   readonly cluster: MemoryLogCluster = new MemoryLogCluster()
   /** The jobs that were enqueued, in queue order. */
-  readonly put: PutJob[] = []
+  readonly enqueued: EnqueuedJob[] = []
   /** The fault for the next batch; null = none. */
-  fault: () => Fault | null = () => null
+  nextFault: () => Fault | null = () => null
   /** Called before a job is enqueued. */
-  onPut: (job: PutJob) => void = () => undefined
+  onEnqueue: (job: EnqueuedJob) => void = () => undefined
   featureLevel: number = FEATURE_LEVEL_MAX
   /** Null while the queue does not exist. */
   #topicId: string | null = topicIdOf(1)
-  /** The topic id that the brokers know. It is stale until {@link updateView} is called. */
+  /** The topic id that the brokers know. It is stale until {@link refreshKnownTopicId} is called. */
   #knownTopicId = this.#topicId
   #topicCount = 1
   readonly #brokers: { readonly replica: Replica; readonly delayed: DelayedJobs }[] = []
@@ -74,7 +74,7 @@ export class DelayedJobsFixture {
     this.#topicId = topicIdOf(++this.#topicCount)
   }
 
-  updateView(): void {
+  refreshKnownTopicId(): void {
     this.#knownTopicId = this.#topicId
   }
 
@@ -87,14 +87,14 @@ export class DelayedJobsFixture {
       if (partition.active instanceof StratalogError) throw partition.active
       return partition.active
     }
-    const actives = () => (partition.active instanceof StratalogError ? [] : [partition.active])
+    const activeCoordinators = () => (partition.active instanceof StratalogError ? [] : [partition.active])
     return {
-      coordinator: { actives, activeOf } as unknown as DelayedJobsOptions['coordinator'],
+      coordinator: { activeCoordinators, activeOf } as unknown as DelayedJobsOptions['coordinator'],
       topicView: {
         topicIdOf: () => this.#knownTopicId,
         layoutOf: () => ({ partitionCount: 1, hasPriorities: false, isByKey: false }),
-        tryCatchUp: async () => this.updateView(),
-        catchUp: async () => this.updateView(),
+        tryCatchUp: async () => this.refreshKnownTopicId(),
+        catchUp: async () => this.refreshKnownTopicId(),
       },
       features: featureGate(() => this.featureLevel),
       appender: { append: async ({ topicId }, batch) => this.#append(topicId, batch) },
@@ -110,23 +110,23 @@ export class DelayedJobsFixture {
 
   #append(topicId: string, batch: Buffer): void {
     if (topicId !== this.#topicId) throw new StratalogError('UNKNOWN_TOPIC_ID')
-    const fault = this.fault()
-    if (fault !== null && !fault.isWritten) throw fault.error
+    const nextFault = this.nextFault()
+    if (nextFault !== null && !nextFault.isWritten) throw nextFault.error
     const { producerId, producerEpoch, baseSequence, recordCount } = readBatchHeader(batch, 0)
     const written = { producerId: producerId!, producerEpoch: producerEpoch!, baseSequence: baseSequence!, recordCount }
     const check = this.#producers.check(written)
     if (check.kind === 'refused') throw new StratalogError(check.code, check.message)
     if (check.kind === 'new') {
-      const baseOffset = this.put.length
+      const baseOffset = this.enqueued.length
       for (const { value } of decodeBatchSync(batch)) {
         const job = { value: String(value), atMs: this.clock.nowMs() }
-        this.onPut(job)
-        this.put.push(job)
+        this.onEnqueue(job)
+        this.enqueued.push(job)
       }
-      const position = { baseOffset, lastOffset: this.put.length - 1, leaderEpoch: 1, logAppendTimeMs: -1 }
+      const position = { baseOffset, lastOffset: this.enqueued.length - 1, leaderEpoch: 1, logAppendTimeMs: -1 }
       this.#producers.append(written, position, this.clock.nowMs())
     }
-    if (fault !== null) throw fault.error
+    if (nextFault !== null) throw nextFault.error
   }
 }
 
@@ -135,7 +135,7 @@ function topicIdOf(n: number): string {
 }
 
 /** Creates a delayed job that runs once, at `dueMs`. */
-export function laterJob(value: string, dueMs: number, overrides: Partial<NewDelayedJob> = {}): NewDelayedJob {
+export function delayedJob(value: string, dueMs: number, overrides: Partial<NewDelayedJob> = {}): NewDelayedJob {
   const once = { everyMs: 0, cron: '', timeZone: '', priority: 0, unlessPut: false, key: null, headers: [] }
   return { ...once, jobId: null, dueMs, value: Buffer.from(value), ...overrides }
 }

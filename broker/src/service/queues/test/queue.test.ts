@@ -6,7 +6,7 @@ import { readBatchHeader } from '@stratalog/proto/records'
 import type { Worker } from '../../../coordinator/queues/waiting-workers.ts'
 import { ManualClock, settled, turn } from '../../../testing/manual-clock.ts'
 import { MemoryLogCluster } from '../../../testing/memory-replicated-log.ts'
-import { active, openReplica, type Replica, TOPIC_ID } from '../../../testing/offsets-partition.ts'
+import { activeCoordinatorOf, openReplica, type Replica, TOPIC_ID } from '../../../testing/offsets-partition.ts'
 import { encodeRecords } from '../../plain-records/record-messages.ts'
 import { Queue } from '../queue.ts'
 import type { QueueOptions } from '../queue-options.ts'
@@ -57,7 +57,7 @@ async function openQueue(options: Partial<QueueOptions> = {}): Promise<OpenQueue
     groupId: 'orders',
     read,
     clock,
-    active: active(replica.partition),
+    active: activeCoordinatorOf(replica.partition),
     rules: RULES,
     random: () => 0.5,
     writeDeadLetter: async () => assert.fail('no job is dead'),
@@ -66,20 +66,20 @@ async function openQueue(options: Partial<QueueOptions> = {}): Promise<OpenQueue
   })
   await queue.begin()
   const ignore = (): void => undefined
-  const worker = queue.join({ lockMs: 30_000, isBound: true, deliver: ignore, lost: ignore, end: ignore })
+  const worker = queue.join({ lockMs: 30_000, isBound: true, deliver: ignore, onLost: ignore, onEnd: ignore })
   return { cluster, clock, replica, queue, worker }
 }
 
 test('a repeated `done` is acknowledged only when the original is stored', async () => {
   const { cluster, queue, worker } = await openQueue()
   const [delivery] = await queue.take(worker, 1, 1000, new AbortController().signal)
-  cluster.holdsCommits = true
+  cluster.commitsManually = true
   const answers: string[] = []
   const done = [{ delivery: delivery!, outcome: { kind: 'done' } }] as const
-  for (const name of ['first', 'again']) void queue.settle(done).then(() => answers.push(name))
+  for (const name of ['first', 'again']) void queue.applyResults(done).then(() => answers.push(name))
   await settled()
   assert.deepEqual(answers, [])
-  cluster.holdsCommits = false
+  cluster.commitsManually = false
   cluster.commit()
   await settled()
   assert.deepEqual(answers, ['first', 'again'])
@@ -119,7 +119,7 @@ test('the log does not grow while a job is released again and again', async () =
   for (let count = 1; count <= 300; count++) {
     const [delivery] = await queue.take(worker, 1, 1000, signal)
     assert.equal(delivery?.attempt, count)
-    await queue.settle([{ delivery, outcome: { kind: 'retry', delayMs: 0 } }])
+    await queue.applyResults([{ delivery, outcome: { kind: 'retry', delayMs: 0 } }])
     await clock.advance(10, turn)
     most = Math.max(most, keptBytes())
   }
@@ -140,13 +140,13 @@ test('a job waits while the dead-letter topic is full, without blocking other jo
   })
   const { signal } = new AbortController()
   const [bad] = await queue.take(worker, 1, 1000, signal)
-  await queue.settle([{ delivery: bad!, outcome: { kind: 'fail', reason: 'broken' } }])
+  await queue.applyResults([{ delivery: bad!, outcome: { kind: 'fail', reason: 'broken' } }])
   const [good] = await queue.take(worker, 1, 1000, signal)
-  await queue.settle([{ delivery: good!, outcome: { kind: 'done' } }])
+  await queue.applyResults([{ delivery: good!, outcome: { kind: 'done' } }])
   await clock.advance(10 * 60_000, turn)
-  assert.deepEqual([deadLettered, queue.firstOpenOffsets()], [[], [0]])
+  assert.deepEqual([deadLettered, queue.firstUnfinishedOffsets()], [[], [0]])
   assert.ok(warnings.length > 0)
   isFull = false
   await clock.advance(60_000, turn)
-  assert.deepEqual([deadLettered, queue.firstOpenOffsets()], [['a'], [JOBS.length]])
+  assert.deepEqual([deadLettered, queue.firstUnfinishedOffsets()], [['a'], [JOBS.length]])
 })

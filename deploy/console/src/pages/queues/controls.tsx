@@ -1,8 +1,8 @@
-/** The rate limit and the bindings of a group. */
+/** Shows a queue group's rate limit and its bindings: the key and header filters that select the group's jobs. */
 import type { QueueControls } from '@stratalog/proto/http-api'
 import { openAddBinding, openRateLimit, openRemoveBinding, rateLimitText } from '../../actions/control-actions.tsx'
 import type { QueueTarget } from '../../actions/queue-actions.tsx'
-import { mayDo } from '../../api/session.ts'
+import { mayDoOnTopic } from '../../api/session.ts'
 import { visibleText } from '../../format/visible-text.ts'
 import { SectionHead } from '../../parts/basics.tsx'
 import { Table } from '../../parts/table.tsx'
@@ -11,7 +11,7 @@ const COLUMNS = [{ name: 'Key pattern' }, { name: 'Headers' }, { name: <span cla
 
 export function Controls({ target, controls }: { readonly target: QueueTarget; readonly controls: QueueControls }) {
   const { rateLimit, bindings } = controls
-  const mayAlter = mayDo(target.topic, 'read')
+  const mayAlter = mayDoOnTopic(target.topic, 'read')
   return (
     <div class="controls">
       <SectionHead title="Rate limit">

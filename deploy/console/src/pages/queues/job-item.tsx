@@ -25,7 +25,7 @@ export interface JobItemProps {
 /** The preview is cut to this length, which is more than fits into its two lines. */
 const PREVIEW_LENGTH = 600
 
-export function JobItem({ id, job, summary: facts, actions, error, stack, downloadUrl }: JobItemProps) {
+export function JobItem({ id, job, summary: summaryItems, actions, error, stack, downloadUrl }: JobItemProps) {
   const [isOpen, setIsOpen] = useState(false)
   const key = job.key ?? (job.keyBase64 === undefined ? null : binaryText(job.keyBase64))
   return (
@@ -37,7 +37,7 @@ export function JobItem({ id, job, summary: facts, actions, error, stack, downlo
             key <code>{visibleText(key.slice(0, PREVIEW_LENGTH))}</code>
           </span>
         )}
-        {facts}
+        {summaryItems}
       </p>
       <span class="pager">{actions}</span>
       <code class={job.value ? 'payload' : 'payload dim'}>{previewOf(job)}</code>

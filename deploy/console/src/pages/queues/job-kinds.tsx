@@ -1,7 +1,7 @@
 /** The summary and actions for each kind of job: unfinished jobs, delayed jobs and schedules, and dead letters. */
 import type { DelayedJob, JobEntry, Topic } from '@stratalog/proto/http-api'
 import {
-  deadTopicOf,
+  deadLetterTopicOf,
   openCancel,
   openRemoveDeadLetter,
   openRemoveJob,
@@ -10,7 +10,7 @@ import {
 } from '../../actions/queue-actions.tsx'
 import { urlOf } from '../../api/client.ts'
 import { now } from '../../api/connection.ts'
-import { mayDo } from '../../api/session.ts'
+import { mayDoOnTopic } from '../../api/session.ts'
 import { durationText } from '../../format/durations.ts'
 import { counted } from '../../format/numbers.ts'
 import { visibleText } from '../../format/visible-text.ts'
@@ -34,7 +34,7 @@ export function UnfinishedJob({ target, job }: { readonly target: QueueTarget; r
       {progress !== undefined && <Progress id={id} progress={progress} />}
     </>
   )
-  const actions = mayDo(target.topic, 'read') && (
+  const actions = mayDoOnTopic(target.topic, 'read') && (
     <JobButton text="Remove" id={id} onClick={() => openRemoveJob(target, id, state === 'taken')} />
   )
   const downloadUrl = downloadUrlOf(target.queue, id)
@@ -59,7 +59,7 @@ export function ScheduledJob({ target, job }: { readonly target: QueueTarget; re
       {owner !== null && <span>owner {visibleText(owner)}</span>}
     </>
   )
-  const actions = mayDo(target.topic, 'write') && (
+  const actions = mayDoOnTopic(target.topic, 'write') && (
     <JobButton
       text="Cancel"
       id={id}
@@ -91,9 +91,9 @@ export function DeadLetter({
       {deadLetterHeader('group') !== '' && <span>group {visibleText(deadLetterHeader('group'))}</span>}
     </>
   )
-  const actions = mayDo(deadTopic, 'read') && (
+  const actions = mayDoOnTopic(deadTopic, 'read') && (
     <>
-      {mayDo(topic, 'write') && <JobButton text="Retry" id={id} onClick={() => openRetry(queue, id)} />}
+      {mayDoOnTopic(topic, 'write') && <JobButton text="Retry" id={id} onClick={() => openRetry(queue, id)} />}
       <JobButton text="Remove" id={id} onClick={() => openRemoveDeadLetter(queue, id)} />
     </>
   )
@@ -105,7 +105,7 @@ export function DeadLetter({
       actions={actions}
       error={[deadLetterHeader('error'), deadLetterHeader('message')].filter((part) => part !== '').join(': ')}
       stack={deadLetterHeader('stack')}
-      downloadUrl={downloadUrlOf(deadTopicOf(queue), id)}
+      downloadUrl={downloadUrlOf(deadLetterTopicOf(queue), id)}
     />
   )
 }
@@ -126,6 +126,7 @@ function JobButton({
   )
 }
 
+/** Shows the id that the client specified when it put the job, if any. */
 function PutId({ job: { putId } }: { readonly job: JobEntry }) {
   if (putId === undefined) return null
   return (

@@ -13,7 +13,10 @@ interface Page<Job> {
 type LoadPage<Job> = (request: { readonly count: number; readonly pageToken: string }) => Promise<Page<Job>>
 
 const PAGE_SIZE = 20
-/** How many pages to request in a row while they are empty. The broker returns an empty page at its scan limit. */
+/**
+ * The maximum number of consecutive empty pages to request. The broker returns an empty page if it reaches its scan
+ * limit before it finds a job.
+ */
 const EMPTY_PAGES_MAX = 10
 /** Pages with more characters than this are refreshed less often. */
 const LARGE_PAGE_CHARS = 256 * 1024
@@ -27,6 +30,7 @@ export function JobPages<Job extends JobContent>({
   /** Identifies the list. */
   readonly name: string
   readonly load: LoadPage<Job>
+  /** Shown if the list has no jobs. */
   readonly empty: ComponentChildren
   readonly children: (job: Job) => ComponentChildren
 }) {

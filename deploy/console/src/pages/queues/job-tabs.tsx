@@ -2,9 +2,9 @@
 import type { FoundJob, JobEntry } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import { deadTopicOf, openRetryAll, type QueueTarget } from '../../actions/queue-actions.tsx'
+import { deadLetterTopicOf, openRetryAll, type QueueTarget } from '../../actions/queue-actions.tsx'
 import { callApi } from '../../api/client.ts'
-import { mayDo } from '../../api/session.ts'
+import { mayDoOnTopic } from '../../api/session.ts'
 import { useSource } from '../../api/source.ts'
 import { replaceQuery, route } from '../../frame/router.ts'
 import { SectionHead } from '../../parts/basics.tsx'
@@ -68,14 +68,14 @@ export function Scheduled({ target }: { readonly target: QueueTarget }) {
 
 /** Lists the dead letters of all groups. */
 export function DeadLetters({ target, count }: { readonly target: QueueTarget; readonly count: number }) {
-  const deadTopicName = deadTopicOf(target.queue)
+  const deadTopicName = deadLetterTopicOf(target.queue)
   const deadTopic = useSource(
     `queue topic ${deadTopicName}`,
     () => callApi('describeTopic', { topic: deadTopicName }),
     0,
   ).data.value
   const renderJob = (job: JobEntry) => <DeadLetter key={job.id} target={target} deadTopic={deadTopic} job={job} />
-  const retryAllButton = count > 0 && mayDo(deadTopic, 'read') && mayDo(target.topic, 'write') && (
+  const retryAllButton = count > 0 && mayDoOnTopic(deadTopic, 'read') && mayDoOnTopic(target.topic, 'write') && (
     <button type="button" onClick={() => openRetryAll(target.queue, count)}>
       Retry all…
     </button>

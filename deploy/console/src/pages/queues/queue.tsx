@@ -1,8 +1,8 @@
-/** One group on one queue: its counts, and tabs for jobs by state, schedules, dead letters and controls. */
+/** The page of one group of a queue: job counts, and tabs for jobs by state, schedules, dead letters and controls. */
 import type { QueueState, QueueSummary } from '@stratalog/proto/http-api'
 import { openPause, type QueueTarget } from '../../actions/queue-actions.tsx'
 import { callApi } from '../../api/client.ts'
-import { mayDo } from '../../api/session.ts'
+import { mayDoOnTopic } from '../../api/session.ts'
 import { useSource } from '../../api/source.ts'
 import { counted, integerText } from '../../format/numbers.ts'
 import { navigate, pageUrl, route, toQueue, toTopic } from '../../frame/router.ts'
@@ -11,6 +11,7 @@ import { ErrorMessage, Placeholder, Section } from '../../parts/section.tsx'
 import { Controls } from './controls.tsx'
 import { DeadLetters, Jobs, Scheduled } from './job-tabs.tsx'
 
+/** Each tab's URL path, its label, and the field of `QueueState` that holds its count. */
 const TABS = [
   ['', 'Ready', 'readyCount'],
   ['taken', 'Taken', 'takenCount'],
@@ -44,8 +45,8 @@ export function QueuePage({ queue, tab }: { readonly queue: string; readonly tab
       <PageHead title={queue} breadcrumb={<a href={pageUrl(['queues'])}>Queues</a>}>
         {topic !== null && state !== null && <QueueSummaryLine state={state} summary={summary} />}
         <span class="grow" />
-        <GroupChoice target={target} tab={tab} summary={summary} />
-        {state !== null && mayDo(topic, 'read') && (
+        <GroupSelector target={target} tab={tab} summary={summary} />
+        {state !== null && mayDoOnTopic(topic, 'read') && (
           <button type="button" onClick={() => openPause(target, !state.controls.paused)}>
             {state.controls.paused ? 'Resume…' : 'Pause…'}
           </button>
@@ -63,7 +64,7 @@ export function QueuePage({ queue, tab }: { readonly queue: string; readonly tab
                 </StatusMessage>
               )}
               <Tabs state={data} tab={tab} />
-              <Tab key={`${group} ${tab}`} target={target} state={data} tab={tab} />
+              <TabContent key={`${group} ${tab}`} target={target} state={data} tab={tab} />
             </>
           )}
         </Section>
@@ -97,7 +98,7 @@ function QueueSummaryLine({
   )
 }
 
-function GroupChoice({
+function GroupSelector({
   target: { queue, group },
   tab,
   summary,
@@ -140,7 +141,7 @@ function Tabs({ state, tab }: { readonly state: QueueState; readonly tab: string
   )
 }
 
-function Tab({
+function TabContent({
   target,
   state,
   tab,

@@ -18,6 +18,7 @@ interface Row {
   readonly isFirst: boolean
 }
 
+/** `kind` holds CSS classes. As the screen narrows, `p3` columns are hidden first, then `p2` columns. */
 const COLUMNS = [
   { name: 'Queue' },
   { name: 'Ready', kind: 'num' },
@@ -32,14 +33,14 @@ const COLUMNS = [
 export function Queues() {
   const source = useSource('queues', () => callApi('listQueues', {}))
   const queues = source.data.value?.queues ?? []
-  const failingCount = queues.filter(({ deadCount }) => (deadCount ?? 0) > 0).length
+  const withDeadLettersCount = queues.filter(({ deadCount }) => (deadCount ?? 0) > 0).length
   return (
     <>
       <PageHead title="Queues">
         {queues.length > 0 && (
           <p class="sum">
-            {counted(queues.length, 'queue')}, {failingCount === 0 ? 'none' : integerText(failingCount)} with dead
-            letters
+            {counted(queues.length, 'queue')}, {withDeadLettersCount === 0 ? 'none' : integerText(withDeadLettersCount)}{' '}
+            with dead letters
           </p>
         )}
       </PageHead>

@@ -64,17 +64,17 @@ export async function restoreAccess(run: RestoreRun): Promise<void> {
   for (const credential of JSON.parse(lines.join('') || '[]') as BackupCredential[]) {
     credentials.set(credential.user, [...(credentials.get(credential.user) ?? []), credential])
   }
-  for (const [user, each] of credentials) {
+  for (const [user, userCredentials] of credentials) {
     if (existingUsers.has(user)) continue
-    await client.call(AdminService.setPassword, { user, verifiers: each.map(verifierOf) }, { signal })
+    await client.call(AdminService.setPassword, { user, verifiers: userCredentials.map(verifierOf) }, { signal })
   }
   for (let at = 0; at < acls.length; at += ACLS_PER_REQUEST) {
     await security.createAcls(acls.slice(at, at + ACLS_PER_REQUEST), { signal })
   }
-  const present = await security.listQuotas({ signal })
+  const clusterQuotas = await security.listQuotas({ signal })
   for (const { entity, quotas: saved } of quotas) {
     const existingQuotas =
-      present.find((other) => JSON.stringify(other.entity) === JSON.stringify(entity))?.quotas ?? {}
+      clusterQuotas.find((other) => JSON.stringify(other.entity) === JSON.stringify(entity))?.quotas ?? {}
     const set = Object.fromEntries(Object.entries(saved).filter(([key]) => !Object.hasOwn(existingQuotas, key)))
     if (Object.keys(set).length > 0) await security.setQuotas(entity, { set }, { signal })
   }

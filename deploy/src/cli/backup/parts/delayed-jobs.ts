@@ -12,10 +12,10 @@ import {
   listChosenTopics,
   nonFatalError,
 } from '../backup-run.ts'
-import { forEachConcurrently, REQUESTS_IN_FLIGHT } from '../for-each-concurrently.ts'
+import { forEachConcurrently, REQUESTS_IN_FLIGHT_MAX } from '../for-each-concurrently.ts'
 import { type BackupJob, type DelayedJobsFile, delayedJobsPath } from '../manifest.ts'
 import type { PlannedTopic } from '../restore-plan.ts'
-import { isOriginal, type RestoreRun, restoreItem } from '../restore-run.ts'
+import { isOriginalTopicStillPresent, type RestoreRun, restoreItem } from '../restore-run.ts'
 import { retryWhileThrottled } from '../within-quota.ts'
 
 type JobMessage = stratalog.v1.StoredDelayedJob.$Properties
@@ -28,11 +28,12 @@ export async function saveDelayedJobs(run: BackupRun, pass: BackupPass): Promise
   // Skip delayed jobs if the group export has failed, because the same coordinators store them.
   if (pass.groups === null) return
   const topics = await listChosenTopics(run)
-  // A due job that its queue rejects moves to the dead-letter topic. Read those topics last, so that it is not missed.
+  // A job that becomes due and is rejected by its queue moves to the dead-letter topic. Read dead-letter topics last,
+  // so that such a job is not missed.
   const isDeadLetterTopic = ({ name }: TopicMetadata): boolean => name.endsWith(DEAD_SUFFIX)
   try {
-    for (const round of [topics.filter((topic) => !isDeadLetterTopic(topic)), topics.filter(isDeadLetterTopic)]) {
-      await forEachConcurrently(round, REQUESTS_IN_FLIGHT, (topic) => saveQueue(run, pass, topic))
+    for (const topicGroup of [topics.filter((topic) => !isDeadLetterTopic(topic)), topics.filter(isDeadLetterTopic)]) {
+      await forEachConcurrently(topicGroup, REQUESTS_IN_FLIGHT_MAX, (topic) => saveQueue(run, pass, topic))
     }
   } catch (error) {
     if (!isUnsupported(error)) throw error
@@ -49,7 +50,7 @@ async function saveQueue(run: BackupRun, pass: BackupPass, topic: TopicMetadata)
     const cause = nonFatalError(error)
     if (isTopicDeleted(cause)) return
     const text = `the delayed jobs of ${topic.name} could not be read: ${cause.message}`
-    pass.fail(new StratalogError(cause.code, text, { cause }), topicId)
+    pass.recordFailure(new StratalogError(cause.code, text, { cause }), topicId)
   }
 }
 
@@ -69,8 +70,9 @@ async function exportJobs(
   const counts = { delayedJobCount: 0, scheduleCount: 0 }
   async function* chunks(): AsyncGenerator<string> {
     for (let page = first; ; page = await pageAfter(page.nextAfterId)) {
-      const jobs = page.jobs.map(savedJob)
+      const jobs = page.jobs.map(toBackupJob)
       for (const { isPut, everyMs, cron } of jobs) {
+        // `isPut` marks a job that is already enqueued. Only its id remains, for deduplication.
         if (!isPut) counts[everyMs > 0 || cron !== '' ? 'scheduleCount' : 'delayedJobCount']++
       }
       yield jobs.map((job) => `${JSON.stringify(job)}\n`).join('')
@@ -82,10 +84,10 @@ async function exportJobs(
 }
 
 export async function restoreDelayedJobs(run: RestoreRun): Promise<void> {
-  await forEachConcurrently(run.plan.topics, REQUESTS_IN_FLIGHT, async (topic) => {
+  await forEachConcurrently(run.plan.topics, REQUESTS_IN_FLIGHT_MAX, async (topic) => {
     const { name, saved } = topic
     const file = saved.delayedJobs
-    if (file !== null && !run.skipped.has(name) && !isOriginal(run, topic))
+    if (file !== null && !run.skipped.has(name) && !isOriginalTopicStillPresent(run, topic))
       await restoreItem(run, `the delayed jobs of ${name}`, () => importJobs(run, name, file))
   })
 }
@@ -94,7 +96,7 @@ export async function restoreDelayedJobs(run: RestoreRun): Promise<void> {
  * Whether an earlier restore has begun to import the topic's delayed jobs. If so, the topic's records are completely
  * restored, and jobs that have become due may have been appended after them.
  */
-export async function hasImportBegun(run: RestoreRun, { name, saved }: PlannedTopic): Promise<boolean> {
+export async function hasDelayedJobImportBegun(run: RestoreRun, { name, saved }: PlannedTopic): Promise<boolean> {
   return saved.delayedJobs !== null && (await importPage(run, name, saved.delayedJobs, 0, [])).hasBegun
 }
 
@@ -117,21 +119,22 @@ async function importJobs(run: RestoreRun, queue: string, file: DelayedJobsFile)
 }
 
 function importPage(
-  { client, options, presentEnds }: RestoreRun,
+  { client, options, existingEndOffsets }: RestoreRun,
   queue: string,
   { sha256: importId }: DelayedJobsFile,
   firstIndex: number,
   jobs: JobMessage[],
 ): Promise<stratalog.v1.ImportDelayedJobsResponse> {
-  // Below feature level 3, jobs of a deleted queue may still wait under the name of a topic that this run has created.
-  const replacesWaiting = !presentEnds.has(queue)
+  // If this run created the topic, replace any jobs that are waiting under its name. Below feature level 3, such jobs
+  // can be left over from a deleted queue of the same name.
+  const replacesWaiting = !existingEndOffsets.has(queue)
   const request = { queue, importId, firstIndex, replacesWaiting, jobs }
   const { signal } = options
   return retryWhileThrottled(() => client.call(BackupService.importDelayedJobs, request, { signal }), signal)
 }
 
-function savedJob(message: JobMessage): BackupJob {
-  const text = (bytes: Uint8Array | null | undefined): string | null =>
+function toBackupJob(message: JobMessage): BackupJob {
+  const toBase64 = (bytes: Uint8Array | null | undefined): string | null =>
     bytes ? Buffer.from(bytes).toString('base64') : null
   const { id, dueMs, sequence, everyMs, cron, timeZone, priority, keepsId, isPut, owner, key, value, headers } =
     stratalog.v1.StoredDelayedJob.create(message)
@@ -145,24 +148,24 @@ function savedJob(message: JobMessage): BackupJob {
     priority,
     keepsId,
     isPut,
-    ...(owner && { owner: savedOwner(owner) }),
-    key: text(key),
-    value: text(value),
-    headers: headers.map((header) => ({ key: header.key ?? '', value: text(header.value) })),
+    ...(owner && { owner: toBackupOwner(owner) }),
+    key: toBase64(key),
+    value: toBase64(value),
+    headers: headers.map((header) => ({ key: header.key ?? '', value: toBase64(header.value) })),
   }
 }
 
-function savedOwner(message: NonNullable<JobMessage['owner']>): NonNullable<BackupJob['owner']> {
+function toBackupOwner(message: NonNullable<JobMessage['owner']>): NonNullable<BackupJob['owner']> {
   const { user, clientId, address, isStoredUser } = message
   return { user: user ?? '', clientId: clientId ?? '', address: address ?? '', isStoredUser: isStoredUser ?? false }
 }
 
 function jobMessage({ key, value, headers, ...job }: BackupJob): JobMessage {
-  const bytes = (text: string | null): Buffer | null => (text === null ? null : Buffer.from(text, 'base64'))
+  const fromBase64 = (text: string | null): Buffer | null => (text === null ? null : Buffer.from(text, 'base64'))
   return {
     ...job,
-    key: bytes(key),
-    value: bytes(value),
-    headers: headers.map((header) => ({ key: header.key, value: bytes(header.value) })),
+    key: fromBase64(key),
+    value: fromBase64(value),
+    headers: headers.map((header) => ({ key: header.key, value: fromBase64(header.value) })),
   }
 }

@@ -5,7 +5,7 @@ import { type Client, isStratalogError, StratalogError } from '@stratalog/client
 import { BackupService, stratalog } from '@stratalog/proto'
 import { type BackupPass, type BackupRun, isUnsupported, listChosenTopics, nonFatalError } from '../backup-run.ts'
 import { formatNames } from '../backup-summary.ts'
-import { forEachConcurrently, REQUESTS_IN_FLIGHT } from '../for-each-concurrently.ts'
+import { forEachConcurrently, REQUESTS_IN_FLIGHT_MAX } from '../for-each-concurrently.ts'
 import {
   type BackupGroup,
   type BackupOffset,
@@ -13,7 +13,7 @@ import {
   type BackupQueueProgress,
   newGroup,
 } from '../manifest.ts'
-import { isOriginal, type RestoreRun, restoreItem } from '../restore-run.ts'
+import { isOriginalTopicStillPresent, type RestoreRun, restoreItem } from '../restore-run.ts'
 
 const v1 = stratalog.v1
 
@@ -40,7 +40,7 @@ export async function saveGroups(run: BackupRun, pass: BackupPass): Promise<void
     // This error is fatal, because it means that a topic named in the options does not exist.
     if (cause.code === 'UNKNOWN_TOPIC_OR_PARTITION') throw cause
     const text = `groups and delayed jobs could not be read: ${cause.message}`
-    pass.fail(new StratalogError(cause.code, text, { cause }), null)
+    pass.recordFailure(new StratalogError(cause.code, text, { cause }), null)
   }
 }
 
@@ -76,14 +76,17 @@ async function exportGroups(run: BackupRun, pass: BackupPass): Promise<Map<strin
   return withSavedState(run, groups, denied)
 }
 
-/** Finds saved groups that are missing from the export only for lack of permission. They must not count as deleted. */
+/**
+ * Finds the groups of the previous backup that are missing from this export only because the user lacks permission.
+ * They must not count as deleted.
+ */
 async function hiddenGroups(
   { client, manifest, options }: BackupRun,
   found: ReadonlyMap<string, unknown>,
 ): Promise<string[]> {
   const hidden: string[] = []
   const missing = manifest.groups.filter(({ groupId }) => !found.has(groupId))
-  await forEachConcurrently(missing, REQUESTS_IN_FLIGHT, async ({ groupId }) => {
+  await forEachConcurrently(missing, REQUESTS_IN_FLIGHT_MAX, async ({ groupId }) => {
     await client.admin.describeGroup(groupId, { signal: options.signal }).catch((error: unknown) => {
       if (nonFatalError(error).code === 'GROUP_AUTHORIZATION_FAILED') hidden.push(groupId)
     })
@@ -91,7 +94,10 @@ async function hiddenGroups(
   return hidden
 }
 
-/** @param names the names of the run's topics, by id. State in other topics is ignored. */
+/**
+ * Adds one exported state entry to its group.
+ * @param names the names of the topics being backed up, by id. State in other topics is ignored.
+ */
 function addEntry(
   group: GroupDraft,
   { protocol, settings, offset, queue, controls }: stratalog.v1.GroupStateEntry.$Properties,
@@ -150,7 +156,7 @@ async function fetchOffsets(run: BackupRun, pass: BackupPass): Promise<Map<strin
   const { signal } = run.options
   const found = new Map<string, BackupGroup>()
   const queueGroups = new Set<string>()
-  await forEachConcurrently(await listGroupIds(run.client, signal), REQUESTS_IN_FLIGHT, async (groupId) => {
+  await forEachConcurrently(await listGroupIds(run.client, signal), REQUESTS_IN_FLIGHT_MAX, async (groupId) => {
     const committed = await admin.fetchOffsets(groupId, [], { signal }).catch((error: unknown) => {
       if (!isStratalogError(error, 'INCONSISTENT_GROUP_PROTOCOL')) throw error
       queueGroups.add(groupId)
@@ -172,10 +178,10 @@ async function fetchOffsets(run: BackupRun, pass: BackupPass): Promise<Map<strin
 function withSavedState(
   { manifest }: BackupRun,
   found: ReadonlyMap<string, BackupGroup>,
-  partial: ReadonlySet<string>,
+  partiallyReadIds: ReadonlySet<string>,
 ): Map<string, BackupGroup> {
   const groups = new Map(found)
-  for (const saved of manifest.groups.filter(({ groupId }) => partial.has(groupId))) {
+  for (const saved of manifest.groups.filter(({ groupId }) => partiallyReadIds.has(groupId))) {
     const fresh = found.get(saved.groupId) ?? newGroup(saved.groupId)
     const hasPosition = fresh.offsets.length + fresh.queues.length > 0
     groups.set(saved.groupId, { ...(hasPosition ? fresh : saved), settings: saved.settings })
@@ -184,11 +190,15 @@ function withSavedState(
 }
 
 export async function restoreGroups(run: RestoreRun): Promise<void> {
-  const originals = new Set(run.plan.topics.filter((topic) => isOriginal(run, topic)).map(({ name }) => name))
-  const existing = new Set(originals.size === 0 ? [] : await listGroupIds(run.client, run.options.signal))
+  // A topic is "original" if the cluster still has the very topic that was saved (same id). For such a topic, the state
+  // of an existing group is newer than the backup, and is not overwritten.
+  const originals = new Set(
+    run.plan.topics.filter((topic) => isOriginalTopicStillPresent(run, topic)).map(({ name }) => name),
+  )
+  const existingGroupIds = new Set(originals.size === 0 ? [] : await listGroupIds(run.client, run.options.signal))
   const groups = run.plan.groups.map((group) => {
     const isRestored = ({ topic }: { readonly topic: string }): boolean =>
-      !run.skipped.has(topic) && !(originals.has(topic) && existing.has(group.groupId))
+      !run.skipped.has(topic) && !(originals.has(topic) && existingGroupIds.has(group.groupId))
     return {
       ...group,
       offsets: group.offsets.filter(isRestored),
@@ -200,7 +210,7 @@ export async function restoreGroups(run: RestoreRun): Promise<void> {
   // jobs, so all other groups must be restored first.
   const isDefaultGroup = ({ groupId, queues }: BackupGroup): boolean => queues.some(({ topic }) => topic === groupId)
   for (const round of [groups.filter((group) => !isDefaultGroup(group)), groups.filter(isDefaultGroup)]) {
-    await forEachConcurrently(round, REQUESTS_IN_FLIGHT, (group) => {
+    await forEachConcurrently(round, REQUESTS_IN_FLIGHT_MAX, (group) => {
       return restoreItem(run, `the state of group ${group.groupId}`, () => restoreGroup(run, group))
     })
   }
@@ -212,16 +222,17 @@ async function restoreGroup({ client, targets, options }: RestoreRun, group: Bac
   const importState = (state: stratalog.v1.ImportGroupStateRequest.$Properties): Promise<unknown> =>
     client.call(BackupService.importGroupState, { groupId, ...state }, { signal })
   // Leader epochs are not restored, because they belong to the old cluster.
-  const all = offsets.map(({ topic, partition, offset, metadata }) => {
+  const targetOffsets = offsets.map(({ topic, partition, offset, metadata }) => {
     return { topic, partition, offset, metadata, topicId: targets.get(topic)!.topicId }
   })
+  // Negative offsets and the empty group id exist only in the Kafka protocol, so they are imported, not committed.
   const isKafkaOnly = ({ offset }: { readonly offset: number }): boolean => offset < 0 || groupId === ''
-  const commits = all.filter((each) => !isKafkaOnly(each))
+  const commits = targetOffsets.filter((each) => !isKafkaOnly(each))
   if (commits.length > 0) {
     for (const { error } of await client.admin.commitOffsets(groupId, commits, { signal }))
       if (error !== null) throw error
   }
-  for (const offset of all.filter(isKafkaOnly)) await importState({ offset: { ...offset, leaderEpoch: -1 } })
+  for (const offset of targetOffsets.filter(isKafkaOnly)) await importState({ offset: { ...offset, leaderEpoch: -1 } })
   if (protocol !== null) await importState({ protocol })
   if (Object.keys(settings).length > 0) await importState({ settings: { settings } })
   for (const { topic, partition, endOffset, openJobs } of queues) {
@@ -235,8 +246,8 @@ async function restoreGroup({ client, targets, options }: RestoreRun, group: Bac
     }
     await importState({ queue })
   }
-  // Controls are restored after the progress, because a group with bindings skips non-matching jobs even without a
-  // worker.
+  // Controls (pause, rate limit and bindings) are restored after the progress, because a group with bindings (job
+  // filters) skips non-matching jobs even without a worker.
   for (const each of controls) {
     await importState({ controls: { topicId: targets.get(each.topic)!.topicId, controls: controlsMessage(each) } })
   }

@@ -1,7 +1,7 @@
 /**
  * Restores topics with their settings and records.
  *
- * Existing topics have already been checked (check-topics.ts), and are continued from their end.
+ * For a topic that already exists, the restore appends after its last record. check-topics.ts has checked such topics.
  *
  * If a partition changes leaders during the restore, the new leader writes a control batch. That batch may take an
  * offset that the backup needs for a record. If this run created the topic and no other client has written to it, the
@@ -13,11 +13,17 @@ import type { StratalogError } from '@stratalog/proto'
 import { CommandError } from '../../command-error.ts'
 import { EXIT_STATUS } from '../../exit-status.ts'
 import type { BackupDirectory } from '../backup-directory.ts'
-import { forEachConcurrently, REQUESTS_IN_FLIGHT } from '../for-each-concurrently.ts'
+import { forEachConcurrently, REQUESTS_IN_FLIGHT_MAX } from '../for-each-concurrently.ts'
 import { isCorruptBackupError } from '../manifest-json.ts'
 import { PartitionRestore, type RestoreContext } from '../restore-partition.ts'
 import type { PlannedPartition, PlannedTopic } from '../restore-plan.ts'
-import { isOriginal, newTopicOf, type RestoreProgress, type RestoreRun, skipTopic } from '../restore-run.ts'
+import {
+  isOriginalTopicStillPresent,
+  newTopicOf,
+  type RestoreProgress,
+  type RestoreRun,
+  skipTopic,
+} from '../restore-run.ts'
 import { TopicConfigRestore } from './topic-configs.ts'
 
 /** Time allowed for the preferred replicas of new topics to take leadership; see {@link waitForPreferredLeaders}. */
@@ -26,7 +32,7 @@ const LEADER_POLL_INTERVAL_MS = 200
 /** Maximum attempts to restore a topic whose partitions change leaders during the restore. */
 const ATTEMPTS_MAX = 5
 
-/** Errors: TOPIC_ALREADY_EXISTS; cluster errors. */
+/** Creates the missing topics and writes their records. Errors: TOPIC_ALREADY_EXISTS; cluster errors. */
 export async function restoreRecords(run: RestoreRun, directory: BackupDirectory): Promise<void> {
   const { client, plan, options, targets } = run
   const { signal } = options
@@ -34,13 +40,13 @@ export async function restoreRecords(run: RestoreRun, directory: BackupDirectory
   const configs = new TopicConfigRestore(run)
   let topics = plan.topics.filter(({ name }) => !run.skipped.has(name))
   for (let attempt = 1; topics.length > 0; attempt++) {
-    for (const topic of topics.filter(({ name }) => !run.presentEnds.has(name))) {
+    for (const topic of topics.filter(({ name }) => !run.existingEndOffsets.has(name))) {
       targets.set(topic.name, await createTopic(run, topic))
     }
-    // Applied before the records are written, because the cluster's default retention might delete them.
+    // Apply the topic settings before writing records, because the cluster's default retention might delete records.
     await forEachConcurrently(
-      topics.filter((topic) => !isOriginal(run, topic)),
-      REQUESTS_IN_FLIGHT,
+      topics.filter((topic) => !isOriginalTopicStillPresent(run, topic)),
+      REQUESTS_IN_FLIGHT_MAX,
       (topic) => configs.apply(topic),
     )
     await waitForPreferredLeaders(client, [...targets.keys()], signal)
@@ -49,7 +55,7 @@ export async function restoreRecords(run: RestoreRun, directory: BackupDirectory
     for (const [topic, error] of conflicts) {
       const topicTasks = tasks.filter((each) => each.topic === topic)
       const mayRepeat =
-        attempt < ATTEMPTS_MAX && !run.presentEnds.has(topic.name) && (await haveOnlyBackupRecords(topicTasks))
+        attempt < ATTEMPTS_MAX && !run.existingEndOffsets.has(topic.name) && (await haveOnlyBackupRecords(topicTasks))
       if (!mayRepeat) throw error
       options.onWarning({
         code: 'RESTORE_REPEATED',
@@ -60,7 +66,7 @@ export async function restoreRecords(run: RestoreRun, directory: BackupDirectory
     }
     topics = [...conflicts.keys()]
   }
-  configs.report()
+  configs.reportWarnings()
 }
 
 function restoreContext({ client, options }: RestoreRun, directory: BackupDirectory): RestoreContext {
@@ -87,7 +93,7 @@ interface PartitionTask {
 }
 
 function partitionTasksOf(
-  { targets, presentEnds }: RestoreRun,
+  { targets, existingEndOffsets }: RestoreRun,
   context: RestoreContext,
   topic: PlannedTopic,
 ): PartitionTask[] {
@@ -101,12 +107,15 @@ function partitionTasksOf(
       if (startOffset > 0) await client.admin.deleteRecords(deletion, { signal })
     }
     const restore = new PartitionRestore(context, target, files)
-    restore.position = presentEnds.get(topic.name)?.[partition] ?? 0
+    restore.position = existingEndOffsets.get(topic.name)?.[partition] ?? 0
     return { topic, planned, restore, trim }
   })
 }
 
-/** @returns the topics that have conflicting data at an offset that the backup needs, with the error. */
+/**
+ * Restores the partitions concurrently.
+ * @returns the topics that have conflicting data at an offset that the backup needs, each with its error.
+ */
 async function restoreAll(
   run: RestoreRun,
   tasks: readonly PartitionTask[],
@@ -126,7 +135,7 @@ async function restoreAll(
   return conflicts
 }
 
-/** Whether the only conflicts are the log's own control entries, so that deleting the topic loses nothing. */
+/** Whether the only conflicts are the log's own control batches, so that deleting the topic loses nothing. */
 async function haveOnlyBackupRecords(tasks: readonly PartitionTask[]): Promise<boolean> {
   for (const { restore } of tasks) if (!(await restore.hasOnlyBackupRecords())) return false
   return true
@@ -149,9 +158,9 @@ async function createTopic(run: RestoreRun, topic: PlannedTopic): Promise<TopicM
 }
 
 /**
- * Waits, with a timeout, until each partition is led by its preferred replica. The cluster moves leadership there
- * automatically, and each new leader of a non-empty log writes a control entry, which would take an offset that the
- * backup needs.
+ * Waits, with a timeout, until each partition is led by its preferred replica. Otherwise the cluster would move
+ * leadership there during the restore. A new leader of a non-empty log writes a control batch, which would take an
+ * offset that the backup needs.
  */
 async function waitForPreferredLeaders(client: Client, names: readonly string[], signal: AbortSignal): Promise<void> {
   const deadlineMs = performance.now() + LEADER_WAIT_TIMEOUT_MS

@@ -1,4 +1,7 @@
-/** Saves topics with their settings and their new records. */
+/**
+ * The part of a backup that saves topics, with their settings and the records that the backup does not have yet. One
+ * *run* of the backup command makes one or more *passes* over the cluster.
+ */
 import { delay, isStratalogError, type OffsetAnswer, StratalogError, type TopicMetadata } from '@stratalog/client'
 import { clusterSource } from '@stratalog/consumer'
 import { createRateLimit, RateLimiter } from '@stratalog/consumer/output'
@@ -11,7 +14,7 @@ import {
   listChosenTopics,
   nonFatalError,
 } from '../backup-run.ts'
-import { forEachConcurrently, REQUESTS_IN_FLIGHT } from '../for-each-concurrently.ts'
+import { forEachConcurrently, REQUESTS_IN_FLIGHT_MAX } from '../for-each-concurrently.ts'
 import {
   type BackupOffset,
   type BackupPartition,
@@ -35,19 +38,20 @@ interface SavedPartition {
 }
 
 interface PartitionTask extends SavedPartition {
+  /** The offset up to which records are copied (exclusive). */
   readonly end: number
   /** The log start offset that the previous pass or run saw. */
-  readonly formerStartOffset: number
+  readonly previousLogStartOffset: number
 }
 
-/** Copies the new records of the chosen topics. Throws only fatal errors, and keeps the records read until then. */
+/** Copies the new records of the chosen topics. Throws only fatal errors; records copied until then are kept. */
 export async function saveRecords(run: BackupRun, pass: BackupPass, directory: BackupDirectory): Promise<void> {
   const chosen = await listChosenTopics(run)
   for (const { topicId } of chosen) pass.topicIds.add(topicId.toString('hex'))
   await markMissingTopics(run, pass, chosen)
   run.manifest = { ...run.manifest, topics: mergeTopics(run.manifest.topics, chosen) }
   const topics = run.manifest.topics.filter(({ topicId }) => pass.topicIds.has(topicId))
-  await forEachConcurrently(topics, REQUESTS_IN_FLIGHT, (topic) => saveTopicConfigs(run, pass, topic))
+  await forEachConcurrently(topics, REQUESTS_IN_FLIGHT_MAX, (topic) => saveTopicConfigs(run, pass, topic))
   const tasks = await planTasks(run, pass, topics)
   const offsetCount = tasks.reduce((sum, { partition, end }) => sum + Math.max(0, end - partition.endOffset), 0)
   run.progress = {
@@ -73,19 +77,19 @@ export async function saveRecords(run: BackupRun, pass: BackupPass, directory: B
 /** Advances committed offsets to the log start where no record lies in between; see resumed-offsets.ts. */
 async function advanceToLogStarts(run: BackupRun, pass: BackupPass, tasks: readonly PartitionTask[]): Promise<void> {
   if (pass.groups === null) return
-  const starts = new Map(
+  const logStartOffsets = new Map(
     tasks.map(({ topic, partition }) => [`${topic.topicId}/${partition.partition}`, partition.logStartOffset]),
   )
   const groups = new Map(pass.groups)
-  await forEachConcurrently([...groups.values()], REQUESTS_IN_FLIGHT, async (group) => {
+  await forEachConcurrently([...groups.values()], REQUESTS_IN_FLIGHT_MAX, async (group) => {
     const offsets: BackupOffset[] = []
     for (const each of group.offsets) {
-      const start = starts.get(`${each.topicId}/${each.partition}`) ?? 0
-      const resumes = await resumesAtStart(run.client, each, start, run.options.signal).catch((error: unknown) => {
-        if (!isTopicDeleted(nonFatalError(error))) pass.fail(nonFatalError(error), each.topicId)
+      const start = logStartOffsets.get(`${each.topicId}/${each.partition}`) ?? 0
+      const canAdvance = await resumesAtStart(run.client, each, start, run.options.signal).catch((error: unknown) => {
+        if (!isTopicDeleted(nonFatalError(error))) pass.recordFailure(nonFatalError(error), each.topicId)
         return false
       })
-      offsets.push(resumes ? { ...each, offset: start } : each)
+      offsets.push(canAdvance ? { ...each, offset: start } : each)
     }
     groups.set(group.groupId, { ...group, offsets })
   })
@@ -124,7 +128,7 @@ async function copyPartition(context: CopyContext, pass: BackupPass, task: Parti
   const { topicId } = topic
   const name = `${topic.name}-${partition.partition}`
   const deletesDoneJobs = effectiveConfig(topic, 'queue.done.jobs') === 'delete'
-  // A queue deletes done jobs all the time, and a restore does not need them.
+  // If the queue deletes done jobs, deleted records are not reported as missed, because a restore does not need them.
   const onMissed: CopyContext['onMissed'] = (missed) => {
     if (!deletesDoneJobs || missed.cause !== 'deleted') context.onMissed(missed)
   }
@@ -136,7 +140,7 @@ async function copyPartition(context: CopyContext, pass: BackupPass, task: Parti
   } catch (error) {
     const cause = nonFatalError(error)
     if (isTopicDeleted(cause)) topic.missingSince ??= new Date().toISOString()
-    else pass.fail(cause, topicId)
+    else pass.recordFailure(cause, topicId)
     return
   }
   if (deletesDoneJobs && hasLostUnfinishedJobs(pass, task)) {
@@ -157,9 +161,9 @@ async function copyPartition(context: CopyContext, pass: BackupPass, task: Parti
  */
 function hasLostUnfinishedJobs(
   { groups }: BackupPass,
-  { topic, partition, formerStartOffset }: PartitionTask,
+  { topic, partition, previousLogStartOffset }: PartitionTask,
 ): boolean {
-  if (groups === null || partition.logStartOffset <= formerStartOffset) return false
+  if (groups === null || partition.logStartOffset <= previousLogStartOffset) return false
   const firstOpenOffsets = [...groups.values()]
     .flatMap(({ queues }) => queues)
     .filter((progress) => progress.topicId === topic.topicId && progress.partition === partition.partition)
@@ -173,21 +177,25 @@ function hasLostUnfinishedJobs(
  * marked as deleted would not be restored, and `--prune` would remove it.
  */
 async function markMissingTopics(run: BackupRun, pass: BackupPass, chosen: readonly TopicMetadata[]): Promise<void> {
-  const { topics: named, signal } = run.options
+  const { topics: requestedNames, signal } = run.options
   const names = new Set(chosen.map(({ name }) => name))
   const unlisted = run.manifest.topics.filter(({ name, topicId, missingSince }) => {
-    return missingSince === null && !pass.topicIds.has(topicId) && (named.length === 0 || names.has(name))
+    return missingSince === null && !pass.topicIds.has(topicId) && (requestedNames.length === 0 || names.has(name))
   })
-  await forEachConcurrently(unlisted, REQUESTS_IN_FLIGHT, async (topic) => {
+  await forEachConcurrently(unlisted, REQUESTS_IN_FLIGHT_MAX, async (topic) => {
     const { name, topicId } = topic
     try {
       const [found] = await run.client.admin.describeTopics([name], { signal })
       if (found!.topicId.toString('hex') !== topicId) topic.missingSince = new Date().toISOString()
-      else pass.fail(new StratalogError('UNKNOWN_TOPIC_ID', `${name} was missing from the list of topics`), topicId)
+      else
+        pass.recordFailure(
+          new StratalogError('UNKNOWN_TOPIC_ID', `${name} was missing from the list of topics`),
+          topicId,
+        )
     } catch (error) {
       const cause = nonFatalError(error)
       if (isTopicDeleted(cause)) topic.missingSince = new Date().toISOString()
-      else if (cause.code !== 'TOPIC_AUTHORIZATION_FAILED') pass.fail(cause, topicId)
+      else if (cause.code !== 'TOPIC_AUTHORIZATION_FAILED') pass.recordFailure(cause, topicId)
       else {
         const message = `${name} was not updated, because the user may no longer see it`
         pass.omissions.push({
@@ -246,7 +254,7 @@ async function planTasks(run: BackupRun, pass: BackupPass, topics: readonly Back
     const { logStartOffset, visibleEnd, error } = ends[index]!
     if (error !== null) {
       if (isTopicDeleted(error)) topic.missingSince ??= new Date().toISOString()
-      else pass.fail(error, topic.topicId)
+      else pass.recordFailure(error, topic.topicId)
       return []
     }
     if (isBlockedByTransaction(ends[index]!, index)) {
@@ -257,9 +265,9 @@ async function planTasks(run: BackupRun, pass: BackupPass, topics: readonly Back
         hint: 'see `stratalog transaction list`, or raise --transaction-wait',
       })
     }
-    const formerStartOffset = partition.logStartOffset
+    const previousLogStartOffset = partition.logStartOffset
     partition.logStartOffset = logStartOffset
-    return [{ topic, partition, end: visibleEnd, formerStartOffset }]
+    return [{ topic, partition, end: visibleEnd, previousLogStartOffset }]
   })
 }
 

@@ -11,7 +11,7 @@ import { type RestoreRun, restoreItem } from '../restore-run.ts'
 
 const REVOKED_CERTIFICATES = 'tls.revoked.certificates'
 const REVOCATIONS_PER_CALL = 100
-const TOPIC_DEFAULTS = 'topic.defaults.'
+const TOPIC_DEFAULTS_PREFIX = 'topic.defaults.'
 
 export async function saveSettings({ client, options }: BackupRun, pass: BackupPass): Promise<void> {
   if (!options.withSettings) return
@@ -39,11 +39,11 @@ export async function restoreSettings(run: RestoreRun): Promise<void> {
   const { signal } = options
   if (plan.settings.length === 0) return
   await restoreItem(run, 'the dynamic settings', async () => {
-    const present = await readSettings(client, signal)
+    const clusterSettings = await readSettings(client, signal)
     const skipReasonOf = await loadSkipReasons(run)
     const skipped: string[] = []
     for (const { brokerId, settings } of plan.settings) {
-      const existingSettings = present.find((scope) => scope.brokerId === brokerId)?.settings ?? {}
+      const existingSettings = clusterSettings.find((scope) => scope.brokerId === brokerId)?.settings ?? {}
       for (const [key, value] of Object.entries(settings)) {
         if (existingSettings[key] === value) continue
         if (key === REVOKED_CERTIFICATES) {
@@ -77,7 +77,7 @@ async function addRevocations(client: Client, list: string, signal: AbortSignal)
   }
 }
 
-/** @returns a function that gives the reason not to restore a setting, or null. */
+/** Queries the cluster, and returns a function that gives the reason to skip a setting, or null to restore it. */
 async function loadSkipReasons(run: RestoreRun): Promise<(brokerId: number | null, key: string) => string | null> {
   const { client, plan, options } = run
   const { signal, replicationFactor } = options
@@ -88,8 +88,9 @@ async function loadSkipReasons(run: RestoreRun): Promise<(brokerId: number | nul
   return (brokerId, key) => {
     if (brokerId !== null && brokers.every((broker) => broker.brokerId !== brokerId)) return 'there is no such broker'
     // A shorter default retention would delete the records of topics that are not in the backup.
-    if (key.startsWith(TOPIC_DEFAULTS) && hasOtherTopics) return 'it would change topics that are not in the backup'
-    if (key === `${TOPIC_DEFAULTS}replication.factor` && replicationFactor !== null)
+    if (key.startsWith(TOPIC_DEFAULTS_PREFIX) && hasOtherTopics)
+      return 'it would change topics that are not in the backup'
+    if (key === `${TOPIC_DEFAULTS_PREFIX}replication.factor` && replicationFactor !== null)
       return '--replication-factor is given'
     return null
   }

@@ -5,7 +5,7 @@ import type { BackupTopic } from '../manifest.ts'
 import type { PlannedTopic } from '../restore-plan.ts'
 import { type RestoreRun, restoreItem } from '../restore-run.ts'
 
-/** Saves a topic's settings. If they cannot be read, the topic keeps those of the previous run. */
+/** Saves a topic's settings. If they cannot be read, the settings saved by the previous backup run are kept. */
 export async function saveTopicConfigs(
   { client, options }: BackupRun,
   pass: BackupPass,
@@ -14,16 +14,16 @@ export async function saveTopicConfigs(
   const { name, topicId } = topic
   try {
     const entries = await client.admin.describeTopicConfig(name, { signal: options.signal })
-    const valuesOf = (isOwn: boolean): Record<string, string> =>
+    const valuesOf = (isSetOnTopic: boolean): Record<string, string> =>
       Object.fromEntries(
-        entries.filter(({ source }) => (source === 'topic') === isOwn).map(({ key, value }) => [key, value]),
+        entries.filter(({ source }) => (source === 'topic') === isSetOnTopic).map(({ key, value }) => [key, value]),
       )
     topic.configs = valuesOf(true)
     topic.inheritedConfigs = valuesOf(false)
   } catch (error) {
     const cause = nonFatalError(error)
     if (isTopicDeleted(cause)) return
-    if (cause.code !== 'TOPIC_AUTHORIZATION_FAILED') return pass.fail(cause, topicId)
+    if (cause.code !== 'TOPIC_AUTHORIZATION_FAILED') return pass.recordFailure(cause, topicId)
     pass.omissions.push({
       code: 'NOT_AUTHORIZED',
       topicId,
@@ -41,7 +41,7 @@ export class TopicConfigRestore {
   readonly #run: RestoreRun
   /** The names of the topics on which each `key=value` was pinned. */
   readonly #pinned = new Map<string, Set<string>>()
-  /** Descriptions of the settings in which an existing topic keeps its own value instead of the backup's. */
+  /** One description for each setting that was not restored, because an existing topic has its own value for it. */
   readonly #kept = new Set<string>()
 
   constructor(run: RestoreRun) {
@@ -56,7 +56,7 @@ export class TopicConfigRestore {
     if (Object.keys(wanted).length === 0) return
     await restoreItem(this.#run, `the settings of ${name}`, async () => {
       const entries = await client.admin.describeTopicConfig(name, { signal })
-      // The broker lists a setting that has no effect in Stratalog only once it is set, so `entries` may lack it.
+      // Some Kafka settings have no effect in Stratalog. `entries` includes those only if they are set on the topic.
       const unlisted = Object.entries(saved.configs).filter(([key]) => entries.every((entry) => entry.key !== key))
       const set: Record<string, string> = Object.fromEntries(unlisted)
       for (const { key, value, source } of entries) {
@@ -74,7 +74,7 @@ export class TopicConfigRestore {
     })
   }
 
-  report(): void {
+  reportWarnings(): void {
     const { onWarning } = this.#run.options
     for (const [setting, topics] of this.#pinned) {
       onWarning({

@@ -9,7 +9,7 @@ import { hashOf, type Ledger } from '../ledger.ts'
 import type { AppState, PendingProposal, SimNode } from '../sim-node.ts'
 import { assertInvariant } from '../violation.ts'
 
-/** A node's commit position never decreases between restarts. */
+/** A node's commit position never decreases, except when the node restarts. */
 export function commitMonotonic(node: SimNode, commit: Position): void {
   assertInvariant(
     commit >= node.commit,
@@ -31,7 +31,7 @@ export function committedIsImmutable(ledger: Ledger, node: SimNode, commit: Posi
 }
 
 /**
- * When a position is committed, a majority of the voters has it on disk (in a joint configuration, both majorities).
+ * When a position is committed, a majority of the voters has it on disk (in a joint configuration, of both sets).
  */
 export function commitIsHeldByMajority(
   nodes: ReadonlyMap<NodeId, SimNode>,
@@ -47,12 +47,12 @@ export function commitIsHeldByMajority(
   )
   for (const voters of [confState.voters, confState.votersOutgoing]) {
     if (voters.length === 0) continue
-    let holders = 0
-    for (const id of voters) if (hasOnDisk(nodes.get(id), commit, term)) holders++
+    let holderCount = 0
+    for (const id of voters) if (hasOnDisk(nodes.get(id), commit, term)) holderCount++
     assertInvariant(
-      holders >= majorityOf(voters.length),
+      holderCount >= majorityOf(voters.length),
       'commit-held-by-majority',
-      () => `${leader.id} commits ${commit}@${term}, which ${holders} of ${voters.join()} have on disk`,
+      () => `${leader.id} commits ${commit}@${term}, which ${holderCount} of ${voters.join()} have on disk`,
     )
   }
 }
@@ -95,7 +95,7 @@ export function applyEntries(app: AppState, batch: Committed<number>): void {
   app.position = Math.max(app.position, batch.to)
 }
 
-/** The state after applying equals that of every other node at the same position. */
+/** After applying entries, a node's state equals that of every other node at the same position. */
 export function stateIsTheSame(ledger: Ledger, node: SimNode, app: AppState): void {
   const point = ledger.committedAt(app.position)
   assertInvariant(

@@ -1,4 +1,7 @@
-/** Invariants of elections: leader eligibility and voting (Raft §5.2, §5.4). */
+/**
+ * Checks the invariants of elections in a simulation: leader eligibility and voting (Raft §5.2, §5.4). The `ledger`
+ * is the global history of the Raft group: its leaders, votes and committed entries.
+ */
 import type { ConfState } from '../../../core/conf-change.ts'
 import type { NodeId, Position, Term } from '../../../core/ids.ts'
 import { isVoter } from '../../../core/membership.ts'
@@ -29,7 +32,7 @@ export function leaderIsVoter(node: SimNode, confState: ConfState): void {
   )
 }
 
-/** A leader has the votes of a majority of its voters, of both halves in a joint configuration. */
+/** A leader has the votes of a majority of its voters. In a joint configuration, it needs both majorities. */
 export function electedByMajority(ledger: Ledger, node: SimNode, confState: ConfState, term: Term): void {
   for (const voters of [confState.voters, confState.votersOutgoing]) {
     const votes = voters.filter((id) => ledger.voteOf(id, term) === node.id)
@@ -41,7 +44,7 @@ export function electedByMajority(ledger: Ledger, node: SimNode, confState: Conf
   }
 }
 
-/** A term is first entered by a candidate for an election; nothing else may increase terms. */
+/** The first node to enter a term is a candidate that starts an election. Nothing else may create a term. */
 export function termHasCandidate(ledger: Ledger, node: SimNode, next: HardState): void {
   if (next.vote === node.id) ledger.campaigns.add(next.term)
   assertInvariant(
@@ -57,21 +60,21 @@ export function leaderHearsMajority(node: SimNode, electionTicks: number): void 
   if (node.ticks - node.configuredAtTick <= 2 * electionTicks + 2) return
   const { confState } = node.app
   assertInvariant(
-    hearsMajority(node, confState.voters, electionTicks) &&
-      hearsMajority(node, confState.votersOutgoing, electionTicks),
+    hasHeardFromMajority(node, confState.voters, electionTicks) &&
+      hasHeardFromMajority(node, confState.votersOutgoing, electionTicks),
     'leader-hears-majority',
     () => `${node.id} still leads without having heard from a majority of ${confState.voters}`,
   )
 }
 
 /** Whether a leader has recently heard from a majority of these voters. Voters without a recorded contact count too. */
-export function hearsMajority(node: SimNode, voters: readonly NodeId[], electionTicks: number): boolean {
-  let heard = 0
+export function hasHeardFromMajority(node: SimNode, voters: readonly NodeId[], electionTicks: number): boolean {
+  let heardCount = 0
   for (const id of voters) {
     const at = node.lastHeardTicks.get(id)
-    if (id === node.id || at === undefined || node.ticks - at <= 2 * electionTicks + 2) heard++
+    if (id === node.id || at === undefined || node.ticks - at <= 2 * electionTicks + 2) heardCount++
   }
-  return voters.length === 0 || heard >= majorityOf(voters.length)
+  return voters.length === 0 || heardCount >= majorityOf(voters.length)
 }
 
 /** A candidate requests votes only once its log is durable, because the votes may be counted after it has crashed. */
@@ -86,7 +89,7 @@ export function candidacyIsDurable(node: SimNode, message: Message<number>): voi
   // If a power loss can shorten the log, the term must be durable, so that the node cannot campaign in it again.
   const term = node.disk.durable.hardState?.term ?? 0
   assertInvariant(
-    !node.disk.mayForget || term >= message.term,
+    !node.disk.hasAcknowledgedUnsyncedEntries || term >= message.term,
     'promise-durable',
     () => `${node.id} asks for votes in term ${message.term} with entries in memory, its disk has term ${term}`,
   )
@@ -165,7 +168,7 @@ export function termAndVoteMonotonic(node: SimNode, next: HardState): void {
   node.vote = next.vote
 }
 
-/** Checks the vote and term that a message reports for its sender. */
+/** Checks that a vote granted in a response is the sender's only vote in that term, and that it is durable. */
 export function checkVoteResponse(ledger: Ledger, node: SimNode, message: Message<number>): void {
   if (message.type === 'vote-response' && (message.granted || message.provisional === true)) {
     voteOncePerTerm(ledger, node.id, message.term, message.to)
@@ -174,11 +177,11 @@ export function checkVoteResponse(ledger: Ledger, node: SimNode, message: Messag
 }
 
 /** A pre-vote changes neither term nor vote. */
-export function preVoteKeepsTerm(node: SimNode, role: string, term: Term, before: Term): void {
+export function preVoteKeepsTerm(node: SimNode, role: string, term: Term, previousTerm: Term): void {
   assertInvariant(
-    role !== 'pre-candidate' || term === before,
+    role !== 'pre-candidate' || term === previousTerm,
     'pre-vote-keeps-term',
-    () => `${node.id} went from term ${before} to ${term} as a pre-candidate`,
+    () => `${node.id} went from term ${previousTerm} to ${term} as a pre-candidate`,
   )
 }
 

@@ -1,4 +1,7 @@
-/** Invariants of logs: their content, and what a node may claim about its own log (Raft §5.3). */
+/**
+ * Invariants of logs: their content, and what a node may claim about its own log (Raft §5.3). A *promise* is a
+ * follower's response to an append, on which the leader relies.
+ */
 import type { Entry } from '../../../core/entry.ts'
 import type { Message } from '../../../core/messages.ts'
 import type { PersistRequest } from '../../../core/ready.ts'
@@ -12,11 +15,11 @@ import { assertInvariant } from '../violation.ts'
  */
 export function logMatching(ledger: Ledger, node: SimNode, entries: readonly Entry<number>[]): void {
   if (entries.length === 0) return
-  const before = node.disk.written.termAt(entries[0]!.base)
-  let prevTerm = typeof before === 'number' ? before : -1
+  const termAtBase = node.disk.written.termAt(entries[0]!.base)
+  let prevTerm = typeof termAtBase === 'number' ? termAtBase : -1
   for (const entry of entries) {
-    const known = ledger.known(entry.end, entry.term)
-    if (known === undefined) {
+    const recorded = ledger.findEntry(entry.end, entry.term)
+    if (recorded === undefined) {
       assertInvariant(
         entry.term >= prevTerm,
         'log-matching',
@@ -25,10 +28,10 @@ export function logMatching(ledger: Ledger, node: SimNode, entries: readonly Ent
       ledger.recordEntry(entry, prevTerm)
     } else {
       assertInvariant(
-        sameEntry(known.entry, entry) && known.prevTerm === prevTerm,
+        sameEntry(recorded.entry, entry) && recorded.prevTerm === prevTerm,
         'log-matching',
         () =>
-          `${node.id} has ${formatEntry(entry)} after term ${prevTerm}, elsewhere ${formatEntry(known.entry)}@${known.prevTerm}`,
+          `${node.id} has ${formatEntry(entry)} after term ${prevTerm}, elsewhere ${formatEntry(recorded.entry)}@${recorded.prevTerm}`,
       )
     }
     prevTerm = entry.term

@@ -9,9 +9,9 @@ import { isMember } from '../../../core/membership.ts'
 import type { Ledger } from '../ledger.ts'
 import type { SimNode } from '../sim-node.ts'
 import { assertInvariant } from '../violation.ts'
-import { hearsMajority } from './elections.ts'
+import { hasHeardFromMajority } from './elections.ts'
 
-/** A config entry results in the same configuration on every node. */
+/** Checks that a config entry results in the same configuration on every node. */
 export function configurationsAgree(ledger: Ledger, node: SimNode, confState: ConfState, end: Position): void {
   const { configs } = ledger
   for (let i = configs.length - 1; i >= 0; i--) {
@@ -19,9 +19,9 @@ export function configurationsAgree(ledger: Ledger, node: SimNode, confState: Co
     if (known.end < end) break
     if (known.end > end) continue
     assertInvariant(
-      showConf(known.confState) === showConf(confState),
+      formatConfState(known.confState) === formatConfState(confState),
       'configurations-agree',
-      () => `${node.id} is in ${showConf(confState)} at ${end}, others in ${showConf(known.confState)}`,
+      () => `${node.id} is in ${formatConfState(confState)} at ${end}, others in ${formatConfState(known.confState)}`,
     )
     return
   }
@@ -31,11 +31,11 @@ export function configurationsAgree(ledger: Ledger, node: SimNode, confState: Co
   configs.push({ end, confState })
 }
 
-/** Any majority of one configuration shares a voter with any majority of the next. */
+/** Checks that any majority of one configuration shares a voter with any majority of the next. */
 export function configurationsOverlap(node: SimNode, before: ConfState, after: ConfState): void {
   const joint = after.votersOutgoing.length > 0
   const wasJoint = before.votersOutgoing.length > 0
-  const detail = () => `${node.id} goes from ${showConf(before)} to ${showConf(after)}`
+  const detail = () => `${node.id} goes from ${formatConfState(before)} to ${formatConfState(after)}`
   assertInvariant(after.voters.length > 0, 'configurations-overlap', detail)
   if (joint && !wasJoint) {
     assertInvariant(sameIds(after.votersOutgoing, before.voters), 'configurations-overlap', detail)
@@ -49,7 +49,7 @@ export function configurationsOverlap(node: SimNode, before: ConfState, after: C
   }
 }
 
-/** A leader appends a change only when none is waiting to be applied (dissertation 4.1). */
+/** Checks that a leader appends a change only when none is waiting to be applied (dissertation 4.1). */
 export function oneChangeAtATime(node: SimNode, entries: readonly Entry<number>[]): void {
   for (const entry of entries) {
     if (entry.kind !== 'config' || !node.isLeader || entry.term !== node.term) continue
@@ -64,7 +64,7 @@ export function oneChangeAtATime(node: SimNode, entries: readonly Entry<number>[
   }
 }
 
-/** Voters are only removed while a majority of those that remain is known to be alive (NATS #7545). */
+/** Checks that voters are removed only while a majority of the remaining voters is known to be alive (NATS #7545). */
 export function removalKeepsLiveMajority(
   node: SimNode,
   before: ConfState,
@@ -75,14 +75,14 @@ export function removalKeepsLiveMajority(
   // A new member cannot have been heard from yet, so it counts as alive.
   const existingVoters = after.voters.filter((id) => isMember(before, id))
   assertInvariant(
-    hearsMajority(node, existingVoters, electionTicks) || existingVoters.length < after.voters.length,
+    hasHeardFromMajority(node, existingVoters, electionTicks) || existingVoters.length < after.voters.length,
     'removal-keeps-live-majority',
-    () => `${node.id} goes from ${showConf(before)} to ${showConf(after)} without a live majority`,
+    () => `${node.id} goes from ${formatConfState(before)} to ${formatConfState(after)} without a live majority`,
   )
 }
 
 /** Formats a configuration compactly: voters, outgoing voters, learners and `learnersNext`. */
-export function showConf(confState: ConfState): string {
+export function formatConfState(confState: ConfState): string {
   const { voters, votersOutgoing, learners, learnersNext, autoLeave } = confState
   return `(${voters})(${votersOutgoing})l(${learners})n(${learnersNext})${autoLeave ? 'auto' : ''}`
 }

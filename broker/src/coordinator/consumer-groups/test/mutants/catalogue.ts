@@ -1,4 +1,7 @@
-/** Mutants of the group coordinator, which the simulation must detect. */
+/**
+ * Mutants (deliberate bugs for mutation testing) of the group coordinator, which the simulation must detect. Each lists
+ * its name, the origin of the bug, the file to change, the text to find, and its replacement.
+ */
 import { type PlantedBug, plant } from 'raft-ts/testing'
 
 export type GroupMutant = PlantedBug<object>
@@ -65,7 +68,7 @@ export const GROUP_MUTANTS: readonly GroupMutant[] = [
     'ends-the-next-transaction',
     'Kafka, KAFKA-17754',
     'consumer-groups/staging.ts',
-    '    if (producerEpoch >= raisedEpoch) continue\n',
+    '    if (producerEpoch >= markerEpoch) continue\n',
     '',
   ),
   plant(

@@ -1,4 +1,7 @@
-/** Mutants of queues, which the simulation must detect. */
+/**
+ * Mutants (deliberate bugs) of the queue code, which the simulation must detect. Each has a name, the origin of the bug
+ * that it reproduces, a file, the source text to replace, and the replacement.
+ */
 import { type PlantedBug, plant } from 'raft-ts/testing'
 
 export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
@@ -76,7 +79,7 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
     'keeps-an-unresponsive-exclusive-worker',
     'rabbitmq-server#17317',
     'queues/job-locks.ts',
-    '      this.#waiting.demote(worker)\n',
+    '      this.#waitingWorkers.demote(worker)\n',
     '',
   ),
   plant(
@@ -90,7 +93,7 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
     'repeats-a-job-before-its-attempt-is-saved',
     'this project (job-transitions.ts)',
     'queues/job-transitions.ts',
-    '    tracked.isSaved = false\n',
+    '    tracked.isDeliveryCountSaved = false\n',
     '',
   ),
   plant(
@@ -119,16 +122,16 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
     'redis#9745',
     'queues/job-locks.ts',
     'isBound) this.#transitions.interrupt(taken, DISCONNECTED)',
-    'isBound) this.#open.ledgerOf(taken).extend(taken.job, Number.POSITIVE_INFINITY)',
+    'isBound) this.#openJobs.ledgerOf(taken).extend(taken.job, Number.POSITIVE_INFINITY)',
   ),
   plant(
     'begins-before-the-keys-are-known',
     'pulsar#23309',
     'queues/keyed-selection.ts',
-    'keyed.isRestored ? this.#first(partitions) : null',
-    'this.#first(partitions)',
+    'keyed.isRestored ? this.#findCandidate(partitions) : null',
+    'this.#findCandidate(partitions)',
   ),
-  plant('never-unblocks-a-key', 'pulsar#21199', 'queues/keyed-jobs.ts', '    else this.lanes.add(next)\n', ''),
+  plant('never-unblocks-a-key', 'pulsar#21199', 'queues/keyed-jobs.ts', '    else this.readyJobs.add(next)\n', ''),
   plant(
     'restores-keys-in-any-order',
     'this project (keyed-jobs.ts)',
@@ -140,7 +143,7 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
     'takes-back-a-job-whose-transaction-may-be-committed',
     'this project (staged-jobs.ts)',
     'queues/job-transitions.ts',
-    '    if (this.#postpone(taken, () => this.interrupt(taken, reason))) return\n',
+    '    if (this.#deferIfStaged(taken, () => this.interrupt(taken, reason))) return\n',
     '',
   ),
   plant(
@@ -161,7 +164,7 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
     'has-a-job-in-two-transactions',
     'this project (staged-jobs.ts)',
     'queues/staged-jobs.ts',
-    '    if (this.#stageOf.has(taken)) return stagedElsewhere(positionOf(taken))\n',
+    '    if (this.#transactionJobsByJob.has(taken)) return stagedElsewhereError(positionOf(taken))\n',
     '',
   ),
   plant(
@@ -175,7 +178,7 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
     'keeps-a-job-that-was-given-back-during-its-transaction',
     'redpanda#6423',
     'queues/job-outcomes.ts',
-    '      else if (postponed !== null) postponed()\n',
+    '      else if (postponedAction !== null) postponedAction()\n',
     '',
   ),
   plant(
@@ -196,7 +199,7 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
     'delivers-a-key-without-confirmation',
     'this project (keyed-selection.ts)',
     'queues/keyed-selection.ts',
-    '!this.#isConfirmed(first) || ',
+    '!this.#checkConfirmed(first) || ',
     '',
   ),
   plant(
@@ -280,7 +283,7 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
     'exceeds-the-rate-limit',
     'this project (job-assigner.ts)',
     'queues/job-assigner.ts',
-    '    this.#limiter?.spend(nowMs)\n',
+    '    this.#limiter?.recordDelivery(nowMs)\n',
     '',
   ),
   plant(
@@ -294,7 +297,7 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
     'forgets-a-removed-job-with-the-coordinator',
     'this project (job-ledger.ts)',
     'queues/job-ledger.ts',
-    '      for (const offset of this.#finishedEarlyByPage.get(page) ?? []) jobs.push(finishedEarly(offset))\n',
+    '      for (const offset of this.#finishedAheadByPage.get(page) ?? []) jobs.push(finishedAheadEntry(offset))\n',
     '',
   ),
 ]

@@ -1,4 +1,4 @@
-/** Runs in a child process with a mutant applied, and simulates seeds until one of them detects it. */
+/** Child process for mutation testing. Runs the queue simulation with one seed after another until the mutant fails. */
 import { huntThrown } from 'raft-ts/testing'
 import { QueueSimulation } from '../queue-simulation.ts'
 

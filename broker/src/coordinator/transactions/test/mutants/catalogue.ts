@@ -1,4 +1,7 @@
-/** The mutants that the transaction simulation must detect, in the coordinator, its host and the participants. */
+/**
+ * The mutants (deliberate bugs) that the transaction simulation must detect, in the coordinator, its host and the
+ * participants. Each has a name, the origin of the bug, the file to change, the text to find and its replacement.
+ */
 import { type PlantedBug, plant } from 'raft-ts/testing'
 
 const SHARD = 'transactions/transaction-shard.ts'
@@ -27,14 +30,14 @@ export const TRANSACTION_MUTANTS: readonly PlantedBug<object>[] = [
     'sends-markers-before-the-decision-is-committed',
     'this project (transaction-requests.ts)',
     COORDINATOR,
-    '      answer(response)\n      for (const marker of markers) this.#send(leader, marker)\n    })\n',
-    '      answer(response)\n    })\n    for (const marker of markers) this.#send(leader, marker)\n',
+    '      respond(response)\n      for (const marker of markers) this.#send(leader, marker)\n    })\n',
+    '      respond(response)\n    })\n    for (const marker of markers) this.#send(leader, marker)\n',
   ),
   plant(
     'commits-despite-an-unconfirmed-commit',
     'this project (decisions.ts)',
     DECISIONS,
-    '    if (producer.mustWaitFor(participants)) return concurrent(transaction)\n',
+    '    if (producer.mustWaitFor(participants)) return concurrentTransactionsError(transaction)\n',
     '',
   ),
   plant(
@@ -62,7 +65,7 @@ export const TRANSACTION_MUTANTS: readonly PlantedBug<object>[] = [
     'never-asks-about-open-transactions',
     'KAFKA-14402',
     PARTICIPANT,
-    '      if (isDue) this.#ask(producerId, open)\n',
+    '      if (isDue) this.#queryOutcome(producerId, open)\n',
     '',
   ),
   plant(
@@ -83,14 +86,14 @@ export const TRANSACTION_MUTANTS: readonly PlantedBug<object>[] = [
     'reports-abort-as-a-stale-leader',
     'this project (transaction-shard.ts)',
     SHARD,
-    "'abort', participant, [this.#table.unchanged(producerId)]",
+    "'abort', participant, [this.#table.currentStateRecord(producerId)]",
     "'abort', participant, []",
   ),
   plant(
     'rejects-an-end-as-a-stale-leader',
     'this project (transaction-shard.ts)',
     SHARD,
-    'records: [this.#table.unchanged(transaction.producerId)]',
+    'records: [this.#table.currentStateRecord(transaction.producerId)]',
     'records: []',
   ),
   plant(
@@ -111,8 +114,8 @@ export const TRANSACTION_MUTANTS: readonly PlantedBug<object>[] = [
     'answers-before-the-commit',
     'redpanda#3616',
     COORDINATOR,
-    '    this.#park(leader, () => {\n      answer(response)\n',
-    '    answer(response)\n    this.#park(leader, () => {\n',
+    '    this.#respondWhenCommitted(leader, () => {\n      respond(response)\n',
+    '    respond(response)\n    this.#respondWhenCommitted(leader, () => {\n',
   ),
   plant(
     'forgets-markers-when-the-leader-changes',
@@ -125,7 +128,7 @@ export const TRANSACTION_MUTANTS: readonly PlantedBug<object>[] = [
     'forgets-unconfirmed-commits-in-a-failover',
     'redpanda#6018',
     SHARD,
-    '      producer.expect(value.commits)\n',
+    '      producer.expectConfirmations(value.commits)\n',
     '',
   ),
   plant(
@@ -160,7 +163,7 @@ export const TRANSACTION_MUTANTS: readonly PlantedBug<object>[] = [
     'joins-despite-an-unconfirmed-commit',
     'this project (joining.ts)',
     JOINING,
-    'return producer.mustWaitFor(joined) ? concurrent(producer.transaction) : null',
+    'return producer.mustWaitFor(joined) ? concurrentTransactionsError(producer.transaction) : null',
     'return null',
   ),
   plant(

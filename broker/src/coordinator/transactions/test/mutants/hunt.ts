@@ -1,4 +1,7 @@
-/** Runs in a child process with a mutant applied, and simulates seeds until one of them detects it. */
+/**
+ * The child process of a mutation test, which runs with one mutant (a deliberate bug) applied. `huntThrown` runs the
+ * simulation with one seed after another until a run throws, which means that the mutant was detected.
+ */
 import { huntThrown } from 'raft-ts/testing'
 import { TransactionSimulation } from '../transaction-simulation.ts'
 

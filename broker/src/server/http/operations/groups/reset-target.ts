@@ -2,7 +2,7 @@
 
 import type { ResetTarget } from '../../../../service/groups/offset-resets.ts'
 import { invalidField } from '../../../../service/invalid-field.ts'
-import { readTime } from '../records/read-position.ts'
+import { parseTime } from '../records/read-position.ts'
 
 const GROUP_PREFIX = 'group:'
 
@@ -17,6 +17,6 @@ export function readResetTarget(text: string): ResetTarget {
   }
   return {
     kind: 'timestamp',
-    timestampMs: readTime('to', text, 'an offset, earliest, latest, +N, -N, group:NAME, or '),
+    timestampMs: parseTime('to', text, 'an offset, earliest, latest, +N, -N, group:NAME, or '),
   }
 }

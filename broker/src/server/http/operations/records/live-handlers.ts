@@ -1,4 +1,4 @@
-/** Follows a topic and streams its records as server-sent events, at the pace of the client. */
+/** Streams a live view of a topic's new records as server-sent events. If there are too many, it sends a sample. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { asStratalogError } from '@stratalog/proto'
 import type { RecordsOperations } from '@stratalog/proto/http-api'
@@ -8,15 +8,16 @@ import { assertAuthorized, whileAuthorized } from '../../../../service/request-c
 import type { EventStream } from '../../event-stream.ts'
 import type { Handlers } from '../../handlers.ts'
 import type { HttpCall } from '../../http-call.ts'
-import { foundAsJson } from './record-json.ts'
+import { matchAsJson } from './record-json.ts'
 
+/** How often to check whether the previous event has been sent. The next event waits for that (backpressure). */
 const UNSENT_POLL_INTERVAL_MS = 100
 
 export function liveHandlers(fetch: Pick<FetchApi, 'follow'>): Pick<Handlers<RecordsOperations>, 'followRecords'> {
   return {
     followRecords: async (call, { topic, filter }) => {
       const live = await whileAuthorized(call, fetch.follow(call, topic, filter))
-      const events = call.openEvents()
+      const events = call.openEventStream()
       whileAuthorized(call, send(call, live, events)).catch((error: unknown) => events.fail(asStratalogError(error)))
       return null
     },
@@ -26,7 +27,7 @@ export function liveHandlers(fetch: Pick<FetchApi, 'follow'>): Pick<Handlers<Rec
 async function send(call: HttpCall, live: LiveRecords, events: EventStream): Promise<void> {
   for await (const { records, committedCount, share } of live.events()) {
     assertAuthorized(call)
-    events.send('records', { records: records.map(foundAsJson), committedCount, share })
+    events.send('records', { records: records.map(matchAsJson), committedCount, share })
     while (events.unsentBytes > 0 && !call.signal.aborted) await pause(UNSENT_POLL_INTERVAL_MS)
   }
 }

@@ -7,10 +7,10 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { type JsonMember, jsonItems, jsonMembers, nearestName } from '@stratalog/proto'
 import { invalidField } from '../../../../service/invalid-field.ts'
-import type { PlainRecord, PlainRecords } from '../../../../service/plain-records/record-types.ts'
+import type { PlainProduceRequest, PlainRecord } from '../../../../service/plain-records/record-types.ts'
 import { parseJson } from '../../http-call.ts'
 
-type NewRecords = Pick<PlainRecords, 'acks' | 'records'>
+type NewRecords = Pick<PlainProduceRequest, 'acks' | 'records'>
 
 /** Raw text of each field, by name. */
 type Fields = ReadonlyMap<string, string>
@@ -25,7 +25,7 @@ const HEADER_FIELDS = ['key', 'value', 'valueBase64']
 const PARTITION_MAX = 2 ** 31 - 1
 const LONE_SURROGATE = /\p{Surrogate}/u
 
-/** Errors: INVALID_REQUEST, which names the field. */
+/** Parses the body of a write request. Errors: INVALID_REQUEST, which names the invalid field. */
 export async function readNewRecords(text: string): Promise<NewRecords> {
   // Validate first, because the raw-text functions require valid JSON.
   parseJson(text)
@@ -34,26 +34,28 @@ export async function readNewRecords(text: string): Promise<NewRecords> {
   if (acks !== '"all"' && acks !== '"leader"') throw invalidField('acks', 'acks is neither "all" nor "leader"')
   const items = itemsOf(fields.get('records') ?? '', 'records')
   if (items.length > NEW_RECORDS_MAX) {
-    const message = `records has ${items.length} items; the limit is ${NEW_RECORDS_MAX} a request`
+    const message = `records has ${items.length} items; the limit is ${NEW_RECORDS_MAX} per request`
     throw invalidField('records', message)
   }
   const records: PlainRecord[] = []
   for (const item of items) {
-    records.push(newRecord(item, `records.${records.length}`))
+    records.push(parseRecord(item, `records.${records.length}`))
     if (records.length % RECORDS_PER_TURN === 0) await nextTurn()
   }
   return { acks: acks === '"all"' ? 'all' : 'leader', records }
 }
 
 /**
- * Parses a record that may have been exported from a topic, including its original position. Errors: INVALID_REQUEST.
+ * Parses one record. It may have been exported from a topic, so the fields of its original position are allowed.
+ * Errors: INVALID_REQUEST.
+ * @param location the record's JSON path, for error messages.
  * @param text valid JSON.
  */
 export function readExportedRecord(text: string, location: string): PlainRecord {
-  return newRecord(text, location, EXPORTED_RECORD_FIELDS)
+  return parseRecord(text, location, EXPORTED_RECORD_FIELDS)
 }
 
-function newRecord(text: string, location: string, knownFields: readonly string[] = RECORD_FIELDS): PlainRecord {
+function parseRecord(text: string, location: string, knownFields: readonly string[] = RECORD_FIELDS): PlainRecord {
   const fields = fieldsOf(text, location, knownFields)
   if (!fields.has('value') && !fields.has('valueBase64')) {
     throw invalidField(
@@ -78,14 +80,14 @@ function headerReader(recordLocation: string): (text: string, index: number) => 
     const location = `${recordLocation}.headers.${index}`
     const fields = fieldsOf(text, location, HEADER_FIELDS)
     const key = fields.get('key') ?? ''
-    if (!key.startsWith('"')) throw invalidField(`${location}.key`, `${location}.key must be a text`)
+    if (!key.startsWith('"')) throw invalidField(`${location}.key`, `${location}.key must be a string`)
     return { key: parseJsonString(key, `${location}.key`), value: bytesOf(fields, 'value', location) }
   }
 }
 
 /**
- * Returns the bytes of a string, or the raw text of other JSON; null if the field is null or absent. `<name>Base64`
- * carries binary data.
+ * Returns a field's value as bytes: the content of a JSON string, or the raw text of any other JSON value. Returns null
+ * if the field is null or absent. Binary data is given in the field `<name>Base64` instead.
  */
 function bytesOf(fields: Fields, name: string, recordLocation: string): Buffer | null {
   const text = fields.get(name)
@@ -95,13 +97,13 @@ function bytesOf(fields: Fields, name: string, recordLocation: string): Buffer |
     throw invalidField(location, `${recordLocation} has both ${name} and ${name}Base64; write one of them`)
   }
   if (base64 !== undefined)
-    return decodedBase64(base64.startsWith('"') ? parseJsonString(base64, location) : '?', `${location}Base64`)
+    return decodeBase64(base64.startsWith('"') ? parseJsonString(base64, location) : '?', `${location}Base64`)
   if (text === undefined || text === 'null') return null
   return Buffer.from(text.startsWith('"') ? parseJsonString(text, location) : text)
 }
 
 /** Errors: INVALID_REQUEST. */
-export function decodedBase64(encoded: string, location: string): Buffer {
+export function decodeBase64(encoded: string, location: string): Buffer {
   const bytes = Buffer.from(encoded, 'base64')
   if (bytes.toString('base64') === encoded) return bytes
   throw invalidField(location, `${location} is not base64 with its padding, such as "aGk="`)

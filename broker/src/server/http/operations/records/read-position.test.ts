@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { readTime } from './read-position.ts'
+import { parseTime } from './read-position.ts'
 
 test('every form of RFC 3339 is accepted, and truncated to milliseconds', () => {
   for (const [text, expected] of [
@@ -14,7 +14,7 @@ test('every form of RFC 3339 is accepted, and truncated to milliseconds', () => 
     ['2026-01-14T03:07Z', '2026-01-14T03:07:00.000Z'],
     ['2026-01-14', '2026-01-14T00:00:00.000Z'],
   ] as const) {
-    assert.equal(new Date(readTime('from', text)).toISOString(), expected, text)
+    assert.equal(new Date(parseTime('from', text)).toISOString(), expected, text)
   }
 })
 
@@ -28,6 +28,6 @@ test('a time without a zone, or one that does not exist, is rejected', () => {
     '2026-02-30T00:00:00Z',
     '',
   ]) {
-    assert.throws(() => readTime('from', text), { code: 'INVALID_REQUEST', metadata: { field: 'from' } }, text)
+    assert.throws(() => parseTime('from', text), { code: 'INVALID_REQUEST', metadata: { field: 'from' } }, text)
   }
 })

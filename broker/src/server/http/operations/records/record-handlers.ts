@@ -1,4 +1,7 @@
-/** Handlers for a single record: its contents, storage details and readers, and its value as a download. */
+/**
+ * HTTP handlers for a single record. One returns its contents, its storage details and the groups that read its
+ * partition. The other returns its value as a download.
+ */
 import { StratalogError } from '@stratalog/proto'
 import type { RecordsOperations } from '@stratalog/proto/http-api'
 import type { FetchApi } from '../../../../service/fetch/fetch-api.ts'
@@ -6,8 +9,9 @@ import type { GroupApi } from '../../../../service/groups/group-api.ts'
 import { decodeRecords } from '../../../../service/plain-records/record-messages.ts'
 import { apiErrorOf } from '../../error-response.ts'
 import type { Handlers } from '../../handlers.ts'
-import { foundAsJson } from './record-json.ts'
+import { matchAsJson } from './record-json.ts'
 
+/** An empty topic id, which skips the id check. */
 const ANY_TOPIC_ID = new Uint8Array()
 
 export function singleRecordHandlers(
@@ -19,7 +23,7 @@ export function singleRecordHandlers(
       const { record, valueBytes, ...storageDetails } = await fetch.describeRecord(call, topic, partition, offset)
       const { readers, problems } = await groups.readersOf(call, topic, partition)
       return {
-        record: foundAsJson({ partition, record, valueBytes }),
+        record: matchAsJson({ partition, record, valueBytes }),
         ...storageDetails,
         groups: readers.map(({ groupId, committedOffset }) => {
           return { group: groupId, committedOffset, hasRead: committedOffset > offset }

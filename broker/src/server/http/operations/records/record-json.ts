@@ -24,12 +24,12 @@ export function recordAsJson(partition: number, record: LogRecord): JsonRecord {
   }
 }
 
-/** Converts a search result, in which a long value is truncated. */
-export function foundAsJson({ partition, record, valueBytes }: FoundInPartition): JsonRecord {
+/** Converts a search result to JSON. If its value was truncated, `valueBytes` is the full size. */
+export function matchAsJson({ partition, record, valueBytes }: FoundInPartition): JsonRecord {
   return { ...recordAsJson(partition, record), ...(valueBytes === null ? {} : { valueBytes }) }
 }
 
-export function writtenRecord({ partition, offset, timestampMs, durability, error }: RecordResult): WrittenRecord {
+export function writeResultAsJson({ partition, offset, timestampMs, durability, error }: RecordResult): WrittenRecord {
   if (error !== null) return { partition, error: apiErrorOf(error) }
   return { partition, offset, timestamp: timestampMs, ...(durability === null ? {} : { durability }) }
 }

@@ -7,8 +7,14 @@ import { assertAuthorized, whileAuthorized } from '../../../../service/request-c
 import type { Handlers } from '../../handlers.ts'
 import type { HttpCall } from '../../http-call.ts'
 import { recordAsJson } from './record-json.ts'
-import { TailEvents, TailLines, type TailOutput, type TailPart, TailSocket } from './tail-outputs.ts'
-import { positionWriter, readTailPositions, tailPositionsText } from './tail-positions.ts'
+import {
+  JsonLinesTailOutput,
+  SseTailOutput,
+  type TailOutput,
+  type TailPart,
+  WebSocketTailOutput,
+} from './tail-outputs.ts'
+import { createPositionFormatter, readTailPositions, tailPositionsText } from './tail-positions.ts'
 
 /** Sent by browsers when they reconnect. */
 const LAST_EVENT_ID = 'last-event-id'
@@ -28,7 +34,7 @@ export function tailHandlers(
     readLines: async (call, { topic, filter, from, follow }) => {
       const start = readTailPositions('from', from)
       const tail = await whileAuthorized(call, fetch.tail(call, { topic, filter, from: start, isEndless: follow }))
-      void send(call, tail, new TailLines(call.openLines()))
+      void send(call, tail, new JsonLinesTailOutput(call.openNdjsonStream()))
       return null
     },
   }
@@ -36,10 +42,10 @@ export function tailHandlers(
 
 /** Opens a WebSocket if the client requested one, or else an event stream. Returns null if the handshake is invalid. */
 function openOutput(call: HttpCall, tail: RecordTail): TailOutput | null {
-  if (call.openWebSocket === null) return new TailEvents(call.openEvents(), tailPositionsText(tail.positions))
+  if (call.openWebSocket === null) return new SseTailOutput(call.openEventStream(), tailPositionsText(tail.positions))
   const socket = call.openWebSocket()
   if (socket === null) return null
-  const output = new TailSocket(socket, call.unsent)
+  const output = new WebSocketTailOutput(socket, call.unsent)
   call.onEnd(() => output.end(null))
   return output
 }
@@ -61,9 +67,10 @@ async function sendPieces(call: HttpCall, tail: RecordTail, output: TailOutput):
   }
 }
 
+/** Converts one item of the tail, either records or a gap of deleted records, to the form that the outputs send. */
 function partOf(piece: TailPiece, { positions }: RecordTail): TailPart {
   const { partition, nextOffset } = piece
-  const positionAt = positionWriter(positions, partition)
+  const positionAt = createPositionFormatter(positions, partition)
   if (piece.kind === 'gap')
     return { records: [], gap: { partition, offset: piece.offset, nextOffset }, nextOffset, positionAt }
   const records = piece.records.map((record) => recordAsJson(partition, record))

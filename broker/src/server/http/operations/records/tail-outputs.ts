@@ -12,7 +12,7 @@ export interface TailPart {
   readonly records: readonly JsonRecord[]
   readonly gap: Gap | null
   readonly nextOffset: number
-  /** Returns the position of the whole tail once this partition has reached `nextOffset`. */
+  /** Returns the resume token for all partitions of the tail, given that this partition has reached `nextOffset`. */
   readonly positionAt: (nextOffset: number) => string
 }
 
@@ -25,7 +25,7 @@ export interface TailOutput {
   end(error: StratalogError | null): void
 }
 
-export class TailEvents implements TailOutput {
+export class SseTailOutput implements TailOutput {
   readonly #events: EventStream
 
   /** @param position the start position, from which a client resumes if it disconnects before the first record. */
@@ -55,7 +55,7 @@ export class TailEvents implements TailOutput {
   }
 }
 
-export class TailLines implements TailOutput {
+export class JsonLinesTailOutput implements TailOutput {
   readonly #lines: StreamingResponse
 
   constructor(lines: StreamingResponse) {
@@ -85,7 +85,7 @@ const GOING_AWAY = 1001
 const UNSUPPORTED_DATA = 1003
 const INTERNAL_ERROR = 1011
 
-export class TailSocket implements TailOutput {
+export class WebSocketTailOutput implements TailOutput {
   readonly #socket: WebSocket
   readonly #unsent: UnsentBytes
 
@@ -120,7 +120,7 @@ export class TailSocket implements TailOutput {
       length += text.length
       flushed = new Promise((resolve) => this.#socket.send(text, () => resolve()))
     }
-    if (flushed !== null) await this.#unsent.holdDuring(length, flushed)
+    if (flushed !== null) await this.#unsent.chargeUntil(length, flushed)
   }
 
   end(error: StratalogError | null): void {

@@ -1,14 +1,17 @@
 /**
  * Parses and formats the position of a multi-partition reader, such as `0@17,1@earliest,2@2026-01-14T03:07:00.000Z`.
- * Pure.
+ * All functions are pure.
  */
 import { invalidField } from '../../../../service/invalid-field.ts'
 import type { TailPosition, TailRequest } from '../../../../service/record-search/record-tail.ts'
-import { readPosition } from './read-position.ts'
+import { parsePosition } from './read-position.ts'
 
-/** Parses a list of `partition@position` entries, or a single position for all partitions. Errors: INVALID_REQUEST. */
+/**
+ * Parses a list of `partition@position` entries, or a single position for all partitions. Errors: INVALID_REQUEST.
+ * @param name the name of the request field, for error messages.
+ */
 export function readTailPositions(name: string, text: string): TailRequest['from'] {
-  if (!text.includes('@')) return readPosition(name, text)
+  if (!text.includes('@')) return parsePosition(name, text)
   const positions = new Map<number, TailPosition>()
   for (const entry of text.split(',')) {
     const [, partition, position] = /^(\d{1,10})@(.+)$/.exec(entry) ?? []
@@ -19,7 +22,7 @@ export function readTailPositions(name: string, text: string): TailRequest['from
       )
     }
     if (positions.has(Number(partition))) throw invalidField(name, `${name} has partition ${partition} twice`)
-    positions.set(Number(partition), readPosition(name, position))
+    positions.set(Number(partition), parsePosition(name, position))
   }
   return positions
 }
@@ -29,9 +32,9 @@ export function tailPositionsText(positions: ReadonlyMap<number, TailPosition>):
 }
 
 /**
- * @returns a function that formats the position for an offset of one partition, with the other partitions unchanged.
+ * Returns a function that formats `positions`, with the position of `partition` replaced by the function's argument.
  */
-export function positionWriter(
+export function createPositionFormatter(
   positions: ReadonlyMap<number, TailPosition>,
   partition: number,
 ): (nextOffset: number) => string {

@@ -29,7 +29,10 @@ function hasTrace(headers: Readonly<NonNullable<PlainRecord['headers']>>): boole
 }
 
 /** Adds the request's trace context to each record that does not have one. */
-export function withTrace(records: readonly PlainRecord[], headers: IncomingHttpHeaders): readonly PlainRecord[] {
+export function withTraceContext(
+  records: readonly PlainRecord[],
+  headers: IncomingHttpHeaders,
+): readonly PlainRecord[] {
   const trace = traceHeaders(headers)
   if (trace.length === 0) return records
   return records.map((record) => {

@@ -13,8 +13,8 @@ import { whileAuthorized } from '../../../../service/request-context.ts'
 import { apiErrorOf, errorHeaders, httpStatusOf } from '../../error-response.ts'
 import type { Handlers } from '../../handlers.ts'
 import { readNewRecords } from './new-records.ts'
-import { writtenRecord } from './record-json.ts'
-import { withTrace } from './trace-headers.ts'
+import { writeResultAsJson } from './record-json.ts'
+import { withTraceContext } from './trace-headers.ts'
 import { writeLines } from './write-lines.ts'
 import { writeValue } from './write-value.ts'
 
@@ -24,9 +24,9 @@ export function writingHandlers(
   return {
     writeRecords: async (call, { topic }) => {
       const request = await readNewRecords(await whileAuthorized(call, call.readText()))
-      const traced = { ...request, records: withTrace(request.records, call.request.headers) }
+      const traced = { ...request, records: withTraceContext(request.records, call.request.headers) }
       const results = await produce.appendRecords(call, { topic, partition: null, timeoutMs: 0, ...traced })
-      const records = results.map(writtenRecord)
+      const records = results.map(writeResultAsJson)
       const error = errorOf(results)
       if (error === null) return { records }
       const isPartial = results.some((result) => result.error === null)

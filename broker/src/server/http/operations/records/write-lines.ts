@@ -16,8 +16,8 @@ import { assertAuthorized, whileAuthorized } from '../../../../service/request-c
 import { apiErrorOf, errorHeaders, httpStatusOf } from '../../error-response.ts'
 import { type HttpCall, parseJson } from '../../http-call.ts'
 import { readExportedRecord } from './new-records.ts'
-import { writtenRecord } from './record-json.ts'
-import { withTrace } from './trace-headers.ts'
+import { writeResultAsJson } from './record-json.ts'
+import { withTraceContext } from './trace-headers.ts'
 
 const BATCH_LINES_MAX = 1_000
 const BATCH_BYTES_MAX = 1024 * 1024
@@ -31,14 +31,14 @@ interface Line {
   readonly bytes: Buffer
 }
 
-/** @returns null if an error response was sent. */
+/** Writes the body's lines to `topic`. Returns the response body, or null if an error response was already sent. */
 export async function writeLines(
   produce: Pick<ProduceApi, 'appendRecords'>,
   call: HttpCall,
   topic: string,
 ): Promise<LinesAnswer | null> {
-  const write: Write = (records) => {
-    const traced = withTrace(records, call.request.headers)
+  const write: WriteRecords = (records) => {
+    const traced = withTraceContext(records, call.request.headers)
     return produce.appendRecords(call, { topic, partition: null, acks: 'all', timeoutMs: 0, records: traced })
   }
   let writtenCount = 0
@@ -65,19 +65,19 @@ export async function writeLines(
   }
 }
 
-/** @param results outcomes of the lines from `nextLine` on. */
+/** Sends the error response. `results` are the outcomes of the lines from `nextLine` on. */
 function sendFailure(call: HttpCall, error: StratalogError, nextLine: number, results: readonly RecordResult[]): null {
   const hasWritten = results.some((result) => result.error === null)
-  const records = hasWritten ? { records: results.map(writtenRecord) } : {}
+  const records = hasWritten ? { records: results.map(writeResultAsJson) } : {}
   const failure: LinesFailure = { error: apiErrorOf(error), nextLine, ...records }
   call.sendJson(httpStatusOf(error, hasWritten || nextLine > 1), failure, errorHeaders(error))
   return null
 }
 
-type Write = (records: readonly PlainRecord[]) => Promise<readonly RecordResult[]>
+type WriteRecords = (records: readonly PlainRecord[]) => Promise<readonly RecordResult[]>
 
 /** Appends records. An oversized batch is split in halves, stopping at the first record that is too large by itself. */
-async function append(write: Write, records: readonly PlainRecord[]): Promise<readonly RecordResult[]> {
+async function append(write: WriteRecords, records: readonly PlainRecord[]): Promise<readonly RecordResult[]> {
   const results = [...(await write(records))]
   const tooLargeIndexes = results.flatMap(({ error }, position) =>
     error?.code === 'MESSAGE_TOO_LARGE' ? position : [],

@@ -1,4 +1,4 @@
-/** Writes a request body as one record, for files and for senders with a fixed format, such as webhooks. */
+/** Writes an HTTP request body as one record. This suits file uploads, and senders such as webhooks. */
 import type { IncomingMessage } from 'node:http'
 import type { WriteValueParameters, WrittenRecord } from '@stratalog/proto/http-api'
 import { invalidField } from '../../../../service/invalid-field.ts'
@@ -6,14 +6,14 @@ import type { PlainRecord } from '../../../../service/plain-records/record-types
 import type { ProduceApi } from '../../../../service/produce/produce-api.ts'
 import { whileAuthorized } from '../../../../service/request-context.ts'
 import type { HttpCall } from '../../http-call.ts'
-import { decodedBase64 } from './new-records.ts'
-import { writtenRecord } from './record-json.ts'
-import { withTrace } from './trace-headers.ts'
+import { decodeBase64 } from './new-records.ts'
+import { writeResultAsJson } from './record-json.ts'
+import { withTraceContext } from './trace-headers.ts'
 
 /** Headers with credentials, which are never copied into a record. */
 const SECRET_HEADERS = new Set(['authorization', 'cookie'])
 /** Substituted for bytes that are not valid UTF-8. */
-const REPLACEMENT = '\ufffd'
+const REPLACEMENT_CHARACTER = '\ufffd'
 
 /** Errors: INVALID_REQUEST, and any error from appending the record. */
 export async function writeValue(
@@ -31,24 +31,24 @@ export async function writeValue(
     ...(timestamp === undefined ? {} : { timestampMs: timestamp }),
     value: await whileAuthorized(call, call.readBody(keepsEncoding ? 'encoded' : 'decoded')),
   }
-  const records = withTrace([record], call.request.headers)
+  const records = withTraceContext([record], call.request.headers)
   const request = { topic, partition: null, acks: 'all', timeoutMs: 0, records } as const
   const [result] = await produce.appendRecords(call, request)
   if (result!.error !== null) throw result!.error
-  return writtenRecord(result!)
+  return writeResultAsJson(result!)
 }
 
 function keyOf({ key, keyBase64 }: Readonly<WriteValueParameters>): Buffer | null {
   if (key !== undefined && keyBase64 !== undefined) {
     throw invalidField('key', 'the record has both key and keyBase64; give one of them')
   }
-  if (keyBase64 !== undefined) return decodedBase64(keyBase64, 'keyBase64')
-  if (key?.includes(REPLACEMENT)) throw invalidField('key', 'key is not UTF-8; give its bytes as keyBase64')
+  if (keyBase64 !== undefined) return decodeBase64(keyBase64, 'keyBase64')
+  if (key?.includes(REPLACEMENT_CHARACTER)) throw invalidField('key', 'key is not UTF-8; give its bytes as keyBase64')
   return key === undefined ? null : Buffer.from(key)
 }
 
 /**
- * Copies request headers to record headers. A missing header is skipped, and a repeated one is copied each time.
+ * Copies request headers to record headers. A missing header is skipped, and a repeated one keeps all its values.
  * @param names the comma-separated names to copy, spelled as the record should have them.
  */
 function headersOf({ rawHeaders }: IncomingMessage, names: string): NonNullable<PlainRecord['headers']> {

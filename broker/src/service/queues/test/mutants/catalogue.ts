@@ -1,9 +1,9 @@
-/** Mutants of the delayed jobs, which the simulation must catch. */
+/** Mutants (deliberate bugs) of the code for delayed jobs, which the simulation must catch. */
 import { type PlantedBug, plant } from 'raft-ts/testing'
 
 // The origins of the bugs that the mutants reproduce.
-const OWN = 'this project'
-const RELEASED = 'release 0.2.0'
+const FROM_THIS_PROJECT = 'this project'
+const FROM_RELEASE_0_2_0 = 'release 0.2.0'
 // The files that are mutated.
 const BINDING = 'queues/delayed-job-binding.ts'
 const INTAKE = 'queues/delayed-job-intake.ts'
@@ -14,7 +14,7 @@ const TABLE = 'queues/delayed-job-table.ts'
 export const DELAYED_MUTANTS: readonly PlantedBug<object>[] = [
   plant(
     'takes-a-full-queue-for-an-answer-after-silence',
-    OWN,
+    FROM_THIS_PROJECT,
     SENDER,
     "        if (error.code !== 'QUEUE_FULL') mayBeWritten = true\n",
     '',
@@ -33,18 +33,30 @@ export const DELAYED_MUTANTS: readonly PlantedBug<object>[] = [
     '      if (!wasRecovered) await this.#sender.recover()\n',
     '',
   ),
-  plant('puts-jobs-again-whose-removal-is-not-written', OWN, TABLE, 'unsavedNames.has(nameOf(job)) || ', ''),
+  plant(
+    'puts-jobs-again-whose-removal-is-not-written',
+    FROM_THIS_PROJECT,
+    TABLE,
+    'unsavedKeys.has(keyOf(job)) || ',
+    '',
+  ),
   plant(
     'passes-jobs-that-come-due-before-the-next-one',
     'bullmq#1658',
     TABLE,
-    '      if (firstDueMs <= this.#scannedUntilMs) this.#restartScan()\n',
+    '      if (earliestDueMs <= this.#scannedUntilMs) this.#restartScan()\n',
     '',
   ),
-  plant('puts-a-job-again-that-has-its-id', OWN, PLAN, 'value.isPut ? dueMs > this.#nowMs :', 'value.isPut ? false :'),
+  plant(
+    'puts-a-job-again-that-has-its-id',
+    FROM_THIS_PROJECT,
+    PLAN,
+    'value.isPut ? dueMs > this.#nowMs :',
+    'value.isPut ? false :',
+  ),
   plant(
     'keeps-what-was-replaced',
-    OWN,
+    FROM_THIS_PROJECT,
     PLAN,
     '[...this.#changed.keys()].flatMap',
     '[...this.#changed.keys()].slice(1).flatMap',
@@ -56,28 +68,46 @@ export const DELAYED_MUTANTS: readonly PlantedBug<object>[] = [
     'if (dueMs !== null) return { ...job, dueMs, value }',
     'if (dueMs !== null && dueMs < 0) return { ...job, dueMs, value }',
   ),
-  plant('orders-jobs-by-id', RELEASED, INTAKE, '        ...(storesSequences && { sequence: sequence + index }),\n', ''),
-  plant('generates-unordered-ids', RELEASED, INTAKE, 'generatedId(sequence + index,', 'generatedId(sequence - index,'),
-  plant('ignores-the-request-id', RELEASED, INTAKE, "requestId === '' || isDeduplicated", 'true'),
-  plant('stores-jobs-for-a-replaced-topic', OWN, INTAKE, '    await topics.tryCatchUp()\n', ''),
-  plant('keeps-the-jobs-of-a-deleted-topic', RELEASED, BINDING, 'isReliable && marker.topicId !== topicId', 'false'),
+  plant(
+    'orders-jobs-by-id',
+    FROM_RELEASE_0_2_0,
+    INTAKE,
+    '        ...(storesSequences && { sequence: sequence + index }),\n',
+    '',
+  ),
+  plant(
+    'generates-unordered-ids',
+    FROM_RELEASE_0_2_0,
+    INTAKE,
+    'generateJobId(sequence + index,',
+    'generateJobId(sequence - index,',
+  ),
+  plant('ignores-the-request-id', FROM_RELEASE_0_2_0, INTAKE, "requestId === '' || isDeduplicated", 'true'),
+  plant('stores-jobs-for-a-replaced-topic', FROM_THIS_PROJECT, INTAKE, '    await topics.tryCatchUp()\n', ''),
+  plant(
+    'keeps-the-jobs-of-a-deleted-topic',
+    FROM_RELEASE_0_2_0,
+    BINDING,
+    'isMarkerReliable && marker.topicId !== topicId',
+    'false',
+  ),
   plant(
     'runs-a-schedule-at-each-declaration',
-    RELEASED,
+    FROM_RELEASE_0_2_0,
     PLAN,
     'redeclaredRunMs(former, job, isRelative, this.#nowMs)',
     'job.dueMs',
   ),
   plant(
     'replaces-a-schedule-with-a-plain-job',
-    RELEASED,
+    FROM_RELEASE_0_2_0,
     PLAN,
     'this.set(usesPlainId ? job :',
     'this.set(true ? job :',
   ),
   plant(
     'acknowledges-a-job-before-it-is-in-the-queue',
-    OWN,
+    FROM_THIS_PROJECT,
     INTAKE,
     'table.whenRemoved(overdue,',
     'table.whenRemoved([],',

@@ -1,4 +1,4 @@
-/** Runs in a child process with one mutant applied, and simulates seeds until one detects it. */
+/** Runs in a child process with one mutant applied, and simulates seeds until the simulation throws. */
 import { huntThrown } from 'raft-ts/testing'
 import { simulateDelayed } from '../delayed-simulation.ts'
 

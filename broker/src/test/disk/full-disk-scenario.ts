@@ -1,4 +1,7 @@
-/** A broker's guarantees on any full disk: writes are rejected, everything else continues, and space can be freed. */
+/**
+ * A shared test scenario for a broker whose disk is full. It checks that writes are rejected, that everything else
+ * continues to work, and that space can be freed.
+ */
 import assert from 'node:assert/strict'
 import { AdminService, MetadataService, ProduceService } from '@stratalog/proto'
 import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
@@ -15,20 +18,20 @@ const CONFIGS = { 'segment.bytes': String(2 * MEBIBYTE) }
  */
 export async function runFullDiskScenario(broker: TestBroker, diskBytes: number): Promise<void> {
   const scenario = new Scenario(broker, diskBytes)
-  await scenario.create('kept')
+  await scenario.createTopic('kept')
   for (let count = 0; count < 3; count++) await scenario.write('kept')
   for (const freeSpace of [deleteRecords, lowerRetention, deleteTopic]) {
-    await scenario.create('large')
+    await scenario.createTopic('large')
     const end = await scenario.fill('large')
     await scenario.assertUsableWhileFull(`made-before-${freeSpace.name}`)
     await freeSpace(scenario.client, end)
-    await waitFor(async () => (await scenario.write('kept')) === null, `room after ${freeSpace.name}`)
+    await waitFor(async () => (await scenario.write('kept')) === null, `free space after ${freeSpace.name}`)
     if (freeSpace !== deleteTopic) await deleteTopic(scenario.client)
   }
   scenario.client[Symbol.dispose]()
   await broker.restart()
   const afterRestart = new Scenario(broker, diskBytes)
-  await afterRestart.assertHasRecords('kept', scenario.written.get('kept') ?? 0)
+  await afterRestart.assertHasRecords('kept', scenario.acknowledgedCounts.get('kept') ?? 0)
   assert.equal(await afterRestart.write('kept'), null)
   afterRestart.client[Symbol.dispose]()
 }
@@ -48,8 +51,8 @@ async function deleteTopic(client: WireClient): Promise<void> {
 
 class Scenario {
   readonly client: WireClient
-  /** Acknowledged records by topic. */
-  readonly written = new Map<string, number>()
+  /** The number of acknowledged records, by topic. */
+  readonly acknowledgedCounts = new Map<string, number>()
   readonly #diskBytes: number
 
   constructor({ bootstrap }: TestBroker, diskBytes: number) {
@@ -57,9 +60,9 @@ class Scenario {
     this.#diskBytes = diskBytes
   }
 
-  async create(name: string): Promise<void> {
+  async createTopic(name: string): Promise<void> {
     await this.client.call(AdminService.createTopic, { name, configs: CONFIGS })
-    this.written.set(name, 0)
+    this.acknowledgedCounts.set(name, 0)
   }
 
   /**
@@ -67,10 +70,10 @@ class Scenario {
    * @returns the error's reason if the write was rejected, or null.
    */
   async write(topic: string): Promise<string | null> {
-    const records = [{ value: Buffer.alloc(VALUE_BYTES, this.written.get(topic)) }]
+    const records = [{ value: Buffer.alloc(VALUE_BYTES, this.acknowledgedCounts.get(topic)) }]
     const { acks } = await this.client.call(ProduceService.produceRecords, { topic, records, timeoutMs: 5000 })
     const reason = acks[0]?.error?.reason ?? null
-    if (reason === null) this.written.set(topic, (this.written.get(topic) ?? 0) + 1)
+    if (reason === null) this.acknowledgedCounts.set(topic, (this.acknowledgedCounts.get(topic) ?? 0) + 1)
     return reason
   }
 
@@ -82,10 +85,13 @@ class Scenario {
     let reason: string | null = null
     while (reason === null) {
       reason = await this.write(topic)
-      assert.ok(this.written.get(topic)! * VALUE_BYTES < this.#diskBytes, 'the disk takes more than it has')
+      assert.ok(
+        this.acknowledgedCounts.get(topic)! * VALUE_BYTES < this.#diskBytes,
+        'more was written than the disk holds',
+      )
     }
     assert.equal(reason, 'DISK_FULL')
-    return this.written.get(topic)!
+    return this.acknowledgedCounts.get(topic)!
   }
 
   /** Checks that on a full disk the problem is reported, records can be read, and topics can be created. */
@@ -95,8 +101,8 @@ class Scenario {
     const { diskFreeBytes, diskBytes } = brokers[0]!
     assert.equal(diskBytes, this.#diskBytes)
     assert.ok(diskFreeBytes! > 0 && diskFreeBytes! < diskBytes! / 3)
-    await this.assertHasRecords('kept', this.written.get('kept')!)
-    await this.create(newTopic)
+    await this.assertHasRecords('kept', this.acknowledgedCounts.get('kept')!)
+    await this.createTopic(newTopic)
     assert.equal(await this.write(newTopic), 'DISK_FULL')
   }
 

@@ -12,7 +12,7 @@ import type { RecordPreparer } from '../record-preparer.ts'
 import { isSendTraced, traceSend } from '../send-tracing.ts'
 import { chosenPartition, type PreparedRecord } from '../topic-buffer.ts'
 import { ACCEPTED, CallOrder, errorOf } from './call-order.ts'
-import { lookUpTopic, type TopicLookup } from './topic-lookup.ts'
+import { lookUpTopic, type TopicLookupContext } from './topic-lookup.ts'
 
 /** The interface through which a handler sends its output records. */
 export interface Outputs<K = Bytes, V = Bytes> {
@@ -37,19 +37,19 @@ export interface OutputRecord {
   readonly record: PreparedRecord
 }
 
-export interface OutputsContext<K, V> extends TopicLookup {
+export interface OutputsContext<K, V> extends TopicLookupContext {
   readonly preparer: RecordPreparer<K, V>
   /** Aborts the wait for topic metadata. */
   readonly signal: AbortSignal
   /** Maximum bytes that the handler of one input may send. */
   readonly bytesMax: number
   /** Called with the size of each accepted record, and with a negative size when records are dropped. */
-  readonly account: (bytes: number) => void
+  readonly onBytesChanged: (bytes: number) => void
 }
 
 const NOT_A_LIST_MESSAGE = 'sendBatch takes a list of records'
 
-export class InputOutputs<K, V> implements Outputs<K, V> {
+export class HandlerOutputs<K, V> implements Outputs<K, V> {
   readonly #context: OutputsContext<K, V>
   readonly #records: OutputRecord[] = []
   #bytes = 0
@@ -84,7 +84,7 @@ export class InputOutputs<K, V> implements Outputs<K, V> {
     const keyLength = fieldLength(key)
     const valueLength = fieldLength(value)
     const recordBytes = estimateMeasuredBytes(keyLength, valueLength, headers)
-    const partitioning = { partition: null, choose: null }
+    const partitioning = { partition: null, partitioner: null }
     const times: Pick<PreparedRecord, 'timestamp' | 'acceptedMs'> = { timestamp: timestamp ?? nowMs, acceptedMs: nowMs }
     return this.#withRejectionHandled(
       this.#acceptCopy(topic, { key, value, keyLength, valueLength, headers, recordBytes, ...partitioning, ...times }),
@@ -100,7 +100,7 @@ export class InputOutputs<K, V> implements Outputs<K, V> {
   /** Discards all records. */
   drop(): void {
     this.#phase = 'dropped'
-    this.#context.account(-this.#bytes)
+    this.#context.onBytesChanged(-this.#bytes)
     this.#bytes = 0
     this.#records.length = 0
   }
@@ -122,7 +122,7 @@ export class InputOutputs<K, V> implements Outputs<K, V> {
   }
 
   #rejectCall(thrown: unknown): Promise<never> {
-    return Promise.reject(this.#phase === 'open' ? this.#calls.fail(thrown) : errorOf(thrown))
+    return Promise.reject(this.#phase === 'open' ? this.#calls.recordFailure(thrown) : errorOf(thrown))
   }
 
   #checkOpen(): void {
@@ -132,7 +132,7 @@ export class InputOutputs<K, V> implements Outputs<K, V> {
     })
   }
 
-  /** @param prepared is copied, because it may be overwritten for later records. */
+  /** Accepts a copy of `prepared`, because that object may be reused for later records. */
   #acceptCopy(topicName: string, prepared: PreparedRecord): Promise<void> {
     try {
       const record = copyOf(prepared)
@@ -151,7 +151,7 @@ export class InputOutputs<K, V> implements Outputs<K, V> {
   }
 
   async #allAccepted(): Promise<void> {
-    await this.#calls.allAccepted()
+    await this.#calls.whenNoneWaiting()
     if (this.#calls.failure !== null) throw this.#calls.failure
   }
 
@@ -159,14 +159,14 @@ export class InputOutputs<K, V> implements Outputs<K, V> {
     if (this.#phase === 'dropped') return
     const { name, partitions } = topic
     const { recordBytes } = record
-    const { bytesMax, account } = this.#context
+    const { bytesMax, onBytesChanged } = this.#context
     if (this.#bytes > 0 && this.#bytes + recordBytes > bytesMax) throw outputTooLargeError(name, bytesMax)
     // Run the application's partitioner now, because it reads the application's record, which may change later.
     record.partition = chosenPartition(record, name, partitions.length)
-    record.choose = null
+    record.partitioner = null
     this.#records.push({ topic: name, record })
     this.#bytes += recordBytes
-    account(recordBytes)
+    onBytesChanged(recordBytes)
   }
 }
 
