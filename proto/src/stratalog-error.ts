@@ -57,7 +57,7 @@ export class StratalogError extends Error {
    * Creates an error for a response to a client. It has no stack trace, because capturing the trace is the main cost of
    * an error. Use it for errors that a broker may return in large numbers.
    */
-  static answer(code: ErrorName, message?: string, options?: StratalogErrorOptions): StratalogError {
+  static withoutStack(code: ErrorName, message?: string, options?: StratalogErrorOptions): StratalogError {
     const { stackTraceLimit } = Error
     Error.stackTraceLimit = 0
     try {
@@ -65,6 +65,11 @@ export class StratalogError extends Error {
     } finally {
       Error.stackTraceLimit = stackTraceLimit
     }
+  }
+
+  /** @deprecated Use {@link StratalogError.withoutStack}. */
+  static answer(code: ErrorName, message?: string, options?: StratalogErrorOptions): StratalogError {
+    return StratalogError.withoutStack(code, message, options)
   }
 
   static override [Symbol.hasInstance](value: unknown): boolean {

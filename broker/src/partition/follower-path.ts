@@ -113,7 +113,7 @@ export class FollowerPath implements FetchedRecords {
   #redirectToLeader(reason: string): StratalogError {
     const { topic, partition, context, errors } = this.#parts
     const text = `the replica of ${topic}-${partition} on broker ${context.brokerId} ${reason}`
-    return errors.notLeader(StratalogError.answer('REPLICA_NOT_AVAILABLE', text, { topic, partition }))
+    return errors.notLeader(StratalogError.withoutStack('REPLICA_NOT_AVAILABLE', text, { topic, partition }))
   }
 }
 

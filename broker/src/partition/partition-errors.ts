@@ -141,12 +141,12 @@ export class ServingErrors {
     const { leaderId } = this.#group
     const hasOtherLeader = leaderId !== null && leaderId !== this.#brokerId
     if (hasOtherLeader) return this.notLeader()
-    return StratalogError.answer('LEADER_NOT_AVAILABLE', undefined, this.#leaderHint())
+    return StratalogError.withoutStack('LEADER_NOT_AVAILABLE', undefined, this.#leaderHint())
   }
 
   /** NOT_LEADER_OR_FOLLOWER, with the current leader if it is known. */
   notLeader(cause?: StratalogError): StratalogError {
-    return StratalogError.answer('NOT_LEADER_OR_FOLLOWER', cause?.message, { ...this.#leaderHint(), cause })
+    return StratalogError.withoutStack('NOT_LEADER_OR_FOLLOWER', cause?.message, { ...this.#leaderHint(), cause })
   }
 
   #leaderHint() {

@@ -78,5 +78,11 @@ export class LeaderErrors {
 
 function toLeadershipError(code: ErrorName, text: string, error: StratalogError, leader: LeaderHint): StratalogError {
   const { topic, partition, metadata } = error
-  return StratalogError.answer(code, text, { cause: error, metadata, leader, topic: topic!, partition: partition! })
+  return StratalogError.withoutStack(code, text, {
+    cause: error,
+    metadata,
+    leader,
+    topic: topic!,
+    partition: partition!,
+  })
 }

@@ -19,7 +19,7 @@ const MISSPELLING_HINTS = { partitions: 'did you mean partitionCount?', config: 
 export function checkInitialTopics(topics: readonly (string | InitialTopic)[]): readonly InitialTopic[] {
   return topics.map((topic) => {
     if (typeof topic === 'string') return { name: topic }
-    checkOptions('a topic of topics', topic, OPTION_NAMES, MISSPELLING_HINTS)
+    checkOptions('an entry of the topics option', topic, OPTION_NAMES, MISSPELLING_HINTS)
     return topic
   })
 }

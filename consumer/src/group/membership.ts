@@ -3,8 +3,9 @@
  * coordinator sends the target assignment, and the member reconciles the two at its own pace.
  *
  * ```
- *   out --(start)--> joining --(response)--> in --(no partition left)--> leaving --(response, failure)--> out, done
+ *   out --(start)--> joining --(response)--> in
  *                       ^--------(fenced)----'
+ *   in --(closing or stalled, and owns no partitions)--> leaving --(response, failure)--> out, done
  *
  *   each partition:
  *   owned --(revoke)--> finishing --(processed)--> committing --(committed)--> releasing --(released)--> gone

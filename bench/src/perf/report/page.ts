@@ -3,7 +3,7 @@
  * with its plots, tables, settings and profiles. Results of different durability classes never share a plot.
  */
 import { type FigureTable, figureTables, KEY_COLUMN_COUNT } from '../results/figure-tables.ts'
-import { machineText, reducedRunText, settingsTable } from '../results/run-notes.ts'
+import { machineText, scaledDownWarning, settingsTable } from '../results/run-notes.ts'
 import type { StoredRun } from '../results/stored-runs.ts'
 import { noiseNotes } from '../results/turn-record.ts'
 import type { ContenderInfo } from '../results/workload-run.ts'
@@ -55,7 +55,7 @@ function runSection(run: StoredRun, palette: Palette): Markup {
   const { workload, samples, turns, contenders } = run
   const noise = noiseNotes(turns)
   const classes = DURABILITY_CLASSES.filter((each) => samples.some(({ durabilityClass }) => durabilityClass === each))
-  const warnings = [reducedRunText(run), noise.warning].filter((line) => line !== null)
+  const warnings = [scaledDownWarning(run), noise.warning].filter((line) => line !== null)
   return markup`<h2 id="${workload.name}">${workload.title}</h2>
 <p>${workload.description}</p>
 <p class="soft">${machineText(run)} ${noise.summary}</p>

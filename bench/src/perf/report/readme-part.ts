@@ -1,6 +1,6 @@
 /** The part of bench/README.md that `npm run bench -- report` writes: targets and figures of the published runs. */
 import { type FigureTable, figureTables, KEY_COLUMN_COUNT } from '../results/figure-tables.ts'
-import { machineText, reducedRunText } from '../results/run-notes.ts'
+import { machineText, scaledDownWarning } from '../results/run-notes.ts'
 import type { StoredRun } from '../results/stored-runs.ts'
 import { noiseNotes } from '../results/turn-record.ts'
 import { judge } from '../targets/judge.ts'
@@ -31,8 +31,9 @@ export function renderReadmeFigures(runs: readonly StoredRun[], targets: readonl
 }
 
 function runSection(run: StoredRun): string {
+  // `turns` has one record for each system and round.
   const { workload, samples, turns } = run
-  const warnings = [reducedRunText(run), noiseNotes(turns).warning].filter((each) => each !== null)
+  const warnings = [scaledDownWarning(run), noiseNotes(turns).warning].filter((each) => each !== null)
   return [
     `### ${workload.title}`,
     `${workload.description} Workload: \`${workload.name}\` ([all figures](results/latest/${tablesFileOf(run)})).`,

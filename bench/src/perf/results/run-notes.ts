@@ -13,7 +13,7 @@ export function machineText({ at, machine, versions }: StoredRun): string {
 }
 
 /** Returns a note if the run used only a fraction of the workload's data, and null otherwise. */
-export function reducedRunText({ scale, samples }: StoredRun): string | null {
+export function scaledDownWarning({ scale, samples }: StoredRun): string | null {
   const rounds = Math.max(0, ...samples.map(({ round }) => round))
   if (scale >= 1) return null
   return `Reduced run: ${scale} of the workload's data, ${rounds} round${rounds === 1 ? '' : 's'}.`

@@ -30,7 +30,9 @@ export function checkGeneration(
   if (classic.state === 'preparing' && identity.generation === member.formerGeneration) return member
   const { memberId, generation } = identity
   const text = `member ${memberId} sent generation ${generation}; group ${groupId} is at ${classic.generation}`
-  return StratalogError.answer('ILLEGAL_GENERATION', text, { metadata: { generation: String(classic.generation) } })
+  return StratalogError.withoutStack('ILLEGAL_GENERATION', text, {
+    metadata: { generation: String(classic.generation) },
+  })
 }
 
 /**
@@ -44,11 +46,14 @@ export function instanceMismatch(groupId: string, memberId: string, instanceId: 
 
 export function unknownClassicMember(groupId: string, memberId: string): StratalogError {
   const text = `group ${groupId} has no member ${JSON.stringify(memberId)}: it has left, or its session timed out`
-  return StratalogError.answer('UNKNOWN_MEMBER_ID', text, { metadata: { memberId } })
+  return StratalogError.withoutStack('UNKNOWN_MEMBER_ID', text, { metadata: { memberId } })
 }
 
 export function rebalanceInProgress(groupId: string): StratalogError {
-  return StratalogError.answer('REBALANCE_IN_PROGRESS', `group ${groupId} is rebalancing; its members must rejoin`)
+  return StratalogError.withoutStack(
+    'REBALANCE_IN_PROGRESS',
+    `group ${groupId} is rebalancing; its members must rejoin`,
+  )
 }
 
 export function fencedInstance(groupId: string, memberId: string, instanceId: string | null): StratalogError {

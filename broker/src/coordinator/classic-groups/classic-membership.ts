@@ -1,7 +1,7 @@
 /**
  * Handles SyncGroup, heartbeats, leaving and session expiry for members that use Kafka's classic group protocol.
  *
- * In a `ClassicChange`, `classic` is the group's state, and `pending` collects the resulting records, responses and log
+ * In a `ClassicChange`, `classic` is the group's state, and `effects` collects the resulting records, responses and log
  * events.
  */
 import { StratalogError } from '@stratalog/proto'
@@ -23,23 +23,23 @@ import {
  * changed.
  */
 export function sync(change: ClassicChange, request: ClassicSync, requestId: number): StratalogError | null {
-  const { classic, pending } = change
+  const { classic, effects } = change
   const { groupId } = request
   const member = checkGeneration(classic, groupId, request)
   if (member instanceof StratalogError) return member
   const error = checkProtocol(change, request) ?? checkAssignmentBytes(request)
   if (error !== null) return error
   if (classic.state === 'preparing') return rebalanceInProgress(groupId)
-  member.lastHeartbeatMs = pending.nowMs
+  member.lastHeartbeatMs = effects.nowMs
   classic.unsynced.delete(member)
   if (classic.unsynced.size === 0) classic.syncDeadlineMs = Number.POSITIVE_INFINITY
   if (classic.state === 'stable') {
-    pending.classicResponses.push({ requestId, response: classic.syncResponse(member) })
+    effects.classicResponses.push({ requestId, response: classic.syncResponse(member) })
     return null
   }
   const earlierRequestId = classic.syncing.get(member)
   if (earlierRequestId !== undefined)
-    pending.classicResponses.push({ requestId: earlierRequestId, response: rebalanceInProgress(groupId) })
+    effects.classicResponses.push({ requestId: earlierRequestId, response: rebalanceInProgress(groupId) })
   classic.syncing.set(member, requestId)
   if (classic.leaderId === member.memberId) completeSyncs(change, request.assignments)
   return null
@@ -49,11 +49,11 @@ export function sync(change: ClassicChange, request: ClassicSync, requestId: num
  * Handles a heartbeat. Errors: UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, ILLEGAL_GENERATION; REBALANCE_IN_PROGRESS if the
  * member must rejoin.
  */
-export function heartbeat({ classic, pending }: ClassicChange, identity: ClassicIdentity): StratalogError | null {
-  const { groupId } = pending.group
+export function heartbeat({ classic, effects }: ClassicChange, identity: ClassicIdentity): StratalogError | null {
+  const { groupId } = effects.group
   const member = checkGeneration(classic, groupId, identity)
   if (member instanceof StratalogError) return member
-  member.lastHeartbeatMs = pending.nowMs
+  member.lastHeartbeatMs = effects.nowMs
   return classic.state === 'preparing' ? rebalanceInProgress(groupId) : null
 }
 
@@ -63,15 +63,15 @@ export function heartbeat({ classic, pending }: ClassicChange, identity: Classic
  * A commit counts as a heartbeat.
  */
 export function checkCommitter(
-  { classic, pending }: ClassicChange,
+  { classic, effects }: ClassicChange,
   identity: ClassicIdentity,
   isTransactional: boolean,
 ): StratalogError | null {
-  const { groupId } = pending.group
+  const { groupId } = effects.group
   const member = checkGeneration(classic, groupId, identity)
   if (member instanceof StratalogError) return member
   if (classic.state === 'completing' && !isTransactional) return rebalanceInProgress(groupId)
-  member.lastHeartbeatMs = pending.nowMs
+  member.lastHeartbeatMs = effects.nowMs
   return null
 }
 
@@ -93,22 +93,22 @@ export function leaveAll(change: ClassicChange, leaves: readonly ClassicLeave[])
 
 /** Removes one member, and returns its id. */
 function leaveOne(change: ClassicChange, { memberId, instanceId }: ClassicLeave): string | StratalogError {
-  const { classic, pending } = change
-  const { groupId } = pending.group
+  const { classic, effects } = change
+  const { groupId } = effects.group
   if (classic.pendingMembers.delete(memberId)) return memberId
   const leavingId = memberId === '' && instanceId !== null ? classic.instances.get(instanceId) : memberId
   if (leavingId === undefined) return unknownClassicMember(groupId, instanceId ?? '')
   const member = checkMember(classic, groupId, { memberId: leavingId, instanceId })
   if (member instanceof StratalogError) return member
   removeClassicMember(change, member)
-  pending.events.push(`member ${leavingId} of group ${groupId} left`)
+  effects.events.push(`member ${leavingId} of group ${groupId} left`)
   return leavingId
 }
 
 /** Handles the group's expired deadlines: for unused member ids, member sessions, the join phase and SyncGroup. */
 export function expireClassic(change: ClassicChange): void {
-  const { classic, pending } = change
-  const { nowMs } = pending
+  const { classic, effects } = change
+  const { nowMs } = effects
   const hadPendingMembers = classic.pendingMembers.size > 0
   for (const [memberId, deadlineMs] of classic.pendingMembers)
     if (deadlineMs <= nowMs) classic.pendingMembers.delete(memberId)
@@ -135,19 +135,19 @@ function removeAll(
   members: readonly ClassicMember[],
   reason: (member: ClassicMember) => string,
 ): void {
-  const { groupId } = change.pending.group
+  const { groupId } = change.effects.group
   for (const member of members) {
     removeClassicMember(change, member)
-    change.pending.events.push(`member ${member.memberId} of group ${groupId} was removed: ${reason(member)}`)
+    change.effects.events.push(`member ${member.memberId} of group ${groupId} was removed: ${reason(member)}`)
   }
 }
 
 function checkProtocol(
-  { classic, pending }: ClassicChange,
+  { classic, effects }: ClassicChange,
   { protocolType, protocol }: ClassicSync,
 ): StratalogError | null {
   const isSameType = (protocolType ?? classic.protocolType) === classic.protocolType
   if (isSameType && (protocol ?? classic.protocol) === classic.protocol) return null
-  const text = `SyncGroup specifies protocol ${protocolType}/${protocol}, but group ${pending.group.groupId} uses ${classic.protocolType}/${classic.protocol}`
+  const text = `SyncGroup specifies protocol ${protocolType}/${protocol}, but group ${effects.group.groupId} uses ${classic.protocolType}/${classic.protocol}`
   return new StratalogError('INCONSISTENT_GROUP_PROTOCOL', text)
 }

@@ -46,7 +46,7 @@ export class ClassicRequests {
     if (group.members.size > 0) return this.#table.finish(pending, joinMixed(pending, request, requestId))
     if (memberId !== '' && group.classic === null) return unknownClassicMember(groupId, memberId)
     group.classic ??= new ClassicGroup(group.epoch)
-    return this.#table.finish(pending, join({ pending, classic: group.classic }, request, requestId))
+    return this.#table.finish(pending, join({ effects: pending, classic: group.classic }, request, requestId))
   }
 
   sync(request: ClassicSync, requestId: number, nowMs: number): Result<null> {
@@ -54,7 +54,7 @@ export class ClassicRequests {
     if (mixed !== null) return this.#table.finish(mixed, syncMixed(mixed, request, requestId))
     const change = this.#beginChange(request.groupId, request.memberId, nowMs)
     if (change instanceof StratalogError) return change
-    return this.#table.finish(change.pending, sync(change, request, requestId))
+    return this.#table.finish(change.effects, sync(change, request, requestId))
   }
 
   heartbeat(groupId: string, identity: ClassicIdentity, nowMs: number): Result<null> {
@@ -74,7 +74,7 @@ export class ClassicRequests {
       if (change.code !== 'UNKNOWN_MEMBER_ID') return change
       return { ...EMPTY_OUTCOME, response: leaves.map(({ memberId }) => unknownClassicMember(groupId, memberId)) }
     }
-    return this.#table.finish(change.pending, leaveAll(change, leaves))
+    return this.#table.finish(change.effects, leaveAll(change, leaves))
   }
 
   /**
@@ -84,15 +84,15 @@ export class ClassicRequests {
   abandonJoin(groupId: string, requestId: number, nowMs: number): Result<null> {
     const change = this.#beginChange(groupId, '', nowMs)
     if (change instanceof StratalogError) return change
-    const { classic, pending } = change
+    const { classic, effects } = change
     for (const [member, joinId] of classic.joining) {
       if (joinId !== requestId || !member.isNew || member.value.instanceId !== null) continue
       removeClassicMember(change, member)
-      pending.events.push(`member ${member.memberId} of group ${groupId} was removed: its connection was closed`)
+      effects.events.push(`member ${member.memberId} of group ${groupId} was removed: its connection was closed`)
       rebalanceAfterRemoval(change, `${member.memberId} disconnected`)
       break
     }
-    return this.#table.finish(pending, null)
+    return this.#table.finish(effects, null)
   }
 
   /**
@@ -178,7 +178,7 @@ export class ClassicRequests {
     const { classic } = group
     return classic === null
       ? unknownClassicMember(groupId, memberId)
-      : { classic, pending: this.#table.createPendingRecords(group, nowMs) }
+      : { classic, effects: this.#table.createPendingRecords(group, nowMs) }
   }
 }
 
@@ -195,7 +195,7 @@ function checkCommittingMember(
 ): StratalogError | null {
   const { group } = pending
   const { classic, groupId } = group
-  if (classic !== null) return checkCommitter({ classic, pending }, identity, isTransactional)
+  if (classic !== null) return checkCommitter({ classic, effects: pending }, identity, isTransactional)
   if (!group.isUsed) return groupNotFound(groupId)
   const { memberId, generation } = identity
   if (group.members.get(memberId)?.value.classic === undefined) {

@@ -105,9 +105,9 @@ export function maybeConvertToClassic(pending: PendingRecords): boolean {
   classic.leaderId = members[0]!.memberId
   classic.state = 'stable'
   group.classic = classic
-  storeGeneration({ pending, classic })
+  storeGeneration({ effects: pending, classic })
   pending.events.push(`group ${groupId} switched to client-side assignment`)
-  beginRebalance({ pending, classic }, 'only classic members are left')
+  beginRebalance({ effects: pending, classic }, 'only classic members are left')
   return true
 }
 

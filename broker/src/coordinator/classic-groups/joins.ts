@@ -5,13 +5,19 @@ import { ClassicMember } from './classic-group.ts'
 import { checkGroupBytes } from './classic-limits.ts'
 import type { ClassicJoin } from './classic-types.ts'
 import type { ClassicProtocol } from './classic-value.ts'
-import { beginRebalance, type ClassicChange, rebalance, storeGeneration } from './rebalance.ts'
+import {
+  beginOrContinueRebalance,
+  beginRebalance,
+  type ClassicChange,
+  continueRebalance,
+  storeGeneration,
+} from './rebalance.ts'
 
 /**
  * Handles JoinGroup. The response carries `requestId` and may be deferred. A returned error means that nothing changed.
  */
 export function join(change: ClassicChange, request: ClassicJoin, requestId: number): StratalogError | null {
-  const { classic, pending } = change
+  const { classic, effects } = change
   const { groupId, memberId, protocolType, protocols } = request
   const error = checkGroupSize(change, memberId) ?? checkGroupBytes(classic, request)
   if (error !== null) return error
@@ -29,39 +35,39 @@ export function join(change: ClassicChange, request: ClassicJoin, requestId: num
   if (classic.state === 'preparing' || mustRebalance(change, existingMember, request)) {
     updateMemberValue(existingMember, request)
     deferJoinResponse(change, existingMember, requestId)
-    rebalance(change, `member ${memberId} rejoined`)
+    beginOrContinueRebalance(change, `member ${memberId} rejoined`)
     return null
   }
-  existingMember.lastHeartbeatMs = pending.nowMs
-  pending.classicResponses.push({ requestId, response: classic.joinResponse(existingMember) })
+  existingMember.lastHeartbeatMs = effects.nowMs
+  effects.classicResponses.push({ requestId, response: classic.joinResponse(existingMember) })
   return null
 }
 
 function joinNewMember(change: ClassicChange, request: ClassicJoin, requestId: number): void {
-  const { classic, pending } = change
+  const { classic, effects } = change
   const { instanceId, newMemberId, requiresMemberId, sessionTimeoutMs, groupId } = request
   const previousMemberId = instanceId === null ? undefined : classic.instances.get(instanceId)
   if (previousMemberId !== undefined) {
     replaceStaticMember(change, classic.members.get(previousMemberId)!, request, requestId)
   } else if (instanceId === null && requiresMemberId) {
-    classic.pendingMembers.set(newMemberId, pending.nowMs + sessionTimeoutMs)
+    classic.pendingMembers.set(newMemberId, effects.nowMs + sessionTimeoutMs)
     const text = `member ${newMemberId} of group ${groupId} must rejoin with this member id`
-    const response = StratalogError.answer('MEMBER_ID_REQUIRED', text, { metadata: { memberId: newMemberId } })
-    pending.classicResponses.push({ requestId, response })
+    const response = StratalogError.withoutStack('MEMBER_ID_REQUIRED', text, { metadata: { memberId: newMemberId } })
+    effects.classicResponses.push({ requestId, response })
   } else addMember(change, request, requestId)
 }
 
 function addMember(change: ClassicChange, request: ClassicJoin, requestId: number): void {
-  const { classic, pending } = change
+  const { classic, effects } = change
   const { newMemberId: memberId } = request
-  const member = new ClassicMember(memberId, memberValue(request), pending.nowMs)
+  const member = new ClassicMember(memberId, memberValue(request), effects.nowMs)
   member.isNew = true
   if (classic.members.size === 0) classic.protocolType = request.protocolType
   classic.add(member)
   classic.hasNewMember = true
   deferJoinResponse(change, member, requestId)
-  pending.events.push(`member ${memberId} of group ${request.groupId} joined`)
-  rebalance(change, `member ${memberId} joined`)
+  effects.events.push(`member ${memberId} of group ${request.groupId} joined`)
+  beginOrContinueRebalance(change, `member ${memberId} joined`)
 }
 
 /**
@@ -73,26 +79,26 @@ function replaceStaticMember(
   request: ClassicJoin,
   requestId: number,
 ): void {
-  const { classic, pending } = change
+  const { classic, effects } = change
   const { groupId, newMemberId, canSkipAssignment } = request
   const formerLeaderId = classic.leaderId
   for (const waitingRequestId of [classic.joining.get(previousMember), classic.syncing.get(previousMember)]) {
     if (waitingRequestId !== undefined)
-      pending.classicResponses.push({
+      effects.classicResponses.push({
         requestId: waitingRequestId,
         response: fencedInstance(groupId, previousMember.memberId, request.instanceId),
       })
   }
   classic.remove(previousMember)
-  const member = new ClassicMember(newMemberId, memberValue(request), pending.nowMs)
+  const member = new ClassicMember(newMemberId, memberValue(request), effects.nowMs)
   member.assignment = previousMember.assignment
   classic.add(member)
   if (formerLeaderId === previousMember.memberId) classic.leaderId = newMemberId
-  pending.events.push(`member ${newMemberId} of group ${groupId} joined, replacing ${previousMember.memberId}`)
+  effects.events.push(`member ${newMemberId} of group ${groupId} joined, replacing ${previousMember.memberId}`)
   if (classic.state !== 'stable' || classic.votedProtocol() !== classic.protocol) {
     deferJoinResponse(change, member, requestId)
     // In the state `completing`, start a new rebalance, because the leader may assign partitions to the old member id.
-    if (classic.state === 'preparing') rebalance(change, '')
+    if (classic.state === 'preparing') continueRebalance(change)
     else beginRebalance(change, `static member ${newMemberId} joined`)
     return
   }
@@ -102,7 +108,7 @@ function replaceStaticMember(
   // An older client would recompute the assignment if the response named it as leader.
   const adjusted =
     isLeader && !canSkipAssignment ? { ...response, leaderId: previousMember.memberId, members: [] } : response
-  pending.classicResponses.push({ requestId, response: adjusted })
+  effects.classicResponses.push({ requestId, response: adjusted })
 }
 
 /** Whether a rejoin starts a rebalance: the member's protocols changed, or it is the leader of a stable group. */
@@ -111,11 +117,11 @@ function mustRebalance({ classic }: ClassicChange, { memberId, value }: ClassicM
   return classic.state === 'stable' && classic.leaderId === memberId
 }
 
-function deferJoinResponse({ classic, pending }: ClassicChange, member: ClassicMember, requestId: number): void {
+function deferJoinResponse({ classic, effects }: ClassicChange, member: ClassicMember, requestId: number): void {
   const earlierRequestId = classic.joining.get(member)
   // The client no longer waits for its earlier JoinGroup.
   if (earlierRequestId !== undefined) {
-    pending.classicResponses.push({ requestId: earlierRequestId, response: rebalanceInProgress(pending.group.groupId) })
+    effects.classicResponses.push({ requestId: earlierRequestId, response: rebalanceInProgress(effects.group.groupId) })
   }
   classic.joining.set(member, requestId)
 }
@@ -130,20 +136,20 @@ function memberValue(request: ClassicJoin): ClassicMember['value'] {
 }
 
 /** Checks the group size limit. During a rebalance, only members that have rejoined count. */
-function checkGroupSize({ classic, pending }: ClassicChange, memberId: string): StratalogError | null {
-  const { groupSizeMax } = pending.context.config
+function checkGroupSize({ classic, effects }: ClassicChange, memberId: string): StratalogError | null {
+  const { groupSizeMax } = effects.context.config
   const isPreparing = classic.state === 'preparing'
   const existingMember = classic.members.get(memberId)
   if (existingMember !== undefined && (!isPreparing || classic.joining.has(existingMember))) return null
   const count = isPreparing ? classic.joining.size : classic.members.size
   if (count < groupSizeMax && (memberId !== '' || classic.pendingMembers.size < groupSizeMax)) return null
-  const text = `group ${pending.group.groupId} has ${count} members; the limit is ${groupSizeMax}`
+  const text = `group ${effects.group.groupId} has ${count} members; the limit is ${groupSizeMax}`
   return new StratalogError('GROUP_MAX_SIZE_REACHED', text, { metadata: { limit: String(groupSizeMax) } })
 }
 
-function noCommonProtocol({ classic, pending }: ClassicChange, request: ClassicJoin): StratalogError {
+function noCommonProtocol({ classic, effects }: ClassicChange, request: ClassicJoin): StratalogError {
   const names = request.protocols.map(({ name }) => name).join(', ')
-  const text = `a member of type ${request.protocolType} with the protocols ${names} cannot join group ${pending.group.groupId}, which is of type ${classic.protocolType}; all members must share the type and at least one protocol`
+  const text = `a member of type ${request.protocolType} with the protocols ${names} cannot join group ${effects.group.groupId}, which is of type ${classic.protocolType}; all members must share the type and at least one protocol`
   return new StratalogError('INCONSISTENT_GROUP_PROTOCOL', text)
 }
 

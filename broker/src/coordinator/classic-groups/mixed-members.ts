@@ -52,7 +52,7 @@ export function joinMixed(pending: PendingRecords, request: ClassicJoin, request
     const text = `member ${memberId} of group ${groupId} must rejoin with this member id`
     classicResponses.push({
       requestId,
-      response: StratalogError.answer('MEMBER_ID_REQUIRED', text, { metadata: { memberId } }),
+      response: StratalogError.withoutStack('MEMBER_ID_REQUIRED', text, { metadata: { memberId } }),
     })
     return null
   }

@@ -9,7 +9,7 @@ import { NO_BYTES } from './classic-value.ts'
 /** The context for handling one request or deadline of a classic group. */
 export interface ClassicChange {
   /** Collects the records, responses and log events that the change produces. */
-  readonly pending: PendingRecords
+  readonly effects: PendingRecords
   readonly classic: ClassicGroup
 }
 
@@ -17,7 +17,7 @@ export interface ClassicChange {
  * Starts or advances a rebalance after a member has joined or changed.
  * @param reason the reason to log.
  */
-export function rebalance(change: ClassicChange, reason: string): void {
+export function beginOrContinueRebalance(change: ClassicChange, reason: string): void {
   if (change.classic.state === 'preparing') continueRebalance(change)
   else beginRebalance(change, reason)
 }
@@ -27,16 +27,16 @@ export function rebalanceAfterRemoval(change: ClassicChange, reason: string): vo
   const { classic } = change
   // The only member of a new group has left, so there is no need to wait for others.
   if (classic.state === 'preparing' && classic.isUnused) completeJoins(change)
-  else if (classic.state !== 'empty') rebalance(change, reason)
+  else if (classic.state !== 'empty') beginOrContinueRebalance(change, reason)
 }
 
 /** Starts a rebalance. All members must rejoin, which they learn from their next heartbeat. */
 export function beginRebalance(change: ClassicChange, reason: string): void {
-  const { classic, pending } = change
-  const { nowMs, context, events, group } = pending
+  const { classic, effects } = change
+  const { nowMs, context, events, group } = effects
   for (const [member, requestId] of classic.syncing) {
     member.lastHeartbeatMs = nowMs
-    pending.classicResponses.push({ requestId, response: rebalanceInProgress(group.groupId) })
+    effects.classicResponses.push({ requestId, response: rebalanceInProgress(group.groupId) })
   }
   classic.syncing.clear()
   classic.unsynced.clear()
@@ -53,29 +53,30 @@ export function beginRebalance(change: ClassicChange, reason: string): void {
   else classic.joinDeadlineMs = nowMs + classic.rebalanceTimeoutMs
 }
 
-function continueRebalance(change: ClassicChange): void {
+/** Completes the join phase of the current rebalance if all members have joined and no initial delay is running. */
+export function continueRebalance(change: ClassicChange): void {
   const { classic } = change
   if (classic.remainingInitialDelayMs === null && classic.haveAllJoined) completeJoins(change)
 }
 
 /** Handles the join deadline. If the group was empty, the deadline is extended while new members keep joining. */
 export function onJoinDeadline(change: ClassicChange): void {
-  const { classic, pending } = change
+  const { classic, effects } = change
   const { remainingInitialDelayMs } = classic
   if (!classic.hasNewMember || remainingInitialDelayMs === null || remainingInitialDelayMs === 0) {
     completeJoins(change)
     return
   }
-  const delayMs = Math.min(pending.context.config.initialRebalanceDelayMs, remainingInitialDelayMs)
+  const delayMs = Math.min(effects.context.config.initialRebalanceDelayMs, remainingInitialDelayMs)
   classic.hasNewMember = false
-  classic.joinDeadlineMs = pending.nowMs + delayMs
+  classic.joinDeadlineMs = effects.nowMs + delayMs
   classic.remainingInitialDelayMs = remainingInitialDelayMs - delayMs
 }
 
 /** Starts the next generation. Dynamic members that did not rejoin are removed; static members are kept. */
 function completeJoins(change: ClassicChange): void {
-  const { classic, pending } = change
-  const { nowMs, events, group } = pending
+  const { classic, effects } = change
+  const { nowMs, events, group } = effects
   for (const member of [...classic.members.values()]) {
     if (classic.joining.has(member) || member.value.instanceId !== null) continue
     classic.remove(member)
@@ -107,7 +108,7 @@ function completeJoins(change: ClassicChange): void {
   for (const [member, requestId] of classic.joining) {
     member.isNew = false
     member.lastHeartbeatMs = nowMs
-    pending.classicResponses.push({ requestId, response: classic.joinResponse(member) })
+    effects.classicResponses.push({ requestId, response: classic.joinResponse(member) })
   }
   classic.joining.clear()
   events.push(`generation ${classic.generation} of group ${group.groupId} has ${classic.members.size} members`)
@@ -115,22 +116,22 @@ function completeJoins(change: ClassicChange): void {
 
 /** Completes the rebalance with the assignments that the leader sent. */
 export function completeSyncs(change: ClassicChange, assignments: ReadonlyMap<string, Buffer>): void {
-  const { classic, pending } = change
+  const { classic, effects } = change
   for (const member of classic.members.values()) member.assignment = assignments.get(member.memberId) ?? NO_BYTES
   classic.state = 'stable'
   storeGeneration(change)
   for (const [member, requestId] of classic.syncing) {
-    member.lastHeartbeatMs = pending.nowMs
-    pending.classicResponses.push({ requestId, response: classic.syncResponse(member) })
+    member.lastHeartbeatMs = effects.nowMs
+    effects.classicResponses.push({ requestId, response: classic.syncResponse(member) })
   }
   classic.syncing.clear()
 }
 
 /** Stores the current generation for the next coordinator. */
-export function storeGeneration({ classic, pending }: ClassicChange): void {
-  const { group, nowMs } = pending
+export function storeGeneration({ classic, effects }: ClassicChange): void {
+  const { group, nowMs } = effects
   const { targetEpoch, topicsVersion } = group.value
-  pending.put({
+  effects.put({
     type: 'group',
     groupId: group.groupId,
     value: {
@@ -144,34 +145,34 @@ export function storeGeneration({ classic, pending }: ClassicChange): void {
   })
 }
 
-export function removeClassicMember({ classic, pending }: ClassicChange, member: ClassicMember): void {
-  const { groupId } = pending.group
+export function removeClassicMember({ classic, effects }: ClassicChange, member: ClassicMember): void {
+  const { groupId } = effects.group
   for (const requestId of [classic.joining.get(member), classic.syncing.get(member)]) {
     if (requestId === undefined) continue
-    pending.classicResponses.push({ requestId, response: unknownClassicMember(groupId, member.memberId) })
+    effects.classicResponses.push({ requestId, response: unknownClassicMember(groupId, member.memberId) })
   }
   classic.remove(member)
 }
 
 function becomeEmpty(change: ClassicChange): void {
-  const { classic, pending } = change
+  const { classic, effects } = change
   classic.state = 'empty'
   classic.protocol = null
   classic.leaderId = null
   classic.generation = nextGeneration(change)
   // A group that never completed a generation is not stored.
-  if (pending.group.hasRecord) storeGeneration(change)
+  if (effects.group.hasRecord) storeGeneration(change)
 }
 
 /**
  * Stores the generation number, so that the next coordinator never reuses it, even if this coordinator fails before the
  * group is stable. Otherwise two different generations could have the same number.
  */
-function reserveGeneration({ classic, pending }: ClassicChange): void {
-  const { groupId, value } = pending.group
-  pending.put({ type: 'group', groupId, value: { ...value, epoch: classic.generation } })
+function reserveGeneration({ classic, effects }: ClassicChange): void {
+  const { groupId, value } = effects.group
+  effects.put({ type: 'group', groupId, value: { ...value, epoch: classic.generation } })
 }
 
-function nextGeneration({ classic, pending }: ClassicChange): number {
-  return Math.max(classic.generation, pending.group.epoch) + 1
+function nextGeneration({ classic, effects }: ClassicChange): number {
+  return Math.max(classic.generation, effects.group.epoch) + 1
 }

@@ -203,7 +203,7 @@ export class GroupShard {
     return this.#table.changeEach(due.keys(), nowMs, (pending) => {
       removeOverdueMembers(pending, due.get(pending.group)!)
       const { classic } = pending.group
-      if (classic !== null) expireClassic({ pending, classic })
+      if (classic !== null) expireClassic({ effects: pending, classic })
       this.#expireOffsets(pending)
     })
   }

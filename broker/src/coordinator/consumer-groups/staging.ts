@@ -160,7 +160,7 @@ function unstableOffsetResult({ groupId }: Group, { topicId, partition }: TopicP
     topicId,
     partition,
     undefined,
-    StratalogError.answer('UNSTABLE_OFFSET_COMMIT', text, { partition }),
+    StratalogError.withoutStack('UNSTABLE_OFFSET_COMMIT', text, { partition }),
   )
 }
 

@@ -53,7 +53,7 @@ export interface Claim {
 
 export class Worker {
   readonly options: WorkerOptions
-  /** The claim that holds the worker's credit (the number of jobs it has requested). It is open while any remains. */
+  /** The worker's standing request for jobs. It stays in the waiting list while its `count` is above 0. */
   readonly claim: Claim
   /** The claim for prefetched jobs, which is served only when no other claim waits. */
   readonly prefetchClaim: Claim
@@ -117,7 +117,10 @@ export class WaitingWorkers {
     for (const claim of this.leave(worker)) this.add(claim)
   }
 
-  /** Whether the worker may receive jobs. Of the exclusive workers, only the active one may. */
+  /**
+   * Whether the worker may receive jobs. Only one exclusive worker is active at a time. If none is active, an exclusive
+   * `worker` becomes the active one.
+   */
   mayReceiveJobs(worker: Worker): boolean {
     if (!worker.options.isExclusive) return true
     this.#activeExclusive ??= worker

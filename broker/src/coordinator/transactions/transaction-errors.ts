@@ -7,7 +7,7 @@ import type { TransactionId } from './transaction-types.ts'
 
 export function unknownTransactionError({ producerId, producerEpoch }: TransactionId): StratalogError {
   const text = `producer ${producerId} is unknown or has not reached epoch ${producerEpoch}; request a new producer id`
-  return StratalogError.answer('UNKNOWN_PRODUCER_ID', text)
+  return StratalogError.withoutStack('UNKNOWN_PRODUCER_ID', text)
 }
 
 export function ownedByAnotherError({ producerId }: TransactionId): StratalogError {
@@ -17,7 +17,7 @@ export function ownedByAnotherError({ producerId }: TransactionId): StratalogErr
 
 export function fenced({ producerId, producerEpoch }: TransactionId, nextEpoch: number): StratalogError {
   const text = `the transaction of producer ${producerId}, epoch ${producerEpoch}, ended with the opposite outcome or is too old to retry; the next epoch is ${nextEpoch}`
-  return StratalogError.answer('PRODUCER_FENCED', text)
+  return StratalogError.withoutStack('PRODUCER_FENCED', text)
 }
 
 export function fencedByNewClient(
@@ -25,12 +25,12 @@ export function fencedByNewClient(
   transactionalId: string,
 ): StratalogError {
   const text = `another client has started with transactional.id ${JSON.stringify(transactionalId)}, or this client's producer id ${producerId} and epoch ${producerEpoch} are stale`
-  return StratalogError.answer('PRODUCER_FENCED', text)
+  return StratalogError.withoutStack('PRODUCER_FENCED', text)
 }
 
 export function concurrentTransactionsError({ producerId }: TransactionId): StratalogError {
   const text = `not all partitions and groups have confirmed the last transaction of producer ${producerId}`
-  return StratalogError.answer('CONCURRENT_TRANSACTIONS', text)
+  return StratalogError.withoutStack('CONCURRENT_TRANSACTIONS', text)
 }
 
 export function notOpenError({ producerId, producerEpoch }: TransactionId, why: string): StratalogError {

@@ -6,7 +6,7 @@ export function errorForClient({ listener }: ClientConnection, error: StratalogE
   const { leader, code, message, topic, partition, hint, metadata } = error
   const address = leader?.leaderId == null ? null : listener.addressOf(leader.leaderId)
   if (leader === null || address === null) return error
-  return StratalogError.answer(code, message, {
+  return StratalogError.withoutStack(code, message, {
     cause: error,
     hint,
     metadata,

@@ -22,7 +22,7 @@ import type { OpenWebSocket } from './web-sockets.ts'
  * Sent with every response, so that records are never rendered as a page and other origins cannot embed or read
  * anything.
  */
-const SAFETY_HEADERS: Readonly<Record<string, string>> = {
+const SECURITY_HEADERS: Readonly<Record<string, string>> = {
   'cache-control': 'no-store',
   'cross-origin-resource-policy': 'same-origin',
   'referrer-policy': 'no-referrer',
@@ -129,7 +129,7 @@ export class HttpCall implements RequestContext {
     const { isIncomplete } = this.body
     const length = status === 204 ? {} : { 'content-length': Buffer.byteLength(body) }
     response.writeHead(status, {
-      ...SAFETY_HEADERS,
+      ...SECURITY_HEADERS,
       ...length,
       ...(isIncomplete && { connection: 'close' }),
       ...headers,
@@ -144,29 +144,33 @@ export class HttpCall implements RequestContext {
     }
     response.flushHeaders()
     response.write(content)
-    this.onEnd(() => response.end())
+    this.onShutdown(() => response.end())
     this.body.discard(() => response.end())
   }
 
   /** Starts a response of server-sent events, which stays open until either side ends it. */
   openEventStream(): EventStream {
-    this.response.writeHead(200, { ...SAFETY_HEADERS, 'content-type': 'text/event-stream', 'x-accel-buffering': 'no' })
+    this.response.writeHead(200, {
+      ...SECURITY_HEADERS,
+      'content-type': 'text/event-stream',
+      'x-accel-buffering': 'no',
+    })
     const events = new EventStream(this.response, this.unsent)
-    this.onEnd(() => events.end())
+    this.onShutdown(() => events.end())
     return events
   }
 
   /** Starts a newline-delimited JSON response. It is complete only if it ends normally. */
   openNdjsonStream(): StreamingResponse {
     const type = { 'content-type': 'application/x-ndjson', 'x-accel-buffering': 'no' }
-    this.response.writeHead(200, { ...SAFETY_HEADERS, ...type })
+    this.response.writeHead(200, { ...SECURITY_HEADERS, ...type })
     const lines = new StreamingResponse(this.response, '\n', this.unsent)
-    this.onEnd(() => lines.abort())
+    this.onShutdown(() => lines.abort())
     return lines
   }
 
   /** Registers the function that ends a streaming response when the broker shuts down. */
-  onEnd(end: () => void): void {
+  onShutdown(end: () => void): void {
     this.#endStreaming = end
   }
 

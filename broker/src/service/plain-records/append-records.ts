@@ -204,7 +204,7 @@ export class PlainAppender {
 function markNotWritten(error: StratalogError): StratalogError {
   if (!LEADERSHIP_ERRORS.has(error.code)) return error
   const { code, message, topic, partition, leader, hint, metadata } = error
-  return StratalogError.answer(code, message, {
+  return StratalogError.withoutStack(code, message, {
     cause: error,
     hint,
     metadata: { ...metadata, written: 'no' },

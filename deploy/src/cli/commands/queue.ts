@@ -5,7 +5,7 @@ import { withInputOptions } from './input-options.ts'
 import { durationArgument, integerArgument, lazyActions, listArgument, withClusterOptions } from './shared-options.ts'
 
 const PUT_HELP = `
-Input is read as by \`stratalog produce\`: each line is put as soon as it is complete, and keeps its bytes. For a job with line breaks
+Input is read as by \`stratalog produce\`: each line is enqueued as one job, byte for byte, as soon as it is read. For a job with line breaks
 use --format jsonl, with "value" or "valueBase64". The id of each delayed job or schedule is printed; \`queue remove\` cancels it.
 `
 const RUN_HELP = `
@@ -94,7 +94,11 @@ function addInspectionCommands(queue: Command): void {
   withClusterOptions(queue.command('list').description('list queues with the job counts of their groups')).action(
     show('showQueues'),
   )
-  groupSubcommand(queue, 'stats', 'show job counts, and the pause, rate limit and bindings').action(show('showStats'))
+  groupSubcommand(
+    queue,
+    'stats',
+    "show a group's job counts, rate limit and bindings, and whether it is paused",
+  ).action(show('showStats'))
   groupSubcommand(queue, 'peek', 'show the next jobs without taking them')
     .option('--count <count>', 'the maximum number of jobs', integerArgument(1, 1000), 10)
     .action(inspect('peekJobs'))

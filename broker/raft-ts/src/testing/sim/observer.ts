@@ -36,14 +36,14 @@ import {
   voteOncePerTerm,
 } from './invariants/elections.ts'
 import {
+  ackedEntriesAreRecovered,
   appendSizeIsBounded,
   committedIsKept,
   flushedWithinWritten,
   logMatching,
   progressConsistent,
-  promisedIsRecovered,
-  promiseIsDurable,
-  recordPromise,
+  recordAppendAck,
+  sentStateIsDurable,
   snapshotIsCommitted,
 } from './invariants/logs.ts'
 import { oneChangeAtATime } from './invariants/membership.ts'
@@ -145,7 +145,7 @@ export class Observer {
 
   /** Checks a node that has ended its recovery after a power loss. */
   onRecovered(node: SimNode): void {
-    if (!node.isLeader) promisedIsRecovered(this.#ledger, node)
+    if (!node.isLeader) ackedEntriesAreRecovered(this.#ledger, node)
   }
 
   /** Checks a node's write request before it is executed. */
@@ -167,8 +167,8 @@ export class Observer {
   /** Checks a message that a node sends. */
   message(node: SimNode, message: Message<number>): void {
     checkVoteResponse(this.#ledger, node, message)
-    recordPromise(node, message)
-    promiseIsDurable(this.#ledger, node, message, this.#nodes.get(message.to))
+    recordAppendAck(node, message)
+    sentStateIsDurable(this.#ledger, node, message, this.#nodes.get(message.to))
     appendSizeIsBounded(node, message, this.#messageMaxBytes)
     candidacyIsDurable(node, message)
     transferTargetIsCaughtUp(node, message, this.#nodes.get(message.to))

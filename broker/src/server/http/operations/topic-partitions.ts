@@ -21,23 +21,23 @@ export function topicPartitionHandlers({ services }: HandlerOptions): Handlers<O
     },
     describePartition: async (call, { topic, partition }) => {
       const found = await partitionList.inspect(call, topic, partition)
-      const { flushedEndOffsets, leaders, segments, segmentCount, log } = found
+      const { flushedEndOffsets, leaders: leaderHistory, segments, segmentCount, log } = found
       return {
         ...partitionAsJson(found),
         highWatermark: log?.highWatermark ?? null,
         flushedEndOffsets: { ...flushedEndOffsets },
-        leaders: [...leaders],
+        leaders: [...leaderHistory],
         segments: [...segments],
         segmentCount,
       }
     },
-    transferLeadership: async (call, name, { brokerId }) => {
-      const { leaderId, leaderEpoch } = await cluster.transferLeader(call, name, brokerId ?? null)
+    transferLeadership: async (call, topicPartition, { brokerId }) => {
+      const { leaderId, leaderEpoch } = await cluster.transferLeader(call, topicPartition, brokerId ?? null)
       return { leaderId, leaderEpoch }
     },
     movePartition: (call, { topic, partition, dryRun }, { replicas }) =>
       cluster.movePartition(call, { topic, partition, replicas, validateOnly: dryRun }),
-    cancelMove: (call, name) => cluster.cancelMove(call, name, ''),
+    cancelMove: (call, topicPartition) => cluster.cancelMove(call, topicPartition, ''),
     deleteRecords: async (call, { topic, partition, before, topicId, dryRun }) => {
       const beforeOffset = before === 'end' ? DELETE_ALL_OFFSET : Number(before)
       const request = { topic, partition, beforeOffset, topicId: topicIdOf(topicId), validateOnly: dryRun }

@@ -79,7 +79,7 @@ export function snapshotIsCommitted(ledger: Ledger, node: SimNode, request: Pers
 }
 
 /** A node sends no term and acknowledges no entry that its disk could lose. */
-export function promiseIsDurable(
+export function sentStateIsDurable(
   ledger: Ledger,
   node: SimNode,
   message: Message<number>,
@@ -118,7 +118,7 @@ export function promiseIsDurable(
 }
 
 /** Records the highest position that the node has acknowledged to the leader of the message's term. */
-export function recordPromise(node: SimNode, message: Message<number>): void {
+export function recordAppendAck(node: SimNode, message: Message<number>): void {
   if (message.type !== 'append-accepted') return
   const { term, end } = message
   const { promised } = node
@@ -130,7 +130,7 @@ export function recordPromise(node: SimNode, message: Message<number>): void {
  * entry that it acknowledged to an earlier leader. Uncommitted entries of earlier terms are not checked, although a
  * message in flight may still commit them.
  */
-export function promisedIsRecovered(ledger: Ledger, node: SimNode): void {
+export function ackedEntriesAreRecovered(ledger: Ledger, node: SimNode): void {
   const { term, end } = node.promised
   const expected = term === node.term ? end : Math.min(end, ledger.committedEnd)
   const durableEnd = node.disk.durable.endPosition()

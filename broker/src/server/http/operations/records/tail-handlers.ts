@@ -46,7 +46,7 @@ function openOutput(call: HttpCall, tail: RecordTail): TailOutput | null {
   const socket = call.openWebSocket()
   if (socket === null) return null
   const output = new WebSocketTailOutput(socket, call.unsent)
-  call.onEnd(() => output.end(null))
+  call.onShutdown(() => output.end(null))
   return output
 }
 
