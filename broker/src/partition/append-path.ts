@@ -62,8 +62,8 @@ export class AppendPath implements Tickable {
     this.#config = config
     this.#rules = batchRulesOf(config, parts.context.features, parts.context.ticks.clock)
     const { ticks, traffic } = parts.context
-    this.#commitWaiters = new OffsetWaiters(ticks.clock, traffic.acknowledgements)
-    this.#writeWaiters = new OffsetWaiters(ticks.clock, traffic.acknowledgements)
+    this.#commitWaiters = new OffsetWaiters(ticks.clock, traffic.produceLatency)
+    this.#writeWaiters = new OffsetWaiters(ticks.clock, traffic.produceLatency)
   }
 
   get waiterCount(): number {

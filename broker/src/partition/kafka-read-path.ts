@@ -168,7 +168,7 @@ export class KafkaReadPath {
         if (hasTransactions && from < log.logStartOffset) throw this.#outOfRange(offset)
         // Read again if compaction ran meanwhile, because it may have removed the record of which batches are aborted.
         if (hasTransactions && log.replacementCount !== replacementCount) continue
-        context.traffic.reads.observe((clock.monotonicMs() - startMs) / 1000)
+        context.traffic.readLatency.observe((clock.monotonicMs() - startMs) / 1000)
         return new RecordRead(read, aborted)
       }
     } catch (error) {

@@ -145,7 +145,7 @@ export class ReadPath {
     const startMs = clock.monotonicMs()
     try {
       const read = await readData(log, toOffset(from), endOffset, maxBytes, options)
-      context.traffic.reads.observe((clock.monotonicMs() - startMs) / 1000)
+      context.traffic.readLatency.observe((clock.monotonicMs() - startMs) / 1000)
       return read
     } catch (error) {
       throw this.#clientError(error)

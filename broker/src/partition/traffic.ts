@@ -26,9 +26,9 @@ export class BrokerTraffic implements SampledCounts {
   bytesOut = 0
   samples: number[] | null = null
   /** Latency from the append of a batch to its acknowledgement or timeout. */
-  readonly acknowledgements: Histogram = new Histogram()
+  readonly produceLatency: Histogram = new Histogram()
   /** Latency of batch reads from memory or disk, excluding time spent waiting for new batches. */
-  readonly reads: Histogram = new Histogram()
+  readonly readLatency: Histogram = new Histogram()
 }
 
 export class PartitionTraffic implements SampledCounts {

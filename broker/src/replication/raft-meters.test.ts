@@ -12,14 +12,14 @@ test('one proposal at a time is timed until it is committed, regardless of other
   meters.onProposed(payments, 3)
   meters.onCommitted(payments, 3)
   meters.onCommitted(orders, 9)
-  assert.equal(meters.commits.count, 0)
+  assert.equal(meters.commitLatency.count, 0)
   nowMs = 20
   meters.onCommitted(orders, 12)
-  assert.deepEqual([meters.commits.count, meters.commits.sum], [1, 0.02])
+  assert.deepEqual([meters.commitLatency.count, meters.commitLatency.sum], [1, 0.02])
   meters.onProposed(payments, 4)
   meters.onSoftState(payments, { role: 'follower', leaderId: null, term: 2 }, 'leader')
   meters.onCommitted(payments, 4)
-  assert.equal(meters.commits.count, 1, 'its leader was deposed')
+  assert.equal(meters.commitLatency.count, 1, 'its leader was deposed')
 })
 
 test('a proposal that is never committed counts after a while, and does not keep others from being timed', () => {
@@ -28,10 +28,10 @@ test('a proposal that is never committed counts after a while, and does not keep
   meters.onProposed(orders, 10)
   nowMs = 60_000
   meters.onProposed(payments, 1)
-  assert.equal(meters.commits.sum, 30)
+  assert.equal(meters.commitLatency.sum, 30)
   nowMs = 60_010
   meters.onCommitted(payments, 1)
-  assert.equal(meters.commits.count, 2)
+  assert.equal(meters.commitLatency.count, 2)
 })
 
 test('elections count once, also those that a single replica decides in one step', () => {

@@ -16,7 +16,7 @@ export class RaftMeters {
   /** Elections that a replica of this broker won. */
   winCount = 0
   /** Latency from a leader's proposal until a majority has persisted it. */
-  readonly commits: Histogram = new Histogram()
+  readonly commitLatency: Histogram = new Histogram()
   readonly #clock: Pick<Clock, 'monotonicMs'>
   /** The group whose proposal is being timed. */
   #timedGroup: object | null = null
@@ -32,7 +32,7 @@ export class RaftMeters {
     const nowMs = this.#clock.monotonicMs()
     if (this.#timedGroup !== null) {
       if (nowMs - this.#startMs < COMMIT_MS_MAX) return
-      this.commits.observe(COMMIT_MS_MAX / 1000)
+      this.commitLatency.observe(COMMIT_MS_MAX / 1000)
     }
     this.#timedGroup = group
     this.#timedEndOffset = endOffset
@@ -41,7 +41,7 @@ export class RaftMeters {
 
   onCommitted(group: object, highWatermark: number): void {
     if (this.#timedGroup !== group || highWatermark < this.#timedEndOffset) return
-    this.commits.observe((this.#clock.monotonicMs() - this.#startMs) / 1000)
+    this.commitLatency.observe((this.#clock.monotonicMs() - this.#startMs) / 1000)
     this.#timedGroup = null
   }
 

@@ -51,7 +51,7 @@ test('invalid files are ignored and reported until they are fixed', async (t) =>
     [{ cert: other.certificate }, /tls\.key\.file .* is not the key of the first certificate in tls\.cert\.file/],
     [{ cert: expired.certificate, key: expired.key }, /tls\.cert\.file .* expired on/],
     [{ cert: '', key }, /tls\.cert\.file .* has no certificate/],
-    [{ cert: cert + newAuthority('x').certificate }, /but not the one that issued the first/],
+    [{ cert: cert + newAuthority('x').certificate }, /without the issuer of its first certificate/],
     [{ cert, ca: 'nothing' }, /tls\.ca\.file .* has no certificate/],
   ]
   for (const [contents, problem] of bad) {

@@ -45,7 +45,7 @@ export interface RequestContext {
    * Whether a request to create or delete partitions is rejected if the client is over its quota. Otherwise the request
    * is executed, and the client is throttled afterwards.
    */
-  readonly takesQuotaErrors?: boolean
+  readonly acceptsQuotaErrors?: boolean
 }
 
 /** One of the addresses at which the broker serves clients. */
@@ -65,12 +65,12 @@ export function defaultListener(advertised: HostPort | null): Listener {
 /** A connection that must authenticate and has not yet done so. */
 export interface UnauthenticatedConnection {
   /** Records that the client has authenticated. */
-  loggedIn(): void
+  markAuthenticated(): void
   /**
    * Records a request that needs no authentication, such as a health check. The connection may then stay open while
    * there is capacity.
    */
-  mayStay(): void
+  allowToStayOpen(): void
   /** Calls `listener` once, when the client has authenticated. */
   onLogin(listener: () => void): void
 }
@@ -99,7 +99,7 @@ export interface ClientConnection {
    * Set while the connection still has to authenticate, during which its memory is restricted. Null once it has
    * authenticated, or if authentication is not required.
    */
-  readonly newcomer: UnauthenticatedConnection | null
+  readonly unauthenticated: UnauthenticatedConnection | null
   /** Limits the connection's unacknowledged batches, which also count against the broker's budget. */
   readonly produceBudget: ByteBudget
   /** Limits the record bytes that the connection's fetch streams and plain-record reads have not sent yet. */

@@ -27,7 +27,7 @@ export function memoryConnection(
     isEncrypted: false,
     certificatePrincipal: null,
     certificateExpiresAtMs: null,
-    newcomer: null,
+    unauthenticated: null,
     produceBudget: new ByteBudget(limitBytes, parent),
     fetchBudget: new ByteBudget(limitBytes),
     fetchAccount: new FetchAccount(fetchMemory),

@@ -5,7 +5,7 @@
  * ```
  *   out --(start)--> joining --(response)--> in
  *                       ^--------(fenced)----'
- *   in --(closing or stalled, and owns no partitions)--> leaving --(response, failure)--> out, done
+ *   in --(closing or stalled, and owns no partitions)--> leaving --(response or failure)--> out --(closing)--> done
  *
  *   each partition:
  *   owned --(revoke)--> finishing --(processed)--> committing --(committed)--> releasing --(released)--> gone
@@ -14,8 +14,8 @@
  * Invariant: a partition is assigned again only after it was released or lost.
  * Invariant: a partition is reported as released only after its records are processed, their offsets are committed and
  * `onRevoked` has returned. If that takes too long, the partition counts as lost and is reported anyway.
- * Invariant: only the response to the last heartbeat counts. Ignoring earlier responses is safe: the member never uses
- * their epoch, so the coordinator sends their content again.
+ * Invariant: only the response to the last heartbeat counts. Ignoring earlier responses is safe: the next heartbeat
+ * still carries the member's old epoch, so the coordinator resends the assignment.
  */
 import { backoffDelayMs, RETRY_BACKOFF } from '@stratalog/client'
 import { type ErrorName, invariant, StratalogError } from '@stratalog/proto'

@@ -291,7 +291,9 @@ describe('misuse', () => {
         late = tx
       }, {}),
     )
-    await assert.rejects(late!.send({ topic: TOPIC, value: '1' }), { message: /send was called after the function/ })
+    await assert.rejects(late!.send({ topic: TOPIC, value: '1' }), {
+      message: /send was called after the transaction's callback/,
+    })
   })
 
   it('that is not awaited or is caught fails the transaction', async () => {

@@ -31,7 +31,7 @@ export function renderReadmeFigures(runs: readonly StoredRun[], targets: readonl
 }
 
 function runSection(run: StoredRun): string {
-  // `turns` has one record for each system and round.
+  // A turn is one system's run in one round. `turns` has the duration and CPU steal of each.
   const { workload, samples, turns } = run
   const warnings = [scaledDownWarning(run), noiseNotes(turns).warning].filter((each) => each !== null)
   return [

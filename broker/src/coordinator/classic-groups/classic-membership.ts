@@ -1,8 +1,8 @@
 /**
  * Handles SyncGroup, heartbeats, leaving and session expiry for members that use Kafka's classic group protocol.
  *
- * In a `ClassicChange`, `classic` is the group's state, and `effects` collects the resulting records, responses and log
- * events.
+ * In a `ClassicOperation`, `classic` is the group's state, and `effects` collects the resulting records, responses and
+ * log events.
  */
 import { StratalogError } from '@stratalog/proto'
 import { checkGeneration, checkMember, rebalanceInProgress, unknownClassicMember } from './classic-checks.ts'
@@ -11,7 +11,7 @@ import { checkAssignmentBytes } from './classic-limits.ts'
 import type { ClassicIdentity, ClassicLeave, ClassicSync } from './classic-types.ts'
 import {
   beginRebalance,
-  type ClassicChange,
+  type ClassicOperation,
   completeSyncs,
   onJoinDeadline,
   rebalanceAfterRemoval,
@@ -22,12 +22,12 @@ import {
  * Handles SyncGroup, which completes once the leader has sent the assignment. A returned error means that nothing
  * changed.
  */
-export function sync(change: ClassicChange, request: ClassicSync, requestId: number): StratalogError | null {
-  const { classic, effects } = change
+export function sync(operation: ClassicOperation, request: ClassicSync, requestId: number): StratalogError | null {
+  const { classic, effects } = operation
   const { groupId } = request
   const member = checkGeneration(classic, groupId, request)
   if (member instanceof StratalogError) return member
-  const error = checkProtocol(change, request) ?? checkAssignmentBytes(request)
+  const error = checkProtocol(operation, request) ?? checkAssignmentBytes(request)
   if (error !== null) return error
   if (classic.state === 'preparing') return rebalanceInProgress(groupId)
   member.lastHeartbeatMs = effects.nowMs
@@ -41,7 +41,7 @@ export function sync(change: ClassicChange, request: ClassicSync, requestId: num
   if (earlierRequestId !== undefined)
     effects.classicResponses.push({ requestId: earlierRequestId, response: rebalanceInProgress(groupId) })
   classic.syncing.set(member, requestId)
-  if (classic.leaderId === member.memberId) completeSyncs(change, request.assignments)
+  if (classic.leaderId === member.memberId) completeSyncs(operation, request.assignments)
   return null
 }
 
@@ -49,7 +49,7 @@ export function sync(change: ClassicChange, request: ClassicSync, requestId: num
  * Handles a heartbeat. Errors: UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, ILLEGAL_GENERATION; REBALANCE_IN_PROGRESS if the
  * member must rejoin.
  */
-export function heartbeat({ classic, effects }: ClassicChange, identity: ClassicIdentity): StratalogError | null {
+export function heartbeat({ classic, effects }: ClassicOperation, identity: ClassicIdentity): StratalogError | null {
   const { groupId } = effects.group
   const member = checkGeneration(classic, groupId, identity)
   if (member instanceof StratalogError) return member
@@ -63,7 +63,7 @@ export function heartbeat({ classic, effects }: ClassicChange, identity: Classic
  * A commit counts as a heartbeat.
  */
 export function checkCommitter(
-  { classic, effects }: ClassicChange,
+  { classic, effects }: ClassicOperation,
   identity: ClassicIdentity,
   isTransactional: boolean,
 ): StratalogError | null {
@@ -79,71 +79,74 @@ export function checkCommitter(
  * Handles LeaveGroup.
  * @returns an error or null for each member.
  */
-export function leaveAll(change: ClassicChange, leaves: readonly ClassicLeave[]): readonly (StratalogError | null)[] {
+export function leaveAll(
+  operation: ClassicOperation,
+  leaves: readonly ClassicLeave[],
+): readonly (StratalogError | null)[] {
   const departedMemberIds: string[] = []
   const results = leaves.map((each) => {
-    const result = leaveOne(change, each)
+    const result = leaveOne(operation, each)
     if (result instanceof StratalogError) return result
     departedMemberIds.push(result)
     return null
   })
-  if (departedMemberIds.length > 0) rebalanceAfterRemoval(change, `${departedMemberIds.join(', ')} left`)
+  if (departedMemberIds.length > 0) rebalanceAfterRemoval(operation, `${departedMemberIds.join(', ')} left`)
   return results
 }
 
 /** Removes one member, and returns its id. */
-function leaveOne(change: ClassicChange, { memberId, instanceId }: ClassicLeave): string | StratalogError {
-  const { classic, effects } = change
+function leaveOne(operation: ClassicOperation, { memberId, instanceId }: ClassicLeave): string | StratalogError {
+  const { classic, effects } = operation
   const { groupId } = effects.group
   if (classic.pendingMembers.delete(memberId)) return memberId
   const leavingId = memberId === '' && instanceId !== null ? classic.instances.get(instanceId) : memberId
   if (leavingId === undefined) return unknownClassicMember(groupId, instanceId ?? '')
   const member = checkMember(classic, groupId, { memberId: leavingId, instanceId })
   if (member instanceof StratalogError) return member
-  removeClassicMember(change, member)
+  removeClassicMember(operation, member)
   effects.events.push(`member ${leavingId} of group ${groupId} left`)
   return leavingId
 }
 
 /** Handles the group's expired deadlines: for unused member ids, member sessions, the join phase and SyncGroup. */
-export function expireClassic(change: ClassicChange): void {
-  const { classic, effects } = change
+export function expireClassic(operation: ClassicOperation): void {
+  const { classic, effects } = operation
   const { nowMs } = effects
   const hadPendingMembers = classic.pendingMembers.size > 0
   for (const [memberId, deadlineMs] of classic.pendingMembers)
     if (deadlineMs <= nowMs) classic.pendingMembers.delete(memberId)
   const expired = [...classic.members.values()].filter((member) => classic.deadlineOf(member) <= nowMs)
-  removeAll(change, expired, ({ value }) => `it sent no heartbeat for ${value.sessionTimeoutMs} ms`)
+  removeAll(operation, expired, ({ value }) => `it sent no heartbeat for ${value.sessionTimeoutMs} ms`)
   if (expired.length > 0 || (hadPendingMembers && classic.pendingMembers.size === 0))
-    rebalanceAfterExpiry(change, expired)
-  if (classic.joinDeadlineMs <= nowMs) onJoinDeadline(change)
+    rebalanceAfterExpiry(operation, expired)
+  if (classic.joinDeadlineMs <= nowMs) onJoinDeadline(operation)
   if (classic.syncDeadlineMs > nowMs) return
   classic.syncDeadlineMs = Number.POSITIVE_INFINITY
   const unsynced = [...classic.unsynced]
-  removeAll(change, unsynced, () => 'it did not send SyncGroup in time')
-  if (unsynced.length > 0) beginRebalance(change, 'members did not send SyncGroup in time')
+  removeAll(operation, unsynced, () => 'it did not send SyncGroup in time')
+  if (unsynced.length > 0) beginRebalance(operation, 'members did not send SyncGroup in time')
 }
 
-function rebalanceAfterExpiry(change: ClassicChange, expired: readonly ClassicMember[]): void {
+function rebalanceAfterExpiry(operation: ClassicOperation, expired: readonly ClassicMember[]): void {
   if (expired.length > 0)
-    rebalanceAfterRemoval(change, `${expired.map(({ memberId }) => memberId).join(', ')} timed out`)
-  else if (change.classic.state === 'preparing') rebalanceAfterRemoval(change, '')
+    rebalanceAfterRemoval(operation, `${expired.map(({ memberId }) => memberId).join(', ')} timed out`)
+  else if (operation.classic.state === 'preparing') rebalanceAfterRemoval(operation, '')
 }
 
 function removeAll(
-  change: ClassicChange,
+  operation: ClassicOperation,
   members: readonly ClassicMember[],
   reason: (member: ClassicMember) => string,
 ): void {
-  const { groupId } = change.effects.group
+  const { groupId } = operation.effects.group
   for (const member of members) {
-    removeClassicMember(change, member)
-    change.effects.events.push(`member ${member.memberId} of group ${groupId} was removed: ${reason(member)}`)
+    removeClassicMember(operation, member)
+    operation.effects.events.push(`member ${member.memberId} of group ${groupId} was removed: ${reason(member)}`)
   }
 }
 
 function checkProtocol(
-  { classic, effects }: ClassicChange,
+  { classic, effects }: ClassicOperation,
   { protocolType, protocol }: ClassicSync,
 ): StratalogError | null {
   const isSameType = (protocolType ?? classic.protocolType) === classic.protocolType

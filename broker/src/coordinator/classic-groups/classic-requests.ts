@@ -23,7 +23,7 @@ import { checkCommitter, heartbeat, leaveAll, sync } from './classic-membership.
 import type { ClassicIdentity, ClassicJoin, ClassicLeave, ClassicSync } from './classic-types.ts'
 import { join } from './joins.ts'
 import { checkMixedMember, heartbeatMixed, joinMixed, leaveMixed, syncMixed } from './mixed-members.ts'
-import { type ClassicChange, rebalanceAfterRemoval, removeClassicMember } from './rebalance.ts'
+import { type ClassicOperation, rebalanceAfterRemoval, removeClassicMember } from './rebalance.ts'
 
 const EMPTY_OUTCOME = { records: [], response: null, wakes: [], events: [] } as const
 
@@ -172,7 +172,7 @@ export class ClassicRequests {
     return group === undefined || group.members.size === 0 ? null : this.#table.createPendingRecords(group, nowMs)
   }
 
-  #beginChange(groupId: string, memberId: string, nowMs: number): ClassicChange | StratalogError {
+  #beginChange(groupId: string, memberId: string, nowMs: number): ClassicOperation | StratalogError {
     const group = this.#table.getOrCreateConsumerGroup(groupId)
     if (group instanceof StratalogError) return group
     const { classic } = group

@@ -8,7 +8,7 @@ import type { ClassicProtocol } from './classic-value.ts'
 import {
   beginOrContinueRebalance,
   beginRebalance,
-  type ClassicChange,
+  type ClassicOperation,
   continueRebalance,
   storeGeneration,
 } from './rebalance.ts'
@@ -16,26 +16,26 @@ import {
 /**
  * Handles JoinGroup. The response carries `requestId` and may be deferred. A returned error means that nothing changed.
  */
-export function join(change: ClassicChange, request: ClassicJoin, requestId: number): StratalogError | null {
-  const { classic, effects } = change
+export function join(operation: ClassicOperation, request: ClassicJoin, requestId: number): StratalogError | null {
+  const { classic, effects } = operation
   const { groupId, memberId, protocolType, protocols } = request
-  const error = checkGroupSize(change, memberId) ?? checkGroupBytes(classic, request)
+  const error = checkGroupSize(operation, memberId) ?? checkGroupBytes(classic, request)
   if (error !== null) return error
-  if (!classic.accepts(protocolType, protocols)) return noCommonProtocol(change, request)
+  if (!classic.accepts(protocolType, protocols)) return noCommonProtocol(operation, request)
   if (memberId === '') {
-    joinNewMember(change, request, requestId)
+    joinNewMember(operation, request, requestId)
     return null
   }
   if (classic.pendingMembers.delete(memberId)) {
-    joinNewMember(change, { ...request, newMemberId: memberId, requiresMemberId: false }, requestId)
+    joinNewMember(operation, { ...request, newMemberId: memberId, requiresMemberId: false }, requestId)
     return null
   }
   const existingMember = checkMember(classic, groupId, request)
   if (existingMember instanceof StratalogError) return existingMember
-  if (classic.state === 'preparing' || mustRebalance(change, existingMember, request)) {
-    updateMemberValue(existingMember, request)
-    deferJoinResponse(change, existingMember, requestId)
-    beginOrContinueRebalance(change, `member ${memberId} rejoined`)
+  if (classic.state === 'preparing' || mustRebalance(operation, existingMember, request)) {
+    updateMemberMetadata(existingMember, request)
+    deferJoinResponse(operation, existingMember, requestId)
+    beginOrContinueRebalance(operation, `member ${memberId} rejoined`)
     return null
   }
   existingMember.lastHeartbeatMs = effects.nowMs
@@ -43,43 +43,43 @@ export function join(change: ClassicChange, request: ClassicJoin, requestId: num
   return null
 }
 
-function joinNewMember(change: ClassicChange, request: ClassicJoin, requestId: number): void {
-  const { classic, effects } = change
+function joinNewMember(operation: ClassicOperation, request: ClassicJoin, requestId: number): void {
+  const { classic, effects } = operation
   const { instanceId, newMemberId, requiresMemberId, sessionTimeoutMs, groupId } = request
   const previousMemberId = instanceId === null ? undefined : classic.instances.get(instanceId)
   if (previousMemberId !== undefined) {
-    replaceStaticMember(change, classic.members.get(previousMemberId)!, request, requestId)
+    replaceStaticMember(operation, classic.members.get(previousMemberId)!, request, requestId)
   } else if (instanceId === null && requiresMemberId) {
     classic.pendingMembers.set(newMemberId, effects.nowMs + sessionTimeoutMs)
     const text = `member ${newMemberId} of group ${groupId} must rejoin with this member id`
     const response = StratalogError.withoutStack('MEMBER_ID_REQUIRED', text, { metadata: { memberId: newMemberId } })
     effects.classicResponses.push({ requestId, response })
-  } else addMember(change, request, requestId)
+  } else addMember(operation, request, requestId)
 }
 
-function addMember(change: ClassicChange, request: ClassicJoin, requestId: number): void {
-  const { classic, effects } = change
+function addMember(operation: ClassicOperation, request: ClassicJoin, requestId: number): void {
+  const { classic, effects } = operation
   const { newMemberId: memberId } = request
-  const member = new ClassicMember(memberId, memberValue(request), effects.nowMs)
+  const member = new ClassicMember(memberId, memberMetadata(request), effects.nowMs)
   member.isNew = true
   if (classic.members.size === 0) classic.protocolType = request.protocolType
   classic.add(member)
   classic.hasNewMember = true
-  deferJoinResponse(change, member, requestId)
+  deferJoinResponse(operation, member, requestId)
   effects.events.push(`member ${memberId} of group ${request.groupId} joined`)
-  beginOrContinueRebalance(change, `member ${memberId} joined`)
+  beginOrContinueRebalance(operation, `member ${memberId} joined`)
 }
 
 /**
  * Replaces a static member with its restarted process. In a stable group it keeps its partitions without a rebalance.
  */
 function replaceStaticMember(
-  change: ClassicChange,
+  operation: ClassicOperation,
   previousMember: ClassicMember,
   request: ClassicJoin,
   requestId: number,
 ): void {
-  const { classic, effects } = change
+  const { classic, effects } = operation
   const { groupId, newMemberId, canSkipAssignment } = request
   const formerLeaderId = classic.leaderId
   for (const waitingRequestId of [classic.joining.get(previousMember), classic.syncing.get(previousMember)]) {
@@ -90,19 +90,19 @@ function replaceStaticMember(
       })
   }
   classic.remove(previousMember)
-  const member = new ClassicMember(newMemberId, memberValue(request), effects.nowMs)
+  const member = new ClassicMember(newMemberId, memberMetadata(request), effects.nowMs)
   member.assignment = previousMember.assignment
   classic.add(member)
   if (formerLeaderId === previousMember.memberId) classic.leaderId = newMemberId
   effects.events.push(`member ${newMemberId} of group ${groupId} joined, replacing ${previousMember.memberId}`)
   if (classic.state !== 'stable' || classic.votedProtocol() !== classic.protocol) {
-    deferJoinResponse(change, member, requestId)
+    deferJoinResponse(operation, member, requestId)
     // In the state `completing`, start a new rebalance, because the leader may assign partitions to the old member id.
-    if (classic.state === 'preparing') continueRebalance(change)
-    else beginRebalance(change, `static member ${newMemberId} joined`)
+    if (classic.state === 'preparing') continueRebalance(operation)
+    else beginRebalance(operation, `static member ${newMemberId} joined`)
     return
   }
-  storeGeneration(change)
+  storeGeneration(operation)
   const isLeader = classic.leaderId === newMemberId
   const response = classic.joinResponse(member, isLeader && canSkipAssignment)
   // An older client would recompute the assignment if the response named it as leader.
@@ -112,12 +112,16 @@ function replaceStaticMember(
 }
 
 /** Whether a rejoin starts a rebalance: the member's protocols changed, or it is the leader of a stable group. */
-function mustRebalance({ classic }: ClassicChange, { memberId, value }: ClassicMember, request: ClassicJoin): boolean {
+function mustRebalance(
+  { classic }: ClassicOperation,
+  { memberId, value }: ClassicMember,
+  request: ClassicJoin,
+): boolean {
   if (!sameProtocols(value.protocols, request.protocols)) return true
   return classic.state === 'stable' && classic.leaderId === memberId
 }
 
-function deferJoinResponse({ classic, effects }: ClassicChange, member: ClassicMember, requestId: number): void {
+function deferJoinResponse({ classic, effects }: ClassicOperation, member: ClassicMember, requestId: number): void {
   const earlierRequestId = classic.joining.get(member)
   // The client no longer waits for its earlier JoinGroup.
   if (earlierRequestId !== undefined) {
@@ -126,17 +130,17 @@ function deferJoinResponse({ classic, effects }: ClassicChange, member: ClassicM
   classic.joining.set(member, requestId)
 }
 
-function updateMemberValue(member: ClassicMember, request: ClassicJoin): void {
-  member.value = { ...memberValue(request), instanceId: member.value.instanceId }
+function updateMemberMetadata(member: ClassicMember, request: ClassicJoin): void {
+  member.value = { ...memberMetadata(request), instanceId: member.value.instanceId }
 }
 
-function memberValue(request: ClassicJoin): ClassicMember['value'] {
+function memberMetadata(request: ClassicJoin): ClassicMember['value'] {
   const { instanceId, clientId, address, sessionTimeoutMs, rebalanceTimeoutMs, protocols } = request
   return { instanceId, clientId, address, sessionTimeoutMs, rebalanceTimeoutMs, protocols }
 }
 
 /** Checks the group size limit. During a rebalance, only members that have rejoined count. */
-function checkGroupSize({ classic, effects }: ClassicChange, memberId: string): StratalogError | null {
+function checkGroupSize({ classic, effects }: ClassicOperation, memberId: string): StratalogError | null {
   const { groupSizeMax } = effects.context.config
   const isPreparing = classic.state === 'preparing'
   const existingMember = classic.members.get(memberId)
@@ -147,7 +151,7 @@ function checkGroupSize({ classic, effects }: ClassicChange, memberId: string): 
   return new StratalogError('GROUP_MAX_SIZE_REACHED', text, { metadata: { limit: String(groupSizeMax) } })
 }
 
-function noCommonProtocol({ classic, effects }: ClassicChange, request: ClassicJoin): StratalogError {
+function noCommonProtocol({ classic, effects }: ClassicOperation, request: ClassicJoin): StratalogError {
   const names = request.protocols.map(({ name }) => name).join(', ')
   const text = `a member of type ${request.protocolType} with the protocols ${names} cannot join group ${effects.group.groupId}, which is of type ${classic.protocolType}; all members must share the type and at least one protocol`
   return new StratalogError('INCONSISTENT_GROUP_PROTOCOL', text)

@@ -7,7 +7,7 @@ import type { ClassicGroup, ClassicMember } from './classic-group.ts'
 import { NO_BYTES } from './classic-value.ts'
 
 /** The context for handling one request or deadline of a classic group. */
-export interface ClassicChange {
+export interface ClassicOperation {
   /** Collects the records, responses and log events that the change produces. */
   readonly effects: PendingRecords
   readonly classic: ClassicGroup
@@ -17,22 +17,22 @@ export interface ClassicChange {
  * Starts or advances a rebalance after a member has joined or changed.
  * @param reason the reason to log.
  */
-export function beginOrContinueRebalance(change: ClassicChange, reason: string): void {
-  if (change.classic.state === 'preparing') continueRebalance(change)
-  else beginRebalance(change, reason)
+export function beginOrContinueRebalance(operation: ClassicOperation, reason: string): void {
+  if (operation.classic.state === 'preparing') continueRebalance(operation)
+  else beginRebalance(operation, reason)
 }
 
 /** Starts or advances a rebalance after members were removed. */
-export function rebalanceAfterRemoval(change: ClassicChange, reason: string): void {
-  const { classic } = change
+export function rebalanceAfterRemoval(operation: ClassicOperation, reason: string): void {
+  const { classic } = operation
   // The only member of a new group has left, so there is no need to wait for others.
-  if (classic.state === 'preparing' && classic.isUnused) completeJoins(change)
-  else if (classic.state !== 'empty') beginOrContinueRebalance(change, reason)
+  if (classic.state === 'preparing' && classic.isUnused) completeJoins(operation)
+  else if (classic.state !== 'empty') beginOrContinueRebalance(operation, reason)
 }
 
 /** Starts a rebalance. All members must rejoin, which they learn from their next heartbeat. */
-export function beginRebalance(change: ClassicChange, reason: string): void {
-  const { classic, effects } = change
+export function beginRebalance(operation: ClassicOperation, reason: string): void {
+  const { classic, effects } = operation
   const { nowMs, context, events, group } = effects
   for (const [member, requestId] of classic.syncing) {
     member.lastHeartbeatMs = nowMs
@@ -49,22 +49,22 @@ export function beginRebalance(change: ClassicChange, reason: string): void {
     classic.hasNewMember = false
     classic.joinDeadlineMs = nowMs + initialRebalanceDelayMs
     classic.remainingInitialDelayMs = Math.max(0, classic.rebalanceTimeoutMs - initialRebalanceDelayMs)
-  } else if (classic.haveAllJoined) completeJoins(change)
+  } else if (classic.haveAllJoined) completeJoins(operation)
   else classic.joinDeadlineMs = nowMs + classic.rebalanceTimeoutMs
 }
 
 /** Completes the join phase of the current rebalance if all members have joined and no initial delay is running. */
-export function continueRebalance(change: ClassicChange): void {
-  const { classic } = change
-  if (classic.remainingInitialDelayMs === null && classic.haveAllJoined) completeJoins(change)
+export function continueRebalance(operation: ClassicOperation): void {
+  const { classic } = operation
+  if (classic.remainingInitialDelayMs === null && classic.haveAllJoined) completeJoins(operation)
 }
 
 /** Handles the join deadline. If the group was empty, the deadline is extended while new members keep joining. */
-export function onJoinDeadline(change: ClassicChange): void {
-  const { classic, effects } = change
+export function onJoinDeadline(operation: ClassicOperation): void {
+  const { classic, effects } = operation
   const { remainingInitialDelayMs } = classic
   if (!classic.hasNewMember || remainingInitialDelayMs === null || remainingInitialDelayMs === 0) {
-    completeJoins(change)
+    completeJoins(operation)
     return
   }
   const delayMs = Math.min(effects.context.config.initialRebalanceDelayMs, remainingInitialDelayMs)
@@ -74,8 +74,8 @@ export function onJoinDeadline(change: ClassicChange): void {
 }
 
 /** Starts the next generation. Dynamic members that did not rejoin are removed; static members are kept. */
-function completeJoins(change: ClassicChange): void {
-  const { classic, effects } = change
+function completeJoins(operation: ClassicOperation): void {
+  const { classic, effects } = operation
   const { nowMs, events, group } = effects
   for (const member of [...classic.members.values()]) {
     if (classic.joining.has(member) || member.value.instanceId !== null) continue
@@ -85,7 +85,7 @@ function completeJoins(change: ClassicChange): void {
   classic.remainingInitialDelayMs = null
   classic.joinDeadlineMs = Number.POSITIVE_INFINITY
   if (classic.members.size === 0) {
-    becomeEmpty(change)
+    becomeEmpty(operation)
     return
   }
   const [firstJoined] = classic.joining.keys()
@@ -95,8 +95,8 @@ function completeJoins(change: ClassicChange): void {
   }
   const leader = classic.leaderId === null ? undefined : classic.members.get(classic.leaderId)
   if (leader === undefined || !classic.joining.has(leader)) classic.leaderId = firstJoined.memberId
-  classic.generation = nextGeneration(change)
-  reserveGeneration(change)
+  classic.generation = nextGeneration(operation)
+  reserveGeneration(operation)
   classic.protocol = classic.votedProtocol()
   classic.state = 'completing'
   classic.syncDeadlineMs = nowMs + classic.rebalanceTimeoutMs
@@ -115,11 +115,11 @@ function completeJoins(change: ClassicChange): void {
 }
 
 /** Completes the rebalance with the assignments that the leader sent. */
-export function completeSyncs(change: ClassicChange, assignments: ReadonlyMap<string, Buffer>): void {
-  const { classic, effects } = change
+export function completeSyncs(operation: ClassicOperation, assignments: ReadonlyMap<string, Buffer>): void {
+  const { classic, effects } = operation
   for (const member of classic.members.values()) member.assignment = assignments.get(member.memberId) ?? NO_BYTES
   classic.state = 'stable'
-  storeGeneration(change)
+  storeGeneration(operation)
   for (const [member, requestId] of classic.syncing) {
     member.lastHeartbeatMs = effects.nowMs
     effects.classicResponses.push({ requestId, response: classic.syncResponse(member) })
@@ -128,7 +128,7 @@ export function completeSyncs(change: ClassicChange, assignments: ReadonlyMap<st
 }
 
 /** Stores the current generation for the next coordinator. */
-export function storeGeneration({ classic, effects }: ClassicChange): void {
+export function storeGeneration({ classic, effects }: ClassicOperation): void {
   const { group, nowMs } = effects
   const { targetEpoch, topicsVersion } = group.value
   effects.put({
@@ -145,7 +145,7 @@ export function storeGeneration({ classic, effects }: ClassicChange): void {
   })
 }
 
-export function removeClassicMember({ classic, effects }: ClassicChange, member: ClassicMember): void {
+export function removeClassicMember({ classic, effects }: ClassicOperation, member: ClassicMember): void {
   const { groupId } = effects.group
   for (const requestId of [classic.joining.get(member), classic.syncing.get(member)]) {
     if (requestId === undefined) continue
@@ -154,25 +154,25 @@ export function removeClassicMember({ classic, effects }: ClassicChange, member:
   classic.remove(member)
 }
 
-function becomeEmpty(change: ClassicChange): void {
-  const { classic, effects } = change
+function becomeEmpty(operation: ClassicOperation): void {
+  const { classic, effects } = operation
   classic.state = 'empty'
   classic.protocol = null
   classic.leaderId = null
-  classic.generation = nextGeneration(change)
+  classic.generation = nextGeneration(operation)
   // A group that never completed a generation is not stored.
-  if (effects.group.hasRecord) storeGeneration(change)
+  if (effects.group.hasRecord) storeGeneration(operation)
 }
 
 /**
  * Stores the generation number, so that the next coordinator never reuses it, even if this coordinator fails before the
  * group is stable. Otherwise two different generations could have the same number.
  */
-function reserveGeneration({ classic, effects }: ClassicChange): void {
+function reserveGeneration({ classic, effects }: ClassicOperation): void {
   const { groupId, value } = effects.group
   effects.put({ type: 'group', groupId, value: { ...value, epoch: classic.generation } })
 }
 
-function nextGeneration({ classic, effects }: ClassicChange): number {
+function nextGeneration({ classic, effects }: ClassicOperation): number {
   return Math.max(classic.generation, effects.group.epoch) + 1
 }

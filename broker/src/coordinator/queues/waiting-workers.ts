@@ -16,8 +16,8 @@ export interface TrackedJob {
   /** The lock duration of the current delivery. */
   lockMs: number
   /**
-   * The dead-letter permission of the worker that last took or failed the job. It is kept here because the lock may
-   * outlive the worker.
+   * Returns whether the job may be dead-lettered. Copied from the worker that last took or failed the job, because the
+   * lock may outlive the worker.
    */
   mayDeadLetter: WorkerOptions['mayDeadLetter']
   /** Whether the job's delivery count is saved. The job is not redelivered until it is. */

@@ -73,7 +73,7 @@ export class DataConnections implements ProtocolServer, ConnectionServer {
         return
       }
       pendingStream.revokeTicket()
-      connection.newcomer?.loggedIn()
+      connection.unauthenticated?.markAuthenticated()
       pendingStream.onSocket(socket)
     }
     socket.on('readable', readTicket)

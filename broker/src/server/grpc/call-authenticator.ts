@@ -117,9 +117,9 @@ export class CallAuthenticator {
 
   /** Optional authentication for public methods. The call is never rejected, but credentials are used if present. */
   #authenticateIfPresent(context: CallContext, metadata: Metadata): Promise<void> | null {
-    const { newcomer } = context.connection
-    newcomer?.mayStay()
-    if (newcomer === null || metadata.get(AUTHORIZATION_HEADER).length === 0) return null
+    const { unauthenticated } = context.connection
+    unauthenticated?.allowToStayOpen()
+    if (unauthenticated === null || metadata.get(AUTHORIZATION_HEADER).length === 0) return null
     const done = (): void => undefined
     return Promise.resolve(this.#sessionOf(context, metadata)).then(done, done)
   }

@@ -102,10 +102,10 @@ export class GrpcServer {
     if (!logins.isRequired) enlargeStreamWindows(this.server)
     const injector = this.server.createConnectionInjector(ServerCredentials.createInsecure())
     const whenAuthenticated = (ends: ConnectionEnds, onAuthenticated: () => void): void => {
-      // `newcomer` tracks a connection that has not authenticated yet.
-      const { newcomer } = port.find(ends)
-      if (newcomer === null) onAuthenticated()
-      else newcomer.onLogin(onAuthenticated)
+      // `unauthenticated` tracks a connection that has not authenticated yet.
+      const { unauthenticated } = port.find(ends)
+      if (unauthenticated === null) onAuthenticated()
+      else unauthenticated.onLogin(onAuthenticated)
     }
     configureConnections(this.server, logins.isRequired ? whenAuthenticated : null)
     port.serve('grpc', {

@@ -32,9 +32,9 @@ export function preAuthInterceptor({
 }: PreAuthInterceptorOptions): ServerInterceptor {
   return ({ path, requestStream }, call) => {
     const connection = connectionOf(call.getConnectionInfo())
-    // `newcomer` is non-null while the connection still has to authenticate.
-    if (connection.newcomer !== null && isPublicMethod(path)) limitRequestSize(call, PUBLIC_REQUEST_BYTES_MAX)
-    else if (connection.newcomer !== null && !requestStream) {
+    // `unauthenticated` is non-null while the connection still has to authenticate.
+    if (connection.unauthenticated !== null && isPublicMethod(path)) limitRequestSize(call, PUBLIC_REQUEST_BYTES_MAX)
+    else if (connection.unauthenticated !== null && !requestStream) {
       const guarded: ServerInterceptingCall = new ServerInterceptingCall(call, {
         start: (next) => next({ onReceiveMetadata }),
       })

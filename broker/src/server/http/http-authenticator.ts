@@ -35,7 +35,7 @@ export class HttpAuthenticator {
     const session =
       (await this.#sessionOfCookie(call)) ?? (await this.#headerAuthenticator.sessionOf(call, authorization ?? null))
     call.session = session
-    call.connection.newcomer?.loggedIn()
+    call.connection.unauthenticated?.markAuthenticated()
     watchAuthorization(this.#loginApi.reauthorizer, call, session)
   }
 
@@ -43,7 +43,7 @@ export class HttpAuthenticator {
    * Optional authentication for public operations: identifies a caller with valid credentials and ignores invalid ones.
    */
   async authenticateIfPresent(call: HttpCall): Promise<void> {
-    call.connection.newcomer?.mayStay()
+    call.connection.unauthenticated?.allowToStayOpen()
     call.session = (await this.#sessionOfCookie(call)) ?? this.#loginApi.sessionWithoutCredentials(call.connection)
     const { authorization } = call.request.headers
     if (authorization === undefined || this.#loginApi.isOff) return

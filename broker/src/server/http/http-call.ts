@@ -37,8 +37,8 @@ export class HttpCall implements RequestContext {
   readonly request: IncomingMessage
   readonly response: ServerResponse
   readonly deadlineMs: null = null
-  /** A request over the quota for creating or deleting partitions fails. Reads and writes are only throttled. */
-  readonly takesQuotaErrors: true = true
+  /** Requests that exceed the partition mutation quota are rejected. Reads and writes are only throttled. */
+  readonly acceptsQuotaErrors: true = true
   /** Set before the handler runs. */
   session: Session | null = null
   /** Set before the handler runs, except in operations that need no authentication. */
@@ -64,7 +64,7 @@ export class HttpCall implements RequestContext {
       socket.off('close', end)
       this.#abortController.abort()
     }
-    // `close` also fires after a complete response, and releases the memory that was reserved for it.
+    // `close` also fires after a complete response. Aborting the signal then releases the response's reserved memory.
     response.once('close', end)
     // A pipelined response that is still queued does not report that its connection has closed.
     if (response.socket === null) socket.setMaxListeners(0).once('close', end)
@@ -104,7 +104,9 @@ export class HttpCall implements RequestContext {
     else signal.addEventListener('abort', onEnd, { once: true })
   }
 
-  /** Does nothing, because an HTTP caller that exceeds the mutation quota gets an error instead of a delay. */
+  /**
+   * Does nothing, because an HTTP caller that exceeds the partition mutation quota gets an error instead of a delay.
+   */
   throttle(): void {}
 
   /** The body as JSON. Errors: MESSAGE_TOO_LARGE, OVERLOADED, INVALID_REQUEST. */
@@ -160,7 +162,7 @@ export class HttpCall implements RequestContext {
     return events
   }
 
-  /** Starts a newline-delimited JSON response. It is complete only if it ends normally. */
+  /** Starts a newline-delimited JSON response. It is aborted on shutdown, so that the client detects truncation. */
   openNdjsonStream(): StreamingResponse {
     const type = { 'content-type': 'application/x-ndjson', 'x-accel-buffering': 'no' }
     this.response.writeHead(200, { ...SECURITY_HEADERS, ...type })

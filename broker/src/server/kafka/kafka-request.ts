@@ -23,7 +23,7 @@ export class KafkaRequest implements KafkaContext {
   readonly correlationId: number
   readonly deadlineMs: number | null = null
   /** Whether the client understands the mutation quota error; see `KafkaHandler.quotaErrorsSince`. */
-  takesQuotaErrors = false
+  acceptsQuotaErrors = false
   /** Re-authorizes the request while it waits. Null if its handler never waits; see `KafkaHandler.waits`. */
   authorization: CallAuthorization | null = null
   /** How long the client is throttled after this response, in ms. */

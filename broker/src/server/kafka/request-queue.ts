@@ -98,7 +98,7 @@ export class RequestQueue {
   #begin(request: KafkaRequest): void {
     const { handler, reader, bytes } = request.undecoded!
     request.undecoded = null
-    request.takesQuotaErrors = request.apiVersion >= handler.quotaErrorsSince
+    request.acceptsQuotaErrors = request.apiVersion >= handler.quotaErrorsSince
     this.#waitingBytes -= bytes
     const closeReason = this.#sink.closeReasonFor(request, handler.api.key)
     if (closeReason !== null) {

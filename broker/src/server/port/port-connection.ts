@@ -84,7 +84,7 @@ export class PortConnection implements ClientConnection {
   }
 
   /** Non-null while the connection still has to authenticate. */
-  get newcomer(): UnauthenticatedConnection | null {
+  get unauthenticated(): UnauthenticatedConnection | null {
     return this.#preAuth
   }
 
@@ -108,7 +108,7 @@ export class PortConnection implements ClientConnection {
     this.isEncrypted = true
     this.certificatePrincipal = principal
     this.certificateExpiresAtMs = expiresAtMs
-    if (principal !== null) this.#preAuth?.loggedIn()
+    if (principal !== null) this.#preAuth?.markAuthenticated()
   }
 
   destroy(): void {

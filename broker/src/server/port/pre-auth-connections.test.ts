@@ -13,9 +13,9 @@ test('unauthenticated connections are closed after a timeout, and the oldest whe
     return client
   })
   assert.deepEqual(events.splice(0), ['first: more than 3 connections have not authenticated'])
-  second!.loggedIn()
+  second!.markAuthenticated()
   assert.deepEqual(events.splice(0), ['second is in'])
-  third!.mayStay()
+  third!.allowToStayOpen()
   await clock.advance(9_999)
   assert.deepEqual(events, [])
   await clock.advance(1)

@@ -54,14 +54,14 @@ export class PreAuthConnection implements UnauthenticatedConnection {
   }
 
   /** Called when the client has authenticated. Stops tracking the connection, and calls the `onLogin` listeners. */
-  loggedIn(): void {
+  markAuthenticated(): void {
     const listeners = this.#listeners
     this.onClosed()
     for (const listener of listeners) listener()
   }
 
   /** Cancels the authentication timeout. The connection still counts as unauthenticated. */
-  mayStay(): void {
+  allowToStayOpen(): void {
     this.#stopTimer()
   }
 

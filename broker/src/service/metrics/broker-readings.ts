@@ -58,9 +58,9 @@ export function* brokerReadings(sources: BrokerSources): Generator<Reading> {
 }
 
 function* partitionActivityReadings({ traffic, meters, flusher, openFiles }: PartitionContext): Generator<Reading> {
-  yield reading('stratalog_produce_duration_seconds', traffic.acknowledgements)
-  yield reading('stratalog_fetch_duration_seconds', traffic.reads)
-  yield reading('stratalog_replication_duration_seconds', meters.commits)
+  yield reading('stratalog_produce_duration_seconds', traffic.produceLatency)
+  yield reading('stratalog_fetch_duration_seconds', traffic.readLatency)
+  yield reading('stratalog_replication_duration_seconds', meters.commitLatency)
   yield reading('stratalog_elections_total', meters.campaignCount)
   yield reading('stratalog_elections_won_total', meters.winCount)
   if (flusher.times !== null) yield reading('stratalog_fsync_duration_seconds', flusher.times)

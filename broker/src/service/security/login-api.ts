@@ -145,7 +145,7 @@ export class LoginApi {
   openSession(caller: LoginCaller, { user, mechanism, expiresAtMs, credential }: Login): Session {
     const { audit, clock, rules } = this.#options
     const principal = principalOf({ user, credential })
-    caller.connection.newcomer?.loggedIn()
+    caller.connection.unauthenticated?.markAuthenticated()
     audit.write({ event: 'login', principal: principalText(principal), ...originOf(caller), details: { mechanism } })
     if (rules.sessionMsMax === 0) return this.#newSession({ principal, mechanism, endsAtMs: expiresAtMs, credential })
     const renewedEndMs = (): number =>

@@ -13,11 +13,11 @@ function start() {
   const quotas = new TestQuotas(clock)
   const context = memoryContext(memoryConnection(1e9))
   let throttleMs = 0
-  const kafka = (takesQuotaErrors: boolean): RequestContext => {
+  const kafka = (acceptsQuotaErrors: boolean): RequestContext => {
     const throttle = (waitMs: number): void => {
       throttleMs = waitMs
     }
-    return { ...context, takesQuotaErrors, throttle }
+    return { ...context, acceptsQuotaErrors, throttle }
   }
   return { clock, quotas, context, kafka, throttled: () => throttleMs }
 }

@@ -114,13 +114,13 @@ export class Quotas {
     if (!meters.hasQuotas) return await change()
     if (context.throttle === undefined) {
       await this.waitForQuota(meters, context)
-    } else if (context.takesQuotaErrors) {
+    } else if (context.acceptsQuotaErrors) {
       const waitMs = meters.waitMs(context)
       context.throttle(waitMs)
       if (waitMs > 0) throw quotaExceeded(waitMs)
     }
     const waitMs = meters.spend(context, partitionCount)
-    if (!context.takesQuotaErrors) context.throttle?.(waitMs)
+    if (!context.acceptsQuotaErrors) context.throttle?.(waitMs)
     try {
       return await change()
     } catch (error) {

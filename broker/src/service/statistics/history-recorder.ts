@@ -78,7 +78,7 @@ export class HistoryRecorder {
 
   constructor(options: HistoryRecorderOptions) {
     this.#options = options
-    this.#ackLatencyBaseline = options.traffic.acknowledgements.copy()
+    this.#ackLatencyBaseline = options.traffic.produceLatency.copy()
     options.requests.serve(BROKER_MINUTES, ({ fromMinute, all }) => this.#encodeBrokerHistory(fromMinute, all))
     options.requests.serve(MINUTE_ROWS_BY_NAME, (query) => this.#rowsOf(query))
   }
@@ -110,9 +110,9 @@ export class HistoryRecorder {
     const { clock, traffic, rates, resetRateBaseline, groups, brokerId } = this.#options
     const nowMs = clock.monotonicMs()
     const { recordsIn, bytesIn, bytesOut } = rates.ratesSince('minute', traffic, nowMs)
-    const p99 = traffic.acknowledgements.since(this.#ackLatencyBaseline).quantile(0.99)
+    const p99 = traffic.produceLatency.since(this.#ackLatencyBaseline).quantile(0.99)
     const topics = this.#activeTopics(nowMs)
-    this.#ackLatencyBaseline = traffic.acknowledgements.copy()
+    this.#ackLatencyBaseline = traffic.produceLatency.copy()
     resetRateBaseline(nowMs)
     const lags = (await nullOnError(groups.localProgress())) ?? []
     const row = [recordsIn, bytesIn, bytesOut, p99 === null ? null : p99 * 1000, ...worstLagOf(lags)]

@@ -72,7 +72,7 @@ test('the cluster is the sum of its brokers, and its lag that of the slowest gro
   const [one, two] = [world.start(1), world.start(2)]
   await world.minute()
   one.traffic.recordWrite(600, 6000)
-  one.total.acknowledgements.observe(0.004)
+  one.total.produceLatency.observe(0.004)
   two.traffic.recordWrite(1200, 60)
   two.traffic.recordRead(120)
   one.groups.push(progress(30))

@@ -52,7 +52,7 @@ function contextOf({ clientId, apiVersion }: ReturnType<typeof readRequestHeader
       isEncrypted: false,
       certificatePrincipal: null,
       certificateExpiresAtMs: null,
-      newcomer: null,
+      unauthenticated: null,
       produceBudget: new ByteBudget(2 ** 30),
       fetchBudget: new ByteBudget(2 ** 30),
       fetchAccount: new FetchAccount(new FetchMemory(2 ** 30)),

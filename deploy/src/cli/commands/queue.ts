@@ -9,8 +9,9 @@ Input is read as by \`stratalog produce\`: each line is enqueued as one job, byt
 use --format jsonl, with "value" or "valueBase64". The id of each delayed job or schedule is printed; \`queue remove\` cancels it.
 `
 const RUN_HELP = `
-The program receives the job on standard input, and STRATALOG_JOB_ID, STRATALOG_JOB_PUT_ID, STRATALOG_JOB_KEY and
-STRATALOG_JOB_ATTEMPT in its environment. Exit status 0 acknowledges the job. Otherwise it is retried with backoff, and after its last
+The program receives the job on standard input, and these environment variables: STRATALOG_JOB_ID (PARTITION@OFFSET),
+STRATALOG_JOB_PUT_ID (the --id given to \`queue put\`), STRATALOG_JOB_KEY and STRATALOG_JOB_ATTEMPT.
+Exit status 0 acknowledges the job. Otherwise it is retried with backoff, and after its last
 attempt it moves to NAME.dead with the exit status and the end of the program's standard error.
 
 A program that exceeds --job-timeout or --stop-timeout receives SIGTERM, and SIGKILL two seconds later.
@@ -102,12 +103,13 @@ function addInspectionCommands(queue: Command): void {
   groupSubcommand(queue, 'peek', 'show the next jobs without taking them')
     .option('--count <count>', 'the maximum number of jobs', integerArgument(1, 1000), 10)
     .action(inspect('peekJobs'))
-  const stateText = 'filter by state; delayed: awaiting a retry, or put with a delay (default: all but dead letters)'
+  const stateText =
+    'show only this state (default: all except dead). Delayed jobs await a retry, or were put with --delay'
   groupSubcommand(queue, 'jobs', 'list unfinished jobs or dead letters')
     .addOption(new Option('--state <state>', stateText).choices(['ready', 'taken', 'delayed', 'dead']))
     .option('--count <count>', 'the maximum number of jobs', integerArgument(1, COUNT_MAX), 100)
     .action(inspect('showJobs'))
-  queueSubcommand(queue, 'schedules', 'list schedules with their next run and owner')
+  queueSubcommand(queue, 'schedules', 'list schedules with their next run time and the user who owns them')
     .option('--count <count>', 'the maximum number of schedules', integerArgument(1, COUNT_MAX), 100)
     .action(inspect('showSchedules'))
   groupSubcommand(queue, 'get', 'show one job, schedule or dead letter')

@@ -271,7 +271,7 @@ export class Cluster {
       observer.onRoleChange(node, ready.softState)
     }
     for (const message of ready.messages) {
-      observer.message(node, message)
+      observer.onMessageSent(node, message)
       this.hash.add(messageDigest(message))
       this.network.send(message)
     }

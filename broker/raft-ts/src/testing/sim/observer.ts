@@ -165,7 +165,7 @@ export class Observer {
   }
 
   /** Checks a message that a node sends. */
-  message(node: SimNode, message: Message<number>): void {
+  onMessageSent(node: SimNode, message: Message<number>): void {
     checkVoteResponse(this.#ledger, node, message)
     recordAppendAck(node, message)
     sentStateIsDurable(this.#ledger, node, message, this.#nodes.get(message.to))

@@ -41,6 +41,7 @@ export function topicPartitionHandlers({ services }: HandlerOptions): Handlers<O
     deleteRecords: async (call, { topic, partition, before, topicId, dryRun }) => {
       const beforeOffset = before === 'end' ? DELETE_ALL_OFFSET : Number(before)
       const request = { topic, partition, beforeOffset, topicId: topicIdOf(topicId), validateOnly: dryRun }
+      // `visibleEnd` is the offset after the last record that consumers can read.
       const { logStartOffset, previousLogStartOffset, visibleEnd } = await cluster.deleteRecords(call, request)
       return { logStartOffset, previousLogStartOffset, endOffset: visibleEnd }
     },
