@@ -86,7 +86,8 @@ export class DeadLetterTopics {
   }
 
   async #ensure(name: string, source: string | null, signal: AbortSignal): Promise<void> {
-    let wanted: NewTopic = { name }
+    /** The topic to create; null while it is not known to be missing. */
+    let wanted: NewTopic | null = null
     try {
       await retrying(Number.POSITIVE_INFINITY, signal, async () => {
         const existing = await this.#describe(name, signal)
@@ -97,6 +98,7 @@ export class DeadLetterTopics {
           }
           return
         }
+        wanted = { name }
         wanted = await this.#newTopicSettings(name, source, signal)
         await this.#client.admin.createTopic(wanted, { signal })
         const { name: topic, ...settings } = wanted
@@ -105,7 +107,8 @@ export class DeadLetterTopics {
       })
     } catch (error) {
       if (isStratalogError(error, 'TOPIC_ALREADY_EXISTS')) return
-      throw isStratalogError(error) && !signal.aborted ? topicCreationError(wanted, error) : error
+      if (!isStratalogError(error) || signal.aborted) throw error
+      throw wanted === null ? topicAccessError(name, error) : topicCreationError(wanted, error)
     }
   }
 
@@ -154,16 +157,27 @@ export class DeadLetterTopics {
   }
 }
 
+/** The error for a topic that could not be described, and so may or may not exist. */
+function topicAccessError(name: string, cause: StratalogError): StratalogError {
+  const hint =
+    cause.code === 'TOPIC_AUTHORIZATION_FAILED'
+      ? `Ask an administrator to run: stratalog acl add --allow USER --producer --topic ${name}`
+      : cause.hint
+  return deadLetterTopicError(name, 'cannot be accessed', hint, cause)
+}
+
 function topicCreationError(
   { name, partitionCount = 0, configs = {} }: NewTopic,
   cause: StratalogError,
 ): StratalogError {
   const options = Object.entries(configs).map(([key, value]) => ` --config ${key}=${value}`)
   const partitions = partitionCount === 0 ? '' : ` --partitions ${partitionCount}`
-  const hint =
-    cause.code === 'INVALID_TOPIC'
-      ? `Set onError to a valid topic name. ${cause.hint}`
-      : `Create it, or ask an administrator to: stratalog topic create ${name}${partitions}${options.join('')}`
-  const text = `the dead-letter topic ${name} does not exist and could not be created: ${cause.message}`
+  const hint = `Create it, or ask an administrator to: stratalog topic create ${name}${partitions}${options.join('')}`
+  return deadLetterTopicError(name, 'does not exist and could not be created', hint, cause)
+}
+
+function deadLetterTopicError(name: string, problem: string, remedy: string, cause: StratalogError): StratalogError {
+  const hint = cause.code === 'INVALID_TOPIC' ? `Set onError to a valid topic name. ${cause.hint}` : remedy
+  const text = `the dead-letter topic ${name} ${problem}: ${cause.message}`
   return new StratalogError(cause.code, `${text}. ${hint}`, { cause, topic: name, hint, metadata: cause.metadata })
 }

@@ -64,7 +64,7 @@ export class GroupWorld implements AsyncDisposable {
   static async start(
     partitionCount: number,
     heartbeatIntervalMs = 500,
-    overrides: Readonly<Record<string, number>> = {},
+    overrides: Readonly<Record<string, number | string>> = {},
   ): Promise<GroupWorld> {
     const settings = {
       'group.heartbeat.interval.ms': heartbeatIntervalMs,

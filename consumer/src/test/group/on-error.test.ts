@@ -144,6 +144,19 @@ describe('a dead-letter topic', () => {
     await assert.rejects(running, { code: 'INVALID_TOPIC', message: /dead-letter topic no\/topic does not exist/ })
   })
 
+  it('that the user may not describe is reported with the missing ACL, not as missing', async () => {
+    const settings = { rights: 'on', 'allow.everyone.if.no.acl.found': 'true' }
+    await using world = await GroupWorld.start(1, undefined, settings)
+    const { admin } = world.client
+    await admin.createTopic({ name: 'dead', partitionCount: 1 })
+    await admin.security.createAcls([{ resourceType: 'topic', name: 'dead', principal: 'User:ann', operation: 'all' }])
+    const { subscription } = await world.join()
+    await assert.rejects(subscription.run({ handler: () => {}, onError: { deadLetter: 'dead' } }), {
+      code: 'TOPIC_AUTHORIZATION_FAILED',
+      message: /^the dead-letter topic dead cannot be accessed: .* acl add --allow USER --producer --topic dead$/,
+    })
+  })
+
   it('that a function names and that cannot be created loses no record', async () => {
     await using world = await GroupWorld.start(1)
     await world.write(0, ['bad'])
