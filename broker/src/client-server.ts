@@ -95,7 +95,7 @@ export interface ClientServerOptions {
   readonly onInvariantBroken: (error: InvariantError) => void
 }
 
-/** Creates the server for all client protocols. It handles connections once its `admit()` is called. */
+/** Creates the server for all client protocols. It handles connections once its `startServing()` is called. */
 export function createBrokerServer(options: ClientServerOptions): BrokerServer {
   const { config, port, core, clusterId, clock, logger, onInvariantBroken } = options
   const { settings } = config

@@ -113,7 +113,7 @@ export class LeaderRequests {
           )
     }
     if (replica.transferLeadership(chosen.nodeId).kind !== 'started') {
-      throw this.#error('LEADER_NOT_AVAILABLE', partition, 'leadership is being transferred already')
+      throw this.#error('LEADER_NOT_AVAILABLE', partition, 'leadership is already being transferred')
     }
     return brokerOfNode(chosen.nodeId)
   }

@@ -11,7 +11,7 @@ const WARNING_INTERVAL_MS = 5_000
 
 /**
  * Resolves once the registration is applied, and logs a warning every five seconds until then.
- * Errors: SHUTTING_DOWN when `signal` aborts, and any error of MetadataLog.reached.
+ * Errors: SHUTTING_DOWN when `signal` aborts, and any error of MetadataLog.whenApplied.
  * @param registeredAt end offset (exclusive) of the registration in the metadata log.
  */
 export async function catchUpAtStart(

@@ -5,8 +5,8 @@
  * setting is `STRATALOG_` followed by its name in upper case, with `__` for each dot. Defaults for topic configs
  * (`topic.defaults.*`) come from topic-config.ts.
  *
- * A definition ends with its description. `.changeable(...)` marks a setting that can be changed while the broker runs;
- * a setting with `.describe(...)` needs a restart.
+ * A definition ends with its description. `.describeDynamic(...)` marks a setting that can be changed while the broker
+ * runs; a setting with `.describe(...)` needs a restart.
  */
 import { HOST_PORT_PATTERN } from './host-port.ts'
 import { HTTP_SETTINGS, type HttpSettings } from './http-settings.ts'

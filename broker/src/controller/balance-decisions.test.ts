@@ -109,7 +109,7 @@ test('a manual move replaces a balancing move, but not another manual move', () 
     target!.map(({ brokerId }) => brokerId),
     [4, 3],
   )
-  assert.throws(() => cluster.run({ ...byHand, brokerIds: [4, 1] }), /is being moved to brokers 4, 3 already/)
+  assert.throws(() => cluster.run({ ...byHand, brokerIds: [4, 1] }), /is already being moved to brokers 4, 3/)
 })
 
 function rowsOf(image: MetadataImage): [string, Buffer][] {

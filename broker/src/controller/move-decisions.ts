@@ -43,7 +43,7 @@ export function decideMovePartition(
   if (isDeepStrictEqual(target, partition.target ?? partition.replicas)) return accepted([])
   if (partition.target !== null) {
     const brokers = partition.target.map(({ brokerId }) => brokerId).join(', ')
-    const text = `partition ${topic.name}-${partition.partition} is being moved to brokers ${brokers} already`
+    const text = `partition ${topic.name}-${partition.partition} is already being moved to brokers ${brokers}`
     return new StratalogError('REASSIGNMENT_IN_PROGRESS', text, topicPartition)
   }
   return accepted([{ type: 'partition-reassigned', topicId, partition: topicPartition.partition, target }])

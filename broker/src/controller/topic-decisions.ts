@@ -153,7 +153,7 @@ function checkNonInternalTopicName(name: string): StratalogError | null {
 
 function checkNameUnused(image: MetadataImage, name: string): StratalogError | null {
   return image.topicsByName.has(name)
-    ? new StratalogError('TOPIC_ALREADY_EXISTS', `topic ${name} exists already`, { topic: name })
+    ? new StratalogError('TOPIC_ALREADY_EXISTS', `topic ${name} already exists`, { topic: name })
     : null
 }
 

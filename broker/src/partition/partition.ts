@@ -253,7 +253,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     return this.#errors.problem()
   }
 
-  /** See ReplicaFailures.failedReplica. */
+  /** See ReplicaFailures.stateForReopen. */
   failedReplica(): FailedReplica | null {
     return this.#failures.stateForReopen()
   }

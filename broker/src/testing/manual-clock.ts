@@ -35,7 +35,7 @@ export class ManualClock implements Clock {
     return this.#addTimer({ dueMs: this.#nowMs + delayMs, intervalMs: null, task })
   }
 
-  /** Advances time, firing the timers that become due one by one. Awaits `settle` after each timer. */
+  /** Advances time, firing the timers that become due one by one. Awaits `afterEachTimer` after each. */
   async advance(byMs: number, afterEachTimer: () => Promise<void> = settled): Promise<void> {
     const endMs = this.#nowMs + byMs
     for (let next = this.#earliestTimerDueBy(endMs); next !== null; next = this.#earliestTimerDueBy(endMs)) {

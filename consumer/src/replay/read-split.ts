@@ -80,7 +80,7 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
   }
 
   [Symbol.asyncIterator](): AsyncGenerator<ReplayBatch, void, undefined> {
-    if (this.#isStarted) throw invalidField('split', `split ${this.split.id} is being read by this reader already`)
+    if (this.#isStarted) throw invalidField('split', `split ${this.split.id} is already being read by this reader`)
     this.#isStarted = true
     return this.#run()
   }

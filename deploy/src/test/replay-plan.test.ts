@@ -31,6 +31,6 @@ test('--save-plan and --plan of the same plan resume each other', async () => {
   )
   assert.match(
     await run(['replay', 'orders', '--save-plan', plan, '--dry-run'], 4),
-    /exists already, and is another plan/,
+    /already exists, and is another plan/,
   )
 })

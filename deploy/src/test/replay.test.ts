@@ -111,7 +111,7 @@ describe('stratalog replay', () => {
     const splits = await ok(['replay', '--plan', plan, '--dry-run', '--output', 'jsonl'])
     assert.equal(splits.trimEnd().split('\n').length, manifest.splits.length)
     assert.deepEqual(numbersIn(await ok(['replay', '--plan', plan, '--quiet'])), EVERY)
-    await fails(['replay', 'orders', '--dry-run', '--save-plan', plan], 4, /exists already/)
+    await fails(['replay', 'orders', '--dry-run', '--save-plan', plan], 4, /already exists/)
     await fails(['replay', 'orders', '--plan', plan], 2, /--plan already defines the range/)
     writeFileSync(folder.join('no.json'), '{"format":"x"}')
     await fails(['replay', '--plan', folder.join('no.json')], 1, /INVALID_REQUEST/)
@@ -233,7 +233,7 @@ describe('stratalog replay', () => {
         })
         .sort()
     assert.deepEqual(await content('wider'), await content('orders'))
-    await fails(args, 4, /OUTPUT_EXISTS: wider-\d holds records already/)
+    await fails(args, 4, /OUTPUT_EXISTS: wider-\d already has records/)
     await fails(['replay', 'orders', '--into', 'orders'], 2, /orders is a source of this replay/)
   })
 

@@ -74,7 +74,7 @@ test('records of a partition are deleted up to an offset', async () => {
     previousLogStartOffset: 0,
     visibleEnd: 4,
   })
-  assert.equal(String((await command(...where, '--before', '2', '--yes')).stdout), 'old-1 begins at offset 3 already\n')
+  assert.equal(String((await command(...where, '--before', '2', '--yes')).stdout), 'old-1 already begins at offset 3\n')
   const beyond = await command(...where, '--before', '9', '--yes')
   assert.equal(beyond.status, 1)
   assert.match(beyond.stderr, /offset 9 of old-1 is out of range/)

@@ -112,7 +112,7 @@ export class Acceptor {
     socket.on('error', () => socket.destroy())
     if (this.#sockets.size >= this.#connectionsMax) {
       socket.destroy()
-      this.#context?.rejections.warn('refused a connection', `${this.#connectionsMax} are open already`, {})
+      this.#context?.rejections.warn('refused a connection', `${this.#connectionsMax} are already open`, {})
       return
     }
     this.#sockets.add(socket)

@@ -210,7 +210,7 @@ function fingerprintOf({ key, value, timestamp }: LogRecord): number {
 }
 
 function notEmpty(topic: string, partition: number): StratalogError {
-  return partitionError('OUTPUT_EXISTS', { topic, partition }, `${topic}-${partition} holds records already`, {
+  return partitionError('OUTPUT_EXISTS', { topic, partition }, `${topic}-${partition} already has records`, {
     hint: 'Copy into a topic that is empty, or resume the copy that began there.',
   })
 }

@@ -97,7 +97,7 @@ export async function upgradeCluster(
 }
 
 function upgradeSentence({ featureLevel, previousFeatureLevel }: FeatureLevelChange, validateOnly: boolean): string {
-  if (featureLevel === previousFeatureLevel) return `the cluster is at feature level ${featureLevel} already`
+  if (featureLevel === previousFeatureLevel) return `the cluster is already at feature level ${featureLevel}`
   if (validateOnly) return `the cluster can go from feature level ${previousFeatureLevel} to ${featureLevel}`
   return `the cluster went from feature level ${previousFeatureLevel} to ${featureLevel}; this cannot be undone`
 }

@@ -16,7 +16,7 @@ export async function savePlan(path: string, manifest: ReplayManifest): Promise<
     if (!(cause instanceof Error && 'code' in cause && cause.code === 'EEXIST')) throw fileError(path, cause)
     const existingPlan = await readPlan(path).catch(() => null)
     if (existingPlan?.id === manifest.id) return
-    const message = `${path} exists already, and is ${existingPlan === null ? 'not a plan' : 'another plan'}`
+    const message = `${path} already exists, and is ${existingPlan === null ? 'not a plan' : 'another plan'}`
     throw new CommandError('USAGE', message, 'give another file', EXIT_STATUS.alreadyExists)
   }
 }

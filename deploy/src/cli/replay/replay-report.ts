@@ -117,7 +117,9 @@ function misfitLines({ misfits, form }: ReplaySummary): string[] {
 function summaryLines(summary: ReplaySummary): string[] {
   const { recordCount, readBytes, durationMs, files, fileBytes, rejectedCount, rejects, gaps } = summary
   const resumed =
-    summary.resumedSplitCount === 0 ? '' : `, ${summary.resumedSplitCount} of ${summary.splitCount} splits earlier`
+    summary.resumedSplitCount === 0
+      ? ''
+      : `, ${summary.resumedSplitCount} of ${summary.splitCount} splits were already complete`
   const rate = summary.resumedSplitCount === 0 ? ` (${formatRate(recordCount, readBytes, durationMs)})` : ''
   const lines = [
     `replayed ${counted(recordCount, 'record')}, ${formatBytes(readBytes)} in ${formatDuration(durationMs)}${rate}${resumed}`,

@@ -26,7 +26,7 @@ export async function addUser(name: string, options: AddOptions): Promise<void> 
     const exists = await hasUser(() => admin.security.listUsers([name]))
     if (exists && !replace) {
       const hint = 'add --replace to change its password'
-      throw new CommandError('ALREADY_EXISTS', `user ${name} exists already`, hint, EXIT_STATUS.alreadyExists)
+      throw new CommandError('ALREADY_EXISTS', `user ${name} already exists`, hint, EXIT_STATUS.alreadyExists)
     }
     const mechanisms = mechanism === 'both' ? undefined : [mechanism]
     await admin.security.setPassword(name, await readPassword(name), { mechanisms, iterations })

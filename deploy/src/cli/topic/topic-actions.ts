@@ -47,7 +47,7 @@ export async function createTopic(name: string, options: CreateOptions): Promise
       printDone(sentence, { created: !validateOnly, ...topicAsJson(topic) }, options.output)
     } catch (error) {
       if (!options.ifNotExists || !isStratalogError(error, 'TOPIC_ALREADY_EXISTS')) throw error
-      printDone(`topic ${name} exists already`, { created: false, name }, options.output)
+      printDone(`topic ${name} already exists`, { created: false, name }, options.output)
     }
   })
 }
@@ -128,7 +128,7 @@ export async function deleteRecords(topic: string, options: DeleteRecordsOptions
     const remainingText =
       visibleEnd === logStartOffset ? 'nothing is left' : `${logStartOffset} to ${visibleEnd} (exclusive) stay`
     if (logStartOffset === previousLogStartOffset) {
-      printDone(`${name} begins at offset ${logStartOffset} already`, { deleted: false, ...result }, output)
+      printDone(`${name} already begins at offset ${logStartOffset}`, { deleted: false, ...result }, output)
       return
     }
     const timeText = typeof before === 'object' ? `, before ${formatTimestamp(before.timestampMs)}` : ''
