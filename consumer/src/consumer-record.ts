@@ -93,7 +93,7 @@ export class ConsumerRecord<K = Buffer, V = Buffer> {
     } catch (cause) {
       const error = new StratalogError(
         'SERIALIZATION_FAILED',
-        `the ${field} of ${topic}-${partition} at offset ${this.offset} cannot be deserialised: ${messageOf(cause)}`,
+        `the ${field} of ${topic}-${partition} at offset ${this.offset} cannot be deserialized: ${messageOf(cause)}`,
         { cause, topic, partition, metadata: { offset: String(this.offset), field } },
       )
       if (this.#options.decoding.onDeserializationError !== 'raw') throw error

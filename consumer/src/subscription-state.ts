@@ -461,7 +461,7 @@ function readCompleteBatchHeader(bytes: Buffer, position: number): BatchHeader {
   const header = readBatchHeader(bytes, position)
   const availableBytes = bytes.length - position
   if (header.sizeBytes > availableBytes) {
-    throw new CorruptMessageError(`batch is cut short: ${availableBytes} of ${header.sizeBytes} bytes`, position)
+    throw new CorruptMessageError(`batch is truncated: ${availableBytes} of ${header.sizeBytes} bytes`, position)
   }
   return header
 }

@@ -118,7 +118,7 @@ export class RecordPreparer<K, V> {
     if (neededBytes <= recordBytesMax && neededBytes <= bufferMemoryBytes) return
     const [option, limit] =
       neededBytes > recordBytesMax ? ['recordBytesMax', recordBytesMax] : ['bufferMemoryBytes', bufferMemoryBytes]
-    throw new StratalogError('RECORD_TOO_LARGE', `a record of ${recordBytes} bytes is over ${option} (${limit})`, {
+    throw new StratalogError('RECORD_TOO_LARGE', `a record of ${recordBytes} bytes exceeds ${option} (${limit})`, {
       topic,
       hint: `Split the record, or raise ${option} of the producer and max.message.bytes of the topic.`,
       metadata: { field: option as string, limit: String(limit) },

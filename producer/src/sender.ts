@@ -345,7 +345,7 @@ export class Sender {
           'NETWORK_EXCEPTION',
           `broker ${broker} is unresponsive and no longer the leader`,
         )
-        logger.warn({ broker, topic, partition: queue.partition }, 'a silent broker lost its leadership')
+        logger.warn({ broker, topic, partition: queue.partition }, 'an unresponsive broker lost its leadership')
         stream.isDeposed = true
         this.#retryLostBatches(stream.abandon(queue), error)
       }

@@ -10,7 +10,7 @@ test('a long text keeps its start and end, with a note of the omitted length', (
   const text = `name ${'a'.repeat(70_000)} is too long`
   const short = shortText(text, 100)
   assert.ok(short.length <= 100)
-  assert.match(short, /^name a+… \(\d+ characters left out\) …a* ?is too long$/)
+  assert.match(short, /^name a+… \(\d+ characters omitted\) …a* ?is too long$/)
 })
 
 test('halves of surrogate pairs are replaced, also those that the cut makes', () => {

@@ -21,7 +21,7 @@ export function shortText(text: string, lengthMax: number): string {
   const tailLength = keptLength >> 2
   const cutLength = text.length - keptLength
   const head = text.slice(0, keptLength - tailLength)
-  return wellFormedText(`${head}… (${cutLength} characters left out) …${text.slice(text.length - tailLength)}`)
+  return wellFormedText(`${head}… (${cutLength} characters omitted) …${text.slice(text.length - tailLength)}`)
 }
 
 function wellFormedText(text: string): string {

@@ -134,7 +134,10 @@ export class ClusterDiskSpace implements ReplicaDiskSpace {
     this.#lowSinceMs = level === 'ample' ? null : (this.#lowSinceMs ?? this.#options.clock.nowMs())
     const isWorse = DISK_SPACE_LEVELS.indexOf(level) > DISK_SPACE_LEVELS.indexOf(previousLevel)
     if (!isWorse)
-      logger.info(fields, rejectsWrites(level) ? 'the disk has a little more space' : 'the disk has space again')
+      logger.info(
+        fields,
+        rejectsWrites(level) ? 'the disk has more space, but is still low' : 'the disk has space again',
+      )
     else if (level === 'low') logger.warn({ ...fields, hint: HINT }, 'the disk is nearly full')
     else logger.error({ ...fields, hint: HINT }, `the disk is full: ${LEVEL_DESCRIPTIONS[level]}`)
     this.#updateIsAmple()

@@ -60,7 +60,7 @@ export class MetadataReplica {
 
   /** Replaces the replica by an empty one of a later generation. */
   async replaceWithEmpty(generation: number): Promise<Partition> {
-    await this.#partition.close(new StratalogError('SHUTTING_DOWN', 'the metadata log is being rebuilt here'))
+    await this.#partition.close(new StratalogError('SHUTTING_DOWN', 'the metadata log is being rebuilt on this broker'))
     this.#partition = await openPartition(this.#options, generation, null)
     this.#generation = generation
     return this.#partition

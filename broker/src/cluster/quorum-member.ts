@@ -191,7 +191,7 @@ export class QuorumMember {
     if (!this.#reopenSchedule.isDue(METADATA_TOPIC, clock.monotonicMs())) return
     try {
       this.#metadataLog.useLog(new PartitionReplicatedLog(await replica.reopen()))
-      logger.info(METADATA_PARTITION_NAME, 'a replica that had failed is open again')
+      logger.info(METADATA_PARTITION_NAME, 'a failed replica was reopened')
     } catch (error) {
       if (error instanceof InvariantError) throw error
       logger.error({ ...METADATA_PARTITION_NAME, err: error }, 'the partition could not be opened')
@@ -269,7 +269,7 @@ export class QuorumMember {
   #storeError(): StratalogError | null {
     const { stalledBy: cause } = this.#options.environment.groupStates.writeStall
     if (cause === null) return null
-    const text = `broker ${this.#context.brokerId} cannot store a change of metadata now: ${cause.message}`
+    const text = `broker ${this.#context.brokerId} cannot currently store a metadata change: ${cause.message}`
     return new StratalogError(openingError(cause, METADATA_PARTITION_NAME).code, text, { cause })
   }
 

@@ -24,9 +24,9 @@ const CONSTANT_SETTINGS: readonly (readonly [name: string, value: string, type: 
     ['controlled.shutdown.enable', 'true', 'boolean', 'A broker transfers its leaderships before it stops.'],
     ['group.consumer.assignors', 'uniform,range', 'list', 'The assignors of the group coordinator.'],
     ['group.consumer.migration.policy', 'bidirectional', 'string', 'Members of both protocols can share a group.'],
-    ['group.coordinator.rebalance.protocols', 'classic,consumer,share', 'list', 'The group protocols that are served.'],
+    ['group.coordinator.rebalance.protocols', 'classic,consumer,share', 'list', 'The supported group protocols.'],
     ['log.cleaner.enable', 'true', 'boolean', 'Compaction is always available.'],
-    ['offset.metadata.max.bytes', '4096', 'int', 'Longest metadata of a committed offset.'],
+    ['offset.metadata.max.bytes', '4096', 'int', 'Maximum length of the metadata of a committed offset.'],
     ['process.roles', 'broker', 'list', 'Clients reach every node as a broker.'],
     ['remote.log.storage.system.enable', 'false', 'boolean', 'There is no tiered storage.'],
     [

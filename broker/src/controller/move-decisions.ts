@@ -141,7 +141,10 @@ export function targetReplicasOf(
   const generation = partition.retiredGeneration + 1
   const target = brokerIds.map((brokerId) => replicaOfPartition(partition, brokerId) ?? { brokerId, generation })
   if (target.every((replica) => replica.generation <= GENERATION_MAX)) return target
-  return new StratalogError('INVALID_REPLICA_ASSIGNMENT', `partition ${partition.partition} was moved too often`)
+  return new StratalogError(
+    'INVALID_REPLICA_ASSIGNMENT',
+    `partition ${partition.partition} has reached the limit of reassignments`,
+  )
 }
 
 /**

@@ -33,7 +33,7 @@ export class MetadataStore {
     try {
       await this.#store.batch([...rowChanges(before, next), ...extraWrites], { sync: true })
     } catch (cause) {
-      throw new MetadataError('METADATA_STORAGE_FAILED', 'the change of metadata could not be stored', { cause })
+      throw new MetadataError('METADATA_STORAGE_FAILED', 'the metadata change could not be stored', { cause })
     }
   }
 }

@@ -431,7 +431,7 @@ test('after a read found corruption the partition serves nothing, and the others
   await assert.rejects(partition.read(2, 4000), (error) => isStratalogError(error, 'PARTITION_DAMAGED'))
   assert.equal(codeOf(await core.produce('orders', clientBatch('x'))), 'PARTITION_DAMAGED')
   okOf(await core.produce('other', clientBatch('fine')))
-  assert.ok(core.logLines.some(({ message }) => message === 'the partition is damaged'))
+  assert.ok(core.logLines.some(({ message }) => message === 'the partition is corrupt'))
   await core.stop()
 })
 

@@ -71,7 +71,7 @@ export class ReplicaFailures {
     const { topic, partition, group, errors, context } = this.#parts
     const error = publicError(thrown, this.#parts)
     if (errors.terminalError !== null) return
-    context.logger.error({ topic, partition, err: error, hint: error.hint }, 'the partition is damaged')
+    context.logger.error({ topic, partition, err: error, hint: error.hint }, 'the partition is corrupt')
     this.stopServing(error)
     this.#report(group.nodeId, error)
   }

@@ -47,7 +47,7 @@ export function decodeMessages(fields: readonly RaftFields[], payload: Buffer): 
   let position = 0
   const messages = fields.map((each) => {
     const group = groups.read(each.topicId ?? NO_BYTES, each.partition ?? 0)
-    assertWellFormed(group !== null, 'a message names no group')
+    assertWellFormed(group !== null, 'a message specifies no group')
     const end = position + (each.payloadBytes ?? 0)
     assertWellFormed(end <= payload.length, 'messages claim more payload than there is')
     const bytes = payload.subarray(position, end)

@@ -110,14 +110,14 @@ export class PeerRouter implements PeerListener {
     if (this.#loggedWarnings.has(key)) return
     if (this.#loggedWarnings.size >= LOGGED_WARNINGS_MAX) this.#loggedWarnings.clear()
     this.#loggedWarnings.add(key)
-    this.#options.logger.warn({ kind, from, defect }, 'ignored an announcement of another broker')
+    this.#options.logger.warn({ kind, from, defect }, 'ignored an announcement from another broker')
   }
 
   onPeerUp(peer: PeerIdentity): void {
     const { groups, onUp, onChange, logger } = this.#options
     this.#reachablePeers.set(peer.brokerId, peer)
     this.#options.listeners?.update(peer)
-    logger.info({ peer: peer.brokerId, version: peer.version }, 'a broker can be reached')
+    logger.info({ peer: peer.brokerId, version: peer.version }, 'a broker is reachable')
     groups.peerUp(peer.brokerId)
     onUp(peer.brokerId)
     onChange()

@@ -49,7 +49,7 @@ export async function openAssignedReplica(
     const leader = { initialVoters, preferredLeaderId: replicas[0]?.brokerId }
     const spec = { ...name, ...location, topicId, topicIdBytes, generation, ...leader, config }
     const opened = await Partition.open(spec, context, failed?.generation === generation ? failed : null)
-    if (failed !== null) context.logger.info(name, 'a replica that had failed is open again')
+    if (failed !== null) context.logger.info(name, 'a failed replica was reopened')
     return opened
   } catch (error) {
     const openError = openingError(error, name)

@@ -71,7 +71,7 @@ export class AccessTokens {
         this.#document = document
       } catch (error) {
         const reason = messageOf(error)
-        logger.warn({ reason, knownKeys: this.#keys?.size ?? 0 }, 'the keys of access tokens cannot be read')
+        logger.warn({ reason, knownKeys: this.#keys?.size ?? 0 }, 'the keys that verify access tokens cannot be read')
       }
     }
     this.#reading ??= read().finally(() => {
@@ -95,7 +95,7 @@ export function readTokenMessage(message: Buffer): { readonly token: string; rea
   const value = pairs.find((pair) => pair.startsWith(AUTH_FIELD_PREFIX))?.slice(AUTH_FIELD_PREFIX.length) ?? ''
   const token = /^bearer +([\w.-]+)$/i.exec(value)?.[1]
   if (header === null || token === undefined || !text.endsWith(SEPARATOR + SEPARATOR)) {
-    throw new AuthenticationError('Authentication failed: the message of OAUTHBEARER is malformed')
+    throw new AuthenticationError('Authentication failed: the OAUTHBEARER message is malformed')
   }
   return { token, authorizationId: unescapeName(header[1] ?? '') }
 }

@@ -48,7 +48,7 @@ export function beginSaslExchange(
 async function authenticatePlain(message: Buffer, passwords: UserPasswords): Promise<SaslStep> {
   const parts = message.toString().split('\0')
   const [authorizationId, user = '', password = ''] = parts
-  if (parts.length !== 3) throw new AuthenticationError('Authentication failed: the message of PLAIN is malformed')
+  if (parts.length !== 3) throw new AuthenticationError('Authentication failed: the PLAIN message is malformed')
   if (authorizationId !== '' && authorizationId !== user) throw new AuthenticationError(AUTHORIZATION_ID_MISMATCH)
   return { response: EMPTY, login: await authenticatePassword(passwords, user, password) }
 }

@@ -72,10 +72,10 @@ export class ScramServer {
     const { header, authorizationId, rest } = readHeader(message.toString())
     const [name = '', clientNonce = '', ...extensions] = rest.split(',')
     if (!name.startsWith('n=') || !/^r=[\x21-\x2b\x2d-\x7e]+$/.test(clientNonce)) {
-      throw new AuthenticationError(`the first message of ${mechanism} is malformed`)
+      throw new AuthenticationError(`the first ${mechanism} message is malformed`)
     }
     for (const extension of extensions) {
-      if (extension.startsWith('m=')) throw new AuthenticationError(`an extension of ${mechanism} is not supported`)
+      if (extension.startsWith('m=')) throw new AuthenticationError(`${mechanism} extensions are not supported`)
       if (extension === 'tokenauth=true') throw new AuthenticationError('delegation tokens are not supported')
     }
     const user = unescapeName(name.slice(2))
@@ -101,13 +101,13 @@ export class ScramServer {
   finish(message: Buffer): { readonly user: string; readonly response: Buffer } {
     const { mechanism } = this.#options
     const state = this.#state
-    if (state === null) throw new AuthenticationError(`the last message of ${mechanism} came first`)
+    if (state === null) throw new AuthenticationError(`the final ${mechanism} message arrived before the first`)
     this.#state = null
     const text = message.toString()
     const proofAt = text.lastIndexOf(',p=')
     const [binding, nonce = ''] = text.slice(0, Math.max(0, proofAt)).split(',')
     if (binding !== `c=${Buffer.from(state.header).toString('base64')}` || !state.nonces.includes(nonce)) {
-      throw new AuthenticationError(`the last message of ${mechanism} does not belong to the first`)
+      throw new AuthenticationError(`the final ${mechanism} message does not match the first`)
     }
     const signed = `${state.signedPrefix},${text.slice(0, proofAt)}`
     const { storedKey, serverKey } = state.verifier

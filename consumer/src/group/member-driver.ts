@@ -133,7 +133,7 @@ export class MemberDriver {
     const { client, memberId, group, lastError } = this
     const partitions = this.#membership.owned.map(({ topic, partition }) => `${topic}-${partition}`)
     const explanation = lastError === null ? 'processing a record, a commit or a hook took too long' : lastError.message
-    const text = `group ${group} was left before its partitions were released gracefully: ${explanation}`
+    const text = `the member left group ${group} before it had released its partitions: ${explanation}`
     const hint =
       'Records that were processed but not committed will be redelivered. Close with a longer timeoutMs to wait for the commit.'
     if (partitions.length > 0) {

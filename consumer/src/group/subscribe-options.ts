@@ -143,7 +143,7 @@ export function resolveSubscribeOptions(options: SubscribeOptions, defaultRack =
     throw invalidRequestError('neither topics nor topicPattern is given: specify what to read')
   }
   if (topics.length > TOPICS_MAX)
-    throw invalidRequestError(`topics has ${topics.length} names; it may have ${TOPICS_MAX}`)
+    throw invalidRequestError(`topics has ${topics.length} names; the limit is ${TOPICS_MAX}`)
   for (const topic of topics) checkedName('a topic', topic)
   if (typeof autoCommit !== 'boolean') throw invalidOption('autoCommit', autoCommit, 'true or false')
   const { instanceId, rack = defaultRack, onAssigned, onRevoked, onLost } = options

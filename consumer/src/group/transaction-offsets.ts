@@ -98,9 +98,9 @@ function groupItemsByPartition<K, V>(
  */
 function ambiguousCommitError(): StratalogError {
   const text =
-    'commitOffsets was called while records of the subscription are being processed, without saying whether they count'
+    'commitOffsets was called while records of the subscription are being processed, without specifying which of them to commit'
   return new StratalogError('INVALID_REQUEST', text, {
-    hint: 'Name what the transaction has processed: commitOffsets(subscription, record), or a batch or a list. Pass [] for none.',
+    hint: 'Pass what the transaction has processed: commitOffsets(subscription, record), or a batch or a list. Pass [] for none.',
   })
 }
 

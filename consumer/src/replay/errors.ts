@@ -51,7 +51,7 @@ export function topicRecreated(
   const { topic, topicId } = planned
   const message = `topic ${topic} was deleted and created again: it has id ${foundId}, but the plan is for id ${topicId}`
   return partitionError('UNKNOWN_TOPIC_ID', planned, message, {
-    hint: 'Offsets of the old topic mean nothing in the new one: plan again.',
+    hint: 'Offsets of the old topic are not valid in the new one: plan again.',
     metadata: { plannedTopicId: topicId, foundTopicId: foundId },
   })
 }
@@ -68,7 +68,7 @@ export function batchCorrupt(
   const message = `the batch at offset ${offset} of ${topicPartition.topic}-${topicPartition.partition} is corrupt: ${reason}${where}`
   return partitionError('CORRUPT_MESSAGE', topicPartition, message, {
     ...(cause === undefined ? {} : { cause }),
-    hint: 'Read it from another replica, or skip it with skipCorrupt, which reports what was left out.',
+    hint: 'Read it from another replica, or skip it with skipCorrupt, which reports the skipped offsets.',
     metadata: {
       offset: String(offset),
       reason,

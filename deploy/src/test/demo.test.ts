@@ -38,7 +38,7 @@ test('the demo loads once, reads back, and keeps its data from one start to the 
 
   const second = startCommand(['demo'], { env: { STRATALOG_DEMO_DATA: folder.path, STRATALOG_DEMO_PORT: '0' } })
   const again = await waitForOutput(second, /stop with Ctrl-C/)
-  assert.match(again, /topic flights is loaded already: nothing was sent/)
+  assert.match(again, /topic flights is already loaded: nothing was sent/)
   assert.match(again, /two members, (resumes from its committed offsets|read 1 more)/)
 
   const third = await runProcess(args)

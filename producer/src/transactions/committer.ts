@@ -155,7 +155,8 @@ export class Committer {
     const endRequest: EndRequest = { identity, commit: false, partitions, groupIds }
     const aborting = endRequests.end(endRequest, ABORT_TIMEOUT_MS).then(({ error, next }) => {
       this.#aborts.delete(aborting)
-      if (error !== null) logger.debug({ err: error }, 'a transaction is left to the cluster to abort')
+      if (error !== null)
+        logger.debug({ err: error }, 'the transaction could not be aborted; the cluster will abort it')
       if (next !== null) identities.put(next)
     })
     this.#aborts.add(aborting)

@@ -141,7 +141,7 @@ export class IdentityPool {
     } catch (thrown) {
       const error = asStratalogError(thrown)
       bucket.failureCount++
-      logger.debug({ err: error }, 'no identity for a transaction yet')
+      logger.debug({ err: error }, 'no producer id for a transaction yet')
       if (error.retriable || error.code === 'UNKNOWN_SERVER_ERROR') return
       const { waiters } = bucket
       bucket.waiters = []

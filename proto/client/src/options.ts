@@ -88,7 +88,7 @@ export function checkClientOptions(functionName: string, options: ClientOptions,
     const { version = 'an older release' } = options as { readonly version?: string }
     throw new StratalogError(
       'INVALID_CONFIG',
-      `${functionName} got a client that another copy of @stratalog/client made: ${version}, while this one is ${VERSION}`,
+      `${functionName} got a client that another copy of @stratalog/client created: ${version}, while this one is ${VERSION}`,
       { hint: 'Install the same release of all Stratalog packages, or pass client options instead of a client.' },
     )
   }

@@ -37,7 +37,7 @@ export function unitHint(timestamp: number): string | null {
 export function unitWarning(topic: string, timestamp: number): ClientWarning | null {
   const hint = unitHint(timestamp)
   if (hint === null) return null
-  const message = `a record for topic ${topic} has the timestamp ${timestamp}, which is ${dateOf(timestamp)}; it is stored as it is`
+  const message = `a record for topic ${topic} has the timestamp ${timestamp}, which is ${dateOf(timestamp)}; it is stored unchanged`
   return { code: 'TIMESTAMP_UNIT', message, hint, topic }
 }
 

@@ -56,7 +56,7 @@ function recordsRange(buffer: Buffer, position: number, header: BatchHeader): { 
   const end = position + header.sizeBytes
   if (end > buffer.length) {
     throw new CorruptMessageError(
-      `batch is cut short: ${buffer.length - position} of ${header.sizeBytes} bytes`,
+      `batch is truncated: ${buffer.length - position} of ${header.sizeBytes} bytes`,
       position,
     )
   }

@@ -80,7 +80,7 @@ export class FlexibleReader {
   /** Reads `length` bytes, and returns a view of the buffer instead of a copy. */
   bytes(length: number): Buffer {
     const { buffer, position, end } = this.#reader
-    if (length > end - position) throw new CorruptMessageError('control record is cut short', position)
+    if (length > end - position) throw new CorruptMessageError('control record is truncated', position)
     this.#reader.position = position + length
     return buffer.subarray(position, position + length)
   }

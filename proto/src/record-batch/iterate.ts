@@ -28,7 +28,7 @@ export function* iterateBatches(buffer: Buffer, options: IterateOptions = {}): G
     const sizeBytes = peekBatchSize(buffer, position, end - position)
     if (sizeBytes === null || sizeBytes > end - position) {
       if (options.partialTail === 'stop') return
-      throw new CorruptMessageError(`batch is cut short: only ${end - position} bytes remain`, position)
+      throw new CorruptMessageError(`batch is truncated: only ${end - position} bytes remain`, position)
     }
     yield { position, header: readBatchHeader(buffer, position) }
     position += sizeBytes

@@ -9,7 +9,7 @@ export class MessageTooLargeError extends StratalogError {
   readonly maxBatchBytes: number
 
   constructor(sizeBytes: number, maxBatchBytes: number) {
-    super('MESSAGE_TOO_LARGE', `record batch of ${sizeBytes} bytes is over the limit of ${maxBatchBytes} bytes`, {
+    super('MESSAGE_TOO_LARGE', `record batch of ${sizeBytes} bytes exceeds the limit of ${maxBatchBytes} bytes`, {
       metadata: { size: String(sizeBytes), limit: String(maxBatchBytes) },
     })
     this.sizeBytes = sizeBytes

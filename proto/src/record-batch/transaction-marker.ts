@@ -78,7 +78,7 @@ export function transactionMarkerIn(buffer: Buffer, position: number): Transacti
   if (record === null || producerId === null) return null
   const { key, value } = record
   if (key === null || key.length < KEY_BYTES || value === null || value.length < KAFKA_VALUE_BYTES) {
-    throw new CorruptMessageError('a transaction marker is cut short', position)
+    throw new CorruptMessageError('a transaction marker is truncated', position)
   }
   const type = key.readInt16BE(2)
   if (type !== ControlRecordType.commit && type !== ControlRecordType.abort) return null

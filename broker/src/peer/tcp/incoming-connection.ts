@@ -202,7 +202,7 @@ export class IncomingConnection {
     if (this.#inFlightRequestCount >= limits.requestsMax) {
       const error = new StratalogError(
         'OVERLOADED',
-        `${this.#inFlightRequestCount} requests of this peer are in flight`,
+        `${this.#inFlightRequestCount} requests from this peer are in flight`,
       )
       return this.#connection.sendFrame({ kind: 'error', id, error })
     }
@@ -224,14 +224,14 @@ export class IncomingConnection {
 
   #logAndConvertError(error: unknown, request: string, peer: PeerIdentity): StratalogError {
     const sent = errorToSend(error, request)
-    if (sent !== error) this.#context.logger.error({ error, request, peer }, 'a request of a broker failed')
+    if (sent !== error) this.#context.logger.error({ error, request, peer }, 'a request from a broker failed')
     return sent
   }
 
   #reject(rejection: Rejection, peer: PeerIdentity | null = null): void {
     const { reason, code } = rejection
     const details = { remote: this.#connection.remote, ...(peer === null ? {} : { peer }) }
-    this.#context.rejections.warn('refused a connection of a broker', reason, details)
+    this.#context.rejections.warn('refused a connection from a broker', reason, details)
     if (peer !== null && code === 'INCONSISTENT_CLUSTER_ID') {
       this.#context.listener.onForeignPeer?.({
         brokerId: peer.brokerId,
@@ -251,7 +251,7 @@ export class IncomingConnection {
       })
     } else if (this.#peer !== null && this.#channel !== 'request') {
       const details = { peerId: this.#peer.brokerId, channel: this.#channel, reason }
-      this.#context.logger.debug(details, 'a connection of a broker ended')
+      this.#context.logger.debug(details, 'a connection from a broker ended')
     }
     this.#listener.onClosed(this)
   }

@@ -96,7 +96,7 @@ export class PeerLink {
         this.#context.rejections.clear()
         const protocolVersion = this.#session?.protocolVersion
         const details = { peerId: peer.brokerId, ...this.#address, release: peer.version, protocolVersion }
-        this.#context.logger.info(details, 'connected with a broker')
+        this.#context.logger.info(details, 'connected to a broker')
         this.#listener.onUp(peer)
       },
       onDown: (rejection, unsent) => this.#onDown(rejection, unsent, wasUp),
@@ -127,8 +127,8 @@ export class PeerLink {
     }
     if (code === 'BROKER_DECOMMISSIONED') this.#context.listener.onDecommissioned?.(this.brokerId)
     const details = { peerId: this.brokerId, ...this.#address }
-    if (wasUp) this.#context.logger.warn({ ...details, reason }, 'the connection with a broker broke')
-    else this.#context.rejections.warn(`cannot connect with broker ${this.brokerId}`, reason, details)
+    if (wasUp) this.#context.logger.warn({ ...details, reason }, 'the connection to a broker was lost')
+    else this.#context.rejections.warn(`cannot connect to broker ${this.brokerId}`, reason, details)
   }
 
   #retryNow(): void {

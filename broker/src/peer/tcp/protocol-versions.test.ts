@@ -86,7 +86,7 @@ test('the dialling broker negotiates the same version and also ignores unknown f
     t.after(() => broker.close())
     subject.peers.setPeers(new Map([[2, broker.address]]))
     await waitFor(() => subject.peers.isUp(2), 'up')
-    const connected = subject.log.find(({ msg }) => msg === 'connected with a broker')
+    const connected = subject.log.find(({ msg }) => msg === 'connected to a broker')
     assert.equal(connected?.['protocolVersion'], agreed)
     for (const { socket } of broker.peers) socket.write(unknownFrame())
     if (agreed === 1) await waitFor(() => !subject.peers.isUp(2), 'the end of the connection')

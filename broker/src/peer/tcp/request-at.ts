@@ -51,7 +51,7 @@ export function requestAt(
       connection.close('request timed out')
     })
     registerAbort(() => {
-      error = new StratalogError('SHUTTING_DOWN', `this broker stops before ${peerName} has responded`)
+      error = new StratalogError('SHUTTING_DOWN', `this broker is stopping, and ${peerName} has not responded`)
       connection.close('this broker is shutting down')
     })
   })

@@ -187,7 +187,7 @@ export class FetchStreamHandler {
   #checkCredit(creditBytes: number): void {
     const { creditBytesMax } = this.#options
     if (creditBytes <= creditBytesMax) return
-    const text = `credit of ${creditBytes} bytes is over the limit of ${creditBytesMax} per partition`
+    const text = `credit of ${creditBytes} bytes exceeds the limit of ${creditBytesMax} per partition`
     throw invalidField('credit_bytes', text)
   }
 

@@ -23,7 +23,7 @@ export function rejectMalformed(cause: NodeJS.ErrnoException, socket: Duplex, ca
 }
 
 function errorOf({ code, message }: NodeJS.ErrnoException): HttpError {
-  if (code === 'ERR_HTTP_REQUEST_TIMEOUT') return new HttpError(408, 'the request was not complete in time')
+  if (code === 'ERR_HTTP_REQUEST_TIMEOUT') return new HttpError(408, 'the request was not completed in time')
   if (code !== 'HPE_HEADER_OVERFLOW') return new HttpError(400, `the request is not valid HTTP: ${message}`)
   return new HttpError(431, `the URL and headers have more than ${HEADER_BYTES_MAX} bytes, which is the limit`)
 }

@@ -45,7 +45,7 @@ export class KafkaProtocol implements ProtocolServer, ConnectionServer {
       this.#rejectedRequestCount++
       // Log only when the count is a power of two, because clients retry without limit.
       if (!Number.isInteger(Math.log2(this.#rejectedRequestCount))) return
-      logger.warn({ ...details, refusedCount: this.#rejectedRequestCount }, 'refused a request of a Kafka client')
+      logger.warn({ ...details, refusedCount: this.#rejectedRequestCount }, 'rejected a request from a Kafka client')
     }
     this.#options = {
       apis: new ApiTable(handlers),

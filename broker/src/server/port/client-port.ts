@@ -311,7 +311,7 @@ export class ClientPort {
         if (client.protocol === null) this.#identify(connection)
         else this.#serve(connection, client.socket, client.protocol)
       },
-      onRefused: (peer, reason) => this.#warnings.warn({ peer, reason }, 'refused a client at its TLS handshake'),
+      onRefused: (peer, reason) => this.#warnings.warn({ peer, reason }, 'refused a client during the TLS handshake'),
     })
   }
 

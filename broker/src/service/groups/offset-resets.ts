@@ -147,7 +147,7 @@ function targetOffset(
 ): number | StratalogError {
   const name = `${topicPartition.topic}-${topicPartition.partition}`
   if (position === null)
-    return new StratalogError('LEADER_NOT_AVAILABLE', `no leader of ${name} responds`, topicPartition)
+    return new StratalogError('LEADER_NOT_AVAILABLE', `the leader of ${name} does not respond`, topicPartition)
   const { logStartOffset, visibleEnd } = position
   const inRange = (offset: number): number | StratalogError => {
     if (offset >= logStartOffset && offset <= visibleEnd) return offset
@@ -168,16 +168,12 @@ function targetOffset(
       if (sourceOffset >= 0) return inRange(sourceOffset)
       return new StratalogError(
         'INVALID_REQUEST',
-        `group ${target.groupId} has committed nothing for ${name}`,
+        `group ${target.groupId} has no committed offset for ${name}`,
         topicPartition,
       )
     case 'shift':
       if (from >= 0) return Math.min(visibleEnd, Math.max(logStartOffset, from + target.by))
-      return new StratalogError(
-        'INVALID_REQUEST',
-        `nothing is committed for ${name} that could be shifted`,
-        topicPartition,
-      )
+      return new StratalogError('INVALID_REQUEST', `${name} has no committed offset to shift`, topicPartition)
   }
 }
 

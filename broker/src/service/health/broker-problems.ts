@@ -53,7 +53,7 @@ function outageProblem(outage: Outage, times: ReadonlyMap<number, number>): Prob
     ...(leaderless > 0 ? [`These partitions are unavailable for reads and writes until ${recoveryText}.`] : []),
     ...(stopsController ? [`Without an active controller ${NO_CONTROLLER_EFFECT}.`] : []),
     ...(lacking > 0
-      ? [`${underReplicatedText} ${lacking === 1 ? 'has' : 'have'} fewer replicas, and can be written and read.`]
+      ? [`${underReplicatedText} ${lacking === 1 ? 'has' : 'have'} fewer replicas, but reads and writes still work.`]
       : []),
   ]
   if (sentences.length === 0) sentences.push('All partitions are fully replicated.')
@@ -82,7 +82,7 @@ function replicaProblems({ brokerId, report }: BrokerStatus, impact: Impact | un
         ? `The replica of ${first.topic}-${first.partition} on broker ${brokerId} is not served${corruptionText(damaged, 1)}`
         : `${counted(damagedCount, 'replica')} on broker ${brokerId} are not served${corruptionText(damaged, damagedCount)}`
     const impactText = hasLeaderlessPartitions
-      ? `${counted(leaderless, 'partition')} can be neither written nor read as a result.`
+      ? `${counted(leaderless, 'partition')} cannot be written or read as a result.`
       : 'Other brokers serve these partitions.'
     problems.push({
       kind: 'damaged-replicas',

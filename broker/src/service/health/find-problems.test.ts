@@ -81,7 +81,7 @@ test('a lost broker is one problem, however many partitions it leaves under-repl
       kind: 'broker-unreachable',
       severity: 'warning',
       title: 'Broker 4 is unreachable',
-      text: '642 partitions have fewer replicas, and can be written and read.',
+      text: '642 partitions have fewer replicas, but reads and writes still work.',
       sinceAtMs: lostAtMs,
       place: { brokerId: 4 },
       command: 'stratalog broker list',
@@ -187,7 +187,7 @@ test('corruption is named in the title, and is urgent although a lost broker exp
     'The replica of orders-0 on broker 2 is not served because of corruption or data loss',
   )
   assert.equal(corruption!.severity, 'urgent')
-  assert.match(corruption!.text, /^1 partition can be neither written nor read/)
+  assert.match(corruption!.text, /^1 partition cannot be written or read/)
 })
 
 test('a problem from several brokers is reported once, and an unexplained one is reported as is', () => {

@@ -36,7 +36,7 @@ export function firstRunMs({ everyMs, cron, timeZone }: Recurrence, fromMs: numb
   }
   if (everyMs > DUE_MS_MAX) throw invalidField('every_ms', `every_ms is ${everyMs}; at most ${DUE_MS_MAX} is allowed`)
   if (cron === '') {
-    if (timeZone !== '') throw invalidField('time_zone', 'time_zone is for jobs with cron only')
+    if (timeZone !== '') throw invalidField('time_zone', 'time_zone requires cron')
     return fromMs
   }
   if (everyMs !== 0) throw invalidField('cron', 'cron and every_ms cannot both be set')

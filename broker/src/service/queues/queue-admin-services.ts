@@ -56,7 +56,8 @@ export class QueueAdminServices {
     const { logger } = this.#options
     const report = (err: unknown): void => {
       // The next sweep retries.
-      if (!isStratalogError(err)) logger.warn({ err }, 'a bound group could not skip the jobs of other groups')
+      if (!isStratalogError(err))
+        logger.warn({ err }, 'a group with bindings could not skip the jobs that do not match')
     }
     this.#isAdvancing = true
     try {

@@ -104,7 +104,7 @@ export class QueueAdoption {
     if (resolveTopicConfig(topic.configs, this.#options.topicDefaults).queueOrder === 'key') return null
     const obstacle = await this.#configure(context, topic, 'queue.order', 'key')
     if (obstacle === null) await this.#awaitPropagation()
-    return obstacle && `queue ${topic.name} has no order by key: queue.order=key was not set, because ${obstacle}`
+    return obstacle && `queue ${topic.name} is not ordered by key: queue.order=key was not set, because ${obstacle}`
   }
 
   async #addPriorities(context: RequestContext, topic: TopicImage): Promise<string | null> {

@@ -55,7 +55,7 @@ export class QueueExpiry {
     void this.#start(name)
       .catch((error: unknown) => {
         // The next sweep or DescribeQueue retries.
-        if (!isStratalogError(error)) this.#options.warn(error, 'expired jobs could not be checked')
+        if (!isStratalogError(error)) this.#options.warn(error, 'the check for expired jobs failed')
       })
       .finally(() => this.#checking.delete(key))
   }

@@ -149,7 +149,7 @@ export class RedriveHost {
     const counts = await this.#recordCounts(topic)
     const end = moves.findIndex(({ job }) => counts[partitionOf(job, layout)]!++ >= recordCountMax)
     if (end !== 0) return end === -1 ? moves : moves.slice(0, end)
-    const text = `${topic.name} holds as many jobs as queue.max.records allows (${recordCountMax}), so no dead letter was redriven`
+    const text = `${topic.name} has reached queue.max.records (${recordCountMax}), so no dead letter was redriven`
     throw new StratalogError('QUEUE_FULL', text, { topic: topic.name })
   }
 

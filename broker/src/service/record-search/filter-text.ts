@@ -54,7 +54,7 @@ export function parseFilter(text: string): Term[] {
       const [nameAndOperator, name = '', comparison = ''] = condition
       const operand = readStringAt(text, at + nameAndOperator.length)
       if (operand.text === '' && !operand.isQuoted) {
-        throw invalidFilter(`${JSON.stringify(nameAndOperator)} has no value after it`, 'write "" for an empty text')
+        throw invalidFilter(`${JSON.stringify(nameAndOperator)} has no value after it`, 'write "" for an empty string')
       }
       terms.push({
         kind: 'condition',
@@ -92,8 +92,8 @@ function readStringAt(
   if (text[end] === '"' || (quoted !== null && end < text.length && endOfMatch(SPACE, text, end) === end)) {
     const excerpt = JSON.stringify(text.slice(at, at + 20))
     throw invalidFilter(
-      `the quotes at ${excerpt} do not enclose a whole text`,
-      'write \\" for a quotation mark within one',
+      `the quotes at ${excerpt} do not enclose the whole value`,
+      'write \\" for a quotation mark inside the value',
     )
   }
   if (quoted === null) return { text: text.slice(at, end), isQuoted: false, end }

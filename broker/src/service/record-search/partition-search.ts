@@ -179,6 +179,6 @@ function unreadableBatchError(
   partition: number,
   { offset, cause }: NonNullable<RangeScan['problem']>,
 ): StratalogError {
-  const text = `records of ${topic}-${partition} from offset ${offset} on were left out: ${cause.message}`
+  const text = `records of ${topic}-${partition} from offset ${offset} onward were skipped: ${cause.message}`
   return new StratalogError(cause.code, text, { cause, topic, partition, metadata: { offset: String(offset) } })
 }

@@ -88,7 +88,7 @@ export class RecordTail {
     const { from, isEndless } = this.#request
     const partitions = this.#partitions()
     if (!isMap(from) && from.offset !== null && partitions.length > 1) {
-      const text = `from is ${from.offset}, and ${partitions.length} partitions are read: name one, as in 0@${from.offset}`
+      const text = `from is ${from.offset}, and ${partitions.length} partitions are read: specify the partition, as in 0@${from.offset}`
       throw invalidField('from', text)
     }
     const topic = this.#topic()

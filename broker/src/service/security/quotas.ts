@@ -147,6 +147,6 @@ function cancellation({ reason }: AbortSignal): StratalogError {
 }
 
 function quotaExceeded(waitMs: number): StratalogError {
-  const text = `the quota is used up; try again in ${waitMs} ms`
+  const text = `the quota is exceeded; retry in ${waitMs} ms`
   return new StratalogError('THROTTLING_QUOTA_EXCEEDED', text, { metadata: { throttleMs: String(waitMs) } })
 }

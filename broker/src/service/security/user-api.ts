@@ -66,7 +66,8 @@ export class UserApi {
       wanted.add(name)
     }
     return Array.from(wanted, (user) => {
-      if (repeated.has(user)) return { user, error: new StratalogError('DUPLICATE_RESOURCE', `${user} is named twice`) }
+      if (repeated.has(user))
+        return { user, error: new StratalogError('DUPLICATE_RESOURCE', `${user} is listed twice`) }
       const known = users.get(user)
       return known === undefined ? { user, error: unknownUser(user) } : { user, credentials: known }
     })
@@ -149,7 +150,7 @@ export function verifierOfSaltedPassword(
 }
 
 function recordsOf({ user, credentials }: UserChange, image: SecurityImage): SecurityRecord[] {
-  if (user === '') throw new StratalogError('UNACCEPTABLE_CREDENTIAL', 'the name of the user is empty')
+  if (user === '') throw new StratalogError('UNACCEPTABLE_CREDENTIAL', 'the user name is empty')
   checkName('user', user)
   const mechanisms = credentials.map(({ mechanism }) => mechanism)
   if (new Set(mechanisms).size < mechanisms.length) {

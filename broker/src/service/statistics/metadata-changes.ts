@@ -224,7 +224,7 @@ export class MetadataChanges {
 function settingsText({ broker, set, unset }: RecordOf<'broker-settings-changed'>): ChangeText {
   const changes = [
     ...Object.entries(set).map(([name, value]) => `${name}=${value}`),
-    ...unset.map((name) => `${name} as at the start`),
+    ...unset.map((name) => `${name} reset to its startup value`),
   ].join(', ')
   return broker === 'all'
     ? [`All brokers: ${changes}`]

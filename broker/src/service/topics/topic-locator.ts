@@ -238,7 +238,7 @@ export class TopicLocator {
       const { clientId, connection } = context
       const { clientAddress } = connection
       const fields = { topic: name, partitions: partitions.length, replicationFactor, clientId, clientAddress }
-      logger.info(fields, 'created a topic at its first use')
+      logger.info(fields, 'automatically created a topic')
     } catch (error) {
       // Another broker or client has created the topic in the meantime.
       if (!isStratalogError(error) || error.code !== 'TOPIC_ALREADY_EXISTS') throw error

@@ -204,7 +204,7 @@ export class TransactionApi {
     if (!image().topicsById.has(topicId)) await lookup.catchUp()
     const known = image().topicsById.get(topicId)
     if (known !== undefined) {
-      if (known.name !== topic) throw invalidField('topic_id', `the topic with id ${topicId} is not called ${topic}`)
+      if (known.name !== topic) throw invalidField('topic_id', `the topic with id ${topicId} is not named ${topic}`)
       await lookup.partition(topic, partition)
     }
     return { kind: 'partition', topicId, partition }

@@ -86,7 +86,7 @@ test('records come back as they were sent, with all digits and bytes', async () 
 test('what would be changed or guessed is refused with its field, and nothing is written', async () => {
   await createTopic('refused')
   const refusals: [string, string, RegExp][] = [
-    ['{"value": "\\ud800"}', 'records.1.value', /half of a surrogate pair/],
+    ['{"value": "\\ud800"}', 'records.1.value', /an unpaired surrogate/],
     ['{"key": "a", "keyBase64": "YQ==", "value": ""}', 'records.1.key', /both key and keyBase64/],
     ['{"key": "a"}', 'records.1.value', /has no value/],
     ['{"value": "a", "value": "b"}', 'records.1.value', /"value" twice/],

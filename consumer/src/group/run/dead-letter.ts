@@ -93,7 +93,7 @@ export class DeadLetterTopics {
         const existing = await this.#describe(name, signal)
         if (existing !== null) {
           if (existing.configs['cleanup.policy']?.includes('compact')) {
-            const text = 'the dead-letter topic is compacted: of records with the same key only the last one stays'
+            const text = 'the dead-letter topic is compacted: only the last record of each key is kept'
             this.#client.options.logger.warn({ group: this.#group, topic: name }, text)
           }
           return

@@ -142,7 +142,7 @@ function checkedHeader(path: string, line: unknown): JournalHeader {
   const header = line as (JournalHeader & { readonly format: string; readonly version: number }) | undefined
   if (header?.format !== FORMAT) throw corruptCheckpoint(path, 'it is not a replay checkpoint')
   if (header.version !== VERSION)
-    throw corruptCheckpoint(path, `it has version ${header.version}, this one reads ${VERSION}`)
+    throw corruptCheckpoint(path, `it has version ${header.version}; this release reads ${VERSION}`)
   const { manifest, asked, startedAtMs } = header
   // Applications may build a plan themselves, so its id and ranges are not validated as in parseManifest.
   const isComplete =

@@ -109,7 +109,7 @@ export class OutputDirectory {
 
   #checkFile({ path, bytes }: WrittenFile): void {
     const fullPath = `${this.path}/${path}`
-    if (!this.#files.exists(fullPath)) throw corruptCheckpoint(fullPath, 'the checkpoint names it, but it is gone')
+    if (!this.#files.exists(fullPath)) throw corruptCheckpoint(fullPath, 'the checkpoint lists it, but it is missing')
     const sizeBytes = withOutputErrors(this.path, () => this.#files.sizeOf(fullPath))
     if (sizeBytes !== bytes) throw corruptCheckpoint(fullPath, `it has ${sizeBytes} bytes, ${bytes} were written`)
   }

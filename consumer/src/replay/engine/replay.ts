@@ -228,9 +228,12 @@ function requestedForm({
 
 function checkIsText({ format, compression }: FileForm): void {
   if (format !== 'ndjson' && format !== 'csv') {
-    throw unsupportedFormat(`${format} needs files: a stream can be ndjson or csv`, 'Specify an output directory.')
+    throw unsupportedFormat(
+      `${format} requires file output; a stream can be ndjson or csv`,
+      'Specify an output directory.',
+    )
   }
   if (compression === 'none') return
   const hint = `Specify an output directory, or compress the stream afterwards, for example with ${compression}.`
-  throw unsupportedFormat('a stream is not compressed here', hint)
+  throw unsupportedFormat('output to a stream cannot be compressed', hint)
 }

@@ -53,7 +53,8 @@ export async function resolveForm(
   const compression = requested.compression ?? COMPRESSIONS[format]?.[0] ?? 'none'
   const columnsMode = requested.columns ?? (fields === undefined ? 'auto' : 'json')
   checkForm(format, compression, columnsMode === 'auto' ? 'text' : columnsMode)
-  if (spreadsheet && format !== 'csv') throw unsupportedFormat(`${format} is not for spreadsheets`, 'Choose csv.')
+  if (spreadsheet && format !== 'csv')
+    throw unsupportedFormat(`${format} does not support the spreadsheet option`, 'Choose csv.')
   const formWithSchema = (schema: OutputSchema): FileForm => ({
     format,
     compression,
@@ -64,8 +65,8 @@ export async function resolveForm(
   const unparsedValueForm = (mode: ColumnsMode): FileForm => formWithSchema({ mode, fields: [], place: true })
   if (fields !== undefined && (columnsMode === 'raw' || columnsMode === 'text')) {
     throw unsupportedFormat(
-      `fields cannot be chosen for columns of the kind ${columnsMode}`,
-      'Use columns of the kind json, or omit the fields.',
+      `fields cannot be chosen with ${columnsMode} columns`,
+      'Use json columns, or omit the fields.',
     )
   }
   if (format === 'ndjson' && fields === undefined)
@@ -116,7 +117,7 @@ export async function resolveForm(
 function assertExactJsonNumbers(): void {
   if (SUPPORTS_RAW_JSON) return
   const message = `Node ${process.versions.node} cannot keep the digits of every JSON number`
-  throw unsupportedFormat(message, 'Use Node 22 or later, or columns of the kind text or raw.')
+  throw unsupportedFormat(message, 'Use Node 22 or later, or text or raw columns.')
 }
 
 function isControl(byte: number): boolean {

@@ -106,7 +106,7 @@ export function lossesOf({ gaps, rejects }: Pick<ReplaySummary, 'gaps' | 'reject
       const why = detail === '' ? '' : `: ${detail}`
       return `${topic}-${partition} ${startOffset} to ${endOffset}: ${missingCount} without a record, ${cause}${why}`
     }),
-    ...rejects.map(({ path, recordCount }) => `${path}: ${recordCount} records that the columns do not hold in full`),
+    ...rejects.map(({ path, recordCount }) => `${path}: ${recordCount} records that do not fully fit the columns`),
   ]
 }
 

@@ -29,7 +29,7 @@ test('a chosen field is the top-level key of its name, or else a path', () => {
   assert.deepEqual(cellOf('{"a":{"b":1},"a.b":2}'), [null, 2])
   assert.deepEqual(cellOf('{"a":null}'), [null, null])
   assert.deepEqual(cellOf('{"a":{"b":"x"}}'), ['field a.b is "x", the column is int64', null])
-  assert.deepEqual(cellOf('{"a":{"b":1,"b":2}}'), ['field a, or a name inside it, is there more than once', 2])
+  assert.deepEqual(cellOf('{"a":{"b":1,"b":2}}'), ['field a, or a name inside it, occurs more than once', 2])
   const deeper = new RowShaper(chosen('items.1.sku,tags.http.method'), PLACE)
   deeper.shape(record({ value: '{"items":[{},{"sku":"s"}],"tags":{"http":{},"http.method":"GET"}}' }))
   assert.deepEqual(deeper.row, ['s', 'GET'])

@@ -135,8 +135,7 @@ export function parseFields(text: string): Column[] {
   do {
     const at = pattern.lastIndex
     const match = pattern.exec(text)
-    if (match === null)
-      throw invalidSchema(`the fields cannot be read from ${JSON.stringify(text.slice(at, at + 40))} on`)
+    if (match === null) throw invalidSchema(`the field list is invalid at ${JSON.stringify(text.slice(at, at + 40))}`)
     const [whole, quoted, plain = '', type = 'string'] = match
     fields.push({ name: quoted === undefined ? plain : unquoteName(quoted), ...parseType(type) })
     if (!whole.endsWith(',')) return fields

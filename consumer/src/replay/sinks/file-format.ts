@@ -58,7 +58,7 @@ export function checkForm(format: FileFormat, compression: FileCompression, mode
     )
   }
   if (!modes.includes(mode)) {
-    throw unsupportedFormat(`${format} has no columns of the kind ${mode}`, `Use one of ${modes.join(', ')}.`)
+    throw unsupportedFormat(`${format} does not support ${mode} columns`, `Use one of ${modes.join(', ')}.`)
   }
 }
 

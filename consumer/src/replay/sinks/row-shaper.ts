@@ -184,7 +184,7 @@ export class RowShaper {
   /** Describes the first field that no column holds in full. */
   #rejectReasonOf(overflow: OverflowFields, object: JsonObject): string {
     const [name = ''] = overflow.keys()
-    const repeatedReason = `field ${name}, or a name inside it, is there more than once`
+    const repeatedReason = `field ${name}, or a name inside it, occurs more than once`
     const index = this.#schema.fields.findIndex((each) => (each.field ?? each.name) === name)
     if (index < 0) return this.#schema.chosen === true ? repeatedReason : `field ${name} is not in the schema`
     const column = this.columns[this.#firstFieldIndex + index]!

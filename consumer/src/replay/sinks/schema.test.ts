@@ -196,7 +196,7 @@ test('all values of a name that comes more than once are kept', () => {
       ['repeated', 'b', 1],
     ],
   )
-  assert.match(shape(fields, '{"a":1,"a":2}').reason ?? '', /field a, or a name inside it, is there more than once/)
+  assert.match(shape(fields, '{"a":1,"a":2}').reason ?? '', /field a, or a name inside it, occurs more than once/)
   const chosen = new RowShaper({ mode: 'json', fields: parseFields('c'), place: false, chosen: true }, PLACE)
   assert.equal(chosen.shape(record({ value: '{"a":1,"a":2,"c":"x"}' })), null)
 })

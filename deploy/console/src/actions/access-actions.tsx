@@ -132,7 +132,7 @@ export function openRemoveAcl(acl: Acl): void {
     await callApi('deleteAcls', { dryRun: true }, { acls: [acl] })
     const effect = permission === 'allow' ? 'is no longer allowed to' : 'is no longer denied to'
     return {
-      text: `${user} ${effect} ${operation} ${resourceType} ${resourceName}, unless another ACL says so.`,
+      text: `${user} ${effect} ${operation} ${resourceType} ${resourceName}, unless another ACL applies.`,
       tone: 'warn',
     }
   }

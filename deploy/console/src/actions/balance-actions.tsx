@@ -24,7 +24,7 @@ export function openBalanceDialog(): void {
 async function preview(): Promise<Preview> {
   const { plan } = await callApi('describeBalance', { withPlan: true })
   if (plan === null || plan.stepCount === 0)
-    return { text: 'The brokers are balanced already.', isSubmitDisabled: true }
+    return { text: 'The brokers are already balanced.', isSubmitDisabled: true }
   const size = plan.bytes === 0 ? 'nothing is copied' : `${bytesText(plan.bytes)} are copied`
   return { text: `${counted(plan.stepCount, 'partition')} are moved, ${size}.`, details: <Steps plan={plan} /> }
 }

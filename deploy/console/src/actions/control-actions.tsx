@@ -85,7 +85,7 @@ function BindingForm({ target, isFirst }: { readonly target: QueueTarget; readon
     if (key === '' && pairs.length === 0)
       return { text: 'Enter a key pattern, headers, or both.', isSubmitDisabled: true }
     if (pairs.some(([name]) => name === '')) return invalidInputPreview('Each header needs a name.')
-    if (Object.keys(binding.headers).length < pairs.length) return invalidInputPreview('A header is named twice.')
+    if (Object.keys(binding.headers).length < pairs.length) return invalidInputPreview('A header is listed twice.')
     if (!isFirst) return { text: 'The group also receives the jobs that match this binding.' }
     return narrowingPreview('do not match', target)
   }

@@ -58,7 +58,7 @@ function ResetOffsets({
       return { text: 'Enter a time like 2 h ago, 03:07 or 2027-01-14 03:07.', isSubmitDisabled: true }
     }
     if (mode === 'group' && otherGroup === '')
-      return { text: 'Name the group whose offsets to take.', isSubmitDisabled: true }
+      return { text: 'Enter the group whose offsets to copy.', isSubmitDisabled: true }
     const { offsets } = await callApi('resetOffsets', { group, dryRun: true }, request)
     return previewOf(offsets, group)
   }

@@ -49,7 +49,7 @@ function CreateTopic() {
           type="number"
           value={partitions}
           onInput={setPartitions}
-          hint="The most consumers of one group that can share the work. Can be raised later, not lowered."
+          hint="The maximum number of consumers in a group that can share the work. Can be raised later, not lowered."
         />
         <Field
           label="Retention"

@@ -32,7 +32,7 @@ function ShortcutList() {
               singleKeyShortcuts.value = event.currentTarget.checked ? 'on' : 'off'
             }}
           />{' '}
-          Shortcuts of a single letter
+          Single-key shortcuts
         </label>
       </p>
       <div class="actions">

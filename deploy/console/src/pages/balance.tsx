@@ -11,7 +11,7 @@ import { Section, toSentence } from '../parts/section.tsx'
 const STATE_TEXTS: Readonly<Record<Balance['state'], string>> = {
   idle: 'Nothing is moved until a broker joins or leaves.',
   balancing: 'Replicas are being moved at a throttled rate.',
-  waiting: 'Waiting for an obstacle to clear.',
+  waiting: 'Balancing is blocked.',
   paused: 'Paused: no new moves start.',
 }
 

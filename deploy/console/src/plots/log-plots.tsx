@@ -112,7 +112,7 @@ export function Leaderships({ leaders }: { readonly leaders: readonly Leadership
     const { leaderEpoch, startOffset } = leaders.at(-1)!
     return (
       <p class="dim">
-        Epoch {leaderEpoch}, from offset {integerText(startOffset)}. When it began is not known.
+        Epoch {leaderEpoch}, from offset {integerText(startOffset)}. Its start time is unknown.
       </p>
     )
   }

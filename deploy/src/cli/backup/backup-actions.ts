@@ -153,5 +153,5 @@ function incompleteBackupError({ failures }: BackupReport): CommandError {
 
 function interruptedBackupError(progress: BackupProgress | null): CommandError {
   const { recordCount = 0 } = progress ?? {}
-  return interruptedError(`stopped after ${counted(recordCount, 'record')}`, 'the same command continues from there')
+  return interruptedError(`stopped after ${counted(recordCount, 'record')}`, 'run the same command to resume')
 }

@@ -110,7 +110,7 @@ export function isTopicDeleted({ code }: StratalogError): boolean {
 
 /** Whether the request failed because the broker, or the coordinator it forwarded to, is too old to support it. */
 export function isUnsupported(error: unknown): boolean {
-  return isStratalogError(error, 'INVALID_REQUEST') && /does not offer this call|knows no request/.test(error.message)
+  return isStratalogError(error, 'INVALID_REQUEST') && /does not support this call|knows no request/.test(error.message)
 }
 
 /** Lists the current metadata of the selected topics. Errors: UNKNOWN_TOPIC_OR_PARTITION for a name in the options. */

@@ -36,7 +36,7 @@ export async function runRestore(path: string, options: RestoreCommandOptions): 
   const directory = new BackupDirectory(path)
   const manifest = directory.read()
   if (manifest.asOf === null) {
-    const hint = 'complete it with `stratalog backup`, which continues where it was stopped'
+    const hint = 'complete it with `stratalog backup`, which resumes where it stopped'
     throw new CommandError('INCOMPLETE', `no run of the backup in ${path} has completed`, hint, EXIT_STATUS.unhealthy)
   }
   const { topic: topics = [], rename: renamed = {}, withDeleted = false } = options
@@ -80,7 +80,7 @@ export async function runRestore(path: string, options: RestoreCommandOptions): 
   } catch (error) {
     progressLine.stop()
     throw shutdown.signal.aborted
-      ? interruptedError('stopped before the restore was complete', 'the same command continues from there')
+      ? interruptedError('stopped before the restore was complete', 'run the same command to resume')
       : error
   } finally {
     shutdown.release()

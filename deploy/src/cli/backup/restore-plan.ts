@@ -129,7 +129,7 @@ function omittedTopicWarnings(
     {
       code: 'TOPICS_LEFT_OUT',
       message: `${subject} are not restored: ${formatNames([...leftOut])}`,
-      hint: 'name them with --topic',
+      hint: 'select them with --topic',
     },
   ]
 }

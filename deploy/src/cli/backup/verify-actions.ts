@@ -100,7 +100,7 @@ const COLUMNS: readonly Column<VerifiedTopic>[] = [
   rightColumn('SIZE', ({ bytes }) => formatBytes(bytes)),
   leftColumn('STATE', ({ problems, missingSince }) => {
     if (problems.length > 0) return `damaged (${problems.length})`
-    return missingSince === null ? 'intact' : `intact; gone from the cluster since ${missingSince}`
+    return missingSince === null ? 'intact' : `intact; deleted from the cluster since ${missingSince}`
   }),
 ]
 

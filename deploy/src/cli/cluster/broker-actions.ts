@@ -36,7 +36,7 @@ export async function drainBroker(
       soleReplicaPartitions.length > 0
         ? `it leads only ${formatNameList(soleReplicaPartitions)}, for which there is no other replica`
         : leaderCount === 0
-          ? 'it leads nothing'
+          ? 'it leads no partitions'
           : transferringText
     printDone(`broker ${brokerId} is drained: ${leadershipText}`, { drained: true, brokerId, broker }, output)
   })

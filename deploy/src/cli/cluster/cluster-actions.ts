@@ -98,8 +98,8 @@ export async function upgradeCluster(
 
 function upgradeSentence({ featureLevel, previousFeatureLevel }: FeatureLevelChange, validateOnly: boolean): string {
   if (featureLevel === previousFeatureLevel) return `the cluster is already at feature level ${featureLevel}`
-  if (validateOnly) return `the cluster can go from feature level ${previousFeatureLevel} to ${featureLevel}`
-  return `the cluster went from feature level ${previousFeatureLevel} to ${featureLevel}; this cannot be undone`
+  if (validateOnly) return `the cluster can be upgraded from feature level ${previousFeatureLevel} to ${featureLevel}`
+  return `the cluster was upgraded from feature level ${previousFeatureLevel} to ${featureLevel}; this cannot be undone`
 }
 
 function featureLevelsUnsupportedError({ brokerId, version }: ClusterDescription): StratalogError {
@@ -132,7 +132,7 @@ function healthText({ causes, problems, untoldProblemCount }: ClusterDescription
       causes.map(({ title }) => title),
       0,
     )
-  return problems.length === 0 ? 'no problem known' : problemText(problems, untoldProblemCount)
+  return problems.length === 0 ? 'no known problems' : problemText(problems, untoldProblemCount)
 }
 
 function levelText({ featureLevel, brokers, version }: ClusterDescription): string {

@@ -41,7 +41,7 @@ export async function superviseUntilShutdown(
 function sentenceOf(event: BrokerEvent): string {
   if (event.kind === 'ended') return `broker ${event.brokerId} ${event.how}; restarting it`
   if (event.kind === 'decommissioned') return `broker ${event.brokerId} was decommissioned and has exited`
-  return `broker ${event.brokerId} serves again at ${event.address}`
+  return `broker ${event.brokerId} is serving again at ${event.address}`
 }
 
 function jsonOf({ kind, ...details }: BrokerEvent): string {

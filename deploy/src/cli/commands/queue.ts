@@ -64,7 +64,7 @@ function addPutCommand(queue: Command): void {
     .addOption(new Option('--cron <times>', "create a schedule, such as '0 8 * * 1-5'").conflicts('every'))
     .option('--time-zone <name>', 'for --cron, such as Europe/Berlin (default: UTC)')
     .option('--every <duration>', 'create a schedule with this interval', durationArgument)
-    .option('--id <id>', 'the id of one job; it is not put if a job with this id was put in the last five minutes')
+    .option('--id <id>', 'deduplication id: skip the job if one with this id was put in the last five minutes')
     .option('--ttl <duration>', 'dead-letter a job that has waited this long', durationArgument)
     .option('--attempts <count>', 'attempts per job (default: queue.attempts)', integerArgument(1, 1000))
     .option('--backoff <duration>', 'delay of the first retry, doubled for each further one', durationArgument)
@@ -80,7 +80,7 @@ function addWorkerCommands(queue: Command): void {
   groupSubcommand(queue, 'run', 'run a program for each job, until Ctrl-C')
     .argument('<program...>', 'the program and its arguments, after --')
     .option('--concurrency <count>', 'number of programs to run concurrently', integerArgument(1, 10_000), 1)
-    .option('--exclusive', 'receive jobs only while no other worker with this option does')
+    .option('--exclusive', 'receive jobs only while no other exclusive worker is active')
     .option('--job-timeout <duration>', 'fail a job whose program runs longer, such as 90s', timeoutArgument(1))
     .addOption(
       new Option('--stop-timeout <duration>', 'how long running programs may take after Ctrl-C or SIGTERM')

@@ -68,7 +68,7 @@ function printLoadResult(result: LoadResult): void {
   const { created, partitionCount, sentCount, bytes, durationMs, durability } = result
   if (created) printLine(`created topic ${FLIGHTS_TOPIC} with ${partitionCount} partitions`)
   if (sentCount === 0) {
-    printLine(`topic ${FLIGHTS_TOPIC} is loaded already: nothing was sent`)
+    printLine(`topic ${FLIGHTS_TOPIC} is already loaded: nothing was sent`)
     return
   }
   const noun = sentCount === FLIGHT_COUNT ? 'flights' : 'flights that an earlier run did not load'
@@ -80,14 +80,14 @@ function printLoadResult(result: LoadResult): void {
 function printReadResult(result: ReadResult): void {
   const { recordCount, bytes, durationMs, duplicateCount, resumed, members, samples } = result
   if (duplicateCount > 0 || (!resumed && recordCount < FLIGHT_COUNT)) {
-    const count = `${formatCount(recordCount)} of ${formatCount(FLIGHT_COUNT)} flights came back`
+    const count = `${formatCount(recordCount)} of ${formatCount(FLIGHT_COUNT)} flights were read back`
     const message = duplicateCount > 0 ? `${count}, ${formatCount(duplicateCount)} of them duplicates` : `only ${count}`
-    throw new CommandError('UNHEALTHY', message, `this is a defect: please report it with the brokers' logs`)
+    throw new CommandError('UNHEALTHY', message, `this is a bug: please report it with the brokers' logs`)
   }
   const group = `group ${FLIGHTS_GROUP}, two members,`
   const rate = formatRate(recordCount, bytes, durationMs)
   const amount = `${formatCount(recordCount)}${resumed ? ' more' : ''}, ${formatBytes(bytes)}`
-  if (recordCount === 0) printLine(`${group} resumes from its committed offsets: it has read everything already\n`)
+  if (recordCount === 0) printLine(`${group} resumes from its committed offsets: it has already read everything\n`)
   else printLine(`${group} read ${amount}, in ${formatDuration(durationMs)}: ${rate}; no duplicates\n`)
   const columns: readonly Column<MemberSummary>[] = [
     leftColumn('MEMBER', ({ name }) => name),

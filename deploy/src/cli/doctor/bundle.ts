@@ -48,7 +48,7 @@ export async function writeBundle(
     await writeFile(path, gzipSync(tarOf(files, nowMs)), { flag: 'wx', mode: 0o600 })
   } catch (cause) {
     const { code = 'unknown' } = cause as NodeJS.ErrnoException
-    if (code === 'EEXIST') throw new CommandError('OUTPUT_EXISTS', `${path} already exists`, 'name another file')
+    if (code === 'EEXIST') throw new CommandError('OUTPUT_EXISTS', `${path} already exists`, 'choose another file')
     throw new CommandError(
       'OUTPUT_FAILED',
       `${path} cannot be written (${code})`,

@@ -67,7 +67,7 @@ test('without a byte order mark all bytes are kept, and a likely foreign encodin
   const latin = read(Buffer.from('ok\ncafé\ncafé\n', 'latin1'))
   assert.deepEqual(
     latin.warnings.map(({ code, message }) => [code, message]),
-    [['NOT_UTF8', 'line 2 of export.txt is not UTF-8 and is stored as it is']],
+    [['NOT_UTF8', 'line 2 of export.txt is not UTF-8 and is stored unchanged']],
   )
   assert.equal(read('a\rb\rc').warnings[0]?.code, 'CARRIAGE_RETURN')
   assert.deepEqual(read('a\r\n', { encoding: 'binary' }), { lines: ['a\r'], warnings: [] })

@@ -154,10 +154,10 @@ export class InputLines implements LineLocation {
       this.#warnOfCarriageReturn('ends with a carriage return')
     if (this.#mayWarnOfInvalidUtf8 && !isUtf8(line)) {
       this.#mayWarnOfInvalidUtf8 = false
-      const hint = `name the encoding if it is text, such as --encoding windows-1252; ${BINARY_ENCODING_HINT}`
+      const hint = `specify the encoding if it is text, such as --encoding windows-1252; ${BINARY_ENCODING_HINT}`
       this.#options.onWarning({
         code: 'NOT_UTF8',
-        message: `${lineText(this)} is not UTF-8 and is stored as it is`,
+        message: `${lineText(this)} is not UTF-8 and is stored unchanged`,
         hint,
       })
     }

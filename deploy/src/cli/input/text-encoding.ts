@@ -76,7 +76,7 @@ export function encodingOf(
   if (choice !== 'auto') return { name: choice === 'utf-16' ? 'utf-16le' : choice, markBytes: 0 }
   const unmarked = detectUtf16WithoutMark(head)
   if (unmarked !== null) {
-    const bytes = mustBeText ? '' : ', or --encoding binary to store its bytes as they are'
+    const bytes = mustBeText ? '' : ', or --encoding binary to store its bytes unchanged'
     throw invalid(`${input} looks like ${unmarked} without a byte order mark`, `add --encoding ${unmarked}${bytes}`)
   }
   return { name: mustBeText ? 'utf-8' : 'bytes', markBytes: 0 }

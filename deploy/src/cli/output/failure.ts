@@ -46,7 +46,7 @@ export function describeFailure(thrown: unknown): Failure {
   return {
     code: 'UNEXPECTED',
     message: error.message,
-    hint: 'this is a defect: please report it with the lines above',
+    hint: 'this is a bug: please report it with the lines above',
     retriable: false,
     metadata: {},
     exitStatus: EXIT_STATUS.failure,

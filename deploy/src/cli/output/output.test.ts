@@ -134,7 +134,7 @@ test('a message that quotes a file of input is cut, and says so', () => {
   for (const format of ['table', 'json'] as const) {
     const text = renderFailure(failure, format)
     assert.ok(text.length < 17_000)
-    assert.match(text, /characters left out.* is too long/)
+    assert.match(text, /characters omitted.* is too long/)
   }
 })
 

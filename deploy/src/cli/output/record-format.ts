@@ -123,7 +123,8 @@ function parseTemplate(template: string): (string | ((record: PrintableRecord) =
   return [...template.matchAll(/%(.?)|\\x([0-9a-fA-F]{2})|\\(.)|[^%\\]+|\\/gs)].map(([text, letter, hex, escaped]) => {
     if (letter !== undefined) {
       const piece = PLACEHOLDERS[letter]
-      if (piece === undefined) throw usageError(`--format has the unknown letter %${letter}`, `use ${validFormats}`)
+      if (piece === undefined)
+        throw usageError(`--format has the unknown placeholder %${letter}`, `use ${validFormats}`)
       return piece
     }
     if (hex !== undefined) return String.fromCharCode(Number.parseInt(hex, 16))

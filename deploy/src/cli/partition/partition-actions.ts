@@ -111,7 +111,7 @@ function moveProgressText({ replicas, targetReplicas, highWatermark }: Partition
   const behind = replicas.filter(({ brokerId, caughtUp }) => targetReplicas.includes(brokerId) && !caughtUp)
   if (behind.length === 0) return 'all new replicas are caught up'
   const parts = behind.map(({ brokerId, lagOffsets }) => {
-    if (lagOffsets === null || highWatermark === null) return `broker ${brokerId} has not begun`
+    if (lagOffsets === null || highWatermark === null) return `broker ${brokerId} has not started copying`
     return `broker ${brokerId} lacks ${lagOffsets} of ${highWatermark} offsets`
   })
   return parts.join(', ')

@@ -24,7 +24,7 @@ export interface InputSource {
 export async function findInputs(paths: readonly string[]): Promise<InputSource[]> {
   const inputPaths = paths.length === 0 ? [STANDARD_INPUT] : paths
   if (inputPaths.filter((path) => path === STANDARD_INPUT).length > 1) {
-    throw usageError('standard input is named twice', 'it can be read once')
+    throw usageError('standard input is given twice', 'it can be read only once')
   }
   return await Promise.all(inputPaths.map(findInput))
 }

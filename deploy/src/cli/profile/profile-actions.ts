@@ -66,7 +66,7 @@ export function useProfile(
   const store = new ProfileStore(process.env)
   if (name !== undefined) assertProfileExists(store, name)
   store.setDefault(name ?? null)
-  const sentence = name === undefined ? 'no profile is in use' : `commands that name no cluster use profile ${name}`
+  const sentence = name === undefined ? 'no profile is in use' : `commands that specify no cluster use profile ${name}`
   printDone(sentence, { inUse: name ?? null }, output)
 }
 

@@ -106,7 +106,7 @@ function bindingsOf({ key: patterns = [], header = [] }: BindingOptions): Bindin
     return { key: name, value: value.length === 0 ? null : Buffer.from(value.join('=')) }
   })
   if (new Set(headers.map((each) => each.key)).size < headers.length) {
-    throw usageError('--header names a header twice', 'add one binding for each of its values')
+    throw usageError('--header lists a header twice', 'add one binding for each of its values')
   }
   return [...new Set(patterns.length === 0 ? [''] : patterns)].map((keyPattern) => ({ keyPattern, headers }))
 }

@@ -87,7 +87,7 @@ export function parseReplayRequest(topics: readonly string[], options: ReplayCom
     '--plan already defines the range',
     'omit topics, --from and --to',
   )
-  rejectIf(new Set(topics).size < topics.length, 'a topic is named twice', 'name each once')
+  rejectIf(new Set(topics).size < topics.length, 'a topic is given twice', 'list each topic once')
   rejectIf(
     splits !== undefined && splitSize !== undefined,
     '--splits and --split-size cannot be used together',
@@ -148,7 +148,11 @@ function targetOf({ out, into, partitions, checkpoint, resume, format, dryRun }:
   if (out !== undefined) return { kind: 'files', dir: out }
   rejectIf(resume === true, '--resume requires a directory', 'add --out DIR')
   const isText = format === 'ndjson' || format === 'csv'
-  rejectIf(!isText && dryRun !== true, `${format} cannot go to standard output`, 'add --out DIR, or use ndjson or csv')
+  rejectIf(
+    !isText && dryRun !== true,
+    `${format} cannot be written to standard output`,
+    'add --out DIR, or use ndjson or csv',
+  )
   return { kind: 'stdout' }
 }
 

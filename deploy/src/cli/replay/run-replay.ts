@@ -147,7 +147,7 @@ async function loadOrCreatePlan(
     }
     return { manifest: checkpoint.manifest, planOptions: { ...checkpoint.request, ...Object.fromEntries(given) } }
   }
-  if (request.topics.length === 0) throw usageError('there is no replay to resume', 'name the topics to read')
+  if (request.topics.length === 0) throw usageError('there is no replay to resume', 'specify the topics to read')
   const manifest = await planReplay(source, {
     topics: request.topics,
     from: request.from,

@@ -21,7 +21,7 @@ const HINT = 'give --broker 1=broker-1.example.com:9400, with further names afte
 export function parseBrokerHosts(texts: readonly string[]): BrokerHost[] {
   const brokers = texts.map(parseBrokerHost).sort((a, b) => a.brokerId - b.brokerId)
   brokers.forEach(({ brokerId, host, port }, index) => {
-    if (brokers[index - 1]?.brokerId === brokerId) throw usageError(`broker ${brokerId} is named twice`, HINT)
+    if (brokers[index - 1]?.brokerId === brokerId) throw usageError(`broker ${brokerId} is listed twice`, HINT)
     const sameHostBrokers = brokers.filter((other) => other.brokerId !== brokerId && other.host === host)
     if (sameHostBrokers.some((other) => other.port === port)) {
       throw usageError(`two brokers have the address ${host}:${port}`, 'give brokers on one host different ports')

@@ -37,7 +37,7 @@ export function renderTop(snapshot: Snapshot, at: Date, remark: string | null): 
   const { clusterId, problems, recordsPerSecond, brokers, topics, groups } = snapshot
   const time = at.toISOString().slice(11, 19)
   const more = problems.length > SHOWN_PROBLEMS_MAX ? [`and ${problems.length - SHOWN_PROBLEMS_MAX} more`] : []
-  const health = problems.length === 0 ? ['no problem known'] : [...problems.slice(0, SHOWN_PROBLEMS_MAX), ...more]
+  const health = problems.length === 0 ? ['no known problems'] : [...problems.slice(0, SHOWN_PROBLEMS_MAX), ...more]
   return [
     `${time} UTC  cluster ${clusterId}  ${formatRate(recordsPerSecond)} records/s${remark === null ? '' : `  ${remark}`}`,
     ...health,

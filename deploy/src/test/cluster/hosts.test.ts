@@ -67,7 +67,7 @@ test('a broker that has joined restarts with the same settings, and a dead host 
     await cluster.waitUntilHealthy()
     await cluster.send(TOPIC, 300)
     await cluster.assertNoRecordLost(TOPIC)
-    const broken = (await logOf(fifth)).filter(({ msg }) => msg === 'the connection with a broker broke')
+    const broken = (await logOf(fifth)).filter(({ msg }) => msg === 'the connection to a broker was lost')
     assert.ok(broken.length <= 1, `one broker was stopped, and connections broke ${broken.length} times`)
   } finally {
     await fifth.stop()

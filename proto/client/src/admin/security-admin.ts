@@ -181,7 +181,7 @@ function nameOrUnknown<Name extends string>(
 function entityMessage(entity: QuotaEntity): stratalog.v1.QuotaEntity.$Properties {
   const { user, clientId, ip } = entity
   for (const [name, value] of Object.entries(entity)) {
-    if (value === '') throw invalidOption(name, 'empty', 'a name, or null for all that have no quota of their own')
+    if (value === '') throw invalidOption(name, 'empty', 'a name, or null for the default quota')
   }
   return {
     ...(user === undefined ? {} : { user: user ?? '' }),

@@ -28,7 +28,7 @@ export function fromCallError(error: ServiceError, address: BrokerAddress): Stra
         },
       )
     case status.UNIMPLEMENTED:
-      return new StratalogError('INVALID_REQUEST', `broker ${addressText} does not offer this call: ${details}`, {
+      return new StratalogError('INVALID_REQUEST', `broker ${addressText} does not support this call: ${details}`, {
         cause: error,
         hint: 'The broker is older than this client, or the address is not a Stratalog broker.',
       })

@@ -41,7 +41,7 @@ export async function callWithRole<T>(call: RoleCall<T>): Promise<T> {
     const holder = await findHolder(abortController.signal).catch(() => null)
     isChecking = false
     if (holder === null || formatAddress(holder) === name || silentMs(broker) < DOUBT_SILENCE_MS) return
-    const text = `broker ${name} is silent, and ${formatAddress(holder)} has taken over from it`
+    const text = `broker ${name} is unresponsive, and ${formatAddress(holder)} has taken over`
     abortController.abort(new StratalogError('NETWORK_EXCEPTION', text))
   }
   const timer = setInterval(() => void checkHolder(), CHECK_INTERVAL_MS)

@@ -73,7 +73,7 @@ export class ConnectionWatch {
     const { dead, suspect } = this.#detector.tick(performance.now())
     for (const { broker, socket } of dead) {
       const silentMs = this.#detector.silentMs(broker)
-      this.#options.logger.warn({ broker, silentMs }, 'closing a connection that has gone silent')
+      this.#options.logger.warn({ broker, silentMs }, 'closing an unresponsive connection')
       socket.resetAndDestroy()
     }
     for (const { address } of suspect) this.#onSuspect(address)

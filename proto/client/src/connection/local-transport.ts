@@ -65,7 +65,7 @@ export function checkLocalTransport(
       'INVALID_CONFIG',
       `option ${name} is for brokers in other processes and cannot be combined with option transport`,
       {
-        hint: `Leave one of them out.`,
+        hint: `Omit one of them.`,
         metadata: { field: name },
       },
     )

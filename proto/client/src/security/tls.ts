@@ -52,7 +52,7 @@ export class ClientTls {
     const { ca, cert, key } = options
     if ((cert === undefined) !== (key === undefined)) {
       throw invalidTlsOptionError(
-        `tls.${cert === undefined ? 'cert' : 'key'} is missing: certificate and key go together`,
+        `tls.${cert === undefined ? 'cert' : 'key'} is missing: the certificate and the key must be set together`,
       )
     }
     this.#options = options

@@ -66,7 +66,7 @@ export function decompressLz4Block(
     cursor.at += literals
     out += literals
     if (cursor.at === end) return out
-    if (end - cursor.at < 2) throw lz4Error('match is cut short', cursor.at)
+    if (end - cursor.at < 2) throw lz4Error('match is truncated', cursor.at)
     const distance = source.readUInt16LE(cursor.at)
     cursor.at += 2
     const length = readLength(source, cursor, end, token & 15) + MIN_MATCH_BYTES
@@ -140,7 +140,7 @@ function readLength(source: Buffer, cursor: { at: number }, end: number, nibble:
   if (nibble < 15) return nibble
   let length = 15
   for (;;) {
-    if (cursor.at >= end) throw lz4Error('length is cut short', cursor.at)
+    if (cursor.at >= end) throw lz4Error('length is truncated', cursor.at)
     const byte = source[cursor.at++]!
     length += byte
     if (byte < 255) return length

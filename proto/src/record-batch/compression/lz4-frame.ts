@@ -70,7 +70,7 @@ export function parseLz4Frame(input: Buffer): Lz4Frame {
   if (descriptor & 0x8f || sizeCode < SIZE_CODE_MIN) throw lz4Error(`block descriptor is ${descriptor}`, 5)
   const hasContentSize = (flags & 0x08) !== 0
   const headerEnd = hasContentSize ? 15 : 7
-  if (input.length < headerEnd) throw lz4Error('frame header is cut short', input.length)
+  if (input.length < headerEnd) throw lz4Error('frame header is truncated', input.length)
   if (((xxhash32(input, 4, headerEnd - 1) >>> 8) & 0xff) !== input[headerEnd - 1]) {
     throw lz4Error('header checksum does not match', headerEnd - 1)
   }

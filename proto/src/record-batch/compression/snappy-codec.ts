@@ -109,7 +109,7 @@ function frameBlocks(blocks: readonly Buffer[]): Buffer {
 
 function findBlocks(input: Buffer, maxBytes: number): SnappyBlock[] {
   if (!input.subarray(0, XERIAL_MAGIC.length).equals(XERIAL_MAGIC)) return [blockAt(input, 0, input.length, maxBytes)]
-  if (input.length < XERIAL_HEADER.length) throw new CorruptMessageError('snappy header is cut short', input.length)
+  if (input.length < XERIAL_HEADER.length) throw new CorruptMessageError('snappy header is truncated', input.length)
   const blocks: SnappyBlock[] = []
   let remainingOutputBytes = maxBytes
   let at = XERIAL_HEADER.length
@@ -117,7 +117,7 @@ function findBlocks(input: Buffer, maxBytes: number): SnappyBlock[] {
     const start = at + 4
     const length = start <= input.length ? input.readInt32BE(at) : -1
     if (length < 0 || length > input.length - start) {
-      throw new CorruptMessageError(`snappy block of ${length} bytes is cut short`, at)
+      throw new CorruptMessageError(`snappy block of ${length} bytes is truncated`, at)
     }
     const block = blockAt(input, start, start + length, remainingOutputBytes)
     blocks.push(block)

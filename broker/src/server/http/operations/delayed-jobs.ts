@@ -21,7 +21,7 @@ export function delayedJobHandlers({ services }: HandlerOptions): Handlers<Delay
     listDelayedJobs: (call, request) => list(call, { ...request, schedules: false }),
     redriveJobs: async (call, { queue }, { ids, count = 0 }) => {
       if (ids?.length === 0)
-        throw invalidField('ids', 'ids is empty: name dead letters, or omit it for the oldest ones')
+        throw invalidField('ids', 'ids is empty: list the ids of dead letters, or omit it to select the oldest ones')
       return { redrivenCount: await services.redrives.redrive(call, { queue, ids: ids ?? [], count }) }
     },
   }

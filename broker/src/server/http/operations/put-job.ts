@@ -23,7 +23,7 @@ interface NewJob {
 export async function putJob(services: Services, call: HttpCall, parameters: PutParameters): Promise<PutAnswer> {
   const { queues, produce } = services
   const { queue, priority, delayMs, everyMs, cron, timeZone, id } = parameters
-  if (timeZone !== '' && cron === '') throw invalidField('timeZone', 'timeZone is for jobs with cron only')
+  if (timeZone !== '' && cron === '') throw invalidField('timeZone', 'timeZone requires cron')
   const retryHeaders = retryHeadersOf(parameters)
   const job = await readJob(call, parameters, [...numberHeader('ttlMs', parameters.ttlMs), ...retryHeaders])
   const { priorities, byKey, featureLevel, warnings } = await queues.topics.ensureExistsForPut(

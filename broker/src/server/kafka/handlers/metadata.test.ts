@@ -71,7 +71,7 @@ test('a topic is created at its first use when client and broker allow it, and t
     created.partitions.map(({ leaderId }) => leaderId),
     [1],
   )
-  const lines = core.logLines.filter(({ message }) => message.includes('at its first use'))
+  const lines = core.logLines.filter(({ message }) => message.includes('automatically created'))
   assert.equal(lines.length, 1)
   assert.partialDeepStrictEqual(lines[0]!.fields, { topic: 'new', clientId: 'test-client' })
   assert.equal((await ask('a b', true)).errorCode, KAFKA_ERRORS.INVALID_TOPIC_EXCEPTION)

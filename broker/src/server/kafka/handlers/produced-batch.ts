@@ -37,7 +37,7 @@ export function rejectionOf(
   // An impossibly small size is not rejected here. Batch validation reports it as corruption.
   if (sizeBytes > CODEC_POSITION && sizeBytes < records.length) return invalid('there is more than one record batch')
   if (version < ZSTD_VERSION_MIN && (records[CODEC_POSITION]! & CODEC_MASK) === Compression.zstd) {
-    const message = `zstd can be used from version ${ZSTD_VERSION_MIN} of the request on`
+    const message = `zstd requires request version ${ZSTD_VERSION_MIN} or later`
     return { kind: 'refused', errorCode: KAFKA_ERRORS.UNSUPPORTED_COMPRESSION_TYPE, message }
   }
   if (transactionalId === null && isTransactional(records, 0)) {

@@ -36,7 +36,7 @@ async function describeQuotas(
 ): Promise<Draft<DescribeClientQuotasResponse>> {
   const unknownComponent = request.components.find(({ entityType }) => entityType !== '' && !FIELDS.has(entityType))
   if (unknownComponent !== undefined) {
-    const errorMessage = `there are no quotas for ${JSON.stringify(unknownComponent.entityType)}`
+    const errorMessage = `quotas are not supported for ${JSON.stringify(unknownComponent.entityType)}`
     return { errorCode: KAFKA_ERRORS.UNSUPPORTED_VERSION, errorMessage, entries: null }
   }
   try {

@@ -167,7 +167,7 @@ function electionResult({ error, isNeeded }: Pick<Election, 'error' | 'isNeeded'
     if (!isStratalogError(error, 'INELIGIBLE_REPLICA')) return fields
     return { ...fields, errorCode: KAFKA_ERRORS.PREFERRED_LEADER_NOT_AVAILABLE }
   }
-  return { errorCode: KAFKA_ERRORS.ELECTION_NOT_NEEDED, errorMessage: 'The partition has that leader already.' }
+  return { errorCode: KAFKA_ERRORS.ELECTION_NOT_NEEDED, errorMessage: 'The partition already has that leader.' }
 }
 
 function describeLogDirs(

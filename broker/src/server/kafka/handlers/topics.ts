@@ -103,7 +103,10 @@ function placementOf({ numPartitions, replicationFactor, assignments }: NewTopic
   }
   if (assignments.length === 0) return counts
   if (counts.partitionCount !== null || counts.replicationFactor !== null) {
-    throw invalidField('num_partitions', 'the numbers of partitions and replicas must be -1 with assignments')
+    throw invalidField(
+      'num_partitions',
+      'the partition count and replication factor must be -1 if assignments are given',
+    )
   }
   const ordered = [...assignments].sort((a, b) => a.partitionIndex - b.partitionIndex)
   if (ordered.some(({ partitionIndex }, index) => partitionIndex !== index)) {
@@ -134,7 +137,7 @@ async function deleteTopics(
       if (isRepeated)
         throw name === null ? invalidField('topic_id', `${topicId} is in the request twice`) : duplicateTopicError(name)
       if (name === null) return { topicId, ...(await topics.deleteById(context, topicId)) }
-      if (topicId !== NO_UUID) throw invalidField('topic_id', 'a topic is named by its name or by its id, not by both')
+      if (topicId !== NO_UUID) throw invalidField('topic_id', 'specify a topic by name or by id, not both')
       const deleted = await topics.delete(context, { name, ...DELETE_BY_NAME_OPTIONS })
       return { name, topicId: deleted.topicId.toString('hex') }
     },

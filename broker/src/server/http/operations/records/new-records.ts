@@ -106,14 +106,14 @@ function bytesOf(fields: Fields, name: string, recordLocation: string): Buffer |
 export function decodeBase64(encoded: string, location: string): Buffer {
   const bytes = Buffer.from(encoded, 'base64')
   if (bytes.toString('base64') === encoded) return bytes
-  throw invalidField(location, `${location} is not base64 with its padding, such as "aGk="`)
+  throw invalidField(location, `${location} is not padded base64, such as "aGk="`)
 }
 
 function parseJsonString(text: string, location: string): string {
   if (!text.includes('\\')) return text.slice(1, -1)
   const content = String(JSON.parse(text))
   if (!LONE_SURROGATE.test(content)) return content
-  throw invalidField(location, `${location} has half of a surrogate pair, which no UTF-8 text can have`)
+  throw invalidField(location, `${location} has an unpaired surrogate, which UTF-8 cannot encode`)
 }
 
 /** Returns null if the field is null or absent. */

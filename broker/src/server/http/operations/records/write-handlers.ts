@@ -58,7 +58,7 @@ function errorOf(results: readonly RecordResult[]): StratalogError | null {
   const text = `${errors.length} of ${results.length} records were not written: ${message}`
   return new StratalogError(code, text, {
     ...options,
-    hint: `Repeat only the records that have an \`error\`. ${hint}`,
+    hint: `Retry only the records that have an \`error\`. ${hint}`,
     metadata: { ...metadata, writtenCount: String(writtenCount) },
   })
 }

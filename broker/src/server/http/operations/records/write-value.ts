@@ -55,7 +55,8 @@ function headersOf({ rawHeaders }: IncomingMessage, names: string): NonNullable<
   const headers: { key: string; value: Buffer }[] = []
   for (const name of names.split(',').filter((each) => each !== '')) {
     const lowerCaseName = name.toLowerCase()
-    if (SECRET_HEADERS.has(lowerCaseName)) throw invalidField('headers', `headers names ${name}, which is never stored`)
+    if (SECRET_HEADERS.has(lowerCaseName))
+      throw invalidField('headers', `headers includes ${name}, which is never stored`)
     for (let i = 0; i < rawHeaders.length; i += 2) {
       // Node decodes header values as one character per byte.
       if (rawHeaders[i]!.toLowerCase() === lowerCaseName)
