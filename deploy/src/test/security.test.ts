@@ -135,7 +135,7 @@ test('invalid certificate subjects are rejected before anything is written', asy
   const wrong: [string[], RegExp][] = [
     [['init'], /required option '--broker/],
     [['init', '--broker', 'a.example'], /invalid value "a\.example" for --broker/],
-    [['init', '--broker', '1=a', '--broker', '1=b'], /named twice/],
+    [['init', '--broker', '1=a', '--broker', '1=b'], /listed twice/],
     [['init', '--broker', '1=a', '--broker', '2=a'], /two brokers have the address a:9400/],
     [['init', '--broker', '1=a_b,x y'], /"x y" is not a valid host name/],
     [['init', '--broker', '1=a', '--cluster-id', 'x/y'], /invalid cluster id/],

@@ -54,7 +54,7 @@ test('a usage error gives status 2 and a hint', async () => {
     [['topic', 'delete', 'x'], /add --yes/],
     [['topic', 'alter', 'x'], /nothing to change/],
     [['consume', 'x', '--from', 'yesterday'], /--from "yesterday" is not a position/],
-    [['consume', 'x', '--format', '%q'], /unknown letter %q/],
+    [['consume', 'x', '--format', '%q'], /unknown placeholder %q/],
     [['consume'], /no topic given/],
     [['consume', 'x', 'y'], /several topics requires --group/],
     [['consume', '--pattern', 'x.*'], /--pattern requires --group/],

@@ -5,10 +5,10 @@ import { PreAuthConnections } from './pre-auth-connections.ts'
 
 test('unauthenticated connections are closed after a timeout, and the oldest when there are too many', async () => {
   const clock = new ManualClock()
-  const newcomers = new PreAuthConnections(clock, 3)
+  const connections = new PreAuthConnections(clock, 3)
   const events: string[] = []
   const [, second, third, fourth] = ['first', 'second', 'third', 'fourth'].map((name) => {
-    const client = newcomers.add((reason) => events.push(`${name}: ${reason}`))
+    const client = connections.add((reason) => events.push(`${name}: ${reason}`))
     client.onLogin(() => events.push(`${name} is in`))
     return client
   })
@@ -21,9 +21,9 @@ test('unauthenticated connections are closed after a timeout, and the oldest whe
   await clock.advance(1)
   assert.deepEqual(events.splice(0), ['fourth: not authenticated within 10 s'])
   assert.equal(clock.timerCount, 0)
-  for (let count = 0; count < 3; count++) newcomers.add(() => undefined).onClosed()
+  for (let count = 0; count < 3; count++) connections.add(() => undefined).onClosed()
   assert.deepEqual(events, [], 'who has left takes no room')
-  for (let count = 0; count < 3; count++) newcomers.add(() => undefined)
+  for (let count = 0; count < 3; count++) connections.add(() => undefined)
   assert.deepEqual(events, ['third: more than 3 connections have not authenticated'])
   fourth!.onClosed()
 })

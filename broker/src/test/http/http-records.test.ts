@@ -91,7 +91,7 @@ test('what would be changed or guessed is refused with its field, and nothing is
     ['{"key": "a"}', 'records.1.value', /has no value/],
     ['{"value": "a", "value": "b"}', 'records.1.value', /"value" twice/],
     ['{"value": "a", "vaule": "b"}', 'records.1.vaule', /did you mean value/],
-    ['{"valueBase64": "YQ"}', 'records.1.valueBase64', /not base64/],
+    ['{"valueBase64": "YQ"}', 'records.1.valueBase64', /not padded base64/],
     ['{"value": "", "timestamp": 9007199254740993}', 'records.1.timestamp', /9007199254740993/],
     ['{"value": "", "timestamp": 0}', 'records.1.timestamp', /from 1 to/],
     ['{"value": "", "partition": 1.5}', 'records.1.partition', /1\.5/],

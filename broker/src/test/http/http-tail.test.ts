@@ -105,7 +105,7 @@ test('a reader that was away too long learns which records were deleted', async 
 test('a position that makes no sense is refused before anything is sent', async () => {
   await createTopic('positions', 2)
   for (const [query, status, text] of [
-    ['from=3', 400, /name one, as in 0@3/],
+    ['from=3', 400, /specify the partition, as in 0@3/],
     ['from=0@99', 404, /offset 99/],
     ['from=2@0', 404, /partition 2/],
     ['from=0@1,0@2', 400, /twice/],

@@ -143,7 +143,7 @@ test('a file that the checkpoint lists must exist with its original size', () =>
   folder.append({ ...entry(0), file: { path: 'topic=t/part=0/a.csv', bytes: 3, sha256: '' } })
   assert.throws(() => new OutputDirectory(files, 'out', processes(2)).openExisting(true), {
     code: 'CHECKPOINT_DAMAGED',
-    message: /a.csv: .* gone/,
+    message: /a.csv: .* missing/,
   })
   files.put('out/topic=t/part=0/a.csv', 'four')
   assert.throws(() => new OutputDirectory(files, 'out', processes(2)).openExisting(true), {

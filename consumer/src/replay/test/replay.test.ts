@@ -186,7 +186,7 @@ describe('replay over worker threads', () => {
     }
     await assert.rejects(run({ sink: { ...sink, format: 'parquet' } }), {
       code: 'UNSUPPORTED_FORMAT',
-      message: /files/,
+      message: /requires file output/,
     })
   })
 

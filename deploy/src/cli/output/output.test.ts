@@ -53,7 +53,7 @@ test('templates support placeholders and escapes, and preserve bytes', () => {
     Buffer.from(' 2 1769860800000 2026-01-31T12:00:00.000Z h=x %\tA\n'),
   ]
   assert.deepEqual(line, Buffer.concat(expected))
-  assert.throws(() => recordFormat('%q'), /unknown letter %q/)
+  assert.throws(() => recordFormat('%q'), /unknown placeholder %q/)
   assert.throws(() => recordFormat('xml'), /invalid value "xml" for --format/)
 })
 
