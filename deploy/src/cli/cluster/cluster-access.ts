@@ -1,7 +1,7 @@
 /**
  * Resolves the CLI's connection settings and credentials. Precedence: options, the `--profile` file, environment
- * variables, then the STRATALOG_PROFILE file. If none specifies a cluster or a profile, the default from `stratalog
- * profile use` applies.
+ * variables, then the STRATALOG_PROFILE file, which `--profile` replaces. If none specifies a cluster or a profile, the
+ * default from `stratalog profile use` applies.
  *
  * Address, TLS and credentials are each taken as a whole from one source, so a user is never paired with another
  * source's password.
@@ -39,7 +39,8 @@ const PATH_VARIABLES = [...TLS_VARIABLES.slice(0, 3), 'STRATALOG_PASSWORD_FILE',
 
 /** Resolves the address, TLS settings and credentials to use. Errors: `FILE_NOT_FOUND`, `USAGE`, INVALID_CONFIG. */
 export function findAccess(options: AccessOptions, environment: Variables): ClusterAccess {
-  const { STRATALOG_PROFILE: environmentProfile } = environment
+  // Two profiles are never merged, because a certificate-only profile would then get the other one's password.
+  const environmentProfile = options.profile === undefined ? environment['STRATALOG_PROFILE'] : undefined
   const profiles = new ProfileStore(environment)
   const sources = [
     fromOptions(options),

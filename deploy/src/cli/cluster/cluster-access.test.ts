@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { findAccess } from './cluster-access.ts'
+
+test('--profile replaces STRATALOG_PROFILE, and takes no credentials from it', (t) => {
+  const directory = mkdtempSync(join(tmpdir(), 'stratalog-access-'))
+  t.after(() => rmSync(directory, { recursive: true }))
+  const admin = join(directory, 'admin.env')
+  const app = join(directory, 'app.env')
+  writeFileSync(admin, 'STRATALOG_BOOTSTRAP=a.example:9400\nSTRATALOG_USER=admin\nSTRATALOG_PASSWORD=secret\n')
+  writeFileSync(app, 'STRATALOG_BOOTSTRAP=b.example:9400\n')
+  const environment = { XDG_CONFIG_HOME: directory, STRATALOG_PROFILE: admin }
+
+  assert.deepEqual(findAccess({}, environment).auth, { user: 'admin', password: 'secret' })
+  const { bootstrap, auth } = findAccess({ profile: app }, environment)
+  assert.equal(bootstrap, 'b.example:9400')
+  assert.equal(auth, undefined)
+})
