@@ -341,7 +341,7 @@ test('generations end: a broker that lost its storage too often must get another
   const seat = { brokerId: 2, generation: GENERATION_MAX }
   cluster.image = { ...cluster.image, brokers: new Map([[2, broker]]), controllers: [seat] }
   cluster.down.add(2)
-  cluster.refused(registration({ brokerId: 2, directoryId: 'new' }), 'INVALID_REQUEST', /limit of reassignments/)
+  cluster.refused(registration({ brokerId: 2, directoryId: 'new' }), 'INVALID_REQUEST', /too often/)
 })
 
 test('a broker is emptied, leaves the metadata quorum and is removed; with a new directory it rejoins as new', () => {

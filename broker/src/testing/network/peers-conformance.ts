@@ -360,7 +360,11 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
     peers.setPeers(new Map([[2, two.peers.address]]))
     peers.begin(listener)
     await cluster.subject.until('it is up', () => peers.isUp(2))
-    const pending = rejectsWith(peers.requestAt(two.peers.address, 'never', body(''), 60_000), 'SHUTTING_DOWN', /stops/)
+    const pending = rejectsWith(
+      peers.requestAt(two.peers.address, 'never', body(''), 60_000),
+      'SHUTTING_DOWN',
+      /is stopping/,
+    )
     two.listener.handlers.set('never', () => new Promise(() => undefined))
     await cluster.subject.runUntilSettled(peers.close())
     await cluster.subject.runUntilSettled(pending)

@@ -136,7 +136,9 @@ export class SimPeers implements PeerNetwork, SimPeerEndpoint {
     this.#isClosed = true
     this.#cancelTicks?.()
     for (const link of this.#links.values()) link.close('this broker stops')
-    this.#requests.failAll(() => new StratalogError('SHUTTING_DOWN', 'this broker is stopping, and no response has arrived'))
+    this.#requests.failAll(
+      () => new StratalogError('SHUTTING_DOWN', 'this broker is stopping, and no response has arrived'),
+    )
     this.#network.leave(this)
     return Promise.resolve()
   }
