@@ -56,8 +56,8 @@ async function runTests(checks: typeof CHECKS, files: readonly SourceFile[]): Pr
         async () =>
           report(name, await runProgram(args, FILE_TIMEOUT_MS)),
     ),
-    ...batchesOf(files.filter(({ path }) => !SLOW_TEST_PATH.test(path))).map((batch) => () => runBatch(batch)),
-    ...times.sort(files.filter(({ path }) => SLOW_TEST_PATH.test(path))).map((path) => () => runFile(path)),
+    ...batchesOf(files.filter((file) => !needsOwnProcess(file))).map((batch) => () => runBatch(batch)),
+    ...times.sort(files.filter(needsOwnProcess)).map((path) => () => runFile(path)),
   ]
   const results = await runInParallel(jobs, 2 * availableParallelism())
   times.save()
@@ -67,6 +67,14 @@ async function runTests(checks: typeof CHECKS, files: readonly SourceFile[]): Pr
     for (const { name, result } of slowest) console.log(`${secondsOf(result).padStart(8)} s  ${name}`)
   }
   return results
+}
+
+/**
+ * Whether a file is slow, or mocks the global timers. In a shared process, background timers that other files left
+ * behind would use the mock too, and clearing one of them can cancel a timer of the test.
+ */
+function needsOwnProcess({ path, text }: SourceFile): boolean {
+  return SLOW_TEST_PATH.test(path) || text.includes('mock.timers')
 }
 
 /** Distributes files round-robin, because adjacent files take similar times. */
