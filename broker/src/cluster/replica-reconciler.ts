@@ -17,7 +17,7 @@ export interface ReconciledPartition {
   readonly topicId: Buffer
   readonly partition: number
   /** Takes one step towards exactly these voters; see RaftGroup. */
-  reconcile(voters: readonly ReplicaId[]): 'done' | 'under-way' | 'not-leader'
+  reconcile(voters: readonly ReplicaId[]): 'done' | 'in-progress' | 'not-leader'
 }
 
 const INTERVAL_MS = 200
@@ -70,7 +70,7 @@ export class ReplicaReconciler {
     const { replicas, target } = partitionImage
     const outcome = partition.reconcile(target ?? replicas)
     if (outcome === 'not-leader') return true
-    if (outcome === 'under-way') return false
+    if (outcome === 'in-progress') return false
     if (target === null) return true
     this.#reportMoveComplete(partition, target)
     return false

@@ -107,7 +107,7 @@ test('an unresponsive learner does not become a voter, and no voter is removed m
   await set.add(4)
   set.isolate(4)
   for (let i = 0; i < 50; i++) {
-    assert.equal(set.at(1).reconcile(replicasOn(1, 2, 4)), 'under-way')
+    assert.equal(set.at(1).reconcile(replicasOn(1, 2, 4)), 'in-progress')
     await set.run(100)
   }
   assert.deepEqual([set.at(1).members().voters, set.at(1).members().learners], [[1, 2, 3], [4]])
@@ -125,7 +125,7 @@ test('voters are not removed while too few of the others respond', async () => {
   const set = await filledSet([1, 2, 3])
   set.crash(3, { keep: 'none' })
   await set.run(3_000)
-  assert.equal(set.at(1).reconcile(replicasOn(1, 3)), 'under-way')
+  assert.equal(set.at(1).reconcile(replicasOn(1, 3)), 'in-progress')
   await set.run(1_000)
   assert.deepEqual(set.at(1).members().voters, [1, 2, 3])
   await set.open(3)
@@ -222,12 +222,12 @@ test('silent replicas stay live while the group waits for a new one', async () =
   const set = await filledSet([1, 2, 3])
   await set.add(4)
   set.isolate(4)
-  assert.equal(set.at(1).reconcile(replicasOn(1, 2, 4)), 'under-way')
+  assert.equal(set.at(1).reconcile(replicasOn(1, 2, 4)), 'in-progress')
   await set.run(1_000)
   set.at(1).peerLost(4)
   for (let i = 0; i < 50; i++) {
     await set.run(200)
-    assert.equal(set.at(1).reconcile(replicasOn(1, 2, 4)), 'under-way')
+    assert.equal(set.at(1).reconcile(replicasOn(1, 2, 4)), 'in-progress')
   }
   const live = set
     .at(1)

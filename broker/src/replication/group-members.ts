@@ -18,7 +18,7 @@ export interface ReplicaState {
 }
 
 /** Progress of a membership change. */
-export type ReconcileResult = 'done' | 'under-way' | 'not-leader'
+export type ReconcileResult = 'done' | 'in-progress' | 'not-leader'
 
 export class GroupMembers {
   readonly #node: RawNode<Buffer>
@@ -65,7 +65,7 @@ export class GroupMembers {
     if (plan.kind === 'transfer') this.#node.transferLeadership(plan.to)
     // Rejected if the last change is not applied yet, or if too few voters would remain. The next call retries.
     if (plan.kind === 'change') this.#node.proposeConfChange(plan.change)
-    return 'under-way'
+    return 'in-progress'
   }
 
   /**

@@ -329,7 +329,7 @@ export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candid
   reconcile(voters: readonly NodeId[], learners: readonly NodeId[]): ReconcileResult {
     if (this.#isStopped || !this.#node.isLeader) return 'not-leader'
     const result = this.#members.reconcile(voters, learners)
-    if (result === 'under-way') this.#scheduleDrain()
+    if (result === 'in-progress') this.#scheduleDrain()
     return result
   }
 

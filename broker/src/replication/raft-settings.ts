@@ -6,7 +6,8 @@ import type { RaftGroupContext, RaftGroupOptions } from './raft-group-types.ts'
 export const ELECTION_TICKS = 10
 /**
  * Ticks between heartbeats. Heartbeats can be infrequent, because followers detect a failed leader by its closed
- * connection. With 1,000 busy partitions, a heartbeat at every tick would cause 40 times as many messages as appends.
+ * connection. With a heartbeat at every tick and 1,000 busy partitions, heartbeats and their responses outnumbered
+ * append messages 40 to 1.
  */
 const HEARTBEAT_TICKS = 3
 /**
@@ -40,12 +41,16 @@ export function raftSettings({
     maxInflightMessages: INFLIGHT_COUNT_MAX,
     maxInflightBytes: INFLIGHT_BYTES_MAX,
     maxUncommittedBytes: uncommittedBytesMax,
+    // A new leader whose log is empty skips the usual empty entry for its term, and serves immediately.
     leaderEntry: 'unless-empty',
+    // Raft reports only the range that was committed, so its entries are not read back from storage.
     committed: 'positions',
+    // A follower that is behind the start of the leader's log receives that start position instead of a snapshot.
     catchUp: 'start-position',
     // Whether followers receive a new commit position immediately, or with the next append or heartbeat.
     commitNews,
     contactTicks: CONTACT_TICKS,
+    // A change of the commit position alone causes no write. After a restart, it is learned from the leader.
     persistCommit: false,
     quiesceAfterTicks: QUIESCE_AFTER_TICKS,
   }

@@ -184,7 +184,10 @@ function readRecordsDeleted(reader: FlexibleReader, version: number): ControlRec
   const beforeOffset = reader.int64('before offset')
   const batchOffset = reader.int64('batch offset')
   if (batchOffset < 0 || batchOffset > beforeOffset) {
-    throw new CorruptMessageError(`deletion before ${beforeOffset}, in the batch at ${batchOffset}`, 0)
+    throw new CorruptMessageError(
+      `batch offset ${batchOffset} is not between 0 and the deletion offset ${beforeOffset}`,
+      0,
+    )
   }
   reader.taggedFields()
   return { kind: 'records-deleted', beforeOffset, batchOffset }
@@ -222,7 +225,8 @@ function encodeIds(ids: readonly number[]): Buffer {
 
 function decodeIds(bytes: Uint8Array | undefined): number[] {
   if (bytes === undefined) return []
-  if (bytes.length % 4 !== 0) throw new CorruptMessageError(`${bytes.length} bytes of voter ids`, 0)
+  if (bytes.length % 4 !== 0)
+    throw new CorruptMessageError(`voter id list has ${bytes.length} bytes, not a multiple of 4`, 0)
   const reader = new FlexibleReader(Buffer.from(bytes))
   return Array.from({ length: bytes.length / 4 }, () => reader.int32())
 }

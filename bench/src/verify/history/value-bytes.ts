@@ -33,7 +33,7 @@ export function encodeValue(name: ValueName, lengthBytes: number): Buffer {
   return bytes
 }
 
-/** Returns the name of a value, or a description of its defect. */
+/** Returns the value's producer, partition and sequence, or a description of its defect. */
 export function decodeValue(bytes: Uint8Array | null): ValueName | string {
   if (bytes === null) return 'no value'
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)

@@ -1,7 +1,7 @@
 /**
  * Holds the new (never delivered) jobs in memory, and drops jobs that must not be delivered: jobs for other groups,
- * removed jobs and expired jobs. An *open* job is one that was dispatched and is not finished. To *condemn* a job is to
- * mark it for dead-lettering. A partition's *ledger* records the state of its jobs.
+ * removed jobs and expired jobs. An *open* job is one that was dispatched and is not finished. A partition's *ledger*
+ * records the state of its jobs.
  *
  * Jobs are dropped even if no worker is connected. The first job of each partition is checked on every dispatch run,
  * and all jobs in memory are checked when the earliest one expires.

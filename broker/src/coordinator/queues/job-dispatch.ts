@@ -221,7 +221,7 @@ export class JobDispatch {
   }
 
   /**
-   * Completes the check for unread jobs that `ticket` identifies; see {@link DispatchEffects.orderConfirmationTicket}.
+   * Completes the check for unread jobs that {@link DispatchEffects.unreadJobCheckId} requested.
    */
   confirmOrder(ticket: number): void {
     this.#selection?.confirm(ticket)

@@ -1,6 +1,6 @@
 /**
  * The state transitions of an open (dispatched but unfinished) job: it is finished, released for redelivery, or
- * condemned (marked for dead-lettering). A *taken* job is one that is locked for a worker.
+ * marked for dead-lettering. A *taken* job is one that is locked for a worker.
  *
  * Invariant: a job is redelivered or dead-lettered only after the outcome of its last delivery is saved. A failover
  * therefore forgets at most one delivery of a job, and no worker receives a dead-lettered job. The next job with the
@@ -120,8 +120,8 @@ export class JobTransitions {
     if (this.#deferIfStaged(tracked, () => this.condemn(tracked, reason, error))) return
     const { open, keyed, afterSave } = this.#options
     const dead = this.#deadJob(tracked, reason, error)
-    // Check the permission before the job is saved as condemned, because a later coordinator would write a dead letter
-    // for every condemned job that it finds.
+    // Check the permission before the job is saved as marked, because a later coordinator would write a dead letter
+    // for every marked job that it finds.
     if (tracked.mayDeadLetter?.() === false) {
       this.finish(tracked)
       afterSave.add(() => this.#discarded.push(dead))
@@ -136,7 +136,7 @@ export class JobTransitions {
     })
   }
 
-  /** Resumes dead-lettering a job that the previous coordinator condemned. */
+  /** Resumes dead-lettering a job that the previous coordinator marked for it. */
   resumeCondemned(tracked: TrackedJob): void {
     this.#condemned.add(tracked)
     this.#dead.push(this.#deadJob(tracked, 'the job failed; the reason was lost when its coordinator changed'))

@@ -74,7 +74,7 @@ export interface JobResult {
 
 /** A job that must not be delivered again. It stays taken until its dead letter is written. */
 export interface DeadJob {
-  /** The job's last delivery. Its `attempt` includes only deliveries that count against the attempt limit. */
+  /** The job's last delivery. Here `attempt` is not the delivery number, but {@link Delivery.countedAttempts}. */
   readonly delivery: DeliveryId
   /** Null if the content is not cached. */
   readonly content: JobContent | null
@@ -93,8 +93,9 @@ export interface DispatchEffects {
   /** Jobs that are due for redelivery and whose content must be read from the log again. */
   readonly needingContent: readonly JobPosition[]
   /**
-   * A ticket that requests a check for unread jobs, or null. The caller must query the end offsets of all partitions,
-   * which updates JobDispatch's `isBehind` option, and then pass the ticket to `JobDispatch.confirmOrder`.
+   * Non-null if a job with a key is waiting, because another partition may hold an earlier job with that key that has
+   * not been read yet. The caller must refresh the end offsets of all partitions, so that the `isBehind` callback of
+   * JobDispatch is up to date, and then pass this id to `JobDispatch.completeUnreadJobCheck`.
    */
   readonly orderConfirmationTicket: number | null
 }

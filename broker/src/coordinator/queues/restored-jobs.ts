@@ -40,7 +40,7 @@ export class RestoredJobs {
     const inFlightCount = jobs.filter(({ job }) => job.storedDelivery !== null).length
     for (const tracked of jobs) {
       const { isTaken, deadlineMs, storedDelivery } = tracked.job
-      // A restored job is still taken only if it is "condemned": it waits for its dead letter to be written.
+      // A restored job is still taken only if it waits for its dead letter to be written.
       if (isTaken) transitions.resumeCondemned(tracked)
       tracked.isPrefetched = storedDelivery === 'prefetched'
       tracked.wasHeldWithOthers = inFlightCount > 1

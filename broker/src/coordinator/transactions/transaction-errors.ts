@@ -1,6 +1,6 @@
 /**
- * Errors for requests that are invalid in the transaction's current state. `StratalogError.answer` creates an error
- * without a stack trace, which is cheaper.
+ * Errors for requests that are invalid in the transaction's current state. `StratalogError.withoutStack` creates an
+ * error without a stack trace, which is cheaper.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { TransactionId } from './transaction-types.ts'

@@ -51,7 +51,7 @@ export function isKnownHost(host: string | undefined, { hosts, hasCertificateFor
   )
 }
 
-/** @returns whether a mutating request comes from the console, an allowed origin or a non-browser client. */
+/** @returns whether the request comes from the console, an allowed origin or a non-browser client. */
 export function isMutationAllowed(
   { host, origin, ...headers }: IncomingHttpHeaders,
   { origins }: BrowserRules,

@@ -28,7 +28,7 @@ export function assertBrowserAllowed(
   if (method === 'GET') return
   // `isPublic` marks an operation that needs no authentication. Such an operation is allowed in read-only mode too.
   if (!isPublic && isReadOnly(settings.console, call)) {
-    const reason = settings.console === 'auto' ? 'log in to make changes' : `console = ${settings.console}`
+    const reason = settings.console === 'auto' ? 'log in to make changes' : `console.mode is ${settings.console}`
     throw browserDeniedError(`web pages may only read here: ${reason}`)
   }
 }

@@ -98,7 +98,7 @@ export class JobFeed {
 
   /**
    * Performs a check for unread jobs that the dispatch has requested: reads the end offsets of all partitions, then
-   * returns `ticket`, which identifies the request, to the dispatch. See DispatchEffects.orderConfirmationTicket.
+   * reports the check as complete. See DispatchEffects.unreadJobCheckId.
    */
   async checkForUnreadJobs(ticket: number): Promise<void> {
     const { dispatch, reader, onRead, sleep, isClosed } = this.#options

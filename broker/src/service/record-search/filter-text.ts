@@ -72,7 +72,11 @@ export function parseFilter(text: string): Term[] {
 
 function subjectOf(name: string, nameAndOperator: string): Subject {
   if (name === '') throw invalidFilter(`${JSON.stringify(nameAndOperator)} has no name before it`, QUOTING_HINT)
-  if (!NAME.test(name)) throw invalidFilter(`${JSON.stringify(name)} is not a valid field name`, QUOTING_HINT)
+  if (!NAME.test(name))
+    throw invalidFilter(
+      `${JSON.stringify(name)} is not a valid field name: only letters, digits and _$@:.- are allowed`,
+      QUOTING_HINT,
+    )
   if (name === 'key' || name === 'offset') return { kind: name }
   if (name === 'p') return { kind: 'partition' }
   if (name.startsWith('header.')) return { kind: 'header', name: name.slice('header.'.length) }

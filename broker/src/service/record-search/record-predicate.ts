@@ -55,7 +55,7 @@ class SearchedRecord {
     return this.#valueText
   }
 
-  /** Whether the value is valid JSON, which `jsonMembers` and `jsonItems` require. */
+  /** Whether the value is a valid JSON object or array. Only then can its fields be searched. */
   get isJson(): boolean {
     this.#isJson ??= isUtf8(this.record.value ?? EMPTY) && isJson(this.valueText)
     return this.#isJson

@@ -46,7 +46,7 @@ export class SplitFile implements ByteTarget {
   /** Errors: OUTPUT_FAILED. */
   write(bytes: Uint8Array): void {
     const fd = this.#fd
-    invariant(fd !== null, 'a closed file is not written to')
+    invariant(fd !== null, 'write() was called on a closed file')
     withOutputErrors(this.#path, () => this.#files.write(fd, bytes))
     this.#hash.update(bytes)
     this.#bytes += bytes.length
@@ -55,7 +55,7 @@ export class SplitFile implements ByteTarget {
   /** Once this returns, the file has its final name and survives a power loss. Errors: OUTPUT_FAILED. */
   commit(): WrittenFile {
     const fd = this.#fd
-    invariant(fd !== null, 'a file is committed once')
+    invariant(fd !== null, 'commit() was called on a closed file')
     withOutputErrors(this.#path, () => this.#files.sync(fd))
     this.#close()
     withOutputErrors(this.#path, () => this.#files.rename(this.#temporaryPath, this.#path, dirname(this.#path)))

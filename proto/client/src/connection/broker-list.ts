@@ -4,7 +4,10 @@
  */
 import type { MetadataCache } from '../metadata-cache.ts'
 
-/** Delay before the first refresh and before each retry. A short-lived client exits before the first refresh. */
+/**
+ * Delay before the first refresh and before each retry, to which MetadataCache adds its own backoff. A short-lived
+ * client exits before the first refresh.
+ */
 const INITIAL_DELAY_MS = 200
 const REFRESH_INTERVAL_MS = 5 * 60_000
 

@@ -5,7 +5,10 @@ import type { BackupTopic } from '../manifest.ts'
 import type { PlannedTopic } from '../restore-plan.ts'
 import { type RestoreRun, restoreItem } from '../restore-run.ts'
 
-/** Saves a topic's settings. If they cannot be read, the settings saved by the previous backup run are kept. */
+/**
+ * Saves a topic's settings. If they cannot be read, the settings saved by the previous backup run are kept.
+ * @param pass collects the failures and omissions of the current pass over the cluster. A run can make several passes.
+ */
 export async function saveTopicConfigs(
   { client, options }: BackupRun,
   pass: BackupPass,
