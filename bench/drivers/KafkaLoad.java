@@ -1,5 +1,5 @@
 /**
- * A load through Kafka's Java client, with the numbering and the schedule of the loads in ../src/load.
+ * A load through Kafka's Java client, with the numbering and the schedule of the loads in ../src/perf/load.
  *
  * Arguments are NAME=VALUE; names that begin with "client." are settings of the producer or consumer. Prints "measuring"
  * when the warm-up is over, and "done RECORDS WRITTEN SECONDS" at the end, after which it waits until its input is closed.
@@ -187,7 +187,7 @@ public final class KafkaLoad {
         }
     }
 
-    /** Reads all partitions from their beginnings; has found them when this returns. */
+    /** Assigns all partitions, and returns once their start offsets are resolved. */
     private KafkaConsumer<byte[], byte[]> openConsumer() {
         var consumer = new KafkaConsumer<>(clientOptions, new ByteArrayDeserializer(), new ByteArrayDeserializer());
         List<TopicPartition> partitions =

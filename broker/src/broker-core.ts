@@ -15,16 +15,16 @@ import type { TopicIdPartition } from './cluster/cluster-types.ts'
 import { ClusterView } from './cluster/cluster-view.ts'
 import { transferAllLeaderships } from './cluster/controlled-shutdown.ts'
 import { ForeignBrokers } from './cluster/foreign-brokers.ts'
-import { Founding } from './cluster/founding.ts'
+import { FoundingIdStore } from './cluster/founding-id-store.ts'
 import { HostResources } from './cluster/host-resources.ts'
 import { LeaderAnnouncements } from './cluster/leader-announcements.ts'
-import { isLeaving, LeaderBalancer } from './cluster/leader-balancer.ts'
+import { isDrainedOrDecommissioning, LeaderBalancer } from './cluster/leader-balancer.ts'
 import { LeaderSurvey } from './cluster/leader-survey.ts'
 import { LeaderTable } from './cluster/leader-table.ts'
 import { LocalLeaderships } from './cluster/local-leaderships.ts'
 import { LostDirectoryDetector, RebuildNotice } from './cluster/lost-directories.ts'
 import { MetadataFreshness } from './cluster/metadata-freshness.ts'
-import { OwnRemoval } from './cluster/own-removal.ts'
+import { OwnRemovalDetector } from './cluster/own-removal.ts'
 import { LEADERS } from './cluster/peer-requests.ts'
 import { QuorumMember } from './cluster/quorum-member.ts'
 import { ReplicaAssigner } from './cluster/replica-assigner.ts'
@@ -82,13 +82,13 @@ export class BrokerCore {
   readonly #announcements: LeaderAnnouncements
   readonly #brokerDirectory: BrokerDirectory
   /** Binds the data directory to one bootstrap ("founding") of the cluster. */
-  readonly #founding: Founding
+  readonly #founding: FoundingIdStore
   /** Tracks contacts with brokers of other clusters. */
   readonly #foreignBrokers: ForeignBrokers
   /** Whether brokers of another cluster have replaced the controllers, in which case this broker is stopping. */
   #isQuorumReplaced = false
   /** Detects that this broker was decommissioned. */
-  readonly #removal: OwnRemoval
+  readonly #removal: OwnRemovalDetector
   readonly #router: PeerRouter
   readonly #reconciler: ReplicaReconciler
   readonly #replicaReplacer: ReplicaReplacer
@@ -133,9 +133,9 @@ export class BrokerCore {
       metadataReplica: () => this.#quorumMember.partitionIfOpen,
       isDirectoryLost: () => this.#rebuildNotice.isActive,
     })
-    this.#founding = new Founding(options)
+    this.#founding = new FoundingIdStore(options)
     this.#foreignBrokers = new ForeignBrokers(clock)
-    this.#removal = new OwnRemoval(options.identity, (error) => options.onRemoved?.(error))
+    this.#removal = new OwnRemovalDetector(options.identity, (error) => options.onRemoved?.(error))
     this.status = this.#newClusterView()
     this.freshness = this.#newFreshness()
     this.#brokerDirectory = this.#newBrokerDirectory()
@@ -163,7 +163,7 @@ export class BrokerCore {
     this.#reconciler = new ReplicaReconciler(this.#context, (topicId, partition, target) =>
       this.controller.completeReassignment(topicId, partition, target),
     )
-    this.#replicaReplacer = new ReplicaReplacer(this.#context, (lost) => this.#quorumMember.renew(lost))
+    this.#replicaReplacer = new ReplicaReplacer(this.#context, (lost) => this.#quorumMember.renewReplica(lost))
     this.#assigner = new ReplicaAssigner({
       brokerId,
       topicDefaults: options.topicDefaults,
@@ -229,7 +229,12 @@ export class BrokerCore {
   async transferLeaderships(timeoutMs: number): Promise<void> {
     const servedPartitions = (): Partition[] => [...this.partitions()].filter((each) => each.isServing)
     this.#balancer?.close()
-    await transferAllLeaderships(this.#context, servedPartitions, (id) => !isLeaving(this.image, id), timeoutMs)
+    await transferAllLeaderships(
+      this.#context,
+      servedPartitions,
+      (id) => !isDrainedOrDecommissioning(this.image, id),
+      timeoutMs,
+    )
   }
 
   /** Drops the read caches. */
@@ -329,7 +334,7 @@ export class BrokerCore {
       replicatedEnd: (partition: CompactedPartition) =>
         this.status.leaderRequests.replicatedEnd(toTopicIdPartition(partition)),
       finishedEnd,
-      mergesEmpty: () => this.environment.features.allows('merged-batches'),
+      mergesEmptyBatches: () => this.environment.features.allows('merged-batches'),
     }
     startLogMaintenance(this.#options, logs, this.#teardown)
     this.#teardown.add('leader balancer', () => balancer.close())

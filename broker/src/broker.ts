@@ -16,7 +16,7 @@ import { DynamicSettings } from './config/dynamic-settings.ts'
 import { FEATURE_LEVEL_MAX, FEATURES } from './config/feature-levels.ts'
 import { type HostPort, parseAdvertised, parseHostPort } from './config/host-port.ts'
 import type { BrokerConfig } from './config/load-config.ts'
-import { openPortNotice } from './config/open-ports.ts'
+import { unsecuredPortNotice } from './config/open-ports.ts'
 import { peerTlsNotices } from './config/peer-tls-settings.ts'
 import { REVOKED_CERTIFICATES, RevokedCertificates } from './config/revoked-certificates.ts'
 import type { Settings } from './config/settings.ts'
@@ -37,7 +37,7 @@ import type { BrokerDependencies, Embedding, StartupDependencies } from './start
 import { openClientTls } from './startup/client-tls.ts'
 import { clientSettings, coreSettings } from './startup/core-settings.ts'
 import { createInitialTopics, type InitialTopic } from './startup/initial-topics.ts'
-import { openDirectory, openFileSystem, warnIfThreadPoolIsSmall } from './startup/local-storage.ts'
+import { openDataDirectory, openFileSystem, warnIfThreadPoolIsSmall } from './startup/local-storage.ts'
 import { openCompactionEngine } from './startup/log-maintenance.ts'
 import { needsStoredUsers, prepareAuthentication } from './startup/login-rules.ts'
 import { certificateProblems, initialContacts, metadataAgeLimit, startNetwork } from './startup/peer-network.ts'
@@ -244,10 +244,10 @@ async function startComponents(
   const { settings } = config
   const { logger, clock = SYSTEM_CLOCK, certificates, embedding, consoleDirectory = null } = dependencies
   const startedMs = performance.now()
-  const directory = await openDirectory(config, embedding)
+  const directory = await openDataDirectory(config, embedding)
   teardown.add('data directory', () => directory.close())
   const runs = await newIncarnation(directory.store, randomBytes)
-  const openPortWarning = openPortNotice(settings)
+  const openPortWarning = unsecuredPortNotice(settings)
   logStart(logger, directory, runs, openPortWarning)
 
   const onInvariantBroken = (error: InvariantError) =>

@@ -35,7 +35,7 @@ export function callWithin<T>(scope: object, isFinished: () => boolean, work: ()
 }
 
 /** Wraps a hook so that calls made from it can be detected. */
-export function hookWithin<Args extends unknown[]>(
+export function scopedHook<Args extends unknown[]>(
   scope: object,
   hook: ((...args: Args) => void | Promise<void>) | undefined,
 ): ((...args: Args) => Promise<void>) | undefined {

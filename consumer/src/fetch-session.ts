@@ -61,9 +61,9 @@ export class FetchSession {
     })
   }
 
-  /** Closes the stream. Set `silent` if the broker is unresponsive, to close the connection too. */
-  close(options: { readonly silent: boolean } = { silent: false }): void {
-    this.#stream.close({ discardConnection: options.silent })
+  /** Closes the stream. Set `isUnresponsive` if the broker is unresponsive, to close the connection too. */
+  close(options: { readonly isUnresponsive: boolean } = { isUnresponsive: false }): void {
+    this.#stream.close({ discardConnection: options.isUnresponsive })
   }
 
   #send(): void {

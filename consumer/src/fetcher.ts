@@ -346,7 +346,7 @@ export class Fetcher {
     const replaced = new Set<PartitionState>()
     for (const session of sessions) {
       const detachedPartitions = this.#removeSession(session)
-      session.close({ silent: true })
+      session.close({ isUnresponsive: true })
       const error = this.#emitStalled(session.name, detachedPartitions, null)
       for (const partition of detachedPartitions) {
         this.#retryLater(partition, error)

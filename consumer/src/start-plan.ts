@@ -21,9 +21,9 @@ export interface PlannedPartition extends Omit<PartitionStart, 'topicId'> {
   readonly reset: { readonly from: number; readonly error: StratalogError } | null
 }
 
-/** Like `planEach`, but throws the first error. */
-export async function planStart(...args: Parameters<typeof planEach>): Promise<PlannedPartition[]> {
-  const planned = await planEach(...args)
+/** Like `planStartSettled`, but throws the first error. */
+export async function planStart(...args: Parameters<typeof planStartSettled>): Promise<PlannedPartition[]> {
+  const planned = await planStartSettled(...args)
   return planned.map((each) => {
     if (each instanceof StratalogError) throw each
     return each
@@ -36,7 +36,7 @@ export async function planStart(...args: Parameters<typeof planEach>): Promise<P
  * @returns a plan or an error for each request, in order. The error is either OFFSET_OUT_OF_RANGE, under the policy
  * `fail`, or a broker error.
  */
-export async function planEach(
+export async function planStartSettled(
   offsetLookup: OffsetLookup,
   requests: readonly PartitionRequest[],
   policy: OutOfRangePolicy,

@@ -44,12 +44,12 @@ export class BatchCompleter {
 
   onFailed(batch: ProducerBatch, error: StratalogError): void {
     this.counters.countFailed(batch)
-    const { topic, partition, unawaitedCount } = batch
-    if (unawaitedCount > 0) this.#enqueued.markLost(batch.firstEnqueuedNumber)
+    const { topic, partition, enqueuedCount } = batch
+    if (enqueuedCount > 0) this.#enqueued.markLost(batch.firstEnqueuedNumber)
     this.#drainRate.recordFailed(batch)
     batch.fail(error)
     this.#memory.release(batch.reservedBytes)
-    if (unawaitedCount > 0) this.#onError({ topic, partition, recordCount: unawaitedCount, error })
+    if (enqueuedCount > 0) this.#onError({ topic, partition, recordCount: enqueuedCount, error })
   }
 
   /** With `acks: 'none'`: called when the broker rejects or never confirms records that count as acknowledged. */

@@ -25,11 +25,11 @@ test('each record of a mixed batch gets its own offset and timestamp', async () 
     (one) => one.registerCallbacks(10, push, assert.fail),
     (one) => one.registerCallbacks(11, push, assert.fail),
     (one) => one.registerInBulk(12, bulk, 1),
-    (one) => one.registerUnawaited(0),
+    (one) => one.registerEnqueued(0),
     (one) => one.registerInBulk(14, bulk, 0),
     (one) => one.registerCallbacks(15, push, assert.fail),
   ])
-  assert.equal(batch.unawaitedCount, 1)
+  assert.equal(batch.enqueuedCount, 1)
   batch.acknowledge(ack)
   assert.deepEqual(
     sent.map(({ offset, timestamp }) => [offset, timestamp]),

@@ -101,7 +101,7 @@ test('without acknowledgements a batch is settled when it was written, and confi
   harness.written[0]?.()
   assert.deepEqual(harness.log, ['0 none'])
   let finished = false
-  const finish = harness.link.confirm().then(() => {
+  const finish = harness.link.requestConfirmation().then(() => {
     finished = true
   })
   await new Promise((resolve) => setImmediate(resolve))
@@ -117,7 +117,7 @@ test('a stream that fails reports its written batches as undelivered and returns
   harness.send(0)
   harness.send(1)
   harness.written[0]?.()
-  const finish = harness.link.confirm()
+  const finish = harness.link.requestConfirmation()
   harness.handlers?.onEnd(new StratalogError('NETWORK_EXCEPTION'))
   await finish
   harness.written[1]?.()
@@ -132,7 +132,7 @@ test('only a clean end after confirm confirms: errors, an early end and close re
     [
       'SESSION_ENDED',
       ({ link, handlers }) => {
-        void link.confirm()
+        void link.requestConfirmation()
         handlers?.onEnd(new StratalogError('SESSION_ENDED'))
       },
     ],
@@ -165,7 +165,7 @@ test('a confirmation times out, but not while the broker throttles the client', 
   const harness = new Harness('none')
   harness.send(0)
   harness.written[0]?.()
-  const confirmed = harness.link.confirm()
+  const confirmed = harness.link.requestConfirmation()
   harness.handlers?.onMessage({ throttleMs: 5_000 })
   harness.advance(3_000)
   harness.advance(3_000)
@@ -196,7 +196,7 @@ test('with acknowledgements only the response settles a batch, and there is noth
   assert.deepEqual(harness.log, [])
   const durability = stratalog.v1.Durability.DURABILITY_FSYNCED
   harness.handlers?.onMessage({ acks: [{ correlationId: 1, baseOffset: 7, durability }] })
-  await harness.link.confirm()
+  await harness.link.requestConfirmation()
   assert.deepEqual(harness.log, ['0 fsynced'])
 })
 

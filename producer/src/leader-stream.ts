@@ -4,7 +4,8 @@
  *
  * Invariant: a batch is in `#inFlight` from when it is added to a message until its response or the end of the stream.
  * With `acks: 'none'` it counts as acknowledged once the message is written to the socket, and moves to `#unconfirmed`.
- * Invariant: every batch in `#unconfirmed` is either confirmed (see `confirm`) or reported by `onUndelivered`.
+ * Invariant: every batch in `#unconfirmed` is either confirmed (see `requestConfirmation`) or reported by
+ * `onUndelivered`.
  * Invariant: after a failure, the next stream opens only after a capped, jittered backoff, unless the broker has since
  * won an election.
  */
@@ -73,8 +74,8 @@ const BUSY_BATCH_COUNT = 100
 /** Per-batch overhead in a request: topic name, topic id and lengths. */
 const BATCH_OVERHEAD_BYTES = 64
 /**
- * With `acks: 'none'`, a confirmation (see `confirm`) is requested after this time or this many batches. That bounds
- * the number of records whose outcome is unknown after a failure.
+ * With `acks: 'none'`, a confirmation (see `requestConfirmation`) is requested after this time or this many batches.
+ * That bounds the number of records whose outcome is unknown after a failure.
  */
 const CONFIRM_INTERVAL_MS = 10_000
 const UNCONFIRMED_BATCHES_MAX = 50_000
@@ -280,7 +281,7 @@ export class LeaderStream {
    * batches wait, and then open a new stream. Resolves when all written batches are confirmed or reported; never
    * rejects.
    */
-  confirm(): Promise<void> {
+  requestConfirmation(): Promise<void> {
     const stream = this.#stream
     if (stream === null || this.#options.acks !== 'none') return Promise.resolve()
     this.#confirmation ??= new Promise((resolve) => {
@@ -343,8 +344,9 @@ export class LeaderStream {
         this.#events.onAck(inFlight, ACKS_NONE_ACK)
       }
       if (this.#stream !== stream) return
-      if (this.#unconfirmed.size >= UNCONFIRMED_BATCHES_MAX) void this.confirm()
-      else this.#cancelConfirmTimer ??= this.#environment.after(CONFIRM_INTERVAL_MS, () => void this.confirm())
+      if (this.#unconfirmed.size >= UNCONFIRMED_BATCHES_MAX) void this.requestConfirmation()
+      else
+        this.#cancelConfirmTimer ??= this.#environment.after(CONFIRM_INTERVAL_MS, () => void this.requestConfirmation())
     }
   }
 

@@ -39,7 +39,7 @@ class Harness {
       const batch = new ProducerBatch('t', 0, this.#ordinal++, this.nowMs, this.#pool.acquire())
       for (let index = 0; index < recordCount; index++) batch.builder!.append({ value: 'a' })
       this.queue.seal()
-      this.queue.open = batch
+      this.queue.openBatch = batch
     }
   }
 
@@ -87,7 +87,7 @@ test('the first batch is sent alone; then up to maxInFlight, while the open one 
   harness.ack(first!)
   assert.equal(harness.send().length, 3)
   assert.equal(harness.queue.prepare(0, true, 0), false)
-  assert.notEqual(harness.queue.open, null)
+  assert.notEqual(harness.queue.openBatch, null)
 })
 
 test('after a long pause the first batch is sent alone again', () => {

@@ -73,7 +73,7 @@ export class PartitionQueue {
   /** The limit on the batch size, derived from the rate of the link to the leader. */
   batchSizeLimit: BatchSizeLimit = INITIAL_BATCH_SIZE_LIMIT
   /** The batch being filled. */
-  open: ProducerBatch | null = null
+  openBatch: ProducerBatch | null = null
   readonly #options: QueueOptions
   readonly #events: QueueEvents
   readonly #sequencer: BatchSequencer
@@ -101,12 +101,12 @@ export class PartitionQueue {
   }
 
   get hasUnsent(): boolean {
-    return this.open !== null || this.#ready.length > 0 || this.#batchesToResend.length > 0
+    return this.openBatch !== null || this.#ready.length > 0 || this.#batchesToResend.length > 0
   }
 
   /** The time when the oldest record was passed to the producer, in ms since 1970; Infinity if there is none. */
   get oldestCreatedMs(): number {
-    let oldestCreatedMs = this.open?.createdMs ?? Infinity
+    let oldestCreatedMs = this.openBatch?.createdMs ?? Infinity
     for (const { createdMs } of this.#batchesToResend) oldestCreatedMs = Math.min(oldestCreatedMs, createdMs)
     for (const { createdMs } of this.#inFlight) oldestCreatedMs = Math.min(oldestCreatedMs, createdMs)
     for (const { createdMs } of this.#ready) oldestCreatedMs = Math.min(oldestCreatedMs, createdMs)
@@ -130,15 +130,15 @@ export class PartitionQueue {
 
   /** Whether the open batch can take a record of this size without growing beyond `batchBytesMax`. */
   hasSpaceFor(recordBytes: number, batchBytesMax: number): boolean {
-    if (this.open === null) return true
-    return this.open.builder!.sizeBytes + recordBytes <= Math.min(batchBytesMax, this.batchSizeLimit.batchBytesMax)
+    if (this.openBatch === null) return true
+    return this.openBatch.builder!.sizeBytes + recordBytes <= Math.min(batchBytesMax, this.batchSizeLimit.batchBytesMax)
   }
 
   /** Closes the open batch to further records, and queues it for sending. */
   seal(): void {
-    const batch = this.open
+    const batch = this.openBatch
     if (batch === null) return
-    this.open = null
+    this.openBatch = null
     this.#ready.push(batch)
     if (this.#options.compresses) this.#events.sealed(batch, this)
   }
@@ -152,9 +152,9 @@ export class PartitionQueue {
     this.#fillDelayMs = fillDelayMs
     if (this.needsLeaderRefresh || this.#batchesToResend.length > 0 || nowMs < this.#retryAtMs) return false
     if (this.#inFlight.length >= this.#inFlightMax()) return false
-    if (this.#ready.length === 0 && this.open !== null) {
+    if (this.#ready.length === 0 && this.openBatch !== null) {
       const { lingerMs } = this.#options
-      const ageMs = nowMs - this.open.createdMs
+      const ageMs = nowMs - this.openBatch.createdMs
       if (fillDelayMs === 0) {
         if (flushing || ageMs >= lingerMs) this.seal()
       } else if (this.#inFlight.length === 0 && ageMs >= Math.max(lingerMs, fillDelayMs)) this.seal()
@@ -183,11 +183,11 @@ export class PartitionQueue {
   /** The next time after `nowMs` at which a backoff or linger period ends; Infinity if there is none. */
   nextWakeMs(nowMs: number): number {
     if (nowMs < this.#retryAtMs) return this.#retryAtMs
-    if (this.open === null || this.#ready.length > 0) return Infinity
+    if (this.openBatch === null || this.#ready.length > 0) return Infinity
     const { lingerMs } = this.#options
-    const dueMs = this.open.createdMs + lingerMs
+    const dueMs = this.openBatch.createdMs + lingerMs
     if (dueMs > nowMs) return dueMs
-    const latestMs = this.open.createdMs + Math.max(lingerMs, this.#fillDelayMs)
+    const latestMs = this.openBatch.createdMs + Math.max(lingerMs, this.#fillDelayMs)
     return latestMs > nowMs ? latestMs : Infinity
   }
 
@@ -284,7 +284,7 @@ export class PartitionQueue {
     const isOther = (other: ProducerBatch): boolean => other !== batch
     // A batch that is still in flight may yet be written.
     if (this.#inFlight.includes(batch)) batch.mayBeWritten = true
-    if (this.open === batch) this.open = null
+    if (this.openBatch === batch) this.openBatch = null
     this.#ready = this.#ready.filter(isOther)
     this.#batchesToResend = this.#batchesToResend.filter(isOther)
     this.#inFlight = this.#inFlight.filter(isOther)
@@ -293,8 +293,10 @@ export class PartitionQueue {
 
   /** All batches, oldest first. */
   #allBatches(): ProducerBatch[] {
-    const open = this.open === null ? [] : [this.open]
-    return [...this.#batchesToResend, ...this.#inFlight, ...this.#ready, ...open].sort((a, b) => a.ordinal - b.ordinal)
+    const openBatch = this.openBatch === null ? [] : [this.openBatch]
+    return [...this.#batchesToResend, ...this.#inFlight, ...this.#ready, ...openBatch].sort(
+      (a, b) => a.ordinal - b.ordinal,
+    )
   }
 
   #inFlightMax(): number {

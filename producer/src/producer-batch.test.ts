@@ -28,7 +28,7 @@ test('a split batch has every record, waiter and reserved byte in one of its par
         assert.fail,
       )
     } else if (value < 7) batch.registerInBulk(100 + value, bulk, value - 4)
-    else batch.registerUnawaited(value)
+    else batch.registerEnqueued(value)
   }
   batch.finish(pool)
   const parts = batch.split(4, pool)
@@ -47,7 +47,7 @@ test('a split batch has every record, waiter and reserved byte in one of its par
     1_001,
   )
   assert.deepEqual(
-    parts.map(({ unawaitedCount }) => unawaitedCount),
+    parts.map(({ enqueuedCount }) => enqueuedCount),
     [0, 0, 0, 2],
   )
   assert.deepEqual(

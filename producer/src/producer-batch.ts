@@ -105,7 +105,7 @@ export class ProducerBatch {
   }
 
   /** The number of records that were sent with `enqueue`, and so have no promise. */
-  get unawaitedCount(): number {
+  get enqueuedCount(): number {
     let count = 0
     for (const run of this.#runs) if (run instanceof EnqueueRun) count += run.recordCount
     return count
@@ -139,7 +139,7 @@ export class ProducerBatch {
    * Registers the last appended record as having no callback.
    * @param number its number among the records of `enqueue`.
    */
-  registerUnawaited(number: number): void {
+  registerEnqueued(number: number): void {
     const last = this.#runs.at(-1)
     const run = last instanceof EnqueueRun ? last : this.#addRun(new EnqueueRun())
     run.add(number)

@@ -1,15 +1,15 @@
 /** The production SenderEnvironment: the process's clock and timers, the client's metadata cache, and gRPC streams. */
 import { type BrokerAddress, type Client, missingPartition } from '@stratalog/client'
 import { asStratalogError, type StratalogError } from '@stratalog/proto'
+import { MonotonicClock } from './monotonic-clock.ts'
 import type { KnownLeader, ProduceHandlers, ProduceStream, SenderEnvironment } from './sender-environment.ts'
-import { SteadyTime } from './steady-time.ts'
 import { UpgradableStream } from './upgradable-stream.ts'
 
 /** The timers of this environment keep the process alive. They exist only while work is outstanding. */
 export class ProducerEnvironment implements SenderEnvironment {
   readonly random: () => number = Math.random
   readonly #client: Client
-  readonly #time = new SteadyTime()
+  readonly #time = new MonotonicClock()
   readonly #timers = new Set<NodeJS.Timeout>()
 
   constructor(client: Client) {

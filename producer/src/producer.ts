@@ -38,7 +38,7 @@ import { NO_OPTIONS, type SendOptions, signalOf } from './send-options.ts'
 import { isSendTraced, TracedBulkSend, TracedRecord, traceSend } from './send-tracing.ts'
 import { Sender } from './sender.ts'
 import type { PreparedRecord, TopicBuffer } from './topic-buffer.ts'
-import { TopicDirectory } from './topic-directory.ts'
+import { TopicRegistry } from './topic-registry.ts'
 import type { Transaction } from './transactions/transaction.ts'
 import { openTransactions, type TransactionOptions, type Transactions } from './transactions/transactions.ts'
 
@@ -56,7 +56,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   readonly #idempotence: Idempotence | null
   readonly #environment: ProducerEnvironment
   readonly #sender: Sender
-  readonly #topics: TopicDirectory
+  readonly #topics: TopicRegistry
   /** `null` until the first transaction. */
   #transactions: Transactions<K, V> | null = null
   readonly #completer: BatchCompleter
@@ -122,7 +122,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
       logger: this.#logger,
       onUndelivered: (lost) => completer.onUndelivered(lost),
     })
-    this.#topics = new TopicDirectory({
+    this.#topics = new TopicRegistry({
       metadata: client.metadata,
       now: () => environment.now(),
       accumulator: this.#accumulator,
@@ -209,7 +209,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     }
     const topic = this.#topicBufferOrThrow(record.topic, prepared)
     if (traced === null && topic.partitionCount > 0)
-      this.#append(topic, prepared).registerUnawaited(this.#enqueued.assignNumber())
+      this.#append(topic, prepared).registerEnqueued(this.#enqueued.assignNumber())
     else this.#enqueueSlowPath(topic, prepared, traced)
     return true
   }
@@ -227,7 +227,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     const appended = (targetBatch: ProducerBatch): void => {
       if (traced === null) {
         this.#enqueued.untrack(number)
-        targetBatch.registerUnawaited(number)
+        targetBatch.registerEnqueued(number)
         return
       }
       const acknowledged = (ack: RecordAck): void => {

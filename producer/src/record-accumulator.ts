@@ -112,10 +112,10 @@ export class RecordAccumulator implements SenderQueues {
     acceptedMs: number,
   ): ProducerBatch {
     if (!queue.hasSpaceFor(recordBytes, batchBytesMax)) queue.seal()
-    let batch = queue.open
+    let batch = queue.openBatch
     if (batch === null) {
       batch = new ProducerBatch(queue.topic, queue.partition, this.#nextOrdinal++, acceptedMs, this.#pool.acquire())
-      queue.open = batch
+      queue.openBatch = batch
       this.#outstanding.add(batch)
       this.active.add(queue)
     }
@@ -132,7 +132,7 @@ export class RecordAccumulator implements SenderQueues {
     const queue = this.queue(encoded.topic, encoded.partition)
     const batch = ProducerBatch.of(encoded, this.#nextOrdinal++, acceptedMs)
     queue.seal()
-    queue.open = batch
+    queue.openBatch = batch
     queue.seal()
     this.#outstanding.add(batch)
     this.active.add(queue)

@@ -76,9 +76,9 @@ function rejectUnknownField(record: ProducerRecord<unknown, unknown>, name: stri
   throw invalidRecordError(record, name, `has the unknown field ${name}: ${suggestion}`)
 }
 
-function invalidRecordError({ topic }: { readonly topic: unknown }, field: string, complaint: string): StratalogError {
+function invalidRecordError({ topic }: { readonly topic: unknown }, field: string, problem: string): StratalogError {
   const hasTopic = typeof topic === 'string'
-  return new StratalogError('INVALID_RECORD', `a record${hasTopic ? ` for topic ${topic}` : ''} ${complaint}`, {
+  return new StratalogError('INVALID_RECORD', `a record${hasTopic ? ` for topic ${topic}` : ''} ${problem}`, {
     hint: 'A record is {topic, key, value, headers, partition, timestamp}; topic and value are needed.',
     metadata: { field },
     ...(hasTopic ? { topic } : {}),

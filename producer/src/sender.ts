@@ -132,7 +132,7 @@ export class Sender {
 
   /** With `acks: 'none'`: resolves when every batch written so far is confirmed or reported as undelivered. */
   async whenConfirmed(): Promise<void> {
-    await Promise.all(Array.from(this.#streams.values(), (stream) => stream.confirm()))
+    await Promise.all(Array.from(this.#streams.values(), (stream) => stream.requestConfirmation()))
   }
 
   /**

@@ -97,7 +97,7 @@ export class TopicBuffer {
     }
     const queue = this.queues[this.#stickyPartition]!
     if (!queue.hasSpaceFor(recordBytes, this.batchBytesMax)) queue.seal()
-    if (queue.open === null) this.#stickyPartition = (this.#stickyPartition + 1) % this.partitionCount
+    if (queue.openBatch === null) this.#stickyPartition = (this.#stickyPartition + 1) % this.partitionCount
     return this.#stickyPartition
   }
 }

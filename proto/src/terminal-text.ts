@@ -23,6 +23,6 @@ function escapeCharacter(character: string): string {
 }
 
 /** Quotes an argument of a command that a person pastes into a POSIX shell. */
-export function shellWord(text: string): string {
+export function shellQuote(text: string): string {
   return /^[\w.:@%+/][\w.:@%+/-]*$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`
 }

@@ -31,7 +31,7 @@ export interface HostProblems extends Pick<BrokerHealth, 'room' | 'rebuild' | 'o
   readonly disk: readonly string[]
 }
 
-export function reportBroker(
+export function buildBrokerReport(
   registry: ReplicaRegistry,
   replicaProblems: readonly PartitionProblem[],
   processInfo: ProcessInfo,
@@ -97,7 +97,7 @@ export function withCorruption(
   )
 }
 
-export function reportLedPartitions(
+export function ledPartitionStatuses(
   registry: ReplicaRegistry,
   image: MetadataImage,
   filter: PartitionFilter,

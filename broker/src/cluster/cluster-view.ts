@@ -17,11 +17,11 @@ import { Listeners } from '../runtime/listeners.ts'
 import type { DiskSpace } from '../storage/file-system.ts'
 import type { BrokerContext } from './broker-context.ts'
 import {
+  buildBrokerReport,
   type HostProblems,
+  ledPartitionStatuses,
   type ProcessInfo,
   replicaStatuses,
-  reportBroker,
-  reportLedPartitions,
   statusWithoutLeader,
 } from './broker-report.ts'
 import type {
@@ -78,7 +78,7 @@ export class ClusterView implements PartitionLeaders {
     this.leaderRequests = new LeaderRequests(context, this)
     const { requests, registry, image } = context
     requests.serve(BROKER_REPORT, () => {
-      return reportBroker(
+      return buildBrokerReport(
         registry,
         this.replicaProblems(),
         options.process(),
@@ -87,7 +87,7 @@ export class ClusterView implements PartitionLeaders {
       )
     })
     requests.serve(LED_PARTITIONS, ({ topics }) => {
-      return reportLedPartitions(registry, image(), topics === null ? {} : { topics: new Set(topics) })
+      return ledPartitionStatuses(registry, image(), topics === null ? {} : { topics: new Set(topics) })
     })
     requests.serve(QUORUM, () => this.#localQuorumStatus())
     requests.serve(METADATA_END, () => ({ metadataOffset: image().metadataOffset }))
@@ -139,7 +139,7 @@ export class ClusterView implements PartitionLeaders {
 
   /** Number of leader changes that this broker has observed. */
   get leaderChangeCount(): number {
-    return this.#options.leaders.takeoverCount
+    return this.#options.leaders.leaderChangeCount
   }
 
   onChange(listener: () => void): () => void {

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { isStratalogError } from '@stratalog/proto'
 import type { PeerAddress } from '../peer/peer-network.ts'
 import { type JoinPlanInputs, planJoin } from './join-plan.ts'
-import type { KnownBroker } from './peer-requests.ts'
+import type { WhoAmIResponse } from './peer-requests.ts'
 
 const identity = {
   clusterId: null,
@@ -15,11 +15,11 @@ const identity = {
   version: '0',
   featureLevelMax: 1,
 }
-const EMPTY: KnownBroker = { clusterId: null, directoryId: null, controllerIds: [] }
+const EMPTY: WhoAmIResponse = { clusterId: null, directoryId: null, controllerIds: [] }
 const address = (port: number): PeerAddress => ({ host: '127.0.0.1', port })
 const controllers = new Map([3, 1, 2].map((id) => [id, address(id)]))
 
-function plan(facts: Partial<JoinPlanInputs>, answers: Readonly<Record<number, KnownBroker>> = {}) {
+function plan(facts: Partial<JoinPlanInputs>, answers: Readonly<Record<number, WhoAmIResponse>> = {}) {
   const queryController = async ({ port }: PeerAddress) => answers[port] ?? null
   return planJoin({ identity, storedGeneration: null, controllers, queryController, ...facts })
 }

@@ -16,13 +16,13 @@
  * A controller that lost its disk and cannot reach any other controller starts as an initial controller. This is safe:
  * the others ignore its Raft messages (BrokerDirectory.mayReplicate), and its subsequent registration gives it a new
  * generation. If a majority of the controllers start this way, they bootstrap a new cluster. The brokers of the
- * original cluster reject the new one (founding.ts).
+ * original cluster reject the new one (founding-id-store.ts).
  */
 import { StratalogError } from '@stratalog/proto'
 import { quorumOf } from '../controller/commands.ts'
 import type { PeerAddress, PeerIdentity } from '../peer/peer-network.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
-import type { KnownBroker } from './peer-requests.ts'
+import type { WhoAmIResponse } from './peer-requests.ts'
 
 /** How to open the replica of the metadata log. */
 export type JoinPlan =
@@ -38,7 +38,7 @@ export interface JoinPlanInputs {
   /** The initial controllers and their peer addresses, from the settings. */
   readonly controllers: ReadonlyMap<number, PeerAddress>
   /** Queries another controller for its record of this broker; null if it does not respond. */
-  readonly queryController: (address: PeerAddress) => Promise<KnownBroker | null>
+  readonly queryController: (address: PeerAddress) => Promise<WhoAmIResponse | null>
 }
 
 /**
@@ -69,7 +69,7 @@ export async function planJoin(inputs: JoinPlanInputs): Promise<JoinPlan> {
  * controller with an empty data directory has one. So the founding id, which identifies one bootstrap of the cluster,
  * is checked too.
  */
-function hasNoMetadata(controller: KnownBroker | null | undefined): boolean {
+function hasNoMetadata(controller: WhoAmIResponse | null | undefined): boolean {
   return controller?.clusterId === null || controller?.foundingId === null
 }
 
@@ -79,8 +79,8 @@ function hasNoMetadata(controller: KnownBroker | null | undefined): boolean {
  */
 function checkMajorityHasData(
   { brokerId, directoryId }: PeerIdentity,
-  previousRecord: KnownBroker,
-  responses: ReadonlyMap<number, KnownBroker | null>,
+  previousRecord: WhoAmIResponse,
+  responses: ReadonlyMap<number, WhoAmIResponse | null>,
 ): void {
   const { controllerIds } = previousRecord
   const idsWithoutData = controllerIds.filter((id) => id === brokerId || hasNoMetadata(responses.get(id)))

@@ -63,7 +63,7 @@ export class LeaderBalancer {
     this.#sinceBalanceMs += DRAIN_INTERVAL_MS
     const { image, brokerId } = this.#context
     const isDiskCheckDue = this.#sinceBalanceMs % FULL_DISK_INTERVAL_MS === 0
-    if (isLeaving(image(), brokerId) || (isDiskCheckDue && !this.#acceptsRecords(brokerId))) {
+    if (isDrainedOrDecommissioning(image(), brokerId) || (isDiskCheckDue && !this.#acceptsRecords(brokerId))) {
       this.#transfer((candidates) => candidates[0] ?? null)
     } else if (this.#sinceBalanceMs >= BALANCE_INTERVAL_MS) {
       this.#sinceBalanceMs = 0
@@ -78,7 +78,7 @@ export class LeaderBalancer {
   #transfer(choose: (candidates: readonly number[], preferred: number) => number | null): void {
     const { image, brokerId } = this.#context
     const currentImage = image()
-    const mayLead = (id: number): boolean => !isLeaving(currentImage, id) && this.#acceptsRecords(id)
+    const mayLead = (id: number): boolean => !isDrainedOrDecommissioning(currentImage, id) && this.#acceptsRecords(id)
     if (![...currentImage.brokers.keys()].some((id) => id !== brokerId && mayLead(id))) return
     let startedCount = 0
     for (const partition of this.#ledPartitions()) {
@@ -101,7 +101,7 @@ export class LeaderBalancer {
 }
 
 /** Whether a broker should lead nothing: it is being drained or decommissioned. */
-export function isLeaving(image: MetadataImage, brokerId: number): boolean {
+export function isDrainedOrDecommissioning(image: MetadataImage, brokerId: number): boolean {
   const broker = image.brokers.get(brokerId)
   return broker !== undefined && (broker.isDrained || broker.isDecommissioning)
 }

@@ -27,7 +27,7 @@ const UNKNOWN: PartitionLeader = { leaderId: null, leaderEpoch: 0 }
 export class LeaderTable {
   readonly #topics = new Map<string, TopicLeaders>()
   /** Number of observed leader changes. */
-  takeoverCount = 0
+  leaderChangeCount = 0
 
   get(topicId: string, partition: number): PartitionLeader {
     return this.#topics.get(topicId)?.partitions.get(partition) ?? UNKNOWN
@@ -41,7 +41,7 @@ export class LeaderTable {
     const known = this.get(topicId, partition)
     if (leaderEpoch < known.leaderEpoch) return false
     if (leaderEpoch === known.leaderEpoch && known.leaderId !== null) return false
-    if (known.leaderId !== null && known.leaderId !== leaderId) this.takeoverCount++
+    if (known.leaderId !== null && known.leaderId !== leaderId) this.leaderChangeCount++
     const topic = this.#topics.get(topicId) ?? { partitions: new Map(), hasBeenInMetadata: false, missingSinceMs: null }
     topic.partitions.set(partition, { leaderId, leaderEpoch })
     this.#topics.set(topicId, topic)

@@ -9,7 +9,7 @@ import { StratalogError } from '@stratalog/proto'
 import { isRemovedDirectory, type MetadataImage } from '../metadata/metadata-image.ts'
 import type { PeerIdentity } from '../peer/peer-network.ts'
 
-export class OwnRemoval {
+export class OwnRemovalDetector {
   readonly #identity: () => Pick<PeerIdentity, 'brokerId' | 'directoryId'>
   readonly #onRemoved: (error: StratalogError) => void
   #isRemoved = false

@@ -35,7 +35,7 @@ export interface PeerRegistrationResponse extends RegistrationResponse {
 }
 
 /** What the responding broker knows about the requesting broker. */
-export interface KnownBroker {
+export interface WhoAmIResponse {
   /** The responding broker's cluster; null while it has none. */
   readonly clusterId: string | null
   /**
@@ -112,7 +112,7 @@ export const RENEW_METADATA_REPLICA: PeerRequestType<ReplicaId, Pick<ReplicaId, 
 }
 
 /** Sent by a controller with an empty data directory, to learn whether the others already know it. */
-export const WHO_AM_I: PeerRequestType<null, KnownBroker> = {
+export const WHO_AM_I: PeerRequestType<null, WhoAmIResponse> = {
   kind: 'who-am-i',
   timeoutMs: 1000,
   request: EMPTY_BODY,

@@ -24,24 +24,24 @@ import type { ReplicaId } from '../replication/raft-ids.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
 import { ClusterBalancer, type ClusterBalancerOptions } from './balance/cluster-balancer.ts'
 import type { BrokerContext } from './broker-context.ts'
+import { ClusterJoiner, type ClusterJoinerOptions } from './cluster-joiner.ts'
 import { ControllerDuties, type ControllerDutiesOptions } from './controller-duties.ts'
 import { bestSuccessor } from './eligible-leaders.ts'
-import type { Founding } from './founding.ts'
-import { JoinCluster, type JoinClusterOptions } from './join-cluster.ts'
-import { isLeaving } from './leader-balancer.ts'
+import type { FoundingIdStore } from './founding-id-store.ts'
+import { isDrainedOrDecommissioning } from './leader-balancer.ts'
 import { MetadataReplica } from './metadata-replica.ts'
 import type { PeerRegistrationResponse } from './peer-requests.ts'
 
 const METADATA_PARTITION_NAME = { topic: METADATA_TOPIC, partition: METADATA_PARTITION }
 
 export interface QuorumMemberOptions
-  extends JoinClusterOptions,
+  extends ClusterJoinerOptions,
     Pick<
       ControllerClientOptions,
       'random' | 'randomBytes' | 'hasLeader' | 'refreshLeaderReports' | 'featureLevelMaxOf'
     >,
     Pick<ControllerDutiesOptions, 'newClusterId' | 'requiredFeatureLevel' | 'foundingIdOf'> {
-  readonly founding: Founding
+  readonly founding: FoundingIdStore
   readonly environment: PartitionContext
   /** Provides the reports of brokers and leaders. */
   readonly cluster: ClusterBalancerOptions['cluster']
@@ -62,7 +62,7 @@ export interface QuorumMemberOptions
 export class QuorumMember {
   readonly #context: BrokerContext
   readonly #options: QuorumMemberOptions
-  readonly #join: JoinCluster
+  readonly #join: ClusterJoiner
   readonly #reopenSchedule: ReopenSchedule
   #replica: MetadataReplica | null = null
   #metadataLog: MetadataLog | null = null
@@ -76,7 +76,7 @@ export class QuorumMember {
     this.#context = context
     this.#options = options
     this.#reopenSchedule = new ReopenSchedule(options.random)
-    this.#join = new JoinCluster(context, options, () => this.controller)
+    this.#join = new ClusterJoiner(context, options, () => this.controller)
     context.requests.serve(CONTROLLER_REQUEST, (request, from) => this.controller.receive(request, from))
   }
 
@@ -85,7 +85,7 @@ export class QuorumMember {
     return this.#metadataLog?.image ?? EMPTY_IMAGE
   }
 
-  get registrationRoutes(): JoinCluster['registrationRoutes'] {
+  get registrationRoutes(): ClusterJoiner['registrationRoutes'] {
     return this.#join.registrationRoutes
   }
 
@@ -140,7 +140,7 @@ export class QuorumMember {
    * immediately. Other replicas are opened once their new generation appears in the metadata. Errors: see
    * ControllerClient.renewReplica.
    */
-  async renew({ topicId, partition, brokerId, generation }: LostReplica): Promise<void> {
+  async renewReplica({ topicId, partition, brokerId, generation }: LostReplica): Promise<void> {
     const isOwnMetadata = topicId === METADATA_TOPIC_ID && brokerId === this.#context.brokerId
     if (isOwnMetadata && this.#join.knowsOtherBrokers) {
       // A regular controller command would never complete, because it waits until this broker has applied the change,
@@ -231,7 +231,7 @@ export class QuorumMember {
       requests,
       metadataLog,
       isBrokerUp: (broker) => !isOther(broker) || isUpWithRun(broker.brokerId, broker.run),
-      isRunUp: (broker) =>
+      isRegisteredProcessUp: (broker) =>
         isOther(broker) ? isUpWithRun(broker.brokerId, broker.run) : broker.run === identity().runs.at(-1),
     })
     this.#controller = controller
@@ -279,8 +279,8 @@ export class QuorumMember {
    */
   #maybeTransferLeadership(): void {
     const { brokerId } = this.#context
-    if (!isLeaving(this.image, brokerId) && this.#storeError() === null) return
-    const successor = bestSuccessor(this.partition, brokerId, (id) => !isLeaving(this.image, id))
+    if (!isDrainedOrDecommissioning(this.image, brokerId) && this.#storeError() === null) return
+    const successor = bestSuccessor(this.partition, brokerId, (id) => !isDrainedOrDecommissioning(this.image, id))
     if (successor !== null) this.partition.transferLeadership(successor)
   }
 

@@ -1,11 +1,11 @@
 /** Describes broker settings to clients: values, sources, and whether they can be changed at runtime. */
 
 import type { DescribedSetting, SettingOrigin, SettingSource, SettingType } from './described-setting.ts'
-import { noEffectBrokerSetting } from './kafka-dynamic-settings.ts'
+import { inertBrokerSetting } from './kafka-dynamic-settings.ts'
 import { DELETE_TOPIC_ENABLE, kafkaSettingName } from './kafka-setting-names.ts'
 import { allSettings, type BrokerConfig } from './load-config.ts'
 import type { Setting } from './setting.ts'
-import { type StoredSettings, storedValue, topicDefaultType } from './stored-settings.ts'
+import { parseStoredValue, type StoredSettings, topicDefaultType } from './stored-settings.ts'
 import { withNote } from './topic-settings.ts'
 
 const SECRET_NAME_PATTERN = /password|secret|token/
@@ -31,7 +31,7 @@ export function describeBrokerSettings(
     const { kind, doc, isChangeable, schema, default: fallback } = setting
     const dynamicValueFor = (id: number | 'all'): string | undefined => {
       const text = stored.get(id)?.get(name)
-      return text !== undefined && storedValue(name, setting, text) !== undefined ? text : undefined
+      return text !== undefined && parseStoredValue(name, setting, text) !== undefined ? text : undefined
     }
     const values: readonly (readonly [SettingSource, unknown])[] = [
       ['dynamic-broker', dynamicValueFor(settings['broker.id'])],
@@ -51,7 +51,10 @@ export function describeBrokerSettings(
       source: effectiveOrigin.source,
       isReadOnly: !isChangeable,
       type: topicDefaultType(name)?.kafkaType ?? TYPES[kind],
-      documentation: withNote(doc, isClamped ? `in effect: ${storedValue(name, setting, effectiveOrigin.value)}` : ''),
+      documentation: withNote(
+        doc,
+        isClamped ? `in effect: ${parseStoredValue(name, setting, effectiveOrigin.value)}` : '',
+      ),
       origins: isSecret ? [] : origins,
     }
   })
@@ -83,7 +86,7 @@ function describeNoEffectSettings(stored: StoredSettings, brokerId: number): Des
     ['dynamic-default', stored.get('all')],
   ] as const
   return [...new Set(scopes.flatMap(([, values]) => [...(values?.keys() ?? [])]))].flatMap((name) => {
-    const setting = noEffectBrokerSetting(name)
+    const setting = inertBrokerSetting(name)
     if (setting === undefined) return []
     const origins = [
       ...scopes.map(([source, values]) => ({ name, value: values?.get(name) ?? null, source })),

@@ -11,13 +11,13 @@ import { describeBrokerSettings } from './broker-settings.ts'
 import type { DescribedSetting } from './described-setting.ts'
 import { allSettings, type BrokerConfig } from './load-config.ts'
 import type { Settings } from './settings.ts'
-import { type StoredSettings, storedValue } from './stored-settings.ts'
+import { parseStoredValue, type StoredSettings } from './stored-settings.ts'
 import { TOPIC_DEFAULTS_PREFIX, type TopicDefaults } from './topic-config.ts'
 
 const NOTHING_STORED: StoredSettings = new Map()
 
 /** The part of {@link DynamicSettings} that the broker core calls. */
-export interface SettingsFollower {
+export interface RefreshableSettings {
   /**
    * Sets the source of dynamic settings.
    * @param stored returns the settings in the cluster metadata. It must return the same map until a setting changes.
@@ -27,7 +27,7 @@ export interface SettingsFollower {
   refresh(): void
 }
 
-export class DynamicSettings implements SettingsFollower {
+export class DynamicSettings implements RefreshableSettings {
   readonly settings: Settings
   readonly topicDefaults: TopicDefaults
   readonly #config: BrokerConfig
@@ -102,7 +102,7 @@ function parseOverrides(stored: StoredSettings, brokerId: number): Map<string, u
   for (const source of ['all', brokerId] as const) {
     for (const [name, text] of stored.get(source) ?? []) {
       const setting = table.get(name)
-      const value = setting === undefined ? undefined : storedValue(name, setting, text)
+      const value = setting === undefined ? undefined : parseStoredValue(name, setting, text)
       if (value !== undefined) values.set(name, value)
     }
   }

@@ -2,7 +2,7 @@
 import { describeReadOnlySetting } from './broker-settings.ts'
 import type { DescribedSetting, SettingType } from './described-setting.ts'
 import { MIN_INSYNC_REPLICAS } from './inert-topic-keys.ts'
-import { DERIVED_SETTINGS, type Derivation } from './kafka-derived-settings.ts'
+import { DERIVED_SETTINGS, type DerivedSetting } from './kafka-derived-settings.ts'
 import { INERT_BROKER_SETTINGS } from './kafka-dynamic-settings.ts'
 
 /** The inputs of the view that do not come from the broker's settings. */
@@ -73,7 +73,10 @@ export function inertSettingDefaults(): DescribedSetting[] {
  * Computes a Kafka setting from the Stratalog setting that it is derived from, rounding durations up. Its config source
  * is never reported as dynamic, because tools would then try to delete the derived setting.
  */
-function deriveSetting(nativeSettings: Settings, [name, stratalogName, type, unit]: Derivation): DescribedSetting[] {
+function deriveSetting(
+  nativeSettings: Settings,
+  [name, stratalogName, type, unit]: DerivedSetting,
+): DescribedSetting[] {
   const { value = null, source } = nativeSettings.get(stratalogName) ?? {}
   if (value === null) return []
   const scaled = unit === undefined || value === '-1' ? value : Math.min(Math.ceil(Number(value) / unit), INT32_MAX)

@@ -5,12 +5,12 @@
 import type { SettingType } from './described-setting.ts'
 
 /** Kafka's name, Stratalog's name, Kafka's type, and the number of Stratalog units per Kafka unit. */
-export type Derivation = readonly [kafkaName: string, stratalogName: string, type: SettingType, divisor?: number]
+export type DerivedSetting = readonly [kafkaName: string, stratalogName: string, type: SettingType, divisor?: number]
 
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS
 
-export const DERIVED_SETTINGS: readonly Derivation[] = [
+export const DERIVED_SETTINGS: readonly DerivedSetting[] = [
   ['group.consumer.heartbeat.interval.ms', 'group.heartbeat.interval.ms', 'int'],
   ['group.consumer.max.session.timeout.ms', 'group.max.session.timeout.ms', 'int'],
   ['group.consumer.max.size', 'group.max.size', 'int'],

@@ -96,7 +96,7 @@ const LISTENER_SETTING: InertSetting = {
   documentation: 'No effect: all listeners share the limits of the broker.',
 }
 
-export function noEffectBrokerSetting(name: string): InertSetting | undefined {
+export function inertBrokerSetting(name: string): InertSetting | undefined {
   return LISTENER_TUNING.test(name) ? LISTENER_SETTING : INERT_BROKER_SETTINGS.get(name)
 }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { loadConfig } from './load-config.ts'
-import { openPortNotice } from './open-ports.ts'
+import { unsecuredPortNotice } from './open-ports.ts'
 
 type Flags = Readonly<Record<string, string>>
 
@@ -9,7 +9,7 @@ const FILES = { 'tls.cert.file': 'c', 'tls.key.file': 'k', 'tls.ca.file': 'a' }
 const EVERYWHERE = { listen: '0.0.0.0:9400', 'peer.listen': '0.0.0.0:9500' }
 
 test('an unsecured port that other hosts can reach is reported with the command that secures it', () => {
-  const noticeOf = (flags: Flags) => openPortNotice(loadConfig({ flags: { ...FILES, ...flags } }).settings)
+  const noticeOf = (flags: Flags) => unsecuredPortNotice(loadConfig({ flags: { ...FILES, ...flags } }).settings)
   const open = { listen: '0.0.0.0:9400' }
   const all = /\(auth = off\), .*\(tls = off\); `stratalog security init`/
   const login = /no authentication \(auth = off\); `strat/

@@ -13,7 +13,7 @@ type PeerPort = Pick<Settings, 'peer.listen' | 'peer.tls'>
  * Returns a warning that a client port is unsecured, or null if all client ports are secured or bound to loopback. The
  * text includes the fix and has no final period.
  */
-export function openPortNotice(settings: ClientPorts): string | null {
+export function unsecuredPortNotice(settings: ClientPorts): string | null {
   const { auth, tls } = settings
   const risks = [
     ...(requiresAuthentication(settings) ? [] : [`clients need no authentication (auth = ${auth})`]),

@@ -3,6 +3,6 @@
  *
  * The name is never resolved and is case-insensitive. `stratalog` is not a real top-level domain.
  */
-export function peerName(brokerId: number, clusterId: string): string {
+export function peerDnsName(brokerId: number, clusterId: string): string {
   return `broker-${brokerId}.${clusterId}.stratalog`
 }

@@ -2,7 +2,7 @@
 import { nearestName, StratalogError } from '@stratalog/proto'
 import type { Feature } from './feature-levels.ts'
 import { DERIVED_SETTINGS } from './kafka-derived-settings.ts'
-import { isKafkaSecuritySetting, noEffectBrokerSetting, WIDER_KAFKA_RANGES } from './kafka-dynamic-settings.ts'
+import { inertBrokerSetting, isKafkaSecuritySetting, WIDER_KAFKA_RANGES } from './kafka-dynamic-settings.ts'
 import { kafkaSettingName, nativeSettingName } from './kafka-setting-names.ts'
 import { allSettings } from './load-config.ts'
 import type { Setting } from './setting.ts'
@@ -38,7 +38,7 @@ export function checkedChange({ set, unset }: SettingsChange): SettingsChange | 
   for (const [givenName, value] of [...Object.entries(set), ...unset.map((name) => [name, null] as const)]) {
     const name = nativeSettingName(givenName)
     const setting = table.get(name)
-    const type = setting === undefined ? noEffectBrokerSetting(name)?.type : dynamicType(name, setting)
+    const type = setting === undefined ? inertBrokerSetting(name)?.type : dynamicType(name, setting)
     if (type === undefined) return invalidConfig(givenName, unknownNameMessage(givenName, table))
     if (Object.hasOwn(normalizedChange.set, name) || normalizedChange.unset.includes(name))
       return invalidConfig(givenName, `${name} is changed twice`)
@@ -76,7 +76,7 @@ export function topicDefaultType(name: string): ValueType | undefined {
  * Parses a stored value. A value that only Kafka's wider range allows is clamped. Returns undefined if this release
  * does not accept the value, which can happen if another release stored it.
  */
-export function storedValue(name: string, setting: Setting<unknown>, text: string): unknown {
+export function parseStoredValue(name: string, setting: Setting<unknown>, text: string): unknown {
   if (!setting.isChangeable) return undefined
   const parsed = setting.schema.try(text)
   if (parsed.ok) return parsed.value

@@ -140,7 +140,7 @@ export class ActiveController {
   #processQueue(): void {
     const { metadataLog } = this.#options
     if (this.#queue.length === 0 || this.#closed) return
-    const error = metadataLog.isLeader ? metadataLog.storeFault : notController(metadataLog)
+    const error = metadataLog.isLeader ? metadataLog.storeFault : notControllerError(metadataLog)
     if (error !== null) for (const { reject } of this.#queue.splice(0)) reject(error)
     while (this.#queue.length > 0 && metadataLog.isLeader && this.#isImageCurrent()) this.#decideNext()
   }
@@ -243,7 +243,7 @@ function topicOf(image: MetadataImage, topicId: unknown): TopicImage | null {
 }
 
 /** Returns NOT_CONTROLLER, with the active controller if this broker knows it. */
-export function notController({ leaderId, leaderEpoch }: MetadataLog): StratalogError {
+export function notControllerError({ leaderId, leaderEpoch }: MetadataLog): StratalogError {
   return new StratalogError('NOT_CONTROLLER', undefined, { leader: { leaderId, leaderEpoch, host: null, port: null } })
 }
 
@@ -256,7 +256,9 @@ const LEADERSHIP_LOST_ERRORS: ReadonlySet<string> = new Set([
 ])
 
 function asNotController(error: unknown, metadataLog: MetadataLog): unknown {
-  return error instanceof StratalogError && LEADERSHIP_LOST_ERRORS.has(error.code) ? notController(metadataLog) : error
+  return error instanceof StratalogError && LEADERSHIP_LOST_ERRORS.has(error.code)
+    ? notControllerError(metadataLog)
+    : error
 }
 
 function timedOut({ command, timeoutMs }: PendingCommand): StratalogError {

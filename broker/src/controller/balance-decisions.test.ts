@@ -15,7 +15,7 @@ class Cluster {
   #serial = 0
   readonly #context: DecisionContext = {
     isBrokerUp: () => true,
-    isRunUp: () => false,
+    isRegisteredProcessUp: () => false,
     hasLeader: () => true,
     hasLostStorage: () => false,
     featureLevelMaxOf: () => FEATURE_LEVEL_MAX,

@@ -95,7 +95,7 @@ export function decideManualMove(
  * Returns the records that start a round after a broker joined or left; none if there are no topics or the feature
  * level is too low for balancing.
  */
-export function balancingAfterChange({ featureLevel, topicsById }: MetadataImage): readonly BalanceRecord[] {
+export function balancingRequestRecords({ featureLevel, topicsById }: MetadataImage): readonly BalanceRecord[] {
   const isPossible = topicsById.size > 0 && featureGate(() => featureLevel).allows('balancing')
   return isPossible ? [{ type: 'balancing-requested' }] : []
 }

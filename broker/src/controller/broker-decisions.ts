@@ -15,7 +15,7 @@ import {
 } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
 import { BROKER_ID_MAX, GENERATION_MAX, type ReplicaId } from '../replication/raft-ids.ts'
-import { balancingAfterChange } from './balance-decisions.ts'
+import { balancingRequestRecords } from './balance-decisions.ts'
 import {
   type Accepted,
   accepted,
@@ -77,7 +77,7 @@ export function decideRegisterBroker(
   { registration, featureLevelMax = FEATURE_LEVEL_UNREPORTED }: CommandOf<'register-broker'>,
   context: DecisionContext,
 ): Decision {
-  const { isBrokerUp, isRunUp } = context
+  const { isBrokerUp, isRegisteredProcessUp } = context
   const { brokerId, clusterId, directoryId, runs } = registration
   const error = checkRegistration(registration)
   if (error !== null) return error
@@ -97,7 +97,7 @@ export function decideRegisterBroker(
   }
   if (known.directoryId === directoryId) {
     if (known.run === runs.at(-1)) return acceptRepeatedRegistration(known, registration)
-    if (runs.includes(known.run) && !isRunUp(known)) return acceptRegistration(known, registration, false)
+    if (runs.includes(known.run) && !isRegisteredProcessUp(known)) return acceptRegistration(known, registration, false)
   }
   if (isBrokerUp(known)) {
     const text = `broker ${brokerId} is running at ${known.peerHost}:${known.peerPort} with data directory ${known.directoryId}; this one is ${directoryId === known.directoryId ? 'a copy of it' : directoryId}`
@@ -183,7 +183,7 @@ export function decideMaybeRemoveBroker(
 }
 
 function withRebalanceRequest({ records, result }: Accepted, image: MetadataImage): Decision {
-  return accepted([...records, ...balancingAfterChange(image)], result)
+  return accepted([...records, ...balancingRequestRecords(image)], result)
 }
 
 function checkRegistration(registration: BrokerRegistration): StratalogError | null {

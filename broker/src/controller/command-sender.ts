@@ -8,7 +8,7 @@ import { isStratalogError, StratalogError, withResolvers } from '@stratalog/prot
 import type { MetadataLog } from '../metadata/metadata-log.ts'
 import type { PeerRequests } from '../peer/peer-requests.ts'
 import type { Clock } from '../runtime/clock.ts'
-import { type ActiveController, notController, type PendingCommand } from './active-controller.ts'
+import { type ActiveController, notControllerError, type PendingCommand } from './active-controller.ts'
 import { topicOf } from './commands.ts'
 import {
   adaptCommandToReceiver,
@@ -107,7 +107,7 @@ export class CommandSender {
   async forward(request: ControllerRequest): Promise<ControllerResponse> {
     const { requests, metadataLog, brokerId, featureLevelMaxOf } = this.#options
     const { leaderId } = metadataLog
-    if (leaderId === null || leaderId === brokerId) throw notController(metadataLog)
+    if (leaderId === null || leaderId === brokerId) throw notControllerError(metadataLog)
     const featureLevelMax = featureLevelMaxOf(leaderId)
     const command = adaptCommandToReceiver(leaderId, featureLevelMax, request.command)
     const { user, ...withoutUser } = request
@@ -134,7 +134,7 @@ export class CommandSender {
       return await this.#activeController.submit({ ...pending, timeoutMs: Math.max(1, remainingMs) })
     }
     const { commandId, command, validateOnly, user } = pending
-    if (command.type === 'found-cluster') throw notController(metadataLog)
+    if (command.type === 'found-cluster') throw notControllerError(metadataLog)
     // Limit each attempt, because an unresponsive broker may have lost its leadership meanwhile.
     const timeoutMs = Math.max(1, Math.min(remainingMs, CONTROLLER_REQUEST.timeoutMs))
     return await this.forward({ commandId, command, validateOnly, timeoutMs, mayForward: true, user })

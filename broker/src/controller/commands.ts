@@ -206,7 +206,7 @@ export interface DecisionContext {
    * Like `isBrokerUp`, except for the controller's own broker: false if the registration belongs to an earlier process
    * of that broker.
    */
-  readonly isRunUp: (broker: BrokerImage) => boolean
+  readonly isRegisteredProcessUp: (broker: BrokerImage) => boolean
   /** Whether the partition's leader reports a majority of voters, not counting `withoutBrokerId`. */
   readonly hasLeader: (topicId: string, partition: number, withoutBrokerId: number) => boolean
   /** Whether the broker has tried to register without its previous storage since its last registration. */

@@ -32,7 +32,7 @@ import type { ControllerRequest, ControllerResponse } from './peer-requests.ts'
 export interface ControllerClientOptions
   extends CommandSenderOptions,
     Pick<ActiveControllerOptions, 'refreshLeaderReports'>,
-    Pick<DecisionContext, 'isBrokerUp' | 'isRunUp' | 'hasLeader'> {
+    Pick<DecisionContext, 'isBrokerUp' | 'isRegisteredProcessUp' | 'hasLeader'> {
   readonly randomBytes: (count: number) => Buffer
 }
 
@@ -119,7 +119,7 @@ export class ControllerClient {
   }
 
   /** Reads raw batches of the metadata log; see {@link MetadataLog.readRaw}. */
-  readBack(offset: number, maxBytes: number): Promise<LogRead> {
+  readMetadataLog(offset: number, maxBytes: number): Promise<LogRead> {
     return this.#metadataLog.readRaw(offset, maxBytes)
   }
 

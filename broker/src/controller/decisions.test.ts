@@ -21,7 +21,7 @@ class Cluster {
   #serial = 0
   readonly #context: DecisionContext = {
     isBrokerUp: ({ brokerId }) => !this.down.has(brokerId),
-    isRunUp: ({ brokerId }) => this.running.has(brokerId),
+    isRegisteredProcessUp: ({ brokerId }) => this.running.has(brokerId),
     hasLeader: (topicId, partition) => !this.leaderless.has(`${this.image.topicsById.get(topicId)?.name}-${partition}`),
     hasLostStorage: () => false,
     featureLevelMaxOf: () => 1,

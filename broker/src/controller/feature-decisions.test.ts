@@ -16,7 +16,7 @@ class Brokers {
   #serial = 0
   readonly #context: DecisionContext = {
     isBrokerUp: ({ brokerId }) => this.up.has(brokerId),
-    isRunUp: () => false,
+    isRegisteredProcessUp: () => false,
     hasLeader: () => true,
     hasLostStorage: () => false,
     featureLevelMaxOf: ({ brokerId }) => this.up.get(brokerId) ?? null,

@@ -54,7 +54,7 @@ class Brokers {
     }
     const context: DecisionContext = {
       isBrokerUp: (broker) => upAs(broker) !== null,
-      isRunUp: () => false,
+      isRegisteredProcessUp: () => false,
       hasLeader: () => true,
       hasLostStorage: () => false,
       featureLevelMaxOf: (broker) => upAs(broker)?.featureLevelMax ?? null,

@@ -301,7 +301,7 @@ test('the log records the time and user of a change, whichever broker received i
   const client = cluster.controller(2)
   await client.changeAs('mara', () => client.createTopic(topic('a')))
   await client.createTopic(topic('b'))
-  const { chunks } = await cluster.controller(1).readBack(0, 1_000_000)
+  const { chunks } = await cluster.controller(1).readMetadataLog(0, 1_000_000)
   const records = chunks.flatMap((chunk) =>
     [...iterateBatches(chunk)].flatMap(({ position }) => [...decodeBatchSync(chunk, position)]),
   )

@@ -13,7 +13,7 @@ import {
   list,
   replicaSchema,
   resultSchema,
-  settingsOwner,
+  settingsScopeSchema,
   topicRow,
   topicSchema,
   wholeNumber,
@@ -112,7 +112,12 @@ const commandSchema: v.Type<RemoteCommand> = v.union(
     steps: list(v.object({ topic: text, partition: number, from: list(number), to: list(number) })),
   }),
   v.object({ type: v.literal('complete-balancing'), requestCount: number }),
-  v.object({ type: v.literal('change-broker-settings'), broker: settingsOwner, set: stringRecord, unset: list(text) }),
+  v.object({
+    type: v.literal('change-broker-settings'),
+    broker: settingsScopeSchema,
+    set: stringRecord,
+    unset: list(text),
+  }),
   v.object({ type: v.literal('barrier') }),
 )
 

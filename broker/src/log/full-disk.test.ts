@@ -111,14 +111,14 @@ test('retention of a whole log first deletes old segments if there is no space f
 
 /** Writes to files with that name fail with ENOSPC. */
 function refuse(fileSystem: FakeFileSystem, name: string): void {
-  fileSystem.fails = (operation, path) => (operation === 'write' && path.includes(name) ? 'ENOSPC' : false)
+  fileSystem.shouldFail = (operation, path) => (operation === 'write' && path.includes(name) ? 'ENOSPC' : false)
 }
 
 test('a segment stays active if there is no space for the checkpoint of its roll, and is not compacted', async () => {
   const { fileSystem, log } = await filledLog(1e6, { segmentBytesMax: 1e6 })
   refuse(fileSystem, 'log-checkpoint')
   await assert.rejects(log.roll(), { code: 'LOG_DISK_FULL' })
-  fileSystem.fails = null
+  fileSystem.shouldFail = null
   probe()
   while (log.state.kind !== 'open') await new Promise(setImmediate)
   log.append([dataBatch({ baseOffset: log.logEndOffset, recordCount: 1 })])
@@ -137,7 +137,7 @@ test('a checkpoint is valid although there was no space for its recovery point',
   const { fileSystem, log } = await filledLog(1e6, { segmentBytesMax: 1e6 })
   refuse(fileSystem, 'recovery-point')
   await log.roll()
-  fileSystem.fails = null
+  fileSystem.shouldFail = null
   log.append([dataBatch({ baseOffset: log.logEndOffset, recordCount: 1 })])
   await log.flush()
   await log.deleteTo(toOffset(BATCH_COUNT))
@@ -150,7 +150,7 @@ test('policy replicated: written batches are synced in the background, also afte
   const { fileSystem, log } = await filledLog(1e6, { flushPolicy: 'replicated' })
   refuse(fileSystem, 'log-checkpoint')
   await assert.rejects(log.deleteTo(log.segments[1]!.baseOffset), { code: 'LOG_DISK_FULL' })
-  fileSystem.fails = null
+  fileSystem.shouldFail = null
   await log.deleteTo(log.segments[1]!.baseOffset)
   while (log.state.kind !== 'open') await new Promise(setImmediate)
   log.append([dataBatch({ baseOffset: log.logEndOffset, recordCount: 1 })])

@@ -14,7 +14,7 @@ type TopicSetting =
 export interface LogConfig extends Pick<PartitionConfig, TopicSetting> {
   readonly isCompacted: boolean
   /** Size limit of a write group (batches written and synced together), unless one batch is larger. Default 4 MiB. */
-  readonly groupBytesMax: number
+  readonly writeGroupBytesMax: number
   /** Write groups up to this size are written on the main thread. Default 128 KiB, or about 40 us at 3.5 GB/s. */
   readonly inlineWriteBytesMax: number
   /** Log bytes between two checkpoints, which bounds what recovery reads after a crash. Default 64 MiB. */
@@ -41,7 +41,7 @@ export const DEFAULT_LOG_CONFIG: LogConfig = {
   retentionBytes: -1,
   flushPolicy: 'fsync',
   isCompacted: false,
-  groupBytesMax: 4 * MEBIBYTE,
+  writeGroupBytesMax: 4 * MEBIBYTE,
   inlineWriteBytesMax: 128 * 1024,
   checkpointIntervalBytes: 64 * MEBIBYTE,
   closeWithoutCheckpointBytes: MEBIBYTE,

@@ -98,7 +98,7 @@ export interface PartitionLogOptions {
   readonly flusher: Semaphore
   readonly openFiles: OpenFileCache
   /** The memory budget for caching the newest batches, shared by all partitions. Default: 1 MiB for this log. */
-  readonly tails?: TailCacheBudget
+  readonly tailCacheBudget?: TailCacheBudget
   readonly clock: Pick<Clock, 'nowMs' | 'schedule'>
   readonly listener?: LogListener
   /** Known flushed end of the log. Invalid bytes below it are corruption, not a torn write. Default 0. */
@@ -150,7 +150,7 @@ export class LogCore {
   /** The segment that compaction is now replacing. Meanwhile its path may refer to the old or the new file. */
   segmentBeingReplaced: Segment | null = null
   /** Serialises replacements and repairs of the index files of sealed segments. */
-  readonly indexWork: SerialQueue = new SerialQueue()
+  readonly indexUpdateQueue: SerialQueue = new SerialQueue()
   /** The target offset of a running truncation or reset; null if none is running. Nothing may be appended meanwhile. */
   truncatingTo: Offset | null = null
   /** Set when the log starts to close. Operations then fail instead of waiting for disk space. */
@@ -163,7 +163,7 @@ export class LogCore {
     this.fileSystem = options.fileSystem
     this.openFiles = options.openFiles
     this.config = options.config
-    this.tail = new TailCache(options.tails ?? new TailCacheBudget(DEFAULT_TAIL_BYTES))
+    this.tail = new TailCache(options.tailCacheBudget ?? new TailCacheBudget(DEFAULT_TAIL_BYTES))
   }
 
   get state(): LogState {
@@ -227,7 +227,7 @@ export class LogCore {
 
   /** Whether the segment is still in the log and has not been replaced. Waits for a running replacement first. */
   async containsSegment(segment: Segment): Promise<boolean> {
-    if (this.segmentBeingReplaced !== null) await this.indexWork.run(async () => undefined)
+    if (this.segmentBeingReplaced !== null) await this.indexUpdateQueue.run(async () => undefined)
     return this.segments.includes(segment)
   }
 

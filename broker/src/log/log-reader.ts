@@ -275,7 +275,7 @@ export class LogReader {
     this.#repaired ??= new Set()
     this.#repaired.add(segment)
     const core = this.#core
-    await core.indexWork.run(async () => {
+    await core.indexUpdateQueue.run(async () => {
       // A replaced segment has new indexes already.
       if (core.segments.includes(segment)) await rebuildIndexes(segment, core)
     })

@@ -119,7 +119,7 @@ test('corruption is reported with offset and position, as by a read', async () =
 test('a truncated file is found', async () => {
   const bench = await Scrubbed.open({ segmentBytesMax: 1000 })
   await bench.append(30)
-  bench.fileSystem.cutFile(FIRST, 300)
+  bench.fileSystem.truncateDurably(FIRST, 300)
   await assert.rejects(bench.pass(), { code: 'LOG_SEGMENT_CORRUPT' })
 })
 

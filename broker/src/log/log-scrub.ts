@@ -63,7 +63,7 @@ export async function scrubLog(core: LogCore, from: ScrubCursor | null, buffer: 
     const outcome = await scrubOnce(core, cursor, buffer)
     if (!(outcome instanceof LogSegmentCorruptError)) return outcome
     // If a segment is being replaced, wait for that to finish.
-    if (core.segmentBeingReplaced !== null) await core.indexWork.run(async () => undefined)
+    if (core.segmentBeingReplaced !== null) await core.indexUpdateQueue.run(async () => undefined)
     // The data was truncated, deleted or compacted meanwhile, or the log was closed.
     if (validCursor(core, cursor) !== cursor || isClosed(core)) return { readBytes: 0, next: cursor }
     corruption = outcome

@@ -151,7 +151,7 @@ export class LogWriter {
   #hasWork(): boolean {
     const { state, tail, config } = this.#core
     if (state.kind === 'failed' || state.kind === 'closed') return false
-    return state.kind === 'disk-full' || this.#waiters.length > 0 || tail.pendingBytes >= config.groupBytesMax
+    return state.kind === 'disk-full' || this.#waiters.length > 0 || tail.pendingBytes >= config.writeGroupBytesMax
   }
 
   async #step(): Promise<void> {
@@ -254,7 +254,7 @@ export class LogWriter {
   /** The next pending batches, as many as fit a group and the active segment, at least one. */
   #nextGroup(): { group: Buffer[]; sizeBytes: number } {
     const { activeSegment, config, tail } = this.#core
-    const availableBytes = Math.min(config.groupBytesMax, config.segmentBytesMax - activeSegment.sizeBytes)
+    const availableBytes = Math.min(config.writeGroupBytesMax, config.segmentBytesMax - activeSegment.sizeBytes)
     const group: Buffer[] = []
     let sizeBytes = 0
     for (let batch = tail.pendingAt(0); batch !== undefined; batch = tail.pendingAt(group.length)) {

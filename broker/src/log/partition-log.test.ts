@@ -310,7 +310,7 @@ test('a segment rolls by age, on append and on retention', async () => {
 
 test('a batch larger than a segment has a segment of its own', async () => {
   const { open } = await logFixture()
-  const log = await open({ segmentBytesMax: 300, groupBytesMax: 200 })
+  const log = await open({ segmentBytesMax: 300, writeGroupBytesMax: 200 })
   const batches = [...appendBatches(log, 2), ...appendBatches(log, 1, 5_000), ...appendBatches(log, 1)]
   await log.flush()
   assert.deepEqual(

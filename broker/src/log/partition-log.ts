@@ -182,7 +182,7 @@ export class PartitionLog {
       core.tail.push(batch)
       core.logEndOffset = endOffset
     }
-    if (core.tail.pendingBytes >= core.config.groupBytesMax) this.#writer.wake()
+    if (core.tail.pendingBytes >= core.config.writeGroupBytesMax) this.#writer.wake()
   }
 
   /**

@@ -68,7 +68,7 @@ test('a read returns the right batches or fails with LOG_OFFSET_OUT_OF_RANGE whi
     flusher: new Semaphore(8),
     openFiles: new OpenFileCache({ fileSystem, openFilesMax: 4 }),
     // All reads use files.
-    tails: new TailCacheBudget(0),
+    tailCacheBudget: new TailCacheBudget(0),
     clock: { ...SYSTEM_CLOCK, nowMs: () => 1_000 },
     listener: { onCorruption: (error) => damages.push(error) },
   })

@@ -87,14 +87,14 @@ class Run {
   async #runShort(): Promise<void> {
     const files = this.#oneOf(['/', '/', 'log-checkpoint', 'recovery-point', 'index'])
     const rate = this.#oneOf([1, 0.5, 0.1])
-    this.#disk.fails = (operation, path) => {
+    this.#disk.shouldFail = (operation, path) => {
       const takesRoom = operation === 'write' || operation === 'names'
       return takesRoom && path.includes(files) && this.#random() < rate ? 'ENOSPC' : false
     }
   }
 
   async #heal(): Promise<void> {
-    this.#disk.fails = null
+    this.#disk.shouldFail = null
     const log = this.#log
     await this.#until(() => log.state.kind === 'open' && log.flushedEndOffset === log.logEndOffset, 'the log is synced')
     await assertMatchesModel(log, this.#model)
@@ -163,7 +163,7 @@ class Run {
       })
     ended.catch(() => undefined)
     for (let turn = 0; turn < TURNS_MAX / 10 && !isSettled; turn++) await this.#turn()
-    this.#disk.fails = isSettled ? this.#disk.fails : null
+    this.#disk.shouldFail = isSettled ? this.#disk.shouldFail : null
     await this.#until(() => isSettled, 'it is done once there is room')
     await ended
   }

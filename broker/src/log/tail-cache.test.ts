@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { toOffset } from '@stratalog/proto'
-import { adoptMemory, releaseMemory } from '../runtime/frame-memory.ts'
+import { enableRefCounting, releaseMemory } from '../runtime/frame-memory.ts'
 import { dataBatch } from '../testing/batches.ts'
 import { concatUnpooled } from '../testing/network/sim-wire.ts'
 import { TailCache, TailCacheBudget } from './tail-cache.ts'
@@ -137,7 +137,7 @@ test('an eviction frees the memory that only the cache has held, unless the batc
   const tail = new TailCache(new TailCacheBudget())
   const batches = [0, 1].map((baseOffset) => concatUnpooled([dataBatch({ baseOffset })]))
   for (const batch of batches) {
-    adoptMemory(batch, SIZE)
+    enableRefCounting(batch, SIZE)
     tail.push(batch)
     releaseMemory(batch)
   }

@@ -11,7 +11,7 @@
  */
 import type { Offset } from '@stratalog/proto'
 import { baseOffsetOf, lastOffsetOf } from '@stratalog/proto/records'
-import { holdMemory, leaveMemoryToGc, releaseMemory } from '../runtime/frame-memory.ts'
+import { leaveMemoryToGc, releaseMemory, retainMemory } from '../runtime/frame-memory.ts'
 import { lowerBound } from './lower-bound.ts'
 
 /** An array is compacted only when at least this many of its slots are unused. */
@@ -116,7 +116,7 @@ export class TailCache {
   }
 
   push(batch: Buffer): void {
-    holdMemory(batch)
+    retainMemory(batch)
     this.#batches.push(batch)
     this.#pendingBytes += batch.length
     this.#budget.add(this, batch.length)

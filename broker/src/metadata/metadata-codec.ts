@@ -33,7 +33,7 @@ const stringMap = v.record(text)
 const brokerId = wholeNumber(0, 0xffff)
 const port = wholeNumber(0, 0xffff)
 /** The brokers to which dynamic settings apply: one broker id, or all. */
-export const settingsOwner: v.Type<number | 'all'> = v.union(brokerId, v.literal('all'))
+export const settingsScopeSchema: v.Type<number | 'all'> = v.union(brokerId, v.literal('all'))
 const partitionFields = { topicId, partition: count }
 
 export const replicaSchema: v.Type<PartitionRecord['replicas'][number]> = v.object({
@@ -112,7 +112,12 @@ const recordSchema: v.Type<MetadataRecord> = v.union(
   v.object({ type: v.literal('balancing-completed') }),
   v.object({ type: v.literal('balancing-paused'), paused: v.boolean() }),
   v.object({ type: v.literal('balancing-excluded'), ...partitionFields }),
-  v.object({ type: v.literal('broker-settings-changed'), broker: settingsOwner, set: stringMap, unset: list(text) }),
+  v.object({
+    type: v.literal('broker-settings-changed'),
+    broker: settingsScopeSchema,
+    set: stringMap,
+    unset: list(text),
+  }),
   securityRecordSchema,
   v.object({ type: v.literal('command-executed'), commandId: text, result: resultSchema }),
 )

@@ -145,7 +145,7 @@ function recordsOf(script: readonly Scripted[], upSeed: number): MetadataRecord[
   for (const [serial, command] of script.entries()) {
     const context: DecisionContext = {
       isBrokerUp: (broker) => (broker.brokerId + upSeed + serial) % 4 !== 0,
-      isRunUp: () => false,
+      isRegisteredProcessUp: () => false,
       hasLeader: () => true,
       hasLostStorage: () => false,
       featureLevelMaxOf: () => 1,
@@ -229,7 +229,7 @@ test('property: whatever is decided, replicas are on brokers that exist, each on
         assert.equal(executed.type, 'command-executed')
         const context = {
           isBrokerUp: () => true,
-          isRunUp: () => false,
+          isRegisteredProcessUp: () => false,
           hasLeader: () => true,
           hasLostStorage: () => false,
           featureLevelMaxOf: () => 1,

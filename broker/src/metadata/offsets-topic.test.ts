@@ -36,7 +36,7 @@ function imageOf(brokers: readonly BrokerImage[], before: MetadataImage = EMPTY_
 function contextOf(down: readonly number[] = []): DecisionContext {
   return {
     isBrokerUp: ({ brokerId }) => !down.includes(brokerId),
-    isRunUp: () => false,
+    isRegisteredProcessUp: () => false,
     hasLeader: () => true,
     hasLostStorage: () => false,
     featureLevelMaxOf: () => 1,

@@ -16,7 +16,7 @@ import type { Listeners } from '../runtime/listeners.ts'
 import { OrderedResults } from '../runtime/ordered-results.ts'
 import type { Tickable } from '../runtime/tick-loop.ts'
 import { type BatchCheckResult, checkClientBatch, type HeaderOrError } from './batch-check.ts'
-import { type BatchRules, batchRulesOf, rulesFor } from './batch-rules.ts'
+import { type BatchRules, batchRulesOf, rulesForOrigin } from './batch-rules.ts'
 import { ELECTION_WAIT_MS, ElectionWait } from './election-wait.ts'
 import { NO_TIMEOUT, OffsetWaiters, type ProduceCallback } from './offset-waiters.ts'
 import { proposalError } from './partition-errors.ts'
@@ -94,7 +94,7 @@ export class AppendPath implements Tickable {
     const { isEncoderTrusted = false, awaitsElection = false, timeoutMs } = options
     const mustWait = this.#electionWait.mustWait(awaitsElection && timeoutMs > ELECTION_WAIT_MS)
     const unavailableError = mustWait ? null : this.#parts.errors.current()
-    const rules = rulesFor(this.#rules, options)
+    const rules = rulesForOrigin(this.#rules, options)
     const checked = unavailableError ?? checkClientBatch(batch, rules, this.#parts, isEncoderTrusted)
     if (mustWait) this.#electionWait.add({ batch, checked, options, done })
     else this.#appendInOrder(batch, checked, options, done)

@@ -53,7 +53,7 @@ export function batchRulesOf(config: PartitionConfig, features: FeatureGate, clo
  * Returns the rules for one batch. The rules are relaxed for records that the broker itself writes. Those records were
  * already accepted, and no client could correct and resend them.
  */
-export function rulesFor(rules: BatchRules, { origin = 'client', extraBytes = 0 }: ProduceOptions): BatchRules {
+export function rulesForOrigin(rules: BatchRules, { origin = 'client', extraBytes = 0 }: ProduceOptions): BatchRules {
   if (origin === 'client') return rules
   const { maxBatchBytes, compression } = rules
   return {

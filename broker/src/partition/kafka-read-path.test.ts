@@ -29,7 +29,7 @@ async function logOf(plan: readonly Kind[], tailBytes: number): Promise<Partitio
     config: DEFAULT_LOG_CONFIG,
     flusher: new Semaphore(8),
     openFiles: new OpenFileCache({ fileSystem }),
-    tails: new TailCacheBudget(tailBytes),
+    tailCacheBudget: new TailCacheBudget(tailBytes),
     clock: new ManualClock(),
   })
   let epoch = 1
@@ -175,7 +175,7 @@ test('after compaction the end still follows a record', async () => {
     await leader.compaction.compact({
       engine,
       replicatedEnd,
-      mergesEmpty: true,
+      mergesEmptyBatches: true,
       mapBytesMax: 1 << 16,
       throttle: async () => undefined,
     })

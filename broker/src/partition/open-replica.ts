@@ -56,7 +56,7 @@ export async function openReplica<T extends LogEventHandler>(
     config: logConfigOf(spec.config),
     flusher: context.flusher,
     openFiles: context.openFiles,
-    tails: context.tailCaches,
+    tailCacheBudget: context.tailCaches,
     clock: ticks.clock,
     // `resetTo` is set if a reset of the log to another offset was interrupted. Parts of the log may be missing until
     // that reset is completed, so no offset counts as flushed.

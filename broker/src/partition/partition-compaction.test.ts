@@ -23,14 +23,14 @@ function replicasOn(...brokerIds: number[]): ReplicaId[] {
 function compact(partition: Partition, replicatedEnd: number): Promise<unknown> {
   const engine = new InlineCompactionEngine()
   const limits = { mapBytesMax: 1 << 16, throttle: async () => undefined }
-  return partition.compaction.compact({ engine, replicatedEnd, mergesEmpty: true, ...limits })
+  return partition.compaction.compact({ engine, replicatedEnd, mergesEmptyBatches: true, ...limits })
 }
 
 /** The last value of every key, read from this replica, and the number of records read. */
 async function stateOf(partition: Partition): Promise<{ values: Record<string, string>; recordCount: number }> {
   const values = new Map<string, string>()
   let recordCount = 0
-  for (let next = 0; next < partition.decidedEnd; ) {
+  for (let next = 0; next < partition.lastStableOffset; ) {
     const read = await partition.readCommitted(next, 5_000)
     for (const { position } of iterateBatches(read.bytes ?? Buffer.alloc(0))) {
       for (const { key, value } of decodeBatchSync(read.bytes!, position)) {

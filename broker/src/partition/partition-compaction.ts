@@ -24,7 +24,7 @@ import { type CompactionPlan, isWorthwhile } from '../log/compaction/compaction-
 import type { RaftGroupListener } from '../replication/raft-group-types.ts'
 import type { ReplicaParts } from './partition-types.ts'
 import type { ReadPath } from './read-path.ts'
-import { type FinishedEndQuery, removableEnd } from './unfinished-jobs.ts'
+import { type FinishedEndQuery, finishedJobsEnd } from './unfinished-jobs.ts'
 
 /** How much compaction would remove, and whether it is worthwhile. */
 export interface CompactionNeed {
@@ -39,7 +39,7 @@ export interface PartitionRound
    * Whether to merge empty batches; see compaction-merge.ts. This must be off while release 0.1.0 may be running,
    * because its replicas cannot resume replication inside a merged batch.
    */
-  readonly mergesEmpty: boolean
+  readonly mergesEmptyBatches: boolean
 }
 
 export class PartitionCompaction {
@@ -111,7 +111,7 @@ export class PartitionCompaction {
   async refreshFinishedJobs(finishedEnd: FinishedEndQuery): Promise<void> {
     const { log } = this.#parts
     const plan = log.compactionPlan(this.#config, this.#reads.lastStableOffset)
-    if (isWorthwhile(plan, this.#config)) this.#finishedEnd = await removableEnd(log, plan.end, finishedEnd)
+    if (isWorthwhile(plan, this.#config)) this.#finishedEnd = await finishedJobsEnd(log, plan.end, finishedEnd)
   }
 
   #compactableEnd(): Offset {
@@ -123,14 +123,14 @@ export class PartitionCompaction {
   }
 
   /** Runs one round. Errors: as PartitionLog.compact. */
-  compact({ mergesEmpty, ...round }: PartitionRound): Promise<CompactionReport> {
+  compact({ mergesEmptyBatches, ...round }: PartitionRound): Promise<CompactionReport> {
     const { log, producers } = this.#parts
     return log.compact({
       ...round,
       config: this.#config,
       committedEnd: this.#compactableEnd(),
       isReplicated: (end) => this.#matchedEnd >= end,
-      trackedBaseOffsets: mergesEmpty && !producers.isBeingRebuilt ? producers.batchOffsets() : null,
+      trackedBaseOffsets: mergesEmptyBatches && !producers.isBeingRebuilt ? producers.batchOffsets() : null,
     })
   }
 

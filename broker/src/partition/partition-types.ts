@@ -66,7 +66,7 @@ export interface CommittedReplica extends PartitionIdentity {
   /**
    * Exclusive end of the records that are committed, durable on this replica, and not part of an undecided transaction.
    */
-  readonly decidedEnd: number
+  readonly lastStableOffset: number
   committedBounds(): { readonly logStartOffset: number }
 }
 

@@ -201,7 +201,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   }
 
   /** The last stable offset: like {@link committedEnd}, but stops at the first undecided transaction. */
-  get decidedEnd(): Offset {
+  get lastStableOffset(): Offset {
     return this.#readPath.lastStableOffset
   }
 

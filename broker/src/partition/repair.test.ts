@@ -66,12 +66,12 @@ test('while the disk keeps failing attempts become rare, and the replica is reop
   const { fileSystem, registry, produce, repairFor, place } = await opened()
   assert.equal(await produce('kept'), 'ok')
   let syncCount = 0
-  fileSystem.fails = (operation) => operation === 'sync' && ++syncCount > 0
+  fileSystem.shouldFail = (operation) => operation === 'sync' && ++syncCount > 0
   assert.equal(await produce('lost'), 'STORAGE_ERROR')
   await repairFor(120_000)
   assert.ok(syncCount > 4 && syncCount < 30, String(syncCount))
   assert.equal([...registry.problems()][0]?.error.code, 'STORAGE_ERROR')
-  fileSystem.fails = null
+  fileSystem.shouldFail = null
   await repairFor(61_000)
   assert.equal(await produce('after'), 'ok')
   assert.equal(place().problem(), null)

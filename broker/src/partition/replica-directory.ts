@@ -66,7 +66,7 @@ export async function claimDirectory(
       hint: 'Move the directory away; the next start creates an empty partition.',
     })
   }
-  const names = await namesIn(fileSystem, directory)
+  const names = await listDirectory(fileSystem, directory)
   if (names.some((name) => parseSegmentFileName(name) !== null)) {
     const text = `${directory} contains segments but no ${PARTITION_METADATA_FILE} that identifies their topic`
     const hint = 'Restore the file from a backup, or move the directory away.'
@@ -103,7 +103,7 @@ export async function directoryTopicId(fileSystem: FileSystem, directory: string
 }
 
 /** Names in a directory; none if it is missing. */
-export async function namesIn(fileSystem: FileSystem, directory: string): Promise<string[]> {
+export async function listDirectory(fileSystem: FileSystem, directory: string): Promise<string[]> {
   try {
     return await fileSystem.readDirectory(directory)
   } catch (error) {
@@ -164,7 +164,7 @@ export async function removeStaleReplicas(
   names: readonly string[] | null = null,
 ): Promise<void> {
   const parent = dirname(directory)
-  for (const name of names ?? (await namesIn(fileSystem, parent))) {
+  for (const name of names ?? (await listDirectory(fileSystem, parent))) {
     if (withoutStaleSuffix(name) !== basename(directory) || name === basename(directory)) continue
     await fileSystem.removeDirectory(join(parent, name))
   }

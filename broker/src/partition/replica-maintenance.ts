@@ -6,7 +6,7 @@ import { SCRUB_ENDED, type ScrubCursor, type ScrubStep } from '../log/log-scrub.
 import type { EventLog } from '../runtime/event-log.ts'
 import { type PartitionName, publicError } from './partition-errors.ts'
 import type { ReplicaParts } from './partition-types.ts'
-import { type FinishedEndQuery, removableEnd } from './unfinished-jobs.ts'
+import { type FinishedEndQuery, finishedJobsEnd } from './unfinished-jobs.ts'
 
 /**
  * Deletes old segments. Never rejects: errors are logged.
@@ -29,7 +29,8 @@ export async function enforceRetention(
     const leaderStartOffset = log.retentionDependsOnLeader(nowMs, highWatermark) ? await queryLeaderStart() : 0
     const expiredEnd = (): Offset =>
       log.startAfterRetention(nowMs, highWatermark, leaderStartOffset) ?? log.logStartOffset
-    const keptFrom = queryFinishedEnd === null ? highWatermark : await removableEnd(log, expiredEnd(), queryFinishedEnd)
+    const keptFrom =
+      queryFinishedEnd === null ? highWatermark : await finishedJobsEnd(log, expiredEnd(), queryFinishedEnd)
     await log.enforceRetention(nowMs, highWatermark, leaderStartOffset, keptFrom)
   } catch (error) {
     // The log was closed during the request to the leader.

@@ -9,7 +9,7 @@ import type { PartitionLog } from '../log/partition-log.ts'
 export type FinishedEndQuery = (wantedEnd: number) => Promise<number>
 
 /** The end of the log prefix, at most `wantedEnd`, that has no unfinished job. */
-export async function removableEnd(
+export async function finishedJobsEnd(
   log: Pick<PartitionLog, 'visibleEnd' | 'readableFrom'>,
   wantedEnd: Offset,
   queryFinishedEnd: FinishedEndQuery,

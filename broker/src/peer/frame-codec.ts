@@ -21,7 +21,7 @@ import {
 import type { Message } from 'raft-ts'
 import { FEATURE_LEVEL_UNREPORTED } from '../config/feature-levels.ts'
 import { BROKER_ID_MAX } from '../replication/raft-ids.ts'
-import { adoptMemory } from '../runtime/frame-memory.ts'
+import { enableRefCounting } from '../runtime/frame-memory.ts'
 import { assertWellFormed, MalformedFrame } from './malformed-frame.ts'
 import { decodeMessages, encodeMessages } from './message-codec.ts'
 import type { PeerAddress, PeerIdentity } from './peer-network.ts'
@@ -104,7 +104,7 @@ export function decodeFrame(header: Buffer, payload: Buffer): DecodedFrame {
  */
 export function startRefCounting(frame: PeerFrame, payload: Buffer): void {
   if (frame.kind !== 'raft' || frame.messages.some(({ type }) => type !== 'append')) return
-  adoptMemory(payload, payload.length)
+  enableRefCounting(payload, payload.length)
 }
 
 interface FrameParts {

@@ -1,7 +1,7 @@
 /**
  * Validates a hello, the first frame on a peer connection. Both sides run the same checks, which have no side effects.
  */
-import { peerName } from '../config/peer-name.ts'
+import { peerDnsName } from '../config/peer-name.ts'
 import type { Hello } from './frame-codec.ts'
 import type { PeerCertificate } from './peer-certificate.ts'
 import type { PeerIdentity, PeerListener, Rejection } from './peer-network.ts'
@@ -107,7 +107,7 @@ function identityMismatchOf(
   if (clusterId === null)
     return 'neither side belongs to a cluster yet, which certificates have to name: set cluster.id'
   if (certificate.identifies(peer.brokerId, clusterId)) return null
-  return `it claims to be broker ${peer.brokerId}, but its certificate is not for ${peerName(peer.brokerId, clusterId)}`
+  return `it claims to be broker ${peer.brokerId}, but its certificate is not for ${peerDnsName(peer.brokerId, clusterId)}`
 }
 
 /**

@@ -5,7 +5,7 @@
  * matches.
  */
 import type { X509Certificate } from 'node:crypto'
-import { peerName } from '../config/peer-name.ts'
+import { peerDnsName } from '../config/peer-name.ts'
 import type { RevokedCertificates } from '../config/revoked-certificates.ts'
 import { identityOf } from '../runtime/certificate-identity.ts'
 
@@ -34,7 +34,7 @@ export function peerCertificate(
     identifies: (brokerId, clusterId) =>
       isShared
         ? identifiesAnyBroker(certificate, clusterId)
-        : certificate.checkHost(peerName(brokerId, clusterId), EXACT_MATCH) !== undefined,
+        : certificate.checkHost(peerDnsName(brokerId, clusterId), EXACT_MATCH) !== undefined,
   }
 }
 
@@ -43,7 +43,7 @@ export function peerCertificate(
  * @param clusterId null accepts any cluster.
  */
 export function identifiesAnyBroker(certificate: X509Certificate, clusterId: string | null): boolean {
-  const name = peerName(0, clusterId ?? '')
+  const name = peerDnsName(0, clusterId ?? '')
   const domain = name.slice(clusterId === null ? name.lastIndexOf('.') : name.indexOf('.'))
   return certificate.checkHost(domain, EXACT_MATCH) !== undefined
 }

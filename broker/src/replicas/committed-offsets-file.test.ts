@@ -16,7 +16,7 @@ class FakeReplica implements CommittedReplica {
   readonly topic: string
   readonly topicId: Buffer = Buffer.from(TOPIC_ID, 'hex')
   readonly partition = 0
-  decidedEnd = 0
+  lastStableOffset = 0
   logStartOffset = 0
   readonly #file: CommittedOffsetsFile
 
@@ -30,8 +30,8 @@ class FakeReplica implements CommittedReplica {
     return { logStartOffset: this.logStartOffset }
   }
 
-  moveTo(decidedEnd: number, logStartOffset = this.logStartOffset): void {
-    Object.assign(this, { decidedEnd, logStartOffset })
+  moveTo(lastStableOffset: number, logStartOffset = this.logStartOffset): void {
+    Object.assign(this, { lastStableOffset, logStartOffset })
     this.#file.onReplicaAdvanced(this)
   }
 }

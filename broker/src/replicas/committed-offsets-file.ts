@@ -112,7 +112,7 @@ export class CommittedOffsetsFile {
   }
 
   #updateLine(replica: CommittedReplica): void {
-    const { topic, topicId, partition, decidedEnd: committedEnd } = replica
+    const { topic, topicId, partition, lastStableOffset: committedEnd } = replica
     const logStartOffset = Math.min(replica.committedBounds().logStartOffset, committedEnd)
     const offsets = { topic, topicId: topicId.toString('hex'), partition, logStartOffset, committedEnd }
     const key = keyOf(offsets)

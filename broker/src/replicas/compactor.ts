@@ -38,7 +38,7 @@ export interface CompactorOptions {
   /** Returns the offset, at most `wantedEnd`, below which all queue jobs are finished; 0 if that is unknown. */
   readonly finishedEnd: (partition: CompactedPartition, wantedEnd: number) => Promise<number>
   /** Whether compaction may merge empty batches, which requires that all brokers support merged batches. */
-  readonly mergesEmpty: () => boolean
+  readonly mergesEmptyBatches: () => boolean
   readonly logger: EventLog
 }
 
@@ -129,19 +129,19 @@ export class Compactor {
 
   async #compact(candidate: Candidate): Promise<void> {
     const { engine, clock, mapBytesMax, logger } = this.#options
-    const mergesEmpty = this.#options.mergesEmpty()
+    const mergesEmptyBatches = this.#options.mergesEmptyBatches()
     const { replica, hasExpiredTombstones } = candidate
     const { topic, partition } = replica
     this.#replicaInProgress = replica
     const startedMs = clock.monotonicMs()
     try {
-      const replicatedEnd = hasExpiredTombstones || mergesEmpty ? await this.#options.replicatedEnd(replica) : 0
+      const replicatedEnd = hasExpiredTombstones || mergesEmptyBatches ? await this.#options.replicatedEnd(replica) : 0
       for (let hasMore = true; hasMore && !this.#isStopped; ) {
         const report = await replica.compaction.compact({
           engine,
           mapBytesMax: current(mapBytesMax),
           replicatedEnd,
-          mergesEmpty,
+          mergesEmptyBatches,
           throttle: (bytes) => this.#throttle(replica, bytes),
         })
         hasMore = report.hasMore

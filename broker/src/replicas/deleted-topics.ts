@@ -8,7 +8,7 @@
 import { DELETED_DIRECTORY_SUFFIX } from '../log/file-names.ts'
 import {
   directoryTopicId,
-  namesIn,
+  listDirectory,
   partitionDirectory,
   removeStaleReplicas,
   withoutStaleSuffix,
@@ -57,7 +57,7 @@ export async function loadDeletedTopics(store: KeyValueStore): Promise<DeletedTo
 export async function cleanUpTopic(deleted: DeletedTopic, context: CleanUpContext): Promise<void> {
   const { topic, topicId, partitionCount } = deleted
   const { store, groupStates, fileSystem, topicsDirectory } = context
-  const directoriesToRemove = directoriesByPartition(topic, await namesIn(fileSystem, topicsDirectory))
+  const directoriesToRemove = directoriesByPartition(topic, await listDirectory(fileSystem, topicsDirectory))
   await runBounded(directoriesToRemove, CONCURRENT_REMOVALS_MAX, ([partition, directories]) =>
     removeDirectories({ topic, topicId, partition }, directories, context),
   )
@@ -85,7 +85,7 @@ function directoriesByPartition(topic: string, names: readonly string[]): Readon
 /** Deletes the directories and then the Raft state of a replica that is no longer assigned here. Idempotent. */
 export async function cleanUpReplica(replica: ReplicaName, context: Omit<CleanUpContext, 'store'>): Promise<void> {
   const { topic, topicId, partition } = replica
-  const names = await namesIn(context.fileSystem, context.topicsDirectory)
+  const names = await listDirectory(context.fileSystem, context.topicsDirectory)
   await removeDirectories(replica, directoriesByPartition(topic, names).get(partition) ?? [], context)
   await context.fileSystem.syncDirectory(context.topicsDirectory)
   await context.groupStates.put(raftGroupKey(topicId, partition), null)

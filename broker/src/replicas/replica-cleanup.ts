@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { InvariantError, topicPartitionKey } from '@stratalog/proto'
 import type { PartitionContext } from '../partition/partition-types.ts'
-import { isDeletedDirectory, namesIn, withoutStaleSuffix } from '../partition/replica-directory.ts'
+import { isDeletedDirectory, listDirectory, withoutStaleSuffix } from '../partition/replica-directory.ts'
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
@@ -42,7 +42,7 @@ export async function reportStrayDirectories(
   const known = new Set(
     assignments.flatMap(({ topic, partitions }) => partitions.map((p) => topicPartitionKey(topic, p.partition))),
   )
-  const stray = (await namesIn(context.fileSystem, topicsDirectory)).filter(
+  const stray = (await listDirectory(context.fileSystem, topicsDirectory)).filter(
     (name) => !known.has(withoutStaleSuffix(name)),
   )
   if (stray.length > 0) {
@@ -99,7 +99,7 @@ async function removeUnassigned(
 async function removeLeftovers(options: ReplicaCleanupOptions): Promise<void> {
   const { topicsDirectory, context } = options
   const { fileSystem } = context
-  for (const name of await namesIn(fileSystem, topicsDirectory)) {
+  for (const name of await listDirectory(fileSystem, topicsDirectory)) {
     if (!isDeletedDirectory(name)) continue
     await logOnFailure(options.context.logger, { topic: name }, NOT_REMOVED_WARNING, () =>
       fileSystem.removeDirectory(join(topicsDirectory, name)),

@@ -11,7 +11,7 @@ import { invariant, StratalogError, topicPartitionKey } from '@stratalog/proto'
 import type { FailedReplica } from '../partition/open-replica.ts'
 import { Partition } from '../partition/partition.ts'
 import type { PartitionContext } from '../partition/partition-types.ts'
-import { isUnwritten, namesIn } from '../partition/replica-directory.ts'
+import { isUnwritten, listDirectory } from '../partition/replica-directory.ts'
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
 import { sleepOn } from '../runtime/clock.ts'
 import { KeyedQueue } from '../runtime/keyed-queue.ts'
@@ -369,7 +369,9 @@ export class ReplicaRegistry {
     const { topicsDirectory, context } = this.#options
     // One directory listing costs as much as a few dozen individual checks.
     const directories =
-      unwritten.size < LIST_DIRECTORY_THRESHOLD ? null : new Set(await namesIn(context.fileSystem, topicsDirectory))
+      unwritten.size < LIST_DIRECTORY_THRESHOLD
+        ? null
+        : new Set(await listDirectory(context.fileSystem, topicsDirectory))
     const unopened = [...unwritten]
     while (unopened.length > 0) {
       const chunk = unopened.splice(0, OPENING_UNWRITTEN_COUNT_MAX)

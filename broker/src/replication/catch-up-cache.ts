@@ -24,13 +24,16 @@ export class CatchUpCache {
     this.#pages.push({ entries, ageTicks: 0 })
   }
 
-  /** Returns the entries from log position `from` on, limited as by {@link takeWithin}; null if no page has them. */
+  /**
+   * Returns the entries from log position `from` on, limited as by {@link entriesWithinLimits}; null if no page has
+   * them.
+   */
   take(from: Position, to: Position, maxBytes: number): readonly Entry<Buffer>[] | null {
     for (const page of this.#pages) {
       const first = page.entries.findIndex((entry) => entry.base === from)
       if (first === -1) continue
       page.ageTicks = 0
-      const taken = takeWithin(page.entries.slice(first), to, maxBytes)
+      const taken = entriesWithinLimits(page.entries.slice(first), to, maxBytes)
       if (taken.at(-1) === page.entries.at(-1)) this.#pages = this.#pages.filter((other) => other !== page)
       return taken.length === 0 ? null : taken
     }
@@ -55,7 +58,7 @@ export class CatchUpCache {
 }
 
 /** The entries up to `to` that fit in `maxBytes` as Raft counts them, but at least one. */
-export function takeWithin(
+export function entriesWithinLimits(
   entries: readonly Entry<Buffer>[],
   to: Position,
   maxBytes: number,

@@ -3,7 +3,7 @@
  * memory belongs to received network frames; see frame-memory.ts.
  */
 import type { Entry, Message, Position } from 'raft-ts'
-import { holdMemory, isAdopted, releaseMemory } from '../runtime/frame-memory.ts'
+import { isRefCounted, releaseMemory, retainMemory } from '../runtime/frame-memory.ts'
 
 /**
  * Releases the batches of persisted data entries, in a microtask. Call it after the Raft node has been notified that
@@ -13,14 +13,14 @@ import { holdMemory, isAdopted, releaseMemory } from '../runtime/frame-memory.ts
  */
 export function releasePersisted(entries: readonly Entry<Buffer>[], persistedPosition: Position): void {
   for (const { kind, end, data } of entries) {
-    if (kind !== 'data' || data === null || end > persistedPosition || !isAdopted(data)) continue
+    if (kind !== 'data' || data === null || end > persistedPosition || !isRefCounted(data)) continue
     queueMicrotask(() => releaseMemory(data))
   }
 }
 
 /** Retains the batches of an outgoing message. */
 export function retainMessageBatches(message: Message<Buffer>): void {
-  forEachBatch(message, holdMemory)
+  forEachBatch(message, retainMemory)
 }
 
 /** Releases the batches of a message that the network no longer needs. */

@@ -30,7 +30,6 @@ import {
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { Tickable } from '../runtime/tick-loop.ts'
 import { CampaignPolicy } from './campaign-policy.ts'
-import { Confirmations } from './confirmations.ts'
 import { DeferredMessages } from './deferred-messages.ts'
 import { DiskSpaceGate } from './disk-space-gate.ts'
 import type { Candidate } from './election-limiter.ts'
@@ -47,6 +46,7 @@ import type { RaftGroupContext, RaftGroupListener, RaftGroupOptions } from './ra
 import { brokerOfNode, endOffsetAt, leaderEpochOfTerm } from './raft-ids.ts'
 import { ELECTION_TICKS, raftSettings } from './raft-settings.ts'
 import { type BoundaryLookup, positionsToLookUp, RaftStorage, type StorageListener } from './raft-storage.ts'
+import { ReadIndexWaiters } from './read-index-waiters.ts'
 import { ResignationNotice } from './resignation-notice.ts'
 
 /** Proposals of this many bytes are persisted immediately instead of at the end of the turn. */
@@ -89,7 +89,7 @@ export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candid
   /** Created on first use. */
   #deferred: DeferredMessages | null = null
   /** Created on first use. */
-  #confirmations: Confirmations | null = null
+  #confirmations: ReadIndexWaiters | null = null
   #isTicking = false
   readonly #campaignPolicy: CampaignPolicy
   #isStopped = false
@@ -302,7 +302,7 @@ export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candid
    * leadership is lost first, `confirmed` is never called and the listener is notified instead.
    */
   confirmLeadership(confirmed: () => void): void {
-    this.#confirmations ??= new Confirmations()
+    this.#confirmations ??= new ReadIndexWaiters()
     this.#confirmations.request(this.#node, confirmed)
     this.#scheduleDrain()
   }

@@ -26,7 +26,7 @@ async function openLog(tailBytes = 1024 * 1024): Promise<PartitionLog> {
     config: DEFAULT_LOG_CONFIG,
     flusher: new Semaphore(8),
     openFiles: new OpenFileCache({ fileSystem }),
-    tails: new TailCacheBudget(tailBytes),
+    tailCacheBudget: new TailCacheBudget(tailBytes),
     clock: new ManualClock(),
   })
 }

@@ -36,7 +36,7 @@ import type { PartitionLog } from '../log/partition-log.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { TokenBucket } from '../runtime/token-bucket.ts'
 import { BatchBoundaries } from './batch-boundaries.ts'
-import { CatchUpCache, takeWithin } from './catch-up-cache.ts'
+import { CatchUpCache, entriesWithinLimits } from './catch-up-cache.ts'
 import { entriesIn, entriesStartingAt, isSplittable } from './entry-codec.ts'
 import type { RaftGroupState } from './raft-group-state.ts'
 import { endOffsetAt, positionAt, termOfLeaderEpoch } from './raft-ids.ts'
@@ -102,7 +102,7 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
   entries(from: Position, to: Position, maxBytes: number): readonly Entry<Buffer>[] | 'compacted' | 'pending' {
     if (from < this.startPosition()) return 'compacted'
     const cached = this.#log.readCached(endOffsetAt(from), endOffsetAt(to), maxBytes)
-    if (cached !== null) return takeWithin(entriesStartingAt(from, cached.flatMap(entriesIn)), to, maxBytes)
+    if (cached !== null) return entriesWithinLimits(entriesStartingAt(from, cached.flatMap(entriesIn)), to, maxBytes)
     this.#dropPagesAfterCompaction()
     const loaded = this.#pages.take(from, to, maxBytes)
     if (loaded === null) {

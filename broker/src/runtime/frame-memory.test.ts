@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { adoptMemory, holdMemory, leaveMemoryToGc, releaseMemory } from './frame-memory.ts'
+import { enableRefCounting, leaveMemoryToGc, releaseMemory, retainMemory } from './frame-memory.ts'
 
 /** Two batches behind a header. */
 function adoptedBatches(): [Buffer, Buffer] {
   const frame = Buffer.allocUnsafeSlow(100)
-  adoptMemory(frame, 90)
+  enableRefCounting(frame, 90)
   return [frame.subarray(10, 40), frame.subarray(40)]
 }
 
 test('a frame is freed by the last release of its batches', () => {
   const [small, large] = adoptedBatches()
-  holdMemory(small)
+  retainMemory(small)
   releaseMemory(large)
   releaseMemory(small)
   assert.deepEqual([small.length, large.length], [30, 60])
@@ -22,14 +22,14 @@ test('a frame is freed by the last release of its batches', () => {
 test('one batch that is kept keeps the frame, also if it is held and released later', () => {
   const [small, large] = adoptedBatches()
   leaveMemoryToGc(small)
-  holdMemory(large)
+  retainMemory(large)
   for (const batch of [small, large, large]) releaseMemory(batch)
   assert.deepEqual([small.length, large.length], [30, 60])
 })
 
 test('memory that was not adopted is never freed', () => {
   const batch = Buffer.allocUnsafeSlow(100)
-  holdMemory(batch)
+  retainMemory(batch)
   releaseMemory(batch)
   assert.equal(batch.length, 100)
 })

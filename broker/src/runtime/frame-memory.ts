@@ -4,7 +4,7 @@
  *
  * The next frame then reuses memory that is still in the CPU caches, and bulk data triggers no full collections.
  *
- * A frame is *adopted* when reference counting starts for it. A *hold* is one reference to one of its batches:
+ * A *hold* is one reference to a batch in a frame:
  *
  * ```
  *  held by      from                     until
@@ -19,11 +19,11 @@
 import { freeMemory } from '@stratalog/proto'
 
 /**
- * Smaller frames are not adopted. They may share their memory with other buffers, and freeing them early gains little.
+ * Smaller frames are not counted. They may share their memory with other buffers, and freeing them early gains little.
  */
-export const ADOPTED_BYTES_MIN: number = 64 * 1024
+export const REF_COUNTED_BYTES_MIN: number = 64 * 1024
 
-/** The reference count of each adopted buffer: the sum of its batch lengths, each multiplied by its number of holds. */
+/** The reference count of each counted buffer: the sum of its batch lengths, each multiplied by its number of holds. */
 const heldBytes = new WeakMap<ArrayBufferLike, number>()
 
 /**
@@ -32,16 +32,16 @@ const heldBytes = new WeakMap<ArrayBufferLike, number>()
  * @param batchBytes the total size of the frame's batches. Once all batches are released, the rest of the frame must
  *   not be used either.
  */
-export function adoptMemory(frame: Uint8Array, batchBytes: number): void {
+export function enableRefCounting(frame: Uint8Array, batchBytes: number): void {
   heldBytes.set(frame.buffer, batchBytes)
 }
 
-export function isAdopted(batch: Buffer): boolean {
+export function isRefCounted(batch: Buffer): boolean {
   return heldBytes.has(batch.buffer)
 }
 
 /** Adds a hold on a batch that is already held. */
-export function holdMemory({ buffer, length }: Buffer): void {
+export function retainMemory({ buffer, length }: Buffer): void {
   const bytes = heldBytes.get(buffer)
   if (bytes !== undefined) heldBytes.set(buffer, bytes + length)
 }

@@ -25,7 +25,7 @@ export class TrustedSockets {
    * This includes certificates issued by intermediate CAs. Their chain cannot be checked here, because a resumed TLS
    * session does not have it. The next handshake verifies it instead.
    */
-  setAuthorities(ca: string | undefined): void {
+  setTrustedCas(ca: string | undefined): void {
     const authorities = certificatesOf(ca)
     const isKept = ({ raw }: X509Certificate): boolean => authorities.some((each) => each.raw.equals(raw))
     const hasRemoved = !this.#authorities.every(isKept)

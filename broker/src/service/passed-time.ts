@@ -20,7 +20,7 @@ const TIMESTAMP_LEAD_MS_MAX = 1000
  * @param nowMs the broker's time, which includes `aheadMs`.
  * @param aheadMs how far the broker's clock is ahead of the real time.
  */
-export function applyPassedTime(batch: Buffer, nowMs: number, aheadMs: number): void {
+export function shiftTimestampsToTestClock(batch: Buffer, nowMs: number, aheadMs: number): void {
   const header = verifiedHeader(batch)
   if (header === null) return
   const realMs = nowMs - aheadMs

@@ -2,7 +2,7 @@
 import type { InvariantError, StratalogError } from '@stratalog/proto'
 import type { BalanceLimits } from '../cluster/balance/cluster-balancer.ts'
 import type { ProcessInfo } from '../cluster/broker-report.ts'
-import type { SettingsFollower } from '../config/dynamic-settings.ts'
+import type { RefreshableSettings } from '../config/dynamic-settings.ts'
 import type { TopicDefaults } from '../config/topic-config.ts'
 import type { GroupConfig } from '../coordinator/consumer-groups/group-types.ts'
 import type { CompactionEngine } from '../log/compaction/compaction-work.ts'
@@ -75,7 +75,7 @@ export interface BrokerCoreOptions {
   readonly metadataDirectory: string
   readonly topicDefaults: TopicDefaults
   /** Receives the dynamic settings. */
-  readonly dynamicSettings?: SettingsFollower
+  readonly dynamicSettings?: RefreshableSettings
   readonly fileSystem: FileSystem
   readonly store: KeyValueStore
   readonly clock: Clock
@@ -92,7 +92,9 @@ export interface BrokerCoreOptions {
    * Errors: any error of DataDirectory.storeClusterId.
    */
   readonly onRegistered: (clusterId: string, metadataOffset: number) => Promise<void>
-  /** Stores the founding id, a random id chosen when the cluster was formed; see FoundingOptions.storeFoundingId. */
+  /**
+   * Stores the founding id, a random id chosen when the cluster was formed; see FoundingIdStoreOptions.storeFoundingId.
+   */
   readonly storeFoundingId: (foundingId: string) => Promise<void>
   /** Called on an error that requires the broker to stop. */
   readonly onFatal: (error: unknown) => void

@@ -14,7 +14,7 @@ import type { Embedding, StartupDependencies } from './broker-dependencies.ts'
 
 const THREAD_POOL_MIN = 24
 
-export async function openDirectory(
+export async function openDataDirectory(
   { settings }: BrokerConfig,
   embedding: Embedding | undefined,
 ): Promise<BrokerStorage> {

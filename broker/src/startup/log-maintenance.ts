@@ -20,7 +20,7 @@ export interface MaintainedLogs {
   /** Returns the offset, at most `wantedEnd`, below which all queue jobs are finished; 0 if that is unknown. */
   readonly finishedEnd: (partition: CompactedPartition, wantedEnd: number) => Promise<number>
   /** Whether compaction may merge empty batches, which requires that all brokers understand merged batches. */
-  readonly mergesEmpty: () => boolean
+  readonly mergesEmptyBatches: () => boolean
 }
 
 export function startLogMaintenance(

@@ -1,7 +1,7 @@
 /** Sets up TLS between brokers from the settings: the certificate files, and the identity that each broker proves. */
 import type { X509Certificate } from 'node:crypto'
 import type { BrokerConfig } from '../config/load-config.ts'
-import { peerName } from '../config/peer-name.ts'
+import { peerDnsName } from '../config/peer-name.ts'
 import type { RevokedCertificates } from '../config/revoked-certificates.ts'
 import type { Settings } from '../config/settings.ts'
 import { peerCertificate } from '../peer/peer-certificate.ts'
@@ -59,5 +59,5 @@ function fileOf(settings: Settings, kind: 'cert' | 'key' | 'ca'): FileSetting {
 function rejectionReasonOf(certificate: X509Certificate, settings: Settings, clusterId: string | null): string | null {
   const { 'broker.id': brokerId, 'peer.tls.shared': isShared } = settings
   if (clusterId === null || peerCertificate(certificate, isShared).identifies(brokerId, clusterId)) return null
-  return `is not for this broker: other brokers look for the DNS name ${peerName(brokerId, clusterId)} in it`
+  return `is not for this broker: other brokers look for the DNS name ${peerDnsName(brokerId, clusterId)} in it`
 }

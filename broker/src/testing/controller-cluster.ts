@@ -92,7 +92,7 @@ export class ControllerCluster {
       random: this.#random,
       randomBytes: (count) => Buffer.from(Array.from({ length: count }, () => Math.floor(this.#random() * 256))),
       isBrokerUp: (broker: BrokerImage) => this.upBrokerIds.has(broker.brokerId),
-      isRunUp: () => false,
+      isRegisteredProcessUp: () => false,
       hasLeader: () => true,
       refreshLeaderReports: async () => undefined,
       featureLevelMaxOf: (id) => (this.upBrokerIds.has(id) ? this.featureLevelMaxOf(id) : null),

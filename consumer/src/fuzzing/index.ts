@@ -14,7 +14,7 @@ import { parseVerbatim } from '../replay/sinks/exact-json.ts'
 import { CHECKPOINT_FILE } from '../replay/sinks/file-names.ts'
 import { FakeFiles } from '../replay/test/fake-files.ts'
 import { splitOf } from '../replay/test/memory-source.ts'
-import { LogFolder } from '../test/replay/log-folder.ts'
+import { LogDirectoryBuilder } from '../test/replay/log-directory-builder.ts'
 
 const OUTPUT_DIR = '/out'
 
@@ -75,7 +75,7 @@ const exactJson: FuzzTarget = {
 }
 
 interface SampleFolder {
-  readonly folder: LogFolder
+  readonly folder: LogDirectoryBuilder
   readonly files: readonly (readonly [path: string, content: Buffer])[]
 }
 
@@ -83,7 +83,7 @@ let sample: SampleFolder | null = null
 
 async function sampleFolder(): Promise<SampleFolder> {
   if (sample !== null) return sample
-  const folder = await LogFolder.create({ indexIntervalBytes: 100 })
+  const folder = await LogDirectoryBuilder.create({ indexIntervalBytes: 100 })
   for (const codec of ['none', 'zstd', 'lz4', 'gzip'] as const) {
     folder.appendNumbers(10, codec)
     folder.roll()

@@ -62,7 +62,7 @@ export class GroupPartition {
   }
 
   /** Aborted when the partition is lost. Further work on it cannot be committed. */
-  get lost(): AbortSignal {
+  get lossSignal(): AbortSignal {
     return this.#lost.signal
   }
 
@@ -80,7 +80,7 @@ export class GroupPartition {
     while ((this.tracker?.processing.size ?? 0) > 0) await this.#processingEnded.wait()
   }
 
-  markLeaving(): void {
+  signalRevocation(): void {
     this.#leaving.abort()
   }
 

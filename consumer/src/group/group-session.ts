@@ -55,7 +55,7 @@ export class GroupSession<K, V> {
       (effect) => this.#onEffect(effect),
       () => this.stalledHandlers.stalls(),
     )
-    this.handover = new PartitionHandover(context, this.member, this.ended, (partition) =>
+    this.handover = new PartitionHandover(context, this.member, this.endSignal, (partition) =>
       this.#onProcessingEnded(partition),
     )
   }
@@ -65,7 +65,7 @@ export class GroupSession<K, V> {
   }
 
   /** Aborted when the member has left, or has failed. */
-  get ended(): AbortSignal {
+  get endSignal(): AbortSignal {
     return this.#abortController.signal
   }
 
@@ -76,8 +76,8 @@ export class GroupSession<K, V> {
 
   /** Starts joining the group. Errors: CANCELLED; network errors that last for `timeoutMs`. */
   async begin(timeoutMs: number): Promise<void> {
-    await this.handover.startOffsets.begin(timeoutMs, this.ended)
-    if (this.ended.aborted) return
+    await this.handover.startOffsets.begin(timeoutMs, this.endSignal)
+    if (this.endSignal.aborted) return
     const { autoCommit, autoCommitIntervalMs } = this.#context.options
     this.stalledHandlers.start()
     if (autoCommit) this.commits.start(autoCommitIntervalMs)
@@ -94,7 +94,7 @@ export class GroupSession<K, V> {
     if (!tracker) return null
     const entry = trackDelivery(tracker, state, item, sinceMs)
     if (tracker.unfinishedCount >= UNFINISHED_RECORDS_MAX && !state.redeliversOnly)
-      this.#context.core.setOnlyReturned(state, true)
+      this.#context.subscriptionState.setOnlyReturned(state, true)
     return entry
   }
 
@@ -102,7 +102,7 @@ export class GroupSession<K, V> {
     const partition = this.handover.partitionOf(state)
     if (partition === null) return
     const start = { offset, leaderEpoch: -1 }
-    if (partition.tracker === null) partition.begin(this.#context.core, state, start)
+    if (partition.tracker === null) partition.begin(this.#context.subscriptionState, state, start)
     else partition.tracker.rewind(start)
   }
 
@@ -111,12 +111,12 @@ export class GroupSession<K, V> {
    * @param timeoutMs undefined = the default; a later call may shorten it.
    */
   async close(timeoutMs: number | undefined): Promise<void> {
-    if (!this.ended.aborted) this.member.close(timeoutMs)
+    if (!this.endSignal.aborted) this.member.close(timeoutMs)
     await this.left.done
   }
 
   stop(): void {
-    if (this.ended.aborted) return
+    if (this.endSignal.aborted) return
     this.#abortController.abort()
     this.handover.stop()
     this.stalledHandlers.stop()
@@ -143,7 +143,7 @@ export class GroupSession<K, V> {
   #onProcessingEnded({ state, tracker }: GroupPartition): void {
     if (state === null || tracker === null) return
     if (state.redeliversOnly && tracker.unfinishedCount <= UNFINISHED_RECORDS_MAX / 2) {
-      this.#context.core.setOnlyReturned(state, false)
+      this.#context.subscriptionState.setOnlyReturned(state, false)
     }
     if (tracker.processing.size > 0 || !this.#stalledTrackers.delete(tracker) || this.#stalledTrackers.size > 0) return
     this.member.dispatch((membership, nowMs) => membership.rejoin(nowMs))
@@ -162,16 +162,16 @@ export class GroupSession<K, V> {
 
   /** Detects partitions whose records the application does not read, and rejoins the group once it reads again. */
   #checkReading(): void {
-    const { core, hasReadyRecords, hasReader } = this.#context
+    const { subscriptionState, hasReadyRecords, hasReader } = this.#context
     if (this.#awaitsReader) {
       // Rejoin only after all partitions are released. Otherwise the member would keep them, and `partitions()` would
       // yield no new stream for them.
-      if (core.partitions.length > 0 || !hasReader()) return
+      if (subscriptionState.partitions.length > 0 || !hasReader()) return
       this.#awaitsReader = false
       this.member.dispatch((membership, nowMs) => membership.rejoin(nowMs))
       return
     }
-    const ready = this.isProcessing ? [] : core.partitions.filter(hasReadyRecords)
+    const ready = this.isProcessing ? [] : subscriptionState.partitions.filter(hasReadyRecords)
     const unattended = this.#unattended.check(ready, this.stalledHandlers.nowMs)
     if (unattended.length > 0) this.#onUnattended(unattended)
   }
@@ -199,9 +199,11 @@ export class GroupSession<K, V> {
     const { autoCommit, maxProcessingTimeMs } = this.#context.options
     const affected = [...new Set(stalled.map(([partition]) => partition))]
     if (autoCommit) await this.commits.commitProcessed(affected, INTERVAL_COMMIT_TIMEOUT_MS)
-    const hanging = stalled.filter(([{ tracker, lost }, entry]) => tracker?.processing.has(entry) && !lost.aborted)
+    const hanging = stalled.filter(
+      ([{ tracker, lossSignal }, entry]) => tracker?.processing.has(entry) && !lossSignal.aborted,
+    )
     const [first] = hanging
-    if (first === undefined || this.ended.aborted) return
+    if (first === undefined || this.endSignal.aborted) return
     const partitions = [...new Set(hanging.map(([partition]) => partition))]
     for (const { tracker } of partitions) if (tracker !== null) this.#stalledTrackers.add(tracker)
     const [{ name }, { offset }] = first

@@ -13,7 +13,7 @@ import { type CloseOptions, closeTimeoutOf, onAbort, startDeadline, throwIfAbort
 import type { TransactionOffsets } from '@stratalog/producer'
 import { StratalogError, type TopicPartition } from '@stratalog/proto'
 import { BaseSubscription, type SubscriptionSetup } from '../base-subscription.ts'
-import { callWithin, hookWithin } from '../call-scope.ts'
+import { callWithin, scopedHook } from '../call-scope.ts'
 import type { ConsumerRecord } from '../consumer-record.ts'
 import { PartitionStream } from '../iterators.ts'
 import type { PartitionState } from '../partition-state.ts'
@@ -62,15 +62,15 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
     this.#closeTimeoutMs = subscribe.closeTimeoutMs ?? options.closeTimeoutMs ?? client.options.closeTimeoutMs
     const { onAssigned, onRevoked, onLost } = subscribe.hooks
     const hooks = {
-      onAssigned: hookWithin(this, onAssigned),
-      onRevoked: hookWithin(this, onRevoked),
-      onLost: hookWithin(this, onLost),
+      onAssigned: scopedHook(this, onAssigned),
+      onRevoked: scopedHook(this, onRevoked),
+      onLost: scopedHook(this, onLost),
     }
     const session = new GroupSession<K, V>({
       client,
       options: { ...subscribe, hooks },
       onOutOfRange: options.onOutOfRange,
-      core: this.core,
+      subscriptionState: this.core,
       fetcher: this.fetcher,
       emit: (name, ...event) => {
         if (name === 'assigned') this.#topicCheck.onAssigned()

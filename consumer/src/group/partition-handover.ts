@@ -31,7 +31,7 @@ export interface GroupContext {
   readonly client: Client
   readonly options: ResolvedSubscribeOptions
   readonly onOutOfRange: OutOfRangePolicy
-  readonly core: SubscriptionState
+  readonly subscriptionState: SubscriptionState
   readonly fetcher: Fetcher
   readonly emit: EmitEvent<GroupSubscriptionEvents>
   readonly control: PositionControl
@@ -97,7 +97,7 @@ export class PartitionHandover {
   }
 
   /** Calls `listener` with each partition that is being revoked or is lost. Returns a function that unsubscribes. */
-  onLeaving(listener: (partition: GroupPartition) => void): () => void {
+  onRevocation(listener: (partition: GroupPartition) => void): () => void {
     this.#leavingListeners.add(listener)
     return () => this.#leavingListeners.delete(listener)
   }
@@ -110,7 +110,7 @@ export class PartitionHandover {
   /** Delivers nothing until `resume`, because the group may have removed this member. */
   suspend(): void {
     this.#suspension = new Latch()
-    for (const { state } of this.#partitions.values()) if (state !== null) this.#context.core.halt(state)
+    for (const { state } of this.#partitions.values()) if (state !== null) this.#context.subscriptionState.halt(state)
   }
 
   resume(): void {
@@ -171,7 +171,7 @@ export class PartitionHandover {
     const partitions = this.#ownedAmong(topicPartitions)
     for (const partition of partitions) {
       partition.markLost()
-      this.#markLeaving(partition)
+      this.#signalRevocation(partition)
       this.#remove(partition)
     }
     const { group, memberId } = this.#member
@@ -193,19 +193,19 @@ export class PartitionHandover {
 
   #resumeDelivery({ state, isReady, revocationSignal }: GroupPartition): void {
     if (state === null || !isReady || revocationSignal.aborted || this.#suspension !== null) return
-    this.#context.core.endHalt(state)
+    this.#context.subscriptionState.endHalt(state)
   }
 
   /** Starts fetching. Records are delivered once `onAssigned` has returned. */
   #start(located: readonly LocatedPartition[]): void {
-    const { core, fetcher, emit } = this.#context
+    const { subscriptionState, fetcher, emit } = this.#context
     const started: GroupPartition[] = []
     for (const { partition, start, committed, planned, error } of located) {
       if (partition.revocationSignal.aborted || this.#memberLeftSignal.aborted) continue
       const { offset, leaderEpoch } = start
       const isSymbolic = planned?.isResolvedStart
       const bounds = planned?.bounds ?? { logStartOffset: 0, highWatermark: offset, visibleEnd: offset }
-      const state = core.add({
+      const state = subscriptionState.add({
         ...partition.topicPartition,
         offset,
         endOffset: null,
@@ -213,15 +213,15 @@ export class PartitionHandover {
         lastEpoch: leaderEpoch,
         isResolvedStart: isSymbolic,
       })
-      core.halt(state)
+      subscriptionState.halt(state)
       this.#byState.set(state, partition)
       partition.committed = committed
       if (error === null) {
-        partition.begin(core, state, start)
+        partition.begin(subscriptionState, state, start)
       } else {
         // There is nothing to commit until a seek.
         partition.state = state
-        core.fail(state, error)
+        subscriptionState.fail(state, error)
       }
       if (planned !== null && planned.reset !== null) {
         emit('reset', { ...partition.name, from: planned.reset.from, to: offset, error: planned.reset.error })
@@ -261,7 +261,7 @@ export class PartitionHandover {
   }
 
   async #drainRevoked(partition: GroupPartition): Promise<void> {
-    this.#markLeaving(partition)
+    this.#signalRevocation(partition)
     if (partition.state !== null) {
       await partition.started.done
       await partition.whenIdle()
@@ -279,19 +279,19 @@ export class PartitionHandover {
     })
   }
 
-  #markLeaving(partition: GroupPartition): void {
-    if (partition.state !== null) this.#context.core.halt(partition.state)
-    partition.markLeaving()
+  #signalRevocation(partition: GroupPartition): void {
+    if (partition.state !== null) this.#context.subscriptionState.halt(partition.state)
+    partition.signalRevocation()
     for (const listener of this.#leavingListeners) listener(partition)
   }
 
   #remove(partition: GroupPartition): void {
-    const { core, fetcher, onRemoved } = this.#context
+    const { subscriptionState, fetcher, onRemoved } = this.#context
     this.#partitions.delete(partition.key)
     const { state } = partition
     if (state === null) return
     this.#byState.delete(state)
-    core.remove(state)
+    subscriptionState.remove(state)
     fetcher.removePartition(state)
     onRemoved(state)
   }

@@ -15,7 +15,7 @@ import { StratalogError } from '@stratalog/proto'
 import type { OutOfRangePolicy } from '../options.ts'
 import type { ResolvedPosition } from '../positions.ts'
 import { retrying } from '../retrying.ts'
-import { type PlannedPartition, planEach } from '../start-plan.ts'
+import { type PlannedPartition, planStartSettled } from '../start-plan.ts'
 import { isUnknownTopic, retryKind } from './group-commits.ts'
 import type { GroupPartition } from './group-partition.ts'
 import { byTopic, type MemberDriver } from './member-driver.ts'
@@ -234,7 +234,7 @@ export class StartOffsets {
       return { ...name, start, latestOffset, end: null }
     })
     try {
-      return await planEach(this.#member.client.admin, requests, this.#policy, signal)
+      return await planStartSettled(this.#member.client.admin, requests, this.#policy, signal)
     } catch (error) {
       if (!isStratalogError(error)) throw error
       return partitions.map(() => error)

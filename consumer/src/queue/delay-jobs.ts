@@ -8,7 +8,7 @@ import { retrying } from '../retrying.ts'
 import { bytesOf, headerMessages } from './job-messages.ts'
 import type { JobRecord } from './job-tracing.ts'
 import type { JobTiming } from './put-options.ts'
-import { isUnsent } from './put-with-backpressure.ts'
+import { isUnsentError } from './put-with-backpressure.ts'
 import type { QueueCalls } from './queue-calls.ts'
 
 type DelayedJob = stratalog.v1.DelayedJob.$Properties
@@ -74,7 +74,7 @@ async function send(
   // With `unlessPut`, the broker drops a job if one with the same id was enqueued recently.
   const isIdempotent = isDeduplicated || timing.unlessPut || (isSchedule && timing.id !== '')
   const mayRetry = (error: StratalogError): boolean =>
-    isIdempotent ? error.retriable : isUnsent(error) || NO_COORDINATOR_ERRORS.has(error.code)
+    isIdempotent ? error.retriable : isUnsentError(error) || NO_COORDINATOR_ERRORS.has(error.code)
   const retryTimeoutMs = Math.min(client.options.requestTimeoutMs, RETRY_TIMEOUT_MS_MAX)
   const untilMs = performance.now() + PENDING_MS_MAX
   for (;;) {

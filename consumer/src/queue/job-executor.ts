@@ -1,7 +1,7 @@
 /** Calls the handler of `queue.run` for one job, and reports the outcome to the broker: done, retry or fail. */
 import type { Client } from '@stratalog/client'
 import { messageOf, StratalogError, withResolvers } from '@stratalog/proto'
-import { callWithin, hookWithin } from '../call-scope.ts'
+import { callWithin, scopedHook } from '../call-scope.ts'
 import { abortJob, type Job } from './job.ts'
 import type { JobMessage } from './job-messages.ts'
 import type { JobOutputs } from './job-series.ts'
@@ -126,7 +126,7 @@ export class JobExecutor<T> {
     const { onError } = this.#options
     if (typeof onError !== 'function') return onError
     let decision: unknown
-    await hookWithin(this.#context.scope, async () => {
+    await scopedHook(this.#context.scope, async () => {
       decision = await onError(error, job)
     })?.()
     // Only a string or an object counts as a decision, because a hook that only logs may return an incidental value.

@@ -10,7 +10,7 @@ import { JOB_HEADERS, jobPlacement } from '@stratalog/proto'
 import { delayJobs } from './delay-jobs.ts'
 import { idOf, serializeValue } from './job-messages.ts'
 import { type JobRecord, tracePut } from './job-tracing.ts'
-import { KeyOrder, whenStarted } from './key-order.ts'
+import { KeyOrder, waitForTurn } from './key-order.ts'
 import { PRIORITIES, type PutOptions, type ResolvedPutOptions, resolvePutOptions } from './put-options.ts'
 import { putWithBackpressure } from './put-with-backpressure.ts'
 import { isQueueMissing, type QueueCalls } from './queue-calls.ts'
@@ -44,7 +44,7 @@ export class JobWriter<T> {
     const { key, signal } = options
     const turn = key === null ? null : this.#order.registerPut(String(key), routeOf(options))
     try {
-      if (turn?.start) await whenStarted(turn.start, signal)
+      if (turn?.start) await waitForTurn(turn.start, signal)
       for (let attempt = 0; ; attempt++) {
         await this.#setup.ensure(this.#setupRequest(options, attempt > 0))
         this.#checkSupport(options)
@@ -72,7 +72,7 @@ export class JobWriter<T> {
     const deadlineMs = performance.now() + timeoutMs
     const earlierPuts = put.key === null ? null : this.#order.whenPutsEnded(String(put.key))
     this.#calls.checkOpen()
-    if (earlierPuts !== null) await whenStarted(earlierPuts, put.signal)
+    if (earlierPuts !== null) await waitForTurn(earlierPuts, put.signal)
     return await tracePut([record], async ([traced]) => {
       for (let attempt = 0; ; attempt++) {
         const retryTimeoutMs = deadlineMs - performance.now()

@@ -64,7 +64,7 @@ export class KeyOrder {
  * Waits for `start`. Unlike `withAbort`, it takes the same number of microtasks with and without a signal, so the puts
  * of a stage resume in order.
  */
-export function whenStarted(start: Promise<void>, signal: AbortSignal | undefined): Promise<void> {
+export function waitForTurn(start: Promise<void>, signal: AbortSignal | undefined): Promise<void> {
   return new Promise((resolve, reject) => {
     const stopListening = onAbort(signal, reject)
     void start.then(() => {

@@ -21,11 +21,12 @@ export async function putWithBackpressure(
     if (ack!.error !== null) throw ack!.error
     return ack!
   }
-  const putWhenReachable = (): Promise<PlainAck> => retrying(client.options.requestTimeoutMs, signal, put, isUnsent)
+  const putWhenReachable = (): Promise<PlainAck> =>
+    retrying(client.options.requestTimeoutMs, signal, put, isUnsentError)
   return await retrying(timeoutMs, signal, putWhenReachable, ({ code }) => code === 'QUEUE_FULL')
 }
 
 /** Whether the error proves that no broker has stored the job. */
-export function isUnsent({ code }: StratalogError): boolean {
+export function isUnsentError({ code }: StratalogError): boolean {
   return code === 'BROKER_NOT_AVAILABLE' || code === 'LEADER_NOT_AVAILABLE' || code === 'OVERLOADED'
 }

@@ -9,7 +9,7 @@ import type { Job } from './job.ts'
 import { bytesOf, headerMessages, headerText } from './job-messages.ts'
 import type { JobRecord } from './job-tracing.ts'
 import { type PutOptions, type ResolvedPutOptions, resolvePutOptions } from './put-options.ts'
-import { isUnsent } from './put-with-backpressure.ts'
+import { isUnsentError } from './put-with-backpressure.ts'
 
 export interface RequestOptions
   extends Pick<PutOptions, 'key' | 'headers' | 'ttlMs' | 'attempts' | 'backoff' | 'signal'> {
@@ -72,7 +72,7 @@ export async function requestJob(client: Client, record: JobRecord, limits: Requ
       { signal, timeoutMs: timeoutMs + TIMEOUT_GRACE_MS },
     )
   }
-  const { value } = await retrying(deadlineMs - performance.now(), signal, send, isUnsent)
+  const { value } = await retrying(deadlineMs - performance.now(), signal, send, isUnsentError)
   return value ? RESPONSE_SERDE.deserialize(Buffer.from(value), queue) : undefined
 }
 

@@ -55,7 +55,11 @@ export function boundText(bound: ReplayBound): string {
 }
 
 /** Throws INVALID_REQUEST if `from` is after `to`, in the cases where that is evident without reading the log. */
-export function checkOrder(from: CheckedBound, to: CheckedBound, topicPartitions: readonly TopicPartition[]): void {
+export function checkBoundOrder(
+  from: CheckedBound,
+  to: CheckedBound,
+  topicPartitions: readonly TopicPartition[],
+): void {
   if (from.kind === 'timestamp' && to.kind === 'timestamp' && from.timestampMs > to.timestampMs) {
     throw invalidField('from', `from (${iso(from.timestampMs)}) is after to (${iso(to.timestampMs)})`)
   }

@@ -17,7 +17,7 @@ import {
   splitId,
 } from './manifest.ts'
 import { manifestId } from './manifest-id.ts'
-import { boundText, checkBound, checkedOffsetInLog, checkOrder, resolveBound } from './plan-bounds.ts'
+import { boundText, checkBound, checkBoundOrder, checkedOffsetInLog, resolveBound } from './plan-bounds.ts'
 import { PLAN_OPTIONS, type PlanReplayOptions } from './plan-options.ts'
 import type { RangeOfPartition, ReplaySource, SourceBounds, SourceTopic } from './source.ts'
 import { divideIntoSplits, type SplitRange } from './split-cuts.ts'
@@ -51,7 +51,7 @@ export async function planReplay(source: ReplaySource, options: PlanReplayOption
       partition,
     })),
   )
-  checkOrder(checkedFrom, checkedTo, topicPartitions)
+  checkBoundOrder(checkedFrom, checkedTo, topicPartitions)
   const bounds = await source.bounds(topicPartitions, callOptions)
   const starts = await resolveBound(source, checkedFrom, topicPartitions, bounds, callOptions)
   const ends = await resolveBound(source, checkedTo, topicPartitions, bounds, callOptions)

@@ -11,9 +11,9 @@ import type { VirtualTime } from './virtual-time.ts'
 /** The probability of each fault, per batch or message. */
 export interface FaultRates {
   /** The broker rejects the batch with a retriable error before writing it. */
-  readonly refuse: number
+  readonly reject: number
   /** The broker writes the batch and responds with an error that leaves the outcome unknown. */
-  readonly doubt: number
+  readonly unknownOutcome: number
   /** The connection breaks before the message is read. */
   readonly dropBefore: number
   /** The connection breaks after the message was written, before the response. */
@@ -317,7 +317,7 @@ export class ModelCluster {
     if (ack instanceof StratalogError) return { correlationId, error: toErrorDetail(ack) }
     if (partition.openRecords.size > openCount)
       this.onTransactionalBatch(partition, [...partition.openRecords.values()].at(-1)!)
-    if (this.#shouldInject(this.#rates.doubt)) {
+    if (this.#shouldInject(this.#rates.unknownOutcome)) {
       const code = this.#random() < 0.5 ? 'REQUEST_TIMED_OUT' : 'NOT_LEADER_OR_FOLLOWER'
       return { correlationId, error: toErrorDetail(new StratalogError(code)) }
     }
@@ -328,7 +328,7 @@ export class ModelCluster {
     if (this.#shouldInject(this.#rates.move) && !this.#isDown(1 - partition.leader))
       partition.moveTo(1 - partition.leader)
     if (partition.leader !== brokerId) return this.#notLeader(partition)
-    if (this.#shouldInject(this.#rates.refuse)) return new StratalogError('OVERLOADED')
+    if (this.#shouldInject(this.#rates.reject)) return new StratalogError('OVERLOADED')
     if (this.#shouldInject(this.#rates.fatal)) return new StratalogError('INVALID_RECORD')
     return null
   }

@@ -130,8 +130,8 @@ const scenarios: fc.Arbitrary<Scenario> = fc.record({
   deliveryTimeoutMs: fc.constantFrom(60_000, 60_000, 400),
   recordsPerBatchMax: fc.constantFrom(1_000, 1_000, 4, 1),
   rates: fc.record({
-    refuse: rate(0.2),
-    doubt: rate(0.2),
+    reject: rate(0.2),
+    unknownOutcome: rate(0.2),
     dropBefore: rate(0.1),
     dropAfter: rate(0.1),
     move: rate(0.1),
@@ -188,8 +188,8 @@ export const withoutIdempotence: Property = async (numRuns) => {
 }
 
 const NO_FAULTS: FaultRates = {
-  refuse: 0,
-  doubt: 0,
+  reject: 0,
+  unknownOutcome: 0,
   dropBefore: 0,
   dropAfter: 0,
   move: 0,

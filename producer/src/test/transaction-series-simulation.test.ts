@@ -295,8 +295,8 @@ const scenarios: fc.Arbitrary<Scenario> = fc.record({
   impatience: fc.constantFrom(0, 0, 0.1),
   failures: fc.constantFrom(0, 0.3),
   rates: fc.record({
-    refuse: rate(0.2),
-    doubt: fc.constantFrom(0, 0.1, 0.2),
+    reject: rate(0.2),
+    unknownOutcome: fc.constantFrom(0, 0.1, 0.2),
     dropBefore: rate(0.1),
     dropAfter: rate(0.1),
     move: rate(0.1),

@@ -15,8 +15,8 @@ import { seededRandom, VirtualTime } from './virtual-time.ts'
 
 /** Sets the probability of every broker fault to 0. {@link FaultRates} describes the faults. */
 export const NO_FAULTS: FaultRates = {
-  refuse: 0,
-  doubt: 0,
+  reject: 0,
+  unknownOutcome: 0,
   dropBefore: 0,
   dropAfter: 0,
   move: 0,

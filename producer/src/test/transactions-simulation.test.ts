@@ -119,8 +119,8 @@ const scenarios: fc.Arbitrary<Scenario> = fc.record({
   loss: fc.constantFrom(0, 0.1, 0.3, 0.95),
   impatience: fc.constantFrom(0, 0, 0.1),
   rates: fc.record({
-    refuse: rate(0.2),
-    doubt: fc.constantFrom(0, 0.1, 0.2, 0.95),
+    reject: rate(0.2),
+    unknownOutcome: fc.constantFrom(0, 0.1, 0.2, 0.95),
     dropBefore: rate(0.1),
     dropAfter: rate(0.1),
     move: rate(0.1),

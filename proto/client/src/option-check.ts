@@ -40,7 +40,7 @@ export function checkedChoice<T extends string>(
 }
 
 /** Validates a string argument, where JavaScript callers may wrongly pass an options object. Errors: INVALID_CONFIG. */
-export function checkedText(name: string, value: string): string {
+export function checkedString(name: string, value: string): string {
   if (typeof value !== 'string') throw invalidOption(name, value, 'a string')
   return value
 }

@@ -15,7 +15,7 @@ export function loadNative<Module>(packageName: string): Module | null {
 }
 
 /** Memoizes `create`, which runs on first use. This defers loading a compression package, which uses 2 MB of memory. */
-export function onFirstCall<Value>(create: () => Value): () => Value {
+export function memoize<Value>(create: () => Value): () => Value {
   let cached: { readonly value: Value } | null = null
   return () => {
     cached ??= { value: create() }

@@ -15,14 +15,14 @@ func franzClient(brokers []string, rest ...kgo.Opt) (*kgo.Client, error) {
 	// It retries indefinitely, and only its log shows why.
 	logger := kgo.BasicLogger(os.Stderr, kgo.LogLevelWarn, nil)
 	options := append(rest, kgo.SeedBrokers(brokers...), kgo.ClientID("franz-go"), kgo.WithLogger(logger))
-	if own != nil {
+	if credentials != nil {
 		mechanism := map[string]sasl.Mechanism{
-			"SCRAM-SHA-512": scram.Auth{User: own.user, Pass: own.password}.AsSha512Mechanism(),
-			"SCRAM-SHA-256": scram.Auth{User: own.user, Pass: own.password}.AsSha256Mechanism(),
-			"PLAIN":         plain.Auth{User: own.user, Pass: own.password}.AsMechanism(),
-			"OAUTHBEARER":   oauth.Auth{Token: own.password}.AsMechanism(),
-		}[own.mechanism]
-		options = append(options, kgo.DialTLSConfig(own.tls), kgo.SASL(mechanism))
+			"SCRAM-SHA-512": scram.Auth{User: credentials.user, Pass: credentials.password}.AsSha512Mechanism(),
+			"SCRAM-SHA-256": scram.Auth{User: credentials.user, Pass: credentials.password}.AsSha256Mechanism(),
+			"PLAIN":         plain.Auth{User: credentials.user, Pass: credentials.password}.AsMechanism(),
+			"OAUTHBEARER":   oauth.Auth{Token: credentials.password}.AsMechanism(),
+		}[credentials.mechanism]
+		options = append(options, kgo.DialTLSConfig(credentials.tls), kgo.SASL(mechanism))
 	}
 	return kgo.NewClient(options...)
 }

@@ -13,15 +13,15 @@ import (
 
 // kafkaGoMechanism needs credentials; kafka-go has no OAUTHBEARER.
 func kafkaGoMechanism() (sasl.Mechanism, error) {
-	switch own.mechanism {
+	switch credentials.mechanism {
 	case "SCRAM-SHA-512":
-		return scram.Mechanism(scram.SHA512, own.user, own.password)
+		return scram.Mechanism(scram.SHA512, credentials.user, credentials.password)
 	case "SCRAM-SHA-256":
-		return scram.Mechanism(scram.SHA256, own.user, own.password)
+		return scram.Mechanism(scram.SHA256, credentials.user, credentials.password)
 	case "PLAIN":
-		return plain.Mechanism{Username: own.user, Password: own.password}, nil
+		return plain.Mechanism{Username: credentials.user, Password: credentials.password}, nil
 	}
-	return nil, fmt.Errorf("kafka-go has no %s", own.mechanism)
+	return nil, fmt.Errorf("kafka-go has no %s", credentials.mechanism)
 }
 
 func writeKafkaGo(ctx context.Context, brokers []string, topic string, records []record) error {
@@ -29,12 +29,12 @@ func writeKafkaGo(ctx context.Context, brokers []string, topic string, records [
 		Addr: kafka.TCP(brokers...), Topic: topic, RequiredAcks: kafka.RequireAll, Compression: kafka.Gzip,
 		BatchTimeout: time.Millisecond,
 	}
-	if own != nil {
+	if credentials != nil {
 		mechanism, err := kafkaGoMechanism()
 		if err != nil {
 			return err
 		}
-		writer.Transport = &kafka.Transport{TLS: own.tls, SASL: mechanism}
+		writer.Transport = &kafka.Transport{TLS: credentials.tls, SASL: mechanism}
 	}
 	for _, each := range records {
 		if err := writer.WriteMessages(ctx, kafka.Message{Key: []byte(each.key), Value: []byte(each.value)}); err != nil {
@@ -46,12 +46,12 @@ func writeKafkaGo(ctx context.Context, brokers []string, topic string, records [
 
 func readKafkaGo(ctx context.Context, brokers []string, topic, group string, print func(int64, []byte) bool) error {
 	config := kafka.ReaderConfig{Brokers: brokers, Topic: topic, GroupID: group, StartOffset: kafka.FirstOffset}
-	if own != nil {
+	if credentials != nil {
 		mechanism, err := kafkaGoMechanism()
 		if err != nil {
 			return err
 		}
-		config.Dialer = &kafka.Dialer{Timeout: 10 * time.Second, DualStack: true, TLS: own.tls, SASLMechanism: mechanism}
+		config.Dialer = &kafka.Dialer{Timeout: 10 * time.Second, DualStack: true, TLS: credentials.tls, SASLMechanism: mechanism}
 	}
 	reader := kafka.NewReader(config)
 	for {

@@ -13,8 +13,8 @@ type login struct {
 	mechanism, user, password string
 }
 
-// own is nil for an unsecured cluster.
-var own *login
+// credentials is nil for an unsecured cluster.
+var credentials *login
 
 func readLogin() (*login, error) {
 	mechanism := os.Getenv("KAFKA_MECHANISM")

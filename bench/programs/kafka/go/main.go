@@ -31,7 +31,7 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	if own, err = readLogin(); err != nil {
+	if credentials, err = readLogin(); err != nil {
 		log.Fatal(err)
 	}
 	ctx := context.Background()

@@ -22,8 +22,8 @@ func (client *scramClient) Begin(user, password, authzID string) error {
 	return err
 }
 
-func (own *login) Token() (*sarama.AccessToken, error) {
-	return &sarama.AccessToken{Token: own.password}, nil
+func (credentials *login) Token() (*sarama.AccessToken, error) {
+	return &sarama.AccessToken{Token: credentials.password}, nil
 }
 
 func saramaConfig() *sarama.Config {
@@ -34,12 +34,12 @@ func saramaConfig() *sarama.Config {
 	config.Producer.Compression = sarama.CompressionGZIP
 	config.Consumer.Offsets.Initial = sarama.OffsetOldest
 	config.Consumer.Offsets.AutoCommit.Enable = false
-	if own != nil {
-		config.Net.TLS.Enable, config.Net.TLS.Config = true, own.tls
-		config.Net.SASL.Enable, config.Net.SASL.Mechanism = true, sarama.SASLMechanism(own.mechanism)
-		config.Net.SASL.User, config.Net.SASL.Password, config.Net.SASL.TokenProvider = own.user, own.password, own
+	if credentials != nil {
+		config.Net.TLS.Enable, config.Net.TLS.Config = true, credentials.tls
+		config.Net.SASL.Enable, config.Net.SASL.Mechanism = true, sarama.SASLMechanism(credentials.mechanism)
+		config.Net.SASL.User, config.Net.SASL.Password, config.Net.SASL.TokenProvider = credentials.user, credentials.password, credentials
 		config.Net.SASL.SCRAMClientGeneratorFunc = func() sarama.SCRAMClient {
-			if own.mechanism == sarama.SASLTypeSCRAMSHA256 {
+			if credentials.mechanism == sarama.SASLTypeSCRAMSHA256 {
 				return &scramClient{hash: scram.SHA256}
 			}
 			return &scramClient{hash: scram.SHA512}

@@ -2,7 +2,7 @@
 import { Command } from 'commander'
 import { renderTable } from '../../terminal/text-table.ts'
 import { FIGURES } from '../results/figures.ts'
-import { numberCell } from '../results/statistics.ts'
+import { formatNumber } from '../results/statistics.ts'
 import { readRun } from '../results/stored-runs.ts'
 import { type Change, compareSamples, NOISE_BAND_MIN, ROUNDS_MIN } from './compare.ts'
 
@@ -44,8 +44,8 @@ function renderChanges(changes: readonly Change[], baseline?: string): string {
     const digits = baseline === undefined ? FIGURES[figure].digits : RATIO_DIGITS
     return [
       ...[caseName, `${contender} ${durabilityClass}`, FIGURES[figure].title],
-      ...[numberCell(change.before, digits), numberCell(change.after, digits), formatSignedPercent(change.change)],
-      ...[change.band === null ? '' : `± ${numberCell(change.band * PERCENT, 1)} %`, change.verdict],
+      ...[formatNumber(change.before, digits), formatNumber(change.after, digits), formatSignedPercent(change.change)],
+      ...[change.band === null ? '' : `± ${formatNumber(change.band * PERCENT, 1)} %`, change.verdict],
     ]
   })
   const noiseNote = `Noise: the mean of both runs' ranges from the lowest to the highest round, at least ${NOISE_BAND_MIN * PERCENT} %.`
@@ -53,5 +53,5 @@ function renderChanges(changes: readonly Change[], baseline?: string): string {
 }
 
 function formatSignedPercent(change: number): string {
-  return `${change < 0 ? '-' : '+'}${numberCell(Math.abs(change) * PERCENT, 1)} %`
+  return `${change < 0 ? '-' : '+'}${formatNumber(Math.abs(change) * PERCENT, 1)} %`
 }

@@ -5,7 +5,7 @@
  * of the two runs' ranges, but at least {@link NOISE_BAND_MIN}. If a change exceeds the band, the ranges of the two
  * runs barely overlap, if at all.
  */
-import { keysOf } from '../results/figure-tables.ts'
+import { distinctSampleKeys } from '../results/figure-tables.ts'
 import { FIGURES, type FigureName } from '../results/figures.ts'
 import { ratiosOf, type Sample, type SampleKey, valuesOf } from '../results/samples.ts'
 import { spreadOf } from '../results/statistics.ts'
@@ -36,7 +36,7 @@ export function compareSamples(before: readonly Sample[], after: readonly Sample
     baseline === undefined
       ? valuesOf(samples, key, figure)
       : ratiosOf(samples, figure, { of: key, over: { ...key, contender: baseline } })
-  return keysOf(before)
+  return distinctSampleKeys(before)
     .filter(({ contender }) => contender !== baseline)
     .flatMap((key) =>
       (Object.keys(FIGURES) as FigureName[]).flatMap((figure) => {

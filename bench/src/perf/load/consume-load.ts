@@ -1,7 +1,7 @@
 /** Workloads that read a topic from its beginning, to measure throughput or latency, or to audit it after crashes. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Client, ClientTarget, Reader, ValueHandler } from '../clients/client.ts'
-import { ArrivalCount, type Audit } from './arrival-count.ts'
+import { ArrivalCounter, type Audit } from './arrival-counter.ts'
 import type { LoadJob } from './job.ts'
 import { LatencyHistogram, type LatencySummary } from './latency-histogram.ts'
 import type { Meter } from './meter.ts'
@@ -57,7 +57,7 @@ export async function timedConsumeLoad(
  * one record per partition. Reading ends when all those final records have arrived, or after a minute without a record.
  */
 export async function auditLoad(job: LoadJob, client: Client, target: ClientTarget): Promise<Audit> {
-  const arrivals = new ArrivalCount(job.recordCount)
+  const arrivals = new ArrivalCounter(job.recordCount)
   const firstFinalSequence = job.recordCount - job.partitionCount
   const completePartitions = new Set<number>()
   await using reader = await client.openReader(target)

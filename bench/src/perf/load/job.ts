@@ -6,7 +6,7 @@
 import type { Batching } from '../clients/client.ts'
 import type { ClientName } from '../clients/load-client.ts'
 import type { QueueName } from '../work-queues/known-queues.ts'
-import type { Audit } from './arrival-count.ts'
+import type { Audit } from './arrival-counter.ts'
 import type { LatencySummary } from './latency-histogram.ts'
 import type { Placement } from './numbering.ts'
 import type { Outage } from './outage-watch.ts'

@@ -33,7 +33,7 @@ export function partitionOf(sequence: number, { partitionCount, keyCount = 0, pl
   return placement !== 'by-client' || sequence < partitionCount ? sequence % partitionCount : null
 }
 
-export function keysOf({ keyCount = 0 }: Numbering): readonly Buffer[] {
+export function generateKeys({ keyCount = 0 }: Numbering): readonly Buffer[] {
   return Array.from({ length: keyCount }, (_, key) => Buffer.from(`key-${key}`))
 }
 

@@ -7,7 +7,7 @@ import type { Client, ClientTarget, Writer } from '../clients/client.ts'
 import type { LoadJob } from './job.ts'
 import { LatencyHistogram, type LatencySummary } from './latency-histogram.ts'
 import type { Meter } from './meter.ts'
-import { keyOf, keysOf, partitionOf } from './numbering.ts'
+import { generateKeys, keyOf, partitionOf } from './numbering.ts'
 import { nowNs, pace } from './pacer.ts'
 import { makePayloadPool, type PayloadPool, stampDueTime } from './payload.ts'
 import { Schedule } from './schedule.ts'
@@ -59,7 +59,7 @@ class PacedSender {
     this.#meter = meter
     this.#schedule = new Schedule(job.ratePerSecond ?? 1)
     this.#pool = pool
-    this.#keys = keysOf(job)
+    this.#keys = generateKeys(job)
   }
 
   async run(): Promise<Record<string, LatencySummary>> {

@@ -5,7 +5,7 @@
 import type { Client, ClientTarget, LoadRecord, Writer } from '../clients/client.ts'
 import type { LoadJob } from './job.ts'
 import type { Meter } from './meter.ts'
-import { keyOf, keysOf, partitionOf, writerOf } from './numbering.ts'
+import { generateKeys, keyOf, partitionOf, writerOf } from './numbering.ts'
 import { makePayloadPool } from './payload.ts'
 
 export interface ProduceLoadResult {
@@ -43,7 +43,7 @@ async function writeRange(
   end: number,
 ): Promise<number> {
   const pool = await makePayloadPool(job.valueBytes, job.valueKind)
-  const keys = keysOf(job)
+  const keys = generateKeys(job)
   const deadlineMs = performance.now() + (job.secondsMax ?? Number.POSITIVE_INFINITY) * 1000
   let sequence = first
   for (; sequence < end; sequence++) {

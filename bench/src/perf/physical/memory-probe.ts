@@ -2,7 +2,7 @@
 import { open, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32c } from '@stratalog/proto/records'
-import { measureBytes, type Probe } from './probe.ts'
+import { measureThroughput, type Probe } from './probe.ts'
 
 const CHUNK_BYTES = 896 * 1024
 const TOTAL_BYTES = 1e9
@@ -19,12 +19,12 @@ export const memoryProbe: Probe = async ({ directory, scale }) => {
   }
   try {
     return [
-      await measureBytes('copy in memory', bytes, () => repeat(() => source.copy(target))),
-      await measureBytes('CRC-32C', bytes, () => repeat(() => crc32c(source))),
-      await measureBytes('write into the page cache', bytes, () =>
+      await measureThroughput('copy in memory', bytes, () => repeat(() => source.copy(target))),
+      await measureThroughput('CRC-32C', bytes, () => repeat(() => crc32c(source))),
+      await measureThroughput('write into the page cache', bytes, () =>
         repeat((index) => file.write(source, 0, CHUNK_BYTES, index * CHUNK_BYTES)),
       ),
-      await measureBytes('read from the page cache', bytes, () =>
+      await measureThroughput('read from the page cache', bytes, () =>
         repeat((index) => file.read(target, 0, CHUNK_BYTES, index * CHUNK_BYTES)),
       ),
     ]

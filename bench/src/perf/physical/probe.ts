@@ -21,7 +21,7 @@ const GIGABYTE = 1e9
  *
  * @param cell the name of the benchmark case, which labels the sample in the results
  */
-export async function measureBytes(
+export async function measureThroughput(
   cell: string,
   bytes: number,
   work: () => Promise<void> | void,

@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { createConnection, type Socket } from 'node:net'
 import { Worker } from 'node:worker_threads'
-import { measureBytes, type Probe, type ProbeSample } from './probe.ts'
+import { measureThroughput, type Probe, type ProbeSample } from './probe.ts'
 
 const KIBIBYTE = 1024
 const FRAME_SIZES_BYTES = [16 * KIBIBYTE, 64 * KIBIBYTE, 1024 * KIBIBYTE]
@@ -18,7 +18,7 @@ export const socketProbe: Probe = async ({ scale }) => {
     const socket = createConnection({ host: '127.0.0.1', port, noDelay: true })
     await once(socket, 'connect')
     samples.push(
-      await measureBytes(`socket, ${frameBytes / KIBIBYTE} KiB writes`, frameCount * frameBytes, () =>
+      await measureThroughput(`socket, ${frameBytes / KIBIBYTE} KiB writes`, frameCount * frameBytes, () =>
         sendAll(socket, Buffer.alloc(frameBytes, 'x'), frameCount),
       ),
     )

@@ -5,7 +5,7 @@
  * On a terminal, a single line is updated in place. Otherwise each step is printed on a new line.
  */
 import ora, { type Ora } from 'ora'
-import type { TurnName, TurnRecord } from '../results/turn-record.ts'
+import type { TurnId, TurnRecord } from '../results/turn-record.ts'
 import { minutesAndSeconds, secondsLeft } from './time-left.ts'
 
 /** The interval is long because drawing disturbs the measurement. */
@@ -34,7 +34,7 @@ export class RunProgress implements Disposable {
     this.#spinner = ora({ spinner, discardStdin: false, suffixText: () => this.#formatTimes() }).start(this.#workload)
   }
 
-  startTurn({ contender, durabilityClass, round }: TurnName): void {
+  startTurn({ contender, durabilityClass, round }: TurnId): void {
     this.#turnStartedAtMs = performance.now()
     const position = `turn ${this.#finishedTurns.length + 1} of ${this.#plannedContenders.length}`
     this.#turnLabel = `${this.#workload}, ${position}: ${contender} ${durabilityClass}, round ${round}`

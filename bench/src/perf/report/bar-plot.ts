@@ -3,7 +3,7 @@
  * shows the median, with a label and a whisker from minimum to maximum.
  */
 import { FIGURES } from '../results/figures.ts'
-import { numberCell } from '../results/statistics.ts'
+import { formatNumber } from '../results/statistics.ts'
 import { type Markup, markup } from './markup.ts'
 import type { Palette } from './palette.ts'
 import type { PlotData, PlotPoint } from './plot-data.ts'
@@ -69,7 +69,7 @@ function bar({ min, median, max }: PlotPoint, { x, label, y, color, digits }: Ba
   const barTop = middle - BAR_HEIGHT / 2
   return markup`<text text-anchor="end" x="${origin - 8}" y="${middle + 4}">${label}</text>
 <rect x="${origin}" y="${barTop}" width="${width}" height="${BAR_HEIGHT}" rx="2" fill="${color}"/>${whisker}
-<text class="value" x="${Math.max(end, origin + width) + 6}" y="${middle + 4}">${numberCell(median, digits)}</text>
+<text class="value" x="${Math.max(end, origin + width) + 6}" y="${middle + 4}">${formatNumber(median, digits)}</text>
 `
 }
 

@@ -7,7 +7,7 @@ import { machineText, scaledDownWarning, settingsTable } from '../results/run-no
 import type { StoredRun } from '../results/stored-runs.ts'
 import { noiseNotes } from '../results/turn-record.ts'
 import type { ContenderInfo } from '../results/workload-run.ts'
-import { CLASS_MEANINGS, DURABILITY_CLASSES, type DurabilityClass } from '../systems/system.ts'
+import { DURABILITY_CLASSES, DURABILITY_GUARANTEES, type DurabilityClass } from '../systems/system.ts'
 import { judge, type Verdict } from '../targets/judge.ts'
 import type { Target } from '../targets/target.ts'
 import { targetTable } from '../targets/target-table.ts'
@@ -72,7 +72,7 @@ function classSection({ samples }: StoredRun, durabilityClass: DurabilityClass, 
 ${drawPlot(plot, palette)}</figure>
 `,
   )
-  return markup`<h3>${durabilityClass}: ${CLASS_MEANINGS[durabilityClass]}</h3>
+  return markup`<h3>${durabilityClass}: ${DURABILITY_GUARANTEES[durabilityClass]}</h3>
 <div class="plots">${plots}</div>
 <details open><summary>Figures</summary>${figureTables(classSamples).map(tableOf)}</details>
 `

@@ -2,7 +2,7 @@
  * Prepares the data of the report's plots. A plot shows one metric ("figure") of one workload in one durability class.
  * It has a point for each combination of a workload case ("cell") and a compared system ("contender").
  */
-import { keysOf, measuredFigures } from '../results/figure-tables.ts'
+import { distinctSampleKeys, measuredFigures } from '../results/figure-tables.ts'
 import { FIGURE_GROUPS, FIGURES, type FigureName, figuresOf } from '../results/figures.ts'
 import { type Sample, valuesOf } from '../results/samples.ts'
 import { type Spread, spreadOf } from '../results/statistics.ts'
@@ -28,7 +28,7 @@ export function plotsOf(samples: readonly Sample[]): PlotData[] {
 }
 
 function plotOf(samples: readonly Sample[], figure: FigureName): PlotData {
-  const points = keysOf(samples).flatMap((key) => {
+  const points = distinctSampleKeys(samples).flatMap((key) => {
     const values = valuesOf(samples, key, figure)
     return values.length === 0 ? [] : [{ case: key.cell, contender: key.contender, ...spreadOf(values) }]
   })

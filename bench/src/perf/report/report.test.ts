@@ -10,7 +10,7 @@ import { reportPage } from './page.ts'
 import { publishedFiles } from './published-files.ts'
 import { renderReadmeFigures, replaceReadmeFigures } from './readme-part.ts'
 import { PUBLISHED_DIRECTORY, README_PATH } from './report-command.ts'
-import { linearTicks, logTicks, sizeOf, tickText } from './scales.ts'
+import { linearTicks, logTicks, parseCaseSize, tickText } from './scales.ts'
 import { spreadApart } from './size-plot.ts'
 
 const AGAIN = 'npm run bench -- report'
@@ -86,7 +86,7 @@ test('axes have round numbers', () => {
 })
 
 test('sizes are read from the names of cases', () => {
-  deepEqual(['100 B', '1 KiB', '2 MiB', '1 KiB, 2,000/s'].map(sizeOf), [100, 1024, 2 * 1024 * 1024, null])
+  deepEqual(['100 B', '1 KiB', '2 MiB', '1 KiB, 2,000/s'].map(parseCaseSize), [100, 1024, 2 * 1024 * 1024, null])
 })
 
 test('labels that would cover each other are moved apart, within the plot', () => {

@@ -46,7 +46,7 @@ const SIZE = /^(\d+(?:\.\d+)?) (B|KiB|MiB)$/
 const UNITS: Readonly<Record<string, number>> = { B: 1, KiB: 1024, MiB: 1024 * 1024 }
 
 /** Parses a benchmark case's name such as `1 KiB` as a size in bytes; null for other names. */
-export function sizeOf(name: string): number | null {
+export function parseCaseSize(name: string): number | null {
   const match = SIZE.exec(name)
   return match === null ? null : Number(match[1]) * (UNITS[match[2] ?? ''] ?? 1)
 }

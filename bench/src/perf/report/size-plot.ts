@@ -2,7 +2,7 @@
 import { type Markup, markup } from './markup.ts'
 import type { Palette } from './palette.ts'
 import type { PlotData, PlotPoint } from './plot-data.ts'
-import { logScale, logTicks, type Scale, sizeOf, tickText } from './scales.ts'
+import { logScale, logTicks, parseCaseSize, type Scale, tickText } from './scales.ts'
 
 const WIDTH = 560
 const HEIGHT = 300
@@ -25,11 +25,13 @@ interface Line {
 /** Whether the data suits a size plot: at least three cases, all named after a size, and only positive values. */
 export function suitsSizePlot({ points }: PlotData): boolean {
   const cases = new Set(points.map((point) => point.case))
-  return cases.size >= 3 && [...cases].every((name) => sizeOf(name) !== null) && points.every(({ min }) => min > 0)
+  return (
+    cases.size >= 3 && [...cases].every((name) => parseCaseSize(name) !== null) && points.every(({ min }) => min > 0)
+  )
 }
 
 export function sizePlot({ title, points }: PlotData, palette: Palette): Markup {
-  const sizes = points.map((point) => sizeOf(point.case) ?? 1)
+  const sizes = points.map((point) => parseCaseSize(point.case) ?? 1)
   const x = logScale([Math.min(...sizes), Math.max(...sizes)], [LEFT + 14, RIGHT - 10])
   const yMin = Math.min(...points.map(({ min }) => min)) / Y_MARGIN_FACTOR
   const yMax = Math.max(...points.map(({ max }) => max)) * Y_MARGIN_FACTOR
@@ -39,7 +41,7 @@ export function sizePlot({ title, points }: PlotData, palette: Palette): Markup 
     color: palette.get(contender) ?? '',
     points: points
       .filter((point) => point.contender === contender)
-      .map((point) => ({ x: round(x(sizeOf(point.case) ?? 1)), point }))
+      .map((point) => ({ x: round(x(parseCaseSize(point.case) ?? 1)), point }))
       .sort((a, b) => a.x - b.x),
   }))
   const grid = logTicks(yMin, yMax).map(
@@ -49,7 +51,7 @@ export function sizePlot({ title, points }: PlotData, palette: Palette): Markup 
   )
   const cases = [...new Set(points.map((point) => point.case))].map(
     (name) =>
-      markup`<text class="tick" text-anchor="middle" x="${round(x(sizeOf(name) ?? 1))}" y="${BOTTOM + 18}">${name}</text>
+      markup`<text class="tick" text-anchor="middle" x="${round(x(parseCaseSize(name) ?? 1))}" y="${BOTTOM + 18}">${name}</text>
 `,
   )
   return markup`<svg xmlns="http://www.w3.org/2000/svg" role="img" aria-label="${title}" viewBox="0 0 ${WIDTH} ${HEIGHT}">

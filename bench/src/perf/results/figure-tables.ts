@@ -7,7 +7,7 @@
  */
 import { FIGURE_GROUPS, FIGURES, type FigureName, figuresOf } from './figures.ts'
 import { ratiosOf, type Sample, type SampleKey, valuesOf } from './samples.ts'
-import { numberCell, spreadCell, spreadOf } from './statistics.ts'
+import { formatNumber, formatSpread, spreadOf } from './statistics.ts'
 
 /** Stratalog's contender name. By default, all other contenders are compared with it. */
 export const STRATALOG_CONTENDER = 'stratalog'
@@ -33,7 +33,7 @@ export function figureTables(samples: readonly Sample[], detail: 'full' | 'brief
     )
     const mainFigure = names[0]
     if (mainFigure === undefined) return []
-    const keys = keysOf(samples)
+    const keys = distinctSampleKeys(samples)
     const rows = keys
       .map((key) => ({ key, figures: names.map((name) => medianCell(valuesOf(samples, key, name), name)) }))
       .filter(({ figures }) => figures.some((cell) => cell !== ''))
@@ -63,7 +63,7 @@ export function measuredFigures(samples: readonly Sample[], names: readonly Figu
 }
 
 /** Returns the distinct sample keys, sorted by case, then durability class, then first appearance. */
-export function keysOf(samples: readonly Sample[]): SampleKey[] {
+export function distinctSampleKeys(samples: readonly Sample[]): SampleKey[] {
   const keys = new Map<string, SampleKey>()
   for (const { contender, durabilityClass, cell } of samples) {
     const id = `${cell}\n${durabilityClass}\n${contender}`
@@ -80,7 +80,7 @@ function ratioTitle(figure: FigureName): string {
 }
 
 function medianCell(values: readonly number[], figure: FigureName): string {
-  return values.length === 0 ? '' : numberCell(spreadOf(values).median, FIGURES[figure].digits)
+  return values.length === 0 ? '' : formatNumber(spreadOf(values).median, FIGURES[figure].digits)
 }
 
 /**
@@ -109,5 +109,5 @@ function ratioCell(
 ): string {
   if (stratalogKey === null) return ''
   const ratios = ratiosOf(samples, figure, { of: stratalogKey, over: competitor })
-  return ratios.length === 0 ? '' : spreadCell(ratios, RATIO_DIGITS)
+  return ratios.length === 0 ? '' : formatSpread(ratios, RATIO_DIGITS)
 }

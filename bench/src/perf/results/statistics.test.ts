@@ -1,6 +1,6 @@
 import { deepEqual, equal, ok } from 'node:assert/strict'
 import { test } from 'node:test'
-import { percentile, spreadCell, spreadOf } from './statistics.ts'
+import { formatSpread, percentile, spreadOf } from './statistics.ts'
 
 test('the middle of an even number of values is between the two', () => {
   deepEqual(spreadOf([4, 1, 3, 2]), { min: 1, median: 2.5, max: 4 })
@@ -8,8 +8,8 @@ test('the middle of an even number of values is between the two', () => {
 })
 
 test('a cell shows the spread when there is one', () => {
-  equal(spreadCell([0.5], 2), '0.50')
-  equal(spreadCell([0.5, 0.25, 1], 2), '0.50 (0.25..1.00)')
+  equal(formatSpread([0.5], 2), '0.50')
+  equal(formatSpread([0.5, 0.25, 1], 2), '0.50 (0.25..1.00)')
 })
 
 test('percentiles are values that occurred', () => {

@@ -20,13 +20,13 @@ export function percentile(values: readonly number[], fraction: number): number 
 }
 
 /** Formats a number with `digits` decimal places, like `12,345.6`. */
-export function numberCell(value: number, digits: number): string {
+export function formatNumber(value: number, digits: number): string {
   return value.toLocaleString('en', { minimumFractionDigits: digits, maximumFractionDigits: digits })
 }
 
 /** Formats the median and range, like `0.52 (0.48..0.55)`. A single value is shown without a range. */
-export function spreadCell(values: readonly number[], digits: number): string {
+export function formatSpread(values: readonly number[], digits: number): string {
   const { min, median, max } = spreadOf(values)
-  const cell = numberCell(median, digits)
-  return values.length === 1 ? cell : `${cell} (${numberCell(min, digits)}..${numberCell(max, digits)})`
+  const cell = formatNumber(median, digits)
+  return values.length === 1 ? cell : `${cell} (${formatNumber(min, digits)}..${formatNumber(max, digits)})`
 }

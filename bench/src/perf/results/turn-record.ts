@@ -5,13 +5,13 @@
 import type { MachineNoise } from '../host-usage/cpu-times.ts'
 import type { DurabilityClass } from '../systems/system.ts'
 
-export interface TurnName {
+export interface TurnId {
   readonly contender: string
   readonly durabilityClass: DurabilityClass
   readonly round: number
 }
 
-export interface TurnRecord extends TurnName {
+export interface TurnRecord extends TurnId {
   readonly seconds: number
   /** CPU steal and I/O wait during the turn. Null if the operating system does not report them. */
   readonly noise: MachineNoise | null

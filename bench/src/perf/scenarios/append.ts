@@ -8,7 +8,7 @@ import { runLoad } from '../load/load-process.ts'
 import type { SystemLoad } from '../systems/system.ts'
 import { defineScenario, GIGABYTE, positiveInteger } from './scenario.ts'
 import { loadFigures } from './throughput.ts'
-import { runInTurns, type Turn, type TurnSample } from './turns.ts'
+import { type ContenderSample, runEachContender, type Turn } from './turns.ts'
 
 const parametersSchema = z.strictObject({
   /** Total size of the values, in 10^9 bytes. */
@@ -17,7 +17,7 @@ const parametersSchema = z.strictObject({
   partitionCount: positiveInteger.default(1),
 })
 
-type StepFigures = TurnSample['figures']
+type StepFigures = ContenderSample['figures']
 type Load = Omit<SystemLoad, 'kind' | 'recordCount'>
 
 const STEPS = 10
@@ -27,8 +27,8 @@ const WARM_UP_BYTES = 512e6
 const PLAIN_FILE_FRACTION = 0.2
 
 export const appendScenario = defineScenario(parametersSchema, ({ gigabytes, ...topic }, context) =>
-  runInTurns(context, async (turn) => {
-    const samples: TurnSample[] = []
+  runEachContender(context, async (turn) => {
+    const samples: ContenderSample[] = []
     const load: Load = { ...topic, topic: 'append', directory: turn.directory }
     const recordsIn = (bytes: number) => Math.ceil((bytes * context.scale) / topic.valueBytes)
     await turn.system.createTopic({ name: 'warm-up', partitionCount: topic.partitionCount })

@@ -5,7 +5,7 @@
 import { z } from 'zod'
 import { requestFigures } from './load-figures.ts'
 import { defineScenario, positiveInteger } from './scenario.ts'
-import { runInTurns, type TurnSample } from './turns.ts'
+import { type ContenderSample, runEachContender } from './turns.ts'
 
 const parametersSchema = z.strictObject({
   /** The cases to measure. */
@@ -25,9 +25,9 @@ const parametersSchema = z.strictObject({
 })
 
 export const commitsScenario = defineScenario(parametersSchema, (parameters, context) =>
-  runInTurns(context, async ({ system, directory }) => {
+  runEachContender(context, async ({ system, directory }) => {
     const { cells, measuredSeconds, warmUpSeconds } = parameters
-    const samples: TurnSample[] = []
+    const samples: ContenderSample[] = []
     for (const [index, { name, groups, clients }] of cells.entries()) {
       context.onProgress(`  ${name}`)
       const topic = `committed-${index}`

@@ -18,7 +18,7 @@ import { type KeyUpdate, KeyWriter } from '../compaction/key-writer.ts'
 import { LiveReader } from '../compaction/live-reader.ts'
 import { stratalogCluster } from '../systems/stratalog-system.ts'
 import { defineScenario, MEBIBYTE, MS_PER_SECOND, positiveInteger } from './scenario.ts'
-import { runInTurns, type TurnSample } from './turns.ts'
+import { type ContenderSample, runEachContender } from './turns.ts'
 
 const parametersSchema = z.strictObject({
   updateCount: positiveInteger,
@@ -46,7 +46,7 @@ const UNCHANGED_POLLS_REQUIRED = 8
 const COMPACTION_TIMEOUT_MS = 120_000
 
 export const compactionScenario = defineScenario(parametersSchema, (parameters, context) =>
-  runInTurns(
+  runEachContender(
     { ...context, brokerSettings: { ...CLEANER_SETTINGS, ...context.brokerSettings } },
     async ({ system, directory }) => {
       const updateCount = Math.ceil(parameters.updateCount * context.scale)
@@ -78,7 +78,7 @@ class CompactionRun {
     this.#onProgress = onProgress
   }
 
-  async run(): Promise<TurnSample['figures']> {
+  async run(): Promise<ContenderSample['figures']> {
     const { updateCount, keyCount, valueBytes, segmentMebibytes } = this.#parameters
     const bootstrap = this.#bootstrap
     const configs = { ...TOPIC_CONFIGS, 'segment.bytes': String(segmentMebibytes * MEBIBYTE) }

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Audit } from '../load/arrival-count.ts'
+import type { Audit } from '../load/arrival-counter.ts'
 import type { LoadResult, SweepTimes } from '../load/job.ts'
 import type { Outage } from '../load/outage-watch.ts'
 import {

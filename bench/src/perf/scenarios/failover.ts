@@ -10,7 +10,7 @@ import { z } from 'zod'
 import { percentile } from '../results/statistics.ts'
 import { CrashTestTopic, requireCrashable } from './crashes.ts'
 import { defineScenario, NS_PER_MS } from './scenario.ts'
-import { runInTurns } from './turns.ts'
+import { runEachContender } from './turns.ts'
 
 const parametersSchema = z.strictObject({
   trials: z.int().min(1).default(20),
@@ -24,7 +24,7 @@ const RATE_PER_SECOND = 1000
 const PAUSE_MS = 15_000
 
 export const failoverScenario = defineScenario(parametersSchema, ({ trials, loss }, context) =>
-  runInTurns(context, async ({ system, directory }) => {
+  runEachContender(context, async ({ system, directory }) => {
     const topic = new CrashTestTopic(requireCrashable(system), {
       topic: TOPIC,
       partitionCount: 1,

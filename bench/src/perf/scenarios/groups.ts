@@ -16,7 +16,7 @@ import { stratalogCluster } from '../systems/stratalog-system.ts'
 import type { RunningSystem } from '../systems/system.ts'
 import { measureServerUsage } from './idle-servers.ts'
 import { defineScenario, NS_PER_MS, positiveInteger } from './scenario.ts'
-import { runInTurns, type TurnSample } from './turns.ts'
+import { type ContenderSample, runEachContender } from './turns.ts'
 
 const parametersSchema = z.strictObject({
   groupCount: positiveInteger.default(1000),
@@ -30,7 +30,7 @@ const parametersSchema = z.strictObject({
   measuredSeconds: z.number().positive().default(15),
 })
 
-type Figures = TurnSample['figures']
+type Figures = ContenderSample['figures']
 
 const TOPIC = 'grouped'
 const MS_PER_SECOND = 1000
@@ -41,7 +41,7 @@ const CONCURRENCY = 64
 const SETTINGS = { 'offsets.topic.partitions': '1' }
 
 export const groupsScenario = defineScenario(parametersSchema, (parameters, context) =>
-  runInTurns({ ...context, brokerSettings: { ...SETTINGS, ...context.brokerSettings } }, async ({ system }) => {
+  runEachContender({ ...context, brokerSettings: { ...SETTINGS, ...context.brokerSettings } }, async ({ system }) => {
     const { partitionCount, memberCount, committerCount } = parameters
     const groupCount = Math.ceil(parameters.groupCount * context.scale)
     const seconds = parameters.measuredSeconds * context.scale
@@ -57,7 +57,7 @@ export const groupsScenario = defineScenario(parametersSchema, (parameters, cont
       const heartbeatFigures = await watchHeartbeats(system, members, seconds)
       context.onProgress('  commits')
       const commits = await measureCommits(system, members, committerCount, seconds)
-      const samples: TurnSample[] = [
+      const samples: ContenderSample[] = [
         { cell: `${members.length} members`, figures: { ...joinFigures, ...heartbeatFigures } },
         { cell: 'commits', figures: commits },
       ]

@@ -4,7 +4,7 @@ import { readProcessStats } from '../host-usage/process-stats.ts'
 import { readSentSegments } from '../host-usage/server-traffic.ts'
 import type { RunningSystem } from '../systems/system.ts'
 import { MEBIBYTE, MS_PER_SECOND } from './scenario.ts'
-import type { TurnSample } from './turns.ts'
+import type { ContenderSample } from './turns.ts'
 
 export function memoryMebibytes(system: RunningSystem): number {
   const pids = Object.values(system.pids())
@@ -12,7 +12,7 @@ export function memoryMebibytes(system: RunningSystem): number {
 }
 
 /** Measures CPU usage in cores, memory, and the TCP segments ("frames") per second that the servers send each other. */
-export async function measureServerUsage(system: RunningSystem, seconds: number): Promise<TurnSample['figures']> {
+export async function measureServerUsage(system: RunningSystem, seconds: number): Promise<ContenderSample['figures']> {
   const pids = Object.values(system.pids())
   const read = async () => ({
     atMs: performance.now(),

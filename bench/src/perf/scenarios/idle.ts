@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
 import { measureServerUsage } from './idle-servers.ts'
 import { defineScenario, MS_PER_SECOND } from './scenario.ts'
-import { runInTurns, type TurnSample } from './turns.ts'
+import { type ContenderSample, runEachContender } from './turns.ts'
 
 const parametersSchema = z.strictObject({
   /** The total number of partitions at each step. Each step creates a topic with the additional partitions. */
@@ -20,8 +20,8 @@ const VALUE_BYTES = 100
 const RECORDS_PER_PARTITION = 3
 
 export const idleScenario = defineScenario(parametersSchema, (parameters, context) =>
-  runInTurns(context, async ({ system, directory }) => {
-    const samples: TurnSample[] = []
+  runEachContender(context, async ({ system, directory }) => {
+    const samples: ContenderSample[] = []
     let total = 0
     for (const targetCount of parameters.partitionCounts) {
       const partitionCount = Math.max(1, Math.round(targetCount * context.scale) - total)

@@ -13,7 +13,7 @@ import { requireCrashable } from './crashes.ts'
 import { totalServerCpuSeconds } from './load-figures.ts'
 import { defineScenario } from './scenario.ts'
 import { withSlowFollower } from './slow-follower.ts'
-import { runInTurns, type TurnSample } from './turns.ts'
+import { type ContenderSample, runEachContender } from './turns.ts'
 import { type WriteAndReadResults, writeAndRead } from './write-and-read.ts'
 
 const caseSchema = z.strictObject({
@@ -37,11 +37,11 @@ const parametersSchema = z.strictObject({
   cells: z.array(caseSchema).min(1),
 })
 
-type Figures = TurnSample['figures']
+type Figures = ContenderSample['figures']
 
 export const latencyScenario = defineScenario(parametersSchema, (parameters, context) =>
-  runInTurns(context, async ({ system, directory }) => {
-    const samples: TurnSample[] = []
+  runEachContender(context, async ({ system, directory }) => {
+    const samples: ContenderSample[] = []
     for (const [index, { name, ratePerSecond, ...cell }] of parameters.cells.entries()) {
       context.onProgress(`  ${name}`)
       const recordsIn = (seconds: number) => Math.ceil(seconds * context.scale * ratePerSecond)

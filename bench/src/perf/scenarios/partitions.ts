@@ -10,7 +10,7 @@ import { nowNs } from '../load/pacer.ts'
 import { CrashTestTopic, requireCrashable, requirePartitionAdmin } from './crashes.ts'
 import { measureServerUsage } from './idle-servers.ts'
 import { defineScenario, MS_PER_SECOND, NS_PER_MS, positiveInteger } from './scenario.ts'
-import { runInTurns, type TurnSample } from './turns.ts'
+import { type ContenderSample, runEachContender } from './turns.ts'
 
 const parametersSchema = z.strictObject({
   partitionCount: positiveInteger,
@@ -26,11 +26,11 @@ const ACTIVE_PARTITION_COUNT = 100
 const ACTIVE_RECORDS_PER_SECOND = 2000
 
 export const partitionsScenario = defineScenario(parametersSchema, (parameters, context) =>
-  runInTurns(context, async ({ system: running, directory }): Promise<TurnSample[]> => {
+  runEachContender(context, async ({ system: running, directory }): Promise<ContenderSample[]> => {
     const system = requireCrashable(running)
     const partitionAdmin = requirePartitionAdmin(system)
     const partitionCount = Math.max(1, Math.round(parameters.partitionCount * context.scale))
-    const measureIdleUsage = async (): Promise<TurnSample['figures']> => {
+    const measureIdleUsage = async (): Promise<ContenderSample['figures']> => {
       await sleep(parameters.settleSeconds * context.scale * MS_PER_SECOND)
       return await measureServerUsage(system, parameters.measuredSeconds * context.scale)
     }

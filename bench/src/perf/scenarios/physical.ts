@@ -9,7 +9,7 @@ import type { Probe } from '../physical/probe.ts'
 import { socketProbe } from '../physical/socket-probe.ts'
 import { syncProbe } from '../physical/sync-probe.ts'
 import { defineScenario } from './scenario.ts'
-import { runInTurns, type TurnSample } from './turns.ts'
+import { type ContenderSample, runEachContender } from './turns.ts'
 
 const PROBES = { sync: syncProbe, groupCommit: groupCommitProbe, socket: socketProbe, memory: memoryProbe } as const
 
@@ -19,8 +19,8 @@ const parametersSchema = z.strictObject({
 
 /** Runs the selected probes in the benchmark's own process. No broker runs, so the only system measured is `bare`. */
 export const physicalScenario = defineScenario(parametersSchema, ({ probes }, context) =>
-  runInTurns(context, async ({ directory }) => {
-    const samples: TurnSample[] = []
+  runEachContender(context, async ({ directory }) => {
+    const samples: ContenderSample[] = []
     for (const name of probes) {
       context.onProgress(`  ${name}`)
       const probe: Probe = PROBES[name]

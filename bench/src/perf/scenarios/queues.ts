@@ -7,7 +7,7 @@ import type { LoadResult } from '../load/job.ts'
 import { isQueueName } from '../work-queues/known-queues.ts'
 import { totalServerCpuSeconds } from './load-figures.ts'
 import { defineScenario, MILLION, positiveInteger } from './scenario.ts'
-import { runInTurns, type TurnSample } from './turns.ts'
+import { type ContenderSample, runEachContender } from './turns.ts'
 
 const parametersSchema = z.strictObject({
   /** The cases to measure. */
@@ -31,10 +31,10 @@ const JOBS_MAX = 10_000_000
 const TAKEN_FRACTION = 0.3
 
 export const queuesScenario = defineScenario(parametersSchema, (parameters, context) =>
-  runInTurns(context, async ({ contender, system, directory }) => {
+  runEachContender(context, async ({ contender, system, directory }) => {
     const { cells, lanes, secondsMax, warmUpSeconds, backlog } = parameters
     const client = isQueueName(contender.client) ? contender.client : null
-    const samples: TurnSample[] = []
+    const samples: ContenderSample[] = []
     for (const [index, { name, valueBytes }] of cells.entries()) {
       context.onProgress(`  ${name}`)
       const topic = `jobs-${index}`

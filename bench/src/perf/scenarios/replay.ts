@@ -13,8 +13,8 @@ import { decodeBare } from '../replay/bare-decoder.ts'
 import { ReplayedTopic } from '../replay/replayed-topic.ts'
 import { stratalogCluster } from '../systems/stratalog-system.ts'
 import { defineScenario, MEBIBYTE, MEGABYTE, MILLION, positiveInteger, type ScenarioContext } from './scenario.ts'
-import { runInTurns, type Turn, type TurnSample } from './turns.ts'
-import { measureWriterEffect } from './writer-effect.ts'
+import { type ContenderSample, runEachContender, type Turn } from './turns.ts'
+import { measureEffectOnWriter } from './writer-effect.ts'
 
 const parametersSchema = z.strictObject({
   valueBytes: positiveInteger.default(100),
@@ -42,7 +42,7 @@ const COUNT_SINK: ReplaySink = {
 }
 
 export const replayScenario = defineScenario(parametersSchema, (parameters, context) =>
-  runInTurns(context, async (turn) => {
+  runEachContender(context, async (turn) => {
     const { system, directory } = turn
     const { valueBytes, partitionCount } = parameters
     const { bootstrap, brokers } = stratalogCluster(system)
@@ -63,7 +63,7 @@ async function measureReadMethods(
   recordCount: number,
   { threads, formats, isCold }: Parameters,
   { context, directory }: { readonly context: ScenarioContext; readonly directory: string },
-): Promise<TurnSample[]> {
+): Promise<ContenderSample[]> {
   const readMethods: [string, () => unknown][] = [
     ['cat', () => topic.cat()],
     ['bare decoder', () => decodeBare(topic.segmentPaths)],
@@ -76,7 +76,7 @@ async function measureReadMethods(
     }),
   ]
   const fileBytes = topic.segmentPaths.reduce((sum, path) => sum + statSync(path).size, 0)
-  const samples: TurnSample[] = []
+  const samples: ContenderSample[] = []
   for (const [caseName, read] of readMethods) {
     context.onProgress(`  ${caseName}`)
     if (isCold) await topic.dropFromCache()
@@ -99,11 +99,11 @@ async function writerDuringReplay(
   topic: ReplayedTopic,
   { writer, valueBytes }: Parameters,
   { scale, onProgress }: ScenarioContext,
-): Promise<TurnSample[]> {
+): Promise<ContenderSample[]> {
   if (writer === undefined) return []
   onProgress('  a writer alone and during a replay')
   const { ratePerSecond, seconds } = writer
-  const { alone, during } = await measureWriterEffect(
+  const { alone, during } = await measureEffectOnWriter(
     turn,
     { valueBytes, ratePerSecond, seconds: seconds * scale },
     (signal) => topic.replay('cluster', COUNT_SINK, 1, signal),

@@ -10,7 +10,7 @@ import { percentile } from '../results/statistics.ts'
 import { CrashTestTopic, requireCrashable } from './crashes.ts'
 import { memoryMebibytes } from './idle-servers.ts'
 import { defineScenario, GIGABYTE, MS_PER_SECOND, NS_PER_MS, positiveInteger } from './scenario.ts'
-import { runInTurns, type TurnSample } from './turns.ts'
+import { type ContenderSample, runEachContender } from './turns.ts'
 
 const parametersSchema = z.strictObject({
   partitionCount: positiveInteger,
@@ -30,7 +30,7 @@ const PROBE_RATE_PER_SECOND_MIN = 500
 const PROBE_RATE_PER_PARTITION = 2
 
 export const restartScenario = defineScenario(parametersSchema, (parameters, context) =>
-  runInTurns(context, async ({ system, directory }): Promise<TurnSample[]> => {
+  runEachContender(context, async ({ system, directory }): Promise<ContenderSample[]> => {
     const { partitionCount, trials, gigabytes, valueBytes } = parameters
     const measureIdleMemory = async () => {
       await sleep(parameters.settleSeconds * context.scale * MS_PER_SECOND)

@@ -4,7 +4,7 @@
  */
 import { type ZodType, z } from 'zod'
 import type { Sample } from '../results/samples.ts'
-import type { TurnName, TurnRecord } from '../results/turn-record.ts'
+import type { TurnId, TurnRecord } from '../results/turn-record.ts'
 import type { Contender } from '../systems/contender.ts'
 
 /** The schema of a positive integer parameter. */
@@ -27,7 +27,7 @@ export interface ScenarioContext {
   /** Settings for Stratalog's brokers; see docs/config.md. */
   readonly brokerSettings: Readonly<Record<string, string>>
   readonly nodeFlags: readonly string[]
-  readonly onTurnStart: (turn: TurnName) => void
+  readonly onTurnStart: (turn: TurnId) => void
   readonly onTurnEnd: (turn: TurnRecord) => void
   /** Called at the beginning of each step of a turn. */
   readonly onProgress: (line: string) => void

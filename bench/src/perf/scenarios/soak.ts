@@ -8,7 +8,7 @@ import { percentile } from '../results/statistics.ts'
 import { memoryMebibytes } from './idle-servers.ts'
 import { latencyFigures } from './latency.ts'
 import { defineScenario, positiveInteger } from './scenario.ts'
-import { runInTurns, type TurnSample } from './turns.ts'
+import { type ContenderSample, runEachContender } from './turns.ts'
 
 const parametersSchema = z.strictObject({
   minutes: z.number().positive(),
@@ -17,7 +17,7 @@ const parametersSchema = z.strictObject({
   ratePerSecond: z.number().positive(),
 })
 
-type Figures = TurnSample['figures']
+type Figures = ContenderSample['figures']
 
 const TOPIC = 'soak'
 const SECONDS_PER_SLICE = 60
@@ -30,7 +30,7 @@ interface Slice extends Figures {
 }
 
 export const soakScenario = defineScenario(parametersSchema, ({ minutes, ...parameters }, context) =>
-  runInTurns(context, async ({ system, directory }) => {
+  runEachContender(context, async ({ system, directory }) => {
     const { partitionCount, ratePerSecond } = parameters
     const seconds = minutes * SECONDS_PER_MINUTE * context.scale
     const sliceCount = Math.max(SLICES_MIN, Math.round(seconds / SECONDS_PER_SLICE))
@@ -49,7 +49,7 @@ export const soakScenario = defineScenario(parametersSchema, ({ minutes, ...para
 )
 
 /** Returns three samples, each labelled by `cell`: the medians of the first and last quarter, and the drift. */
-export function soakSamples(slices: readonly Slice[], secondsPerSlice: number): TurnSample[] {
+export function soakSamples(slices: readonly Slice[], secondsPerSlice: number): ContenderSample[] {
   const slicesPerQuarter = Math.floor(slices.length / SLICES_MIN)
   const [first, last] = [medians(slices.slice(0, slicesPerQuarter)), medians(slices.slice(-slicesPerQuarter))]
   const hours = ((slices.length - slicesPerQuarter) * secondsPerSlice) / SECONDS_PER_HOUR

@@ -9,7 +9,7 @@ import { firstLeader } from '../../first-leader.ts'
 import { nowNs } from '../load/pacer.ts'
 import { CrashTestTopic, requireCrashable, requirePartitionAdmin } from './crashes.ts'
 import { defineScenario, MS_PER_SECOND, NS_PER_MS, positiveInteger } from './scenario.ts'
-import { runInTurns, type TurnSample } from './turns.ts'
+import { type ContenderSample, runEachContender } from './turns.ts'
 
 const parametersSchema = z.strictObject({
   partitionCount: positiveInteger,
@@ -21,7 +21,7 @@ const TOPIC = 'many'
 const VALUE_BYTES = 100
 
 export const takeOverScenario = defineScenario(parametersSchema, (parameters, context) =>
-  runInTurns(context, async ({ system: running, directory }): Promise<TurnSample[]> => {
+  runEachContender(context, async ({ system: running, directory }): Promise<ContenderSample[]> => {
     const system = requireCrashable(running)
     const partitionAdmin = requirePartitionAdmin(system)
     const partitionCount = Math.max(1, Math.round(parameters.partitionCount * context.scale))

@@ -8,7 +8,7 @@ import type { SystemLoad } from '../systems/system.ts'
 import { batchingSchema } from '../workload/batching-schema.ts'
 import { totalServerCpuSeconds } from './load-figures.ts'
 import { defineScenario, GIGABYTE, MEBIBYTE, MEGABYTE, MILLION, positiveInteger } from './scenario.ts'
-import { runInTurns, type Turn, type TurnSample } from './turns.ts'
+import { type ContenderSample, runEachContender, type Turn } from './turns.ts'
 
 const caseSchema = z.strictObject({
   /** The name of the case, such as `1 KiB`. */
@@ -44,8 +44,8 @@ const parametersSchema = z.strictObject({ batching: batchingSchema, cells: z.arr
 type BenchmarkCase = z.infer<typeof caseSchema>
 
 export const throughputScenario = defineScenario(parametersSchema, ({ cells, batching }, context) =>
-  runInTurns(context, async (turn) => {
-    const samples: TurnSample[] = []
+  runEachContender(context, async (turn) => {
+    const samples: ContenderSample[] = []
     for (const [index, cell] of cells.entries()) {
       context.onProgress(`  ${cell.name}`)
       const load = { ...loadOf(cell, context.scale), topic: `cell-${index}`, batching }
@@ -55,7 +55,7 @@ export const throughputScenario = defineScenario(parametersSchema, ({ cells, bat
   }),
 )
 
-type Figures = TurnSample['figures']
+type Figures = ContenderSample['figures']
 type CaseLoad = Omit<SystemLoad, 'kind' | 'directory'>
 
 function loadOf(benchmarkCase: BenchmarkCase, scale: number): Omit<CaseLoad, 'topic'> {

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { requestFigures } from './load-figures.ts'
 import { defineScenario, positiveInteger } from './scenario.ts'
-import { runInTurns, type TurnSample } from './turns.ts'
+import { type ContenderSample, runEachContender } from './turns.ts'
 
 const parametersSchema = z.strictObject({
   /** The cases ("cells") to measure, each with its number of concurrent producers. */
@@ -17,9 +17,9 @@ const parametersSchema = z.strictObject({
 })
 
 export const transactionsScenario = defineScenario(parametersSchema, (parameters, context) =>
-  runInTurns(context, async ({ system, directory }) => {
+  runEachContender(context, async ({ system, directory }) => {
     const { cells, recordsEach, partitionCount, valueBytes, measuredSeconds, warmUpSeconds } = parameters
-    const samples: TurnSample[] = []
+    const samples: ContenderSample[] = []
     for (const [index, { name, producers }] of cells.entries()) {
       context.onProgress(`  ${name}`)
       const topic = `transactions-${index}`

@@ -24,11 +24,11 @@ export interface Turn {
 }
 
 /** A measurement of one turn. `cell` is the name of the benchmark case, and `figures` are the measured values. */
-export type TurnSample = Pick<Sample, 'cell' | 'figures'>
+export type ContenderSample = Pick<Sample, 'cell' | 'figures'>
 
-export async function runInTurns(
+export async function runEachContender(
   context: ScenarioContext,
-  measure: (turn: Turn) => Promise<readonly TurnSample[]>,
+  measure: (turn: Turn) => Promise<readonly ContenderSample[]>,
 ): Promise<Sample[]> {
   const samples: Sample[] = []
   for (const { contender, round } of planTurns(context.contenders, context.rounds)) {
@@ -56,8 +56,8 @@ function runTurn(
   context: ScenarioContext,
   contender: Contender,
   round: number,
-  measure: (turn: Turn) => Promise<readonly TurnSample[]>,
-): Promise<readonly TurnSample[]> {
+  measure: (turn: Turn) => Promise<readonly ContenderSample[]>,
+): Promise<readonly ContenderSample[]> {
   return inScratchDirectory(context.outDirectory, async (directory) => {
     const { durabilityClass, client } = contender
     const brokerCount = isReplicated(durabilityClass) ? BROKER_COUNT : 1

@@ -1,21 +1,21 @@
 /** Measures how other work affects a writer's latency. The writer runs alone first, and then alongside that work. */
 import type { SystemLoad } from '../systems/system.ts'
 import { latencyFigures } from './latency.ts'
-import type { Turn, TurnSample } from './turns.ts'
+import type { ContenderSample, Turn } from './turns.ts'
 
-export interface LiveWriter {
+export interface LiveWriterOptions {
   readonly valueBytes: number
   readonly ratePerSecond: number
   readonly seconds: number
 }
 
-export interface WriterEffect<Result> {
+export interface EffectOnWriter<Result> {
   /** The writer's latencies when it runs by itself. */
-  readonly alone: TurnSample['figures']
+  readonly alone: ContenderSample['figures']
   /** The writer's latencies during the other work. */
-  readonly during: TurnSample['figures']
+  readonly during: ContenderSample['figures']
   /** The result of the first run of the other work. */
-  readonly first: Result
+  readonly firstResult: Result
 }
 
 const TOPIC = 'live'
@@ -23,11 +23,11 @@ const TOPIC = 'live'
 const WARM_UP_FRACTION = 0.25
 
 /** @param work repeated until the writer finishes. The first run always completes; the signal may abort later runs. */
-export async function measureWriterEffect<Result>(
+export async function measureEffectOnWriter<Result>(
   { system, directory }: Turn,
-  { valueBytes, ratePerSecond, seconds }: LiveWriter,
+  { valueBytes, ratePerSecond, seconds }: LiveWriterOptions,
   work: (signal: AbortSignal) => Promise<Result>,
-): Promise<WriterEffect<Result>> {
+): Promise<EffectOnWriter<Result>> {
   const recordCount = Math.ceil(ratePerSecond * seconds)
   const warmUpCount = Math.floor(recordCount * WARM_UP_FRACTION)
   const load: SystemLoad = {
@@ -41,13 +41,13 @@ export async function measureWriterEffect<Result>(
     warmUpCount,
   }
   await system.createTopic({ name: TOPIC, partitionCount: 1 })
-  const write = async (firstRecord: number): Promise<TurnSample['figures']> =>
+  const write = async (firstRecord: number): Promise<ContenderSample['figures']> =>
     latencyFigures({ written: await system.load({ ...load, firstRecord }), read: null })
   const alone = await write(0)
   const writerFinished = new AbortController()
   const writing = write(recordCount).finally(() => writerFinished.abort())
   const [during, first] = await Promise.all([writing, repeat(work, writerFinished.signal)])
-  return { alone, during, first }
+  return { alone, during, firstResult: first }
 }
 
 async function repeat<Result>(

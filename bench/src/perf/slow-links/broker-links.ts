@@ -26,7 +26,7 @@ const SINGLE_RECORD_COUNT = 30
 const HEALTH_TIMEOUT_MS = 60_000
 
 /** @param directory directory for the brokers' data; removed at the end */
-export async function measureBrokers(
+export async function measureBrokerLinks(
   roundTripMs: number,
   seconds: number,
   directory: string,

@@ -31,7 +31,7 @@ const WARM_UP_ROUND_TRIPS = 10
 /** The record values. They are random, so that they do not compress. */
 const VALUES: readonly Buffer[] = Array.from({ length: 64 }, () => randomBytes(VALUE_BYTES))
 
-export async function measureClient(link: LinkProperties, seconds: number): Promise<ClientLinkResult> {
+export async function measureClientLink(link: LinkProperties, seconds: number): Promise<ClientLinkResult> {
   const bytesPerSecond = (link.megabitsPerSecond * 1e6) / 8
   await using broker = await startDistantBroker({ bytesPerSecond, delayMs: link.roundTripMs / 2 })
   await using client = createClient({ bootstrap: broker.bootstrap })

@@ -7,8 +7,8 @@
  */
 import { join } from 'node:path'
 import { Command, InvalidArgumentError } from 'commander'
-import { measureBrokers } from './broker-links.ts'
-import { type ClientLinkResult, measureClient } from './client-links.ts'
+import { measureBrokerLinks } from './broker-links.ts'
+import { type ClientLinkResult, measureClientLink } from './client-links.ts'
 
 interface Flags {
   readonly rates: number[]
@@ -49,7 +49,7 @@ async function run({ rates, delays, brokerDelays, seconds, out }: Flags): Promis
   }
   for (const megabitsPerSecond of rates) {
     const row: ClientLinkResult[] = []
-    for (const roundTripMs of delays) row.push(await measureClient({ megabitsPerSecond, roundTripMs }, seconds))
+    for (const roundTripMs of delays) row.push(await measureClientLink({ megabitsPerSecond, roundTripMs }, seconds))
     printRow([`${megabitsPerSecond} Mbit/s`, ...row.map(clientCell)])
     clientResults.push(...row)
   }
@@ -59,7 +59,7 @@ async function run({ rates, delays, brokerDelays, seconds, out }: Flags): Promis
     printRow(BROKER_TABLE_HEADER.map(() => '---'))
   }
   for (const roundTripMs of brokerDelays) {
-    const { bytesPerSecond, ackMs, slowestAckMs, failoverMs } = await measureBrokers(roundTripMs, seconds, out)
+    const { bytesPerSecond, ackMs, slowestAckMs, failoverMs } = await measureBrokerLinks(roundTripMs, seconds, out)
     const figures = [`${(bytesPerSecond / 1e6).toFixed(1)} MB/s`, ...[ackMs, slowestAckMs, failoverMs].map(formatMs)]
     printRow([`${roundTripMs} ms`, ...figures])
   }

@@ -18,7 +18,7 @@ const LATENCY_SAMPLES_MAX = 2000
 export const bareSystem: SystemKind = {
   name: 'bare',
   title: 'bare limit',
-  // The durability classes that it supports; see CLASS_MEANINGS in system.ts.
+  // The durability classes that it supports; see DURABILITY_GUARANTEES in system.ts.
   classes: ['D1', 'D2', 'D3', 'D4'],
   clients: ['files'],
   recipe: null,

@@ -19,7 +19,7 @@ const BUNDLES_DIRECTORY = join(ROOT, 'node_modules', '.cache', 'installed-comman
 let flags: Promise<readonly string[]> | null = null
 
 /** Node flags that make this checkout's CLI start from the bundles, which are built once per run. */
-export function installedCommandFlags(): Promise<readonly string[]> {
+export function bundledCliFlags(): Promise<readonly string[]> {
   flags ??= bundleCommand()
   return flags
 }

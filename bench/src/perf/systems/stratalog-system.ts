@@ -11,7 +11,7 @@ import type { LoadResult } from '../load/job.ts'
 import { runLoad } from '../load/load-process.ts'
 import { withProfileSubdirectory } from '../profiles/profile-flags.ts'
 import { packageVersion } from '../results/run-file.ts'
-import { installedCommandFlags } from './installed-command.ts'
+import { bundledCliFlags } from './installed-command.ts'
 import {
   type CrashableSystem,
   type Installation,
@@ -34,7 +34,7 @@ export const stratalogSystem: SystemKind = {
   installation: stratalogInstallation,
   start: async (options) => {
     const { brokerCount, client, directory, brokerSettings, nodeFlags } = options
-    const commandFlags = await installedCommandFlags()
+    const commandFlags = await bundledCliFlags()
     const tlsSettings = usesTls(client) ? await setUpTls(directory) : {}
     const cluster = await DevCluster.start({
       brokerCount,

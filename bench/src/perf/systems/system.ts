@@ -9,11 +9,11 @@
 import type { Recipe } from '../competitors/install.ts'
 import type { LoadJob, LoadResult } from '../load/job.ts'
 
-/** What an acknowledgement guarantees; see {@link CLASS_MEANINGS}. Figures are compared only within a class. */
+/** What an acknowledgement guarantees; see {@link DURABILITY_GUARANTEES}. Figures are compared only within a class. */
 export type DurabilityClass = (typeof DURABILITY_CLASSES)[number]
 export const DURABILITY_CLASSES = ['D0', 'D1', 'D2', 'D3', 'D4'] as const
 
-export const CLASS_MEANINGS: Readonly<Record<DurabilityClass, string>> = {
+export const DURABILITY_GUARANTEES: Readonly<Record<DurabilityClass, string>> = {
   D0: 'an acknowledgement promises nothing',
   D1: 'one replica, in memory',
   D2: 'one replica, fsynced',

@@ -4,7 +4,7 @@
  */
 import type { FigureTable } from '../results/figure-tables.ts'
 import { FIGURES } from '../results/figures.ts'
-import { spreadCell } from '../results/statistics.ts'
+import { formatSpread } from '../results/statistics.ts'
 import type { Verdict } from './judge.ts'
 
 const RATIO_DIGITS = 2
@@ -31,7 +31,7 @@ function targetRow(verdict: Verdict): string[] {
     target.says,
     target.class,
     (isMeasured ? verdict.case : target.case) ?? 'all',
-    isMeasured ? spreadCell(verdict.values, digits) : '',
+    isMeasured ? formatSpread(verdict.values, digits) : '',
     formatLimit(target.bar),
     formatLimit(target.aim),
     verdictText(verdict),

@@ -14,4 +14,4 @@ export {
   type ValueRun,
 } from './history-event.ts'
 export { mergeEvents } from './merge-events.ts'
-export { decodeValue, encodeValue, VALUE_BYTES_MIN, type ValueName } from './value-bytes.ts'
+export { decodeValue, encodeValue, VALUE_BYTES_MIN, type ValueId } from './value-bytes.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { HistoryEvent } from './history-event.ts'
-import { Unavailability } from './unavailability.ts'
+import { UnavailabilityTracker } from './unavailability.ts'
 
 const ok = (at: number, partition: number): HistoryEvent => ({
   kind: 'ok',
@@ -25,7 +25,7 @@ const fault = (at: number, id: number, phase: 'begin' | 'end'): HistoryEvent => 
 })
 
 function gapsOf(events: readonly HistoryEvent[]): unknown[] {
-  const unavailability = new Unavailability(10)
+  const unavailability = new UnavailabilityTracker(10)
   for (const event of events) unavailability.add(event)
   return unavailability
     .faults()

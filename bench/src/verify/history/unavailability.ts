@@ -24,7 +24,7 @@ export interface FaultGaps {
 type MutableFaultGaps = { -readonly [Field in keyof FaultGaps]: FaultGaps[Field] }
 
 /** Events must be added in time order. */
-export class Unavailability {
+export class UnavailabilityTracker {
   readonly #settleMs: number
   readonly #faults: MutableFaultGaps[] = []
   readonly #lastAckMsByPartition = new Map<number, number>()

@@ -14,14 +14,14 @@ import { invariant } from '@stratalog/proto'
 export const VALUE_BYTES_MIN = 24
 const MAGIC = 0x534c5631
 
-export interface ValueName {
+export interface ValueId {
   readonly producer: number
   readonly partition: number
   readonly sequence: number
 }
 
 /** @param lengthBytes at least {@link VALUE_BYTES_MIN} */
-export function encodeValue(name: ValueName, lengthBytes: number): Buffer {
+export function encodeValue(name: ValueId, lengthBytes: number): Buffer {
   invariant(lengthBytes >= VALUE_BYTES_MIN, () => `${lengthBytes} bytes are too few for a value`)
   const bytes = Buffer.allocUnsafe(lengthBytes)
   bytes.writeUInt32BE(MAGIC, 0)
@@ -34,7 +34,7 @@ export function encodeValue(name: ValueName, lengthBytes: number): Buffer {
 }
 
 /** Returns the value's producer, partition and sequence, or a description of its defect. */
-export function decodeValue(bytes: Uint8Array | null): ValueName | string {
+export function decodeValue(bytes: Uint8Array | null): ValueId | string {
   if (bytes === null) return 'no value'
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   if (buffer.length < VALUE_BYTES_MIN || buffer.readUInt32BE(0) !== MAGIC) return 'not a value of this run'
@@ -53,7 +53,7 @@ export function decodeValue(bytes: Uint8Array | null): ValueName | string {
 }
 
 /** Hashes a name to the filler's seed. The multipliers are odd, so a change in any one field changes the seed. */
-function seedOf({ producer, partition, sequence }: ValueName): number {
+function seedOf({ producer, partition, sequence }: ValueId): number {
   const high = Math.floor(sequence / 2 ** 32)
   const writerHash = Math.imul(producer + 1, 0x9e3779b1) ^ Math.imul(partition + 1, 0x85ebca6b)
   return (writerHash ^ Math.imul(sequence, 0xc2b2ae35) ^ Math.imul(high, 0x27d4eb2f)) >>> 0

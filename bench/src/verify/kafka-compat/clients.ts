@@ -12,7 +12,7 @@ export type ClientAccess = Pick<ClientOptions, 'tls' | 'auth'> & { readonly boot
 
 const WRITTEN_COUNT = 20
 /** Prefix of the topics that the clients write, and of the groups that read them. */
-export const WRITTEN_PREFIX = 'written-by-'
+export const TOPIC_AND_GROUP_PREFIX = 'written-by-'
 
 export async function checkClients(report: Report, isChosen: (name: string) => boolean): Promise<void> {
   const programs: ClientProgram[] = []
@@ -50,7 +50,7 @@ async function checkReadsLog(
 
 export async function checkRoundTrip(program: ClientProgram, access: ClientAccess): Promise<void> {
   const { bootstrap: brokers } = access
-  const topic = `${WRITTEN_PREFIX}${groupOf(program)}`
+  const topic = `${TOPIC_AND_GROUP_PREFIX}${groupOf(program)}`
   await using client = createClient(access)
   await client.admin.createTopic({ name: topic, partitionCount: 1, replicationFactor: 3 })
   await outputOf([...program.command, 'write', brokers, topic, String(WRITTEN_COUNT)], { env: program.env ?? {} })

@@ -103,21 +103,21 @@ function withChangedOptions(
 ): BrokerSimulator {
   const optionsOf = (seed: number): BrokerSimOptions => change(simulator.optionsOf(seed))
   const command = `${simulator.command} ${flags}`
-  return { ...simulator, command, optionsOf, run: (seed, log) => runChecked(optionsOf(seed), log) }
+  return { ...simulator, command, optionsOf, run: (seed, log) => simulateAndCheck(optionsOf(seed), log) }
 }
 
 /** @param flags the command line flags that select this simulator */
 function simulatorOf(flags: string, optionsOf: (seed: number) => BrokerSimOptions): BrokerSimulator {
   return {
     command: `npm run sim -- ${flags}`,
-    run: (seed, log) => runChecked(optionsOf(seed), log),
+    run: (seed, log) => simulateAndCheck(optionsOf(seed), log),
     optionsOf,
     regressionSeeds: [...REGRESSION_SEEDS.keys()],
   }
 }
 
 /** Runs a simulation and reports anomalies of the history as violations. */
-export async function runChecked(
+export async function simulateAndCheck(
   options: BrokerSimOptions,
   log: ((line: string) => void) | null = null,
 ): Promise<BrokerSimReport> {

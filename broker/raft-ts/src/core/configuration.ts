@@ -45,10 +45,10 @@ function switchToConfiguration<D>(raft: Raft<D>, result: Extract<MembershipResul
     return
   }
   // Send no snapshot yet, because it would still carry the old configuration.
-  raft.snapshotsHeld = true
+  raft.snapshotsDeferred = true
   if (maybeCommit(raft)) broadcastAppend(raft)
   else sendToAll(raft)
-  raft.snapshotsHeld = false
+  raft.snapshotsDeferred = false
   // Reads may have been waiting for responses from removed members.
   releaseReads(raft)
   if (raft.transferTarget !== NO_NODE && !isVoter(raft.confState, raft.transferTarget)) raft.transferTarget = NO_NODE

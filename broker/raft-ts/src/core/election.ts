@@ -99,7 +99,7 @@ function commitTerm<D>(raft: Raft<D>): Term {
  * wrong voters, and might never win. A candidate that learns of such a commit abandons its campaign and applies the
  * change first.
  */
-export function learnCommit<D>(raft: Raft<D>, message: VoteRequestMessage | VoteResponseMessage): void {
+export function adoptCommitFromVote<D>(raft: Raft<D>, message: VoteRequestMessage | VoteResponseMessage): void {
   const { commit, commitTerm: term } = message
   const { log } = raft
   if (raft.role === 'leader' || commit <= log.committed || commit > log.lastEnd()) return

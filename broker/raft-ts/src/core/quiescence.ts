@@ -31,7 +31,7 @@ export function maybeQuiesce<D>(raft: Raft<D>): boolean {
   // An empty group quiesces immediately: thousands of new groups would otherwise keep a host busy for the whole idle
   // period.
   const idleTicksMin = raft.log.lastEnd() === 0 ? 0 : quiesceAfterTicks
-  if (raft.ticks - raft.activeAt < idleTicksMin || !isIdle(raft)) return false
+  if (raft.ticks - raft.lastActiveTick < idleTicksMin || !isIdle(raft)) return false
   quiesce(raft)
   return true
 }
@@ -112,7 +112,7 @@ function isIdle<D>(raft: Raft<D>): boolean {
   for (const peer of raft.tracker.members) {
     if (peer.id === raft.id || raft.tracker.isLost(peer.id)) continue
     // The peer must have responded since the wake-up; acknowledging a newer entry (checked below) proves that too.
-    if (peer.lastHeardTick <= raft.wokenAt && end <= raft.wokenEnd) return false
+    if (peer.lastHeardTick <= raft.lastWakeTick && end <= raft.logEndAtWake) return false
     if (raft.ticks - peer.lastHeardTick > raft.options.electionTicks) return false
     // The peer's commit position is not checked, because `quiesce` implies that the whole log is committed.
     if (peer.match !== end || peer.state !== 'replicate') return false

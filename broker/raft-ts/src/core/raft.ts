@@ -103,7 +103,7 @@ export class Raft<D> {
    * Leader: set while a membership change is being applied, to postpone sending snapshots. Until the application has
    * stored the new configuration, a snapshot would cover the config entry but carry the old configuration.
    */
-  snapshotsHeld = false
+  snapshotsDeferred = false
 
   /** Leader: the number of the latest round of heartbeats that confirms leadership for reads. */
   readRound = 0
@@ -118,11 +118,11 @@ export class Raft<D> {
   /** Leader: ticks spent waiting for responses to `quiesce`; 0 if none is outstanding. */
   quiesceWaitTicks = 0
   /** Tick count at the last proposal, read or change of role. */
-  activeAt = 0
+  lastActiveTick = 0
   /** Tick count when this node last left quiescence. A peer not heard from since then may be down. */
-  wokenAt = -1
-  /** End of the log at `wokenAt`. */
-  wokenEnd: Position = 0
+  lastWakeTick = -1
+  /** End of the log at `lastWakeTick`. */
+  logEndAtWake: Position = 0
 
   readonly #trace: TraceListener | null
 
@@ -185,8 +185,8 @@ export class Raft<D> {
     const isWaiting = this.quiesceWaitTicks > 0
     this.quiesceWaitTicks = 0
     if (!this.quiescent && !isWaiting) return
-    this.wokenAt = this.ticks
-    this.wokenEnd = this.log.lastEnd()
+    this.lastWakeTick = this.ticks
+    this.logEndAtWake = this.log.lastEnd()
     this.quiescent = false
     this.heartbeatElapsed = this.options.heartbeatTicks
     if (this.tracing) this.trace({ kind: 'woken' })

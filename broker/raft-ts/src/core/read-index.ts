@@ -25,7 +25,7 @@ export function readIndex<D>(raft: Raft<D>, context: ReadContext): ReadIndexResu
 /** Leader: starts a read requested by `from`, which may be this node itself. */
 export function addRead<D>(raft: Raft<D>, context: ReadContext, from: NodeId): ReadIndexResult {
   raft.wake()
-  raft.activeAt = raft.ticks
+  raft.lastActiveTick = raft.ticks
   if (raft.pendingReads.length >= raft.options.maxPendingReads) {
     return { kind: 'overloaded', limit: raft.options.maxPendingReads }
   }

@@ -14,7 +14,7 @@ import type { Snapshot } from './storage.ts'
 /** Appends an entry that this leader created. The leader acknowledges the entry to itself once it is durable. */
 export function appendAsLeader<D>(raft: Raft<D>, entry: Entry<D>): void {
   raft.log.append([entry])
-  raft.activeAt = raft.ticks
+  raft.lastActiveTick = raft.ticks
   const deferredMessages = raft.afterPersist
   const last = deferredMessages.length > 0 ? deferredMessages[deferredMessages.length - 1]! : null
   if (last !== null && last.type === 'append-accepted' && last.to === raft.id) deferredMessages.pop()
@@ -143,7 +143,7 @@ function sendGivenSnapshot<D>(raft: Raft<D>, peer: Progress, snapshot: Snapshot 
 }
 
 function currentSnapshot<D>(raft: Raft<D>): Snapshot | 'unavailable' {
-  if (raft.snapshotsHeld) {
+  if (raft.snapshotsDeferred) {
     raft.sendsPending = true
     return 'unavailable'
   }

@@ -34,7 +34,7 @@ function reset<D>(raft: Raft<D>, term: Term): void {
   raft.sendsPending = false
   raft.quiescent = false
   raft.quiesceWaitTicks = 0
-  raft.activeAt = raft.ticks
+  raft.lastActiveTick = raft.ticks
 }
 
 /** Follows `leaderId` (or no leader yet) at `term`. */

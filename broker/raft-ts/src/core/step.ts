@@ -1,9 +1,9 @@
 /** Handles each message that a node receives: compares terms (Raft §5.1), then calls the handler of the node's role. */
 import {
+  adoptCommitFromVote,
   handleVoteRequest,
   handleVoteResponse,
   isInLeaderLease,
-  learnCommit,
   rejectOldPreVote,
   traceVote,
 } from './election.ts'
@@ -19,7 +19,7 @@ import { becomeFollower } from './roles.ts'
 /** Processes one message, which must either have been validated or come from this node itself. */
 export function step<D>(raft: Raft<D>, message: Message<D>): StepResult {
   if (message.type !== 'quiesce' && !isLateVote(raft, message) && !isQuiesceAck(raft, message)) raft.wake()
-  if (isVote(message)) learnCommit(raft, message)
+  if (isVote(message)) adoptCommitFromVote(raft, message)
   if (!isForwardedRequest(message)) {
     if (message.term > raft.term) {
       if (!handleHigherTerm(raft, message)) return ACCEPTED

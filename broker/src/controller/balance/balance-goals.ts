@@ -118,7 +118,7 @@ export class GoalLoads {
    * reduction in imbalance from moving one replica of that subset.
    * @param difference how many more replicas of that subset the source broker has than the destination broker.
    */
-  gainOfCount(difference: number): number {
+  gainForSubset(difference: number): number {
     return (2 * (difference - 1)) / this.#states[0]!.scale ** 2
   }
 

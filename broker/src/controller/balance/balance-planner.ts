@@ -253,7 +253,7 @@ export class BalancePlanner {
    * also improve the balance of preferred leaders.
    */
   #preference({ topicReplicaCounts, leaderLoads, brokerIds }: PlannedPartition, from: number, to: number): number {
-    const spreadGain = this.#replicaLoads.gainOfCount(topicReplicaCounts[from]! - topicReplicaCounts[to]!)
+    const spreadGain = this.#replicaLoads.gainForSubset(topicReplicaCounts[from]! - topicReplicaCounts[to]!)
     return (
       spreadGain + (brokerIds[0] === this.#brokers[from]!.brokerId ? this.#leaderLoads.gain(leaderLoads, from, to) : 0)
     )

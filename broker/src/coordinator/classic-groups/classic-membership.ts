@@ -79,7 +79,7 @@ export function checkCommitter(
  * Handles LeaveGroup.
  * @returns an error or null for each member.
  */
-export function leaveAll(
+export function leaveClassic(
   operation: ClassicOperation,
   leaves: readonly ClassicLeave[],
 ): readonly (StratalogError | null)[] {

@@ -19,7 +19,7 @@ import { unknownClassicMember } from './classic-checks.ts'
 import { type ClassicDescription, describeClassic } from './classic-description.ts'
 import { ClassicGroup } from './classic-group.ts'
 import { checkJoin } from './classic-limits.ts'
-import { checkCommitter, heartbeat, leaveAll, sync } from './classic-membership.ts'
+import { checkCommitter, heartbeat, leaveClassic, sync } from './classic-membership.ts'
 import type { ClassicIdentity, ClassicJoin, ClassicLeave, ClassicSync } from './classic-types.ts'
 import { join } from './joins.ts'
 import { checkMixedMember, heartbeatMixed, joinMixed, leaveMixed, syncMixed } from './mixed-members.ts'
@@ -74,7 +74,7 @@ export class ClassicRequests {
       if (change.code !== 'UNKNOWN_MEMBER_ID') return change
       return { ...EMPTY_OUTCOME, response: leaves.map(({ memberId }) => unknownClassicMember(groupId, memberId)) }
     }
-    return this.#table.finish(change.effects, leaveAll(change, leaves))
+    return this.#table.finish(change.effects, leaveClassic(change, leaves))
   }
 
   /**

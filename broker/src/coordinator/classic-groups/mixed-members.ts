@@ -17,7 +17,7 @@ import { checkSubscription } from '../consumer-groups/group-limits.ts'
 import type { Member } from '../consumer-groups/member.ts'
 import { addMember, checkGroupCapacity, removeMember, updateMemberMetadata } from '../consumer-groups/membership.ts'
 import type { PendingRecords } from '../consumer-groups/pending-records.ts'
-import { hasChangeFor, reconcile } from '../consumer-groups/reconciliation.ts'
+import { hasAssignmentChange, reconcile } from '../consumer-groups/reconciliation.ts'
 import { assignPartitions } from '../consumer-groups/targets.ts'
 import { fencedInstance, instanceMismatch, rebalanceInProgress, unknownClassicMember } from './classic-checks.ts'
 import type { ClassicIdentity, ClassicJoin, ClassicLeave, ClassicSync } from './classic-types.ts'
@@ -102,7 +102,7 @@ export function heartbeatMixed({ group, nowMs }: PendingRecords, identity: Class
   const member = checkMixedMember(group, identity)
   if (member instanceof StratalogError) return member
   member.recordHeartbeat(nowMs)
-  if (member.current.revoking.size === 0 && !hasChangeFor(group, member)) return null
+  if (member.current.revoking.size === 0 && !hasAssignmentChange(group, member)) return null
   member.revokingSinceMs ??= nowMs
   return rebalanceInProgress(group.groupId)
 }

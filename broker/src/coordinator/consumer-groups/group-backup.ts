@@ -99,7 +99,7 @@ export class GroupBackup {
     let bytes = 0
     for (const groupId of [...this.#table.groups.keys()].filter((id) => groupKey(id) >= firstGroupKey).sort()) {
       const keyed = statesOf(this.#table.groups.get(groupId)!).map((state) => ({
-        key: keyOf({ groupId, state }),
+        key: exportSortKey({ groupId, state }),
         state,
       }))
       for (const { key, state } of keyed.sort((a, b) => (a.key < b.key ? -1 : 1))) {
@@ -170,7 +170,7 @@ function stateOf(group: Group, record: GroupRecord): GroupStateEntry['state'] | 
 }
 
 /** Returns the key that orders an entry in an export. Keys sort by group first. */
-export function keyOf({ groupId, state }: GroupStateEntry): string {
+export function exportSortKey({ groupId, state }: GroupStateEntry): string {
   const topicId = 'topicId' in state ? state.topicId : ''
   const partition = 'partition' in state ? `/${state.partition}` : ''
   return `${groupKey(groupId)}\0${state.kind}/${topicId}${partition}`

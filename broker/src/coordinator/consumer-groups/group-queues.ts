@@ -2,7 +2,7 @@
 import { type GroupControls, NO_CONTROLS } from '../queues/queue-types.ts'
 import type { ControlsRecord, OpenJob, QueueRecord } from './group-records.ts'
 import { PartitionMap } from './partition-map.ts'
-import { bytesOf } from './record-bytes.ts'
+import { estimatedBytesOf } from './record-bytes.ts'
 
 export interface QueueProgress {
   /**
@@ -73,7 +73,8 @@ export class GroupQueues {
 
   #applyControls({ topicId, value }: ControlsRecord): void {
     const previous = this.#controls.get(topicId) ?? null
-    this.#stateBytes += bytesOf.controls(this.#groupId, value) - bytesOf.controls(this.#groupId, previous)
+    this.#stateBytes +=
+      estimatedBytesOf.controls(this.#groupId, value) - estimatedBytesOf.controls(this.#groupId, previous)
     if (value === null) this.#controls.delete(topicId)
     else this.#controls.set(topicId, value)
   }
@@ -120,8 +121,8 @@ export class GroupQueues {
   }
 
   #bytesOf({ endOffset, pages }: Progress): number {
-    let bytes = endOffset === null ? 0 : bytesOf.queueEnd(this.#groupId)
-    for (const jobs of pages.values()) bytes += bytesOf.queuePage(this.#groupId, jobs)
+    let bytes = endOffset === null ? 0 : estimatedBytesOf.queueEnd(this.#groupId)
+    for (const jobs of pages.values()) bytes += estimatedBytesOf.queuePage(this.#groupId, jobs)
     return bytes
   }
 }

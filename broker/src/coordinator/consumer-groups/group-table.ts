@@ -8,7 +8,7 @@ import type { GroupRecord } from './group-records.ts'
 import type { GroupChange, Result } from './group-types.ts'
 import type { Member } from './member.ts'
 import { type GroupContext, PendingRecords } from './pending-records.ts'
-import { hasChangeFor } from './reconciliation.ts'
+import { hasAssignmentChange } from './reconciliation.ts'
 
 export class GroupTable {
   readonly deadlines: DeadlineQueue<Member | Group> = new DeadlineQueue()
@@ -158,9 +158,9 @@ export class GroupTable {
       if (member !== undefined) this.deadlines.schedule(member)
       else if (record.memberId !== callerId) wakes.push(record.memberId)
     }
-    if (group.takeChangedFlag()) {
+    if (group.takeAssignmentChangedFlag()) {
       for (const member of group.reconcilingMembers) {
-        if (member.memberId !== callerId && hasChangeFor(group, member)) wakes.push(member.memberId)
+        if (member.memberId !== callerId && hasAssignmentChange(group, member)) wakes.push(member.memberId)
       }
     }
     return { groupId: group.groupId, records, wakes, events, classicResponses }

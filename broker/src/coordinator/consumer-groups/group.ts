@@ -21,7 +21,7 @@ import type {
 import type { GroupStateName } from './group-types.ts'
 import { Member, sameNames } from './member.ts'
 import { PartitionMap } from './partition-map.ts'
-import { bytesOf } from './record-bytes.ts'
+import { estimatedBytesOf } from './record-bytes.ts'
 import { StagedOffsets } from './staged-offsets.ts'
 
 const NO_VALUE: GroupValue = { epoch: 0, targetEpoch: 0, assignor: '', topicsVersion: 0, emptySinceMs: null }
@@ -64,7 +64,7 @@ export class Group {
   #settings: Readonly<Record<string, string>> | null = null
   #epoch = 0
   #stateBytes = 0
-  /** Whether a partition was released or a target changed since {@link takeChangedFlag} was called. */
+  /** Whether a partition was released or a target changed since {@link takeAssignmentChangedFlag} was called. */
   #hasChanged = false
 
   constructor(groupId: string) {
@@ -150,7 +150,7 @@ export class Group {
   }
 
   /** Whether a partition was released or a target changed since the last call. Clears the flag. */
-  takeChangedFlag(): boolean {
+  takeAssignmentChangedFlag(): boolean {
     const hadChanged = this.#hasChanged
     this.#hasChanged = false
     return hadChanged
@@ -235,7 +235,7 @@ export class Group {
   }
 
   #applyGroup({ value }: RecordOf<'group'>): void {
-    this.#stateBytes += bytesOf.group(this.groupId, value) - bytesOf.group(this.groupId, this.#value)
+    this.#stateBytes += estimatedBytesOf.group(this.groupId, value) - estimatedBytesOf.group(this.groupId, this.#value)
     this.#value = value
     if (value !== null) {
       this.#epoch = Math.max(this.#epoch, value.epoch)
@@ -255,11 +255,11 @@ export class Group {
     }
     const shared = { ...value, topics: this.#sharedTopics(value) }
     const member = this.members.get(memberId)
-    this.#stateBytes += bytesOf.member(this.groupId, memberId, value)
+    this.#stateBytes += estimatedBytesOf.member(this.groupId, memberId, value)
     if (member === undefined) {
       this.members.set(memberId, new Member(this.groupId, memberId, shared))
     } else {
-      this.#stateBytes -= bytesOf.member(this.groupId, memberId, member.value)
+      this.#stateBytes -= estimatedBytesOf.member(this.groupId, memberId, member.value)
       this.#forgetInstance(member)
       member.value = shared
     }
@@ -270,8 +270,8 @@ export class Group {
     const member = this.members.get(memberId)
     if (member === undefined) return
     const target = value?.partitions ?? EMPTY_ASSIGNMENT
-    this.#stateBytes += bytesOf.target(this.groupId, memberId, target)
-    this.#stateBytes -= bytesOf.target(this.groupId, memberId, member.target)
+    this.#stateBytes += estimatedBytesOf.target(this.groupId, memberId, target)
+    this.#stateBytes -= estimatedBytesOf.target(this.groupId, memberId, member.target)
     member.target = target
     this.#updateReconcilingMembers(member)
     this.#hasChanged = true
@@ -280,8 +280,8 @@ export class Group {
   #applyCurrent({ memberId, value }: RecordOf<'current'>): void {
     const member = this.members.get(memberId)
     if (member === undefined || value === null) return
-    this.#stateBytes += bytesOf.current(this.groupId, memberId, value)
-    this.#stateBytes -= bytesOf.current(this.groupId, memberId, member.current)
+    this.#stateBytes += estimatedBytesOf.current(this.groupId, memberId, value)
+    this.#stateBytes -= estimatedBytesOf.current(this.groupId, memberId, member.current)
     const previous = member.current
     this.#removeOwner(member)
     member.current = value
@@ -293,13 +293,14 @@ export class Group {
 
   #putOffset(topicId: string, partition: number, value: OffsetValue | null): void {
     const previous = this.offsets.get(topicId, partition) ?? null
-    this.#stateBytes += bytesOf.offset(this.groupId, value) - bytesOf.offset(this.groupId, previous)
+    this.#stateBytes += estimatedBytesOf.offset(this.groupId, value) - estimatedBytesOf.offset(this.groupId, previous)
     if (value === null) this.offsets.delete(topicId, partition)
     else this.offsets.set(topicId, partition, value)
   }
 
   #putSettings(settings: Readonly<Record<string, string>> | null): void {
-    this.#stateBytes += bytesOf.settings(this.groupId, settings) - bytesOf.settings(this.groupId, this.#settings)
+    this.#stateBytes +=
+      estimatedBytesOf.settings(this.groupId, settings) - estimatedBytesOf.settings(this.groupId, this.#settings)
     this.#settings = settings
   }
 
@@ -307,9 +308,10 @@ export class Group {
     const member = this.members.get(memberId)
     if (member === undefined) return
     const { value, target, current } = member
-    this.#stateBytes -= bytesOf.member(this.groupId, memberId, value)
+    this.#stateBytes -= estimatedBytesOf.member(this.groupId, memberId, value)
     this.#stateBytes -=
-      bytesOf.target(this.groupId, memberId, target) + bytesOf.current(this.groupId, memberId, current)
+      estimatedBytesOf.target(this.groupId, memberId, target) +
+      estimatedBytesOf.current(this.groupId, memberId, current)
     this.#removeOwner(member)
     this.#hasChanged = true
     this.#forgetInstance(member)

@@ -9,7 +9,7 @@ import { checkOffsetCount } from './group-limits.ts'
 import type { GroupTable } from './group-table.ts'
 import type { CommittedOffset, MemberIdentity, OffsetCommit, Result, StagedTransactionSummary } from './group-types.ts'
 import { retainGroup } from './kafka-offsets.ts'
-import { checkCaller, checkEmpty, commit, deleteOffsets, fetch, setOffsets } from './offsets.ts'
+import { checkCallerEpoch, checkEmpty, commit, deleteOffsets, fetch, setOffsets } from './offsets.ts'
 import { endStaged, fetchStable, listStaged, stage } from './staging.ts'
 
 type Offsets = Result<readonly CommittedOffset[]>
@@ -35,7 +35,7 @@ export class OffsetRequests {
   ): Offsets {
     const group = this.#table.getOrCreateConsumerGroup(groupId)
     if (group instanceof StratalogError) return group
-    const member = checkCaller(group, caller)
+    const member = checkCallerEpoch(group, caller)
     if (member instanceof StratalogError) return member
     const error =
       (member === null ? checkEmpty(group) : null) ?? checkOffsetCount(groupId, group.offsets.size + commits.length)
@@ -60,7 +60,7 @@ export class OffsetRequests {
   fetch(groupId: string, caller: MemberIdentity | null, partitions: Assignment | null, requireStable = false): Offsets {
     const group = this.#table.getOrCreateConsumerGroup(groupId, caller === null)
     if (group instanceof StratalogError) return group
-    const member = checkCaller(group, group.classic === null ? caller : null)
+    const member = checkCallerEpoch(group, group.classic === null ? caller : null)
     if (member instanceof StratalogError) return member
     const response = requireStable ? fetchStable(group, partitions) : fetch(group, partitions)
     return { records: [], response, wakes: [], events: [] }

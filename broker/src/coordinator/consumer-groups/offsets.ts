@@ -25,7 +25,7 @@ export type CommitCheck = (commit: OffsetCommit) => StratalogError | null
  * Checks the member's epoch.
  * @param caller null for a caller outside the group, which is always accepted.
  */
-export function checkCaller(group: Group, caller: MemberIdentity | null): Member | null | StratalogError {
+export function checkCallerEpoch(group: Group, caller: MemberIdentity | null): Member | null | StratalogError {
   if (caller === null) return null
   const member = group.members.get(caller.memberId)
   if (member === undefined) return unknownMember(group.groupId, caller.memberId)

@@ -56,7 +56,7 @@ export function reconcile(pending: PendingRecords, member: Member, knownEpoch: n
 }
 
 /** Whether the member's next heartbeat would change its assignment. */
-export function hasChangeFor(group: Group, member: Member): boolean {
+export function hasAssignmentChange(group: Group, member: Member): boolean {
   const { assigned, revoking, away } = member.current
   // `away` marks a static member that has left temporarily.
   if (away) return false

@@ -28,7 +28,7 @@ const PARTITION_BYTES = 2
  * The size estimate for each record type. `target` and `current` are a member's target and current assignment. `staged`
  * is the offsets and jobs of an open transaction. `controls` is a queue group's pause flag, rate limit and filters.
  */
-export const bytesOf = {
+export const estimatedBytesOf = {
   group: (groupId: string, value: GroupValue | null): number =>
     value === null
       ? 0

@@ -5,7 +5,7 @@
 import type { TransactionId } from '../transactions/transaction-types.ts'
 import type { StagedOffset, StagedRecord, StagedValue } from './group-records.ts'
 import { PartitionMap } from './partition-map.ts'
-import { bytesOf } from './record-bytes.ts'
+import { estimatedBytesOf } from './record-bytes.ts'
 
 /** The offsets or jobs staged by one transaction. */
 export interface StagedTransaction extends StagedValue, TransactionId {}
@@ -138,7 +138,7 @@ export class StagedOffsets {
 
   #adjustCounts(transaction: StagedTransaction, sign: 1 | -1): void {
     this.#size += sign
-    this.#stateBytes += sign * bytesOf.staged(this.#groupId, transaction)
+    this.#stateBytes += sign * estimatedBytesOf.staged(this.#groupId, transaction)
     for (const { topicId, partition } of [...transaction.offsets, ...(transaction.jobs ?? [])]) {
       const count = (this.#countsByPartition.get(topicId, partition) ?? 0) + sign
       if (count === 0) this.#countsByPartition.delete(topicId, partition)

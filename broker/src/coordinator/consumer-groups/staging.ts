@@ -29,7 +29,7 @@ import type { Member } from './member.ts'
 import { type CommitCheck, checkMemberCommit, committedOffsetResult, fetch, shouldWriteCommit } from './offsets.ts'
 import { PartitionMap } from './partition-map.ts'
 import type { PendingRecords } from './pending-records.ts'
-import { bytesOf } from './record-bytes.ts'
+import { estimatedBytesOf } from './record-bytes.ts'
 import { type StagedOffsets, stagedSinceMs, transactionKey } from './staged-offsets.ts'
 
 /** The commit time of an offset that is not committed. */
@@ -194,7 +194,7 @@ export function checkStagedLimits(
   { producerId, producerEpoch }: TransactionId,
   value: StagedValue,
 ): StratalogError | null {
-  const transactionBytes = bytesOf.staged(groupId, value)
+  const transactionBytes = estimatedBytesOf.staged(groupId, value)
   if (transactionBytes > TRANSACTION_BYTES_MAX) {
     const text = `the transaction's offsets or jobs take ${transactionBytes} bytes; the limit is ${TRANSACTION_BYTES_MAX}`
     const metadata = { field: 'offsets', limit: String(TRANSACTION_BYTES_MAX) }
@@ -203,7 +203,7 @@ export function checkStagedLimits(
   const former = staged?.get(producerId, producerEpoch)
   const count = (staged?.size ?? 0) + (former === undefined ? 1 : 0)
   const bytes =
-    (staged?.stateBytes ?? 0) - (former === undefined ? 0 : bytesOf.staged(groupId, former)) + transactionBytes
+    (staged?.stateBytes ?? 0) - (former === undefined ? 0 : estimatedBytesOf.staged(groupId, former)) + transactionBytes
   if (count <= STAGED_TRANSACTIONS_MAX && bytes <= STAGED_BYTES_MAX) return null
   const text = `group ${groupId} would have ${count} open transactions with ${bytes} bytes staged; the limits are ${STAGED_TRANSACTIONS_MAX} transactions and ${STAGED_BYTES_MAX} bytes`
   return new StratalogError('OVERLOADED', text)

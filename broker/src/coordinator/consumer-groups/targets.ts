@@ -5,7 +5,7 @@
  */
 import { sameAssignment } from './assignment.ts'
 import type { AssignorMember } from './assignors/assignor.ts'
-import { ASSIGNORS, mostRequested } from './assignors/by-name.ts'
+import { ASSIGNORS, mostRequestedAssignor } from './assignors/by-name.ts'
 import type { Group } from './group.ts'
 import type { AssignorName } from './group-types.ts'
 import type { GroupContext, PendingRecords } from './pending-records.ts'
@@ -22,7 +22,7 @@ export function assignPartitions(pending: PendingRecords, isMembershipChanged: b
   const { topics } = context
   // Postpone the computation while this broker's topic metadata is older than the metadata of the current targets.
   group.needsTargetUpdate = topics.version < group.value.topicsVersion
-  const assignor = mostRequested(requestedAssignors(group), context.config.assignor)
+  const assignor = mostRequestedAssignor(requestedAssignors(group), context.config.assignor)
   let isChanged = isMembershipChanged
   if (!group.needsTargetUpdate) {
     for (const [member, partitions] of targetsOf(group, assignor, context)) {

@@ -61,7 +61,7 @@ export function checkPartition({ name, partitionCount }: TopicSummary, partition
 }
 
 /** Whether a wildcard may match the topic. Internal topics match only patterns that contain their name. */
-export function isMatchable(topic: TopicSummary): boolean {
+export function isWildcardMatchable(topic: TopicSummary): boolean {
   return !isInternalTopic(topic.name)
 }
 

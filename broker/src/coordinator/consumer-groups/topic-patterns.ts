@@ -6,7 +6,7 @@
 import nodeModule from 'node:module'
 import { messageOf, StratalogError } from '@stratalog/proto'
 import type { RE2JS } from 're2js'
-import { isMatchable, type TopicCatalog, type TopicSummary, type TopicsDelta } from './topic-catalog.ts'
+import { isWildcardMatchable, type TopicCatalog, type TopicSummary, type TopicsDelta } from './topic-catalog.ts'
 
 /** A `require` for lazy loading. It falls back to `__filename`, because a CommonJS bundle has no `import.meta.url`. */
 const lazyRequire = nodeModule.createRequire(import.meta.url ?? __filename)
@@ -72,7 +72,7 @@ export class TopicPatterns {
  * that `.*` does not subscribe to internal topics.
  */
 function isMatch(expression: RE2JS, topic: TopicSummary): boolean {
-  return (isMatchable(topic) || expression.pattern().includes(topic.name)) && expression.testExact(topic.name)
+  return (isWildcardMatchable(topic) || expression.pattern().includes(topic.name)) && expression.testExact(topic.name)
 }
 
 function compilePattern(pattern: string): RE2JS | StratalogError {

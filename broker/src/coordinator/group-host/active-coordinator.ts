@@ -132,7 +132,7 @@ export class ActiveCoordinator {
   readonly #recordListeners: ((records: readonly GroupRecord[]) => void)[] = []
   /** The leader epoch of this term. */
   readonly epoch: number
-  /** The error for heartbeats that would be parked; null until {@link endParking} is called. */
+  /** The error for heartbeats that would be parked; null until {@link failParkedHeartbeats} is called. */
   #parkingError: StratalogError | null = null
 
   constructor(options: ActiveCoordinatorOptions) {
@@ -235,7 +235,7 @@ export class ActiveCoordinator {
    * Fails parked heartbeats, and any that would be parked later, with `error`, so that their members find the new
    * coordinator.
    */
-  endParking(error: StratalogError): void {
+  failParkedHeartbeats(error: StratalogError): void {
     this.#parkingError = error
     for (const { respond } of this.#parked.takeAll()) respond(Promise.reject(error))
     this.#waitingClassicRequests.failAll(error)
@@ -269,7 +269,7 @@ export class ActiveCoordinator {
   }
 
   /** For each queue group of a topic, the offset of its first unfinished job in each partition; see GroupShard. */
-  queueStarts(topicId: string, partitionCount: number): readonly (readonly (number | null)[])[] {
+  firstOpenOffsets(topicId: string, partitionCount: number): readonly (readonly (number | null)[])[] {
     return this.#options.shard.firstOpenOffsets(topicId, partitionCount)
   }
 
@@ -355,7 +355,7 @@ export class ActiveCoordinator {
     this.#stopTicking()
     this.#cancelRetry?.()
     this.#appender.end(error)
-    this.endParking(error)
+    this.failParkedHeartbeats(error)
     this.#hasEnded = true
     for (const { resolve } of this.#appliedWaits.splice(0)) resolve()
     for (const listener of this.#endListeners) listener(error)

@@ -132,7 +132,7 @@ export class GroupCoordinator {
 
   /** Fails long-poll heartbeats and waiting JoinGroup and SyncGroup requests, because the broker is about to stop. */
   failWaitingRequests(): void {
-    for (const active of this.activeCoordinators()) active.endParking(new StratalogError('SHUTTING_DOWN'))
+    for (const active of this.activeCoordinators()) active.failParkedHeartbeats(new StratalogError('SHUTTING_DOWN'))
   }
 
   /** Reads the group's state, and resolves when that state is committed. Errors: see {@link run}. */
@@ -157,7 +157,7 @@ export class GroupCoordinator {
    * each group that this broker coordinates; see GroupShard.
    */
   firstUnfinishedOffsets(topicId: string, partitionCount: number): readonly (readonly (number | null)[])[] {
-    return [...this.activeCoordinators()].flatMap((active) => active.queueStarts(topicId, partitionCount))
+    return [...this.activeCoordinators()].flatMap((active) => active.firstOpenOffsets(topicId, partitionCount))
   }
 
   /** Whether this broker coordinates the group, and the group has started to consume the topic. */

@@ -161,7 +161,7 @@ test('a waiting heartbeat is answered when its member is removed, when leadershi
   assert.equal(there.outcome, null, 'it waits at the next coordinator')
 
   const stopping = await startWithWaitingMember()
-  activeCoordinatorOf(stopping.partition).endParking(new StratalogError('SHUTTING_DOWN'))
+  activeCoordinatorOf(stopping.partition).failParkedHeartbeats(new StratalogError('SHUTTING_DOWN'))
   await settled()
   assert.equal(stopping.waiting.outcome, 'SHUTTING_DOWN')
   const late = new PendingHeartbeat(stopping.partition, stopping.request)

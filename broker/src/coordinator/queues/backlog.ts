@@ -156,7 +156,7 @@ export class Backlog {
       if (nowMs < expiryMs || !this.#mayDeadLetterMore()) this.scheduleScanBy(expiryMs)
       else if (this.#isWanted(job) && !this.#expiring.has(job)) {
         this.#expiring.add(job)
-        this.#options.transitions.condemnNew(job, job.content, EXPIRED_REASON)
+        this.#options.transitions.deadLetterNewJob(job, job.content, EXPIRED_REASON)
       }
     }
   }
@@ -167,7 +167,7 @@ export class Backlog {
       tracked.lastError === null
         ? EXPIRED_REASON
         : `${EXPIRED_REASON}; its last attempt failed with: ${tracked.lastError}`
-    this.#options.transitions.condemn(tracked, reason)
+    this.#options.transitions.markForDeadLetter(tracked, reason)
   }
 
   #isWanted(job: NewJob): boolean {
@@ -176,7 +176,7 @@ export class Backlog {
   }
 
   #mayDeadLetterMore(): boolean {
-    return this.#options.transitions.condemnedCount + this.#expiring.size < EXPIRING_COUNT_MAX
+    return this.#options.transitions.pendingDeadLetterCount + this.#expiring.size < EXPIRING_COUNT_MAX
   }
 
   #expiryMs({ content, options }: NewJob): number {

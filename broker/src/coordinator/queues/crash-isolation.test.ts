@@ -85,7 +85,7 @@ test('an expired lock of a worker that may hold other jobs counts in full only a
   const queue = new OneQueue({ attemptsMax: 1 })
   queue.put(1)
   for (const deadCount of [0, 1]) {
-    const taker = queue.join(1, { isBound: false, mayHoldOthers: true })
+    const taker = queue.join(1, { releasesOnDisconnect: false, mayShareProcess: true })
     queue.leave(taker)
     queue.advance(LOCK_MS)
     assert.deepEqual([taker.jobs.length, queue.dead.length], [1, deadCount])

@@ -56,7 +56,7 @@ export class JobAssigner {
   }
 
   /** Whether the rate limiter's window still contains deliveries. */
-  isLimiting(nowMs: number): boolean {
+  hasRateLimitState(nowMs: number): boolean {
     return this.#limiter?.isIdle(nowMs) === false
   }
 
@@ -158,7 +158,7 @@ export class JobAssigner {
     taken.lockMs = worker.options.lockMs
     taken.mayDeadLetter = worker.options.mayDeadLetter
     taken.isPrefetched = claim === worker.prefetchClaim
-    taken.wasHeldWithOthers = worker.options.mayHoldOthers ?? false
+    taken.wasHeldWithOthers = worker.options.mayShareProcess ?? false
     worker.taken.add(taken)
     worker.options.budget?.charge(content)
     this.#limiter?.recordDelivery(nowMs)

@@ -9,6 +9,6 @@ export function sizeOf({ key, value, headers }: JobContent): number {
 }
 
 /** The ordering key; null for a job without a key, which waits for no other job. */
-export function keyOf({ key }: JobContent): string | null {
+export function orderingKeyOf({ key }: JobContent): string | null {
   return key?.toString('latin1') ?? null
 }

@@ -38,7 +38,7 @@ test('a result after lock expiry counts only while no other worker has the job',
 
 // pulsar#21199, pulsar#21656
 test('keys progress while one worker holds a job and others connect and disconnect', () => {
-  const queue = new OneQueue({ isByKey: true })
+  const queue = new OneQueue({ isKeyOrdered: true })
   const slow = queue.join(1)
   queue.put(1, 'slow')
   assert.equal(slow.jobs.length, 1)
@@ -94,7 +94,7 @@ test('jobs of a disconnected worker are redelivered immediately, or when their l
   const queue = new OneQueue()
   queue.put(4)
   queue.leave(queue.join(2))
-  queue.leave(queue.join(2, { isBound: false }))
+  queue.leave(queue.join(2, { releasesOnDisconnect: false }))
   const { jobs } = queue.join(4)
   assert.deepEqual(offsetsOf(jobs), [2, 3])
   queue.advance(LOCK_MS - 1)
@@ -124,7 +124,7 @@ test('a job that is deleted while a worker has it leaves nothing behind', () => 
 
 // Amazon SQS looks 120,000 messages ahead.
 test('a long backlog of one key does not hide the jobs of others', () => {
-  const queue = new OneQueue({ isByKey: true })
+  const queue = new OneQueue({ isKeyOrdered: true })
   queue.put(130_000, 'long')
   queue.put(1, 'other')
   assert.deepEqual(offsetsOf(queue.join(2).jobs), [0, 130_000])

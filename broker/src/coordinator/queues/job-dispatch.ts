@@ -64,7 +64,7 @@ export interface JobDispatchOptions {
   /** Whether the partition is known to have records that were not passed to {@link JobDispatch.addNewJobs} yet. */
   readonly isBehind: (partition: number) => boolean
   /** Whether expired jobs may be dead-lettered without a worker's authorization; see BacklogOptions. */
-  readonly mayExpire: () => boolean
+  readonly mayExpireInBackground: () => boolean
   /** The staged jobs to restore from the log. Default: none. */
   readonly staged?: readonly JobStaging[]
   /** Whether this is a dead-letter queue. Such a queue ignores the options in job headers. Default: false. */
@@ -93,18 +93,18 @@ export class JobDispatch {
   readonly #outcomes: JobOutcomes
 
   constructor(options: JobDispatchOptions) {
-    const { rules, isBehind, mayExpire } = options
+    const { rules, isBehind, mayExpireInBackground } = options
     const { hasPriorities } = rules
     const afterSave = this.#afterSave
     const policy = new JobPolicy(rules, options.groupId, options.holdsDeadLetters ?? false, options.topicName)
-    const open = new OpenJobs(options.epoch, rules.isByKey)
+    const open = new OpenJobs(options.epoch, rules.isKeyOrdered)
     const staged = new StagedJobs(open.ledgers, afterSave)
-    const keyed = rules.isByKey ? new KeyedJobs(open, staged, hasPriorities) : null
+    const keyed = rules.isKeyOrdered ? new KeyedJobs(open, staged, hasPriorities) : null
     const redeliveries = new Redeliveries(open)
     const isolation = new CrashIsolation(open)
     const parts = { open, policy, staged, keyed, redeliveries, isolation }
     const transitions = new JobTransitions({ ...parts, afterSave })
-    const backlog = new Backlog({ ...parts, transitions, mayExpireInBackground: mayExpire })
+    const backlog = new Backlog({ ...parts, transitions, mayExpireInBackground })
     const selection = keyed && new KeyedSelection({ open, keyed, backlog, hasPriorities, isBehind })
     const unsent = options.persistsDeliveryState ? new UnsentDeliveries(open, afterSave) : null
     this.staged = staged
@@ -157,7 +157,7 @@ export class JobDispatch {
 
   /** Whether the rate limiter's window still contains deliveries. Recreating this object would reset the limit. */
   hasRateLimitState(nowMs: number): boolean {
-    return this.#assigner.isLimiting(nowMs)
+    return this.#assigner.hasRateLimitState(nowMs)
   }
 
   /** Whether more new jobs of a partition should be read. */
@@ -181,7 +181,9 @@ export class JobDispatch {
     this.#backlog.newJobs.addPartition()
   }
 
-  /** Replaces the queue's rules. `isByKey` must not change. If it is true, `hasPriorities` must not change either. */
+  /**
+   * Replaces the queue's rules. `isKeyOrdered` must not change. If it is true, `hasPriorities` must not change either.
+   */
   setRules(rules: QueueRules): void {
     if (rules.ttlMs !== this.policy.rules.ttlMs) this.#backlog.scheduleScanBy(0)
     this.policy.rules = rules
@@ -208,7 +210,7 @@ export class JobDispatch {
   /**
    * Supplies content requested through {@link DispatchEffects.needingContent}; null if the log no longer has the job.
    */
-  addMissing(position: JobPosition, content: JobContent | null): void {
+  supplyContent(position: JobPosition, content: JobContent | null): void {
     const tracked = this.#open.get(position)
     if (tracked === undefined) return
     tracked.isLoading = false
@@ -223,8 +225,8 @@ export class JobDispatch {
   /**
    * Completes the check for unread jobs that {@link DispatchEffects.unreadJobCheckId} requested.
    */
-  confirmOrder(ticket: number): void {
-    this.#selection?.confirm(ticket)
+  completeUnreadJobCheck(checkId: number): void {
+    this.#selection?.confirm(checkId)
   }
 
   /**
@@ -263,12 +265,12 @@ export class JobDispatch {
   }
 
   /** Renews the locks of all jobs of a worker. */
-  extendAll(worker: Worker, nowMs: number): void {
-    this.#locks.extendAll(worker, nowMs)
+  renewLocks(worker: Worker, nowMs: number): void {
+    this.#locks.renewAll(worker, nowMs)
   }
 
   /** Extends every lock by `byMs`, but not beyond `untilMs`. */
-  postponeLocks(byMs: number, untilMs: number): void {
+  postponeLockExpiry(byMs: number, untilMs: number): void {
     this.#locks.postponeExpiry(byMs, untilMs)
   }
 
@@ -374,7 +376,7 @@ export class JobDispatch {
       dead,
       discarded,
       needingContent: this.#open.takeLoadRequests(),
-      orderConfirmationTicket: this.#selection?.takeConfirmationRequest() ?? null,
+      unreadJobCheckId: this.#selection?.takeConfirmationRequest() ?? null,
     }
   }
 

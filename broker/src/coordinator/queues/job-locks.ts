@@ -19,7 +19,7 @@ export class JobLocks {
   }
 
   /** Renews the locks of all jobs of a worker. */
-  extendAll(worker: Worker, nowMs: number): void {
+  renewAll(worker: Worker, nowMs: number): void {
     for (const taken of worker.taken) this.#openJobs.ledgerOf(taken).extend(taken.job, nowMs + worker.options.lockMs)
   }
 
@@ -34,14 +34,14 @@ export class JobLocks {
   }
 
   /**
-   * Detaches a disconnected worker from its jobs. They are released now if {@link WorkerOptions.isBound} is set (the
-   * locks are bound to the connection), and otherwise when their locks expire.
+   * Detaches a disconnected worker from its jobs. They are released now if {@link WorkerOptions.releasesOnDisconnect}
+   * is set (the locks are bound to the connection), and otherwise when their locks expire.
    */
   removeWorker(worker: Worker): void {
     markHeldWithOthers(worker)
     for (const taken of worker.taken) {
       taken.worker = null
-      if (worker.options.isBound) this.#transitions.interrupt(taken, DISCONNECTED)
+      if (worker.options.releasesOnDisconnect) this.#transitions.interrupt(taken, DISCONNECTED)
     }
     worker.taken.clear()
   }

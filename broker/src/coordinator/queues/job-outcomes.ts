@@ -52,7 +52,7 @@ export class JobOutcomes {
     if (outcome.kind === 'done') {
       this.#completedCount++
       this.#transitions.finish(taken)
-    } else if (outcome.kind === 'fail') this.#transitions.condemn(taken, outcome.reason, outcome.error)
+    } else if (outcome.kind === 'fail') this.#transitions.markForDeadLetter(taken, outcome.reason, outcome.error)
     else if (outcome.kind === 'give-back') this.#transitions.giveBack(taken)
     else if (outcome.kind === 'lost') this.#transitions.interrupt(taken, DISCONNECTED)
     else if (outcome.kind === 'retry') {

@@ -10,7 +10,7 @@ const RULES = {
   backoffMs: 1000,
   backoffMaxMs: 60_000,
   ttlMs: 500,
-  isByKey: false,
+  isKeyOrdered: false,
   hasPriorities: false,
 }
 const policy = new JobPolicy(RULES, 'mails', false)

@@ -37,7 +37,7 @@ export class JobTransitions {
   readonly #options: JobTransitionsOptions
   /** By partition, the number of jobs that wait for a save and must then be redelivered before any new job. */
   readonly #heldCounts: number[] = []
-  readonly #condemned = new Set<TrackedJob>()
+  readonly #pendingDeadLetters = new Set<TrackedJob>()
   #dead: DeadJob[] = []
   #discarded: DeadJob[] = []
 
@@ -46,8 +46,8 @@ export class JobTransitions {
   }
 
   /** The number of open jobs whose dead letters are not written yet. */
-  get condemnedCount(): number {
-    return this.#condemned.size
+  get pendingDeadLetterCount(): number {
+    return this.#pendingDeadLetters.size
   }
 
   /** Whether the new jobs of a partition must wait, because another job has to be redelivered first. */
@@ -70,7 +70,7 @@ export class JobTransitions {
     const { open, staged, keyed, afterSave } = this.#options
     this.#detachFromWorker(tracked)
     staged.remove(tracked)
-    if (this.#condemned.size > 0) this.#condemned.delete(tracked)
+    if (this.#pendingDeadLetters.size > 0) this.#pendingDeadLetters.delete(tracked)
     open.delete(tracked)
     open.ledgerOf(tracked).finish(tracked.job)
     keyed?.finish(tracked, afterSave)
@@ -89,7 +89,7 @@ export class JobTransitions {
     if (this.#deferIfStaged(taken, () => this.retry(taken, notBeforeMs, error))) return
     const { open, policy } = this.#options
     if (countedAttempts(taken.job) >= policy.attemptsMax(taken.options)) {
-      this.condemn(taken, error?.message || 'the job has used all its attempts', error)
+      this.markForDeadLetter(taken, error?.message || 'the job has used all its attempts', error)
       return
     }
     this.retriedCount++
@@ -105,7 +105,7 @@ export class JobTransitions {
     const { open, policy } = this.#options
     const verdict = crashVerdict(taken, policy.attemptsMax(taken.options))
     if (verdict.isDead) {
-      this.condemn(taken, reason)
+      this.markForDeadLetter(taken, reason)
       return
     }
     if (verdict.isCounted) this.retriedCount++
@@ -116,8 +116,8 @@ export class JobTransitions {
   }
 
   /** Marks a job for dead-lettering. It counts as taken until {@link finish}. */
-  condemn(tracked: TrackedJob, reason: string, error?: JobError): void {
-    if (this.#deferIfStaged(tracked, () => this.condemn(tracked, reason, error))) return
+  markForDeadLetter(tracked: TrackedJob, reason: string, error?: JobError): void {
+    if (this.#deferIfStaged(tracked, () => this.markForDeadLetter(tracked, reason, error))) return
     const { open, keyed, afterSave } = this.#options
     const dead = this.#deadJob(tracked, reason, error)
     // Check the permission before the job is saved as marked, because a later coordinator would write a dead letter
@@ -129,7 +129,7 @@ export class JobTransitions {
     }
     this.#detachFromWorker(tracked)
     keyed?.withdraw(tracked)
-    this.#condemned.add(tracked)
+    this.#pendingDeadLetters.add(tracked)
     open.ledgerOf(tracked).markForDeadLetter(tracked.job)
     afterSave.add(() => {
       if (open.isOpen(tracked)) this.#dead.push(dead)
@@ -137,13 +137,13 @@ export class JobTransitions {
   }
 
   /** Resumes dead-lettering a job that the previous coordinator marked for it. */
-  resumeCondemned(tracked: TrackedJob): void {
-    this.#condemned.add(tracked)
+  resumeDeadLettering(tracked: TrackedJob): void {
+    this.#pendingDeadLetters.add(tracked)
     this.#dead.push(this.#deadJob(tracked, 'the job failed; the reason was lost when its coordinator changed'))
   }
 
   /** Queues a dead letter for a job that is not open. */
-  condemnNew({ partition, offset }: JobPosition, content: DeadJob['content'], reason: string): void {
+  deadLetterNewJob({ partition, offset }: JobPosition, content: DeadJob['content'], reason: string): void {
     this.#dead.push({ delivery: { partition, offset, attempt: 0, epoch: this.#options.open.epoch }, content, reason })
   }
 

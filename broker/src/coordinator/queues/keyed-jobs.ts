@@ -10,7 +10,7 @@
  * After a failover the keys of the open jobs are unknown, so no job is delivered until {@link KeyedJobs.endRestore}.
  */
 import type { AfterSave } from './after-save.ts'
-import { keyOf, sizeOf } from './job-content.ts'
+import { orderingKeyOf, sizeOf } from './job-content.ts'
 import { type KeyedJob, KeyOrder } from './key-order.ts'
 import type { OpenJobs } from './open-jobs.ts'
 import { PRIORITIES, PRIORITY_COUNT } from './priorities.ts'
@@ -127,7 +127,7 @@ export class KeyedJobs {
     const partitionPriority = tracked.partition < PRIORITY_COUNT ? tracked.partition : PRIORITIES.low
     return {
       tracked,
-      key: keyOf(content),
+      key: orderingKeyOf(content),
       timestampMs: content.timestampMs,
       priority: this.#hasPriorities ? (tracked.options?.priority ?? partitionPriority) : PRIORITIES.normal,
       bytes: sizeOf(content),

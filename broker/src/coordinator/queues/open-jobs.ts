@@ -29,9 +29,9 @@ export class OpenJobs {
   #loadRequests: JobPosition[] = []
   #cachedBytes = 0
 
-  constructor(epoch: number, isByKey: boolean) {
+  constructor(epoch: number, isKeyOrdered: boolean) {
     this.epoch = epoch
-    this.#countMax = isByKey ? OPEN_BY_KEY_COUNT_MAX : OPEN_COUNT_MAX
+    this.#countMax = isKeyOrdered ? OPEN_BY_KEY_COUNT_MAX : OPEN_COUNT_MAX
   }
 
   /** Adds a partition. The contents of the ledger's open jobs are not loaded yet. */

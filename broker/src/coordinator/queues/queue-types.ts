@@ -97,7 +97,7 @@ export interface DispatchEffects {
    * not been read yet. The caller must refresh the end offsets of all partitions, so that the `isBehind` callback of
    * JobDispatch is up to date, and then pass this id to `JobDispatch.completeUnreadJobCheck`.
    */
-  readonly orderConfirmationTicket: number | null
+  readonly unreadJobCheckId: number | null
 }
 
 /** Limits the bytes that a worker receives. */
@@ -110,12 +110,12 @@ export interface DeliveryBudget {
 export interface WorkerOptions {
   readonly lockMs: number
   /** Whether its jobs are released when it disconnects. Otherwise they are released only when their locks expire. */
-  readonly isBound: boolean
+  readonly releasesOnDisconnect: boolean
   /**
    * Whether the worker's process may also run other workers. If so, a job that this worker loses is not assumed to have
    * caused the crash. Default: false.
    */
-  readonly mayHoldOthers?: boolean
+  readonly mayShareProcess?: boolean
   /** Whether it is an exclusive worker, of which only one receives jobs at a time. */
   readonly isExclusive?: boolean
   /**
@@ -191,7 +191,7 @@ export interface QueueRules {
   /** The age in ms after which a job is dead-lettered instead of delivered; Infinity = never. */
   readonly ttlMs: number
   /** Whether a job waits until all earlier jobs with the same key are done. */
-  readonly isByKey: boolean
+  readonly isKeyOrdered: boolean
   /** Whether each partition is a priority: see priorities.ts. */
   readonly hasPriorities: boolean
 }

@@ -41,7 +41,7 @@ export class RestoredJobs {
     for (const tracked of jobs) {
       const { isTaken, deadlineMs, storedDelivery } = tracked.job
       // A restored job is still taken only if it waits for its dead letter to be written.
-      if (isTaken) transitions.resumeCondemned(tracked)
+      if (isTaken) transitions.resumeDeadLettering(tracked)
       tracked.isPrefetched = storedDelivery === 'prefetched'
       tracked.wasHeldWithOthers = inFlightCount > 1
       if (keyed === null && deadlineMs > 0) this.#nonUrgent[tracked.partition]!.push(tracked)

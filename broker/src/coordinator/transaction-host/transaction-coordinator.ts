@@ -91,7 +91,7 @@ export class TransactionCoordinator {
   }
 
   /** The coordinators of the partitions that this broker leads. */
-  actives(): Generator<ActiveTransactions> {
+  activeCoordinators(): Generator<ActiveTransactions> {
     return this.#hostedPartitions.activeCoordinators()
   }
 

@@ -8,7 +8,7 @@
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { Producer } from './producer.ts'
 import type { ProducerTable } from './producer-table.ts'
-import { concurrentTransactionsError, fenced } from './transaction-errors.ts'
+import { concurrentTransactionsError, producerFencedError } from './transaction-errors.ts'
 import type { ProducerValue, Registration, TransactionRecord } from './transaction-records.ts'
 import type { Change, EndRequest, EndResponse, Result, TransactionConfig } from './transaction-requests.ts'
 import { distinctParticipants, markersOf, type Participant, type TransactionId } from './transaction-types.ts'
@@ -100,7 +100,7 @@ export class Decisions {
     const isAbandoned = producerEpoch === abandonedEpoch
     const isValidRetry =
       outcome === 'commit' ? isCommitted || isAbandoned : isAbandoned || (isLatestTransaction && !isCommitted)
-    if (!isValidRetry) return fenced(transaction, nextEpoch)
+    if (!isValidRetry) return producerFencedError(transaction, nextEpoch)
     const error = outcome === 'commit' && isAbandoned ? new StratalogError('TRANSACTION_ABORTED') : null
     const markers = isCommitted ? [] : producer.abortMarkers(producerEpoch, distinctParticipants(participants))
     // This retry is stale: the client has already received its next epoch in an earlier response.

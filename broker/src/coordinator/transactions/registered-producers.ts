@@ -14,7 +14,12 @@ import type { Decisions } from './decisions.ts'
 import { checkJoinable, join, type RegisteredProducer } from './joining.ts'
 import type { Producer } from './producer.ts'
 import type { ProducerTable } from './producer-table.ts'
-import { fenced, fencedByNewClient, notOpenError, unknownTransactionError } from './transaction-errors.ts'
+import {
+  fencedByNewClientError,
+  notOpenError,
+  producerFencedError,
+  unknownTransactionError,
+} from './transaction-errors.ts'
 import { checkProducerLimit, checkRegisterRequest, checkTransaction } from './transaction-limits.ts'
 import type {
   AddParticipantsRequest,
@@ -67,14 +72,18 @@ export class RegisteredProducers {
     }
     const status = known === null ? 'new' : this.#statusOf(known, producer, transactionalId)
     if (status === 'fenced')
-      return this.#decisions.rejectAfterCommit(known!, fencedByNewClient(known!, transactionalId))
+      return this.#decisions.rejectAfterCommit(known!, fencedByNewClientError(known!, transactionalId))
     this.#table.touch(producer, nowMs)
     const ended =
       status === 'behind'
         ? { records: [this.#table.currentStateRecord(producer.producerId)], markers: [] }
         : this.#renew(producer, request, status === 'new')
     const { records, response, markers } = this.#decisions.respond(producer, { ...ended, error: null }, nowMs)
-    return { records, response: response.next ?? fencedByNewClient(producer.transaction, transactionalId), markers }
+    return {
+      records,
+      response: response.next ?? fencedByNewClientError(producer.transaction, transactionalId),
+      markers,
+    }
   }
 
   /**
@@ -93,7 +102,7 @@ export class RegisteredProducers {
     if (producer instanceof StratalogError) return this.#decisions.rejectAfterCommit(transaction, producer)
     const { producerEpoch } = producer.value
     if (transaction.producerEpoch < producerEpoch) {
-      return this.#decisions.rejectAfterCommit(transaction, fenced(transaction, producerEpoch))
+      return this.#decisions.rejectAfterCommit(transaction, producerFencedError(transaction, producerEpoch))
     }
     this.#table.touch(producer, nowMs)
     return checkJoinable(producer, participants) ?? join(this.#table, producer, participants, null, nowMs)
@@ -149,8 +158,8 @@ export class RegisteredProducers {
     if (producer === undefined) return unknownTransactionError(transaction)
     const { registration } = producer.value
     if (registration?.transactionalId !== transactionalId) return unknownTransactionError(transaction)
-    if (this.#decisions.isEpochAhead(transaction, producer)) return fencedByNewClient(transaction, transactionalId)
-    if (transaction.producerEpoch < registration.firstEpoch) return fencedByNewClient(transaction, transactionalId)
+    if (this.#decisions.isEpochAhead(transaction, producer)) return fencedByNewClientError(transaction, transactionalId)
+    if (transaction.producerEpoch < registration.firstEpoch) return fencedByNewClientError(transaction, transactionalId)
     return producer as RegisteredProducer
   }
 

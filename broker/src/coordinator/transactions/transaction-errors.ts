@@ -15,12 +15,12 @@ export function ownedByAnotherError({ producerId }: TransactionId): StratalogErr
   return new StratalogError('TRANSACTIONAL_ID_AUTHORIZATION_FAILED', text)
 }
 
-export function fenced({ producerId, producerEpoch }: TransactionId, nextEpoch: number): StratalogError {
+export function producerFencedError({ producerId, producerEpoch }: TransactionId, nextEpoch: number): StratalogError {
   const text = `the transaction of producer ${producerId}, epoch ${producerEpoch}, ended with the opposite outcome or is too old to retry; the next epoch is ${nextEpoch}`
   return StratalogError.withoutStack('PRODUCER_FENCED', text)
 }
 
-export function fencedByNewClient(
+export function fencedByNewClientError(
   { producerId, producerEpoch }: TransactionId,
   transactionalId: string,
 ): StratalogError {

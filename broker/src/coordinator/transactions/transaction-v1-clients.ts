@@ -16,7 +16,12 @@ import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { Decisions } from './decisions.ts'
 import { checkJoinable, join, type RegisteredProducer } from './joining.ts'
 import type { ProducerTable } from './producer-table.ts'
-import { fenced, fencedByNewClient, notOpenError, unknownTransactionError } from './transaction-errors.ts'
+import {
+  fencedByNewClientError,
+  notOpenError,
+  producerFencedError,
+  unknownTransactionError,
+} from './transaction-errors.ts'
 import { checkTransaction } from './transaction-limits.ts'
 import type {
   AddParticipantsRequest,
@@ -134,10 +139,10 @@ export class TransactionV1Clients {
       const owner = this.#table.get(transaction.producerId)?.value.registration?.transactionalId
       const belongsToTransactionalId = transaction.producerId === producerId || owner === transactionalId
       return belongsToTransactionalId
-        ? fencedByNewClient(transaction, transactionalId)
+        ? fencedByNewClientError(transaction, transactionalId)
         : unknownTransactionError(transaction)
     }
     const isAbandoned = registration.alias !== null && abandonedEpoch === producerEpoch - 1
-    return isAbandoned ? fenced(transaction, producerEpoch) : producer
+    return isAbandoned ? producerFencedError(transaction, producerEpoch) : producer
   }
 }

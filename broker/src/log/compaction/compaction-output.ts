@@ -111,7 +111,7 @@ export async function replaceSegment(
     'a compacted segment keeps its offsets',
   )
   await recordReplacement(checkpointer, oldSegment, newSegment)
-  await core.indexWork.run(async () => {
+  await core.indexUpdateQueue.run(async () => {
     core.segmentBeingReplaced = oldSegment
     try {
       await removeIndexes(core, oldSegment)

@@ -6,7 +6,7 @@
  */
 import type { Socket } from 'node:net'
 import { writeFrame } from '@stratalog/proto'
-import { ADOPTED_BYTES_MIN } from '../../runtime/frame-memory.ts'
+import { REF_COUNTED_BYTES_MIN } from '../../runtime/frame-memory.ts'
 import { readSocket } from '../../runtime/socket-reads.ts'
 import { decodeFrame, type EncodedFrame, encodeFrame, type PeerFrame, startRefCounting } from '../frame-codec.ts'
 import type { PeerStats } from '../peer-stats.ts'
@@ -183,7 +183,7 @@ export class FrameConnection {
       return false
     }
     // A large frame of appends is reference-counted, so that its memory is freed once its batches are written.
-    if (payload.length >= ADOPTED_BYTES_MIN) startRefCounting(decoded.frame, payload)
+    if (payload.length >= REF_COUNTED_BYTES_MIN) startRefCounting(decoded.frame, payload)
     this.#listener.onFrame(decoded.frame)
     return this.#closeReason === null
   }

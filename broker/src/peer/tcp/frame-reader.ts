@@ -5,7 +5,7 @@
  * Each frame gets its own Buffer, which the receiver may keep. The remainder of a large frame is read from the socket
  * directly into that Buffer, so almost no bulk data is copied.
  */
-import { ADOPTED_BYTES_MIN } from '../../runtime/frame-memory.ts'
+import { REF_COUNTED_BYTES_MIN } from '../../runtime/frame-memory.ts'
 import { FRAME_PREFIX_BYTES } from '../frame-codec.ts'
 
 /** Size limits, checked before any memory is allocated for a frame. */
@@ -77,7 +77,7 @@ export class FrameReader {
         if (problem !== null) return problem
         const bytes = this.#frameBytes()
         // A large frame gets unpooled memory, so that it can be freed explicitly (see frame-memory.ts).
-        this.#frame = bytes < ADOPTED_BYTES_MIN ? Buffer.allocUnsafe(bytes) : Buffer.allocUnsafeSlow(bytes)
+        this.#frame = bytes < REF_COUNTED_BYTES_MIN ? Buffer.allocUnsafe(bytes) : Buffer.allocUnsafeSlow(bytes)
         this.#frameFilledBytes = 0
       }
       position = this.#fill(this.#frame, chunk, position)

@@ -6,7 +6,7 @@
  */
 import type { Message } from 'raft-ts'
 import { releaseMessageBatches } from '../../replication/entry-memory.ts'
-import { ADOPTED_BYTES_MIN } from '../../runtime/frame-memory.ts'
+import { REF_COUNTED_BYTES_MIN } from '../../runtime/frame-memory.ts'
 import { type EncodedFrame, encodeFrame, type PeerFrame } from '../frame-codec.ts'
 import { messageSizeBytes } from '../message-codec.ts'
 import type { PeerStats } from '../peer-stats.ts'
@@ -55,7 +55,7 @@ export class SendQueue {
     }
     const sent = this.#messages
     // Only large frames are reference counted ("adopted"), so a small write has no memory to release.
-    const onWritten = this.#bytes >= ADOPTED_BYTES_MIN ? () => sent.forEach(releaseMessageBatches) : undefined
+    const onWritten = this.#bytes >= REF_COUNTED_BYTES_MIN ? () => sent.forEach(releaseMessageBatches) : undefined
     this.#stats.messagesSent += sent.length
     this.#messages = []
     this.#frames = []

@@ -1,5 +1,5 @@
 import { testRandom } from '@stratalog/test-support'
-import { peerName } from '../../config/peer-name.ts'
+import { peerDnsName } from '../../config/peer-name.ts'
 import { createLogger } from '../../runtime/logger.ts'
 import { createClusterAuthority, issueBrokerCertificate } from '../../security/certificates/identities.ts'
 import { waitFor } from '../../testing/clients/wire-client.ts'
@@ -18,7 +18,7 @@ const CLUSTERS = ['a', 'b', 'c']
 
 function tlsSockets(identity: () => PeerIdentity): SocketFactory {
   const { brokerId } = identity()
-  const hosts = CLUSTERS.map((clusterId) => peerName(brokerId, clusterId))
+  const hosts = CLUSTERS.map((clusterId) => peerDnsName(brokerId, clusterId))
   const { certificate: cert, key } = issueBrokerCertificate(authority, { brokerId, clusterId: 'c', hosts })
   const credentials = { current: { cert, key, ca: authority.certificate }, onChange: () => () => undefined }
   return new TlsSockets({

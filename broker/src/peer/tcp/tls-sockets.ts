@@ -16,7 +16,7 @@ import {
   type SecureContextOptions,
   type TLSSocket,
 } from 'node:tls'
-import { peerName } from '../../config/peer-name.ts'
+import { peerDnsName } from '../../config/peer-name.ts'
 import type { RevokedCertificates } from '../../config/revoked-certificates.ts'
 import { TrustedSockets } from '../../runtime/trusted-sockets.ts'
 import { encodeFrame } from '../frame-codec.ts'
@@ -56,7 +56,7 @@ export class TlsSockets implements SocketFactory {
     this.#trusted = new TrustedSockets(options.credentials.current.ca)
     options.credentials.onChange(() => {
       this.#context = createSecureContext(this.#contextOptions())
-      this.#trusted.setAuthorities(options.credentials.current.ca)
+      this.#trusted.setTrustedCas(options.credentials.current.ca)
     })
   }
 
@@ -106,7 +106,7 @@ export class TlsSockets implements SocketFactory {
     const { isCertificateShared } = this.#options
     const clusterId = this.#options.clusterId()
     if (brokerId !== null && clusterId !== null && !isCertificateShared) {
-      return { host, port, servername: peerName(brokerId, clusterId) }
+      return { host, port, servername: peerDnsName(brokerId, clusterId) }
     }
     // Accept any broker's certificate here. The broker id in the peer's hello is checked against it later.
     const checkServerIdentity: ConnectionOptions['checkServerIdentity'] = (_host, { raw }) =>

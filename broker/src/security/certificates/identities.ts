@@ -1,5 +1,5 @@
 /** Issues a cluster's certificates: for its CA, its brokers and mTLS clients. */
-import { peerName } from '../../config/peer-name.ts'
+import { peerDnsName } from '../../config/peer-name.ts'
 import { createCa, issueCertificate, type KeyedCertificate } from './certificate.ts'
 
 const DAY_MS = 86_400_000
@@ -34,7 +34,7 @@ export function issueBrokerCertificate(ca: KeyedCertificate, broker: BrokerIdent
   const { brokerId, clusterId, hosts, days = CERTIFICATE_DAYS } = broker
   return issueCertificate(ca, {
     subject: { organization: clusterId, commonName: `broker-${brokerId}` },
-    hosts: [peerName(brokerId, clusterId), ...hosts],
+    hosts: [peerDnsName(brokerId, clusterId), ...hosts],
     usages: ['server', 'client'],
     notAfter: inDays(days),
   })

@@ -11,7 +11,7 @@
  */
 import type { Socket } from 'node:net'
 import { StratalogError, type stratalog } from '@stratalog/proto'
-import { ADOPTED_BYTES_MIN, adoptMemory } from '../../runtime/frame-memory.ts'
+import { enableRefCounting, REF_COUNTED_BYTES_MIN } from '../../runtime/frame-memory.ts'
 import { readSocket } from '../../runtime/socket-reads.ts'
 import type { RequestContext } from '../../service/request-context.ts'
 import type { EncodedStreamCall, StreamCall } from '../stream-call.ts'
@@ -160,8 +160,8 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
 
 /** Starts reference counting for a large message's buffer, so that it is freed once its batches are released. */
 function adoptBatches(message: Buffer, { batches }: ProduceRequest): void {
-  if (message.length < ADOPTED_BYTES_MIN || batches[0]?.recordBatch?.buffer !== message.buffer) return
+  if (message.length < REF_COUNTED_BYTES_MIN || batches[0]?.recordBatch?.buffer !== message.buffer) return
   let batchBytes = 0
   for (const { recordBatch } of batches) batchBytes += recordBatch?.length ?? 0
-  adoptMemory(message, batchBytes)
+  enableRefCounting(message, batchBytes)
 }

@@ -96,7 +96,7 @@ export class WorkStreamHandler {
     // `want` is additional credit for jobs, and `wantAhead` for prefetched jobs. `extend` renews the worker's locks.
     const { want, wantAhead, stop, results, extend, takes, cancelledTakes } = request
     if (results.length > 0) this.#submitResults(results.map(jobResultOf), queue)
-    if (extend) queue.extendAll(worker)
+    if (extend) queue.renewLocks(worker)
     if (want + wantAhead > 0) {
       this.#creditCount += want + wantAhead
       if (this.#creditCount > CREDIT_MAX) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type BrowserRules, isFromBrowser, isKnownHost, isMutationAllowed, isOnThisHost } from './browser-guard.ts'
+import { type BrowserRules, isFromBrowser, isKnownHost, isOnThisHost, isOriginAllowed } from './browser-guard.ts'
 
 const RULES: BrowserRules = {
   hosts: new Set(['a.example']),
@@ -49,7 +49,7 @@ test('only the console, allowed origins and non-browser clients may make changes
     { host, origin: 'https://a.example:9400' },
     { host, origin: 'https://console.example', 'sec-fetch-site': 'cross-site' },
   ]) {
-    assert.equal(isMutationAllowed(headers, RULES), true, JSON.stringify(headers))
+    assert.equal(isOriginAllowed(headers, RULES), true, JSON.stringify(headers))
   }
   for (const headers of [
     { host, origin: 'http://a.example:9401', 'sec-fetch-site': 'same-site' },
@@ -57,7 +57,7 @@ test('only the console, allowed origins and non-browser clients may make changes
     { host, origin: 'null' },
     { host, 'sec-fetch-site': 'cross-site' },
   ]) {
-    assert.equal(isMutationAllowed(headers, RULES), false, JSON.stringify(headers))
+    assert.equal(isOriginAllowed(headers, RULES), false, JSON.stringify(headers))
   }
 })
 

@@ -52,10 +52,7 @@ export function isKnownHost(host: string | undefined, { hosts, hasCertificateFor
 }
 
 /** @returns whether the request comes from the console, an allowed origin or a non-browser client. */
-export function isMutationAllowed(
-  { host, origin, ...headers }: IncomingHttpHeaders,
-  { origins }: BrowserRules,
-): boolean {
+export function isOriginAllowed({ host, origin, ...headers }: IncomingHttpHeaders, { origins }: BrowserRules): boolean {
   if (origin !== undefined && origins.has(origin)) return true
   const site = headers['sec-fetch-site']
   if (site === 'cross-site' || site === 'same-site') return false

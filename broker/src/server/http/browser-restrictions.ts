@@ -1,7 +1,7 @@
 /** Enforces the settings that restrict requests from web pages: `console.records`, `console.mode`, `http.origins`. */
 import { StratalogError } from '@stratalog/proto'
 import type { Operation } from './api-description.ts'
-import { isFromBrowser, isMutationAllowed } from './browser-guard.ts'
+import { isFromBrowser, isOriginAllowed } from './browser-guard.ts'
 import type { HttpServerOptions } from './call-pipeline.ts'
 import { isReadOnly } from './http-authenticator.ts'
 import type { HttpCall } from './http-call.ts'
@@ -21,7 +21,7 @@ export function assertBrowserAllowed(
   }
   // Browsers hide a cross-origin GET response from the page, but not WebSocket messages.
   if (method === 'GET' && call.openWebSocket === null) return
-  if (!isMutationAllowed(call.request.headers, browsers)) {
+  if (!isOriginAllowed(call.request.headers, browsers)) {
     const action = method === 'GET' ? 'open WebSockets' : 'make changes'
     throw browserDeniedError(`cross-origin pages may not ${action} unless http.origins lists them`)
   }

@@ -37,7 +37,7 @@ export interface KafkaHandler {
   /** Whether the connection's next request can start before this one completes. Responses always keep their order. */
   readonly isPipelined: boolean
   /** Whether a request may wait for records or for other clients. It is then re-authorized while it waits. */
-  readonly waits: boolean
+  readonly mayWait: boolean
   /** First version in which clients understand the mutation quota error. */
   readonly quotaErrorsSince: number
   readonly handle: Handle<unknown, unknown>
@@ -50,15 +50,15 @@ export function kafkaHandler<Request, Response>(
   handle: Handle<Request, Response>,
   {
     isPipelined = false,
-    waits = false,
+    mayWait = false,
     quotaErrorsSince = Number.POSITIVE_INFINITY,
-  }: Partial<Pick<KafkaHandler, 'isPipelined' | 'waits' | 'quotaErrorsSince'>> = {},
+  }: Partial<Pick<KafkaHandler, 'isPipelined' | 'mayWait' | 'quotaErrorsSince'>> = {},
 ): KafkaHandler {
   return {
     api,
     versions,
     isPipelined,
-    waits,
+    mayWait,
     quotaErrorsSince,
     handle: handle as Handle<unknown, unknown>,
   } as KafkaHandler

@@ -83,7 +83,7 @@ export class TlsHandshakes {
     this.#stopListening = tls.files.onChange(() => {
       // This also invalidates session tickets, so no session of a removed CA is resumed.
       this.#server.setSecureContext(this.#secureContext())
-      this.#trusted.setAuthorities(tls.files.current.ca)
+      this.#trusted.setTrustedCas(tls.files.current.ca)
     })
   }
 

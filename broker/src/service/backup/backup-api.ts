@@ -7,7 +7,11 @@
  */
 import { checkGroupSetting } from '../../config/group-settings.ts'
 import type { StoredSettings } from '../../config/stored-settings.ts'
-import { type GroupBackupState, type GroupStateEntry, keyOf } from '../../coordinator/consumer-groups/group-backup.ts'
+import {
+  exportSortKey,
+  type GroupBackupState,
+  type GroupStateEntry,
+} from '../../coordinator/consumer-groups/group-backup.ts'
 import { ID_BYTES_MAX } from '../../coordinator/consumer-groups/group-limits.ts'
 import { PRIORITY_COUNT } from '../../coordinator/queues/priorities.ts'
 import { isFinishedAheadOfCursor } from '../../coordinator/queues/stored-job.ts'
@@ -47,7 +51,7 @@ export interface BackupApiOptions {
   readonly lookup: TopicLookup
   readonly coordinators: CoordinatorRequests
   readonly quotas: Pick<Quotas, 'admitWrite' | 'meterRead'>
-  readonly scheduleOwners: Pick<ScheduleOwners, 'areStored'>
+  readonly scheduleOwners: Pick<ScheduleOwners, 'canBeStored'>
 }
 
 export interface ExportedGroups {
@@ -95,7 +99,7 @@ export class BackupApi {
       }
       // A cursor reveals a group id, so it must point at an entry that the caller may see.
       const last = entries.at(-1)
-      if (last !== undefined) return { ...exported, next: { partition, after: keyOf(last) } }
+      if (last !== undefined) return { ...exported, next: { partition, after: exportSortKey(last) } }
       after = page.after
     }
   }
@@ -141,7 +145,7 @@ export class BackupApi {
     if (configs.get('queue.priorities') === 'yes') {
       for (const { value } of jobs) checkRange('priority', value.priority, partitions.length - 1)
     }
-    const stored = this.#options.scheduleOwners.areStored ? jobs : withoutOwners(jobs)
+    const stored = this.#options.scheduleOwners.canBeStored ? jobs : withoutOwners(jobs)
     return await coordinators.send(queue, IMPORT_DELAYED_JOBS, {
       ...request,
       jobs: stored,

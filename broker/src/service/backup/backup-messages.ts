@@ -11,10 +11,10 @@ import type {
 } from '../../coordinator/consumer-groups/group-backup.ts'
 import { ownerField } from '../../coordinator/consumer-groups/group-records.ts'
 import { EMPTY_BODY, type PeerRequestType } from '../../peer/peer-requests.ts'
-import { hexOf } from '../groups/group-topics.ts'
+import { topicIdToHex } from '../groups/group-topics.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { DelayedJobImport, DelayedJobPage, ImportProgress, StoredJob } from '../queues/delayed-job-backup.ts'
-import { bytesOf } from '../queues/queue-messages.ts'
+import { finishToBuffer } from '../queues/queue-messages.ts'
 
 const v1 = stratalog.v1
 
@@ -93,11 +93,14 @@ export function groupImportOf(message: Omit<EntryMessage, 'state'>): GroupImport
   if (message.settings) return { groupId, state: { kind: 'settings', settings: { ...message.settings.settings } } }
   if (message.offset) {
     const { topicId, partition, offset, leaderEpoch, metadata } = v1.GroupOffset.create(message.offset)
-    return { groupId, state: { kind: 'offset', topicId: hexOf(topicId), partition, offset, leaderEpoch, metadata } }
+    return {
+      groupId,
+      state: { kind: 'offset', topicId: topicIdToHex(topicId), partition, offset, leaderEpoch, metadata },
+    }
   }
   if (message.controls) {
     const { topicId, controls } = v1.GroupQueueControls.create(message.controls)
-    return { groupId, state: { kind: 'controls', topicId: hexOf(topicId), controls: controlsOf(controls) } }
+    return { groupId, state: { kind: 'controls', topicId: topicIdToHex(topicId), controls: controlsOf(controls) } }
   }
   if (!message.queue)
     throw invalidField('state', 'state is missing; it must be protocol, settings, offset, queue or controls')
@@ -107,7 +110,7 @@ export function groupImportOf(message: Omit<EntryMessage, 'state'>): GroupImport
     throw invalidField('attempts', text)
   }
   const openJobs = openOffsets.map((offset, i) => ({ offset, attempts: attempts[i]!, notBeforeMs: notBeforeMs[i]! }))
-  return { groupId, state: { kind: 'queue', topicId: hexOf(topicId), partition, endOffset, openJobs } }
+  return { groupId, state: { kind: 'queue', topicId: topicIdToHex(topicId), partition, endOffset, openJobs } }
 }
 
 function jobMessage({ jobId, dueMs, sequence, value }: StoredJob): stratalog.v1.StoredDelayedJob.$Properties {
@@ -142,13 +145,14 @@ export const EXPORT_GROUPS: PeerRequestType<GroupExport, GroupStatePage> = {
   kind: 'export-groups',
   timeoutMs: TIMEOUT_MS,
   request: {
-    encode: ({ transactionWaitMs, ...cursor }) => bytesOf(v1.ExportGroupsRequest.encode({ cursor, transactionWaitMs })),
+    encode: ({ transactionWaitMs, ...cursor }) =>
+      finishToBuffer(v1.ExportGroupsRequest.encode({ cursor, transactionWaitMs })),
     decode: (bytes) => groupExportOf(v1.ExportGroupsRequest.decode(bytes)),
   },
   response: {
     encode: ({ entries, after }) => {
       const next = after === null ? null : { after }
-      return bytesOf(v1.ExportGroupsResponse.encode({ entries: entries.map(entryMessage), next }))
+      return finishToBuffer(v1.ExportGroupsResponse.encode({ entries: entries.map(entryMessage), next }))
     },
     decode: (bytes) => {
       const { entries, next } = v1.ExportGroupsResponse.decode(bytes)
@@ -165,7 +169,7 @@ export const IMPORT_GROUP_STATE: PeerRequestType<GroupImport, null> = {
   kind: 'import-group-state',
   timeoutMs: TIMEOUT_MS,
   request: {
-    encode: (entry) => bytesOf(v1.GroupStateEntry.encode(entryMessage(entry))),
+    encode: (entry) => finishToBuffer(v1.GroupStateEntry.encode(entryMessage(entry))),
     decode: (bytes) => groupImportOf(v1.GroupStateEntry.decode(bytes)),
   },
   response: EMPTY_BODY,
@@ -175,11 +179,11 @@ export const EXPORT_DELAYED_JOBS: PeerRequestType<QueueExport, DelayedJobPage> =
   kind: 'export-delayed-jobs',
   timeoutMs: TIMEOUT_MS,
   request: {
-    encode: (request) => bytesOf(v1.ExportDelayedJobsRequest.encode(request)),
+    encode: (request) => finishToBuffer(v1.ExportDelayedJobsRequest.encode(request)),
     decode: (bytes) => v1.ExportDelayedJobsRequest.decode(bytes),
   },
   response: {
-    encode: (page) => bytesOf(v1.ExportDelayedJobsResponse.encode(jobPageMessage(page))),
+    encode: (page) => finishToBuffer(v1.ExportDelayedJobsResponse.encode(jobPageMessage(page))),
     decode: (bytes) => {
       const { jobs, nextAfterId } = v1.ExportDelayedJobsResponse.decode(bytes)
       return { jobs: jobs.map(jobOf), afterId: nextAfterId || null }
@@ -192,11 +196,11 @@ export const IMPORT_DELAYED_JOBS: PeerRequestType<QueueImport, ImportProgress> =
   timeoutMs: TIMEOUT_MS,
   request: {
     encode: (request) =>
-      bytesOf(v1.ImportDelayedJobsRequest.encode({ ...request, jobs: request.jobs.map(jobMessage) })),
+      finishToBuffer(v1.ImportDelayedJobsRequest.encode({ ...request, jobs: request.jobs.map(jobMessage) })),
     decode: (bytes) => queueImportOf(v1.ImportDelayedJobsRequest.decode(bytes)),
   },
   response: {
-    encode: (progress) => bytesOf(v1.ImportDelayedJobsResponse.encode(progress)),
+    encode: (progress) => finishToBuffer(v1.ImportDelayedJobsResponse.encode(progress)),
     decode: (bytes) => {
       const { hasBegun, importedCount } = v1.ImportDelayedJobsResponse.decode(bytes)
       return { hasBegun, importedCount }

@@ -16,7 +16,7 @@ import type { DeletionOutcome } from '../../partition/record-deletion.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import { type AccessControl, CLUSTER } from '../../security/access-control.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
-import { lossTimes } from '../health/broker-problems.ts'
+import { unreachableSinceByBroker } from '../health/broker-problems.ts'
 import { ChangeWatch } from '../health/change-watch.ts'
 import { ClusterHealth } from '../health/cluster-health.ts'
 import { countPartitionsAtRisk } from '../health/find-problems.ts'
@@ -343,7 +343,7 @@ export class ClusterApi {
         assignedCounts.set(brokerId, (assignedCounts.get(brokerId) ?? 0) + 1)
       }
     }
-    return { lostAtMs: lossTimes(brokers), assignedCounts }
+    return { lostAtMs: unreachableSinceByBroker(brokers), assignedCounts }
   }
 
   #withEndpoint(

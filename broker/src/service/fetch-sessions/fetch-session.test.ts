@@ -3,9 +3,15 @@ import { test } from 'node:test'
 import { scaled } from '@stratalog/test-support'
 import * as fc from '@stratalog/test-support/fast-check'
 import { Listeners } from '../../runtime/listeners.ts'
-import { FetchSession, nextEpoch, type SessionKey, type SessionOutcome, type SessionRange } from './fetch-session.ts'
+import {
+  FetchSession,
+  nextEpoch,
+  type SessionOutcome,
+  type SessionPartitionKey,
+  type SessionRange,
+} from './fetch-session.ts'
 
-interface Wanted extends SessionKey {
+interface Wanted extends SessionPartitionKey {
   readonly offset: number
 }
 

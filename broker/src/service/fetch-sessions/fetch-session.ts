@@ -11,7 +11,7 @@
  * Invariant: an idle partition is watched, and reading it would yield nothing that the client has not been sent.
  */
 
-export interface SessionKey {
+export interface SessionPartitionKey {
   /** The topic's id in a session that uses ids, else its name. */
   readonly topicKey: string
   readonly partition: number
@@ -78,7 +78,7 @@ export function nextEpoch(epoch: number): number {
   return epoch === EPOCH_MAX ? 1 : epoch + 1
 }
 
-export class FetchSession<Wanted extends SessionKey> {
+export class FetchSession<Wanted extends SessionPartitionKey> {
   readonly #entries = new Map<string, Entry<Wanted>>()
   /** The entries that are not idle. */
   readonly #due = new Set<Entry<Wanted>>()
@@ -98,7 +98,7 @@ export class FetchSession<Wanted extends SessionKey> {
   }
 
   /** Adds or updates the `wanted` partitions, then removes the `forgotten` ones. */
-  update(wanted: readonly Wanted[], forgotten: readonly SessionKey[]): void {
+  update(wanted: readonly Wanted[], forgotten: readonly SessionPartitionKey[]): void {
     for (const each of wanted) {
       const key = keyOf(each)
       const entry = this.#entries.get(key) ?? this.#add(key, each)
@@ -197,7 +197,7 @@ export class FetchSession<Wanted extends SessionKey> {
   }
 }
 
-function keyOf({ topicKey, partition }: SessionKey): string {
+function keyOf({ topicKey, partition }: SessionPartitionKey): string {
   return `${partition} ${topicKey}`
 }
 

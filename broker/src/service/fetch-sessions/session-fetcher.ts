@@ -18,11 +18,11 @@ import type { FetchApi } from '../fetch/fetch-api.ts'
 import { type BatchQuery, failedBatches, type PartitionBatches } from '../fetch/partition-fetch.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { TopicNames } from '../topics/topic-names.ts'
-import { FetchSession, type SessionKey, type SessionOutcome, type SessionRound } from './fetch-session.ts'
+import { FetchSession, type SessionOutcome, type SessionPartitionKey, type SessionRound } from './fetch-session.ts'
 import { SessionCache, type SessionLimits } from './session-cache.ts'
 
 export interface RequestedPartition
-  extends SessionKey,
+  extends SessionPartitionKey,
     Pick<BatchQuery, 'offset' | 'leaderEpoch' | 'lastEpoch' | 'maxBytes'> {
   /** Shared by the partitions of a topic in one request. */
   readonly topic: RequestedTopic
@@ -43,7 +43,7 @@ export interface SessionRequest extends Omit<BatchRequest, 'queries' | 'idle'> {
   /** The partitions to read, without duplicates. */
   readonly wanted: readonly RequestedPartition[]
   /** The partitions to remove from the session. */
-  readonly forgotten: readonly SessionKey[]
+  readonly forgotten: readonly SessionPartitionKey[]
 }
 
 export type SessionError = 'FETCH_SESSION_ID_NOT_FOUND' | 'INVALID_FETCH_SESSION_EPOCH' | 'FETCH_SESSION_TOPIC_ID_ERROR'
@@ -223,7 +223,7 @@ export class SessionFetcher {
   }
 }
 
-function isCacheable({ topicKey }: SessionKey): boolean {
+function isCacheable({ topicKey }: SessionPartitionKey): boolean {
   return topicKey.length <= TOPIC_KEY_LENGTH_MAX
 }
 

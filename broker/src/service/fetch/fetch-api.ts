@@ -13,14 +13,14 @@ import { invalidField } from '../invalid-field.ts'
 import type { ErrorCallback } from '../leader-error-delay.ts'
 import type { LeaderErrors } from '../leader-errors.ts'
 import type { InternalTopicReads } from '../offsets-topic/internal-topic-reads.ts'
-import { type Reader, RecordFetcher, type RecordFetcherOptions } from '../plain-records/fetch-records.ts'
+import { type FetchCaller, RecordFetcher, type RecordFetcherOptions } from '../plain-records/fetch-records.ts'
 import {
   checkRecordRequest,
   type PartitionRecords,
   type RecordQuery,
   type RecordRequest,
 } from '../plain-records/record-types.ts'
-import { MEMORY_COPIES_PER_RECORD, reserve } from '../plain-records/response-memory.ts'
+import { MEMORY_COPIES_PER_RECORD, reserveResponseMemory } from '../plain-records/response-memory.ts'
 import type { NamedPartition } from '../produce/batch-appender.ts'
 import { LiveRecords, type LiveRecordsOptions } from '../record-search/live-records.ts'
 import { type RecordDetails, VALUE_BYTES_MAX } from '../record-search/record-details.ts'
@@ -75,7 +75,7 @@ export interface FetchApiOptions
     get(topic: string, partition: number, topicId?: Uint8Array): LocalPartition | StratalogError
   }
   readonly errors: Pick<LeaderErrors, 'of' | 'otherLeaderOf'>
-  readonly quotas: Pick<Quotas, 'read' | 'waitForQuota'>
+  readonly quotas: Pick<Quotas, 'readMeters' | 'waitForQuota'>
   readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs' | 'schedule'>
   /** The rate limit of replay reads (bulk reads, such as exports); 0 = no limit. */
   readonly replayBytesPerSecond: Live<number>
@@ -95,7 +95,7 @@ export class FetchApi {
   readonly #selector: ReplicaSelector
   readonly #queries: RecordQueries
   /** A placeholder connection for the broker's internal reads. */
-  readonly #internalConnection: Reader['connection']
+  readonly #internalConnection: FetchCaller['connection']
 
   constructor(options: FetchApiOptions) {
     const { registry, errors, toClientError, clock, writeCount } = options
@@ -106,7 +106,7 @@ export class FetchApi {
     }
     this.#throttle = new ReplayThrottle({
       rate: new TokenBucket(clock, options.replayBytesPerSecond),
-      rateDuringLiveWork: new TokenBucket(clock, options.replayBytesPerSecondUnderLoad),
+      rateUnderLoad: new TokenBucket(clock, options.replayBytesPerSecondUnderLoad),
       writeCount,
       // Use monotonic time, so that setting the system clock back does not extend waits.
       clock: { nowMs: () => clock.monotonicMs(), schedule: (delayMs, task) => clock.schedule(delayMs, task) },
@@ -150,7 +150,7 @@ export class FetchApi {
     const client = { rack, connection: context.connection }
     const reader = new PartitionReader(start, found, this.#throttle, {
       permission,
-      limit: new ReadLimit(context, quotas.read, clock),
+      limit: new ReadLimit(context, quotas.readMeters, clock),
       follower: redirectEpoch === undefined || anyReplica ? null : found.asFollower(redirectEpoch),
       selectReplica: (offset) => (anyReplica ? null : this.#selector.select(found, client, offset)),
     })
@@ -216,13 +216,16 @@ export class FetchApi {
   async fetchRecords(context: RequestContext, request: RecordRequest): Promise<readonly PartitionRecords[]> {
     const { quotas } = this.#options
     checkRecordRequest(request)
-    const countsAgainstQuota = quotas.read.hasQuotas && request.isProbe !== true
+    const countsAgainstQuota = quotas.readMeters.hasQuotas && request.isProbe !== true
     const authorizer = this.#authorizerFor('read', context)
     if (countsAgainstQuota) {
       // End the quota wait only if all topics are denied, so that including a denied topic cannot bypass the quota.
       const areAllTopicsDenied = (): boolean =>
         request.queries.every(({ topic }) => authorizer.authorizationError(topic) !== null)
-      await unlessInterrupted(interruptionOf(context, areAllTopicsDenied), quotas.waitForQuota(quotas.read, context))
+      await unlessInterrupted(
+        interruptionOf(context, areAllTopicsDenied),
+        quotas.waitForQuota(quotas.readMeters, context),
+      )
     }
     const responses = await authorizer.serveAllowed(
       request.queries,
@@ -231,7 +234,7 @@ export class FetchApi {
       deniedRecords,
     )
     assertAuthorized(context)
-    if (countsAgainstQuota) quotas.read.spend(context, sizeOf(responses.map(({ records }) => records)))
+    if (countsAgainstQuota) quotas.readMeters.spend(context, sizeOf(responses.map(({ records }) => records)))
     return responses
   }
 
@@ -250,12 +253,12 @@ export class FetchApi {
   async searchRecords(context: RequestContext, request: SearchRequest): Promise<SearchResponse> {
     const { quotas, access } = this.#options
     access.assert(context, 'read', 'topic', request.topic)
-    if (quotas.read.hasQuotas) await quotas.waitForQuota(quotas.read, context)
+    if (quotas.readMeters.hasQuotas) await quotas.waitForQuota(quotas.readMeters, context)
     const reservation = await reserveResponse(context, MATCH_BYTES_MAX)
     const response = await this.#queries.search(request, context.signal)
     const bytes = response.matches.reduce((sum, { record }) => sum + sizeOfRecord(record), 0)
     resizeForSending(reservation, bytes)
-    if (quotas.read.hasQuotas) quotas.read.spend(context, bytes)
+    if (quotas.readMeters.hasQuotas) quotas.readMeters.spend(context, bytes)
     return response
   }
 
@@ -268,12 +271,12 @@ export class FetchApi {
   ): Promise<RecordDetails> {
     const { quotas, access } = this.#options
     access.assert(context, 'read', 'topic', topic)
-    if (quotas.read.hasQuotas) await quotas.waitForQuota(quotas.read, context)
+    if (quotas.readMeters.hasQuotas) await quotas.waitForQuota(quotas.readMeters, context)
     const reservation = await reserveResponse(context, VALUE_BYTES_MAX)
     const details = await this.#queries.describe(topic, partition, offset)
     assertAuthorized(context)
     resizeForSending(reservation, sizeOfRecord(details.record))
-    if (quotas.read.hasQuotas) quotas.read.spend(context, sizeOfRecord(details.record))
+    if (quotas.readMeters.hasQuotas) quotas.readMeters.spend(context, sizeOfRecord(details.record))
     return details
   }
 
@@ -307,21 +310,21 @@ export class FetchApi {
    * quota receives no batches and a throttle time.
    */
   async fetchBatches(context: RequestContext, request: BatchRequest): Promise<BatchResponse> {
-    const { read } = this.#options.quotas
-    if (!read.hasQuotas) return await this.#fetchAllowed(context, request)
-    if (read.waitMs(context) === 0) {
-      const maxBytes = Math.min(request.maxBytes, Math.floor(read.burstMax(context)))
+    const { readMeters } = this.#options.quotas
+    if (!readMeters.hasQuotas) return await this.#fetchAllowed(context, request)
+    if (readMeters.waitMs(context) === 0) {
+      const maxBytes = Math.min(request.maxBytes, Math.floor(readMeters.burstMax(context)))
       const response = await this.#fetchAllowed(context, { ...request, maxBytes })
       // Other connections of the client may have used the quota up in the meantime.
-      if (read.waitMs(context) === 0) {
-        context.throttle?.(read.spend(context, sizeOf(response.partitions.map(({ chunks }) => chunks))))
+      if (readMeters.waitMs(context) === 0) {
+        context.throttle?.(readMeters.spend(context, sizeOf(response.partitions.map(({ chunks }) => chunks))))
         return response
       }
       response.release()
-      context.throttle?.(read.waitMs(context))
+      context.throttle?.(readMeters.waitMs(context))
       return { partitions: response.partitions.map(withoutRecords), release: () => undefined }
     }
-    context.throttle?.(read.waitMs(context))
+    context.throttle?.(readMeters.waitMs(context))
     return await this.#fetchAllowed(context, { ...request, maxBytes: 0, maxWaitMs: 0 })
   }
 
@@ -416,7 +419,7 @@ async function reserveResponse({ connection, signal }: RequestContext, bytes: nu
   if (signal.aborted) throw new StratalogError('CANCELLED')
   const reservation = connection.fetchAccount.open()
   signal.addEventListener('abort', () => reservation.release(), { once: true })
-  await reserve(reservation, MEMORY_COPIES_PER_RECORD * bytes, signal)
+  await reserveResponseMemory(reservation, MEMORY_COPIES_PER_RECORD * bytes, signal)
   return reservation
 }
 

@@ -25,7 +25,7 @@ const BUSY_PERIOD_MS = 1000
 export interface ReplayThrottleOptions {
   readonly rate: TokenBucket
   /** The limit while there is live work. */
-  readonly rateDuringLiveWork: TokenBucket
+  readonly rateUnderLoad: TokenBucket
   /** A counter that increases with every write, whether it comes from a client or from replication. */
   readonly writeCount: () => number
   readonly clock: Pick<Clock, 'nowMs' | 'schedule'>
@@ -86,18 +86,18 @@ export class ReplayThrottle {
 
   /** Records the end of a replay read. */
   onReplayReadEnd(bytes: number): void {
-    const { rate, rateDuringLiveWork } = this.#options
+    const { rate, rateUnderLoad } = this.#options
     this.#replayReadsInFlight--
     rate.spend(bytes)
-    if (this.#hasLiveWork()) rateDuringLiveWork.spend(bytes)
+    if (this.#hasLiveWork()) rateUnderLoad.spend(bytes)
     this.#wakeAll()
   }
 
   /** The minimum time to wait; null = until another read ends. */
   #delayMs(): number | null {
-    const { rate, rateDuringLiveWork, clock } = this.#options
+    const { rate, rateUnderLoad, clock } = this.#options
     if (this.#replayReadsInFlight >= CONCURRENT_READS_MAX) return null
-    const delayMs = Math.max(rate.delayMs, this.#hasLiveWork() ? rateDuringLiveWork.delayMs : 0)
+    const delayMs = Math.max(rate.delayMs, this.#hasLiveWork() ? rateUnderLoad.delayMs : 0)
     if (delayMs > 0) return delayMs
     if (this.#liveReadsInFlight === 0) return 0
     const nowMs = clock.nowMs()

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
 import { partitionOfGroup } from '../../coordinator/group-host/group-coordinator.ts'
-import { CoordinatorSurvey, type CoordinatorSurveyOptions, type Term } from './coordinator-survey.ts'
+import { CoordinatorSurvey, type CoordinatorSurveyOptions, type CoordinatorTerm } from './coordinator-survey.ts'
 
 /** One group for each of the two partitions. */
 const GROUPS = [0, 1].map((partition) => [...'abcdefgh'].find((id) => partitionOfGroup(id, 2) === partition)!)
@@ -11,7 +11,7 @@ const OLDER_RELEASE = new StratalogError('INVALID_REQUEST', 'this broker knows n
 
 interface Broker {
   /** Called for each request, with the number of earlier ones. */
-  readonly terms: (call: number) => readonly Term[] | StratalogError
+  readonly terms: (call: number) => readonly CoordinatorTerm[] | StratalogError
   readonly partitions: readonly number[]
 }
 
@@ -20,7 +20,7 @@ const FIRST: Broker = { terms: () => [[0, 1]], partitions: [0] }
 /** Brokers 1 and 2 are presumed to coordinate partitions 0 and 1. */
 async function survey(first: Broker, second: Broker, leaders: readonly (number | null)[] = [1, 2]): Promise<unknown> {
   const brokers = [first, second].map((broker) => ({ ...broker, callCount: 0 }))
-  const send = async (brokerId: number): Promise<readonly Term[]> => {
+  const send = async (brokerId: number): Promise<readonly CoordinatorTerm[]> => {
     const broker = brokers[brokerId - 1]!
     const terms = broker.terms(broker.callCount++)
     if (terms instanceof StratalogError) throw terms

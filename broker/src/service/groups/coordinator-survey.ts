@@ -22,13 +22,13 @@ import {
 import { type Clock, sleepOn } from '../../runtime/clock.ts'
 
 /** A partition of the offsets topic, and the leader epoch in which a broker coordinates it. */
-export type Term = readonly [partition: number, epoch: number]
+export type CoordinatorTerm = readonly [partition: number, epoch: number]
 
 export interface CoordinatorSurveyOptions {
   /** The presumed coordinator of each partition of the offsets topic; null where there is none. */
   readonly leaders: () => readonly (number | null)[]
   /** This broker's coordinator terms. */
-  readonly terms: () => readonly Term[]
+  readonly terms: () => readonly CoordinatorTerm[]
   readonly requests: Pick<PeerRequests, 'send' | 'serve'>
   readonly clock: Pick<Clock, 'schedule'>
 }
@@ -44,12 +44,12 @@ export interface Survey<Group> {
 
 interface Response<Group> {
   readonly brokerId: number
-  readonly terms: readonly Term[]
+  readonly terms: readonly CoordinatorTerm[]
   readonly groups: readonly Group[]
   readonly error: StratalogError | null
 }
 
-const COORDINATOR_TERMS: PeerRequestType<null, readonly Term[]> = {
+const COORDINATOR_TERMS: PeerRequestType<null, readonly CoordinatorTerm[]> = {
   kind: 'coordinator-terms',
   timeoutMs: 3000,
   request: EMPTY_BODY,
@@ -96,7 +96,9 @@ export class CoordinatorSurvey {
       const termsBefore = await this.#termsOf(brokerId)
       const groups = await query(brokerId)
       if (termsBefore === null) {
-        const presumed = leaders.flatMap((id, partition): Term[] => (id === brokerId ? [[partition, -1]] : []))
+        const presumed = leaders.flatMap((id, partition): CoordinatorTerm[] =>
+          id === brokerId ? [[partition, -1]] : [],
+        )
         return { brokerId, terms: presumed, groups, error: null }
       }
       const termsAfter = new Map((await this.#termsOf(brokerId)) ?? [])
@@ -114,7 +116,7 @@ export class CoordinatorSurvey {
   }
 
   /** A broker's coordinator terms; null if it runs a release before 0.3.0, which cannot report them. */
-  async #termsOf(brokerId: number): Promise<readonly Term[] | null> {
+  async #termsOf(brokerId: number): Promise<readonly CoordinatorTerm[] | null> {
     try {
       return await this.#options.requests.send(brokerId, COORDINATOR_TERMS, null)
     } catch (error) {

@@ -33,12 +33,12 @@ import { type GroupProgressReader, withVisibleTopicsOnly } from './group-progres
 import {
   type ClientAssignment,
   findPartitions,
-  hexOf,
   type OffsetResult,
   offsetResult,
   type TopicPartitions,
   type TopicRef,
   toClientAssignment,
+  topicIdToHex,
 } from './group-topics.ts'
 import { commitAuthorizedOffsets, type GroupCommit } from './offset-commits.ts'
 import { type OffsetResetResult, OffsetResets, type ResetOffsets } from './offset-resets.ts'
@@ -140,7 +140,7 @@ export class GroupApi {
       isKafka,
       owned: request.owned === null ? null : assignmentOf(request.owned.partitions.map(toAssignmentEntry)),
       stalls: request.stalls.map(({ topicId, partition, offset, forMs }) => {
-        return { topicId: hexOf(topicId), partition, offset, forMs }
+        return { topicId: topicIdToHex(topicId), partition, offset, forMs }
       }),
       address: context.connection.clientAddress,
     }
@@ -419,7 +419,7 @@ export class GroupApi {
  * assignment. Does not check that the topic or its partitions still exist, because stale ones are harmless.
  */
 function toAssignmentEntry({ topicId, partitions }: TopicPartitions): readonly [string, readonly number[]] {
-  if (topicId.length === 16) return [hexOf(topicId), partitions]
+  if (topicId.length === 16) return [topicIdToHex(topicId), partitions]
   const text = `topic_id of an owned topic has ${topicId.length} bytes; it must have 16`
   throw invalidField('owned', text)
 }

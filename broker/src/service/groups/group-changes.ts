@@ -14,7 +14,7 @@ import { catchUpIfTopicsUnknown } from '../topics/known-topics.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
 import { CHANGE_GROUP, type GroupChange, type GroupChangeResult } from './group-change-request.ts'
 import type { GroupLocator } from './group-locator.ts'
-import { findTopic, hexOf } from './group-topics.ts'
+import { findTopic, topicIdToHex } from './group-topics.ts'
 import type { OffsetResets, ResetTarget } from './offset-resets.ts'
 
 export interface GroupChangesOptions {
@@ -142,7 +142,7 @@ export class GroupChanges {
     const byTopic = new Map<string, Set<number>>()
     for (const groupId of groupIds) {
       for (const { topicId, partition } of await this.#options.locator.offsetsOf(groupId)) {
-        const id = hexOf(topicId)
+        const id = topicIdToHex(topicId)
         byTopic.set(id, (byTopic.get(id) ?? new Set()).add(partition))
       }
     }
@@ -181,7 +181,7 @@ export class GroupChanges {
     })
     const results = await resets.reset({ groupId, partitions, to, dryRun }, () => null)
     return results.map(({ topicId, partition, fromOffset, toOffset, error }) =>
-      resultOf(hexOf(topicId), partition, fromOffset, toOffset, error),
+      resultOf(topicIdToHex(topicId), partition, fromOffset, toOffset, error),
     )
   }
 

@@ -14,7 +14,7 @@ import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { isUnknownRequest, type PeerRequestType } from '../../peer/peer-requests.ts'
 import { type QueueGroups, queueGroupDetails, queueGroupProgress, queueGroupSummary } from '../queues/queue-groups.ts'
-import { CoordinatorSurvey, type Term } from './coordinator-survey.ts'
+import { CoordinatorSurvey, type CoordinatorTerm } from './coordinator-survey.ts'
 import { describeGroup, type GroupDetails, type GroupList } from './group-descriptions.ts'
 import { type GroupProgress, GroupProgressReader } from './group-progress.ts'
 import { GROUP_PROGRESS } from './group-progress-request.ts'
@@ -70,7 +70,7 @@ export class GroupLocator {
       queueGroupProgress(await queueGroups().allBacklogs(), clock.nowMs())
     this.progress = new GroupProgressReader({ coordinator, positions, queueProgress, clock })
     // A term is a partition of the offsets topic that this broker coordinates, together with its leader epoch.
-    const terms = (): readonly Term[] =>
+    const terms = (): readonly CoordinatorTerm[] =>
       coordinator.activePartitions().map((each) => [each, coordinator.activeAt(each).epoch])
     this.survey = new CoordinatorSurvey({ leaders: () => this.#leaders(), terms, requests, clock })
     requests.serve(LIST_GROUPS, () => this.#listLocalGroups())

@@ -43,7 +43,7 @@ export function findTopic(topics: TopicCatalog, { topic, topicId }: TopicRef): T
     const text = `topic_id has ${topicId.length} bytes; it must have ${TOPIC_ID_BYTES}, or none`
     return invalidField('topic_id', text)
   }
-  const id = hexOf(topicId)
+  const id = topicIdToHex(topicId)
   return topics.byId.get(id) ?? new StratalogError('UNKNOWN_TOPIC_ID', `there is no topic with the id ${id}`)
 }
 
@@ -91,6 +91,6 @@ export function topicRefOf(topicId: string, topics: TopicCatalog): TopicRef {
 }
 
 /** Converts a topic id to the coordinator's form: 32 hexadecimal digits. */
-export function hexOf(topicId: Uint8Array): string {
+export function topicIdToHex(topicId: Uint8Array): string {
   return Buffer.from(topicId.buffer, topicId.byteOffset, topicId.byteLength).toString('hex')
 }

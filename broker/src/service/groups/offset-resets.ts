@@ -8,7 +8,7 @@ import { type Assignment, assignmentOf } from '../../coordinator/consumer-groups
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { GroupLocator } from './group-locator.ts'
-import { findPartitions, hexOf, type TopicPartitions, type TopicRef, topicRefOf } from './group-topics.ts'
+import { findPartitions, type TopicPartitions, type TopicRef, topicIdToHex, topicRefOf } from './group-topics.ts'
 
 export interface ResetOffsets {
   readonly groupId: string
@@ -118,7 +118,7 @@ export class OffsetResets {
     const offsets = await this.#locator.offsetsOf(groupId)
     return new Map(
       offsets.map(({ topicId: id, partition, offset }) => {
-        const topicId = hexOf(id)
+        const topicId = topicIdToHex(id)
         return [keyOf({ topicId, partition }), { topicId, partition, offset }]
       }),
     )

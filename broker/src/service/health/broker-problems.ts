@@ -16,7 +16,7 @@ const NO_CONTROLLER_EFFECT = 'topics, settings and cluster membership cannot be 
 export function brokerProblems(brokers: readonly BrokerStatus[], causes: PartitionCauses): Problem[] {
   const up = brokers.filter((broker) => !isDown(broker))
   return [
-    ...causes.outages.map((outage) => outageProblem(outage, lossTimes(brokers))),
+    ...causes.outages.map((outage) => outageProblem(outage, unreachableSinceByBroker(brokers))),
     ...up.flatMap((broker) => replicaProblems(broker, causes.impactByBroker.get(broker.brokerId))),
     ...reportedProblems(up),
     ...unexplainedProblems(causes),
@@ -24,7 +24,7 @@ export function brokerProblems(brokers: readonly BrokerStatus[], causes: Partiti
 }
 
 /** The time at which each unreachable broker became unreachable, according to the first broker that noticed. */
-export function lossTimes(brokers: readonly BrokerStatus[]): ReadonlyMap<number, number> {
+export function unreachableSinceByBroker(brokers: readonly BrokerStatus[]): ReadonlyMap<number, number> {
   const times = new Map<number, number>()
   for (const { report } of brokers) {
     for (const { brokerId, sinceMs } of report?.health?.lost ?? []) {

@@ -42,7 +42,7 @@ export interface MetricsApiOptions {
   readonly quotas: Quotas
   readonly fetchSessions: SessionFetcher['counts']
   readonly groups: Pick<GroupApi, 'progress' | 'rebalanceCount'>
-  readonly queues: Pick<QueueBacklogs, 'reportedHere'>
+  readonly queues: Pick<QueueBacklogs, 'localBacklogs'>
   readonly produce: Pick<ProduceApi, 'rejectionCounts'>
   readonly budgets: { readonly produce: ByteBudget; readonly fetch: FetchMemory }
   readonly connections: () => ConnectionStatistics
@@ -86,7 +86,7 @@ export class MetricsApi {
     const options = this.#options
     const [groups, backlogs] = await Promise.all([
       options.groups.progress.localProgress(),
-      options.queues.reportedHere(),
+      options.queues.localBacklogs(),
     ])
     return [
       ...brokerReadings(options),

@@ -37,7 +37,7 @@ export interface RecordFetcherOptions extends LocalRecordsOptions, ServingOption
 }
 
 /** The caller of a fetch: a client, or the broker itself. */
-export interface Reader extends Pick<RequestContext, 'signal'> {
+export interface FetchCaller extends Pick<RequestContext, 'signal'> {
   readonly connection: Pick<RequestContext['connection'], 'fetchBudget' | 'fetchAccount'>
 }
 
@@ -85,7 +85,7 @@ export class RecordFetcher {
    * @param interruption ends the wait early if the caller loses access.
    */
   async fetch(
-    { connection, signal }: Reader,
+    { connection, signal }: FetchCaller,
     request: RecordRequest,
     interruption?: Interruption,
   ): Promise<readonly PartitionRecords[]> {

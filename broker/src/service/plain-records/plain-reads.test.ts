@@ -26,7 +26,7 @@ const NO_BYTES = Buffer.alloc(0)
 const UNLIMITED = new TokenBucket({ nowMs: () => 0 }, 0)
 const THROTTLE = new ReplayThrottle({
   rate: UNLIMITED,
-  rateDuringLiveWork: UNLIMITED,
+  rateUnderLoad: UNLIMITED,
   writeCount: () => 0,
   clock: { nowMs: () => 0, schedule: () => () => undefined },
 })

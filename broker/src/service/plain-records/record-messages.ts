@@ -166,10 +166,10 @@ export function encodeRecords(records: PlainRecord[]): Uint8Array {
 
 /** The inverse of {@link encodeRecords}. */
 export function decodeRecords(pieces: readonly Uint8Array[]): LogRecord[] {
-  return pieces.flatMap((piece) => v1.PartitionRecords.decode(piece).records.map(logRecord))
+  return pieces.flatMap((piece) => v1.PartitionRecords.decode(piece).records.map(toLogRecord))
 }
 
-export function logRecord({ offset, timestampMs, key, value, headers }: PlainRecord): LogRecord {
+export function toLogRecord({ offset, timestampMs, key, value, headers }: PlainRecord): LogRecord {
   return {
     offset: offset ?? 0,
     timestamp: timestampMs ?? 0,

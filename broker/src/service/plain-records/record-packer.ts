@@ -14,7 +14,7 @@ import {
   type RecordView,
   UnsupportedCompressionError,
 } from '@stratalog/proto/records'
-import { encodeRecords, logRecord, type PlainRecord } from './record-messages.ts'
+import { encodeRecords, type PlainRecord, toLogRecord } from './record-messages.ts'
 import type { RecordLimits } from './record-types.ts'
 import { withRecords } from './with-records.ts'
 
@@ -135,7 +135,7 @@ export class RecordPacker {
   #endStep(): void {
     if (this.#stepRecords.length === 0) return
     if (this.decoded === null) this.pieces.push(encodeRecords(this.#stepRecords))
-    else for (const record of this.#stepRecords) this.decoded.push(logRecord(record))
+    else for (const record of this.#stepRecords) this.decoded.push(toLogRecord(record))
     this.#stepRecords = []
     this.#stepBytes = 0
   }

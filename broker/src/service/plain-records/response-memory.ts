@@ -37,7 +37,11 @@ export async function readWhenMemoryAvailable(
 }
 
 /** Reserves the memory of a response whose maximum size is known. Errors: OVERLOADED, CANCELLED. */
-export async function reserve(reservation: Reservation, bytes: number, signal: AbortSignal): Promise<void> {
+export async function reserveResponseMemory(
+  reservation: Reservation,
+  bytes: number,
+  signal: AbortSignal,
+): Promise<void> {
   while (!reservation.tryAdd(bytes, true)) {
     if (await reservation.wait(MEMORY_TIMEOUT_MS, signal)) continue
     throw signal.aborted ? new StratalogError('CANCELLED') : outOfFetchMemory()

@@ -14,7 +14,7 @@ import type { Clock } from '../../runtime/clock.ts'
 import type { AccessControl } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { ErrorCallback, LeaderErrorDelay } from '../leader-error-delay.ts'
-import { applyPassedTime } from '../passed-time.ts'
+import { shiftTimestampsToTestClock } from '../passed-time.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { Quotas } from '../security/quotas.ts'
 import { TopicAuthorizer } from '../security/topic-authorizer.ts'
@@ -42,7 +42,7 @@ export interface BatchAppenderOptions {
     get(topic: string, partition: number, topicId?: Uint8Array): Pick<Partition, 'produce'> | StratalogError
   }
   readonly errorDelay: Pick<LeaderErrorDelay, 'report'>
-  readonly quotas: Pick<Quotas, 'written'>
+  readonly quotas: Pick<Quotas, 'writeMeters'>
   readonly clock: Pick<Clock, 'schedule' | 'nowMs' | 'aheadMs'>
   /** Counts rejected batches by error code. */
   readonly refusals: Map<string, number>
@@ -119,8 +119,8 @@ export class BatchAppender {
     const { produceBudget } = this.#context.connection
     const chargedBytes = batch.length + BATCH_OVERHEAD_BYTES
     produceBudget.acquire(chargedBytes)
-    const { written } = this.#options.quotas
-    this.#throttleMs = written.hasQuotas ? written.spend(this.#context, batch.length) : 0
+    const { writeMeters } = this.#options.quotas
+    this.#throttleMs = writeMeters.hasQuotas ? writeMeters.spend(this.#context, batch.length) : 0
     const finish = (outcome: ProduceOutcome): void => {
       done(outcome)
       produceBudget.release(chargedBytes)
@@ -133,7 +133,7 @@ export class BatchAppender {
     }
     const { clock } = this.#options
     // `aheadMs` is nonzero only if a test has advanced the broker's clock.
-    if (clock.aheadMs) applyPassedTime(batch, clock.nowMs(), clock.aheadMs)
+    if (clock.aheadMs) shiftTimestampsToTestClock(batch, clock.nowMs(), clock.aheadMs)
     partitionOrError.produce(batch, options, (outcome) => {
       if (outcome.kind === 'error') this.#reject(target, outcome.error, finish)
       else if (this.#delayed.size === 0) finish(outcome)

@@ -18,7 +18,7 @@ export interface ProduceApiOptions
     get(topic: string, partition: number, topicId?: Uint8Array): Pick<Partition, 'produce' | 'state'> | StratalogError
   }
   readonly controller: () => Pick<ControllerClient, 'allocateProducerId' | 'nextProducerEpoch'>
-  readonly quotas: Pick<Quotas, 'written' | 'admitWrite'>
+  readonly quotas: Pick<Quotas, 'writeMeters' | 'admitWrite'>
   readonly clock: Pick<Clock, 'nowMs' | 'schedule'>
 }
 
@@ -52,7 +52,7 @@ export class ProduceApi {
     const { produceBudget } = context.connection
     const { access, quotas } = this.#options
     access.assert(context, 'write', 'topic', request.topic)
-    if (quotas.written.hasQuotas) await quotas.admitWrite(context, () => totalRecordBytes(request.records))
+    if (quotas.writeMeters.hasQuotas) await quotas.admitWrite(context, () => totalRecordBytes(request.records))
     return await this.#plainAppender.append(produceBudget, request)
   }
 

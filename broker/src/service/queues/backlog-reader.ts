@@ -2,23 +2,26 @@
  * Computes the backlogs of queue groups from their positions and the end offsets of their partitions. Opens no queue
  * and writes nothing, so the result does not depend on a worker being connected.
  *
- * A "fresh" job is one that was never dispatched to the group. A "foreign" job is one that is meant for other groups.
+ * A "foreign" job is one that is meant for other groups.
  */
 import type { LogPosition, LogPositions } from '../../cluster/log-positions.ts'
 import type { PartitionPosition, QueuePosition } from '../../coordinator/consumer-groups/queue-positions.ts'
 import { type DetailedBacklog, type PartitionBacklog, totalCounts } from './backlog.ts'
-import type { FreshCount, FreshJobs, FreshRange } from './fresh-jobs.ts'
+import type { UndispatchedCount, UndispatchedJobCounter, UndispatchedRange } from './undispatched-job-counter.ts'
 
 export type GroupOnQueue = QueuePosition & Pick<DetailedBacklog, 'workerCount' | 'waitingWorkerCount' | 'outcomes'>
 
 export interface BacklogReaderOptions {
   readonly positions: Pick<LogPositions, 'query'>
-  readonly freshJobs: Pick<FreshJobs, 'count'>
+  readonly undispatchedJobs: Pick<UndispatchedJobCounter, 'count'>
 }
 
-/** Returns each group's backlog. Sends one request to each leader, in addition to the reads of {@link FreshJobs}. */
+/**
+ * Returns each group's backlog. Sends one request to each leader, in addition to the reads of
+ * {@link UndispatchedJobCounter}.
+ */
 export async function readBacklogs(
-  { positions, freshJobs }: BacklogReaderOptions,
+  { positions, undispatchedJobs }: BacklogReaderOptions,
   groups: readonly GroupOnQueue[],
 ): Promise<readonly DetailedBacklog[]> {
   const groupPartitions = groups.flatMap((group) =>
@@ -29,7 +32,7 @@ export async function readBacklogs(
       return { topicId: group.topic.topicId, partition, offset: position.firstOpenOffset, timestampMs: null }
     }),
   )
-  const ranges = groupPartitions.map(({ group, partition, position }, i): FreshRange => {
+  const ranges = groupPartitions.map(({ group, partition, position }, i): UndispatchedRange => {
     const { logStartOffset = 0, visibleEnd = 0 } = logPositions[i] ?? {}
     return {
       groupId: group.groupId,
@@ -42,13 +45,13 @@ export async function readBacklogs(
       endOffset: visibleEnd,
     }
   })
-  const fresh = await freshJobs.count(ranges)
+  const undispatched = await undispatchedJobs.count(ranges)
   let nextIndex = 0
   return groups.map((group) => {
     const partitions = group.partitions.map((position) => {
       const i = nextIndex++
       const log = logPositions[i] ?? null
-      return log === null ? null : partitionBacklog(position, log, fresh[i]!)
+      return log === null ? null : partitionBacklog(position, log, undispatched[i]!)
     })
     return groupBacklog(group, partitions)
   })
@@ -70,18 +73,22 @@ function groupBacklog(group: GroupOnQueue, partitions: DetailedBacklog['partitio
   }
 }
 
-function partitionBacklog(position: PartitionPosition, log: LogPosition, fresh: FreshCount): PartitionBacklog {
+function partitionBacklog(
+  position: PartitionPosition,
+  log: LogPosition,
+  undispatched: UndispatchedCount,
+): PartitionBacklog {
   const { nextOffset, firstOpenOffset, ready, taken, delayed } = position
   const { logStartOffset, visibleEnd, recordTimestampMs } = log
-  const freshStart = fresh.count === 0 ? visibleEnd : Math.max(nextOffset, logStartOffset)
+  const undispatchedStart = undispatched.count === 0 ? visibleEnd : Math.max(nextOffset, logStartOffset)
   return {
-    ready: ready + fresh.count,
+    ready: ready + undispatched.count,
     taken,
     delayed,
-    oldestAtMs: recordTimestampMs ?? fresh.first?.timestampMs ?? null,
-    firstUnfinishedOffset: firstOpenOffset ?? fresh.first?.offset ?? freshStart,
+    oldestAtMs: recordTimestampMs ?? undispatched.first?.timestampMs ?? null,
+    firstUnfinishedOffset: firstOpenOffset ?? undispatched.first?.offset ?? undispatchedStart,
     logStartOffset,
     endOffset: visibleEnd,
-    hasForeignJobNext: fresh.startsWithForeignJob,
+    hasForeignJobNext: undispatched.startsWithForeignJob,
   }
 }

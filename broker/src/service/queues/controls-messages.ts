@@ -9,7 +9,7 @@ import type { ControlsChange } from '../../coordinator/consumer-groups/group-con
 import { type GroupControls, NO_CONTROLS } from '../../coordinator/queues/queue-types.ts'
 import { EMPTY_BODY, jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
 import type { Backlog } from './backlog.ts'
-import { bytesOf, type QueueName } from './queue-messages.ts'
+import { finishToBuffer, type QueueName } from './queue-messages.ts'
 
 export { controlsMessage } from '../../coordinator/consumer-groups/controls-codec.ts'
 export type { ControlsChange } from '../../coordinator/consumer-groups/group-controls.ts'
@@ -43,7 +43,7 @@ export const ALTER_QUEUE: PeerRequestType<QueueName & { readonly change: Control
         rateLimit: change.rateLimit === undefined ? null : (rateLimit ?? {}),
         bindings: change.bindings === undefined ? null : { bindings: bindings ?? [] },
       }
-      return bytesOf(v1.AlterQueueRequest.encode(message))
+      return finishToBuffer(v1.AlterQueueRequest.encode(message))
     },
     decode: (bytes) => {
       const request = v1.AlterQueueRequest.decode(bytes)
@@ -51,7 +51,7 @@ export const ALTER_QUEUE: PeerRequestType<QueueName & { readonly change: Control
     },
   },
   response: {
-    encode: (controls) => bytesOf(v1.QueueControls.encode(controlsMessage(controls))),
+    encode: (controls) => finishToBuffer(v1.QueueControls.encode(controlsMessage(controls))),
     decode: (bytes) => controlsOf(v1.QueueControls.decode(bytes)),
   },
 }

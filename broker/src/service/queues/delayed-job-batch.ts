@@ -35,13 +35,13 @@ export function nextBatch(due: readonly DueJob[], layout: QueueLayout): JobBatch
 
 export function partitionOf({ key, priority }: PrioritizedJob, layout: QueueLayout): number {
   if (!layout.hasPriorities) return key === null ? 0 : partitionForKey(key, layout.partitionCount)
-  const { partition } = jobPlacement(priority, layout.isByKey && key !== null)
+  const { partition } = jobPlacement(priority, layout.isKeyOrdered && key !== null)
   return partition < layout.partitionCount ? partition : 0
 }
 
 /** Adds the priority header if the job's partition does not imply its priority. */
-export function withPriority(job: PrioritizedJob, { hasPriorities, isByKey }: QueueLayout): JobRecord {
-  const { priorityHeader } = jobPlacement(job.priority, hasPriorities && isByKey && job.key !== null)
+export function withPriority(job: PrioritizedJob, { hasPriorities, isKeyOrdered }: QueueLayout): JobRecord {
+  const { priorityHeader } = jobPlacement(job.priority, hasPriorities && isKeyOrdered && job.key !== null)
   return priorityHeader === null ? job : withHeader(job, JOB_HEADERS.priority, priorityHeader)
 }
 

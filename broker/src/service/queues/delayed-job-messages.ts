@@ -8,7 +8,7 @@ import type { AddedJobs, NewDelayedJob } from './delayed-job-intake.ts'
 import type { DelayedJobList, DelayedJobQuery, DelayedJobStatus } from './delayed-job-listing.ts'
 import type { DelayedJobs } from './delayed-jobs.ts'
 import { isSchedule } from './job-times.ts'
-import { bytesOf } from './queue-messages.ts'
+import { finishToBuffer } from './queue-messages.ts'
 
 const v1 = stratalog.v1
 
@@ -42,7 +42,7 @@ const DELAY_JOBS: PeerRequestType<DelayRequest & { readonly readsPending: boolea
       const writer = v1.DelayJobsRequest.encode({ queue, jobs: jobs.map(jobMessage), requestId })
       v1.ForwardedSchedules.encode({ owner: jobs.find(isSchedule)?.owner ?? null }, writer)
       const isRelative = jobs.map(({ delayMs }) => delayMs !== undefined)
-      return bytesOf(v1.ForwardedDelays.encode({ isRelative, readsPending }, writer))
+      return finishToBuffer(v1.ForwardedDelays.encode({ isRelative, readsPending }, writer))
     },
     decode: (bytes) => {
       const { queue, jobs, requestId } = v1.DelayJobsRequest.decode(bytes)
@@ -61,7 +61,7 @@ const DELAY_JOBS: PeerRequestType<DelayRequest & { readonly readsPending: boolea
 }
 
 const JOB_REF_CODEC: PeerRequestType<JobRef, unknown>['request'] = {
-  encode: ({ queue, jobId }) => bytesOf(v1.CancelJobRequest.encode({ queue, id: jobId })),
+  encode: ({ queue, jobId }) => finishToBuffer(v1.CancelJobRequest.encode({ queue, id: jobId })),
   decode: (bytes) => {
     const { queue, id } = v1.CancelJobRequest.decode(bytes)
     return { queue, jobId: id }
@@ -80,7 +80,7 @@ export const FIND_DELAYED_JOB: PeerRequestType<JobRef, DelayedJobStatus | null> 
   timeoutMs: TIMEOUT_MS,
   request: JOB_REF_CODEC,
   response: {
-    encode: (status) => bytesOf(v1.GetJobResponse.encode({ delayed: status && delayedStatusMessage(status) })),
+    encode: (status) => finishToBuffer(v1.GetJobResponse.encode({ delayed: status && delayedStatusMessage(status) })),
     decode: (bytes) => {
       const { delayed } = v1.GetJobResponse.decode(bytes)
       return delayed ? statusOfMessage(delayed) : null
@@ -102,7 +102,9 @@ export const LIST_DELAYED_JOBS: PeerRequestType<DelayedJobQuery & { readonly que
   ),
   response: {
     encode: ({ jobs, afterId }) =>
-      bytesOf(v1.ListDelayedJobsResponse.encode({ jobs: jobs.map(delayedStatusMessage), nextPageToken: afterId })),
+      finishToBuffer(
+        v1.ListDelayedJobsResponse.encode({ jobs: jobs.map(delayedStatusMessage), nextPageToken: afterId }),
+      ),
     decode: (bytes) => {
       const { jobs, nextPageToken } = v1.ListDelayedJobsResponse.decode(bytes)
       return { jobs: jobs.map(statusOfMessage), afterId: nextPageToken }

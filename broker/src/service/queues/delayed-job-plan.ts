@@ -8,7 +8,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
 import { immediateId } from './delayed-job-ids.ts'
-import type { Change } from './delayed-job-table.ts'
+import type { DelayedJobChange } from './delayed-job-table.ts'
 import { isSchedule, nextRunMs } from './job-times.ts'
 
 export interface PutRules {
@@ -30,7 +30,7 @@ export class JobPlan {
     this.#nowMs = nowMs
   }
 
-  get change(): Change {
+  get change(): DelayedJobChange {
     return {
       removed: [...this.#changed.keys()].flatMap((jobId) => this.#stored.get(jobId) ?? []),
       added: [...this.#changed.values()].filter((job) => job !== null),

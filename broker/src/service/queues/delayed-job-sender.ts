@@ -20,7 +20,7 @@ import type { BatchAppend } from './batch-append.ts'
 import { type JobBatch, nextBatch, withPriority, withPutId } from './delayed-job-batch.ts'
 import type { TopicBinding } from './delayed-job-binding.ts'
 import { buildJobBatch, storedBytes } from './delayed-job-check.ts'
-import type { Change, DelayedJobTable } from './delayed-job-table.ts'
+import type { DelayedJobChange, DelayedJobTable } from './delayed-job-table.ts'
 import { ID_PLACEHOLDER, ID_RETENTION_MS, nextRunMs } from './job-times.ts'
 import type { ScheduleOwners } from './schedule-owners.ts'
 import type { TopicView } from './topic-view.ts'
@@ -42,7 +42,7 @@ const PRODUCER_ID_ERRORS: ReadonlySet<ErrorName> = new Set([
   'INVALID_PRODUCER_EPOCH',
   'OUT_OF_ORDER_SEQUENCE_NUMBER',
 ] as const)
-const NO_CHANGE: Change = {}
+const NO_CHANGE: DelayedJobChange = {}
 
 export class JobSender {
   readonly #table: DelayedJobTable
@@ -84,7 +84,7 @@ export class JobSender {
    * @param unsaved the unsaved changes of the previous batch.
    * @returns the unsaved changes of this batch.
    */
-  async #sendNext(unsaved: Change): Promise<Change> {
+  async #sendNext(unsaved: DelayedJobChange): Promise<DelayedJobChange> {
     const table = this.#table
     const { clock, topicView, scheduleOwners } = this.#options
     const due = await table.findDue(this.#batchJobCountMax, unsaved.removed ?? [])
@@ -107,7 +107,7 @@ export class JobSender {
   }
 
   /** Advances schedules to their next run without writing a job. */
-  async #skipRuns(unsaved: Change, jobs: readonly DueJob[]): Promise<Change> {
+  async #skipRuns(unsaved: DelayedJobChange, jobs: readonly DueJob[]): Promise<DelayedJobChange> {
     await this.#table.save(unsaved)
     await this.#table.save(this.#changeAfterRun(jobs))
     this.#table.nextDueMs = this.#options.clock.nowMs()
@@ -118,7 +118,7 @@ export class JobSender {
    * Returns the change that removes the jobs that have run and stores their next runs. A schedule whose owner is over
    * quota skips runs until the owner is within quota again.
    */
-  #changeAfterRun(jobs: readonly DueJob[]): Change {
+  #changeAfterRun(jobs: readonly DueJob[]): DelayedJobChange {
     const { clock, scheduleOwners } = this.#options
     const nowMs = clock.nowMs()
     const added = jobs
@@ -129,7 +129,11 @@ export class JobSender {
     return { removed: jobs, added }
   }
 
-  async #dispatch(unsaved: Change, topicId: string, { partition, jobs }: JobBatch): Promise<Change> {
+  async #dispatch(
+    unsaved: DelayedJobChange,
+    topicId: string,
+    { partition, jobs }: JobBatch,
+  ): Promise<DelayedJobChange> {
     const target = partitionKeyOf({ topicId, partition })
     let producer = this.#producers.get(target)
     if (producer === undefined) {
@@ -146,7 +150,7 @@ export class JobSender {
    * @param isRetry whether the jobs may already be in the queue.
    * @returns the change to save next.
    */
-  async #send(dispatch: JobDispatch, jobs: readonly DueJob[], isRetry: boolean): Promise<Change> {
+  async #send(dispatch: JobDispatch, jobs: readonly DueJob[], isRetry: boolean): Promise<DelayedJobChange> {
     const table = this.#table
     const { clock, deadLetterRejected } = this.#options
     const error = jobs.length === 0 ? null : await this.#append(dispatch, jobs, isRetry)

@@ -11,14 +11,14 @@ import type { ActiveCoordinator } from '../../coordinator/group-host/active-coor
 import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
 import type { DelayedJobTime } from '../../coordinator/group-host/group-rows.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import { JobCount } from './job-count.ts'
+import { DelayedJobCounter } from './delayed-job-counter.ts'
 
 export interface RemovedJob extends DelayedJobTime {
   readonly value: Pick<DelayedJob, 'isPut'>
 }
 
 /** A set of changes that is committed atomically. Removals are applied first. */
-export interface Change {
+export interface DelayedJobChange {
   readonly removed?: readonly RemovedJob[]
   readonly added?: readonly DueJob[]
   /** The batch of due jobs that is about to be written to the queue; null = that write is complete. */
@@ -33,7 +33,7 @@ interface Removal {
 export class DelayedJobTable {
   readonly queue: string
   readonly active: ActiveCoordinator
-  readonly count: JobCount
+  readonly count: DelayedJobCounter
   /** No job is due before this time. */
   nextDueMs = 0
   readonly #clock: Clock
@@ -55,7 +55,7 @@ export class DelayedJobTable {
     this.active = active
     this.#clock = clock
     this.#onApplied = onApplied
-    this.count = new JobCount(() => this.#storedIds())
+    this.count = new DelayedJobCounter(() => this.#storedIds())
     this.count.startEagerCount()
   }
 
@@ -129,13 +129,13 @@ export class DelayedJobTable {
    * Resolves when the change is committed. Errors: any error from the coordinator; NETWORK_EXCEPTION if the outcome is
    * unknown.
    */
-  save(change: Change): Promise<void> {
+  save(change: DelayedJobChange): Promise<void> {
     const saved = this.#save(change)
     this.#saving = Promise.allSettled([this.#saving, saved]).then(() => undefined)
     return saved
   }
 
-  async #save({ removed = [], added = [], dispatch }: Change): Promise<void> {
+  async #save({ removed = [], added = [], dispatch }: DelayedJobChange): Promise<void> {
     const { active, queue } = this
     const records: DelayedRecord[] = [
       ...removed.map((job) => ({ ...job, type: 'delayed-job', value: null }) as const),

@@ -12,7 +12,7 @@ import type { CoordinatorRequests } from './coordinator-requests.ts'
 import { withOwnerRedacted } from './delayed-job-api.ts'
 import type { DelayedJobStatus } from './delayed-job-listing.ts'
 import { FIND_DELAYED_JOB } from './delayed-job-messages.ts'
-import { FIND_JOB, type JobRef, LIST_JOBS, positionId, positionOf, REMOVE_JOB } from './job-messages.ts'
+import { FIND_JOB, formatJobPosition, type JobRef, LIST_JOBS, parseJobPosition, REMOVE_JOB } from './job-messages.ts'
 import type { QueueApi } from './queue-api.ts'
 import { assertQueueControlsEnabled, authorizeQueue, type NamedQueue, takeUpToBytes } from './queue-checks.ts'
 
@@ -68,7 +68,7 @@ export class JobApi {
     const name = authorizeQueue(access, context, request)
     assertQueueControlsEnabled(image())
     if (count > PAGE_SIZE.max) throw invalidField('count', `count is ${count}; at most ${PAGE_SIZE.max} is allowed`)
-    const after = positionOf(pageToken)
+    const after = parseJobPosition(pageToken)
     if (after === null && pageToken !== '')
       throw invalidField('page_token', 'page_token is not from a previous response')
     const list = async (bytesMax: number): Promise<ListedJobs> => {
@@ -80,7 +80,7 @@ export class JobApi {
       })
       const jobs = takeUpToBytes(page.jobs, Math.max(1, bytesMax), ({ job }) => job.content)
       const next = jobs.length < page.jobs.length ? jobs.at(-1)!.job : page.next
-      return { jobs, nextPageToken: next && positionId(next) }
+      return { jobs, nextPageToken: next && formatJobPosition(next) }
     }
     return await whileAuthorized(context, quotas.meterRead(context, list, listedBytes))
   }
@@ -126,7 +126,7 @@ export class JobApi {
 
   /** Returns null for an id of the form `PARTITION@OFFSET`, which always refers to a job in the log. */
   async #findDelayed({ queue, jobId }: JobRef): Promise<DelayedJobStatus | null> {
-    if (positionOf(jobId) !== null) return null
+    if (parseJobPosition(jobId) !== null) return null
     return await this.#options.coordinators.send(queue, FIND_DELAYED_JOB, { queue, jobId })
   }
 }

@@ -100,12 +100,12 @@ export class JobFeed {
    * Performs a check for unread jobs that the dispatch has requested: reads the end offsets of all partitions, then
    * reports the check as complete. See DispatchEffects.unreadJobCheckId.
    */
-  async checkForUnreadJobs(ticket: number): Promise<void> {
+  async checkForUnreadJobs(checkId: number): Promise<void> {
     const { dispatch, reader, onRead, sleep, isClosed } = this.#options
     while (!isClosed()) {
       try {
         for (const [partition, end] of (await reader.endOffsets()).entries()) this.#updateEndOffset(partition, end)
-        dispatch.confirmOrder(ticket)
+        dispatch.completeUnreadJobCheck(checkId)
         onRead()
         return
       } catch (error) {
@@ -209,7 +209,7 @@ export class JobFeed {
       }
       for (; next < offsets.length && offsets[next]! < found.endOffset; next++) {
         const offset = offsets[next]!
-        dispatch.addMissing({ partition, offset }, found.contents.get(offset) ?? null)
+        dispatch.supplyContent({ partition, offset }, found.contents.get(offset) ?? null)
       }
       onRead()
     }

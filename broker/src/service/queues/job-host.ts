@@ -1,6 +1,6 @@
 /** Handles other brokers' requests to list, find and remove jobs. Runs on the queue group's coordinator. */
 import type { PeerRequests } from '../../peer/peer-requests.ts'
-import { FIND_JOB, LIST_JOBS, positionId, REMOVE_JOB } from './job-messages.ts'
+import { FIND_JOB, formatJobPosition, LIST_JOBS, REMOVE_JOB } from './job-messages.ts'
 import type { JobResponses } from './job-responses.ts'
 import type { QueueHost } from './queue-host.ts'
 
@@ -19,7 +19,7 @@ export function serveJobRequests({ requests, queues, jobResponses }: JobHostOpti
     // Check this first, so that an unknown job id does not create a group, as `queue.begin` would.
     if (found === null) return false
     await queue.begin()
-    const isRemoved = await queue.removeJob(positionId(found.job))
+    const isRemoved = await queue.removeJob(formatJobPosition(found.job))
     // If the job was removed for the queue's default group, notify a client that waits for the job's response.
     if (isRemoved && request.groupId === request.queue) {
       void jobResponses.reportFailure(request.queue, found.job.content.headers, 'the job was removed')

@@ -14,7 +14,7 @@ import type {
   JobStatus,
 } from '../../coordinator/queues/queue-types.ts'
 import { awaitsDeadLetter, countedAttempts, type Job } from '../../coordinator/queues/stored-job.ts'
-import { positionOf } from './job-messages.ts'
+import { parseJobPosition } from './job-messages.ts'
 import { type JobReader, READ_COUNT_MAX } from './job-reader.ts'
 
 export interface JobListingOptions {
@@ -98,7 +98,7 @@ export class JobListing {
    * Errors: REQUEST_TIMED_OUT if the backlog is too long to search; any error from reading a partition.
    */
   async find(id: string): Promise<JobStatus | null> {
-    const position = positionOf(id)
+    const position = parseJobPosition(id)
     if (position === null) return await this.#search(Buffer.from(id))
     return await this.#findAtPosition(position)
   }

@@ -7,7 +7,7 @@ import { stratalog } from '@stratalog/proto'
 import type { JobPage, JobPosition, JobQuery, JobState, JobStatus } from '../../coordinator/queues/queue-types.ts'
 import { jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
 import { invalidField } from '../invalid-field.ts'
-import { bytesOf, deliveryOfJob, jobMessage, type QueueName } from './queue-messages.ts'
+import { deliveryOfJob, finishToBuffer, jobMessage, type QueueName } from './queue-messages.ts'
 
 export type { JobState, JobStatus } from '../../coordinator/queues/queue-types.ts'
 
@@ -34,12 +34,12 @@ export function jobStateOf(code: stratalog.v1.JobState): JobState | null {
 }
 
 /** Formats a position as `PARTITION@OFFSET`. In a listing, the position of a page's last job is the page token. */
-export function positionId({ partition, offset }: JobPosition): string {
+export function formatJobPosition({ partition, offset }: JobPosition): string {
   return `${partition}@${offset}`
 }
 
 /** Parses `PARTITION@OFFSET`; returns null for any other text. */
-export function positionOf(id: string): JobPosition | null {
+export function parseJobPosition(id: string): JobPosition | null {
   const [, partition, offset] = POSITION_PATTERN.exec(id) ?? []
   return offset === undefined ? null : { partition: Number(partition), offset: Number(offset) }
 }
@@ -75,12 +75,15 @@ export const LIST_JOBS: PeerRequestType<QueueName & JobQuery, JobPage> = {
   ),
   response: {
     encode: ({ jobs, next }) =>
-      bytesOf(
-        v1.ListJobsResponse.encode({ jobs: jobs.map(jobStatusMessage), nextPageToken: next && positionId(next) }),
+      finishToBuffer(
+        v1.ListJobsResponse.encode({
+          jobs: jobs.map(jobStatusMessage),
+          nextPageToken: next && formatJobPosition(next),
+        }),
       ),
     decode: (bytes) => {
       const { jobs, nextPageToken } = v1.ListJobsResponse.decode(bytes)
-      return { jobs: jobs.map(jobStatusOf), next: positionOf(nextPageToken) }
+      return { jobs: jobs.map(jobStatusOf), next: parseJobPosition(nextPageToken) }
     },
   },
 }
@@ -90,7 +93,7 @@ export const FIND_JOB: PeerRequestType<JobRef, JobStatus | null> = {
   timeoutMs: TIMEOUT_MS,
   request: JOB_REF_BODY,
   response: {
-    encode: (status) => bytesOf(v1.GetJobResponse.encode({ job: status && jobStatusMessage(status) })),
+    encode: (status) => finishToBuffer(v1.GetJobResponse.encode({ job: status && jobStatusMessage(status) })),
     decode: (bytes) => {
       const { job } = v1.GetJobResponse.decode(bytes)
       return job ? jobStatusOf(job) : null

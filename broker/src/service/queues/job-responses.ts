@@ -25,7 +25,7 @@ import { LEADERSHIP_ERRORS } from '../leader-errors.ts'
 import type { PlainProduceRequest, PlainRecord, RecordResult } from '../plain-records/record-types.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { Quotas } from '../security/quotas.ts'
-import { ANSWER_JOB, type JobResponse } from './response-messages.ts'
+import { FORWARD_JOB_RESPONSE, type JobResponse } from './response-messages.ts'
 
 export interface JobRequest {
   readonly queue: string
@@ -70,7 +70,7 @@ export class JobResponses {
 
   constructor(options: JobResponsesOptions) {
     this.#options = options
-    options.requests.serve(ANSWER_JOB, (response) => this.#receive(response))
+    options.requests.serve(FORWARD_JOB_RESPONSE, (response) => this.#receive(response))
   }
 
   /**
@@ -167,7 +167,7 @@ export class JobResponses {
     if (brokerId === undefined) return
     for (let attempt = 1; ; attempt++) {
       try {
-        await requests.send(Number(brokerId), ANSWER_JOB, response)
+        await requests.send(Number(brokerId), FORWARD_JOB_RESPONSE, response)
         return
       } catch (error) {
         if (!isStratalogError(error)) throw error

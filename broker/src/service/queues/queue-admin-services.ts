@@ -3,16 +3,16 @@ import { isStratalogError } from '@stratalog/proto'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { EventLog } from '../../runtime/event-log.ts'
 import type { DetailedBacklog } from './backlog.ts'
-import { FreshJobs, type FreshJobsOptions } from './fresh-jobs.ts'
 import type { OpenQueues } from './open-queues.ts'
 import { QueueBacklogs, type QueueBacklogsOptions } from './queue-backlogs.ts'
 import { QueueControlsApi, type QueueControlsOptions } from './queue-controls-api.ts'
 import type { QueueHost } from './queue-host.ts'
 import { QueueList, type QueueListOptions } from './queue-list.ts'
+import { UndispatchedJobCounter, type UndispatchedJobCounterOptions } from './undispatched-job-counter.ts'
 
-export type QueueAdminOptions = FreshJobsOptions &
+export type QueueAdminOptions = UndispatchedJobCounterOptions &
   QueueControlsOptions &
-  Omit<QueueBacklogsOptions, 'freshJobs'> &
+  Omit<QueueBacklogsOptions, 'undispatchedJobs'> &
   Omit<QueueListOptions, 'backlogs'> & {
     readonly openQueues: OpenQueues
     readonly host: Pick<QueueHost, 'open'>
@@ -31,10 +31,10 @@ export class QueueAdminServices {
   #isAdvancing = false
 
   constructor(options: QueueAdminOptions) {
-    const freshJobs = new FreshJobs(options)
+    const freshJobs = new UndispatchedJobCounter(options)
     this.#options = options
     this.controls = new QueueControlsApi(options)
-    this.backlogs = new QueueBacklogs({ ...options, freshJobs })
+    this.backlogs = new QueueBacklogs({ ...options, undispatchedJobs: freshJobs })
     this.list = new QueueList({ ...options, backlogs: this.backlogs })
     this.#stopSweeping = options.clock.every(SWEEP_INTERVAL_MS, () => {
       options.openQueues.prune()

@@ -38,7 +38,7 @@ export interface QueueAdoptionOptions {
  * The options that a client requests for a queue. 0 and false mean no preference: a new queue gets the default, and an
  * existing queue may have any value.
  */
-export interface QueueShape {
+export interface RequestedQueueOptions {
   readonly partitionCount: number
   readonly replicationFactor: number
   /** Whether a job waits until the earlier jobs of its key are finished. */
@@ -70,7 +70,7 @@ export class QueueAdoption {
     this.#options = options
   }
 
-  async adopt(context: RequestContext, topic: TopicImage, wanted: QueueShape): Promise<AdoptedTopic> {
+  async adopt(context: RequestContext, topic: TopicImage, wanted: RequestedQueueOptions): Promise<AdoptedTopic> {
     if (isInternalTopic(topic.name)) return { topic, warnings: [] }
     const warnings = [
       await this.#keepUnfinishedJobs(context, topic),

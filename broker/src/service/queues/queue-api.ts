@@ -50,7 +50,7 @@ export interface QueueApiOptions extends TakeDependencies {
   readonly coordinators: CoordinatorRequests
   readonly deadLetterAccess: DeadLetterAccess
   readonly delayedJobs: DelayedJobApi
-  readonly quotas: Pick<Quotas, 'read' | 'admitWrite' | 'meterRead'>
+  readonly quotas: Pick<Quotas, 'readMeters' | 'admitWrite' | 'meterRead'>
   readonly clock: Pick<Clock, 'nowMs' | 'schedule'>
 }
 
@@ -129,7 +129,7 @@ export class QueueApi {
   async join(
     context: RequestContext,
     start: WorkStart,
-    handlers: Omit<WorkerOptions, 'lockMs' | 'isBound' | 'mayDeadLetter' | 'budget'>,
+    handlers: Omit<WorkerOptions, 'lockMs' | 'releasesOnDisconnect' | 'mayDeadLetter' | 'budget'>,
   ): Promise<WorkSession> {
     const name = authorizeQueue(this.#options.access, context, start)
     const lockMs = lockMsOf(start)
@@ -141,18 +141,18 @@ export class QueueApi {
     )
     const mayDeadLetter = (): boolean => this.#options.deadLetterAccess.authorize(context, name.queue)
     const budget = this.#readBudget(context, queue)
-    return { queue, worker: queue.join({ lockMs, isBound: true, mayDeadLetter, budget, ...handlers }) }
+    return { queue, worker: queue.join({ lockMs, releasesOnDisconnect: true, mayDeadLetter, budget, ...handlers }) }
   }
 
   /** Creates a delivery budget that holds back jobs while the worker is over its read quota. */
   #readBudget(context: RequestContext, queue: Queue): DeliveryBudget {
     const { quotas, clock } = this.#options
-    const limit = new ReadLimit(context, quotas.read, clock)
+    const limit = new ReadLimit(context, quotas.readMeters, clock)
     const resume = (): void => queue.resume()
     return {
       hasCapacity: () => limit.mayRead(resume),
       charge: (content) => {
-        if (quotas.read.hasQuotas) limit.spend(recordBytes(content))
+        if (quotas.readMeters.hasQuotas) limit.spend(recordBytes(content))
       },
     }
   }

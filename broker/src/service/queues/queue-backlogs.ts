@@ -54,7 +54,7 @@ export class QueueBacklogs {
     const { requests, coordinator, clock } = options
     this.#options = options
     requests.serve(QUEUE_BACKLOGS, async () =>
-      (await this.reportedHere()).map(({ partitions: _, outcomes: __, ...backlog }) => backlog),
+      (await this.localBacklogs()).map(({ partitions: _, outcomes: __, ...backlog }) => backlog),
     )
     requests.serve(CONSUMED_TOPICS, () => {
       const positions = [...coordinator.activeCoordinators()].flatMap((active) =>
@@ -65,7 +65,7 @@ export class QueueBacklogs {
   }
 
   /** The backlogs that this broker reports, read no earlier than the call. Concurrent calls share one read. */
-  async reportedHere(): Promise<readonly DetailedBacklog[]> {
+  async localBacklogs(): Promise<readonly DetailedBacklog[]> {
     await this.#refreshTask.run()
     return this.#latestBacklogs
   }

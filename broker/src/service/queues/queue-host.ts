@@ -251,7 +251,7 @@ export class QueueHost {
     const ended = new AbortController()
     const worker = queue.join({
       lockMs,
-      isBound: false,
+      releasesOnDisconnect: false,
       deliver: () => undefined,
       onLost: () => undefined,
       mayDeadLetter: this.deadLetterCheck(name),
@@ -371,8 +371,8 @@ function rulesOf(
   { queueAttemptsMax, queueTtlMs, queueOrder, queuePriorities }: QueueConfig,
   deliveryLimit: number | null,
 ): QueueRules {
-  const [isDeadLetterTopic, isByKey] = [isDeadLetterQueue(name), queueOrder === 'key']
+  const [isDeadLetterTopic, isKeyOrdered] = [isDeadLetterQueue(name), queueOrder === 'key']
   const ttlMs = isDeadLetterTopic || queueTtlMs < 0 ? Number.POSITIVE_INFINITY : queueTtlMs
   const attemptsMax = isDeadLetterTopic ? Number.POSITIVE_INFINITY : (deliveryLimit ?? queueAttemptsMax)
-  return { ...BACKOFF, attemptsMax, ttlMs, isByKey, hasPriorities: queuePriorities === 'yes' }
+  return { ...BACKOFF, attemptsMax, ttlMs, isKeyOrdered, hasPriorities: queuePriorities === 'yes' }
 }

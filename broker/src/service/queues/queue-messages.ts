@@ -190,12 +190,12 @@ export function statsMessage({ controls, ...stats }: QueueState): stratalog.v1.D
 }
 
 const JOBS_CODEC: BodyCodec<readonly Delivery[]> = {
-  encode: (jobs) => bytesOf(v1.TakeJobsResponse.encode({ jobs: jobs.map(jobMessage) })),
+  encode: (jobs) => finishToBuffer(v1.TakeJobsResponse.encode({ jobs: jobs.map(jobMessage) })),
   decode: (bytes) => v1.TakeJobsResponse.decode(bytes).jobs.map(deliveryOfJob),
 }
 
 const QUEUE_NAME_CODEC: BodyCodec<QueueName> = {
-  encode: ({ queue, groupId }) => bytesOf(v1.DescribeQueueRequest.encode({ queue, group: groupId })),
+  encode: ({ queue, groupId }) => finishToBuffer(v1.DescribeQueueRequest.encode({ queue, group: groupId })),
   decode: (bytes) => {
     const { queue, group } = v1.DescribeQueueRequest.decode(bytes)
     return { queue, groupId: group }
@@ -214,7 +214,7 @@ export const TAKE_JOBS: PeerRequestType<TakeRequest, readonly Delivery[]> = {
         bytesMax: Number.isFinite(bytesMax) ? bytesMax : 0,
         takeId: takeId || null,
       }
-      return bytesOf(v1.ForwardedWorker.encode(worker, writer))
+      return finishToBuffer(v1.ForwardedWorker.encode(worker, writer))
     },
     decode: (bytes) => {
       const { start, count, waitMs } = v1.TakeJobsRequest.decode(bytes)
@@ -243,7 +243,7 @@ export const SETTLE_JOBS: PeerRequestType<SettleRequest, ResultErrors> = {
       const writer = v1.SettleJobsRequest.encode({ queue, group: groupId, results: results.map(resultMessage) })
       const lostResults: number[] = []
       for (const [index, { outcome }] of results.entries()) if (outcome.kind === 'lost') lostResults.push(index)
-      return bytesOf(v1.ForwardedWorker.encode({ deadLettersDenied: !mayDeadLetter, lostResults }, writer))
+      return finishToBuffer(v1.ForwardedWorker.encode({ deadLettersDenied: !mayDeadLetter, lostResults }, writer))
     },
     decode: (bytes) => {
       const { queue, group, results: messages } = v1.SettleJobsRequest.decode(bytes)
@@ -262,7 +262,7 @@ export const SETTLE_JOBS: PeerRequestType<SettleRequest, ResultErrors> = {
         index,
         ...(error === null ? {} : { error: toErrorDetail(error) }),
       }))
-      return bytesOf(v1.SettleJobsResponse.encode({ refusals }))
+      return finishToBuffer(v1.SettleJobsResponse.encode({ refusals }))
     },
     decode: (bytes) =>
       v1.SettleJobsResponse.decode(bytes).refusals.map(({ error }) => (error ? fromErrorDetail(error) : null)),
@@ -274,7 +274,7 @@ export const DESCRIBE_QUEUE: PeerRequestType<QueueName, QueueState> = {
   timeoutMs: TIMEOUT_MS,
   request: QUEUE_NAME_CODEC,
   response: {
-    encode: (stats) => bytesOf(v1.DescribeQueueResponse.encode(statsMessage(stats))),
+    encode: (stats) => finishToBuffer(v1.DescribeQueueResponse.encode(statsMessage(stats))),
     decode: (bytes) => {
       const { ready, taken, delayed, oldestAtMs, waitingWorkers, partitions, controls } =
         v1.DescribeQueueResponse.decode(bytes)
@@ -297,7 +297,7 @@ export const PEEK_JOBS: PeerRequestType<QueueName & { readonly count: number }, 
   kind: 'peek-jobs',
   timeoutMs: TIMEOUT_MS,
   request: {
-    encode: ({ queue, groupId, count }) => bytesOf(v1.PeekJobsRequest.encode({ queue, group: groupId, count })),
+    encode: ({ queue, groupId, count }) => finishToBuffer(v1.PeekJobsRequest.encode({ queue, group: groupId, count })),
     decode: (bytes) => {
       const { queue, group, count } = v1.PeekJobsRequest.decode(bytes)
       return { queue, groupId: group, count }
@@ -347,7 +347,7 @@ export const QUEUE_STARTS: PeerRequestType<
   ),
 }
 
-export function bytesOf(writer: { finish(): Uint8Array }): Buffer {
+export function finishToBuffer(writer: { finish(): Uint8Array }): Buffer {
   const bytes = writer.finish()
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }

@@ -17,14 +17,14 @@ const TIMER_MS_MAX = 24 * 3_600_000
 export class QueueTimer {
   readonly #clock: Clock
   readonly #time: MonotonicTime
-  readonly #dispatch: Pick<JobDispatch, 'postponeLocks' | 'nextDeadlineMs'>
+  readonly #dispatch: Pick<JobDispatch, 'postponeLockExpiry' | 'nextDeadlineMs'>
   readonly #onDue: () => void
   readonly #unsubscribes: readonly ((() => void) | undefined)[]
   #cancelTimer: (() => void) | null = null
   #timerAtMs = Number.POSITIVE_INFINITY
   #lastActiveMs: number
 
-  constructor(clock: Clock, dispatch: Pick<JobDispatch, 'postponeLocks' | 'nextDeadlineMs'>, onDue: () => void) {
+  constructor(clock: Clock, dispatch: Pick<JobDispatch, 'postponeLockExpiry' | 'nextDeadlineMs'>, onDue: () => void) {
     this.#clock = clock
     this.#time = new MonotonicTime(clock)
     this.#dispatch = dispatch
@@ -41,7 +41,7 @@ export class QueueTimer {
     const nowMs = this.#time.nowMs()
     const lateMs = nowMs - this.#lastActiveMs - TICK_MS
     this.#lastActiveMs = nowMs
-    if (lateMs >= STALL_MS) this.#dispatch.postponeLocks(lateMs + TICK_MS, nowMs + GRACE_MS)
+    if (lateMs >= STALL_MS) this.#dispatch.postponeLockExpiry(lateMs + TICK_MS, nowMs + GRACE_MS)
     return nowMs
   }
 
@@ -69,7 +69,7 @@ export class QueueTimer {
   #onTimePassed(ms: number): void {
     this.#time.advance(ms)
     this.#lastActiveMs += ms
-    this.#dispatch.postponeLocks(ms, Number.POSITIVE_INFINITY)
+    this.#dispatch.postponeLockExpiry(ms, Number.POSITIVE_INFINITY)
     this.#cancelTimer?.()
     this.#fire()
   }

@@ -10,14 +10,14 @@ import type { RequestContext } from '../request-context.ts'
 import type { TopicApi } from '../topics/topic-api.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
 import { DEAD_LETTER_TOPIC_CONFIGS, isDeadLetterQueue } from './dead-letters.ts'
-import { QueueAdoption, type QueueAdoptionOptions, type QueueShape } from './queue-adoption.ts'
+import { QueueAdoption, type QueueAdoptionOptions, type RequestedQueueOptions } from './queue-adoption.ts'
 
 export interface QueueTopicsOptions extends QueueAdoptionOptions {
   readonly topics: QueueAdoptionOptions['topics'] & Pick<TopicApi, 'create'>
   readonly lookup: Pick<TopicLookup, 'topic'>
 }
 
-export interface CreateQueue extends QueueShape {
+export interface CreateQueue extends RequestedQueueOptions {
   readonly queue: string
 }
 
@@ -33,7 +33,12 @@ export interface EnsuredQueue {
 }
 
 /** Queue options that select the defaults for a new queue, and match any existing queue. */
-const UNSPECIFIED_OPTIONS: QueueShape = { partitionCount: 0, replicationFactor: 0, byKey: false, priorities: false }
+const UNSPECIFIED_OPTIONS: RequestedQueueOptions = {
+  partitionCount: 0,
+  replicationFactor: 0,
+  byKey: false,
+  priorities: false,
+}
 /** Caps the segment size, because the disk space of finished jobs is freed only in whole segments. */
 const SEGMENT_BYTES_MAX = 64 * 1024 * 1024
 
@@ -121,7 +126,7 @@ export class QueueTopics {
     return created ? this.#describe(topic, true, []) : await this.#adopt(context, topic, request)
   }
 
-  async #adopt(context: RequestContext, existing: TopicImage, wanted: QueueShape): Promise<EnsuredQueue> {
+  async #adopt(context: RequestContext, existing: TopicImage, wanted: RequestedQueueOptions): Promise<EnsuredQueue> {
     const { topic, warnings } = await this.#adoption.adopt(context, existing, wanted)
     return this.#describe(topic, false, warnings)
   }

@@ -25,7 +25,7 @@ interface OpenCount extends Record<JobState, number> {
 interface PartitionCount {
   readonly open: OpenCount
   /** The jobs that have not been dispatched yet. */
-  readonly fresh: BacklogCount
+  readonly newJobs: BacklogCount
   readonly endOffset: number
 }
 
@@ -45,7 +45,7 @@ export class QueueView {
 
   /** The group's progress, indexed by partition. */
   async progress(): Promise<readonly PartitionProgress[]> {
-    return (await this.#count()).map(({ open, fresh: newJobs, endOffset }, partition) => {
+    return (await this.#count()).map(({ open, newJobs, endOffset }, partition) => {
       const { isNew, firstOpenOffset } = this.#options.dispatch.ledgers[partition]!
       if (isNew) return { startOffset: -1, openCount: -1, endOffset }
       return {
@@ -62,12 +62,12 @@ export class QueueView {
     const times = await Promise.all(counts.map((count, partition) => this.#firstUnfinishedJobTimeMs(partition, count)))
     const knownTimes = times.filter((atMs) => atMs !== null)
     return {
-      ready: sum(({ open, fresh: newJobs }) => open.ready + newJobs.count),
+      ready: sum(({ open, newJobs }) => open.ready + newJobs.count),
       taken: sum(({ open }) => open.taken),
       delayed: sum(({ open }) => open.delayed),
       oldestAtMs: knownTimes.length === 0 ? null : Math.min(...knownTimes),
       waitingWorkers: this.#options.dispatch.waitingWorkerCount,
-      partitions: counts.map(({ open, fresh: newJobs, endOffset }, partition) => {
+      partitions: counts.map(({ open, newJobs, endOffset }, partition) => {
         return { partition, firstOpenOffset: open.firstOffset ?? newJobs.firstOffset, endOffset }
       }),
     }
@@ -85,7 +85,11 @@ export class QueueView {
       return { startOffset: Math.max(startOffset, nextOffset), endOffset: Math.max(endOffset, nextOffset) }
     })
     const newJobs = await this.#backlog.count(ranges, nowMs)
-    return ranges.map(({ endOffset }, partition) => ({ open: open[partition]!, fresh: newJobs[partition]!, endOffset }))
+    return ranges.map(({ endOffset }, partition) => ({
+      open: open[partition]!,
+      newJobs: newJobs[partition]!,
+      endOffset,
+    }))
   }
 
   #countOpen(partition: number, logStartOffset: number, nowMs: number): OpenCount {
@@ -102,7 +106,7 @@ export class QueueView {
     return count
   }
 
-  async #firstUnfinishedJobTimeMs(partition: number, { open, fresh: newJobs }: PartitionCount): Promise<number | null> {
+  async #firstUnfinishedJobTimeMs(partition: number, { open, newJobs }: PartitionCount): Promise<number | null> {
     const { dispatch, reader } = this.#options
     const offset = open.firstOffset
     if (offset === null) return newJobs.firstAtMs

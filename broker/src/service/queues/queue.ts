@@ -99,7 +99,7 @@ export class Queue {
       random,
       staged: active.stagedJobs.ofTopic(groupId, topic.topicId),
       isBehind: (partition) => this.#feed.isBehind(partition),
-      mayExpire: isQueue,
+      mayExpireInBackground: isQueue,
       topicName: topic.name,
       holdsDeadLetters: isDeadLetterQueue(topic.name),
       persistsDeliveryState: options.persistsDeliveryState ?? false,
@@ -256,8 +256,8 @@ export class Queue {
   }
 
   /** Renews the locks on all jobs that the worker holds. */
-  extendAll(worker: Worker): void {
-    this.#dispatch.extendAll(worker, this.#timer.nowMs())
+  renewLocks(worker: Worker): void {
+    this.#dispatch.renewLocks(worker, this.#timer.nowMs())
   }
 
   /**
@@ -400,8 +400,8 @@ export class Queue {
   applyConfig(rules: QueueRules, partitionCount: number): void {
     const previousRules = this.#dispatch.policy.rules
     if (
-      rules.isByKey !== previousRules.isByKey ||
-      (rules.isByKey && rules.hasPriorities !== previousRules.hasPriorities)
+      rules.isKeyOrdered !== previousRules.isKeyOrdered ||
+      (rules.isKeyOrdered && rules.hasPriorities !== previousRules.hasPriorities)
     ) {
       this.close(new StratalogError('NOT_COORDINATOR', 'the order of the queue has changed: retry the request'))
       return
@@ -426,13 +426,13 @@ export class Queue {
     if (this.isClosed || !this.#hasBegun || this.#isDispatchDeferred || this.#growth.isPending) return
     this.#awaitsLease = !this.#lease.isValid()
     if (this.#awaitsLease) return
-    const { dead, discarded, needingContent, orderConfirmationTicket } = this.#dispatch.run(this.#timer.nowMs())
+    const { dead, discarded, needingContent, unreadJobCheckId } = this.#dispatch.run(this.#timer.nowMs())
     for (const job of dead) this.#deadLetterWriter.startWrite(job)
     for (const job of discarded) this.#options.onDiscarded?.(job)
     const { active, groupId } = this.#options
     for (const each of this.#dispatch.staged.takeAbandoned()) active.stagedJobs.abandon(groupId, each)
     if (needingContent.length > 0) this.#feed.load(needingContent)
-    if (orderConfirmationTicket !== null) void this.#feed.checkForUnreadJobs(orderConfirmationTicket)
+    if (unreadJobCheckId !== null) void this.#feed.checkForUnreadJobs(unreadJobCheckId)
     if (this.#dispatch.hasChanges) this.#saves.run().catch(() => undefined)
     if (this.isClosed) return
     this.#feed.readAhead()

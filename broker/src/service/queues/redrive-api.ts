@@ -16,7 +16,7 @@ export interface RedriveApiOptions {
   readonly access: Pick<AccessControl, 'assert'>
   readonly lookup: Pick<TopicLookup, 'topic'>
   readonly coordinators: Pick<CoordinatorRequests, 'send'>
-  readonly quotas: Pick<Quotas, 'admitWrite' | 'written'>
+  readonly quotas: Pick<Quotas, 'admitWrite' | 'writeMeters'>
 }
 
 /** The maximum, and the default, number of dead letters that one request moves. */
@@ -64,7 +64,7 @@ export class RedriveApi {
     await quotas.admitWrite(context, () => 0)
     this.#authorize(context, round.queue)
     const progress = await sendIfSupported(coordinators, round.queue + DEAD_SUFFIX, REDRIVE_JOBS, round)
-    if (quotas.written.hasQuotas) quotas.written.spend(context, progress.bytes)
+    if (quotas.writeMeters.hasQuotas) quotas.writeMeters.spend(context, progress.bytes)
     return progress
   }
 

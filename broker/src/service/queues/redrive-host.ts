@@ -22,7 +22,7 @@ import { toRedrivenJob } from './dead-letter-format.ts'
 import { partitionOf } from './delayed-job-batch.ts'
 import { storedBytes } from './delayed-job-check.ts'
 import { redriveId } from './delayed-job-ids.ts'
-import { positionId } from './job-messages.ts'
+import { formatJobPosition } from './job-messages.ts'
 import { JobReader, type JobReaderOptions, READ_COUNT_MAX } from './job-reader.ts'
 import type { JobWriter, MovedJob } from './job-writer.ts'
 import type { Queue } from './queue.ts'
@@ -99,7 +99,7 @@ export class RedriveHost {
     let bytes = 0
     let nextId: string | null = null
     for await (const { partition, offset, content } of lettersOf(await host.open(deadQueueName), round)) {
-      const id = positionId({ partition, offset })
+      const id = formatJobPosition({ partition, offset })
       const job = { ...toRedrivenJob(topic.name, content), jobId: redriveId(`${topicId}/${id}`) }
       // An oversized job has a round of its own.
       bytes += writer.isOversized(topic, job) ? Number.POSITIVE_INFINITY : storedBytes(job)

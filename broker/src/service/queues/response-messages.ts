@@ -12,7 +12,7 @@ export interface JobResponse {
 }
 
 /** The request that forwards a worker's response to another broker. */
-export const ANSWER_JOB: PeerRequestType<JobResponse, null> = {
+export const FORWARD_JOB_RESPONSE: PeerRequestType<JobResponse, null> = {
   kind: 'answer-job',
   timeoutMs: 5000,
   request: {

@@ -20,7 +20,7 @@ export interface ScheduleOwnersOptions {
   readonly access: Pick<AccessControl, 'authorizationError' | 'isEnforced'>
   readonly login: Pick<LoginApi, 'isOff' | 'hasUser'>
   readonly audit: Pick<AuditLog, 'write'>
-  readonly quotas: Pick<Quotas, 'written'>
+  readonly quotas: Pick<Quotas, 'writeMeters'>
   readonly image: () => Pick<MetadataImage, 'featureLevel'>
 }
 
@@ -35,13 +35,13 @@ export class ScheduleOwners {
   }
 
   /** Whether the cluster's feature level allows storing owners. */
-  get areStored(): boolean {
+  get canBeStored(): boolean {
     return featureGate(() => this.#options.image().featureLevel).allows('schedule-owners')
   }
 
   /** Adds the caller as the owner if the job is a schedule. */
   assign<Job extends Recurrence & Pick<DelayedJob, 'owner'>>(caller: AccessCaller, job: Job): Job {
-    if (!isSchedule(job) || !this.areStored) return job
+    if (!isSchedule(job) || !this.canBeStored) return job
     // An empty address exempts the schedule from ACL checks, so that turning authorization on later does not stop the
     // schedules that anonymous clients have created.
     const address = this.#options.access.isEnforced ? caller.connection.clientAddress : ''
@@ -74,8 +74,10 @@ export class ScheduleOwners {
    * @returns the time in ms until the owner is within the quota again.
    */
   charge(job: DelayedJob): number {
-    const { written } = this.#options.quotas
-    return job.owner === undefined || !written.hasQuotas ? 0 : written.spend(callerOf(job.owner), recordBytes(job))
+    const { writeMeters } = this.#options.quotas
+    return job.owner === undefined || !writeMeters.hasQuotas
+      ? 0
+      : writeMeters.spend(callerOf(job.owner), recordBytes(job))
   }
 }
 

@@ -9,7 +9,7 @@ export interface QueueLayout {
   readonly partitionCount: number
   readonly hasPriorities: boolean
   /** Whether jobs with the same key are processed in order. */
-  readonly isByKey: boolean
+  readonly isKeyOrdered: boolean
 }
 
 export interface TopicView {
@@ -42,5 +42,9 @@ export function topicViewOf({ image, lookup, controller, topicDefaults }: TopicV
 
 export function layoutOf({ partitions, configs }: TopicImage, topicDefaults: TopicDefaults): QueueLayout {
   const { queuePriorities, queueOrder } = resolveTopicConfig(configs, topicDefaults)
-  return { partitionCount: partitions.length, hasPriorities: queuePriorities === 'yes', isByKey: queueOrder === 'key' }
+  return {
+    partitionCount: partitions.length,
+    hasPriorities: queuePriorities === 'yes',
+    isKeyOrdered: queueOrder === 'key',
+  }
 }

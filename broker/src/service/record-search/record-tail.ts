@@ -34,7 +34,7 @@ export interface TailRequest {
    */
   readonly from: TailPosition | ReadonlyMap<number, TailPosition>
   /** Whether to keep following at the end of the log. */
-  readonly isEndless: boolean
+  readonly follow: boolean
 }
 
 /** One item of the stream: a partition's records (empty if none matched), or a gap of deleted records. */
@@ -85,7 +85,7 @@ export class RecordTail {
 
   /** Resolves the start positions. Throws if the topic cannot be read at these positions. */
   async begin(): Promise<void> {
-    const { from, isEndless } = this.#request
+    const { from, follow } = this.#request
     const partitions = this.#partitions()
     if (!isMap(from) && from.offset !== null && partitions.length > 1) {
       const text = `from is ${from.offset}, and ${partitions.length} partitions are read: specify the partition, as in 0@${from.offset}`
@@ -102,7 +102,7 @@ export class RecordTail {
       const latest = end === undefined ? now : positionAt({ offset: end })
       this.#positions.set(partition, position.anchor === 'latest' ? latest : position)
     }
-    if (!isEndless) this.#ends = ends
+    if (!follow) this.#ends = ends
     const partitionsWithOffset = partitions.filter((partition) => this.#positions.get(partition)!.offset !== null)
     if (partitionsWithOffset.length === 0) return
     const { responses, release } = await this.#fetch(partitionsWithOffset, ONE_RECORD, 0)
@@ -173,7 +173,7 @@ export class RecordTail {
         if (error !== null && !error.retriable) throw error
         if (error === null && nextOffset >= 0) ends.set(partition, nextOffset)
       }
-      if (ends.size === partitions.length || this.#request.isEndless || this.#context.signal.aborted) return ends
+      if (ends.size === partitions.length || this.#request.follow || this.#context.signal.aborted) return ends
       const failure = responses.find(({ error }) => error !== null)?.error ?? null
       if (performance.now() > untilMs && failure !== null) throw failure
       await pause(RETRY_BACKOFF_MS)
@@ -193,13 +193,13 @@ export class RecordTail {
       reservation.abort()
     }
     signal.addEventListener('abort', release, { once: true })
-    const { topic, isEndless } = this.#request
+    const { topic, follow } = this.#request
     const queries = partitions.map((partition) => {
       return { topic, partition, topicId: ANY_TOPIC_ID, ...(this.#positions.get(partition) ?? EARLIEST) }
     })
     try {
       const context = { connection, principal, clientId, deadlineMs, signal: reservation.signal }
-      const request = { queries, limits, maxWaitMs, isReplay: !isEndless, isProbe: limits === ONE_RECORD }
+      const request = { queries, limits, maxWaitMs, isReplay: !follow, isProbe: limits === ONE_RECORD }
       return { responses: await this.#options.fetch(context, request), release }
     } catch (error) {
       release()

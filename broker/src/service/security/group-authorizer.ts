@@ -9,10 +9,10 @@ import { type AccessControl, CLUSTER } from '../../security/access-control.ts'
 import {
   failedOffset,
   findTopic,
-  hexOf,
   type OffsetResult,
   type TopicPartitions,
   type TopicRef,
+  topicIdToHex,
 } from '../groups/group-topics.ts'
 import type { RequestContext } from '../request-context.ts'
 import { catchUpIfTopicsUnknown } from '../topics/known-topics.ts'
@@ -69,7 +69,7 @@ export class GroupAuthorizer {
     if (!access.isEnabled) return { allowed: topics, denied }
     const errorsByTopic = new Map<string, StratalogError | null>()
     for (const each of topics) {
-      const key = each.topicId.length > 0 ? hexOf(each.topicId) : `name ${each.topic}`
+      const key = each.topicId.length > 0 ? topicIdToHex(each.topicId) : `name ${each.topic}`
       const error = errorsByTopic.has(key)
         ? errorsByTopic.get(key)!
         : this.#authorizationError(context, operation, each)
@@ -90,7 +90,7 @@ export class GroupAuthorizer {
   isVisible(context: RequestContext, { topicId }: Pick<TopicRef, 'topicId'>): boolean {
     const { access, coordinator } = this.#options
     if (!access.isEnforced) return true
-    const name = coordinator.topics.byId.get(hexOf(topicId))?.name
+    const name = coordinator.topics.byId.get(topicIdToHex(topicId))?.name
     return name === undefined || access.allows(context, 'describe', 'topic', name)
   }
 

@@ -27,38 +27,38 @@ const made = async (): Promise<string> => 'made'
 test('a call waits until its client is within the quota, if its deadline allows', async () => {
   const { clock, quotas, context } = start()
   quotas.set('producer_byte_rate', EVERYBODY, 1_000)
-  quotas.written.spend(context, 15_000)
+  quotas.writeMeters.spend(context, 15_000)
   let isOver = false
-  const wait = quotas.waitForQuota(quotas.written, context).then(() => {
+  const wait = quotas.waitForQuota(quotas.writeMeters, context).then(() => {
     isOver = true
   })
   await clock.advance(4_999)
   assert.equal(isOver, false)
   await clock.advance(1)
   await wait
-  quotas.written.spend(context, 5_000)
+  quotas.writeMeters.spend(context, 5_000)
   const hurried = { ...context, deadlineMs: clock.nowMs() + 5_000 }
-  await assert.rejects(quotas.waitForQuota(quotas.written, hurried), (error: StratalogError) => {
+  await assert.rejects(quotas.waitForQuota(quotas.writeMeters, hurried), (error: StratalogError) => {
     assert.equal(error.code, 'THROTTLING_QUOTA_EXCEEDED')
     assert.equal(error.metadata['throttleMs'], '5000')
     return true
   })
-  quotas.written.spend(context, 26_000)
-  await assert.rejects(quotas.waitForQuota(quotas.written, context), { code: 'THROTTLING_QUOTA_EXCEEDED' })
+  quotas.writeMeters.spend(context, 26_000)
+  await assert.rejects(quotas.waitForQuota(quotas.writeMeters, context), { code: 'THROTTLING_QUOTA_EXCEEDED' })
 })
 
 test('changes over the quota are rejected if the client supports the error, and otherwise applied and throttled', async () => {
   const { quotas, kafka, throttled, context, clock } = start()
   const knowing = kafka(true)
-  assert.equal(await quotas.change(knowing, 1e6, made), 'made', 'there is no quota')
+  assert.equal(await quotas.meterPartitionChange(knowing, 1e6, made), 'made', 'there is no quota')
   quotas.set('controller_mutation_rate', EVERYBODY, 1)
-  assert.equal(await quotas.change(knowing, 12, made), 'made', 'the change that uses it up is made')
+  assert.equal(await quotas.meterPartitionChange(knowing, 12, made), 'made', 'the change that uses it up is made')
   assert.equal(throttled(), 0)
-  await assert.rejects(quotas.change(knowing, 1, made), { code: 'THROTTLING_QUOTA_EXCEEDED' })
+  await assert.rejects(quotas.meterPartitionChange(knowing, 1, made), { code: 'THROTTLING_QUOTA_EXCEEDED' })
   assert.equal(throttled(), 2_000)
-  assert.equal(await quotas.change(kafka(false), 3, made), 'made')
+  assert.equal(await quotas.meterPartitionChange(kafka(false), 3, made), 'made')
   assert.equal(throttled(), 5_000)
-  const call = quotas.change(context, 1, made)
+  const call = quotas.meterPartitionChange(context, 1, made)
   await settled()
   await clock.advance(5_000)
   assert.equal(await call, 'made')
@@ -71,7 +71,7 @@ test('a change that fails does not count', async () => {
     throw new StratalogError('TOPIC_ALREADY_EXISTS')
   }
   for (let i = 0; i < 5; i++) {
-    await assert.rejects(quotas.change(kafka(true), 100, fail), { code: 'TOPIC_ALREADY_EXISTS' })
+    await assert.rejects(quotas.meterPartitionChange(kafka(true), 100, fail), { code: 'TOPIC_ALREADY_EXISTS' })
   }
 })
 

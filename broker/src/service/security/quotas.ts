@@ -23,9 +23,9 @@ const CONNECTION_WAIT_MS_MAX = 5_000
 
 export class Quotas {
   /** Meters the bytes of batches and records that clients write. */
-  readonly written: QuotaMeters
+  readonly writeMeters: QuotaMeters
   /** Meters the bytes that clients read. */
-  readonly read: QuotaMeters
+  readonly readMeters: QuotaMeters
   /** Meters the partitions that clients create and delete. */
   readonly #partitionChanges: QuotaMeters
   readonly #newConnections: QuotaMeters
@@ -33,15 +33,15 @@ export class Quotas {
 
   constructor({ image, clock }: QuotasOptions) {
     const options = { quotas: () => image().security.quotas, clock }
-    this.written = new QuotaMeters('producer_byte_rate', options)
-    this.read = new QuotaMeters('consumer_byte_rate', options)
+    this.writeMeters = new QuotaMeters('producer_byte_rate', options)
+    this.readMeters = new QuotaMeters('consumer_byte_rate', options)
     this.#partitionChanges = new QuotaMeters('controller_mutation_rate', options)
     this.#newConnections = new QuotaMeters('connection_creation_rate', options)
     this.#clock = clock
   }
 
   all(): readonly QuotaMeters[] {
-    return [this.written, this.read, this.#partitionChanges, this.#newConnections]
+    return [this.writeMeters, this.readMeters, this.#partitionChanges, this.#newConnections]
   }
 
   /**
@@ -67,36 +67,36 @@ export class Quotas {
    * @param sizeOf is called only if a quota exists.
    */
   async admitWrite(context: RequestContext, sizeOf: () => number): Promise<void> {
-    const { written } = this
-    if (!written.hasQuotas) return
+    const { writeMeters } = this
+    if (!writeMeters.hasQuotas) return
     const bytes = sizeOf()
     const { produceBudget } = context.connection
     // No await may separate the final check from the charge. Otherwise concurrent calls could share one allowance.
-    while (written.waitMs(context) > 0) {
+    while (writeMeters.waitMs(context) > 0) {
       if (produceBudget.isExhausted) throw new StratalogError('OVERLOADED')
       produceBudget.acquire(bytes)
-      await this.waitForQuota(written, context).finally(() => produceBudget.release(bytes))
+      await this.waitForQuota(writeMeters, context).finally(() => produceBudget.release(bytes))
       if (context.signal.aborted) throw cancellation(context.signal)
     }
-    written.spend(context, bytes)
+    writeMeters.spend(context, bytes)
   }
 
   /**
    * Meters a unary call that returns records: waits for the quota, reads, and charges the result.
    * Errors: THROTTLING_QUOTA_EXCEEDED, CANCELLED; any error of `read`.
-   * @param read receives the size limit of its response; Infinity without a quota.
+   * @param readMeters receives the size limit of its response; Infinity without a quota.
    */
   async meterRead<Result>(
     context: RequestContext,
-    read: (bytesMax: number) => Promise<Result>,
+    readMeters: (bytesMax: number) => Promise<Result>,
     sizeOf: (result: Result) => number,
   ): Promise<Result> {
-    const meters = this.read
+    const meters = this.readMeters
     if (meters.waitMs(context) > 0) {
       await this.waitForQuota(meters, context)
       if (context.signal.aborted) throw cancellation(context.signal)
     }
-    const result = await read(Math.ceil(meters.burstMax(context)))
+    const result = await readMeters(Math.ceil(meters.burstMax(context)))
     if (meters.hasQuotas) meters.spend(context, sizeOf(result))
     return result
   }
@@ -105,7 +105,7 @@ export class Quotas {
    * Runs a change that creates or deletes partitions. Depending on its protocol, a client that is over its quota is
    * delayed before or after the change, or rejected. Errors: THROTTLING_QUOTA_EXCEEDED; any error of `change`.
    */
-  async change<Result>(
+  async meterPartitionChange<Result>(
     context: RequestContext,
     partitionCount: number,
     change: () => Promise<Result>,

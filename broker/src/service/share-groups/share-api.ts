@@ -43,7 +43,7 @@ export interface ShareApiOptions extends TakeDependencies {
     get(topic: string, partition: number, topicId?: Uint8Array): FetchablePartition | StratalogError
   }
   readonly errors: Pick<LeaderErrors, 'of'>
-  readonly quotas: Pick<Quotas, 'read'>
+  readonly quotas: Pick<Quotas, 'readMeters'>
   readonly clock: Pick<Clock, 'monotonicMs'>
 }
 
@@ -294,21 +294,21 @@ export class ShareApi {
 
   /** The bytes that the client's quota allows in one response. */
   quotaBytes(context: RequestContext): number {
-    return Math.ceil(this.#options.quotas.read.burstMax(context))
+    return Math.ceil(this.#options.quotas.readMeters.burstMax(context))
   }
 
   /** Whether the client has exceeded its read quota. If so, the client is sent the throttle time. */
   isOverQuota(context: RequestContext): boolean {
-    const { read } = this.#options.quotas
-    const waitMs = read.hasQuotas ? read.waitMs(context) : 0
+    const { readMeters } = this.#options.quotas
+    const waitMs = readMeters.hasQuotas ? readMeters.waitMs(context) : 0
     context.throttle?.(waitMs)
     return waitMs > 0
   }
 
   /** Charges sent bytes to the client's quota. */
   chargeQuota(context: RequestContext, bytes: number): void {
-    const { read } = this.#options.quotas
-    if (read.hasQuotas) context.throttle?.(read.spend(context, bytes))
+    const { readMeters } = this.#options.quotas
+    if (readMeters.hasQuotas) context.throttle?.(readMeters.spend(context, bytes))
   }
 
   #findPartition(name: string, topicId: string, partition: number): FetchablePartition | StratalogError {

@@ -380,11 +380,11 @@ async function takeFrom(
   const worker = queue.join({
     // The locks are not tied to this worker. The leader reports the jobs as lost when the member's connection ends.
     lockMs,
-    isBound: false,
+    releasesOnDisconnect: false,
     deliver: () => undefined,
     onLost: () => undefined,
     // A member fetches from several topics and leaders, so it may hold jobs that this worker does not know of.
-    mayHoldOthers: true,
+    mayShareProcess: true,
     mayDeadLetter,
     onEnd: (error) => {
       closeError = error

@@ -22,7 +22,7 @@ import { MetadataChanges } from './metadata-changes.ts'
 export interface ChangeLogOptions {
   readonly access: AccessControl
   /** Returns the controller client, which is available once the broker has opened its metadata replica. */
-  readonly controller: () => Pick<ControllerClient, 'image' | 'readBack'>
+  readonly controller: () => Pick<ControllerClient, 'image' | 'readMetadataLog'>
   readonly events: Pick<ClusterEvents, 'recent'>
   readonly clock: Pick<Clock, 'schedule'>
 }
@@ -75,7 +75,7 @@ export class ChangeLog {
     }
     this.#journal = journal
     while (journal.nextOffset < image().metadataOffset) {
-      const { chunks, nextOffset } = await controller().readBack(journal.nextOffset, READ_BYTES)
+      const { chunks, nextOffset } = await controller().readMetadataLog(journal.nextOffset, READ_BYTES)
       for (const chunk of chunks) applyChunk(chunk, journal)
       if (nextOffset === journal.nextOffset) break
       journal.nextOffset = nextOffset

@@ -22,7 +22,7 @@ import {
   type EncodedMinutes,
   MINUTE_ROWS_BY_NAME,
   type MinutesQuery,
-  rounded,
+  roundForDisplay,
 } from './peer-requests.ts'
 import { type Rates, sumOfRates, type TrafficRates } from './traffic-rates.ts'
 
@@ -39,17 +39,17 @@ export interface HistoryRecorderOptions
 }
 
 /** Column indexes that broker rows and topic rows share. */
-export const RECORDS_IN = 0
-export const BYTES_IN = 1
-export const BYTES_OUT = 2
+export const RECORDS_IN_COLUMN = 0
+export const BYTES_IN_COLUMN = 1
+export const BYTES_OUT_COLUMN = 2
 /** Column indexes of broker rows. Each `*_LAG` index is the lag in ms; the next column is the lag in records. */
-export const WRITE_P99_MS = 3
-export const BROKER_LAG_MS = 4
+export const WRITE_P99_COLUMN = 3
+export const BROKER_LAG_COLUMN = 4
 const BROKER_COLUMN_COUNT = 6
 /** The index of the lag in ms in topic rows. */
-export const TOPIC_LAG_MS = 3
+export const TOPIC_LAG_COLUMN = 3
 /** The index of the lag in ms in group rows. */
-export const GROUP_LAG_MS = 0
+export const GROUP_LAG_COLUMN = 0
 
 export const MINUTE_MS = 60_000
 export const BROKER_MINUTES_MAX: number = 24 * 60
@@ -172,7 +172,7 @@ export class HistoryRecorder {
     const from = Math.max(fromMinute, toMinute - TOPIC_OR_GROUP_MINUTES_MAX)
     return names.map((name) =>
       Array.from({ length: Math.max(0, toMinute - from) }, (_, index) =>
-        rings.row(name, from + index).map((value) => (value === null ? null : rounded(value))),
+        rings.row(name, from + index).map((value) => (value === null ? null : roundForDisplay(value))),
       ),
     )
   }
@@ -186,10 +186,10 @@ function isActive({ memberCount, lagRecords }: GroupProgress): boolean {
 function worstLagOf(
   lags: readonly Pick<TopicLag, 'lagMs' | 'lagRecords'>[],
 ): [lagMs: number | null, lagRecords: number | null] {
-  return [greatest(lags.map(({ lagMs }) => lagMs)), greatest(lags.map(({ lagRecords }) => lagRecords))]
+  return [maxOrNull(lags.map(({ lagMs }) => lagMs)), maxOrNull(lags.map(({ lagRecords }) => lagRecords))]
 }
 
-export function greatest(values: readonly (number | null)[]): number | null {
+export function maxOrNull(values: readonly (number | null)[]): number | null {
   return values.reduce((a, b) => (a === null || (b !== null && b > a) ? b : a), null)
 }
 

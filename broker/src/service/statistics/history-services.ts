@@ -21,7 +21,7 @@ export interface HistoryServicesOptions
 
 export class HistoryServices {
   /** Serves the per-minute statistics. */
-  readonly minutes: HistoryApi
+  readonly minuteHistory: HistoryApi
   readonly changes: ChangeLog
   readonly #recorder: HistoryRecorder
   readonly #events: ClusterEvents
@@ -32,7 +32,7 @@ export class HistoryServices {
     const renewRates = (nowMs: number): void => rates.setMark('minute', options.statistics.counts(), nowMs)
     this.#recorder = new HistoryRecorder({ ...options, rates, resetRateBaseline: renewRates })
     this.#events = new ClusterEvents(options)
-    this.minutes = new HistoryApi({ ...options, history: new History({ ...options, recorder: this.#recorder }) })
+    this.minuteHistory = new HistoryApi({ ...options, history: new History({ ...options, recorder: this.#recorder }) })
     this.changes = new ChangeLog({ ...options, events: this.#events })
   }
 

@@ -7,20 +7,20 @@ import { nullOnError } from '../../cluster/leader-requests.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import {
-  BROKER_LAG_MS,
-  BYTES_IN,
-  BYTES_OUT,
-  GROUP_LAG_MS,
-  greatest,
+  BROKER_LAG_COLUMN,
+  BYTES_IN_COLUMN,
+  BYTES_OUT_COLUMN,
+  GROUP_LAG_COLUMN,
   type HistoryRecorder,
   MINUTE_MS,
-  RECORDS_IN,
-  TOPIC_LAG_MS,
+  maxOrNull,
+  RECORDS_IN_COLUMN,
+  TOPIC_LAG_COLUMN,
   TOPIC_OR_GROUP_MINUTES_MAX,
-  WRITE_P99_MS,
+  WRITE_P99_COLUMN,
 } from './history-recorder.ts'
 import type { MinuteRing, MinuteRow } from './minute-ring.ts'
-import { MINUTE_ROWS_BY_NAME, type MinutesQuery, rounded } from './peer-requests.ts'
+import { MINUTE_ROWS_BY_NAME, type MinutesQuery, roundForDisplay } from './peer-requests.ts'
 
 /** One value per minute, oldest first; null where unknown. */
 export type MinuteValues = readonly (number | null)[]
@@ -71,17 +71,17 @@ export class History {
     const read = (column: number, combine: (values: MinuteValues) => number | null): MinuteValues =>
       minutesBefore(end, minuteCount).map((minute) => {
         const value = combine(rings.map((ring) => ring?.at(minute, column) ?? null))
-        return value === null ? null : rounded(value)
+        return value === null ? null : roundForDisplay(value)
       })
     return {
       endAtMs: end * MINUTE_MS,
-      recordsIn: read(RECORDS_IN, total),
-      bytesIn: read(BYTES_IN, total),
-      bytesOut: read(BYTES_OUT, total),
-      writeP99Ms: read(WRITE_P99_MS, greatest),
-      lagMs: read(BROKER_LAG_MS, greatest),
+      recordsIn: read(RECORDS_IN_COLUMN, total),
+      bytesIn: read(BYTES_IN_COLUMN, total),
+      bytesOut: read(BYTES_OUT_COLUMN, total),
+      writeP99Ms: read(WRITE_P99_COLUMN, maxOrNull),
+      lagMs: read(BROKER_LAG_COLUMN, maxOrNull),
       // The column after each lag in ms holds the lag in records.
-      lagRecords: read(BROKER_LAG_MS + 1, greatest),
+      lagRecords: read(BROKER_LAG_COLUMN + 1, maxOrNull),
     }
   }
 
@@ -93,11 +93,11 @@ export class History {
           this.#isTrafficIncomplete(minute, rowsOf(index)) ? null : total(valuesIn(rowsOf(index), column)),
         )
       return {
-        recordsIn: traffic(RECORDS_IN),
-        bytesIn: traffic(BYTES_IN),
-        bytesOut: traffic(BYTES_OUT),
-        lagMs: minutes.map((_, index) => greatest(valuesIn(rowsOf(index), TOPIC_LAG_MS))),
-        lagRecords: minutes.map((_, index) => greatest(valuesIn(rowsOf(index), TOPIC_LAG_MS + 1))),
+        recordsIn: traffic(RECORDS_IN_COLUMN),
+        bytesIn: traffic(BYTES_IN_COLUMN),
+        bytesOut: traffic(BYTES_OUT_COLUMN),
+        lagMs: minutes.map((_, index) => maxOrNull(valuesIn(rowsOf(index), TOPIC_LAG_COLUMN))),
+        lagRecords: minutes.map((_, index) => maxOrNull(valuesIn(rowsOf(index), TOPIC_LAG_COLUMN + 1))),
       }
     })
   }
@@ -108,8 +108,8 @@ export class History {
       recordsIn: [],
       bytesIn: [],
       bytesOut: [],
-      lagMs: minutes.map((_, index) => greatest(valuesIn(rowsOf(index), GROUP_LAG_MS))),
-      lagRecords: minutes.map((_, index) => greatest(valuesIn(rowsOf(index), GROUP_LAG_MS + 1))),
+      lagMs: minutes.map((_, index) => maxOrNull(valuesIn(rowsOf(index), GROUP_LAG_COLUMN))),
+      lagRecords: minutes.map((_, index) => maxOrNull(valuesIn(rowsOf(index), GROUP_LAG_COLUMN + 1))),
     }))
   }
 
@@ -148,7 +148,7 @@ export class History {
   /** Whether a broker served clients in that minute but did not report which topics. */
   #isTrafficIncomplete(minute: number, rows: BrokerRows): boolean {
     for (const [brokerId, ring] of this.#options.recorder.brokers) {
-      const known = rows.get(brokerId)?.[RECORDS_IN] ?? null
+      const known = rows.get(brokerId)?.[RECORDS_IN_COLUMN] ?? null
       if (known === null && hasServedClients(ring, minute)) return true
     }
     return false
@@ -173,7 +173,7 @@ function valuesIn(rows: BrokerRows, column: number): MinuteValues {
 }
 
 function hasServedClients(ring: MinuteRing, minute: number): boolean {
-  return (ring.at(minute, RECORDS_IN) ?? 0) > 0 || (ring.at(minute, BYTES_OUT) ?? 0) > 0
+  return (ring.at(minute, RECORDS_IN_COLUMN) ?? 0) > 0 || (ring.at(minute, BYTES_OUT_COLUMN) ?? 0) > 0
 }
 
 function minutesBefore(end: number, count: number): number[] {

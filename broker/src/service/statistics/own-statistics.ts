@@ -12,9 +12,9 @@ import {
   PARTITION_RATES,
   type PartitionRow,
   type RetentionQuery,
-  rowOf,
   TOPIC_STATISTICS,
   type TopicRow,
+  toRateRow,
 } from './peer-requests.ts'
 import { TopicSum } from './topic-sum.ts'
 import { TrafficRates } from './traffic-rates.ts'
@@ -67,7 +67,7 @@ export class LocalStatistics {
       sum.add(partition, this.rates.ratesSince(baseline, partition.traffic, nowMs))
     }
     if (sum?.isEmpty === false) topics.push(sum.row())
-    this.#cachedStatistics = { rates: rowOf(this.rates.ratesSince(baseline, this.#options.traffic, nowMs)), topics }
+    this.#cachedStatistics = { rates: toRateRow(this.rates.ratesSince(baseline, this.#options.traffic, nowMs)), topics }
     clock.schedule(CACHE_TTL_MS, () => {
       this.#cachedStatistics = null
     })
@@ -79,7 +79,7 @@ export class LocalStatistics {
     const nowMs = this.#options.clock.monotonicMs()
     const baseline = this.rates.baseline(nowMs)
     const rows = this.#replicasOf(topicId).map(({ partition, traffic }): PartitionRow => {
-      return [partition, ...rowOf(this.rates.ratesSince(baseline, traffic, nowMs))]
+      return [partition, ...toRateRow(this.rates.ratesSince(baseline, traffic, nowMs))]
     })
     if (this.rates.isRecentMarkDue(nowMs)) this.rates.setMark('recent', this.counts(), nowMs)
     return rows

@@ -144,11 +144,11 @@ export const MINUTE_ROWS_BY_NAME: PeerRequestType<MinutesQuery, readonly (readon
   response: jsonBody(list(list(list(number.nullable())))),
 }
 
-export function rowOf({ recordsIn, bytesIn, bytesOut }: Rates): RateRow {
-  return [rounded(recordsIn), rounded(bytesIn), rounded(bytesOut)]
+export function toRateRow({ recordsIn, bytesIn, bytesOut }: Rates): RateRow {
+  return [roundForDisplay(recordsIn), roundForDisplay(bytesIn), roundForDisplay(bytesOut)]
 }
 
 /** Rounds to four significant digits, which is precise enough for display. */
-export function rounded(rate: number): number {
+export function roundForDisplay(rate: number): number {
   return rate === 0 ? 0 : Number(rate.toPrecision(4))
 }

@@ -1,7 +1,7 @@
 /** Sums the traffic, size and health of one topic's partitions on a broker. */
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { Partition } from '../../partition/partition.ts'
-import { rounded, type TopicRow } from './peer-requests.ts'
+import { roundForDisplay, type TopicRow } from './peer-requests.ts'
 import type { Rates } from './traffic-rates.ts'
 
 export class TopicSum {
@@ -40,7 +40,11 @@ export class TopicSum {
   }
 
   row(): TopicRow {
-    const rates = [rounded(this.#recordsIn), rounded(this.#bytesIn), rounded(this.#bytesOut)] as const
+    const rates = [
+      roundForDisplay(this.#recordsIn),
+      roundForDisplay(this.#bytesIn),
+      roundForDisplay(this.#bytesOut),
+    ] as const
     return [this.#topicId.toString('hex'), this.#leaderCount, this.#logBytes, this.#unhealthyPartitionCount, ...rates]
   }
 }

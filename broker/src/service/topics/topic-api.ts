@@ -116,7 +116,7 @@ export interface TopicApiOptions {
   readonly lookup: TopicLookup
   readonly addresses: BrokerAddresses
   readonly errors: LeaderErrors
-  readonly quotas: Pick<Quotas, 'change'>
+  readonly quotas: Pick<Quotas, 'meterPartitionChange'>
   readonly deadLetterAccess: Pick<DeadLetterAccess, 'assertConfigurable'>
   readonly clock: Clock
   readonly defaultPartitionCount: Live<number>
@@ -170,7 +170,7 @@ export class TopicApi {
     const newPartitionCount = validateOnly ? 0 : command.partitionCount
     const create = (): Promise<TopicImage> =>
       this.#changeAsUser(context, () => controller().createTopic(command, validateOnly, commandId))
-    const topic = await quotas.change(context, newPartitionCount, create)
+    const topic = await quotas.meterPartitionChange(context, newPartitionCount, create)
     if (!validateOnly) await this.#waitForLeaders(topic)
     return this.#describeTopic(context, topic)
   }
@@ -195,7 +195,7 @@ export class TopicApi {
       this.#changeAsUser(context, () =>
         controller().addPartitions(name, partitionCount, validateOnly, commandId, assignments),
       )
-    const topic = await quotas.change(context, newPartitionCount, add)
+    const topic = await quotas.meterPartitionChange(context, newPartitionCount, add)
     if (!validateOnly) await this.#waitForLeaders(topic)
     return this.#describeTopic(context, topic)
   }
@@ -217,7 +217,11 @@ export class TopicApi {
     }
     const remove = () =>
       this.#changeAsUser(context, () => controller().deleteTopic(name, commandId, expectedId, validateOnly))
-    const { topicId } = await quotas.change(context, validateOnly ? 0 : this.#partitionCount(name), remove)
+    const { topicId } = await quotas.meterPartitionChange(
+      context,
+      validateOnly ? 0 : this.#partitionCount(name),
+      remove,
+    )
     return { topicId: Buffer.from(topicId, 'hex') }
   }
 
@@ -233,7 +237,7 @@ export class TopicApi {
     const authorizationError = authorizationErrorById(access, context, 'delete', { name, topicId })
     if (authorizationError !== null) throw authorizationError
     const remove = () => this.#changeAsUser(context, () => controller().deleteTopic(name, '', topicId))
-    await quotas.change(context, partitions.length, remove)
+    await quotas.meterPartitionChange(context, partitions.length, remove)
     return { name }
   }
 

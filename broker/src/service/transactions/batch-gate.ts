@@ -16,13 +16,13 @@ import { type Clock, sleepOn } from '../../runtime/clock.ts'
 import { OrderedResults } from '../../runtime/ordered-results.ts'
 import type { AccessControl } from '../../security/access-control.ts'
 import type { ClientConnection, RequestContext } from '../request-context.ts'
-import type { Joins } from './joins.ts'
+import type { ParticipantJoiner } from './joins.ts'
 
 export interface BatchGateOptions {
   readonly image: () => MetadataImage
   readonly registry: Pick<ReplicaRegistry, 'get'>
   readonly access: AccessControl
-  readonly joins: Joins
+  readonly joins: ParticipantJoiner
   readonly clock: Pick<Clock, 'schedule' | 'monotonicMs'>
 }
 

@@ -30,7 +30,7 @@ import { checkProducerIdentity } from './producer-identity.ts'
 import { retryTransient } from './retry-transient.ts'
 import type { TransactionLocator } from './transaction-locator.ts'
 
-export interface JoinsOptions {
+export interface ParticipantJoinerOptions {
   readonly transactionLocator: TransactionLocator
   readonly requests: Pick<PeerRequests, 'send'>
   readonly clock: Pick<Clock, 'schedule' | 'monotonicMs'>
@@ -51,14 +51,14 @@ interface CachedTransaction extends TransactionId {
  */
 const PRODUCERS_MAX = 10_000
 
-export class Joins {
-  readonly #options: JoinsOptions
+export class ParticipantJoiner {
+  readonly #options: ParticipantJoinerOptions
   readonly #joins: BatchedRequests<AddParticipantsRequest, true>
   readonly #translations: BatchedRequests<TranslateRequest, Translation>
   /** By producer id. */
   readonly #cachedTransactions = new Map<number, CachedTransaction>()
 
-  constructor(options: JoinsOptions) {
+  constructor(options: ParticipantJoinerOptions) {
     this.#options = options
     this.#joins = new BatchedRequests(options.requests, JOIN_TRANSACTIONS)
     this.#translations = new BatchedRequests(options.requests, TRANSLATE_TRANSACTIONS)

@@ -4,20 +4,20 @@ import type { Marker } from '../../coordinator/transactions/transaction-types.ts
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
-import { StagedEnds, type StagedEndsOptions } from '../queues/staged-ends.ts'
+import { StagedAckResolver, type StagedAckResolverOptions } from '../queues/staged-ack-resolver.ts'
 
-export interface ParticipantsOptions extends StagedEndsOptions {
+export interface ParticipantsOptions extends StagedAckResolverOptions {
   readonly image: () => MetadataImage
   readonly registry: Pick<ReplicaRegistry, 'get'>
 }
 
 export class Participants {
   readonly #options: ParticipantsOptions
-  readonly #groups: StagedEnds
+  readonly #groups: StagedAckResolver
 
   constructor(options: ParticipantsOptions) {
     this.#options = options
-    this.#groups = new StagedEnds(options)
+    this.#groups = new StagedAckResolver(options)
   }
 
   /**

@@ -95,8 +95,8 @@ export const END_TRANSACTIONS: PeerRequestType<readonly EndRequest[], Results<En
     v.array(v.object({ transaction, principal: v.string(), outcome, participants: list(participant) })),
   ),
   response: {
-    encode: (answers) => {
-      const encoded = answers.map((each): EncodedEndResult | StratalogError => {
+    encode: (results) => {
+      const encoded = results.map((each): EncodedEndResult | StratalogError => {
         return each instanceof StratalogError ? each : { error: each.error && toJson(each.error), next: each.next }
       })
       return resultsCodec<EncodedEndResult>(v.unknown() as never).encode(encoded)

@@ -4,7 +4,7 @@
  */
 import type { StratalogError } from '@stratalog/proto'
 import { TRANSACTION_EPOCH_MAX } from '@stratalog/proto/records'
-import { fencedByNewClient, unknownTransactionError } from '../../coordinator/transactions/transaction-errors.ts'
+import { fencedByNewClientError, unknownTransactionError } from '../../coordinator/transactions/transaction-errors.ts'
 import type { TransactionId } from '../../coordinator/transactions/transaction-types.ts'
 
 /** Returns UNKNOWN_PRODUCER_ID or PRODUCER_FENCED, or null if the coordinator has to decide. */
@@ -12,6 +12,6 @@ export function checkProducerIdentity(transactionalId: string, transaction: Tran
   const { producerId, producerEpoch } = transaction
   if (!Number.isSafeInteger(producerId) || producerId < 0) return unknownTransactionError(transaction)
   return producerEpoch < 0 || producerEpoch > TRANSACTION_EPOCH_MAX
-    ? fencedByNewClient(transaction, transactionalId)
+    ? fencedByNewClientError(transaction, transactionalId)
     : null
 }

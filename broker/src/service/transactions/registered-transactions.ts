@@ -13,12 +13,12 @@ import type { AccessControl } from '../../security/access-control.ts'
 import type { BrokerAddresses, LeaderEndpoint } from '../cluster/broker-addresses.ts'
 import type { RequestContext } from '../request-context.ts'
 import { userOf } from '../user-of.ts'
-import type { Joins } from './joins.ts'
+import type { ParticipantJoiner } from './joins.ts'
 import type { LatestConnections } from './latest-connections.ts'
 import { JOIN_TRANSACTIONS } from './peer-requests.ts'
 import { checkProducerIdentity } from './producer-identity.ts'
 import { retryTransient } from './retry-transient.ts'
-import { runEach } from './run-each.ts'
+import { runOnCoordinators } from './run-on-coordinators.ts'
 import type { TransactionLocator } from './transaction-locator.ts'
 import type { TransactionsTopic } from './transactions-topic.ts'
 
@@ -27,7 +27,7 @@ export interface RegisteredTransactionsOptions {
   readonly transactionLocator: TransactionLocator
   readonly topic: TransactionsTopic
   /** Adds participants (partitions and groups) to transactions. */
-  readonly joins: Joins
+  readonly joins: ParticipantJoiner
   readonly connections: LatestConnections
   readonly requests: Pick<PeerRequests, 'serve'>
   readonly access: AccessControl
@@ -42,7 +42,7 @@ export class RegisteredTransactions {
     this.#options = options
     const { requests, transactions } = options
     requests.serve(JOIN_TRANSACTIONS, (joinRequests) =>
-      runEach(transactions, joinRequests, async (joinRequest, active) => {
+      runOnCoordinators(transactions, joinRequests, async (joinRequest, active) => {
         orThrow(await active.run((shard, nowMs) => shard.registered.join(joinRequest, nowMs)))
         return true as const
       }),
@@ -122,7 +122,7 @@ export class RegisteredTransactions {
 
   /**
    * Adds a group to the transaction. Must be called after {@link assertUsable}, and before the group's offsets are
-   * staged. Errors: as for {@link Joins.join}.
+   * staged. Errors: as for {@link ParticipantJoiner.join}.
    */
   async joinGroup(transactionalId: string, transaction: TransactionId, groupId: string): Promise<void> {
     orThrow(await this.#options.joins.join(transactionalId, transaction, { kind: 'group', groupId }))

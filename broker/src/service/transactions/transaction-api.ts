@@ -31,7 +31,7 @@ import {
   type Results,
   WRITE_MARKERS,
 } from './peer-requests.ts'
-import { runEach } from './run-each.ts'
+import { runOnCoordinators } from './run-on-coordinators.ts'
 import type { TransactionLocator } from './transaction-locator.ts'
 import type { TransactionsTopic } from './transactions-topic.ts'
 
@@ -220,7 +220,7 @@ export class TransactionApi {
   }
 
   async #initLocally(request: InitRequest): Promise<readonly TransactionId[]> {
-    const activePartitions = [...this.#options.transactions.actives()]
+    const activePartitions = [...this.#options.transactions.activeCoordinators()]
     const active = activePartitions[this.#roundRobinIndex++ % activePartitions.length]
     if (active === undefined) throw new StratalogError('COORDINATOR_LOAD_IN_PROGRESS')
     await active.ensureFreshIds(request.count)
@@ -229,19 +229,19 @@ export class TransactionApi {
 
   /** Ends transactions on this coordinator. Changes to the same state partition are written together. */
   #endLocally(endings: readonly EndRequest[]): Promise<Results<EndResponse>> {
-    return runEach(this.#options.transactions, endings, (ending, active) =>
+    return runOnCoordinators(this.#options.transactions, endings, (ending, active) =>
       active.run((shard, nowMs) => shard.end(ending, nowMs)),
     )
   }
 
   #queryOutcomesLocally(queries: readonly OutcomeQuery[]): Promise<Results<Verdict>> {
-    return runEach(this.#options.transactions, queries, (query, active) =>
+    return runOnCoordinators(this.#options.transactions, queries, (query, active) =>
       active.run((shard, nowMs) => shard.queryOutcome(query, nowMs)),
     )
   }
 
   #listLocally(): Promise<readonly TransactionSummary[]> {
-    const lists = [...this.#options.transactions.actives()].map((active) => {
+    const lists = [...this.#options.transactions.activeCoordinators()].map((active) => {
       return active.run((shard, nowMs) => ({ records: [], response: shard.list(nowMs), markers: [] }))
     })
     return Promise.all(lists).then((each) => each.flat())

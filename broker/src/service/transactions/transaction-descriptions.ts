@@ -36,7 +36,7 @@ export class TransactionDescriptions {
   /** Lists the transactional ids that this broker coordinates and the caller may see. */
   async list(context: RequestContext): Promise<readonly RegisteredSummary[]> {
     const { transactions, access } = this.#options
-    const lists = [...transactions.actives()].map((active) => {
+    const lists = [...transactions.activeCoordinators()].map((active) => {
       return active.run((shard, nowMs) => ({ records: [], response: shard.registered.list(nowMs), markers: [] }))
     })
     const all = (await Promise.all(lists)).flat()

@@ -6,7 +6,7 @@ import type { Clock } from '../../runtime/clock.ts'
 import type { BrokerAddresses } from '../cluster/broker-addresses.ts'
 import type { QueueHost } from '../queues/queue-host.ts'
 import { BatchGate } from './batch-gate.ts'
-import { Joins } from './joins.ts'
+import { ParticipantJoiner } from './joins.ts'
 import { LatestConnections } from './latest-connections.ts'
 import { MarkerSender } from './marker-sender.ts'
 import { OpenTransactions } from './open-transactions.ts'
@@ -49,7 +49,7 @@ export class TransactionServices {
     const sender = new MarkerSender({ ...options, transactionLocator })
     options.transactions.setMarkerSender((markers, from) => sender.send(markers, from))
     const shared = { ...options, transactionLocator, topic: new TransactionsTopic({ ...options, transactionLocator }) }
-    const joins = new Joins(shared)
+    const joins = new ParticipantJoiner(shared)
     this.api = new TransactionApi({ ...shared, participants })
     this.registered = new RegisteredTransactions({ ...shared, joins, connections: this.connections })
     this.v1 = new TransactionsV1({ ...shared, joins, connections: this.connections })

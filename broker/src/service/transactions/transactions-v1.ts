@@ -14,16 +14,16 @@ import type { AccessControl } from '../../security/access-control.ts'
 import type { RequestContext } from '../request-context.ts'
 import { resultOrError } from '../result-or-error.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
-import type { Joins } from './joins.ts'
+import type { ParticipantJoiner } from './joins.ts'
 import type { LatestConnections } from './latest-connections.ts'
 import { TRANSLATE_TRANSACTIONS } from './peer-requests.ts'
 import { checkProducerIdentity } from './producer-identity.ts'
 import { retryTransient } from './retry-transient.ts'
-import { runEach } from './run-each.ts'
+import { runOnCoordinators } from './run-on-coordinators.ts'
 
 export interface TransactionsV1Options {
   readonly transactions: TransactionCoordinator
-  readonly joins: Joins
+  readonly joins: ParticipantJoiner
   readonly connections: LatestConnections
   readonly requests: Pick<PeerRequests, 'serve'>
   readonly access: AccessControl
@@ -45,7 +45,7 @@ export class TransactionsV1 {
     this.#options = options
     const { requests, transactions } = options
     requests.serve(TRANSLATE_TRANSACTIONS, (translateRequests) =>
-      runEach(transactions, translateRequests, async (translateRequest, active) => {
+      runOnCoordinators(transactions, translateRequests, async (translateRequest, active) => {
         const translation = await active.run((shard, nowMs) => shard.v1Clients.translate(translateRequest, nowMs))
         if (translation instanceof StratalogError) throw translation
         return translation

@@ -25,7 +25,7 @@ export const CRASH_CONFIG: LogConfig = {
   indexIntervalBytes: 300,
   checkpointIntervalBytes: 1_500,
   closeWithoutCheckpointBytes: 700,
-  groupBytesMax: 1_200,
+  writeGroupBytesMax: 1_200,
   inlineWriteBytesMax: 200,
   retentionMs: -1,
 }

@@ -60,7 +60,7 @@ test('every gRPC method is classified', () => {
 test('every Kafka API is classified', async (t) => {
   const cluster = await AclCluster.start()
   t.after(() => cluster.stop())
-  const operations = cluster.kafkaHandlers.map(({ api, waits }) => ({ name: api.name, staysOpen: waits }))
+  const operations = cluster.kafkaHandlers.map(({ api, mayWait }) => ({ name: api.name, staysOpen: mayWait }))
   assertClassified(
     operations,
     KAFKA_CASES.map(({ operation }) => operation),

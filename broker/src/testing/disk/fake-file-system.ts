@@ -4,8 +4,8 @@
  *
  * It passes the same conformance suite as the real file system. Every mutating operation is counted, and
  * `stopAtOperation(n)` makes the n-th and all later ones throw {@link CrashError} without effect. `crash(loss)` returns
- * the file system as it is after a host crash, and `kill()` as it is after a process crash. A simulation uses `pace` to
- * delay operations and `fails` to make them fail.
+ * the file system as it is after a host crash, and `kill()` as it is after a process crash. A simulation uses
+ * `injectLatency` to delay operations and `shouldFail` to make them fail.
  *
  * A *shared sync* is a `syncfs` call, which syncs all files at once.
  */
@@ -55,9 +55,9 @@ export class FakeFileSystem implements FileSystem {
    * Simulates latency. An operation waits for the returned promise; null means no delay. For a dead process, the
    * promise never resolves.
    */
-  pace: ((operation: DiskOperation, bytes: number) => Promise<void> | null) | null = null
+  injectLatency: ((operation: DiskOperation, bytes: number) => Promise<void> | null) | null = null
   /** Injects failures into file operations. Return true for EIO, `'ENOSPC'` for that error, or false for no failure. */
-  fails: ((operation: DiskOperation, path: string) => boolean | 'ENOSPC') | null = null
+  shouldFail: ((operation: DiskOperation, path: string) => boolean | 'ENOSPC') | null = null
   /** The boot id, which changes with each {@link crash}. */
   boot = '1'
   #names = new FakeDirectoryEntries()
@@ -144,7 +144,7 @@ export class FakeFileSystem implements FileSystem {
   }
 
   /** Removes all bytes of a file from `length` on, synced or not. */
-  cutFile(path: string, length: number): void {
+  truncateDurably(path: string, length: number): void {
     this.#file(path).truncateDurably(length)
   }
 
@@ -159,12 +159,12 @@ export class FakeFileSystem implements FileSystem {
   }
 
   /** Increases with every change to the directory's entries. */
-  nameChangeCountIn(directory: string): number {
+  entryChangeCountIn(directory: string): number {
     return this.#names.changeCountIn(directory)
   }
 
   /** Whether this path would still exist after a crash that loses all unsynced changes. */
-  isNameDurable(path: string): boolean {
+  isEntryDurable(path: string): boolean {
     return this.#names.isDurable(path)
   }
 
@@ -350,14 +350,14 @@ export class FakeFileSystem implements FileSystem {
     return true
   }
 
-  /** Makes an operation asynchronous and applies `pace`. Throws CrashError if the host has stopped. */
+  /** Makes an operation asynchronous and applies `injectLatency`. Throws CrashError if the host has stopped. */
   async #awaitDisk(operation: DiskOperation | null = null, bytes = 0): Promise<void> {
-    await (operation === null ? null : (this.pace?.(operation, bytes) ?? null))
+    await (operation === null ? null : (this.injectLatency?.(operation, bytes) ?? null))
     if (this.stopped) throw new CrashError('the host has stopped')
   }
 
   #injectFailure(operation: DiskOperation, path: string): void {
-    const failure = this.fails?.(operation, path) ?? false
+    const failure = this.shouldFail?.(operation, path) ?? false
     if (failure !== false) throw fileError(failure === true ? 'EIO' : failure, operation, path)
   }
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { PeerAddress, PeerIdentity, PeerNetwork } from '../../peer/peer-network.ts'
-import { adoptMemory, releaseMemory } from '../../runtime/frame-memory.ts'
+import { enableRefCounting, releaseMemory } from '../../runtime/frame-memory.ts'
 import { dataBatch } from '../batches.ts'
 import { appendMessage, groupOf, heartbeat } from '../raft-messages.ts'
 import { RecordingPeerListener } from './recording-peer-listener.ts'
@@ -114,7 +114,7 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
     // The batch is larger than a socket accepts in one write.
     const original = dataBatch({ baseOffset: 3, valueBytes: 12_000_000 })
     const batch = concatUnpooled([original])
-    adoptMemory(batch, batch.length)
+    enableRefCounting(batch, batch.length)
     one.peers.send(appendMessage(GROUP, ROUTE, [batch], { prev: 3, term: 1 }))
     await cluster.subject.until(
       'it has come and is freed',

@@ -207,7 +207,7 @@ export class Healing {
     for (const [broker, groups] of openGroups) {
       const replica = groups.has(group) ? [...broker.partitions()].find((each) => groupOf(each) === group) : undefined
       if (replica === undefined) continue
-      const defect = this.#observer.compactionDefect(broker, group, replica.decidedEnd)
+      const defect = this.#observer.compactionDefect(broker, group, replica.lastStableOffset)
       if (defect !== null) return `broker ${broker.id}: ${defect}`
     }
     return null

@@ -85,19 +85,19 @@ export type ClientHistory = (event: ClientEvent) => void
 const VALUE_PATTERN = /^(\d+)\/(\d+)\/(\d+) *$/
 
 /** The identity that is encoded in a value. */
-export interface ValueName {
+export interface ValueIdentity {
   readonly producer: number
   readonly partition: number
   readonly sequence: number
 }
 
 /** Encodes the identity as `producer/partition/sequence`, padded with spaces to `sizeBytes`. */
-export function encodeValueName({ producer, partition, sequence }: ValueName, sizeBytes: number): Buffer {
+export function encodeValueIdentity({ producer, partition, sequence }: ValueIdentity, sizeBytes: number): Buffer {
   return Buffer.from(`${producer}/${partition}/${sequence}`.padEnd(sizeBytes))
 }
 
 /** Parses the identity from a record value. Returns null if the value does not have that format. */
-export function decodeValueIdentity(bytes: Uint8Array | null): ValueName | null {
+export function decodeValueIdentity(bytes: Uint8Array | null): ValueIdentity | null {
   const match = bytes === null ? null : VALUE_PATTERN.exec(Buffer.from(bytes).toString())
   if (match === null) return null
   const [, producer, partition, sequence] = match.map(Number)

@@ -134,14 +134,14 @@ export class LogImage {
   }
 
   #findFiles(): void {
-    const nameChangeCount = this.#fileSystem.nameChangeCountIn(this.directory)
+    const nameChangeCount = this.#fileSystem.entryChangeCountIn(this.directory)
     if (this.#nameChangeCount === nameChangeCount) return
     this.#nameChangeCount = nameChangeCount
     const known = new Set(this.#files.map(({ path }) => path))
     for (const name of this.#fileSystem.namesIn(this.directory)) {
       const path = join(this.directory, name)
       if (!name.endsWith('.log') || known.has(path)) continue
-      if (this.#layer === 'durable' && !this.#fileSystem.isNameDurable(path)) {
+      if (this.#layer === 'durable' && !this.#fileSystem.isEntryDurable(path)) {
         // A sync can make this name durable without changing the count, so scan the directory again next time.
         this.#nameChangeCount = -1
         continue

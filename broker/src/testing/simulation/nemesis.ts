@@ -233,7 +233,7 @@ export class Nemesis {
         } else {
           // A file can be truncated only while no process has it open.
           broker.kill()
-          fileSystem.cutFile(file.path, random.below(length))
+          fileSystem.truncateDurably(file.path, random.below(length))
         }
         broker.kill()
         break

@@ -378,7 +378,7 @@ export class Observer {
     this.#compacted.get(group)!.appendCommitted(broker.disk.fileSystem, directory, highWatermark)
     if (this.#world.now - watched.compactionCheckedAtMs < COMPACTION_CHECK_INTERVAL_MS) return
     watched.compactionCheckedAtMs = this.#world.now
-    const defect = this.compactionDefect(broker, group, partition.decidedEnd)
+    const defect = this.compactionDefect(broker, group, partition.lastStableOffset)
     assertInvariant(defect === null, 'last-values-kept', () => `${group} on broker ${broker.id}: ${defect}`)
   }
 

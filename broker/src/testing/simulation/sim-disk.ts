@@ -67,8 +67,9 @@ export class SimDisk {
     if (sharedSyncs !== null) this.fileSystem.shareSyncs(sharedSyncs)
     this.failingOperation = null
     const pause = (delayMs: number): Promise<void> | null => (delayMs === 0 ? null : process.sleep(delayMs))
-    this.fileSystem.pace = (operation, bytes) => pause(this.#delayMs(operation, bytes))
-    this.fileSystem.fails = (operation) => operation === this.failingOperation && this.#random.next() < this.failingRate
+    this.fileSystem.injectLatency = (operation, bytes) => pause(this.#delayMs(operation, bytes))
+    this.fileSystem.shouldFail = (operation) =>
+      operation === this.failingOperation && this.#random.next() < this.failingRate
     this.store.injectLatency = (sync) => pause(sync ? this.#drawSyncDelayMs() : 0)
     this.store.shouldFail = (step) => this.#storeFails(step)
     this.store.keptFractionAfterFailedSync = () => this.#storeRandom.pick([0, 0.5, 1])

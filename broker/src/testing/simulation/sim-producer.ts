@@ -8,12 +8,12 @@
 import { StratalogError } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
 import type { ProduceOutcome } from '../../partition/produce-outcome.ts'
-import { adoptMemory } from '../../runtime/frame-memory.ts'
+import { enableRefCounting } from '../../runtime/frame-memory.ts'
 import { concatUnpooled } from '../network/sim-wire.ts'
 import type { ClientHost, ClientPartition } from './client-host.ts'
 import { type Connection, newConnection } from './client-link.ts'
 import { keyFor } from './compacted-ledger.ts'
-import { encodeValueName } from './history.ts'
+import { encodeValueIdentity } from './history.ts'
 import { START_MS } from './sim-clock.ts'
 
 interface PendingBatch {
@@ -90,7 +90,7 @@ export class PartitionProducer {
       const name = { producer: this.#producerId, partition, sequence: baseSequence + i }
       builder.append({
         key: keyFor(this.partition, baseSequence + i),
-        value: encodeValueName(name, valueBytes),
+        value: encodeValueIdentity(name, valueBytes),
         timestamp,
       })
     }
@@ -132,7 +132,7 @@ export class PartitionProducer {
         }
         const options = { acks: 'all', timeoutMs: TIMEOUT_MS, awaitsElection: true } as const
         const batch = concatUnpooled([pending.bytes])
-        adoptMemory(batch, batch.length)
+        enableRefCounting(batch, batch.length)
         replica.produce(batch, options, (outcome) => {
           if (outcome.kind === 'ok') observer.onAcknowledged(current!.brokerId, replica, outcome, pending.bytes)
           respond(outcome)

@@ -17,7 +17,7 @@ import { memoryConnection, memoryContext } from '../memory-stream-call.ts'
 import type { ClientHost, ClientPartition } from './client-host.ts'
 import { newConnection } from './client-link.ts'
 import { keyFor } from './compacted-ledger.ts'
-import { encodeValueName } from './history.ts'
+import { encodeValueIdentity } from './history.ts'
 import type { BrokerCore } from './sim-broker.ts'
 import { START_MS } from './sim-clock.ts'
 
@@ -209,7 +209,7 @@ export class SimTransactions {
       const builder = new RecordBatchBuilder({ codec: 'none' })
       const baseSequence = sequence - first
       for (let remainingCount = random.between(1, RECORDS_MAX); remainingCount > 0; remainingCount--) {
-        const value = encodeValueName({ producer, partition: number, sequence: sequence++ }, VALUE_BYTES)
+        const value = encodeValueIdentity({ producer, partition: number, sequence: sequence++ }, VALUE_BYTES)
         builder.append({ key: keyFor(partition, sequence), value, timestamp: START_MS + now })
       }
       return builder.buildSync({ ...id, baseSequence, transactional: true })

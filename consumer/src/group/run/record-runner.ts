@@ -94,17 +94,17 @@ export class RecordRunner<K, V> {
 
   /** Runs until the subscription ends, the signal is aborted, or a record fails. */
   async run(): Promise<void> {
-    const { handover, commits, ended, member } = this.#session
+    const { handover, commits, endSignal, member } = this.#session
     const { signal, transactions } = this.#options
     if (transactions !== null) this.#transactionSeries = await this.#openSeries(transactions)
     // When closing the subscription gives up waiting for the handlers, this run stops waiting for them too.
     const abandoned = new Latch()
     const stopListening = [
-      onAbort(ended, abandoned.finish),
+      onAbort(endSignal, abandoned.finish),
       onAbort(signal, (error) => this.#stop(error)),
-      handover.onLeaving((partition) => {
+      handover.onRevocation((partition) => {
         this.#abandonWaiting((task) => task.partition === partition)
-        if (partition.lost.aborted) this.#transactionSeries?.lose(partition)
+        if (partition.lossSignal.aborted) this.#transactionSeries?.lose(partition)
       }),
     ]
     const source = this.#sourceFor({ track: (state, item) => this.#track(state, item as ConsumerRecord<K, V>) })
@@ -116,7 +116,7 @@ export class RecordRunner<K, V> {
     this.#stopping.abort()
     for (const stop of stopListening) stop()
     // End the transactions immediately, because handlers that are still running can no longer commit anything.
-    if (ended.aborted) void this.#transactionSeries?.end(0)
+    if (endSignal.aborted) void this.#transactionSeries?.end(0)
     if (this.#failure === null) return
     // Commit the records that were processed successfully. If the commit fails, they are redelivered.
     await commits.commitProcessed([...handover.partitions], member.client.options.requestTimeoutMs)
@@ -240,7 +240,8 @@ export class RecordRunner<K, V> {
       entry.sinceMs = stalledHandlers.nowMs
       entry.isStallReported = false
       const tx = outputs?.attempt() ?? null
-      const context = tx === null ? { attempt, signal: partition.lost } : { attempt, signal: partition.lost, tx }
+      const context =
+        tx === null ? { attempt, signal: partition.lossSignal } : { attempt, signal: partition.lossSignal, tx }
       try {
         const running = callHandler(handler, record, context, member.group)
         if (running !== undefined) await running

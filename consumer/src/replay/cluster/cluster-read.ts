@@ -17,7 +17,7 @@ import { type BatchView, iterateBatches, verifyBatchCrc } from '@stratalog/proto
 import { batchCorrupt, logTruncated, rangeDeleted, sourceEndsEarly, topicRecreated } from '../errors.ts'
 import type { ReplaySplit } from '../manifest.ts'
 import type { SourceChunk, SourceReadOptions } from '../source.ts'
-import { type ClusterReadOptions, type PulledData, pull } from './fetch-pull.ts'
+import { type ClusterReadOptions, type PulledData, pullRange } from './fetch-pull.ts'
 
 /** Attempts before an unknown topic counts as deleted. A broker that has just started may not know the topic yet. */
 const UNKNOWN_TOPIC_ATTEMPTS = 5
@@ -33,7 +33,7 @@ export async function* readCluster(
     try {
       const broker = await attempts.chooseBroker()
       const { position: fromOffset, lastEpoch } = cursor
-      const pulled = pull(client, { ...options, ...readOptions, split, broker, fromOffset, lastEpoch })
+      const pulled = pullRange(client, { ...options, ...readOptions, split, broker, fromOffset, lastEpoch })
       for await (const data of pulled) {
         attempts.recordSuccess()
         yield* validChunks(split, data, cursor, options.skipCorrupt)

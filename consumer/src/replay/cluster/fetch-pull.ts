@@ -46,7 +46,7 @@ export interface PulledData {
 }
 
 /** Yields the data of the range in order, until its end. Errors: any error from the broker; STALLED. */
-export async function* pull(client: Client, options: PullOptions): AsyncGenerator<PulledData, void, undefined> {
+export async function* pullRange(client: Client, options: PullOptions): AsyncGenerator<PulledData, void, undefined> {
   const { split } = options
   const inbox = new Inbox(options)
   const stream = new FetchStream(client, options.broker, {

@@ -19,7 +19,7 @@ import { type OutputFiles, withOutputErrors, writeWholeFile } from '../sinks/out
 import type { WrittenFile } from '../sinks/split-file.ts'
 import { lockFolder, NODE_PROCESSES, type Processes } from './folder-lock.ts'
 import { corruptCheckpoint, Journal, type JournalEntry, type JournalHeader, type LoadedJournal } from './journal.ts'
-import { lossesOf, type ReplaySummary } from './summary.ts'
+import { describeLosses, type ReplaySummary } from './summary.ts'
 
 export class OutputDirectory {
   readonly path: string
@@ -97,7 +97,7 @@ export class OutputDirectory {
   complete(summary: ReplaySummary): void {
     this.#write(SUMMARY_FILE, `${JSON.stringify(summary, null, 2)}\n`)
     if (summary.isComplete) this.#write(SUCCESS_FILE, '')
-    else this.#write(INCOMPLETE_FILE, lossesOf(summary).join('\n').concat('\n'))
+    else this.#write(INCOMPLETE_FILE, describeLosses(summary).join('\n').concat('\n'))
   }
 
   close(): void {

@@ -100,7 +100,7 @@ function isLoss({ cause }: ReplayGap): boolean {
 }
 
 /** Describes what is missing from an incomplete output, one line per item. */
-export function lossesOf({ gaps, rejects }: Pick<ReplaySummary, 'gaps' | 'rejects'>): string[] {
+export function describeLosses({ gaps, rejects }: Pick<ReplaySummary, 'gaps' | 'rejects'>): string[] {
   return [
     ...gaps.filter(isLoss).map(({ topic, partition, startOffset, endOffset, missingCount, cause, detail }) => {
       const why = detail === '' ? '' : `: ${detail}`

@@ -16,7 +16,7 @@ const SPACE = 0x20
  * @param bytes the JSON text of an object.
  * @param parsed the result of parsing `bytes`.
  */
-export function repeatedMembers(
+export function duplicateMembers(
   bytes: Buffer,
   parsed: Readonly<Record<string, unknown>>,
 ): readonly JsonMember[] | null {

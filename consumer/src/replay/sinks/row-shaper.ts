@@ -13,7 +13,7 @@ import { type Cell, describeMismatch, fieldCell, fitsTextColumn, headersCell, te
 import { fieldReader } from './field-path.ts'
 import { fitsNanoseconds, fractionDigitCountOf, type Instant, type TimePrecision, truncateInstant } from './instant.ts'
 import { MisfitLog } from './misfits.ts'
-import { repeatedMembers } from './repeated-names.ts'
+import { duplicateMembers } from './repeated-names.ts'
 
 /** The JSON texts of the fields that did not fully fit a column, by name. A duplicated field has several texts. */
 type OverflowFields = Map<string, readonly string[]>
@@ -163,7 +163,7 @@ export class RowShaper {
         overflow.set(name, [JSON.stringify(object[name])])
       }
     }
-    this.#addRepeated(overflow, repeatedMembers(bytes!, object) ?? [], offset)
+    this.#addRepeated(overflow, duplicateMembers(bytes!, object) ?? [], offset)
     return overflow
   }
 

@@ -6,7 +6,7 @@ import { encodeCommittedOffsets, encodeCommittedOffsetsLine } from '@stratalog/p
 import { crc32c } from '@stratalog/proto/records'
 import * as fc from '@stratalog/test-support/fast-check'
 import { folderSource, planReplay } from '../../index.ts'
-import { LogFolder } from './log-folder.ts'
+import { LogDirectoryBuilder } from './log-directory-builder.ts'
 import { readAll } from './replay-reading.ts'
 import { checkpoint, simpleFolder, TOPICS, withoutLeaderEpoch } from './simple-folder.ts'
 
@@ -152,7 +152,7 @@ describe('corruption in a data directory', () => {
   })
 
   it('includes records that do not decode despite a valid CRC', async () => {
-    await using folder = await LogFolder.create()
+    await using folder = await LogDirectoryBuilder.create()
     folder.appendNumbers(10)
     folder.append({ records: [{ delta: 0, timestamp: 1, value: 'a'.repeat(50) }], offsetCount: 5 })
     await folder.finish()

@@ -4,7 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { test } from 'node:test'
 import { RECORD_BATCH_OVERHEAD_BYTES } from '@stratalog/proto/records'
 import { folderSource, planReplay } from '../../index.ts'
-import { LogFolder } from './log-folder.ts'
+import { LogDirectoryBuilder } from './log-directory-builder.ts'
 import { readAll } from './replay-reading.ts'
 import { TOPICS } from './simple-folder.ts'
 
@@ -15,7 +15,7 @@ async function withEachFlip(
   committedEnd: number | null,
   check: (dataDir: string, where: string) => Promise<void>,
 ): Promise<void> {
-  await using folder = await LogFolder.create()
+  await using folder = await LogDirectoryBuilder.create()
   for (let index = 0; index < 4; index++) folder.appendNumbers(10)
   await folder.finish(committedEnd)
   const { path, position } = folder.batches[1]!

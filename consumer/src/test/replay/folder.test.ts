@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { describe, it } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
 import { folderSource, openReplaySource, planReplay, readSplit } from '../../index.ts'
-import { committedOffsetsFile, LogFolder } from './log-folder.ts'
+import { committedOffsetsFile, LogDirectoryBuilder } from './log-directory-builder.ts'
 import { read, readAll } from './replay-reading.ts'
 import { CODECS, checkpoint, simpleFolder, TOPICS } from './simple-folder.ts'
 
@@ -33,7 +33,7 @@ describe('a data directory', () => {
       fc.nat(),
       fc.nat(),
       async (steps, codec, splitBytes, fromSeed, toSeed) => {
-        await using folder = await LogFolder.create({ indexIntervalBytes: 300, startOffset: 1_000 })
+        await using folder = await LogDirectoryBuilder.create({ indexIntervalBytes: 300, startOffset: 1_000 })
         for (const each of steps) {
           if (each.kind === 'full') folder.appendNumbers(each.count, codec)
           else if (each.kind === 'control') folder.appendControl()
@@ -132,7 +132,7 @@ describe('a data directory', () => {
 
 describe('a filter by time', () => {
   it('leaves out batches that cannot hold any wanted record, without looking into them', async () => {
-    await using folder = await LogFolder.create()
+    await using folder = await LogDirectoryBuilder.create()
     const records = [{ delta: 0, timestamp: 5, value: 'a' }]
     folder.append({ records, offsetCount: 1, appendTime: 1_000 })
     folder.append({ records, offsetCount: 1, appendTime: 2_000 })

@@ -12,7 +12,7 @@ import {
   type ReplaySplit,
   readSplit,
 } from '../../index.ts'
-import type { ModelRecord } from './log-folder.ts'
+import type { ModelRecord } from './log-directory-builder.ts'
 
 /** The result of reading. */
 export interface ReadResult {

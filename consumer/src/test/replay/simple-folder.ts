@@ -1,14 +1,14 @@
 /** Fixtures for replay tests: a small partition log on disk, and its recovery checkpoint. */
 import { type CompressionName, crc32c } from '@stratalog/proto/records'
 import type { ReplaySplit } from '../../index.ts'
-import { LogFolder } from './log-folder.ts'
+import { LogDirectoryBuilder } from './log-directory-builder.ts'
 
 export const CODECS: readonly CompressionName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
 export const TOPICS: { readonly topics: string[] } = { topics: ['t'] }
 
 /** Creates a log of `batchCount` batches of ten records. A segment holds a control batch and then ten data batches. */
-export async function simpleFolder(batchCount = 30): Promise<LogFolder> {
-  const folder = await LogFolder.create()
+export async function simpleFolder(batchCount = 30): Promise<LogDirectoryBuilder> {
+  const folder = await LogDirectoryBuilder.create()
   for (let index = 0; index < batchCount; index++) {
     if (index % 10 === 0) {
       folder.roll()

@@ -4,10 +4,10 @@ import { test } from 'node:test'
 import { folderSource, planReplay } from '../../index.ts'
 import { type SplitThread, startSplitThread } from '../../replay/engine/split-thread.ts'
 import type { FromWorker, SplitResult, WorkerSetup } from '../../replay/engine/thread-messages.ts'
-import { LogFolder } from './log-folder.ts'
+import { LogDirectoryBuilder } from './log-directory-builder.ts'
 
 test('a split is read the same in a worker thread and in the main thread', async () => {
-  await using folder = await LogFolder.create()
+  await using folder = await LogDirectoryBuilder.create()
   for (let index = 0; index < 20; index++) folder.appendNumbers(10)
   await folder.finish()
   const source = folderSource(folder.dataDir)

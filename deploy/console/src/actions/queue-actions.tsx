@@ -2,7 +2,7 @@
 import type { Topic } from '@stratalog/proto/http-api'
 import { callApi } from '../api/client.ts'
 import { counted } from '../format/numbers.ts'
-import { visibleText } from '../format/visible-text.ts'
+import { printableText } from '../format/printable-text.ts'
 import { openDialog } from '../frame/dialog.tsx'
 import { Action, type ActionProps, type Preview } from './action.tsx'
 
@@ -70,7 +70,7 @@ export function openRemoveJob(target: QueueTarget, id: string, isTaken: boolean)
 export function openCancel(queue: string, id: string, noun: 'schedule' | 'delayed job'): void {
   const text = `The ${noun} puts no more jobs, for any group. This cannot be undone.`
   openConfirmation(
-    `Cancel ${noun} ${visibleText(id)}`,
+    `Cancel ${noun} ${printableText(id)}`,
     // The user types the queue name, because an id can be long or contain characters that cannot be typed.
     { text, tone: 'bad', confirm: queue },
     {

@@ -5,7 +5,7 @@ import { callApi } from '../api/client.ts'
 import { bytesText, counted, integerText, perSecond } from '../format/numbers.ts'
 import { formatWithUnit, toBaseUnit } from '../format/setting-values.ts'
 import { openDialog } from '../frame/dialog.tsx'
-import { navigate, pageUrl, toTopic } from '../frame/router.ts'
+import { navigate, pageUrl, topicPageUrl } from '../frame/router.ts'
 import { Action, Field, type Preview } from './action.tsx'
 
 const DEFAULT_PARTITIONS = '3'
@@ -39,7 +39,7 @@ function CreateTopic() {
       submitLabel="Create topic"
       onSubmit={async () => {
         await callApi('createTopic', {}, request)
-        navigate(toTopic(name))
+        navigate(topicPageUrl(name))
       }}
     >
       <div class="form">

@@ -1,5 +1,5 @@
 /** Formats the CLI command that is equivalent to a page or dialog, quoted for a shell. */
-import { shellWord } from '@stratalog/proto/terminal-text'
+import { shellQuote } from '@stratalog/proto/terminal-text'
 
 const OPTION = /^--?[a-z][a-z-]*$|^--$/
 
@@ -9,6 +9,6 @@ export function commandLine(words: readonly (string | number | false)[], bootstr
   return all
     .filter((word) => word !== false && word !== '')
     .map(String)
-    .map((word) => (OPTION.test(word) ? word : shellWord(word)))
+    .map((word) => (OPTION.test(word) ? word : shellQuote(word)))
     .join(' ')
 }

@@ -3,8 +3,8 @@ import { test } from 'node:test'
 import { commandLine } from './command-line.ts'
 import { durationText, parseDuration } from './durations.ts'
 import { bytesText, integerText, perSecond, shortCount, signed, threeDigits } from './numbers.ts'
+import { printableLines, printableText } from './printable-text.ts'
 import { longTime, millisecondText, parseTime, shortTime } from './times.ts'
-import { visibleLines, visibleText } from './visible-text.ts'
 
 const NOW = Date.UTC(2027, 0, 14, 3, 19, 8, 214)
 
@@ -70,9 +70,9 @@ test('times are parsed from user input', () => {
 })
 
 test('invisible characters are escaped', () => {
-  assert.equal(visibleText('a\u0000b\nc\u202ed\u200be'), 'a␀b␊c⟨202E⟩d⟨200B⟩e')
-  assert.equal(visibleLines('a\u0007b\n\tc'), 'a␇b\n\tc')
-  assert.equal(visibleText('Malmö 日本'), 'Malmö 日本')
+  assert.equal(printableText('a\u0000b\nc\u202ed\u200be'), 'a␀b␊c⟨202E⟩d⟨200B⟩e')
+  assert.equal(printableLines('a\u0007b\n\tc'), 'a␇b\n\tc')
+  assert.equal(printableText('Malmö 日本'), 'Malmö 日本')
 })
 
 test('commands can be pasted into a shell', () => {

@@ -8,7 +8,7 @@ import { integerText } from '../format/numbers.ts'
 import { parseTopicPosition } from '../records/record-position.ts'
 import { closeDialog, openDialog } from './dialog.tsx'
 import { PAGES } from './pages.ts'
-import { navigate, pageUrl, toBroker, toGroup, toQueue, toRecord, toTopic } from './router.ts'
+import { brokerPageUrl, groupPageUrl, navigate, pageUrl, queuePageUrl, recordPageUrl, topicPageUrl } from './router.ts'
 
 interface Target {
   readonly kind: string
@@ -89,7 +89,7 @@ function targetsFor(text: string, all: readonly Target[]): Target[] {
   if (position !== null) {
     const { topic, partition, offset } = position
     const name = `${topic}, partition ${partition}, offset ${integerText(offset)}`
-    return [{ kind: 'record', name, address: toRecord(topic, partition, offset) }]
+    return [{ kind: 'record', name, address: recordPageUrl(topic, partition, offset) }]
   }
   const words = text.toLowerCase().split(/\s+/)
   const first = words[0] ?? ''
@@ -111,7 +111,7 @@ function useTopics(text: string): readonly Target[] {
         null,
         abortController.signal,
       )
-      setTopics(response.topics.map(({ name }) => ({ kind: 'topic', name, address: toTopic(name) })))
+      setTopics(response.topics.map(({ name }) => ({ kind: 'topic', name, address: topicPageUrl(name) })))
     }
     const timer = setTimeout(() => load().catch(() => undefined), text === '' ? 0 : DEBOUNCE_MS)
     return () => {
@@ -131,17 +131,23 @@ function useNonTopicTargets(): readonly Target[] {
   const [brokers, setBrokers] = useState<readonly Target[]>([])
   useEffect(() => {
     callApi('listGroups', {}).then(
-      ({ groups }) => setGroups(groups.map(({ group }) => ({ kind: 'group', name: group, address: toGroup(group) }))),
+      ({ groups }) =>
+        setGroups(groups.map(({ group }) => ({ kind: 'group', name: group, address: groupPageUrl(group) }))),
       () => undefined,
     )
     callApi('listQueues', {}).then(
-      ({ queues }) => setQueues(queues.map(({ queue }) => ({ kind: 'queue', name: queue, address: toQueue(queue) }))),
+      ({ queues }) =>
+        setQueues(queues.map(({ queue }) => ({ kind: 'queue', name: queue, address: queuePageUrl(queue) }))),
       () => undefined,
     )
     callApi('describeCluster', {}).then(
       ({ brokers }) =>
         setBrokers(
-          brokers.map(({ brokerId }) => ({ kind: 'broker', name: `Broker ${brokerId}`, address: toBroker(brokerId) })),
+          brokers.map(({ brokerId }) => ({
+            kind: 'broker',
+            name: `Broker ${brokerId}`,
+            address: brokerPageUrl(brokerId),
+          })),
         ),
       () => undefined,
     )

@@ -15,13 +15,13 @@ export function pageUrl(path: readonly (string | number)[], query: Query = {}): 
 }
 
 // Each `to…` function returns the URL of a page.
-export const toTopic = (topic: string, ...more: (string | number)[]): string => pageUrl(['topics', topic, ...more])
-export const toGroup = (group: string): string => pageUrl(['groups', group])
+export const topicPageUrl = (topic: string, ...more: (string | number)[]): string => pageUrl(['topics', topic, ...more])
+export const groupPageUrl = (group: string): string => pageUrl(['groups', group])
 /** The URL of a queue's page. `group` is omitted from it if it is the default group, which has the queue's name. */
-export const toQueue = (queue: string, group = queue, tab = '', query: Query = {}): string =>
+export const queuePageUrl = (queue: string, group = queue, tab = '', query: Query = {}): string =>
   pageUrl(tab === '' ? ['queues', queue] : ['queues', queue, tab], { group: group === queue ? null : group, ...query })
-export const toBroker = (brokerId: number): string => pageUrl(['brokers', brokerId])
-export const toRecord = (topic: string, partition: number, offset: number): string =>
+export const brokerPageUrl = (brokerId: number): string => pageUrl(['brokers', brokerId])
+export const recordPageUrl = (topic: string, partition: number, offset: number): string =>
   pageUrl(['topics', topic, 'records', `${partition}@${offset}`])
 
 /** Navigates to a page and focuses its heading. */

@@ -8,7 +8,7 @@ import { currentTime } from '../api/connection.ts'
 import { parseTime } from '../format/times.ts'
 import { closeDialog, FormButtons, openDialog } from '../frame/dialog.tsx'
 import { zone } from '../frame/preferences.ts'
-import { navigate, pageUrl, toRecord, toTopic } from '../frame/router.ts'
+import { navigate, pageUrl, recordPageUrl, topicPageUrl } from '../frame/router.ts'
 import { StatusMessage } from '../parts/basics.tsx'
 import { toSentence } from '../parts/section.tsx'
 import { parseRecordPosition } from '../records/record-position.ts'
@@ -17,7 +17,7 @@ const CHOICES = ['Newest', 'Oldest', 'At a time…', 'At an offset…', 'At a gr
 
 export function StartPositionMenu({ topic, partition }: { readonly topic: string; readonly partition: number }) {
   const choose = (choice: string): void => {
-    if (choice === CHOICES[0]) navigate(toTopic(topic))
+    if (choice === CHOICES[0]) navigate(topicPageUrl(topic))
     else if (choice === CHOICES[1]) void openOldest(topic, partition)
     else if (choice === CHOICES[2])
       openPrompt('Go to a time', 'Time, or how long ago', '10 min ago', (text) => urlForTime(topic, text))
@@ -45,7 +45,7 @@ export function StartPositionMenu({ topic, partition }: { readonly topic: string
 /** Returns the URL of a partition's oldest retained record; null if there is none. */
 export async function oldestRecordUrl(topic: string, partition: number): Promise<string | null> {
   const { records } = await callApi('readRecords', { topic, partition, from: 'earliest', limit: 1 })
-  return records[0] === undefined ? null : toRecord(topic, partition, records[0].offset)
+  return records[0] === undefined ? null : recordPageUrl(topic, partition, records[0].offset)
 }
 
 async function openOldest(topic: string, partition: number): Promise<void> {
@@ -62,7 +62,7 @@ async function urlForTime(topic: string, text: string): Promise<string> {
 async function urlForOffset(topic: string, text: string): Promise<string> {
   const position = parseRecordPosition(text)
   if (position === null) throw new Error('Enter partition@offset, such as 7@48211907.')
-  return toRecord(topic, position.partition, position.offset)
+  return recordPageUrl(topic, position.partition, position.offset)
 }
 
 async function openGroupPrompt(topic: string): Promise<void> {
@@ -77,7 +77,7 @@ async function urlForGroupOffset(topic: string, group: string): Promise<string> 
   const committed = partitions.filter((each) => each.topic === topic && each.committedOffset !== null)
   const [mostLagging] = committed.sort((a, b) => (b.lagRecords ?? 0) - (a.lagRecords ?? 0))
   if (mostLagging === undefined) throw new Error(`${group} has committed no offset of this topic.`)
-  return toRecord(topic, mostLagging.partition, mostLagging.committedOffset!)
+  return recordPageUrl(topic, mostLagging.partition, mostLagging.committedOffset!)
 }
 
 type ResolveUrl = (text: string) => Promise<string>

@@ -1,7 +1,7 @@
 /** The table of brokers, with their state, disk usage and load. */
 import type { Broker } from '@stratalog/proto/http-api'
 import { integerOrUnknown, percent, UNKNOWN } from '../format/numbers.ts'
-import { toBroker } from '../frame/router.ts'
+import { brokerPageUrl } from '../frame/router.ts'
 import { Age, Amount, BytesPerSecond, Time } from '../parts/basics.tsx'
 import { Table } from '../parts/table.tsx'
 import { FractionBar } from '../plots/small.tsx'
@@ -44,7 +44,7 @@ function BrokerRow({ broker }: { readonly broker: Broker }) {
   return (
     <tr class={isUnreachable ? 'warn' : ''}>
       <td>
-        <a href={toBroker(brokerId)}>
+        <a href={brokerPageUrl(brokerId)}>
           {brokerId}
           {host !== null && (
             <span class="dim p2">

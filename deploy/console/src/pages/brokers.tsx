@@ -6,7 +6,7 @@ import { useCluster } from '../api/cluster.ts'
 import { mayAlterCluster } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { bytesText, counted, integerOrUnknown, integerText, UNKNOWN } from '../format/numbers.ts'
-import { pageUrl, toBroker } from '../frame/router.ts'
+import { brokerPageUrl, pageUrl } from '../frame/router.ts'
 import { PageHead, SectionHead, Time } from '../parts/basics.tsx'
 import { Section } from '../parts/section.tsx'
 import { CliCommand } from '../parts/shell.tsx'
@@ -147,7 +147,7 @@ function QuorumTable({ quorum }: { readonly quorum: Quorum }) {
       {[...voters, ...learners].map((replica) => (
         <tr key={replica.brokerId} class={replica.isLive ? '' : 'warn'}>
           <td>
-            <a href={toBroker(replica.brokerId)}>{replica.brokerId}</a>
+            <a href={brokerPageUrl(replica.brokerId)}>{replica.brokerId}</a>
           </td>
           <td>{quorumRole(replica, leaderEpoch)}</td>
           <td class="num">{integerOrUnknown(replica.logEndOffset)}</td>

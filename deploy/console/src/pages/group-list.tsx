@@ -2,9 +2,9 @@
 import type { Group } from '@stratalog/proto/http-api'
 import { type Trends, useTrends } from '../api/trends.ts'
 import { counted, integerOrUnknown, integerText, UNKNOWN } from '../format/numbers.ts'
-import { toGroup, toQueue } from '../frame/router.ts'
+import { groupPageUrl, queuePageUrl } from '../frame/router.ts'
 import { Duration, SeverityMark, type Tone } from '../parts/basics.tsx'
-import { LongTable } from '../parts/long-table.tsx'
+import { VirtualTable } from '../parts/virtual-table.tsx'
 import { Trend } from '../plots/small.tsx'
 
 /** `kind` holds CSS classes: `num` aligns right, and `p2` and `p3` mark columns that narrow screens hide. */
@@ -45,7 +45,7 @@ export function byUrgency(a: Group, b: Group): number {
 export function GroupList({ groups }: { readonly groups: readonly Group[] }) {
   const trends = useTrends('groups')
   return (
-    <LongTable
+    <VirtualTable
       label="Consumer groups"
       className="groups"
       columns={COLUMNS}
@@ -59,7 +59,7 @@ export function GroupList({ groups }: { readonly groups: readonly Group[] }) {
 }
 
 function stateOf({ group, queues: [queue], stall, state }: Group) {
-  if (queue !== undefined) return <a href={toQueue(queue, group)}>queue group</a>
+  if (queue !== undefined) return <a href={queuePageUrl(queue, group)}>queue group</a>
   return stall === null ? STATES[state] : `stuck on partition ${stall.partition}`
 }
 
@@ -69,7 +69,7 @@ function cellsOf(group: Group, trends: Trends) {
   return [
     <>
       {tone !== null && <SeverityMark tone={tone} />}
-      <a href={toGroup(group.group)}>{group.group}</a>
+      <a href={groupPageUrl(group.group)}>{group.group}</a>
     </>,
     <Duration ms={group.lagMs} />,
     integerOrUnknown(group.lagRecords),

@@ -6,7 +6,7 @@ import { allowsChanges } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { durationText } from '../format/durations.ts'
 import { counted, integerOrUnknown, integerText, shortCount, UNKNOWN } from '../format/numbers.ts'
-import { pageUrl, toQueue, toRecord, toTopic } from '../frame/router.ts'
+import { pageUrl, queuePageUrl, recordPageUrl, topicPageUrl } from '../frame/router.ts'
 import { Age, Duration, PageHead, SectionHead, StatusMessage, Time } from '../parts/basics.tsx'
 import { Section, toSentence } from '../parts/section.tsx'
 import { Table } from '../parts/table.tsx'
@@ -70,7 +70,7 @@ function QueueLinks({ details: { group, queues, workerCount } }: { readonly deta
       {queues.map((queue, index) => (
         <span key={queue}>
           {index > 0 && ', '}
-          <a href={toQueue(queue, group)}>queue {queue}</a>
+          <a href={queuePageUrl(queue, group)}>queue {queue}</a>
         </span>
       ))}
       .
@@ -119,7 +119,7 @@ function StallItem({ stall, details }: { readonly stall: Stall; readonly details
   const otherPartitionCount = partitions.length - stalls.length
   const name = nameOf(details.members.find((member) => member.memberId === memberId) ?? null, memberId)
   const links = [
-    <a href={toRecord(topic, partition, offset)}>Open the record</a>,
+    <a href={recordPageUrl(topic, partition, offset)}>Open the record</a>,
     allowsChanges() && (
       <button type="button" class="quiet" onClick={() => openResetOffsets(details, 'skip')}>
         Skip it…
@@ -176,7 +176,7 @@ function Assignment({ details }: { readonly details: GroupDetails }) {
       <SectionHead title="Assignment">
         {topics.size === 1 &&
           [...topics].map((topic) => (
-            <a key={topic} href={toTopic(topic)}>
+            <a key={topic} href={topicPageUrl(topic)}>
               {topic}
             </a>
           ))}
@@ -271,17 +271,17 @@ function PartitionCells({
     <>
       {hasTopicColumn && (
         <td class="p3">
-          <a href={toTopic(topic)}>{topic}</a>
+          <a href={topicPageUrl(topic)}>{topic}</a>
         </td>
       )}
       <td class="num">
-        <a href={toTopic(topic, 'partitions', partition)}>{partition}</a>
+        <a href={topicPageUrl(topic, 'partitions', partition)}>{partition}</a>
       </td>
       <td class="num">
         {committedOffset === null || committedOffset >= (endOffset ?? 0) ? (
           integerOrUnknown(committedOffset)
         ) : (
-          <a href={toRecord(topic, partition, committedOffset)}>{integerText(committedOffset)}</a>
+          <a href={recordPageUrl(topic, partition, committedOffset)}>{integerText(committedOffset)}</a>
         )}
       </td>
       <td class="num p2">{integerOrUnknown(endOffset)}</td>

@@ -6,7 +6,7 @@ import { currentTime } from '../api/connection.ts'
 import { useSource } from '../api/source.ts'
 import { durationText } from '../format/durations.ts'
 import { bytesText, counted, integerText, percent, perSecond, shortCount } from '../format/numbers.ts'
-import { pageUrl, replaceQuery, route, toGroup, toTopic } from '../frame/router.ts'
+import { groupPageUrl, pageUrl, replaceQuery, route, topicPageUrl } from '../frame/router.ts'
 import { Choice, PageHead, SectionHead, Time } from '../parts/basics.tsx'
 import { Section } from '../parts/section.tsx'
 import { LatencyPlot } from '../plots/latency-plot.tsx'
@@ -270,7 +270,7 @@ function ChangeText({ change: { text, place: subject } }: { readonly change: Cha
   if (name === undefined || !text.startsWith(name)) return text
   return (
     <>
-      <a href={topic === undefined ? toGroup(name) : toTopic(name)}>{name}</a>
+      <a href={topic === undefined ? groupPageUrl(name) : topicPageUrl(name)}>{name}</a>
       {text.slice(name.length)}
     </>
   )

@@ -5,11 +5,11 @@ import { callApi } from '../api/client.ts'
 import { mayAlterCluster, mayDoOnTopic } from '../api/session.ts'
 import { refreshAll, useSource } from '../api/source.ts'
 import { counted, integerOrUnknown } from '../format/numbers.ts'
-import { toBroker, toTopic } from '../frame/router.ts'
+import { brokerPageUrl, topicPageUrl } from '../frame/router.ts'
 import { SectionHead, Time } from '../parts/basics.tsx'
 import { Section } from '../parts/section.tsx'
 import { Table } from '../parts/table.tsx'
-import { Leaderships, ReplicaEnds, Segments } from '../plots/log-plots.tsx'
+import { LeaderHistory, ReplicaEnds, Segments } from '../plots/log-plots.tsx'
 
 /** `kind` holds CSS classes: `num` formats a column of numbers, and `p2` and `p3` hide a column on narrow screens. */
 const COLUMNS = [
@@ -42,8 +42,10 @@ export function PartitionPage({
       <h2 class="part">
         Partition {partition}
         <span class="pager">
-          {partition > 0 && <a href={toTopic(topic, 'partitions', partition - 1)}>← {partition - 1}</a>}
-          {partition < lastPartition && <a href={toTopic(topic, 'partitions', partition + 1)}>{partition + 1} →</a>}
+          {partition > 0 && <a href={topicPageUrl(topic, 'partitions', partition - 1)}>← {partition - 1}</a>}
+          {partition < lastPartition && (
+            <a href={topicPageUrl(topic, 'partitions', partition + 1)}>{partition + 1} →</a>
+          )}
         </span>
       </h2>
       <Section source={source} rows={10}>
@@ -71,7 +73,7 @@ function Details({ topic, details: response, topicInfo }: PartitionProps & { rea
       {leaders.length > 0 && (
         <>
           <SectionHead title="Leaders so far" />
-          <Leaderships leaders={leaders} />
+          <LeaderHistory leaders={leaders} />
         </>
       )}
       {segments.length > 0 && (
@@ -111,7 +113,7 @@ function PartitionStatus({
         'It has no leader: it cannot be written or read. '
       ) : (
         <>
-          Led by <a href={toBroker(leaderId)}>broker {leaderId}</a>
+          Led by <a href={brokerPageUrl(leaderId)}>broker {leaderId}</a>
           {sinceAtMs !== null && (
             <>
               {' '}
@@ -139,7 +141,7 @@ function ReplicaTable({ details: { replicas, flushedEndOffsets } }: { readonly d
       {replicas.map(({ brokerId, role, isLive, logEndOffset, lagOffsets, generation }) => (
         <tr key={brokerId} class={isLive ? '' : 'warn'}>
           <td>
-            <a href={toBroker(brokerId)}>{brokerId}</a>
+            <a href={brokerPageUrl(brokerId)}>{brokerId}</a>
           </td>
           <td>
             {role}

@@ -6,7 +6,7 @@ import { useCluster } from '../api/cluster.ts'
 import { mayDoOnTopic } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { counted, integerOrUnknown, UNKNOWN } from '../format/numbers.ts'
-import { toBroker, toTopic } from '../frame/router.ts'
+import { brokerPageUrl, topicPageUrl } from '../frame/router.ts'
 import { Bytes, PerSecond, SeverityMark } from '../parts/basics.tsx'
 import { Section } from '../parts/section.tsx'
 import { Table } from '../parts/table.tsx'
@@ -80,7 +80,7 @@ function HealthNotice({ partitions }: { readonly partitions: readonly Partition[
       {causingBrokerIds.map((id, index) => (
         <span key={id}>
           {index > 0 && ' and '}
-          <a href={toBroker(id)}>broker {id}</a>
+          <a href={brokerPageUrl(id)}>broker {id}</a>
         </span>
       ))}
       {causingBrokerIds.length > 0 && ` ${causingBrokerIds.length === 1 ? 'is' : 'are'} unreachable`}.
@@ -108,7 +108,7 @@ function PartitionRow({
   return (
     <tr class={tone}>
       <td class="num">
-        <a href={toTopic(topic, 'partitions', partition)}>{partition}</a>
+        <a href={topicPageUrl(topic, 'partitions', partition)}>{partition}</a>
       </td>
       <td class="num">{leaderId ?? UNKNOWN}</td>
       <td>

@@ -1,7 +1,7 @@
 /** The list of cluster health problems, each with its impact, its duration and a link to the cause. */
 import type { Place, Problem } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
-import { pageUrl, toBroker, toGroup, toRecord, toTopic } from '../frame/router.ts'
+import { brokerPageUrl, groupPageUrl, pageUrl, recordPageUrl, topicPageUrl } from '../frame/router.ts'
 import { Age, Command, SeverityMark, type Tone } from '../parts/basics.tsx'
 import { toSentence } from '../parts/section.tsx'
 
@@ -69,13 +69,13 @@ function linksOf({ kind, place }: Problem): ComponentChildren[] {
 function placeLinks({ topic, partition, offset, group, brokerId }: Place): ComponentChildren[] {
   const links: ComponentChildren[] = []
   if (topic !== undefined && partition !== undefined && offset !== undefined) {
-    links.push(<a href={toRecord(topic, partition, offset)}>Open the record</a>)
+    links.push(<a href={recordPageUrl(topic, partition, offset)}>Open the record</a>)
   } else if (topic !== undefined && partition !== undefined) {
-    links.push(<a href={toTopic(topic, 'partitions', partition)}>Open the partition</a>)
+    links.push(<a href={topicPageUrl(topic, 'partitions', partition)}>Open the partition</a>)
   } else if (topic !== undefined) {
-    links.push(<a href={toTopic(topic, 'partitions')}>Open the topic</a>)
+    links.push(<a href={topicPageUrl(topic, 'partitions')}>Open the topic</a>)
   }
-  if (group !== undefined) links.push(<a href={toGroup(group)}>Open the group</a>)
-  if (brokerId !== undefined) links.push(<a href={toBroker(brokerId)}>Open broker {brokerId}</a>)
+  if (group !== undefined) links.push(<a href={groupPageUrl(group)}>Open the group</a>)
+  if (brokerId !== undefined) links.push(<a href={brokerPageUrl(brokerId)}>Open broker {brokerId}</a>)
   return links
 }

@@ -4,10 +4,10 @@ import { useMemo, useState } from 'preact/hooks'
 import { callApi, urlOf } from '../api/client.ts'
 import { useSource } from '../api/source.ts'
 import { bytesText, counted, integerText, UNKNOWN } from '../format/numbers.ts'
+import { printableText } from '../format/printable-text.ts'
 import { dateTime } from '../format/times.ts'
-import { visibleText } from '../format/visible-text.ts'
 import { zone } from '../frame/preferences.ts'
-import { pageUrl, toGroup, toRecord, toTopic } from '../frame/router.ts'
+import { groupPageUrl, pageUrl, recordPageUrl, topicPageUrl } from '../frame/router.ts'
 import { Age, CopyButton, Pairs, SeverityMark, StatusMessage } from '../parts/basics.tsx'
 import { ErrorList, Section } from '../parts/section.tsx'
 import { CliCommand } from '../parts/shell.tsx'
@@ -42,16 +42,16 @@ export function RecordPanel({ topic, position: { partition, offset } }: RecordPa
         </h2>
         <span class="pager">
           {previousOffset !== null && (
-            <a href={toRecord(topic, partition, previousOffset)} aria-label="Record before">
+            <a href={recordPageUrl(topic, partition, previousOffset)} aria-label="Record before">
               ←
             </a>
           )}
           {nextOffset !== null && (
-            <a href={toRecord(topic, partition, nextOffset)} aria-label="Record after">
+            <a href={recordPageUrl(topic, partition, nextOffset)} aria-label="Record after">
               →
             </a>
           )}
-          <a href={toTopic(topic)}>Close</a>
+          <a href={topicPageUrl(topic)}>Close</a>
         </span>
       </div>
       <Section source={source} rows={12}>
@@ -87,7 +87,7 @@ function Details({ topic, details }: { readonly topic: string; readonly details:
     <>
       {stuckGroups.map(({ group, stall }) => (
         <StatusMessage key={group} tone="bad">
-          <a href={toGroup(group)}>{group}</a> has been processing this record for <Age atMs={stall!.sinceAtMs} />.
+          <a href={groupPageUrl(group)}>{group}</a> has been processing this record for <Age atMs={stall!.sinceAtMs} />.
         </StatusMessage>
       ))}
       <TypeMismatchNotice mismatches={mismatches} />
@@ -107,7 +107,7 @@ function Details({ topic, details }: { readonly topic: string; readonly details:
       <Pairs
         title="Consumer groups"
         pairs={groups.map(({ group, hasRead, committedOffset }) => [
-          <a href={toGroup(group)}>{group}</a>,
+          <a href={groupPageUrl(group)}>{group}</a>,
           stuckGroups.some((each) => each.group === group)
             ? 'processing'
             : readStatusText(hasRead, offset - committedOffset),
@@ -136,8 +136,8 @@ function Details({ topic, details }: { readonly topic: string; readonly details:
 }
 
 function headerPair({ key, value, valueBase64 }: Header) {
-  const text = valueBase64 === undefined ? visibleText(value ?? 'null') : `base64 ${valueBase64}`
-  return [<code>{visibleText(key)}</code>, <code>{text}</code>] as const
+  const text = valueBase64 === undefined ? printableText(value ?? 'null') : `base64 ${valueBase64}`
+  return [<code>{printableText(key)}</code>, <code>{text}</code>] as const
 }
 
 function RecordTime({ atMs }: { readonly atMs: number }) {

@@ -3,10 +3,10 @@ import type { Record as ApiRecord } from '@stratalog/proto/http-api'
 import { useMemo } from 'preact/hooks'
 import { currentTime } from '../api/connection.ts'
 import { integerText, UNKNOWN } from '../format/numbers.ts'
+import { printableText } from '../format/printable-text.ts'
 import { dateTime, longTime } from '../format/times.ts'
-import { visibleText } from '../format/visible-text.ts'
 import { zone } from '../frame/preferences.ts'
-import { navigate, toRecord } from '../frame/router.ts'
+import { navigate, recordPageUrl } from '../frame/router.ts'
 import { type Column, columnsOf } from '../records/columns.ts'
 import { stringOf } from '../records/json-text.ts'
 import { recordFields } from '../records/record-fields.ts'
@@ -101,7 +101,7 @@ function RecordRow({
   readonly isNew: boolean
 }) {
   const { partition, offset, timestamp } = record
-  const recordUrl = toRecord(topic, partition, offset)
+  const recordUrl = recordPageUrl(topic, partition, offset)
   const fields = columns.length === 0 ? null : recordFields(record)
   const openRecord = (event: MouseEvent): void => {
     if ((event.target as Element).closest('a') === null && String(getSelection()) === '') navigate(recordUrl)
@@ -127,11 +127,11 @@ function RecordRow({
         const field = fields?.get(path)
         const isTypeMismatch =
           fields !== null && (field === undefined || (field.kind !== kind && field.kind !== 'null'))
-        const text = field === undefined ? UNKNOWN : visibleText(field.text.slice(0, TEXT_LENGTH_MAX))
+        const text = field === undefined ? UNKNOWN : printableText(field.text.slice(0, TEXT_LENGTH_MAX))
         return (
           <td key={path} class={`${fieldClass(kind, index)}${isTypeMismatch ? ' odd' : ''}`}>
             {field?.kind === 'string' && !isTypeMismatch
-              ? visibleText(stringOf(field.text).slice(0, TEXT_LENGTH_MAX))
+              ? printableText(stringOf(field.text).slice(0, TEXT_LENGTH_MAX))
               : text}
           </td>
         )
@@ -149,10 +149,10 @@ function RecordRow({
 
 export function keyText({ key, keyBase64 }: ApiRecord): string {
   if (keyBase64 !== undefined) return `base64 ${keyBase64}`
-  return key === null || key === undefined ? UNKNOWN : visibleText(key)
+  return key === null || key === undefined ? UNKNOWN : printableText(key)
 }
 
 function valueText({ value, valueBase64 }: ApiRecord): string {
   if (valueBase64 !== undefined) return `base64 ${valueBase64.slice(0, TEXT_LENGTH_MAX)}`
-  return value === null || value === undefined ? 'null' : visibleText(value.slice(0, TEXT_LENGTH_MAX))
+  return value === null || value === undefined ? 'null' : printableText(value.slice(0, TEXT_LENGTH_MAX))
 }

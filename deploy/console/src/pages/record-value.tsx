@@ -2,7 +2,7 @@
 import type { Record as ApiRecord } from '@stratalog/proto/http-api'
 import { useMemo, useState } from 'preact/hooks'
 import { bytesText } from '../format/numbers.ts'
-import { visibleLines, visibleText } from '../format/visible-text.ts'
+import { printableLines, printableText } from '../format/printable-text.ts'
 import { Choice, CopyButton } from '../parts/basics.tsx'
 import { bytesOfBase64, hexRows } from '../records/bytes.ts'
 import { isObjectText, linesOf } from '../records/json-text.ts'
@@ -57,7 +57,7 @@ export function RecordValue({
           {viewMode === 'json' && (
             <JsonText text={(value ?? '').slice(0, SHOWN_BYTES_MAX)} mismatchedPaths={mismatchedPaths} />
           )}
-          {viewMode === 'text' && <pre>{visibleLines((value ?? '').slice(0, SHOWN_BYTES_MAX))}</pre>}
+          {viewMode === 'text' && <pre>{printableLines((value ?? '').slice(0, SHOWN_BYTES_MAX))}</pre>}
           {viewMode === 'bytes' && <Bytes value={value ?? ''} base64={valueBase64 ?? null} />}
         </section>
       )}
@@ -80,7 +80,7 @@ function JsonText({ text, mismatchedPaths }: { readonly text: string; readonly m
         >
           {tokens.map(({ kind, text: token }, index) => (
             <span key={index} class={kind}>
-              {visibleText(token)}
+              {printableText(token)}
             </span>
           ))}
         </div>

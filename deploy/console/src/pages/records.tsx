@@ -8,18 +8,18 @@ import { useSource } from '../api/source.ts'
 import { counted, integerText, percent } from '../format/numbers.ts'
 import { shortTime } from '../format/times.ts'
 import { zone } from '../frame/preferences.ts'
-import { route as address, replaceQuery, toTopic } from '../frame/router.ts'
+import { route as address, replaceQuery, topicPageUrl } from '../frame/router.ts'
 import { Choice } from '../parts/basics.tsx'
 import { filterText } from '../parts/filter-input.tsx'
 import { ErrorList, Section } from '../parts/section.tsx'
 import { CliCommand } from '../parts/shell.tsx'
 import { partitionOf, type RecordPosition, withPartition } from '../records/record-position.ts'
+import { ActivityHistogram } from './activity-histogram.tsx'
 import { StartPositionMenu } from './begin-menu.tsx'
 import { useLiveRecords } from './live-records.ts'
 import { RecordPanel } from './record-panel.tsx'
 import { type Search, useSearch } from './record-search.ts'
 import { RecordTable } from './record-table.tsx'
-import { TimeStrip } from './time-strip.tsx'
 
 export interface RecordsProps {
   readonly topic: string
@@ -131,7 +131,7 @@ function SearchResultList({ topic, isTextView, openPosition }: ListProps) {
   if (isEmpty) return <NoRecords topic={topic} />
   return (
     <>
-      {openPosition === null && <TimeStrip topic={topic} />}
+      {openPosition === null && <ActivityHistogram topic={topic} />}
       <ListHead isTextView={isTextView}>
         {filter === '' ? <NewestText beforeMs={beforeMs} topic={topic} /> : <SearchText search={search} />}
       </ListHead>
@@ -159,7 +159,7 @@ function NewestText({ beforeMs, topic }: { readonly beforeMs: number | null; rea
       {beforeMs === null ? (
         <span class="dim">Order is guaranteed only within a partition.</span>
       ) : (
-        <a href={toTopic(topic)}>Show newest</a>
+        <a href={topicPageUrl(topic)}>Show newest</a>
       )}
     </>
   )
@@ -213,7 +213,7 @@ function NeighbourList({ topic, isTextView, openPosition }: ListProps) {
     <>
       <ListHead isTextView={isTextView}>
         {`Around offset ${integerText(offset)} of partition ${partition}. `}
-        <a href={toTopic(topic)}>Show newest</a>
+        <a href={topicPageUrl(topic)}>Show newest</a>
       </ListHead>
       <Section source={source} rows={20}>
         {(records) => (

@@ -5,7 +5,7 @@ import { useSource } from '../api/source.ts'
 import { durationText } from '../format/durations.ts'
 import { bytesText, counted, perSecond } from '../format/numbers.ts'
 import { Lazy } from '../frame/lazy.tsx'
-import { pageUrl, toQueue, toTopic } from '../frame/router.ts'
+import { pageUrl, queuePageUrl, topicPageUrl } from '../frame/router.ts'
 import { PageHead } from '../parts/basics.tsx'
 import { ErrorList, ErrorMessage, Section } from '../parts/section.tsx'
 import { CliCommand } from '../parts/shell.tsx'
@@ -49,7 +49,7 @@ export function TopicPage({
             {TABS.map(([path, text]) => (
               <a
                 key={path}
-                href={path === '' ? toTopic(name) : toTopic(name, path)}
+                href={path === '' ? topicPageUrl(name) : topicPageUrl(name, path)}
                 aria-current={path === activeTab ? 'page' : undefined}
               >
                 {text}
@@ -85,7 +85,7 @@ function TopicSummary({ topic }: { readonly topic: Topic }) {
 
 function QueueLink({ name }: { readonly name: string }) {
   const queue = name.replace(/\.dead$/, '')
-  return <a href={toQueue(queue, queue, queue === name ? '' : 'dead')}>Open the queue</a>
+  return <a href={queuePageUrl(queue, queue, queue === name ? '' : 'dead')}>Open the queue</a>
 }
 
 function Tab({

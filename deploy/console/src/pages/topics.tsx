@@ -8,12 +8,12 @@ import { useSource } from '../api/source.ts'
 import { type Trends, useTrends } from '../api/trends.ts'
 import { durationText } from '../format/durations.ts'
 import { integerText, UNKNOWN } from '../format/numbers.ts'
-import { replaceQuery, route, toGroup, toTopic } from '../frame/router.ts'
+import { groupPageUrl, replaceQuery, route, topicPageUrl } from '../frame/router.ts'
 import { Bytes, PageHead, PerSecond, SeverityMark } from '../parts/basics.tsx'
 import { FilterInput, filterText, matcher } from '../parts/filter-input.tsx'
-import { LongTable } from '../parts/long-table.tsx'
 import { Section } from '../parts/section.tsx'
 import { inPreviousOrder } from '../parts/steady-order.ts'
+import { VirtualTable } from '../parts/virtual-table.tsx'
 import { Trend } from '../plots/small.tsx'
 import { parseSort, sortTopics, type TopicSort } from './topic-order.ts'
 
@@ -86,7 +86,7 @@ function FilteredTopics({ list: { topics } }: { readonly list: TopicList }) {
           </button>
         </p>
       ) : (
-        <LongTable
+        <VirtualTable
           label="Topics"
           className="topics"
           columns={COLUMNS}
@@ -116,7 +116,7 @@ function useStableTopicOrder(topics: readonly Topic[], sort: TopicSort): readonl
 function cellsOf(topic: Topic, trends: Trends) {
   const { name, partitionCount, recordsInPerSecond, logBytes } = topic
   return [
-    <a href={toTopic(name)}>{name}</a>,
+    <a href={topicPageUrl(name)}>{name}</a>,
     integerText(partitionCount),
     <PerSecond value={recordsInPerSecond} />,
     <Trend values={trends.valuesOf(name)} label="Records written, the last hour" />,
@@ -142,7 +142,7 @@ function ConsumerGroupsCell({ topic: { groups } }: { readonly topic: Topic }) {
     return (
       <>
         <SeverityMark tone={worst.isStuck ? 'bad' : 'warn'} />
-        <a href={toGroup(worst.group)}>{worst.group}</a>{' '}
+        <a href={groupPageUrl(worst.group)}>{worst.group}</a>{' '}
         {worst.isStuck ? 'is stuck' : `lags ${durationText(worst.lagMs ?? 0)}`}
       </>
     )

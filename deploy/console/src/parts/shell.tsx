@@ -1,5 +1,5 @@
 /** Shows the CLI command that is equivalent to a page, with this cluster's address. */
-import { shellWord } from '@stratalog/proto/terminal-text'
+import { shellQuote } from '@stratalog/proto/terminal-text'
 import { bootstrapOf, useCluster } from '../api/cluster.ts'
 import { commandLine } from '../format/command-line.ts'
 import { Command } from './basics.tsx'
@@ -14,5 +14,5 @@ interface CliCommandProps {
 export function CliCommand({ words, input }: CliCommandProps) {
   const { data } = useCluster()
   const command = commandLine(words, bootstrapOf(data.value))
-  return <Command text={input === undefined ? command : `echo ${shellWord(input)} | ${command}`} />
+  return <Command text={input === undefined ? command : `echo ${shellQuote(input)} | ${command}`} />
 }

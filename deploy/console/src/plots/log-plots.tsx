@@ -97,7 +97,7 @@ function leadershipEdges(startsAtMs: readonly number[], nowMs: number, width: nu
 }
 
 /** The known leader history. */
-export function Leaderships({ leaders }: { readonly leaders: readonly Leadership[] }) {
+export function LeaderHistory({ leaders }: { readonly leaders: readonly Leadership[] }) {
   const [containerRef, width] = useWidth<HTMLDivElement>()
   const withStartTime = leaders.filter(({ sinceAtMs }) => sinceAtMs !== null)
   const nowMs = currentTime()

@@ -23,7 +23,7 @@ import { hasState } from './merge-manifest.ts'
  */
 const RETENTION_MS_MIN = 24 * 3_600_000
 
-export interface RestoreChoice {
+export interface RestoreSelection {
   /**
    * Topic names, or ids to choose among topics with the same name. Empty selects all topics that the cluster had at the
    * last backup run.
@@ -67,7 +67,7 @@ export interface RestorePlan {
 }
 
 /** Errors: USAGE if `--rename` is invalid, such as giving two topics the same name; UNKNOWN_TOPIC_OR_PARTITION. */
-export function planRestore(manifest: BackupManifest, choice: RestoreChoice): RestorePlan {
+export function planRestore(manifest: BackupManifest, choice: RestoreSelection): RestorePlan {
   const saved = chosenTopics(manifest, choice.topics)
   const unusedRename = Object.keys(choice.renamed).find((name) => saved.every((topic) => topic.name !== name))
   if (unusedRename !== undefined)
@@ -113,7 +113,7 @@ export function warningsOf({ omissions }: BackupManifest, topics: readonly Backu
 function omittedTopicWarnings(
   { topics }: BackupManifest,
   chosen: readonly BackupTopic[],
-  choice: RestoreChoice,
+  choice: RestoreSelection,
 ): Warning[] {
   const names = new Set(chosen.map(({ name }) => name))
   const isFullRestore = choice.topics.length === 0
@@ -207,7 +207,7 @@ function byDeletionTime(a: BackupTopic, b: BackupTopic): number {
   return (a.missingSince ?? '') < (b.missingSince ?? '') ? -1 : 1
 }
 
-function plannedTopic(saved: BackupTopic, { renamed, withDeleted }: RestoreChoice): PlannedTopic {
+function plannedTopic(saved: BackupTopic, { renamed, withDeleted }: RestoreSelection): PlannedTopic {
   const partitions = saved.partitions.map((each) => {
     const { partition, logStartOffset, endOffset } = each
     const files = withDeleted ? each.files : currentFiles(each)
@@ -250,7 +250,7 @@ function withRetentionDisabled(topic: PlannedTopic, warnings: Warning[]): Planne
 }
 
 /** Applies `--rename`. A dead-letter topic is renamed with its queue, unless it has its own `--rename`. */
-function newName(name: string, renamed: RestoreChoice['renamed']): string {
+function newName(name: string, renamed: RestoreSelection['renamed']): string {
   if (Object.hasOwn(renamed, name)) return renamed[name]!
   const queue = name.slice(0, -DEAD_SUFFIX.length)
   return name.endsWith(DEAD_SUFFIX) && Object.hasOwn(renamed, queue) ? renamed[queue] + DEAD_SUFFIX : name

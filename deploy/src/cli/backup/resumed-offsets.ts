@@ -20,7 +20,7 @@ const GAP_OFFSETS_MAX = 1024
  * Whether a read from the committed offset continues at the log start offset instead of failing as out of range.
  * Throws any other error of `ReplaySource.read`.
  */
-export async function resumesAtStart(
+export async function resumesAtLogStart(
   client: Client,
   { topic, topicId, partition, offset: startOffset }: Pick<BackupOffset, 'topic' | 'topicId' | 'partition' | 'offset'>,
   logStartOffset: number,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { returnMemoryWhenIdle } from './idle-memory.ts'
+import { releaseMemoryWhenIdle } from './idle-memory.ts'
 
 const MIB = 1024 * 1024
 const BLOCK_COUNT = 1600
@@ -22,7 +22,7 @@ test('an idle process drops its caches and their memory goes back to the kernel'
     kept.push(Buffer.allocUnsafeSlow(1024).fill(1))
   }
   const fullBytes = process.memoryUsage.rss()
-  returnMemoryWhenIdle(() => {
+  releaseMemoryWhenIdle(() => {
     cache = []
   })
   const deadlineMs = performance.now() + DEADLINE_MS

@@ -48,7 +48,7 @@ const loadMallocTrim = cFunction('int malloc_trim(size_t pad)')
  * Starts a timer that releases memory whenever this process is idle. The timer does not keep the process alive.
  * @param prepare called before each pause with its maximum duration, to drop caches and announce the pause.
  */
-export function returnMemoryWhenIdle(prepare: (pauseMsMax: number) => void): void {
+export function releaseMemoryWhenIdle(prepare: (pauseMsMax: number) => void): void {
   let before = performance.eventLoopUtilization()
   let idleCount = 0
   let rssAfterLastRelease = 0

@@ -17,7 +17,7 @@ import { writeOutput } from '../output/standard-streams.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { dropPages } from './drop-pages.ts'
 import { tuneHeapForBroker } from './heap-tuning.ts'
-import { returnMemoryWhenIdle } from './idle-memory.ts'
+import { releaseMemoryWhenIdle } from './idle-memory.ts'
 import { applyServingFlags, setOptimizingCompilerEnabled } from './small-start.ts'
 import { syncFileSystem } from './sync-file-system.ts'
 
@@ -86,7 +86,7 @@ async function serve(options: BrokerOptions): Promise<void> {
   )
   sendToParent({ kind: 'ready', brokerId, host, port })
   applyServingFlags()
-  returnMemoryWhenIdle((pauseMsMax) => {
+  releaseMemoryWhenIdle((pauseMsMax) => {
     broker.releaseCaches()
     broker.announcePause(pauseMsMax)
   })

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { findAccess } from './cluster-access.ts'
+import { resolveClusterAccess } from './cluster-access.ts'
 
 test('--profile replaces STRATALOG_PROFILE, and takes no credentials from it', (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'stratalog-access-'))
@@ -14,8 +14,8 @@ test('--profile replaces STRATALOG_PROFILE, and takes no credentials from it', (
   writeFileSync(app, 'STRATALOG_BOOTSTRAP=b.example:9400\n')
   const environment = { XDG_CONFIG_HOME: directory, STRATALOG_PROFILE: admin }
 
-  assert.deepEqual(findAccess({}, environment).auth, { user: 'admin', password: 'secret' })
-  const { bootstrap, auth } = findAccess({ profile: app }, environment)
+  assert.deepEqual(resolveClusterAccess({}, environment).auth, { user: 'admin', password: 'secret' })
+  const { bootstrap, auth } = resolveClusterAccess({ profile: app }, environment)
   assert.equal(bootstrap, 'b.example:9400')
   assert.equal(auth, undefined)
 })

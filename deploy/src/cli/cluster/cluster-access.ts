@@ -38,7 +38,7 @@ const CREDENTIAL_VARIABLES = [
 const PATH_VARIABLES = [...TLS_VARIABLES.slice(0, 3), 'STRATALOG_PASSWORD_FILE', 'STRATALOG_TOKEN_FILE']
 
 /** Resolves the address, TLS settings and credentials to use. Errors: `FILE_NOT_FOUND`, `USAGE`, INVALID_CONFIG. */
-export function findAccess(options: AccessOptions, environment: Variables): ClusterAccess {
+export function resolveClusterAccess(options: AccessOptions, environment: Variables): ClusterAccess {
   // Two profiles are never merged, because a certificate-only profile would then get the other one's password.
   const environmentProfile = options.profile === undefined ? environment['STRATALOG_PROFILE'] : undefined
   const profiles = new ProfileStore(environment)
@@ -60,7 +60,7 @@ export function findAccess(options: AccessOptions, environment: Variables): Clus
  * Converts the options, and the profile that `--profile` names, to `STRATALOG_*` environment variables with absolute
  * file paths. Errors: `FILE_NOT_FOUND`, `USAGE`.
  */
-export function variablesOf(options: AccessOptions): Variables {
+export function toEnvironmentVariables(options: AccessOptions): Variables {
   const optionVariables = withAbsolutePaths(fromOptions(options), process.cwd())
   if (options.profile === undefined) return mergeSources([optionVariables])
   return mergeSources([optionVariables, readProfile(options.profile, new ProfileStore(process.env))])

@@ -2,7 +2,7 @@
 import { type Client, type ClientOptions, createClient, type Logger, SILENT_LOGGER } from '@stratalog/client'
 import type { OutputFormat } from '../output/failure.ts'
 import { printWarning } from '../output/warning.ts'
-import { type AccessOptions, findAccess } from './cluster-access.ts'
+import { type AccessOptions, resolveClusterAccess } from './cluster-access.ts'
 
 /** Options of every command that connects to a cluster. */
 export interface ClusterOptions extends AccessOptions {
@@ -18,7 +18,7 @@ export async function withClient<Result>(
   const clientOptions: ClientOptions = {
     clientId: 'stratalog-command',
     logger: warningsOnly(options.output),
-    ...findAccess(options, process.env),
+    ...resolveClusterAccess(options, process.env),
     ...(options.timeout === undefined ? {} : { requestTimeoutMs: options.timeout }),
   }
   await using client = createClient(clientOptions)

@@ -3,7 +3,7 @@
  */
 
 import type { GroupStart, Isolation } from '@stratalog/consumer'
-import { shellWord } from '@stratalog/proto/terminal-text'
+import { shellQuote } from '@stratalog/proto/terminal-text'
 import type { ClusterOptions } from '../cluster/connect.ts'
 import { usageError } from '../command-error.ts'
 import { parseRecordPosition } from '../input/record-position.ts'
@@ -70,7 +70,7 @@ function groupStart(text: string, group: string): GroupStart {
   const position = parseRecordPosition('--from', text)
   if (position.kind === 'timestamp') return { timestamp: position.timestampMs }
   if (position.kind !== 'offset') return position.kind
-  const seekHint = `reset the group's offsets instead: stratalog group seek ${shellWord(group)} --to ${position.offset}`
+  const seekHint = `reset the group's offsets instead: stratalog group seek ${shellQuote(group)} --to ${position.offset}`
   throw usageError('--from with an offset cannot be used with --group: the group has its own offsets', seekHint)
 }
 

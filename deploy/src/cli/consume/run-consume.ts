@@ -14,7 +14,7 @@ import { ChunkWriter } from '../output/chunk-writer.ts'
 import { formatBytes, formatDuration, formatRate } from '../output/quantity.ts'
 import { type RecordFormat, recordFormat } from '../output/record-format.ts'
 import { writeDiagnostic } from '../output/standard-streams.ts'
-import { printTimes } from '../output/warning.ts'
+import { printResolvedTimes } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { printConnectionEvents } from './connection-events.ts'
 import { type ConsumeOptions, isolationOf, planConsume } from './consume-request.ts'
@@ -42,7 +42,7 @@ async function consumeTopic(topic: string, options: ConsumeOptions): Promise<voi
     follow: options.follow === true,
   }
   const format = recordFormat(options.format ?? (options.output === 'table' ? 'raw' : 'json'))
-  printTimes([resolvedTimeText('--from', request.from), resolvedTimeText('--until', request.until)], options)
+  printResolvedTimes([resolvedTimeText('--from', request.from), resolvedTimeText('--until', request.until)], options)
   const shutdown = new ShutdownSignal()
   const startedAtMs = performance.now()
   const progress: ReadProgress = { recordCount: 0, bytes: 0, positions: new Map() }

@@ -8,7 +8,7 @@
 import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
 import { type ConsumerBatch, createConsumer, type GroupSubscription } from '@stratalog/consumer'
 import { counted, type TopicPartition } from '@stratalog/proto'
-import { shellWord } from '@stratalog/proto/terminal-text'
+import { shellQuote } from '@stratalog/proto/terminal-text'
 import { withClient } from '../cluster/connect.ts'
 import { interruptedError } from '../command-error.ts'
 import { formatTopicPartitions } from '../group/partition-selection.ts'
@@ -18,7 +18,7 @@ import { onOutputClosed } from '../output/closed-output.ts'
 import { formatBytes, formatDuration, formatRate } from '../output/quantity.ts'
 import { type RecordFormat, recordFormat } from '../output/record-format.ts'
 import { writeDiagnostic } from '../output/standard-streams.ts'
-import { printTimes } from '../output/warning.ts'
+import { printResolvedTimes } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { printConnectionEvents } from './connection-events.ts'
 import { type ConsumeOptions, type GroupConsumeRequest, isolationOf } from './consume-request.ts'
@@ -57,7 +57,7 @@ interface ExitSignals {
 export async function runGroupConsume(request: GroupConsumeRequest, options: ConsumeOptions): Promise<void> {
   const format = recordFormat(options.format ?? (options.output === 'table' ? 'raw' : 'json'))
   if (typeof request.from === 'object' && 'timestamp' in request.from) {
-    printTimes([`--from is ${formatTimestamp(Number(request.from.timestamp))}`], options)
+    printResolvedTimes([`--from is ${formatTimestamp(Number(request.from.timestamp))}`], options)
   }
   const shutdown = new ShutdownSignal()
   const closed = new AbortController()
@@ -222,7 +222,7 @@ function withSeekHint(error: unknown, group: string): unknown {
   // Unwraps an error thrown by this command's own `onAssigned` hook.
   if (code === 'HANDLER_FAILED' && isStratalogError(cause)) return cause
   if (code !== 'OFFSET_OUT_OF_RANGE' || topic === null) return error
-  const hint = `reset the group to an existing offset: stratalog group seek ${shellWord(group)} --to earliest --topic ${topic}:${partition}`
+  const hint = `reset the group to an existing offset: stratalog group seek ${shellQuote(group)} --to earliest --topic ${topic}:${partition}`
   return new StratalogError(code, message, { cause: error, topic, hint, ...(partition === null ? {} : { partition }) })
 }
 

@@ -9,7 +9,7 @@ import {
   StratalogError,
 } from '@stratalog/client'
 import { counted } from '@stratalog/proto'
-import { shellWord } from '@stratalog/proto/terminal-text'
+import { shellQuote } from '@stratalog/proto/terminal-text'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { CommandError, usageError } from '../command-error.ts'
 import { confirm } from '../confirm.ts'
@@ -123,7 +123,7 @@ function checkLag(groupId: string, total: LagTotal, limits: GroupLagOptions): vo
     throw new CommandError(
       'LAGGING',
       `group ${groupId} is behind by ${excess.join(', and by ')}`,
-      `find the cause: stratalog group describe ${shellWord(groupId)}`,
+      `find the cause: stratalog group describe ${shellQuote(groupId)}`,
       EXIT_STATUS.unhealthy,
       { lagRecords: String(lagRecords), ...(lagMs === null ? {} : { lagMs: String(lagMs) }) },
     )
@@ -150,6 +150,6 @@ async function committedOffsets(
 function nothingSelectedError(groupId: string, topicArguments: readonly string[]): Error {
   return usageError(
     `group ${groupId} has no committed offsets for ${topicArguments.join(', ')}`,
-    `list its offsets: stratalog group describe ${shellWord(groupId)}`,
+    `list its offsets: stratalog group describe ${shellQuote(groupId)}`,
   )
 }

@@ -164,13 +164,13 @@ export class InputLines implements LineLocation {
     return line
   }
 
-  #warnOfCarriageReturn(complaint: string): void {
+  #warnOfCarriageReturn(problem: string): void {
     if (!this.#mayWarnOfCarriageReturn) return
     this.#mayWarnOfCarriageReturn = false
     const hint = `add --encoding utf-8 to treat it as a line ending, as in Windows files; ${BINARY_ENCODING_HINT}`
     this.#options.onWarning({
       code: 'CARRIAGE_RETURN',
-      message: `${lineText(this)} ${complaint}, stored as part of the record`,
+      message: `${lineText(this)} ${problem}, stored as part of the record`,
       hint,
     })
   }

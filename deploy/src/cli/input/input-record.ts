@@ -220,10 +220,10 @@ function checkJson(text: string, location: LineLocation): void {
 
 /**
  * Creates an `INPUT_INVALID` error for a line.
- * @param complaint the part of the message after the line number, such as `is not JSON`.
+ * @param problem the part of the message after the line number, such as `is not JSON`.
  */
-export function invalidLine(location: LineLocation, complaint: string, hint = 'fix the line'): CommandError {
-  return new CommandError('INPUT_INVALID', `${lineText(location)} ${complaint}`, hint)
+export function invalidLine(location: LineLocation, problem: string, hint = 'fix the line'): CommandError {
+  return new CommandError('INPUT_INVALID', `${lineText(location)} ${problem}`, hint)
 }
 
 /** `line 3`, or `line 3 of export.txt`. */

@@ -22,7 +22,7 @@ export function printWarning({ code, message, hint }: Warning, format: OutputFor
  * Prints how the time options were interpreted, so that the user sees which time zone was assumed.
  * @param times one text per option, such as `--from is 2026-01-31T00:00:00+09:00`; `null` if its value is not a time.
  */
-export function printTimes(
+export function printResolvedTimes(
   times: readonly (string | null)[],
   { quiet, output }: { readonly quiet?: true; readonly output: OutputFormat },
 ): void {

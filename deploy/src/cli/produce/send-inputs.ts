@@ -7,7 +7,7 @@
 import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
 import { createProducer, type Producer, type ProducerRecord } from '@stratalog/producer'
 import type { ClusterOptions } from '../cluster/connect.ts'
-import { InputLedger, type InputPosition } from '../input/input-ledger.ts'
+import { InputLineMap, type InputPosition } from '../input/input-line-map.ts'
 import { InputLines } from '../input/input-lines.ts'
 import { checkSkipLines, type InputOptions, RECORD_BYTES_MAX } from '../input/input-options.ts'
 import { type InputRules, isJsonInput, lineText, readInputRecord } from '../input/input-record.ts'
@@ -45,7 +45,7 @@ export class InputSender {
   emptyLineCount = 0
   readonly #request: SendRequest
   readonly #producer: Producer
-  readonly #ledger = new InputLedger()
+  readonly #lineMap = new InputLineMap()
   #failure: StratalogError | null = null
 
   constructor(client: Client, request: SendRequest) {
@@ -65,7 +65,7 @@ export class InputSender {
 
   /** Records read from the inputs. */
   get recordCount(): number {
-    return this.#ledger.recordCount
+    return this.#lineMap.recordCount
   }
 
   /** The number of acknowledged records or, with `--acks none`, of sent records. */
@@ -75,7 +75,7 @@ export class InputSender {
 
   /** The line up to which every record is acknowledged (inclusive); `null` if there is no such line yet. */
   get acknowledgedPosition(): InputPosition | null {
-    return this.#ledger.positionOf(this.#producer.stats().enqueuedAcknowledgedEnd)
+    return this.#lineMap.positionOf(this.#producer.stats().enqueuedAcknowledgedEnd)
   }
 
   /** Errors: `INPUT_INVALID` naming the line, the first error of a record, and the signal's abort reason. */
@@ -127,9 +127,10 @@ export class InputSender {
       const record = { topic, ...content }
       // Await only if the buffer is full, because a promise per line would cost more than processing the line.
       if (!this.#enqueue(record, lines)) await this.#enqueueWhenReady(record, lines)
-      this.#ledger.add(inputIndex, lines.lineNumber)
+      this.#lineMap.add(inputIndex, lines.lineNumber)
     }
-    if (this.#ledger.size > LEDGER_SIZE_MAX) this.#ledger.releaseBefore(this.#producer.stats().enqueuedAcknowledgedEnd)
+    if (this.#lineMap.size > LEDGER_SIZE_MAX)
+      this.#lineMap.releaseBefore(this.#producer.stats().enqueuedAcknowledgedEnd)
   }
 
   async #enqueueWhenReady(record: ProducerRecord, lines: InputLines): Promise<void> {

@@ -1,5 +1,5 @@
 /** The subcommands of `stratalog profile`. A profile is a saved, named set of connection settings for a cluster. */
-import { type AccessOptions, variablesOf } from '../cluster/cluster-access.ts'
+import { type AccessOptions, toEnvironmentVariables } from '../cluster/cluster-access.ts'
 import { CommandError, usageError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import type { OutputFormat } from '../output/failure.ts'
@@ -20,7 +20,7 @@ export function addProfile(name: string, options: ProfileOptions & AccessOptions
     const hint = 'give another name, or --replace'
     throw new CommandError('ALREADY_EXISTS', `profile ${name} already exists`, hint, EXIT_STATUS.alreadyExists)
   }
-  const variables = variablesOf(options)
+  const variables = toEnvironmentVariables(options)
   if (!variables['STRATALOG_BOOTSTRAP']) {
     throw usageError(
       'a profile needs the address of a broker',
@@ -35,7 +35,7 @@ export function listProfiles({ output }: ProfileOptions): void {
   const store = new ProfileStore(process.env)
   const { defaultProfile } = store
   const profiles = store.names().map((name) => {
-    const variables = variablesOf({ profile: store.pathOf(name) })
+    const variables = toEnvironmentVariables({ profile: store.pathOf(name) })
     const { STRATALOG_BOOTSTRAP: bootstrap = '', STRATALOG_USER: user = null } = variables
     return {
       name,

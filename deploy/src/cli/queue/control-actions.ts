@@ -1,7 +1,7 @@
 /** The subcommands of `stratalog queue` that pause a group, and change its rate limit and bindings (job filters). */
 import type { Queue, RateLimit } from '@stratalog/consumer'
 import { counted, QueueAdminService } from '@stratalog/proto'
-import { shellWord } from '@stratalog/proto/terminal-text'
+import { shellQuote } from '@stratalog/proto/terminal-text'
 import { CommandError, usageError } from '../command-error.ts'
 import { confirm } from '../confirm.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
@@ -77,7 +77,7 @@ async function warnOfNewGroup({ client, name }: Queue<Buffer>, { group = name, o
   const known = queues.find(({ queue }) => queue === name)?.groups?.map((each) => each.group) ?? []
   if (errors.length > 0 || known.includes(group)) return
   const message = `group ${group} has not used ${name} yet, so no running worker is affected`
-  const hint = `\`stratalog queue list\` shows the groups; \`stratalog group delete ${shellWord(group)}\` removes a new one`
+  const hint = `\`stratalog queue list\` shows the groups; \`stratalog group delete ${shellQuote(group)}\` removes a new one`
   printWarning({ code: 'NEW_GROUP', message, hint }, output)
 }
 

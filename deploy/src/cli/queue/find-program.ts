@@ -6,7 +6,7 @@ import { delimiter, join } from 'node:path'
  * Returns the error code with which starting the program would fail; null if no problem is found. Checks nothing on
  * Windows, which has different search rules.
  */
-export function startErrorOf(program: string): string | null {
+export function predictSpawnError(program: string): string | null {
   const searchPath = process.env['PATH']
   if (process.platform === 'win32' || searchPath === undefined) return null
   const paths = program.includes('/') ? [program] : searchPath.split(delimiter).map((each) => join(each, program))

@@ -5,7 +5,7 @@
  */
 import type { Queue, RateLimit } from '@stratalog/consumer'
 import { QueuesService, type stratalog } from '@stratalog/proto'
-import { shellWord } from '@stratalog/proto/terminal-text'
+import { shellQuote } from '@stratalog/proto/terminal-text'
 import { formatDuration } from '../output/quantity.ts'
 
 export type Controls = stratalog.v1.QueueControls.$Properties
@@ -43,8 +43,8 @@ export function rateLimitText(limit: RateLimit | null): string {
 export function bindingText(binding: Binding): string {
   const headers = headersOf(binding).map(([name, value]) => (value === null ? name : `${name}=${value}`))
   const words = [
-    ...(binding.keyPattern ? [`--key ${shellWord(binding.keyPattern)}`] : []),
-    ...headers.sort().map((header) => `--header ${shellWord(header)}`),
+    ...(binding.keyPattern ? [`--key ${shellQuote(binding.keyPattern)}`] : []),
+    ...headers.sort().map((header) => `--header ${shellQuote(header)}`),
   ]
   return words.join(' ') || 'all jobs'
 }

@@ -1,6 +1,6 @@
 /** Reads jobs for `stratalog queue put` from files or standard input, in the same formats as `stratalog produce`. */
 import { isUtf8 } from 'node:buffer'
-import type { InputPosition } from '../input/input-ledger.ts'
+import type { InputPosition } from '../input/input-line-map.ts'
 import { InputLines } from '../input/input-lines.ts'
 import { checkSkipLines, type InputOptions, RECORD_BYTES_MAX } from '../input/input-options.ts'
 import {

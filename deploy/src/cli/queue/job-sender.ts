@@ -2,7 +2,7 @@
 import { isStratalogError } from '@stratalog/client'
 import type { PutOptions, Queue } from '@stratalog/consumer'
 import { SendBatchError } from '@stratalog/producer'
-import type { InputPosition } from '../input/input-ledger.ts'
+import type { InputPosition } from '../input/input-line-map.ts'
 import type { InputJob } from './job-input.ts'
 
 export class JobSender {

@@ -6,7 +6,7 @@ import { formatDuration } from '../output/quantity.ts'
 import { writeDiagnostic } from '../output/standard-streams.ts'
 import { printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
-import { startErrorOf } from './find-program.ts'
+import { predictSpawnError } from './find-program.ts'
 import { JobProgram, KILL_AFTER_MS, ProgramError } from './job-program.ts'
 import { type QueueOptions, withQueue } from './open-queue.ts'
 
@@ -26,7 +26,7 @@ const START_ERRORS: readonly unknown[] = ['ENOENT', 'EACCES', 'ENOTDIR']
 /** Errors: `USAGE` if the program cannot be started; any error from `Queue.run`. */
 export async function runProgram(name: string, command: readonly string[], options: RunOptions): Promise<void> {
   if (command[0] === '') throw usageError('the name of the program is empty', 'give the program after --')
-  const code = startErrorOf(command[0]!)
+  const code = predictSpawnError(command[0]!)
   if (code !== null) throw cannotStart(command[0]!, code)
   const shutdown = new ShutdownSignal()
   try {

@@ -29,7 +29,7 @@ import { formatTimestamp } from '../input/timestamp.ts'
 import { printDocument, printList } from '../output/printer.ts'
 import { ProgressLine } from '../output/progress.ts'
 import { writeDiagnostic, writeOutput, writeRecordData } from '../output/standard-streams.ts'
-import { printTimes, printWarning } from '../output/warning.ts'
+import { printResolvedTimes, printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { readPlan, savePlan } from './plan-file.ts'
 import { absentFieldWarnings, misfitWarnings, progressBarLine, renderPlan, renderSummary } from './replay-report.ts'
@@ -39,7 +39,7 @@ import { unreadTailWarning } from './unread-tail.ts'
 /** Errors: `INTERRUPTED` (status 130) after Ctrl-C; planning and read errors. */
 export async function runReplay(topics: readonly string[], options: ReplayCommandOptions): Promise<void> {
   const request = parseReplayRequest(topics, options)
-  printTimes(describeTimeOptions(request), options)
+  printResolvedTimes(describeTimeOptions(request), options)
   const shutdown = new ShutdownSignal()
   try {
     if (options.data !== undefined && request.target.kind !== 'topic') {

@@ -6,7 +6,7 @@ import { isIP } from 'node:net'
 import { connect } from 'node:tls'
 import { type BrokerAddress, type ClusterAccess, createClient, formatAddress } from '@stratalog/client'
 import { asStratalogError, counted, type StratalogError } from '@stratalog/proto'
-import { findAccess } from '../cluster/cluster-access.ts'
+import { resolveClusterAccess } from '../cluster/cluster-access.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { CommandError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
@@ -40,7 +40,7 @@ const RENEWAL_DAYS = 30
 
 /** Prints the result for each broker. Errors: `NOT_SECURED` (status 6) if one has a problem or no known address. */
 export async function checkSecurity(options: ClusterOptions): Promise<void> {
-  const access = findAccess(options, process.env)
+  const access = resolveClusterAccess(options, process.env)
   const { timeout = TIMEOUT_MS, output } = options
   const { brokers } = await withClient(options, ({ admin }) => admin.describeCluster())
   const checks = await Promise.all(

@@ -17,8 +17,8 @@ import { createProducer } from '@stratalog/producer'
 import { DevCluster } from '../../cli/cluster/dev-cluster.ts'
 import { TemporaryDirectory } from '../temporary-directory.ts'
 import { type Fault, watchFault } from './alert-watch.ts'
-import { fastRules } from './fast-rules.ts'
 import { hasPrometheus, PrometheusProcess } from './prometheus-process.ts'
+import { scaleRuleDurations } from './scale-rule-durations.ts'
 
 const SECONDS_PER_RULE_MINUTE = 4
 /** A fault's duration in scaled minutes. It exceeds the pending time of any alert that might wrongly fire. */
@@ -132,7 +132,7 @@ async function runAll(): Promise<void> {
       settings: { 'metrics.open': 'true' },
     })
     await using traffic = await startTraffic(brokers.bootstrap)
-    const rules = fastRules(readFileSync(new URL('alerts.yml', MONITORING), 'utf8'), SECONDS_PER_RULE_MINUTE)
+    const rules = scaleRuleDurations(readFileSync(new URL('alerts.yml', MONITORING), 'utf8'), SECONDS_PER_RULE_MINUTE)
     const targets = brokers.brokers.map(({ host, port }) => `${host}:${port}`)
     await using prometheus = await PrometheusProcess.start({ directory: prometheusDirectory.path, rules, targets })
     // The first request to a broker takes longer than others, above all on a busy machine.

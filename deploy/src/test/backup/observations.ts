@@ -12,7 +12,7 @@ import {
 } from '@stratalog/client'
 import { DescribeConfigs, DescribeShareGroupOffsets, ListGroups } from '@stratalog/kafka'
 import { BackupService, QueuesService, type StateKind, type stratalog } from '@stratalog/proto'
-import { resumesAtStart } from '../../cli/backup/resumed-offsets.ts'
+import { resumesAtLogStart } from '../../cli/backup/resumed-offsets.ts'
 import { GROUP_RESOURCE } from './group-steps.ts'
 import { COMPACTED_TOPIC, groupsOf, PASSWORDS, QUEUES, SHARE_GROUPS } from './history.ts'
 import { type BackupTestCluster, type SeenRecord, textOf } from './site.ts'
@@ -136,7 +136,7 @@ async function describeOffset(
   const { logStartOffset, error } = bounds!
   assert.equal(error, null)
   const position = { topic, topicId: topicId.toString('hex'), partition, offset: offset! }
-  const isAtStart = offset === logStartOffset || (await resumesAtStart(client, position, logStartOffset))
+  const isAtStart = offset === logStartOffset || (await resumesAtLogStart(client, position, logStartOffset))
   return `${topic}-${partition}@${isAtStart ? 'start' : offset} ${metadata}`
 }
 

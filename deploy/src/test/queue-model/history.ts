@@ -70,17 +70,17 @@ export class History implements AsyncDisposable {
 
   /** Creates the queue with random options, in one of the ways in which its topic can come to exist. */
   async create(): Promise<void> {
-    const [isByKey, hasPriorities] = [this.chance(0.5), this.chance(0.4)]
+    const [isKeyOrdered, hasPriorities] = [this.chance(0.5), this.chance(0.4)]
     // A topic that has had a record cannot get priorities.
     const origin = this.pick(['options', 'topic', hasPriorities ? 'topic' : 'topic with a record', 'another client'])
     const attemptsMax = this.pick([2, 3, 5])
     const [bindings, matches] = this.pick(BINDINGS)
     this.partitionCount = hasPriorities ? 3 : this.pick([1, 1, 2])
-    this.log.push(`create ${JSON.stringify({ origin, isByKey, hasPriorities, attemptsMax, bindings })}`)
+    this.log.push(`create ${JSON.stringify({ origin, isKeyOrdered, hasPriorities, attemptsMax, bindings })}`)
     const partitions = hasPriorities ? {} : { partitionCount: this.partitionCount }
     if (origin === 'another client') await this.#initializeWithWorker(partitions)
     else if (origin !== 'options') await this.#createTopic(partitions.partitionCount ?? 1, origin !== 'topic')
-    await this.#initializeWithWorker({ ...partitions, priorities: hasPriorities, order: isByKey ? 'key' : 'put' })
+    await this.#initializeWithWorker({ ...partitions, priorities: hasPriorities, order: isKeyOrdered ? 'key' : 'put' })
     await this.client.admin.alterTopicConfig(QUEUE, { set: { 'queue.attempts': String(attemptsMax) } })
     await this.queue('audit').setBindings(bindings)
     if (this.chance(0.3)) await this.queue().setRateLimit({ max: 5, periodMs: 10 })
@@ -89,7 +89,7 @@ export class History implements AsyncDisposable {
       [QUEUE, () => true],
       ['audit', matches],
     ])
-    this.model = new QueueModel({ isByKey, hasPriorities, attemptsMax, bindings: matchers })
+    this.model = new QueueModel({ isKeyOrdered, hasPriorities, attemptsMax, bindings: matchers })
   }
 
   async #createTopic(partitionCount: number, hasRecord: boolean): Promise<void> {

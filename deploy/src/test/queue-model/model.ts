@@ -52,7 +52,7 @@ export interface ScheduledEntry {
 }
 
 export interface QueueConfig {
-  readonly isByKey: boolean
+  readonly isKeyOrdered: boolean
   readonly hasPriorities: boolean
   readonly attemptsMax: number
   /** For each group, a predicate that matches the jobs that the group receives. */
@@ -124,7 +124,7 @@ export class QueueModel {
     if (this.paused.has(group)) return []
     const keys = new Set<string>()
     return this.entriesOf(group).filter(({ spec: { key }, isTaken, readyDay }) => {
-      const isBlockedByKey = this.config.isByKey && key !== null && keys.has(key)
+      const isBlockedByKey = this.config.isKeyOrdered && key !== null && keys.has(key)
       if (key !== null) keys.add(key)
       return !isBlockedByKey && !isTaken && readyDay <= this.#day
     })

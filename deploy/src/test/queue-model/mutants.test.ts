@@ -15,8 +15,8 @@ const MUTANTS: readonly PlantedBug<object>[] = [
   mutant(
     'orders-a-key-within-one-partition',
     'coordinator/queues/keyed-jobs.ts',
-    'key: keyOf(content),',
-    'key: content.key && tracked.partition + keyOf(content),',
+    'key: orderingKeyOf(content),',
+    'key: content.key && tracked.partition + orderingKeyOf(content),',
   ),
   mutant('omits-the-stack', DEAD_LETTERS, 'dead.error?.stack || null', 'null'),
   mutant('redrives-without-the-priority', DEAD_LETTERS, 'priorityOf(keptHeaders, partition) }', '0 }'),

@@ -154,7 +154,7 @@ function checkDelivery({ model }: History, group: string, job: Job<string>): Ent
   const entry = model.deliver(group, job.value, job.attempt)
   const { key, putId, priority } = entry.spec
   assert.deepEqual({ key: job.key, putId: job.putId }, { key, putId })
-  if (model.config.hasPriorities && (key === null || !model.config.isByKey)) {
+  if (model.config.hasPriorities && (key === null || !model.config.isKeyOrdered)) {
     assert.equal(Number.parseInt(job.id, 10), PRIORITY_PARTITIONS[priority], `${job.value} has priority ${priority}`)
   }
   return entry

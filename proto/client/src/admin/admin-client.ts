@@ -41,9 +41,9 @@ import type {
   TopicPartitionsSelection,
 } from '../group-types.ts'
 import type { MetadataCache } from '../metadata-cache.ts'
-import { checkedText } from '../option-check.ts'
+import { checkedString } from '../option-check.ts'
 import { expectTopic, type TopicMetadata, toTopicMetadata } from '../topic-metadata.ts'
-import { configTexts } from './admin-config-values.ts'
+import { stringifyConfigValues } from './admin-config-values.ts'
 import {
   configSource,
   failedOffsetResult,
@@ -111,13 +111,19 @@ export class AdminClient {
   async createTopic(topic: NewTopic, options: CallOptions = {}): Promise<TopicMetadata> {
     checkRequest('createTopic', topic)
     const { name, partitionCount = 0, replicationFactor = 0, configs = {}, validateOnly = false } = topic
-    const request = { name, partitionCount, replicationFactor, configs: configTexts('configs', configs), validateOnly }
+    const request = {
+      name,
+      partitionCount,
+      replicationFactor,
+      configs: stringifyConfigValues('configs', configs),
+      validateOnly,
+    }
     return expectTopic((await sendChangeOnce(this.#client, AdminService.createTopic, request, options)).topic)
   }
 
   /** Deletes a topic and its records. Errors: UNKNOWN_TOPIC_OR_PARTITION. */
   async deleteTopic(name: string, options: CallOptions = {}): Promise<void> {
-    await sendChangeOnce(this.#client, AdminService.deleteTopic, { name: checkedText('name', name) }, options)
+    await sendChangeOnce(this.#client, AdminService.deleteTopic, { name: checkedString('name', name) }, options)
   }
 
   /** Lists topics, sorted by name. Internal topics are included only with `includeInternal`. */
@@ -141,7 +147,7 @@ export class AdminClient {
   async alterTopicConfig(name: string, change: TopicConfigChange, options: CallOptions = {}): Promise<TopicMetadata> {
     checkRequest('alterTopicConfig', change)
     const { set = {}, unset = [], validateOnly = false } = change
-    const request = { name, set: configTexts('set', set), unset: [...unset], validateOnly }
+    const request = { name, set: stringifyConfigValues('set', set), unset: [...unset], validateOnly }
     const topic = expectTopic(
       (await sendChangeOnce(this.#client, AdminService.alterTopicConfig, request, options)).topic,
     )
@@ -171,7 +177,7 @@ export class AdminClient {
     const { set = {}, unset = [], validateOnly = false } = change
     const request = {
       ...(brokerId === null ? {} : { brokerId }),
-      set: configTexts('set', set),
+      set: stringifyConfigValues('set', set),
       unset: [...unset],
       validateOnly,
     }

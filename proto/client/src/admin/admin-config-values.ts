@@ -6,7 +6,7 @@ import type { ConfigValues } from './admin-types.ts'
  * Converts each value to a string. Errors: INVALID_CONFIG for a value that has no exact string form.
  * @param option the option's name, for errors.
  */
-export function configTexts(option: string, values: ConfigValues): Record<string, string> {
+export function stringifyConfigValues(option: string, values: ConfigValues): Record<string, string> {
   if (typeof values !== 'object' || Symbol.iterator in (values ?? {})) {
     throw new StratalogError('INVALID_CONFIG', `${option} must be a plain object of values by key`)
   }

@@ -16,7 +16,7 @@ import {
 } from '@stratalog/proto'
 import type { RpcCaller } from '../calls/rpc-caller.ts'
 import { sendChange } from '../calls/send-change.ts'
-import { checkedChoice, checkedInteger, checkedText, invalidOption } from '../option-check.ts'
+import { checkedChoice, checkedInteger, checkedString, invalidOption } from '../option-check.ts'
 import type { CallOptions } from './admin-types.ts'
 import type {
   Acl,
@@ -62,20 +62,20 @@ export class SecurityAdmin {
   ): Promise<void> {
     checkOptions('setPassword', passwordOptions, PASSWORD_OPTION_NAMES)
     const iterations = checkedInteger('iterations', passwordOptions.iterations, ITERATIONS)
-    if (checkedText('password', password) === '') {
+    if (checkedString('password', password) === '') {
       throw invalidOption('password', 'empty', 'a string of at least one character')
     }
     const verifiers = (passwordOptions.mechanisms ?? MECHANISMS).map(async (given) => {
       const mechanism = checkedChoice('mechanisms', given, MECHANISMS, given)
       return { ...(await newScramVerifier(mechanism, password, iterations)), mechanism: SCRAM_MECHANISMS[mechanism] }
     })
-    const request = { user: checkedText('user', user), verifiers: await Promise.all(verifiers) }
+    const request = { user: checkedString('user', user), verifiers: await Promise.all(verifiers) }
     await sendChange(this.#client, AdminService.setPassword, request, options)
   }
 
   /** Removes a user's credentials. Errors: RESOURCE_NOT_FOUND. */
   async removeUser(user: string, options: CallOptions = {}): Promise<void> {
-    await sendChange(this.#client, AdminService.removeUser, { user: checkedText('user', user) }, options)
+    await sendChange(this.#client, AdminService.removeUser, { user: checkedString('user', user) }, options)
   }
 
   /** Lists the named users, or all users, sorted by name. Errors: RESOURCE_NOT_FOUND for an unknown user. */

@@ -20,7 +20,7 @@ import type {
 } from '../group-types.ts'
 import { accessKeyOf } from '../security/access-key.ts'
 import { type Committer, type Coordinator, type FindCoordinator, GroupCommitCalls } from './group-commit-calls.ts'
-import { callWithRole } from './role-call.ts'
+import { callRoleHolder } from './role-call.ts'
 import type { RpcCaller } from './rpc-caller.ts'
 
 /** Maximum groups whose coordinators are cached. Beyond it, the oldest entry is dropped. */
@@ -101,7 +101,7 @@ export class GroupCaller {
   ): Promise<ResponseOut> {
     const { signal, errorOf } = options
     return await this.#retry(groupId, IDEMPOTENT_CALLS.has(method.path), options, async ({ broker }, remainingMs) => {
-      const response = await callWithRole({
+      const response = await callRoleHolder({
         broker,
         attempt: (attemptSignal) =>
           this.#client.call(method, request, { signal: attemptSignal, timeoutMs: remainingMs, broker }),

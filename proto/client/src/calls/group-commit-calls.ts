@@ -15,7 +15,7 @@ import { onAbort } from '../abort.ts'
 import type { CallOptions } from '../admin/admin-types.ts'
 import { type BrokerAddress, formatAddress } from '../connection/address.ts'
 import { startDeadline } from '../deadline.ts'
-import { callWithRole } from './role-call.ts'
+import { callRoleHolder } from './role-call.ts'
 import type { RpcCaller } from './rpc-caller.ts'
 
 type CommitRequest = stratalog.v1.CommitOffsetsRequest.$Properties & { readonly groupId: string }
@@ -242,8 +242,8 @@ export class GroupCommitCalls {
     const requests = commits.map(({ request }) => request)
     const first = requests[0]!
     const { client, findCoordinator } = commits[0]!.committer
-    // `callWithRole` fails the call if this broker is silent and another one has become the coordinator.
-    return await callWithRole({
+    // `callRoleHolder` fails the call if this broker is silent and another one has become the coordinator.
+    return await callRoleHolder({
       broker,
       attempt: async (cancellation) => {
         const options = { signal: cancellation, timeoutMs, broker }

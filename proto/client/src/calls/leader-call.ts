@@ -6,7 +6,7 @@ import { delay } from '../abort.ts'
 import type { CallOptions } from '../admin/admin-types.ts'
 import { backoffDelayMs, RETRY_BACKOFF } from '../backoff.ts'
 import { type BrokerAddress, formatAddress } from '../connection/address.ts'
-import { callWithRole } from './role-call.ts'
+import { callRoleHolder } from './role-call.ts'
 import type { RpcCaller } from './rpc-caller.ts'
 
 interface PartitionQuery {
@@ -105,8 +105,8 @@ async function queryLeaders<Query extends PartitionQuery, Result extends Partiti
     [...groups.values()].map(async ({ broker, indexes }) => {
       const sentQueries = indexes.map((index) => queries[index]!)
       const { topic, partition } = sentQueries[0]!
-      // If the broker stays silent, `callWithRole` uses `findHolder` to check whether it is still the leader.
-      const results = await callWithRole({
+      // If the broker stays silent, `callRoleHolder` uses `findHolder` to check whether it is still the leader.
+      const results = await callRoleHolder({
         broker,
         attempt: (signal) => send(broker, sentQueries, { ...options, signal }),
         findHolder: async (signal) => {

@@ -29,7 +29,7 @@ export interface RoleCall<T> {
 }
 
 /** Runs `attempt`. Errors: any error from `attempt`; NETWORK_EXCEPTION when another broker has taken over the role. */
-export async function callWithRole<T>(call: RoleCall<T>): Promise<T> {
+export async function callRoleHolder<T>(call: RoleCall<T>): Promise<T> {
   const { broker, attempt, findHolder, silentMs, signal } = call
   const name = formatAddress(broker)
   const abortController = new AbortController()

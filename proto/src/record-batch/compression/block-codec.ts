@@ -2,7 +2,7 @@
  * The interface and helpers shared by the compression codecs.
  *
  * A "section" is the records part of a batch, after the header. Snappy and lz4 both divide a section into independently
- * compressed blocks. "Expand" means decompress.
+ * compressed blocks.
  */
 import { messageOf } from '../../stratalog-error.ts'
 import { CorruptMessageError } from '../corrupt-message-error.ts'
@@ -25,8 +25,8 @@ export interface RawBlocks {
    * Decompresses a block. Throws on malformed input.
    * @param sizeMax an upper bound of the output size in bytes. The caller must keep it within its own size limit.
    */
-  expandSync(block: Buffer, sizeMax: number): Buffer
-  expand(block: Buffer, sizeMax: number): Promise<Buffer>
+  decompressSync(block: Buffer, sizeMax: number): Buffer
+  decompress(block: Buffer, sizeMax: number): Promise<Buffer>
 }
 
 /** The uncompressed size of the blocks that we write. Match offsets in snappy and lz4 have 16 bits, or 64 KiB. */
@@ -40,7 +40,7 @@ export const SYNC_BYTES_MAX: number = 128 * 1024
  * Up to this output size (3 ms of work), blocks are decompressed on the calling thread, because waking a pool thread
  * costs as much.
  */
-export const SYNC_EXPAND_BYTES_MAX: number = 4 * 1024 * 1024
+export const SYNC_DECOMPRESS_BYTES_MAX: number = 4 * 1024 * 1024
 
 /** Views of the input, {@link CHUNK_BYTES_MAX} bytes each except the last. */
 export function chunksOf(input: Buffer): Buffer[] {
@@ -57,7 +57,7 @@ export function joinParts(parts: readonly Buffer[]): Buffer {
 }
 
 /** Converts any error of a compression library to CORRUPT_MESSAGE. */
-export function corruptSection(codec: string, cause: unknown): CorruptMessageError {
+export function toCorruptMessageError(codec: string, cause: unknown): CorruptMessageError {
   if (cause instanceof CorruptMessageError) return cause
   return new CorruptMessageError(`${codec} section does not decompress: ${messageOf(cause)}`, 0, cause)
 }

@@ -10,21 +10,21 @@
  * still.
  */
 
-import { loadNative, onFirstCall } from '../native-module.ts'
+import { loadNative, memoize } from '../native-module.ts'
 import {
   type BlockCodec,
   CHUNK_BYTES_MAX,
   chunksOf,
-  corruptSection,
   joinParts,
   type RawBlocks,
   SYNC_BYTES_MAX,
-  SYNC_EXPAND_BYTES_MAX,
+  SYNC_DECOMPRESS_BYTES_MAX,
+  toCorruptMessageError,
 } from './block-codec.ts'
 import { compressLz4Block, decompressLz4Block } from './lz4-block.ts'
 import {
   checkLz4Content,
-  expandLz4Frame,
+  decompressLz4Frame,
   frameLz4Blocks,
   LZ4_BLOCK_BYTES_MAX,
   type Lz4Frame,
@@ -53,12 +53,12 @@ const SCRATCH_BYTES = 1024 * 1024
 export const jsLz4Codec: Lz4Codec = lz4CodecOf(CHUNK_BYTES_MAX, {
   compressSync: compressLz4Block,
   compress: async (chunk) => compressLz4Block(chunk),
-  expandSync: decompressIndependentBlock,
-  expand: async (block, sizeMax) => decompressIndependentBlock(block, sizeMax),
+  decompressSync: decompressIndependentBlock,
+  decompress: async (block, sizeMax) => decompressIndependentBlock(block, sizeMax),
 })
 
 /** Returns the native codec, or null if the native package is not installed. */
-export const nativeLz4Codec: () => Lz4Codec | null = onFirstCall(() => {
+export const nativeLz4Codec: () => Lz4Codec | null = memoize(() => {
   const native = loadNative<NativeLz4>('lz4-napi')
   return native === null ? null : lz4CodecOf(LZ4_BLOCK_BYTES_MAX, nativeBlocks(native))
 })
@@ -80,8 +80,8 @@ export const lz4Codec: BlockCodec = {
 }
 
 function decompressInWasm(input: Buffer, maxBytes: number, frame: Lz4Frame): Buffer | null {
-  if (frame.outputBytesMax > SYNC_EXPAND_BYTES_MAX) return null
-  const output = wasmLz4()?.expand(input, frame, maxBytes) ?? null
+  if (frame.outputBytesMax > SYNC_DECOMPRESS_BYTES_MAX) return null
+  const output = wasmLz4()?.decompress(input, frame, maxBytes) ?? null
   return output === null ? null : checkLz4Content(output, frame)
 }
 
@@ -94,14 +94,15 @@ function lz4CodecOf(singleBlockBytesMax: number, raw: RawBlocks): Lz4Codec {
     return frameLz4Blocks(chunks, chunks.map(raw.compressSync))
   }
   const decompressSync = (input: Buffer, maxBytes: number, frame = parseLz4Frame(input)): Buffer => {
-    if (needsSequentialDecode(frame, maxBytes)) return checkLz4Content(expandLz4Frame(input, frame, maxBytes), frame)
+    if (needsSequentialDecode(frame, maxBytes))
+      return checkLz4Content(decompressLz4Frame(input, frame, maxBytes), frame)
     try {
       const parts = frame.blocks.map((block) =>
-        block.compressed ? raw.expandSync(bytesOf(input, block), block.sizeMax) : bytesOf(input, block),
+        block.compressed ? raw.decompressSync(bytesOf(input, block), block.sizeMax) : bytesOf(input, block),
       )
       return checkLz4Content(joinParts(parts), frame)
     } catch (error) {
-      throw corruptSection('lz4', error)
+      throw toCorruptMessageError('lz4', error)
     }
   }
   return {
@@ -113,16 +114,16 @@ function lz4CodecOf(singleBlockBytesMax: number, raw: RawBlocks): Lz4Codec {
       return frameLz4Blocks(chunks, await Promise.all(chunks.map(raw.compress)))
     },
     async decompress(input, maxBytes, frame = parseLz4Frame(input)) {
-      if (frame.outputBytesMax <= SYNC_EXPAND_BYTES_MAX || needsSequentialDecode(frame, maxBytes)) {
+      if (frame.outputBytesMax <= SYNC_DECOMPRESS_BYTES_MAX || needsSequentialDecode(frame, maxBytes)) {
         return decompressSync(input, maxBytes, frame)
       }
       try {
         const parts = frame.blocks.map(async (block) =>
-          block.compressed ? raw.expand(bytesOf(input, block), block.sizeMax) : bytesOf(input, block),
+          block.compressed ? raw.decompress(bytesOf(input, block), block.sizeMax) : bytesOf(input, block),
         )
         return checkLz4Content(joinParts(await Promise.all(parts)), frame)
       } catch (error) {
-        throw corruptSection('lz4', error)
+        throw toCorruptMessageError('lz4', error)
       }
     },
   }
@@ -141,8 +142,8 @@ function nativeBlocks(lz4: NativeLz4): RawBlocks {
   return {
     compressSync: (chunk) => lz4.compressSync(chunk).subarray(SIZE_PREFIX_BYTES),
     compress: async (chunk) => (await lz4.compress(chunk)).subarray(SIZE_PREFIX_BYTES),
-    expandSync: (block, sizeMax) => lz4.uncompressSync(withSizePrefix(block, sizeMax, scratch)),
-    expand: (block, sizeMax) => lz4.uncompress(withSizePrefix(block, sizeMax)),
+    decompressSync: (block, sizeMax) => lz4.uncompressSync(withSizePrefix(block, sizeMax, scratch)),
+    decompress: (block, sizeMax) => lz4.uncompress(withSizePrefix(block, sizeMax)),
   }
 }
 

@@ -1,16 +1,16 @@
-;; Expands one LZ4 block, 16 bytes at a time. `npm run generate` assembles it; lz4-wasm.ts calls it.
+;; Decompresses one LZ4 block, 16 bytes at a time. `npm run generate` assembles it; lz4-wasm.ts calls it.
 ;;
-;; A block is a row of sequences: a token with two lengths, literals, and a match, which repeats earlier output from a distance.
+;; A block is a series of sequences. Each has a token with two lengths, then literals, then a match that repeats earlier output.
 ;; The last sequence has no match. Source: lz4/lz4 doc/lz4_Block_format.md.
 ;;
-;; Invariant: it accepts the blocks that expandLz4Block of lz4-block.ts accepts, with the same output.
-;; Copies run past their ends: up to 64 bytes behind $end are read and behind $limit written, and none becomes output.
+;; Invariant: it accepts the blocks that decompressLz4Block in lz4-block.ts accepts, with the same output.
+;; Copies may overrun: they read up to 64 bytes past $end and write up to 64 bytes past $limit. Those bytes are not output.
 (module
-  ;; Pages of 64 KiB: 4 MiB of input, as much output, and a page for the frame around them and for copies that run past.
+  ;; Pages of 64 KiB: 4 MiB of input, 4 MiB of output, and one page for the frame headers and for overruns.
   (memory (export "memory") 129 129)
 
-  ;; Expands [$at, $end) to [$to, $limit). Matches may refer to output from $history on.
-  ;; Returns the end of the output, or -1 for a malformed block and for output beyond $limit.
+  ;; Decompresses [$at, $end) to [$to, $limit). Matches may refer to output from $history on.
+  ;; Returns the end of the output, or -1 if the block is malformed or its output would exceed $limit.
   (func (export "expand")
     (param $at i32) (param $end i32) (param $to i32) (param $history i32) (param $limit i32) (result i32)
     (local $token i32) (local $length i32) (local $byte i32) (local $from i32) (local $stop i32)
@@ -20,7 +20,7 @@
         (local.set $token (i32.load8_u (local.get $at)))
         (local.set $at (i32.add (local.get $at) (i32.const 1)))
 
-        ;; Literals. A length of 15 continues in the next bytes, up to one below 255.
+        ;; Literals. A length of 15 continues in the next bytes, until a byte is less than 255.
         (local.set $length (i32.shr_u (local.get $token) (i32.const 4)))
         (if (i32.lt_u (local.get $length) (i32.const 15))
           (then (v128.store (local.get $to) (v128.load (local.get $at))))
@@ -48,7 +48,7 @@
             (br_if $broken (i32.gt_u (local.get $to) (local.get $limit)))
             (return (local.get $to))))
 
-        ;; The match: its distance, and a length from 4 on, which continues in the next bytes at 19.
+        ;; The match: its distance and its length. The length is at least 4; a length of 19 continues in the next bytes.
         (local.set $from (i32.sub (local.get $to) (i32.load16_u (local.get $at))))
         (local.set $at (i32.add (local.get $at) (i32.const 2)))
         (br_if $broken (i32.lt_s (local.get $from) (local.get $history)))

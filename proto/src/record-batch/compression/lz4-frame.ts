@@ -91,7 +91,7 @@ export function parseLz4Frame(input: Buffer): Lz4Frame {
 }
 
 /** Decompresses a frame's blocks in order, in JavaScript. Errors: CORRUPT_MESSAGE for output beyond `maxBytes`. */
-export function expandLz4Frame(input: Buffer, frame: Lz4Frame, maxBytes: number): Buffer {
+export function decompressLz4Frame(input: Buffer, frame: Lz4Frame, maxBytes: number): Buffer {
   const output = Buffer.allocUnsafe(Math.min(frame.outputBytesMax, maxBytes))
   let outputPosition = 0
   for (const { start, end, compressed, sizeMax } of frame.blocks) {

@@ -5,7 +5,7 @@ import { testRandom } from '@stratalog/test-support'
 import * as fc from '@stratalog/test-support/fast-check'
 import { CorruptMessageError } from '../corrupt-message-error.ts'
 import { lz4Codec } from './lz4-codec.ts'
-import { expandLz4Frame, LZ4_BLOCK_BYTES_MAX, type Lz4Frame, parseLz4Frame } from './lz4-frame.ts'
+import { decompressLz4Frame, LZ4_BLOCK_BYTES_MAX, type Lz4Frame, parseLz4Frame } from './lz4-frame.ts'
 import { WasmLz4 } from './lz4-wasm.ts'
 
 const random = testRandom('lz4-wasm')
@@ -54,7 +54,7 @@ function frameOf(blocks: readonly (readonly [Buffer, boolean])[], linked: boolea
 
 function byJavaScript(input: Buffer, frame: Lz4Frame, maxBytes: number): Buffer | null {
   try {
-    return expandLz4Frame(input, frame, maxBytes)
+    return decompressLz4Frame(input, frame, maxBytes)
   } catch (error) {
     assert.ok(error instanceof CorruptMessageError)
     return null
@@ -69,8 +69,9 @@ test('it accepts the blocks that JavaScript accepts, with the same output, up to
       const input = Buffer.concat(parts.map(([bytes]) => bytes))
       const frame = frameOf(parts, linked, sizeMax)
       const expected = byJavaScript(input, frame, 1 << 20)
-      assert.deepEqual(wasm.expand(input, frame, expected?.length ?? 1 << 20), expected)
-      if (expected !== null && expected.length > 0) assert.equal(wasm.expand(input, frame, expected.length - 1), null)
+      assert.deepEqual(wasm.decompress(input, frame, expected?.length ?? 1 << 20), expected)
+      if (expected !== null && expected.length > 0)
+        assert.equal(wasm.decompress(input, frame, expected.length - 1), null)
       counts[expected === null ? 'refused' : 'accepted']++
     }),
     { numRuns: 2000 },
@@ -83,7 +84,7 @@ test('patterns of every length, repeated to every length', () => {
     const pattern = Buffer.from(Array.from({ length: distance }, (_, index) => index + 1))
     for (let matchRest = 0; matchRest <= 100; matchRest++) {
       const input = Buffer.from([...startOf(pattern, matchRest), distance, 0, ...lengthRest(matchRest), 0])
-      const output = wasm.expand(input, frameOf([[input, true]], false, 1000), 1000)
+      const output = wasm.decompress(input, frameOf([[input, true]], false, 1000), 1000)
       assert.deepEqual(output, Buffer.alloc(distance + matchRest + 4, pattern))
     }
   }
@@ -93,7 +94,7 @@ test('the largest block fits, also where it hardly shrinks, and its output is no
   const content = Buffer.concat([random.bytes(LZ4_BLOCK_BYTES_MAX - 30_000), Buffer.alloc(30_000)])
   const outputs = [content, Buffer.alloc(LZ4_BLOCK_BYTES_MAX)].map((one) => {
     const input = lz4Codec.compressSync(one, undefined)
-    return wasm.expand(input, parseLz4Frame(input), one.length)
+    return wasm.decompress(input, parseLz4Frame(input), one.length)
   })
   assert.ok(outputs[0]?.equals(content))
   assert.equal(outputs[1]?.length, LZ4_BLOCK_BYTES_MAX)
@@ -101,7 +102,7 @@ test('the largest block fits, also where it hardly shrinks, and its output is no
 
 test('a frame larger than the memory falls back to other decoders', () => {
   const input = lz4Codec.compressSync(Buffer.alloc(9_000_000), undefined)
-  assert.equal(wasm.expand(input, parseLz4Frame(input), 9_000_000), null)
+  assert.equal(wasm.decompress(input, parseLz4Frame(input), 9_000_000), null)
 })
 
 test('without WebAssembly lz4 is read all the same', () => {

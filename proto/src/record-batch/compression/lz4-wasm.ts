@@ -7,7 +7,7 @@
  * Memory: 8 MiB per decompressing thread. Only the part that the thread's largest frame needed is resident.
  */
 import { LZ4_EXPAND_WASM } from '../../generated/lz4-expand.ts'
-import { onFirstCall } from '../native-module.ts'
+import { memoize } from '../native-module.ts'
 import type { Lz4Frame } from './lz4-frame.ts'
 
 /** The exports of lz4-expand.wat. */
@@ -40,7 +40,7 @@ export class WasmLz4 {
   }
 
   /** Decompresses a frame. Returns null if it does not fit the memory, has a malformed block or exceeds `maxBytes`. */
-  expand(input: Buffer, frame: Lz4Frame, maxBytes: number): Buffer | null {
+  decompress(input: Buffer, frame: Lz4Frame, maxBytes: number): Buffer | null {
     const memory = this.#memory
     const outputStart = input.length
     const outputLimit = outputStart + Math.min(frame.outputBytesMax, maxBytes)
@@ -61,7 +61,7 @@ export class WasmLz4 {
  * Returns this thread's decompressor. Returns null if WebAssembly or vector instructions are unavailable, or if there
  * is not enough address space for the WebAssembly memory (`ulimit -v`).
  */
-export const wasmLz4: () => WasmLz4 | null = onFirstCall(() => {
+export const wasmLz4: () => WasmLz4 | null = memoize(() => {
   try {
     return new WasmLz4()
   } catch {

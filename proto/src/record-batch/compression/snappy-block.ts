@@ -48,7 +48,7 @@ export function snappyBlockSize(source: Buffer, start: number, end: number): num
  * Decompresses one block.
  * @param sizeBytes the uncompressed size, from {@link snappyBlockSize}.
  */
-export function expandSnappyBlock(source: Buffer, sizeBytes: number): Buffer {
+export function decompressSnappyBlock(source: Buffer, sizeBytes: number): Buffer {
   const end = source.length
   const reader = new VarintReader(source, 0, end)
   const target = Buffer.allocUnsafe(sizeBytes)

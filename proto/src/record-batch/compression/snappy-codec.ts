@@ -8,17 +8,17 @@
  */
 
 import { CorruptMessageError } from '../corrupt-message-error.ts'
-import { loadNative, onFirstCall } from '../native-module.ts'
+import { loadNative, memoize } from '../native-module.ts'
 import {
   type BlockCodec,
   chunksOf,
-  corruptSection,
   joinParts,
   type RawBlocks,
   SYNC_BYTES_MAX,
-  SYNC_EXPAND_BYTES_MAX,
+  SYNC_DECOMPRESS_BYTES_MAX,
+  toCorruptMessageError,
 } from './block-codec.ts'
-import { compressSnappyBlock, expandSnappyBlock, snappyBlockSize } from './snappy-block.ts'
+import { compressSnappyBlock, decompressSnappyBlock, snappyBlockSize } from './snappy-block.ts'
 
 /** `\x82SNAPPY\0`, version 1, compatible with 1. */
 const XERIAL_HEADER = Buffer.from('82534e41505059000000000100000001', 'hex')
@@ -40,12 +40,12 @@ interface SnappyBlock {
 export const jsSnappyCodec: BlockCodec = snappyCodecOf({
   compressSync: compressSnappyBlock,
   compress: async (chunk) => compressSnappyBlock(chunk),
-  expandSync: expandSnappyBlock,
-  expand: async (block, sizeBytes) => expandSnappyBlock(block, sizeBytes),
+  decompressSync: decompressSnappyBlock,
+  decompress: async (block, sizeBytes) => decompressSnappyBlock(block, sizeBytes),
 })
 
 /** Returns the native codec, or null if the native package is not installed. */
-export const nativeSnappyCodec: () => BlockCodec | null = onFirstCall(() => {
+export const nativeSnappyCodec: () => BlockCodec | null = memoize(() => {
   const native = loadNative<NativeSnappy>('snappy')
   return native === null ? null : snappyCodecOf(nativeBlocks(native))
 })
@@ -54,16 +54,16 @@ export const snappyCodec = (): BlockCodec => nativeSnappyCodec() ?? jsSnappyCode
 
 function snappyCodecOf(raw: RawBlocks): BlockCodec {
   const compressSync = (input: Buffer): Buffer => frameBlocks(chunksOf(input).map(raw.compressSync))
-  const expandSync = (blocks: readonly SnappyBlock[]): Buffer => {
+  const decompressBlocksSync = (blocks: readonly SnappyBlock[]): Buffer => {
     try {
-      return joinParts(blocks.map(({ bytes, sizeBytes }) => raw.expandSync(bytes, sizeBytes)))
+      return joinParts(blocks.map(({ bytes, sizeBytes }) => raw.decompressSync(bytes, sizeBytes)))
     } catch (error) {
-      throw corruptSection('snappy', error)
+      throw toCorruptMessageError('snappy', error)
     }
   }
   return {
     compressSync,
-    decompressSync: (input, maxBytes) => expandSync(findBlocks(input, maxBytes)),
+    decompressSync: (input, maxBytes) => decompressBlocksSync(findBlocks(input, maxBytes)),
     async compress(input) {
       if (input.length <= SYNC_BYTES_MAX) return compressSync(input)
       return frameBlocks(await Promise.all(chunksOf(input).map(raw.compress)))
@@ -71,11 +71,11 @@ function snappyCodecOf(raw: RawBlocks): BlockCodec {
     async decompress(input, maxBytes) {
       const blocks = findBlocks(input, maxBytes)
       const outputBytes = blocks.reduce((total, block) => total + block.sizeBytes, 0)
-      if (outputBytes <= SYNC_EXPAND_BYTES_MAX) return expandSync(blocks)
+      if (outputBytes <= SYNC_DECOMPRESS_BYTES_MAX) return decompressBlocksSync(blocks)
       try {
-        return joinParts(await Promise.all(blocks.map(({ bytes, sizeBytes }) => raw.expand(bytes, sizeBytes))))
+        return joinParts(await Promise.all(blocks.map(({ bytes, sizeBytes }) => raw.decompress(bytes, sizeBytes))))
       } catch (error) {
-        throw corruptSection('snappy', error)
+        throw toCorruptMessageError('snappy', error)
       }
     },
   }
@@ -87,12 +87,12 @@ function snappyCodecOf(raw: RawBlocks): BlockCodec {
  */
 function nativeBlocks(snappy: NativeSnappy): RawBlocks {
   const compressOptions = { copyOutputData: true } as const
-  const expandOptions = { asBuffer: true, copyOutputData: true } as const
+  const decompressOptions = { asBuffer: true, copyOutputData: true } as const
   return {
     compressSync: (chunk) => snappy.compressSync(chunk, compressOptions),
     compress: (chunk) => snappy.compress(chunk, compressOptions),
-    expandSync: (block) => snappy.uncompressSync(block, expandOptions),
-    expand: (block) => snappy.uncompress(block, expandOptions),
+    decompressSync: (block) => snappy.uncompressSync(block, decompressOptions),
+    decompress: (block) => snappy.uncompress(block, decompressOptions),
   }
 }
 

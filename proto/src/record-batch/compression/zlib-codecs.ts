@@ -9,8 +9,8 @@
  */
 import { promisify } from 'node:util'
 import { constants, gunzip, gunzipSync, gzip, gzipSync, type ZlibOptions, type ZstdOptions } from 'node:zlib'
-import { onFirstCall } from '../native-module.ts'
-import { type BlockCodec, corruptSection, SYNC_BYTES_MAX } from './block-codec.ts'
+import { memoize } from '../native-module.ts'
+import { type BlockCodec, SYNC_BYTES_MAX, toCorruptMessageError } from './block-codec.ts'
 import { nodeZstd } from './zstd.ts'
 
 /** The functions of one format in node:zlib. */
@@ -51,7 +51,7 @@ export const gzipCodec: BlockCodec = zlibCodec({
  * Returns the zstd codec. Levels 1..22, default 3; negative levels are faster still.
  * Errors: UNSUPPORTED_COMPRESSION_TYPE if this version of Node lacks zstd.
  */
-export const zstdCodec: () => BlockCodec = onFirstCall(() => {
+export const zstdCodec: () => BlockCodec = memoize(() => {
   const { zstdCompress, zstdCompressSync, zstdDecompress, zstdDecompressSync } = nodeZstd()
   return zlibCodec({
     name: 'zstd',
@@ -79,14 +79,14 @@ function zlibCodec<Options>(format: ZlibFormat<Options>): BlockCodec {
       try {
         return format.decompressSync(input, outputLimits(input, maxBytes))
       } catch (error) {
-        throw corruptSection(format.name, error)
+        throw toCorruptMessageError(format.name, error)
       }
     },
     async decompress(input, maxBytes) {
       try {
         return await decompressInlineOrPooled(format, input, maxBytes)
       } catch (error) {
-        throw corruptSection(format.name, error)
+        throw toCorruptMessageError(format.name, error)
       }
     },
   }

@@ -130,8 +130,8 @@ export class ChaosBroker {
     const { options } = this
     mkdirSync(dirname(options.logPath), { recursive: true })
     const log = openSync(options.logPath, 'a')
-    const atticDir = options.shouldUseLossyDisk() ? `${options.dataDir}.attic` : null
-    const spec: BrokerSpec = { settings: options.settings, deletedFilesDir: atticDir, diskFaults: this.#diskFaults }
+    const deletedFilesDir = options.shouldUseLossyDisk() ? `${options.dataDir}.attic` : null
+    const spec: BrokerSpec = { settings: options.settings, deletedFilesDir, diskFaults: this.#diskFaults }
     const main = fileURLToPath(new URL(`./broker-main${EXTENSION}`, import.meta.url))
     const conditions = EXTENSION === '.ts' ? ['--conditions=typescript-source'] : []
     const child = spawn(process.execPath, [...conditions, main, JSON.stringify(spec)], {

@@ -9,7 +9,7 @@ const OUTSTANDING_MAX = 20_000
 const DELIVERY_TIMEOUT_MS = 120_000
 
 /** Starts writing. The result's `ended` resolves when all records are acknowledged, and rejects if a write fails. */
-export async function feed(job: FeedJob): Promise<RunningClient> {
+export async function startFeed(job: FeedJob): Promise<RunningClient> {
   const { bootstrap, historyPath, topic, partitionCount, recordCount, rate, input } = job
   const values = await loadRealisticValues(input)
   const history = openGroupHistory(historyPath)

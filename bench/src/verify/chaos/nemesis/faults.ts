@@ -5,7 +5,7 @@ import { type FaultKind, pick } from './fault.ts'
 import { FULL_DISK_FAULTS } from './full-disk-faults.ts'
 import { MEMBERSHIP_FAULTS } from './membership-faults.ts'
 import { NETWORK_FAULTS } from './network-faults.ts'
-import { FATAL_FAULTS, PROCESS_FAULTS } from './process-faults.ts'
+import { DATA_LOSS_FAULTS, PROCESS_FAULTS } from './process-faults.ts'
 
 /** The faults that a run uses by default. */
 export const DEFAULT_FAULTS: Readonly<Record<string, FaultKind>> = {
@@ -18,7 +18,7 @@ export const DEFAULT_FAULTS: Readonly<Record<string, FaultKind>> = {
 /** All faults, including those that run only when requested by name. */
 export const FAULTS_BY_NAME: Readonly<Record<string, FaultKind>> = {
   ...DEFAULT_FAULTS,
-  ...FATAL_FAULTS,
+  ...DATA_LOSS_FAULTS,
   ...FULL_DISK_FAULTS,
 }
 

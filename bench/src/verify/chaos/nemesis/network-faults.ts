@@ -1,11 +1,11 @@
 /** Network faults between brokers, injected by the proxy that carries their traffic. */
 import {
   faultsBetween,
-  isolated,
+  isolationFaults,
   type LinkFault,
   type LinkRule,
   majoritiesRing,
-  oneWay,
+  oneWayFaults,
 } from '../network/link-rules.ts'
 import { type ActiveFault, type FaultContext, type FaultKind, pick, randomLeader, shuffled } from './fault.ts'
 
@@ -25,7 +25,7 @@ export const NETWORK_FAULTS = {
       const { brokerId: broker } = await randomLeader(context)
       return applyLinkFaults(
         context,
-        isolated(broker, context.cluster.ids, randomCutRule(context.random)),
+        isolationFaults(broker, context.cluster.ids, randomCutRule(context.random)),
         `broker ${broker}`,
       )
     },
@@ -35,7 +35,11 @@ export const NETWORK_FAULTS = {
     text: 'a broker receives nothing from others, and all receive from it',
     begin: async (context) => {
       const { brokerId: broker } = await randomLeader(context)
-      return applyLinkFaults(context, oneWay(broker, context.cluster.ids, 'in', { isCut: true }), `broker ${broker}`)
+      return applyLinkFaults(
+        context,
+        oneWayFaults(broker, context.cluster.ids, 'in', { isCut: true }),
+        `broker ${broker}`,
+      )
     },
   },
   'one-way-out': {
@@ -43,7 +47,11 @@ export const NETWORK_FAULTS = {
     text: 'a broker receives from all others, and none receives from it',
     begin: async (context) => {
       const { brokerId: broker } = await randomLeader(context)
-      return applyLinkFaults(context, oneWay(broker, context.cluster.ids, 'out', { isCut: true }), `broker ${broker}`)
+      return applyLinkFaults(
+        context,
+        oneWayFaults(broker, context.cluster.ids, 'out', { isCut: true }),
+        `broker ${broker}`,
+      )
     },
   },
   ring: {
@@ -70,7 +78,11 @@ export const NETWORK_FAULTS = {
       const { random, cluster } = context
       const broker = pick(random, cluster.ids)
       const rule = { delayMs: 20 + Math.floor(random() * 180), jitterMs: 100 }
-      return applyLinkFaults(context, isolated(broker, cluster.ids, rule), `broker ${broker}, ${rule.delayMs}+100 ms`)
+      return applyLinkFaults(
+        context,
+        isolationFaults(broker, cluster.ids, rule),
+        `broker ${broker}, ${rule.delayMs}+100 ms`,
+      )
     },
   },
   lossy: {
@@ -91,7 +103,7 @@ export const NETWORK_FAULTS = {
       const { random, cluster } = context
       const { brokerId: broker } = await randomLeader(context)
       const periodMs = 500 + random() * 1500
-      const faults = isolated(broker, cluster.ids, randomCutRule(random))
+      const faults = isolationFaults(broker, cluster.ids, randomCutRule(random))
       let isCut = true
       await cluster.proxy?.setRules(faults)
       const timer = setInterval(() => {

@@ -116,7 +116,7 @@ async function powerLoss({ cluster, random }: FaultContext): Promise<ActiveFault
 }
 
 /** Faults that must cause data loss, to show that the suite detects it. They run only when requested by name. */
-export const FATAL_FAULTS = {
+export const DATA_LOSS_FAULTS = {
   'lying-power-loss': {
     text: 'as power-loss, after a period in which syncs had no effect',
     holdMsMin: 0,

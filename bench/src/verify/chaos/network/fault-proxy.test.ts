@@ -4,7 +4,7 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { after, before, beforeEach, test } from 'node:test'
 import { until } from '@stratalog/test-support'
 import { FaultProxy } from './fault-proxy.ts'
-import { faultsBetween, isolated, majoritiesRing, oneWay } from './link-rules.ts'
+import { faultsBetween, isolationFaults, majoritiesRing, oneWayFaults } from './link-rules.ts'
 import { helloBrokerId } from './peer-hello.ts'
 
 /** The first frame of a broker, encoded manually: PeerFrame{hello: PeerHello{protocol_version: 1, broker_id}}. */
@@ -74,7 +74,7 @@ test('a cut link holds bytes back until it heals; the other direction keeps work
   const one = await peer(1)
   const three = await peer(3)
   await until(() => one.heard() !== '' && three.heard() !== '')
-  proxy.setRules(oneWay(1, [1, 2, 3], 'in', { isCut: true }))
+  proxy.setRules(oneWayFaults(1, [1, 2, 3], 'in', { isCut: true }))
   one.socket.write('held')
   three.socket.write('free')
   await until(() => three.heard().endsWith('FREE'))
@@ -127,9 +127,9 @@ test('a slow link delays and keeps the order', async () => {
 test('shapes: isolation, one way, rings of majorities', () => {
   const pairs = (faults: readonly { from: number; to: number }[]) =>
     faults.map(({ from, to }) => `${from}>${to}`).sort()
-  assert.deepEqual(pairs(isolated(1, [1, 2, 3], {})), ['1>2', '1>3', '2>1', '3>1'])
-  assert.deepEqual(pairs(oneWay(1, [1, 2, 3], 'out', {})), ['1>2', '1>3'])
-  assert.deepEqual(pairs(oneWay(1, [1, 2, 3], 'in', {})), ['2>1', '3>1'])
+  assert.deepEqual(pairs(isolationFaults(1, [1, 2, 3], {})), ['1>2', '1>3', '2>1', '3>1'])
+  assert.deepEqual(pairs(oneWayFaults(1, [1, 2, 3], 'out', {})), ['1>2', '1>3'])
+  assert.deepEqual(pairs(oneWayFaults(1, [1, 2, 3], 'in', {})), ['2>1', '3>1'])
   assert.deepEqual(pairs(majoritiesRing([3, 1, 2], {})), ['1>3', '3>1'])
   const ring = pairs(majoritiesRing([1, 2, 3, 4, 5], {}))
   assert.equal(ring.length, 10)

@@ -33,7 +33,7 @@ export function faultsBetween(sideA: readonly number[], sideB: readonly number[]
 }
 
 /** Applies the rule in both directions between the broker and all other brokers. */
-export function isolated(broker: number, all: readonly number[], rule: LinkRule): LinkFault[] {
+export function isolationFaults(broker: number, all: readonly number[], rule: LinkRule): LinkFault[] {
   return faultsBetween(
     [broker],
     all.filter((other) => other !== broker),
@@ -42,7 +42,12 @@ export function isolated(broker: number, all: readonly number[], rule: LinkRule)
 }
 
 /** Applies the rule to all links that lead to the broker (`in`), or to all links that lead from it (`out`). */
-export function oneWay(broker: number, all: readonly number[], direction: 'in' | 'out', rule: LinkRule): LinkFault[] {
+export function oneWayFaults(
+  broker: number,
+  all: readonly number[],
+  direction: 'in' | 'out',
+  rule: LinkRule,
+): LinkFault[] {
   return all
     .filter((other) => other !== broker)
     .map((other) => (direction === 'out' ? fault(broker, other, rule) : fault(other, broker, rule)))

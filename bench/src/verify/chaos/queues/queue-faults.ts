@@ -4,7 +4,7 @@ import { type GroupFaultContext, groupFaults } from '../groups/group-faults.ts'
 import type { FaultKind } from '../nemesis/fault.ts'
 import { NETWORK_FAULTS } from '../nemesis/network-faults.ts'
 import { PROCESS_FAULTS } from '../nemesis/process-faults.ts'
-import { isolated } from '../network/link-rules.ts'
+import { isolationFaults } from '../network/link-rules.ts'
 
 /** @param lockMs the job lock duration. It replaces a group's session timeout as the basis of fault durations. */
 export function queueFaults(lockMs: number): Readonly<Record<string, FaultKind<GroupFaultContext>>> {
@@ -19,7 +19,7 @@ export function queueFaults(lockMs: number): Readonly<Record<string, FaultKind<G
       holdMsMax: 8000,
       begin: async ({ cluster, coordinator }) => {
         const { brokerId, name } = coordinator()
-        await cluster.proxy?.setRules(isolated(brokerId, cluster.ids, { isCut: true }))
+        await cluster.proxy?.setRules(isolationFaults(brokerId, cluster.ids, { isCut: true }))
         return { detail: name, end: async () => cluster.proxy?.setRules([]) }
       },
     },

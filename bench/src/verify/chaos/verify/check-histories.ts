@@ -2,7 +2,7 @@
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { HistoryChecker, mergeEvents, type Verdict } from '../../history/index.ts'
-import { type FaultGaps, Unavailability } from '../../history/unavailability.ts'
+import { type FaultGaps, UnavailabilityTracker } from '../../history/unavailability.ts'
 import { readHistory } from '../workload/history-file.ts'
 
 export interface HistoryFindings {
@@ -22,7 +22,7 @@ const FAULT_ATTRIBUTION_MS = 3000
 export async function checkHistories(directory: string, durability: string | null): Promise<HistoryFindings> {
   const names = (await readdir(directory)).filter((name) => name.endsWith('.ndjson')).sort()
   const checker = new HistoryChecker(durability)
-  const unavailability = new Unavailability(FAULT_ATTRIBUTION_MS)
+  const unavailability = new UnavailabilityTracker(FAULT_ATTRIBUTION_MS)
   const finalHighWatermarks = new Map<number, number>()
   for await (const event of mergeEvents(names.map((name) => readHistory(join(directory, name))))) {
     checker.add(event)

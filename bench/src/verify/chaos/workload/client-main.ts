@@ -2,7 +2,7 @@
  * Entry point of a client process. It runs the job that is passed as its only argument, until the job finishes or the
  * parent sends `stop`. It also exits when the parent process exits.
  */
-import { feed } from '../groups/feed.ts'
+import { startFeed } from '../groups/feed.ts'
 import { kafkaMember } from '../groups/kafka-member.ts'
 import { startGroupMember } from '../groups/member.ts'
 import { loadLibrary } from '../libraries/load-library.ts'
@@ -45,7 +45,7 @@ async function start(job: ClientJob): Promise<RunningClient> {
     case 'final-read':
       return finalRead(job)
     case 'feed':
-      return feed(job)
+      return startFeed(job)
     case 'group-member':
       return job.library === 'stratalog' ? startGroupMember(job) : await kafkaMember(job, job.library)
     case 'put-jobs':

@@ -11,13 +11,13 @@ import { startApacheKafka, startStratalog } from '../servers.ts'
 import { installConnect } from './java-programs.ts'
 import {
   clientOf,
-  lineOf,
+  formatRecord,
   type MirrorSetup,
   readFromKafka,
   readFromStratalog,
   startMirrorMaker,
 } from './mirror-program.ts'
-import { checkSettingsKept } from './mirror-settings.ts'
+import { checkMirroredSettings } from './mirror-settings.ts'
 import { FIRST_TIMESTAMP_MS, TIMESTAMP_STEP_MS } from './numbered-records.ts'
 import { assertSameElements } from './same-elements.ts'
 
@@ -45,7 +45,7 @@ export async function checkMirrorMaker(report: Report): Promise<void> {
 export async function checkMigration(report: Report): Promise<void> {
   await withClusters((setup) =>
     report.check('a migration with MirrorMaker 2 keeps partitions, timestamps and settings', () =>
-      checkSettingsKept(setup),
+      checkMirroredSettings(setup),
     ),
   )
 }
@@ -87,7 +87,7 @@ async function writeOrders(brokers: string): Promise<string[]> {
   } finally {
     await Promise.all([admin.disconnect(), producer.disconnect()])
   }
-  return messages.map(lineOf)
+  return messages.map(formatRecord)
 }
 
 async function checkMirrorToStratalog(setup: MirrorSetup, records: readonly string[]): Promise<void> {

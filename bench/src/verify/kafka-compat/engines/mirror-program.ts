@@ -31,7 +31,7 @@ export async function startMirrorMaker(
 }
 
 /** Formats a record for comparison. */
-export function lineOf({
+export function formatRecord({
   partition,
   timestamp,
   key,
@@ -42,7 +42,7 @@ export function lineOf({
 
 export async function readFromStratalog(brokers: string, topic: string): Promise<string[]> {
   const records = await readAll(brokers, topic)
-  return records.map(lineOf)
+  return records.map(formatRecord)
 }
 
 export async function readFromKafka(brokers: string, topic: string, count: number): Promise<string[]> {
@@ -54,7 +54,7 @@ export async function readFromKafka(brokers: string, topic: string, count: numbe
     await new Promise<void>((resolve, reject) => {
       consumer.on(consumer.events.CRASH, ({ payload }) => reject(payload.error))
       const eachMessage = async ({ partition, message }: EachMessagePayload) => {
-        lines.push(lineOf({ ...message, partition }))
+        lines.push(formatRecord({ ...message, partition }))
         if (lines.length >= count) resolve()
       }
       consumer.run({ eachMessage }).catch(reject)

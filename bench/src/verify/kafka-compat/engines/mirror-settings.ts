@@ -4,7 +4,7 @@
  */
 import type { Admin } from 'kafkajs'
 import { withRetries } from '../../../retried.ts'
-import { clientOf, lineOf, type MirrorSetup, readFromStratalog, startMirrorMaker } from './mirror-program.ts'
+import { clientOf, formatRecord, type MirrorSetup, readFromStratalog, startMirrorMaker } from './mirror-program.ts'
 import { FIRST_TIMESTAMP_MS } from './numbered-records.ts'
 import { assertSameElements } from './same-elements.ts'
 import { assertSettings, settingsOf, TOPIC_RESOURCE, type TopicSettings } from './topic-settings.ts'
@@ -71,7 +71,7 @@ const CANARY: SourceTopic = {
   settings: { 'retention.ms': '600000', 'segment.bytes': '1048576', 'min.insync.replicas': '2' },
 }
 
-export async function checkSettingsKept(setup: MirrorSetup): Promise<void> {
+export async function checkMirroredSettings(setup: MirrorSetup): Promise<void> {
   const [source, target] = [clientOf(setup.kafka).admin(), clientOf(setup.stratalog).admin()]
   await Promise.all([source.connect(), target.connect()])
   try {
@@ -125,7 +125,7 @@ async function populateSource(brokers: string, admin: Admin): Promise<ReadonlyMa
       // records.
       await withRetries(() => admin.fetchTopicOffsets(name))
       await producer.send({ topic: name, messages })
-      records.set(name, messages.map(lineOf))
+      records.set(name, messages.map(formatRecord))
     }
   } finally {
     await producer.disconnect()

@@ -15,7 +15,13 @@ import {
   type ShareGroupHeartbeatRequest,
 } from '@stratalog/kafka'
 import { type RequestCase, type RequestTarget, requestCase } from './request-case.ts'
-import { type Acknowledgement, awaitCoordinator, configureGroup, partitionWith, ShareMember } from './share-member.ts'
+import {
+  type Acknowledgement,
+  awaitCoordinator,
+  configureGroup,
+  partitionWithAcks,
+  ShareMember,
+} from './share-member.ts'
 import { batchOf, createTopic, produce } from './topics.ts'
 
 const [GAP, ACCEPT, RELEASE, RENEW] = [0, 1, 2, 4] as const
@@ -203,7 +209,7 @@ const fetchCases: readonly RequestCase[] = [
       'no bytes': { maxBytes: 0 },
       'negative wait': { maxWaitMs: -1 },
       'no topics': { topics: [] },
-      'unknown partition': { shareSessionEpoch: 0, topics: [{ topicId, partitions: [partitionWith(7, [])] }] },
+      'unknown partition': { shareSessionEpoch: 0, topics: [{ topicId, partitions: [partitionWithAcks(7, [])] }] },
       close: { shareSessionEpoch: -1, topics: [] },
     }
     return await runSteps(requests, (fields) => member.fetch(fields))

@@ -120,12 +120,12 @@ export class ShareMember implements Disposable {
   }
 
   #request(acks: readonly Acknowledgement[]) {
-    const topics = [{ topicId: this.#topicId, partitions: [partitionWith(0, acks)] }]
+    const topics = [{ topicId: this.#topicId, partitions: [partitionWithAcks(0, acks)] }]
     return { ...this.#identity, shareSessionEpoch: this.sessionEpoch, topics }
   }
 }
 
-export function partitionWith(partitionIndex: number, acks: readonly Acknowledgement[]) {
+export function partitionWithAcks(partitionIndex: number, acks: readonly Acknowledgement[]) {
   const acknowledgementBatches = acks.map(([firstOffset, lastOffset, ...acknowledgeTypes]) => {
     return { firstOffset, lastOffset, acknowledgeTypes }
   })

@@ -1,7 +1,7 @@
 /** Checks that every client library can write and read on a secured cluster, and prints the cause when rejected. */
 import { TokenIssuer } from '@stratalog/broker/testing'
 import { type ClientProgram, prepareClient, stratalogProgram } from '../client-programs.ts'
-import { checkRoundTrip, WRITTEN_PREFIX } from '../clients.ts'
+import { checkRoundTrip, TOPIC_AND_GROUP_PREFIX } from '../clients.ts'
 import { goGrpcProgram, pythonGrpcProgram } from '../grpc-programs.ts'
 import type { Report } from '../report.ts'
 import { type Credentials, environmentOf, type Mechanism } from './credentials.ts'
@@ -94,7 +94,7 @@ export async function checkSecured(report: Report, isSelected: (name: string) =>
   if (programs.size === 0) return
   await using cluster = await SecuredCluster.start()
   await cluster.run(['user', 'add', USER], PASSWORD)
-  const names = ['--topic', WRITTEN_PREFIX, '--group', WRITTEN_PREFIX, '--prefix']
+  const names = ['--topic', TOPIC_AND_GROUP_PREFIX, '--group', TOPIC_AND_GROUP_PREFIX, '--prefix']
   await cluster.run(['acl', 'add', '--allow', USER, '--producer', '--consumer', ...names])
   for (const topic of [PRIVATE_TOPIC, ORDERS_TOPIC]) await cluster.run(['topic', 'create', topic])
   for (const [client, program] of programs) {

@@ -253,7 +253,7 @@ export const MUTANTS: readonly Mutant[] = [
     '      retainMessageBatches(message)\n',
     '',
   ),
-  plant('freed-while-cached', 'this project (frame-memory.ts)', 'log/tail-cache.ts', '    holdMemory(batch)\n', ''),
+  plant('freed-while-cached', 'this project (frame-memory.ts)', 'log/tail-cache.ts', '    retainMemory(batch)\n', ''),
   plant(
     'dedupe-state-not-followed',
     'KAFKA-5793',

@@ -1,10 +1,11 @@
 /** Runs in a child process with a mutant applied: simulates seeds until one violates an invariant. */
 import { drawBrokerOptions, huntSeeds } from '@stratalog/broker/simulation'
-import { runChecked } from '../simulator.ts'
+import { simulateAndCheck } from '../simulator.ts'
 
 /** Simulation options that override the random ones, to make this mutant easier to detect. */
 const focus = JSON.parse(process.argv[2]!) as object
 
 await huntSeeds(
-  async (seed) => (await runChecked({ ...drawBrokerOptions(seed), tracksMetadataAge: false, ...focus })).violation,
+  async (seed) =>
+    (await simulateAndCheck({ ...drawBrokerOptions(seed), tracksMetadataAge: false, ...focus })).violation,
 )

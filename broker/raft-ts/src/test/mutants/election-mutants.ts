@@ -182,7 +182,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
       // Removing only the guard violates no invariant.
       {
         file: 'core/quiescence.ts',
-        find: 'peer.lastHeardTick <= raft.wokenAt && end <= raft.wokenEnd',
+        find: 'peer.lastHeardTick <= raft.lastWakeTick && end <= raft.logEndAtWake',
         replace: 'false',
       },
     ],

@@ -3,6 +3,6 @@
  * the search for a simulation seed that detects a mutant.
  */
 import { runHuntCommand } from '../../testing/index.ts'
-import { MUTANT_HUNT } from './mutant-hunt.ts'
+import { RAFT_MUTATION_TEST } from './mutant-hunt.ts'
 
-await runHuntCommand({ ...MUTANT_HUNT, minutes: 10 }, process.argv.slice(2))
+await runHuntCommand({ ...RAFT_MUTATION_TEST, minutes: 10 }, process.argv.slice(2))

@@ -18,8 +18,8 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'core/replication.ts',
-        find: 'if (raft.snapshotsHeld) {',
-        replace: 'if (raft.snapshotsHeld && raft.term < 0) {',
+        find: 'if (raft.snapshotsDeferred) {',
+        replace: 'if (raft.snapshotsDeferred && raft.term < 0) {',
       },
     ],
     // Requires a new member that is not yet catching up when the next change takes effect.

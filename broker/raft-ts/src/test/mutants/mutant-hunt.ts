@@ -3,7 +3,7 @@ import type { BugHunt } from '../../testing/index.ts'
 import { MUTANTS } from './catalogue.ts'
 import type { Focus } from './mutant.ts'
 
-export const MUTANT_HUNT: BugHunt<Focus> = {
+export const RAFT_MUTATION_TEST: BugHunt<Focus> = {
   bugs: MUTANTS,
   sources: new URL('../../', import.meta.url),
   script: new URL('./hunt.ts', import.meta.url),

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { applyEdit, testPlantedBugs } from '../../testing/index.ts'
 import { MUTANTS, QUICK_MUTANTS } from './catalogue.ts'
-import { MUTANT_HUNT } from './mutant-hunt.ts'
+import { RAFT_MUTATION_TEST } from './mutant-hunt.ts'
 
 test('there are mutants for every part of the core', () => {
   assert.ok(MUTANTS.length >= 40, `${MUTANTS.length} planted bugs`)
@@ -16,4 +16,4 @@ test('an edit that does not fit any more fails loudly', () => {
   assert.throws(() => applyEdit('-aa-', edit, 'm'), /m: found 2 times/)
 })
 
-testPlantedBugs({ ...MUTANT_HUNT, sample: QUICK_MUTANTS, budgetMs: 60_000 })
+testPlantedBugs({ ...RAFT_MUTATION_TEST, sample: QUICK_MUTANTS, budgetMs: 60_000 })

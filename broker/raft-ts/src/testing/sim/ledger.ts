@@ -64,7 +64,7 @@ export class Ledger {
 
   /** Extends the committed log. Returns false if the payload was already committed at an earlier position. */
   commit(entry: Entry<number>): boolean {
-    const hash = hashOf(this.committedPoint.hash, entry)
+    const hash = extendHash(this.committedPoint.hash, entry)
     this.#committed.set(entry.end, { entry, term: entry.term, hash })
     this.committedEnd = entry.end
     if (entry.data === null) return true
@@ -96,7 +96,7 @@ export class Ledger {
 }
 
 /** Extends the hash of an application's state with one more applied entry. */
-export function hashOf(previousHash: number, entry: Entry<number>): number {
+export function extendHash(previousHash: number, entry: Entry<number>): number {
   let hash = Math.imul(previousHash ^ entry.base, 0x01000193)
   hash = Math.imul(hash ^ entry.end, 0x01000193)
   hash = Math.imul(hash ^ entry.term, 0x01000193)

@@ -65,7 +65,7 @@ export class SimNode {
   commit: Position = 0
   isLeader = false
   /** The highest log end that this node has acknowledged to a leader, in the term of its last acknowledgement. */
-  promised: { readonly term: Term; readonly end: Position } = { term: 0, end: 0 }
+  highestAck: { readonly term: Term; readonly end: Position } = { term: 0, end: 0 }
   term: Term = 0
   vote: NodeId | null = null
   /** Ticks since the last start. */

@@ -6,7 +6,7 @@ import { type Assignment, EMPTY_ASSIGNMENT, hasPartition, partitionCount, sameAs
 import { topic } from '../test/shard-fixture.ts'
 import type { TopicSummary } from '../topic-catalog.ts'
 import type { Assignor, AssignorMember } from './assignor.ts'
-import { mostRequested } from './by-name.ts'
+import { mostRequestedAssignor } from './by-name.ts'
 import { assignRange } from './range.ts'
 import { assignUniform } from './uniform.ts'
 
@@ -241,10 +241,10 @@ test('property, range: members with equal subscriptions get the same partition n
 })
 
 test('a group uses the most requested assignor, and the default on a tie', () => {
-  assert.equal(mostRequested([], 'uniform'), 'uniform')
-  assert.equal(mostRequested(['range', null, 'range'], 'uniform'), 'range')
-  assert.equal(mostRequested(['range', null], 'uniform'), 'uniform')
-  assert.equal(mostRequested(['uniform', null], 'range'), 'range')
+  assert.equal(mostRequestedAssignor([], 'uniform'), 'uniform')
+  assert.equal(mostRequestedAssignor(['range', null, 'range'], 'uniform'), 'range')
+  assert.equal(mostRequestedAssignor(['range', null], 'uniform'), 'uniform')
+  assert.equal(mostRequestedAssignor(['uniform', null], 'range'), 'range')
 })
 
 test('uniform handles 100,000 partitions and 1,000 members', () => {

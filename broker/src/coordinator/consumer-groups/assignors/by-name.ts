@@ -11,7 +11,7 @@ export const ASSIGNORS: Readonly<Record<AssignorName, Assignor>> = { uniform: as
  * Returns the most requested assignor. Ties go to the broker's default, then to the first in ASSIGNOR_NAMES.
  * @param preferences each member's requested assignor; null = the default.
  */
-export function mostRequested(preferences: Iterable<string | null>, defaultName: AssignorName): AssignorName {
+export function mostRequestedAssignor(preferences: Iterable<string | null>, defaultName: AssignorName): AssignorName {
   const votes: Record<AssignorName, number> = { uniform: 0, range: 0 }
   for (const preference of preferences) {
     const name = ASSIGNOR_NAMES.find((known) => known === preference) ?? defaultName

@@ -11,7 +11,7 @@ const RULES = {
   backoffMs: 1000,
   backoffMaxMs: 60_000,
   ttlMs: Number.POSITIVE_INFINITY,
-  isByKey: false,
+  isKeyOrdered: false,
   hasPriorities: false,
 }
 
@@ -55,7 +55,7 @@ export class OneQueue {
       rules: this.#rules,
       random: () => 0.5,
       isBehind: () => false,
-      mayExpire: () => true,
+      mayExpireInBackground: () => true,
       ...this.#options,
     })
     this.#loadedCount = this.ledger.nextOffset
@@ -75,7 +75,7 @@ export class OneQueue {
     const [jobs, lost]: [Delivery[], DeliveryId[]] = [[], []]
     const worker = new Worker({
       lockMs: LOCK_MS,
-      isBound: true,
+      releasesOnDisconnect: true,
       onEnd: () => undefined,
       ...options,
       deliver: (deliveries) => {
@@ -113,7 +113,8 @@ export class OneQueue {
     for (let isIdle = false; !isIdle; ) {
       const { dead, needingContent } = this.dispatch.run(this.nowMs)
       this.dead.push(...dead)
-      for (const position of needingContent) this.dispatch.addMissing(position, this.#contents[position.offset] ?? null)
+      for (const position of needingContent)
+        this.dispatch.supplyContent(position, this.#contents[position.offset] ?? null)
       for (const record of this.dispatch.takeChanges()) this.#savedState.apply(record)
       const hasMore = this.dispatch.onSaved() || needingContent.length > 0
       isIdle = !this.#readAhead() && !hasMore

@@ -51,7 +51,7 @@ interface HeldDelivery {
 interface SimWorker {
   worker: Worker
   /** Whether the worker's jobs are released when it disconnects, instead of when their locks expire. */
-  readonly isBound: boolean
+  readonly releasesOnDisconnect: boolean
   readonly isExclusive: boolean
 }
 
@@ -63,7 +63,7 @@ interface Save {
 
 export class QueueSimulation implements TransactionsQueue {
   readonly #random: Random
-  readonly #rules: typeof RULES & { readonly isByKey: boolean; readonly hasPriorities: boolean }
+  readonly #rules: typeof RULES & { readonly isKeyOrdered: boolean; readonly hasPriorities: boolean }
   readonly #jobs: SimJobs
   readonly #controls = new SimControls()
   readonly #crashes = new SimCrashes()
@@ -110,11 +110,11 @@ export class QueueSimulation implements TransactionsQueue {
 
   constructor(seed: number) {
     this.#random = new Random(seed)
-    this.#rules = { ...RULES, isByKey: seed % 2 === 0, hasPriorities: seed % 3 === 0 }
+    this.#rules = { ...RULES, isKeyOrdered: seed % 2 === 0, hasPriorities: seed % 3 === 0 }
     this.#persistsDeliveryState = seed % 7 < 2
     this.#changesControls = seed % 7 > 4
     this.#jobs = new SimJobs(PARTITIONS, {
-      isByKey: this.#rules.isByKey,
+      isKeyOrdered: this.#rules.isKeyOrdered,
       lockMs: LOCK_MS,
       persistsDeliveryState: this.#persistsDeliveryState,
       accepts: (content) => this.#controls.accepts(content),
@@ -170,7 +170,7 @@ export class QueueSimulation implements TransactionsQueue {
     this.#transactions.step(this.#shard.offsets.staged(this.#nowMs), this.#nowMs, this.#isHealing)
   }
 
-  /** Applies a transaction marker to the staged jobs, as StagedEnds does in the broker. */
+  /** Applies a transaction marker to the staged jobs, as StagedAckResolver does in the broker. */
   endStaged({ producerId, producerEpoch, outcome }: Marker, done: Iterable<SimJob>, confirmed: () => void): void {
     const { dispatch } = this.#coordinator
     const forget = (epoch: number, end: Marker['outcome']): void => {
@@ -339,11 +339,11 @@ export class QueueSimulation implements TransactionsQueue {
     if (leaving === this.#activeExclusiveWorker) this.#activeExclusiveWorker = null
     for (const claim of this.#partitionClaims.keys())
       if (claim.worker === leaving.worker) this.#partitionClaims.delete(claim)
-    for (const { delivery } of leaving.isBound ? held : []) {
+    for (const { delivery } of leaving.releasesOnDisconnect ? held : []) {
       this.#onDeliveryLost(delivery)
       if (held.length > 1) this.#crashes.onLostWithOthers(this.#jobs.at(delivery))
     }
-    this.#addWorker(leaving.isBound, leaving.isExclusive)
+    this.#addWorker(leaving.releasesOnDisconnect, leaving.isExclusive)
   }
 
   #onDeliveryLost(delivery: JobPosition & { readonly attempt: number; readonly epoch: number }): void {
@@ -399,15 +399,15 @@ export class QueueSimulation implements TransactionsQueue {
       random,
       staged,
       isBehind: (partition) => this.#loadedCounts[partition]! < this.#knownCounts[partition]!,
-      mayExpire: () => true,
+      mayExpireInBackground: () => true,
       persistsDeliveryState: this.#persistsDeliveryState,
     })
     dispatch.setControls(this.#controls.current)
     return { ledgers, dispatch }
   }
 
-  #addWorker(isBound: boolean, isExclusive: boolean): void {
-    const simWorker: SimWorker = { isBound, isExclusive, worker: undefined as unknown as Worker }
+  #addWorker(releasesOnDisconnect: boolean, isExclusive: boolean): void {
+    const simWorker: SimWorker = { releasesOnDisconnect, isExclusive, worker: undefined as unknown as Worker }
     simWorker.worker = this.#newWorker(simWorker)
     this.#workers.push(simWorker)
   }
@@ -421,7 +421,7 @@ export class QueueSimulation implements TransactionsQueue {
     }
     return new Worker({
       lockMs: LOCK_MS,
-      isBound: simWorker.isBound,
+      releasesOnDisconnect: simWorker.releasesOnDisconnect,
       isExclusive: simWorker.isExclusive,
       onEnd: () => undefined,
       deliver: (deliveries) => deliver(deliveries, 'streamed'),
@@ -482,12 +482,12 @@ export class QueueSimulation implements TransactionsQueue {
     if (this.#random.below(2) === 0) {
       for (const position of this.#pendingContentReads.splice(0)) {
         const { isDeleted, content } = this.#jobs.at(position)
-        dispatch.addMissing(position, isDeleted ? null : content)
+        dispatch.supplyContent(position, isDeleted ? null : content)
       }
     }
     if (this.#confirmation !== null && this.#random.below(2) === 0) {
       this.#knownCounts = this.#confirmation.counts
-      dispatch.confirmOrder(this.#confirmation.ticket)
+      dispatch.completeUnreadJobCheck(this.#confirmation.ticket)
       this.#confirmation = null
     }
     const mustServeWorkers = this.#runDispatch()
@@ -498,7 +498,7 @@ export class QueueSimulation implements TransactionsQueue {
     this.#jobs.checkExpiry(this.#coordinator, this.#nowMs, isRead)
     this.#jobs.check(this.#coordinator, this.#nowMs, (job) => this.#transactions.mayHold(job))
     // In a by-key queue, jobs may wait for other jobs of their partition, so priorities are not checked.
-    if (this.#rules.hasPriorities && !this.#rules.isByKey && !this.#persistsDeliveryState) this.#checkPriorities()
+    if (this.#rules.hasPriorities && !this.#rules.isKeyOrdered && !this.#persistsDeliveryState) this.#checkPriorities()
     if (this.#save === null && (dispatch.hasChanges || this.#nextSaveCallbacks.length > 0)) {
       const changes = dispatch.takeChanges()
       const staged = dispatch.staged.takeUnsaved(TOPIC_ID, this.#nowMs)
@@ -524,7 +524,7 @@ export class QueueSimulation implements TransactionsQueue {
     const hasUnwanted = this.#jobs.hasJobsToSkip(coordinator, this.#nowMs)
     const hadSuspects = this.#crashes.check(coordinator)
     this.#isDispatching = true
-    const { dead, needingContent, orderConfirmationTicket } = coordinator.dispatch.run(this.#nowMs)
+    const { dead, needingContent, unreadJobCheckId } = coordinator.dispatch.run(this.#nowMs)
     this.#isDispatching = false
     const hasSuspects = this.#crashes.check(coordinator) || hadSuspects
     if (!hasUnwanted && !hasSuspects && !this.#persistsDeliveryState) this.#checkFairness()
@@ -536,9 +536,9 @@ export class QueueSimulation implements TransactionsQueue {
     }
     this.#pendingDeadLetters.push(...dead)
     this.#pendingContentReads.push(...needingContent)
-    if (orderConfirmationTicket !== null) {
+    if (unreadJobCheckId !== null) {
       const counts = coordinator.ledgers.map((_, partition) => this.#jobs.inPartition(partition).length)
-      this.#confirmation = { ticket: orderConfirmationTicket, counts }
+      this.#confirmation = { ticket: unreadJobCheckId, counts }
     }
     return !hasSuspects && !this.#controls.mayBlockDelivery(this.#nowMs)
   }
@@ -546,7 +546,7 @@ export class QueueSimulation implements TransactionsQueue {
   #readNew(): void {
     const { dispatch, ledgers } = this.#coordinator
     for (const partition of ledgers.keys()) {
-      if (this.#rules.isByKey && this.#random.below(3) > 0) continue
+      if (this.#rules.isKeyOrdered && this.#random.below(3) > 0) continue
       const jobs = this.#jobs.inPartition(partition)
       const fresh = jobs.slice(this.#loadedCounts[partition])
       if (fresh.some(({ isDeleted }) => isDeleted)) dispatch.dropDeleted(partition, this.#logStarts[partition]!)

@@ -46,7 +46,7 @@ export interface SimJob extends JobPosition {
 
 export interface QueueRules {
   readonly lockMs: number
-  readonly isByKey: boolean
+  readonly isKeyOrdered: boolean
   readonly persistsDeliveryState: boolean
   /** Whether the group currently accepts a job with this content. */
   readonly accepts: (content: JobContent) => boolean
@@ -156,7 +156,7 @@ export class SimJobs {
     )
     job.deliveryCount = delivery.countedAttempts
     invariant(delivery.content === job.content, () => `job ${name} has the content of another one`)
-    if (this.#rules.isByKey) {
+    if (this.#rules.isKeyOrdered) {
       for (const earlier of this.#earlierJobsWithSameKey(job)) {
         const hasReleasedKey =
           earlier.isEndStored || earlier.isDeleted || earlier.isPurged || this.#isExpiredOrFiltered(earlier, nowMs)
@@ -249,11 +249,11 @@ export class SimJobs {
       const isDue = ledgerJob === null || ledgerJob.isTaken || ledgerJob.deadlineMs <= nowMs
       return (
         (isDue && outcomeSaveNumber > this.#completedSaveCount) ||
-        (this.#rules.isByKey && endSaveNumber > this.#completedSaveCount)
+        (this.#rules.isKeyOrdered && endSaveNumber > this.#completedSaveCount)
       )
     })
     return new Set(
-      this.#rules.isByKey && unsaved.length > 0 ? ledgers.keys() : unsaved.map(({ partition }) => partition),
+      this.#rules.isKeyOrdered && unsaved.length > 0 ? ledgers.keys() : unsaved.map(({ partition }) => partition),
     )
   }
 
@@ -292,7 +292,7 @@ export class SimJobs {
         () => `job ${nameOf(job)} had ${countedAttemptsOf(before)} deliveries, and the log knows of ${deliveryCount}`,
       )
       const mustFollowEarlierJobs =
-        isGone && !job.isDeleted && !job.isPurged && job.deliveryCount > 0 && this.#rules.isByKey
+        isGone && !job.isDeleted && !job.isPurged && job.deliveryCount > 0 && this.#rules.isKeyOrdered
       for (const earlier of mustFollowEarlierJobs ? this.#earlierJobsWithSameKey(job) : []) {
         invariant(
           earlier.hasEnded ||

@@ -7,7 +7,7 @@ import type { HandlerOptions, Handlers } from '../handlers.ts'
 type Operations = Pick<ClusterOperations, 'readHistory' | 'listTrends' | 'listChanges'>
 
 export function historyHandlers({ services }: HandlerOptions): Handlers<Operations> {
-  const { minutes: minuteHistory, changes } = services.history
+  const { minuteHistory, changes } = services.history
   return {
     readHistory: async (call, query): Promise<History> => {
       const { endAtMs, recordsIn, bytesIn, bytesOut, writeP99Ms, lagMs, lagRecords } = await minuteHistory.read(

@@ -42,7 +42,7 @@ const ERRORS_KNOWN_TO_CONSUMERS: ReadonlySet<number> = new Set([
 ])
 
 export function fetchHandlers(services: FetchServices): readonly KafkaHandler[] {
-  return [kafkaHandler(Fetch, [4, 18], (context, request) => fetch(services, context, request), { waits: true })]
+  return [kafkaHandler(Fetch, [4, 18], (context, request) => fetch(services, context, request), { mayWait: true })]
 }
 
 async function fetch(

@@ -17,7 +17,7 @@ const BATCHED_LEAVE_VERSION = 3
 /** From this version on, SyncGroup must name the protocol. */
 const SYNC_PROTOCOL_VERSION = 5
 /** Handler options for requests that may wait for other members. They are re-authorized while they wait. */
-const MAY_WAIT = { waits: true } as const
+const MAY_WAIT = { mayWait: true } as const
 
 export function groupMemberHandlers(groups: ClassicGroupApi): readonly KafkaHandler[] {
   return [joinHandler(groups), syncHandler(groups), heartbeatHandler(groups), leaveHandler(groups)]

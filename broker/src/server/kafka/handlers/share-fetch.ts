@@ -37,7 +37,7 @@ const OPENING_EPOCH = 0
 export function shareFetchHandlers(services: ShareFetchServices): readonly KafkaHandler[] {
   return [
     kafkaHandler(ShareFetch, [1, 2], (context, request) => new ShareRequest(services, context).fetch(request), {
-      waits: true,
+      mayWait: true,
     }),
     kafkaHandler(ShareAcknowledge, [1, 2], (context, request) =>
       new ShareRequest(services, context).acknowledge(request),

@@ -16,7 +16,7 @@ const RULES = {
   backoffMs: 1000,
   backoffMaxMs: 60_000,
   ttlMs: Number.POSITIVE_INFINITY,
-  isByKey: false,
+  isKeyOrdered: false,
   hasPriorities: false,
 }
 const JOBS = ['a', 'b'].map((value, offset) => ({ offset, timestampMs: 1, value: Buffer.from(value) }))
@@ -66,7 +66,13 @@ async function openQueue(options: Partial<QueueOptions> = {}): Promise<OpenQueue
   })
   await queue.begin()
   const ignore = (): void => undefined
-  const worker = queue.join({ lockMs: 30_000, isBound: true, deliver: ignore, onLost: ignore, onEnd: ignore })
+  const worker = queue.join({
+    lockMs: 30_000,
+    releasesOnDisconnect: true,
+    deliver: ignore,
+    onLost: ignore,
+    onEnd: ignore,
+  })
   return { cluster, clock, replica, queue, worker }
 }
 

@@ -3,7 +3,7 @@ import type { QueueControls } from '@stratalog/proto/http-api'
 import { openAddBinding, openRateLimit, openRemoveBinding, rateLimitText } from '../../actions/control-actions.tsx'
 import type { QueueTarget } from '../../actions/queue-actions.tsx'
 import { mayDoOnTopic } from '../../api/session.ts'
-import { visibleText } from '../../format/visible-text.ts'
+import { printableText } from '../../format/printable-text.ts'
 import { SectionHead } from '../../parts/basics.tsx'
 import { Table } from '../../parts/table.tsx'
 
@@ -40,12 +40,12 @@ export function Controls({ target, controls }: { readonly target: QueueTarget; r
         <Table label="Bindings" columns={COLUMNS}>
           {bindings.map((binding, index) => (
             <tr key={index}>
-              <td>{binding.key ? <code>{visibleText(binding.key)}</code> : <span class="dim">any</span>}</td>
+              <td>{binding.key ? <code>{printableText(binding.key)}</code> : <span class="dim">any</span>}</td>
               <td>
                 {Object.keys(binding.headers ?? {}).length === 0 && <span class="dim">any</span>}
                 {Object.entries(binding.headers ?? {}).map(([name, value]) => (
                   <div key={name}>
-                    <code>{visibleText(value === null ? name : `${name}=${value}`)}</code>
+                    <code>{printableText(value === null ? name : `${name}=${value}`)}</code>
                   </div>
                 ))}
               </td>

@@ -5,7 +5,7 @@ import type { Header, JobEntry } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { bytesText } from '../../format/numbers.ts'
-import { visibleLines, visibleText } from '../../format/visible-text.ts'
+import { printableLines, printableText } from '../../format/printable-text.ts'
 import { Pairs } from '../../parts/basics.tsx'
 import { RecordValue } from '../record-value.tsx'
 
@@ -31,17 +31,17 @@ export function JobItem({ id, job, summary: summaryItems, actions, error, stack,
   return (
     <li>
       <p class="facts">
-        <strong>{visibleText(id)}</strong>
+        <strong>{printableText(id)}</strong>
         {key !== null && (
           <span>
-            key <code>{visibleText(key.slice(0, PREVIEW_LENGTH))}</code>
+            key <code>{printableText(key.slice(0, PREVIEW_LENGTH))}</code>
           </span>
         )}
         {summaryItems}
       </p>
       <span class="pager">{actions}</span>
       <code class={job.value ? 'payload' : 'payload dim'}>{previewOf(job)}</code>
-      {error && <p class="failure">{visibleText(error.split('\n', 1)[0]!)}</p>}
+      {error && <p class="failure">{printableText(error.split('\n', 1)[0]!)}</p>}
       <details onToggle={(event) => setIsOpen(event.currentTarget.open)}>
         <summary>Details</summary>
         {isOpen && (
@@ -63,7 +63,7 @@ function TextBox({ title, id, text }: { readonly title: string; readonly id: str
       <h3>{title}</h3>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be focusable */}
       <section class="value-box" tabIndex={0} aria-label={`${title} of ${id}`}>
-        <pre>{visibleLines(text)}</pre>
+        <pre>{printableLines(text)}</pre>
       </section>
     </>
   )
@@ -72,12 +72,12 @@ function TextBox({ title, id, text }: { readonly title: string; readonly id: str
 function previewOf({ value, valueBase64 }: JobContent): string {
   if (valueBase64 !== undefined) return binaryText(valueBase64)
   if (typeof value !== 'string') return 'no value'
-  return value === '' ? 'empty' : visibleText(value.slice(0, PREVIEW_LENGTH))
+  return value === '' ? 'empty' : printableText(value.slice(0, PREVIEW_LENGTH))
 }
 
 function headerPair({ key, value, valueBase64 }: Header): readonly [ComponentChildren, ComponentChildren] {
-  const text = valueBase64 === undefined ? visibleText(value ?? 'no value') : binaryText(valueBase64)
-  return [<code>{visibleText(key)}</code>, <code>{text}</code>]
+  const text = valueBase64 === undefined ? printableText(value ?? 'no value') : binaryText(valueBase64)
+  return [<code>{printableText(key)}</code>, <code>{text}</code>]
 }
 
 function binaryText(base64: string): string {

@@ -13,7 +13,7 @@ import { now } from '../../api/connection.ts'
 import { mayDoOnTopic } from '../../api/session.ts'
 import { durationText } from '../../format/durations.ts'
 import { counted } from '../../format/numbers.ts'
-import { visibleText } from '../../format/visible-text.ts'
+import { printableText } from '../../format/printable-text.ts'
 import { Age, Time } from '../../parts/basics.tsx'
 import { parseRecordPosition } from '../../records/record-position.ts'
 import { JobItem } from './job-item.tsx'
@@ -51,12 +51,12 @@ export function ScheduledJob({ target, job }: { readonly target: QueueTarget; re
       {everyMs !== null && <span>every {durationText(everyMs)}</span>}
       {cron !== null && (
         <span>
-          <code>{visibleText(cron)}</code> {timeZone ?? 'UTC'}
+          <code>{printableText(cron)}</code> {timeZone ?? 'UTC'}
         </span>
       )}
       <Due label={isSchedule ? 'next run' : 'due'} atMs={runAtMs} />
       {priority !== 'normal' && <span>{priority} priority</span>}
-      {owner !== null && <span>owner {visibleText(owner)}</span>}
+      {owner !== null && <span>owner {printableText(owner)}</span>}
     </>
   )
   const actions = mayDoOnTopic(target.topic, 'write') && (
@@ -88,7 +88,7 @@ export function DeadLetter({
         failed <Age atMs={putAtMs} /> ago
       </span>
       {deadLetterHeader('attempts') !== '' && <span>{counted(Number(deadLetterHeader('attempts')), 'attempt')}</span>}
-      {deadLetterHeader('group') !== '' && <span>group {visibleText(deadLetterHeader('group'))}</span>}
+      {deadLetterHeader('group') !== '' && <span>group {printableText(deadLetterHeader('group'))}</span>}
     </>
   )
   const actions = mayDoOnTopic(deadTopic, 'read') && (
@@ -131,7 +131,7 @@ function PutId({ job: { putId } }: { readonly job: JobEntry }) {
   if (putId === undefined) return null
   return (
     <span>
-      id <code>{visibleText(putId)}</code>
+      id <code>{printableText(putId)}</code>
     </span>
   )
 }
@@ -157,7 +157,7 @@ function Progress({ id, progress }: { readonly id: string; readonly progress: un
   }
   return (
     <span>
-      progress <code>{visibleText(JSON.stringify(progress).slice(0, PROGRESS_LENGTH_MAX))}</code>
+      progress <code>{printableText(JSON.stringify(progress).slice(0, PROGRESS_LENGTH_MAX))}</code>
     </span>
   )
 }

@@ -5,7 +5,7 @@ import { callApi } from '../../api/client.ts'
 import { mayDoOnTopic } from '../../api/session.ts'
 import { useSource } from '../../api/source.ts'
 import { counted, integerText } from '../../format/numbers.ts'
-import { navigate, pageUrl, route, toQueue, toTopic } from '../../frame/router.ts'
+import { navigate, pageUrl, queuePageUrl, route, topicPageUrl } from '../../frame/router.ts'
 import { Age, PageHead, StatusMessage } from '../../parts/basics.tsx'
 import { ErrorMessage, Placeholder, Section } from '../../parts/section.tsx'
 import { Controls } from './controls.tsx'
@@ -93,7 +93,7 @@ function QueueSummaryLine({
       {summary?.priorities && <span>priorities</span>}
       {controls.rateLimit !== null && <span>rate-limited</span>}
       {controls.bindings.length > 0 && <span>{counted(controls.bindings.length, 'binding')}</span>}
-      <a href={toTopic(queue)}>Topic</a>
+      <a href={topicPageUrl(queue)}>Topic</a>
     </p>
   )
 }
@@ -112,7 +112,7 @@ function GroupSelector({
   return (
     <label class="group-choice">
       Group{' '}
-      <select value={group} onChange={(event) => navigate(toQueue(queue, event.currentTarget.value, tab))}>
+      <select value={group} onChange={(event) => navigate(queuePageUrl(queue, event.currentTarget.value, tab))}>
         {groups.map((name) => (
           <option key={name} value={name}>
             {name}
@@ -129,7 +129,11 @@ function Tabs({ state, tab }: { readonly state: QueueState; readonly tab: string
       {TABS.map(([path, name, field]) => {
         const count = field === null ? null : state[field]
         return (
-          <a key={path} href={toQueue(state.queue, state.group, path)} aria-current={path === tab ? 'page' : undefined}>
+          <a
+            key={path}
+            href={queuePageUrl(state.queue, state.group, path)}
+            aria-current={path === tab ? 'page' : undefined}
+          >
             {name}{' '}
             {count !== null && (
               <span class={path === 'dead' && count > 0 ? 'count warn' : 'count'}>{integerText(count)}</span>

@@ -3,12 +3,12 @@ import type { QueueGroupSummary, QueueList, QueueSummary } from '@stratalog/prot
 import { callApi } from '../../api/client.ts'
 import { useSource } from '../../api/source.ts'
 import { counted, integerText, UNKNOWN } from '../../format/numbers.ts'
-import { replaceQuery, toQueue } from '../../frame/router.ts'
+import { queuePageUrl, replaceQuery } from '../../frame/router.ts'
 import { Age, PageHead, SeverityMark } from '../../parts/basics.tsx'
 import { FilterInput, filterText, matcher } from '../../parts/filter-input.tsx'
-import { LongTable } from '../../parts/long-table.tsx'
 import { ErrorList, Section } from '../../parts/section.tsx'
 import { CliCommand } from '../../parts/shell.tsx'
+import { VirtualTable } from '../../parts/virtual-table.tsx'
 
 interface Row {
   readonly summary: QueueSummary
@@ -79,7 +79,7 @@ function FilteredQueues({ list: { queues, errors } }: { readonly list: QueueList
           </button>
         </p>
       ) : (
-        <LongTable
+        <VirtualTable
           label="Queues"
           className="queues"
           columns={COLUMNS}
@@ -97,11 +97,11 @@ function cellsOf({ summary: { queue, scheduledCount, deadCount }, group, isFirst
   const countCell = (value: number | null | undefined, tab: string | null) => {
     if (typeof value !== 'number') return UNKNOWN
     if (value === 0) return <span class="dim">0</span>
-    return tab === null ? integerText(value) : <a href={toQueue(queue, name, tab)}>{integerText(value)}</a>
+    return tab === null ? integerText(value) : <a href={queuePageUrl(queue, name, tab)}>{integerText(value)}</a>
   }
   return [
     <>
-      <a href={toQueue(queue, name)}>
+      <a href={queuePageUrl(queue, name)}>
         {queue}
         {name !== queue && <span class="dim"> · {name}</span>}
       </a>

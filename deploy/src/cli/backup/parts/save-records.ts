@@ -25,7 +25,7 @@ import {
 } from '../manifest.ts'
 import { backUpPartition } from '../partition-backup.ts'
 import type { CopyContext } from '../partition-copy.ts'
-import { resumesAtStart } from '../resumed-offsets.ts'
+import { resumesAtLogStart } from '../resumed-offsets.ts'
 import { saveTopicConfigs } from './topic-configs.ts'
 
 /** Minimum interval between manifest writes while records are copied, because a manifest can be megabytes in size. */
@@ -85,10 +85,12 @@ async function advanceToLogStarts(run: BackupRun, pass: BackupPass, tasks: reado
     const offsets: BackupOffset[] = []
     for (const each of group.offsets) {
       const start = logStartOffsets.get(`${each.topicId}/${each.partition}`) ?? 0
-      const canAdvance = await resumesAtStart(run.client, each, start, run.options.signal).catch((error: unknown) => {
-        if (!isTopicDeleted(nonFatalError(error))) pass.recordFailure(nonFatalError(error), each.topicId)
-        return false
-      })
+      const canAdvance = await resumesAtLogStart(run.client, each, start, run.options.signal).catch(
+        (error: unknown) => {
+          if (!isTopicDeleted(nonFatalError(error))) pass.recordFailure(nonFatalError(error), each.topicId)
+          return false
+        },
+      )
       offsets.push(canAdvance ? { ...each, offset: start } : each)
     }
     groups.set(group.groupId, { ...group, offsets })

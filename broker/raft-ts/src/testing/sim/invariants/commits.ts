@@ -5,7 +5,7 @@ import type { ConfState } from '../../../core/conf-change.ts'
 import type { NodeId, Position, Term } from '../../../core/ids.ts'
 import { majorityOf } from '../../../core/quorum.ts'
 import type { Committed } from '../../../core/ready.ts'
-import { hashOf, type Ledger } from '../ledger.ts'
+import { extendHash, type Ledger } from '../ledger.ts'
 import type { AppState, PendingProposal, SimNode } from '../sim-node.ts'
 import { assertInvariant } from '../violation.ts'
 
@@ -89,7 +89,7 @@ export function applyEntries(app: AppState, batch: Committed<number>): void {
   let end = app.position
   for (const entry of batch.entries) {
     if (entry.end <= end) continue
-    app.hash = hashOf(app.hash, entry)
+    app.hash = extendHash(app.hash, entry)
     end = entry.end
   }
   app.position = Math.max(app.position, batch.to)

@@ -121,8 +121,8 @@ export function sentStateIsDurable(
 export function recordAppendAck(node: SimNode, message: Message<number>): void {
   if (message.type !== 'append-accepted') return
   const { term, end } = message
-  const { promised } = node
-  node.promised = { term, end: promised.term === term ? Math.max(promised.end, end) : end }
+  const { highestAck } = node
+  node.highestAck = { term, end: highestAck.term === term ? Math.max(highestAck.end, end) : end }
 }
 
 /**
@@ -131,7 +131,7 @@ export function recordAppendAck(node: SimNode, message: Message<number>): void {
  * message in flight may still commit them.
  */
 export function ackedEntriesAreRecovered(ledger: Ledger, node: SimNode): void {
-  const { term, end } = node.promised
+  const { term, end } = node.highestAck
   const expected = term === node.term ? end : Math.min(end, ledger.committedEnd)
   const durableEnd = node.disk.durable.endPosition()
   assertInvariant(

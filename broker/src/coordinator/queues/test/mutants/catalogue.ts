@@ -121,8 +121,8 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
     'keeps-locks-of-a-disconnected-worker',
     'redis#9745',
     'queues/job-locks.ts',
-    'isBound) this.#transitions.interrupt(taken, DISCONNECTED)',
-    'isBound) this.#openJobs.ledgerOf(taken).extend(taken.job, Number.POSITIVE_INFINITY)',
+    'releasesOnDisconnect) this.#transitions.interrupt(taken, DISCONNECTED)',
+    'releasesOnDisconnect) this.#openJobs.ledgerOf(taken).extend(taken.job, Number.POSITIVE_INFINITY)',
   ),
   plant(
     'begins-before-the-keys-are-known',

@@ -142,7 +142,7 @@ export const TRANSACTION_MUTANTS: readonly PlantedBug<object>[] = [
     'does-not-fence-a-replaced-client',
     'this project (registered-producers.ts)',
     REGISTERED,
-    '    if (transaction.producerEpoch < registration.firstEpoch) return fencedByNewClient(transaction, transactionalId)\n',
+    '    if (transaction.producerEpoch < registration.firstEpoch) return fencedByNewClientError(transaction, transactionalId)\n',
     '',
   ),
   plant(

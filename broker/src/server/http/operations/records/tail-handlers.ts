@@ -26,14 +26,14 @@ export function tailHandlers(
     tailRecords: async (call, { topic, filter, from }) => {
       const lastId = String(call.request.headers[LAST_EVENT_ID] ?? '')
       const start = lastId === '' ? readTailPositions('from', from) : readTailPositions(LAST_EVENT_ID, lastId)
-      const tail = await whileAuthorized(call, fetch.tail(call, { topic, filter, from: start, isEndless: true }))
+      const tail = await whileAuthorized(call, fetch.tail(call, { topic, filter, from: start, follow: true }))
       const output = openOutput(call, tail)
       if (output !== null) void send(call, tail, output)
       return null
     },
     readLines: async (call, { topic, filter, from, follow }) => {
       const start = readTailPositions('from', from)
-      const tail = await whileAuthorized(call, fetch.tail(call, { topic, filter, from: start, isEndless: follow }))
+      const tail = await whileAuthorized(call, fetch.tail(call, { topic, filter, from: start, follow }))
       void send(call, tail, new JsonLinesTailOutput(call.openNdjsonStream()))
       return null
     },

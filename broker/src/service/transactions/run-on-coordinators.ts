@@ -10,7 +10,7 @@ import { resultOrError } from '../result-or-error.ts'
 import type { Results } from './peer-requests.ts'
 
 /** Returns one result per item, in order. */
-export function runEach<Item extends { readonly transaction: TransactionId }, Result>(
+export function runOnCoordinators<Item extends { readonly transaction: TransactionId }, Result>(
   transactions: TransactionCoordinator,
   items: readonly Item[],
   run: (item: Item, coordinator: ActiveTransactions) => Promise<Result>,
@@ -18,7 +18,7 @@ export function runEach<Item extends { readonly transaction: TransactionId }, Re
   const work = (): Promise<Result | StratalogError>[] =>
     items.map((item) => resultOrError(() => run(item, transactions.activeOf(item.transaction.producerId))))
   // Nest `work` inside `batched` of each coordinator on this broker, so that each commits its commands in one batch.
-  const runBatched = [...transactions.actives()].reduceRight<() => Promise<Result | StratalogError>[]>(
+  const runBatched = [...transactions.activeCoordinators()].reduceRight<() => Promise<Result | StratalogError>[]>(
     (inner, coordinator) => () => coordinator.batched(inner),
     work,
   )

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { InputLedger } from './input-ledger.ts'
+import { InputLineMap } from './input-line-map.ts'
 
 test('a record count maps to the line of the last record, across gaps and inputs', () => {
-  const ledger = new InputLedger()
+  const ledger = new InputLineMap()
   const lines: [number, number][] = [
     [0, 1],
     [0, 2],

@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { replaceQuery } from '../frame/router.ts'
 
-export interface LongColumn {
+export interface VirtualTableColumn {
   readonly name: string
   /** CSS classes. `num` aligns right. `p2` and `p3` mark lower-priority columns, which narrow pages hide. */
   readonly kind?: string
@@ -11,11 +11,11 @@ export interface LongColumn {
   readonly sort?: string
 }
 
-export interface LongTableProps<Item> {
+export interface VirtualTableProps<Item> {
   readonly label: string
   /** The CSS class that sets the column widths. */
   readonly className: string
-  readonly columns: readonly LongColumn[]
+  readonly columns: readonly VirtualTableColumn[]
   readonly items: readonly Item[]
   readonly keyOf: (item: Item) => string
   /** Returns the CSS class of an item's row. */
@@ -41,7 +41,7 @@ interface RowRange {
   readonly end: number
 }
 
-export function LongTable<Item>(props: LongTableProps<Item>) {
+export function VirtualTable<Item>(props: VirtualTableProps<Item>) {
   const { label, className, columns, items, keyOf, toneOf, cellsOf, sort, onVisible } = props
   const body = useRef<HTMLDivElement>(null)
   const rowHeight = useRowHeight()
@@ -90,7 +90,7 @@ function HeadCell({
   column: { name, kind, sort },
   isSorted,
 }: {
-  readonly column: LongColumn
+  readonly column: VirtualTableColumn
   readonly isSorted: boolean
 }) {
   const order = isSorted ? (sort === 'name' ? 'ascending' : 'descending') : undefined

@@ -6,7 +6,7 @@
  *
  * @param minuteSeconds the number of real seconds that replace one minute.
  */
-export function fastRules(rules: string, minuteSeconds: number): string {
+export function scaleRuleDurations(rules: string, minuteSeconds: number): string {
   return rules
     .replace(/\b(\d+)m\b/g, (_, minutes: string) => `${Number(minutes) * minuteSeconds}s`)
     .replace(/\b(\d+) \* 60\b/g, (_, minutes: string) => `${Number(minutes)} * ${minuteSeconds}`)

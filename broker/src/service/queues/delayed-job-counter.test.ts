@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { JobCount } from './job-count.ts'
+import { DelayedJobCounter } from './delayed-job-counter.ts'
 
 /** Jobs in a store, and how many of them were read. */
 class StoredJobs {
@@ -21,7 +21,7 @@ class StoredJobs {
 
 test('a few jobs are counted eagerly, and later changes are tracked without a scan', async () => {
   const stored = new StoredJobs(3)
-  const count = new JobCount(() => stored.read())
+  const count = new DelayedJobCounter(() => stored.read())
   count.startEagerCount()
   count.recordChange('new', true)
   count.recordChange('1', false)
@@ -32,7 +32,7 @@ test('a few jobs are counted eagerly, and later changes are tracked without a sc
 
 test('many jobs are counted on request', async () => {
   const stored = new StoredJobs(20_000)
-  const count = new JobCount(() => stored.read())
+  const count = new DelayedJobCounter(() => stored.read())
   count.startEagerCount()
   await new Promise((resolve) => setImmediate(resolve))
   assert.ok(stored.readCount < 2000, `${stored.readCount} were read`)
@@ -42,7 +42,7 @@ test('many jobs are counted on request', async () => {
 })
 
 test('an enqueued job is not counted, although the store still has it', async () => {
-  const count = new JobCount(() => new StoredJobs(3).read())
+  const count = new DelayedJobCounter(() => new StoredJobs(3).read())
   for (let i = 0; i < 2; i++) count.markEnqueued('1')
   assert.equal(await count.get(), 2)
   count.recordChange('1', false)

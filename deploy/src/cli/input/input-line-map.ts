@@ -1,7 +1,8 @@
 /**
  * Maps record numbers to input lines, so that an interrupted `produce` can report where to resume.
  *
- * Memory: one entry for each range of consecutive lines. A skipped line starts a new range; `releaseBefore` frees old ones.
+ * Memory: one entry for each range of consecutive lines. A skipped line starts a new range; `releaseBefore` frees old
+ * ones.
  */
 
 export interface InputPosition {
@@ -16,7 +17,7 @@ interface LineRange extends InputPosition {
   readonly recordNumber: number
 }
 
-export class InputLedger {
+export class InputLineMap {
   #ranges: LineRange[] = []
   #recordCount = 0
 

@@ -1,5 +1,5 @@
 /** Counts a queue's delayed jobs: scans the store once, then tracks changes. */
-export class JobCount {
+export class DelayedJobCounter {
   readonly #storedIds: () => AsyncIterable<string>
   #count: number | null = null
   /** Jobs that changed during the scan, and whether each now exists. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { SteadyTime } from './steady-time.ts'
+import { MonotonicClock } from './monotonic-clock.ts'
 
 const HOUR_MS = 3_600_000
 
@@ -9,7 +9,7 @@ test('time advances steadily when the system time is set, and dates follow the s
   const [dateMs, monotonicMs] = [Date.now(), performance.now()]
   context.mock.method(Date, 'now', () => dateMs + passedMs + setByMs)
   context.mock.method(performance, 'now', () => monotonicMs + passedMs)
-  const time = new SteadyTime()
+  const time = new MonotonicClock()
   for (const by of [0, HOUR_MS, -HOUR_MS, -HOUR_MS, 0, 60]) {
     setByMs = by
     for (const ms of [0, 1, 49, 700, 90_000]) {

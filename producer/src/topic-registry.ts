@@ -15,7 +15,7 @@ import { type PreparedRecord, TopicBuffer, type WaitingRecord } from './topic-bu
 /** Delay between metadata requests, in addition to the backoff of the metadata cache. */
 const METADATA_BACKOFF: BackoffOptions = { initialMs: 10, maxMs: 250 }
 
-export interface DirectoryOptions {
+export interface TopicRegistryOptions {
   readonly metadata: MetadataCache
   /** The clock that the records' `acceptedMs` refers to. */
   readonly now: () => number
@@ -27,8 +27,8 @@ export interface DirectoryOptions {
   readonly release: (bytes: number) => void
 }
 
-export class TopicDirectory {
-  readonly #options: DirectoryOptions
+export class TopicRegistry {
+  readonly #options: TopicRegistryOptions
   readonly #topics = new Map<string, TopicBuffer>()
   readonly #metadataRequests = new Map<string, Promise<void>>()
   readonly #closing = new AbortController()
@@ -36,7 +36,7 @@ export class TopicDirectory {
   /** The topic that was used last, cached to avoid a map lookup per record. */
   #lastUsedTopic: TopicBuffer | null = null
 
-  constructor(options: DirectoryOptions) {
+  constructor(options: TopicRegistryOptions) {
     this.#options = options
     this.#stopListening = options.metadata.onChange((name) => {
       const cachedMetadata = options.metadata.peek(name)

@@ -15,7 +15,7 @@ const HEIGHT = 44
 const BAR_HEIGHT = 26
 const LABEL_WIDTH = 110
 
-export function TimeStrip({ topic }: { readonly topic: string }) {
+export function ActivityHistogram({ topic }: { readonly topic: string }) {
   const source = useSource(`activity ${topic}`, () => callApi('readActivity', { topic, parts: BUCKET_COUNT }), 60_000)
   const [containerRef, width] = useWidth<HTMLDivElement>()
   const [hoveredIndex, setHoveredIndex] = useState<number | null>(null)

@@ -1,5 +1,5 @@
 /**
- * Counts the fresh jobs of a group: those that were never dispatched. Offsets alone do not give that number, because
+ * Counts the jobs that were never dispatched to a group. Offsets alone do not give that number, because
  * control batches, aborted transactions and jobs for other groups have offsets too.
  *
  * A scan reads the first records of a range and counts their jobs exactly; each remaining offset counts as one job. A
@@ -14,7 +14,7 @@ import { runBounded } from '../../runtime/run-bounded.ts'
 import { isDeadLetterQueue } from './dead-letters.ts'
 import { JobReader, type QueueTopic, type ReadRecords } from './job-reader.ts'
 
-export interface FreshRange {
+export interface UndispatchedRange {
   readonly groupId: string
   readonly topic: QueueTopic
   readonly partition: number
@@ -26,10 +26,10 @@ export interface FreshRange {
   readonly endOffset: number
 }
 
-export interface FreshCount {
+export interface UndispatchedCount {
   /** An upper bound if the range was not read to its end. */
   readonly count: number
-  /** The group's first fresh job; null if no job of the group was read. */
+  /** The group's first undispatched job; null if no job of the group was read. */
   readonly first: { readonly offset: number; readonly timestampMs: number } | null
   /** Whether the range starts with a job that is not for the group. */
   readonly startsWithForeignJob: boolean
@@ -44,11 +44,11 @@ interface Scan {
   usedAtMs: number
   endOffset: number
   jobCount: number
-  first: FreshCount['first']
+  first: UndispatchedCount['first']
   startsWithForeignJob: boolean
 }
 
-export interface FreshJobsOptions {
+export interface UndispatchedJobCounterOptions {
   readonly read: ReadRecords
   readonly clock: Clock
 }
@@ -62,17 +62,17 @@ const READ_MS_MAX = 1000
 const CONCURRENT_READS = 4
 const SCAN_IDLE_MS_MAX = 10 * 60_000
 
-export class FreshJobs {
-  readonly #options: FreshJobsOptions
+export class UndispatchedJobCounter {
+  readonly #options: UndispatchedJobCounterOptions
   /** Cached scans, keyed by topic id, partition and group. */
   readonly #scans = new Map<string, Scan>()
 
-  constructor(options: FreshJobsOptions) {
+  constructor(options: UndispatchedJobCounterOptions) {
     this.#options = options
   }
 
   /** One count for each range, in their order. */
-  async count(ranges: readonly FreshRange[]): Promise<readonly FreshCount[]> {
+  async count(ranges: readonly UndispatchedRange[]): Promise<readonly UndispatchedCount[]> {
     const scans = ranges.map((range) => ({ range, scan: this.#scanOf(range) }))
     const pending = scans.filter(needsRead).sort((a, b) => a.scan.readAtMs - b.scan.readAtMs)
     if (pending.length > 0) await this.#readAll(pending)
@@ -91,7 +91,7 @@ export class FreshJobs {
     for (const [key, { usedAtMs }] of this.#scans) if (nowMs - usedAtMs > SCAN_IDLE_MS_MAX) this.#scans.delete(key)
   }
 
-  #scanOf({ groupId, topic, partition, bindings, finishedEarly, startOffset }: FreshRange): Scan {
+  #scanOf({ groupId, topic, partition, bindings, finishedEarly, startOffset }: UndispatchedRange): Scan {
     const key = `${topic.topicId}/${partition}/${groupId}`
     const usedAtMs = this.#options.clock.monotonicMs()
     const cached = this.#scans.get(key)
@@ -157,7 +157,7 @@ export class FreshJobs {
 }
 
 interface RangeScan {
-  readonly range: FreshRange
+  readonly range: UndispatchedRange
   readonly scan: Scan
 }
 
@@ -173,7 +173,7 @@ function needsRead({ range, scan }: RangeScan): boolean {
  * Returns a function that tests whether a job is for the group, as JobPolicy.accepts does. The options in a dead
  * letter's headers are ignored, because they belong to the original job.
  */
-function matcherOf({ groupId, topic, bindings }: FreshRange): (content: JobContent) => boolean {
+function matcherOf({ groupId, topic, bindings }: UndispatchedRange): (content: JobContent) => boolean {
   const matchesBindings = compileBindings(bindings)
   if (isDeadLetterQueue(topic.name)) return matchesBindings
   return (content) => {

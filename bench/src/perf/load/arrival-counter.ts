@@ -5,7 +5,7 @@ export interface Audit {
   readonly repeatedCount: number
 }
 
-export class ArrivalCount {
+export class ArrivalCounter {
   readonly #arrivalsBySequence: Uint8Array
   /** Number of records that arrived, including duplicates. */
   count = 0

@@ -63,7 +63,7 @@ interface OpenSegment {
 }
 
 /** Builds one partition's directory. Append batches, and then call `finish` to write the files. */
-export class LogFolder implements AsyncDisposable {
+export class LogDirectoryBuilder implements AsyncDisposable {
   readonly dataDir: string
   readonly topic: string
   readonly partition: number
@@ -78,7 +78,7 @@ export class LogFolder implements AsyncDisposable {
   readonly #startOffset: number
   readonly #ownsDirectory: boolean
 
-  constructor(dataDir: string, options: FolderOptions, ownsDirectory: boolean) {
+  constructor(dataDir: string, options: LogDirectoryOptions, ownsDirectory: boolean) {
     const { topic = 't', partition = 0, topicId = '0123456789abcdef0123456789abcdef', startOffset = 0 } = options
     this.dataDir = dataDir
     this.topic = topic
@@ -92,9 +92,9 @@ export class LogFolder implements AsyncDisposable {
   }
 
   /** Creates a log in `options.dataDir`, or else in a new temporary directory. */
-  static async create(options: FolderOptions = {}): Promise<LogFolder> {
+  static async create(options: LogDirectoryOptions = {}): Promise<LogDirectoryBuilder> {
     const dataDir = options.dataDir ?? (await mkdtemp(join(tmpdir(), 'stratalog-folder-')))
-    return new LogFolder(dataDir, options, options.dataDir === undefined)
+    return new LogDirectoryBuilder(dataDir, options, options.dataDir === undefined)
   }
 
   get directory(): string {
@@ -213,7 +213,7 @@ export function committedOffsetsFile(offsets: CommittedOffsets): Buffer {
 }
 
 /** The location and identity of the partition, and the layout of its log. */
-export interface FolderOptions {
+export interface LogDirectoryOptions {
   readonly dataDir?: string
   readonly topic?: string
   readonly partition?: number

@@ -11,7 +11,7 @@ const COMPARE_INTERVAL_MS = 50
  */
 const TOLERANCE_MS = 25
 
-export class SteadyTime {
+export class MonotonicClock {
   /** Total amount by which the system time was set forward. */
   #systemClockOffsetMs = 0
   /** The readings of this clock and of the monotonic clock at their last comparison. */

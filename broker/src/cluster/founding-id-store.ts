@@ -16,7 +16,7 @@ import type { EventLog } from '../runtime/event-log.ts'
 import type { FileSystem } from '../storage/file-system.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
 
-export interface FoundingOptions {
+export interface FoundingIdStoreOptions {
   readonly identity: () => PeerIdentity
   /** Stores the founding id. `identity()` returns the id immediately; it is durable when the promise resolves. */
   readonly storeFoundingId: (foundingId: string) => Promise<void>
@@ -27,10 +27,10 @@ export interface FoundingOptions {
   readonly logger: EventLog
 }
 
-export class Founding {
-  readonly #options: FoundingOptions
+export class FoundingIdStore {
+  readonly #options: FoundingIdStoreOptions
 
-  constructor(options: FoundingOptions) {
+  constructor(options: FoundingIdStoreOptions) {
     this.#options = options
   }
 

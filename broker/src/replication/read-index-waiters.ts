@@ -4,7 +4,7 @@
  */
 import type { RawNode } from 'raft-ts'
 
-export class Confirmations {
+export class ReadIndexWaiters {
   readonly #waiting = new Map<number, () => void>()
   #nextContext = 0
 

@@ -1,9 +1,9 @@
 import { deepEqual, throws } from 'node:assert/strict'
 import { test } from 'node:test'
-import { ArrivalCount } from './arrival-count.ts'
+import { ArrivalCounter } from './arrival-counter.ts'
 
 test('tells lost records from repeated ones', () => {
-  const arrivals = new ArrivalCount(5)
+  const arrivals = new ArrivalCounter(5)
   for (const sequence of [0, 1, 1, 1, 4, 3, 3]) arrivals.recordArrival(sequence)
   deepEqual(arrivals.audit(), { lostCount: 1, repeatedCount: 2 })
   throws(() => arrivals.recordArrival(5), /never written/)

@@ -8,17 +8,17 @@ import type { Marker } from '../../coordinator/transactions/transaction-types.ts
 import type { Queue } from './queue.ts'
 import type { QueueHost } from './queue-host.ts'
 
-export interface StagedEndsOptions {
+export interface StagedAckResolverOptions {
   readonly coordinator: GroupCoordinator
   readonly queues: Pick<QueueHost, 'openForWorkers'>
 }
 
 type TransactionEnd = Pick<Marker, 'producerId' | 'producerEpoch' | 'outcome'>
 
-export class StagedEnds {
-  readonly #options: StagedEndsOptions
+export class StagedAckResolver {
+  readonly #options: StagedAckResolverOptions
 
-  constructor(options: StagedEndsOptions) {
+  constructor(options: StagedAckResolverOptions) {
     this.#options = options
   }
 

@@ -16,11 +16,11 @@ function symbolOf(character: string): string {
 }
 
 /** Escapes text for a single-line table cell. */
-export function visibleText(text: string): string {
+export function printableText(text: string): string {
   return text.replace(HIDDEN, symbolOf)
 }
 
 /** Escapes text for a multi-line box, keeping line breaks and tabs. */
-export function visibleLines(text: string): string {
+export function printableLines(text: string): string {
   return text.replace(HIDDEN_EXCEPT_NEWLINE_AND_TAB, symbolOf)
 }

@@ -12,17 +12,17 @@ import {
 import type { BrokerContext } from './broker-context.ts'
 import { type JoinPlan, planJoin } from './join-plan.ts'
 import {
-  type KnownBroker,
   type PeerRegistrationResponse,
   REGISTER,
   RENEW_METADATA_REPLICA,
   WHO_AM_I,
+  type WhoAmIResponse,
 } from './peer-requests.ts'
 import { RegistrationClient } from './registration.ts'
 
 type Context = Pick<BrokerContext, 'clock' | 'logger' | 'image' | 'requests'>
 
-export interface JoinClusterOptions {
+export interface ClusterJoinerOptions {
   readonly identity: () => PeerIdentity
   /** The cluster's initial controllers and their peer addresses, from the settings. */
   readonly controllers: ReadonlyMap<number, PeerAddress>
@@ -41,14 +41,14 @@ export interface JoinClusterOptions {
 
 const NO_ROUTES: ReadonlyMap<number, PeerRoute> = new Map()
 
-export class JoinCluster {
+export class ClusterJoiner {
   readonly #context: Context
-  readonly #options: JoinClusterOptions
+  readonly #options: ClusterJoinerOptions
   readonly #client: RegistrationClient
   #lastRegistration = { metadataOffset: 0, peers: NO_ROUTES }
 
   /** @param controller returns the controller client; throws LEADER_NOT_AVAILABLE while this broker starts. */
-  constructor(context: Context, options: JoinClusterOptions, controller: () => ControllerClient) {
+  constructor(context: Context, options: ClusterJoinerOptions, controller: () => ControllerClient) {
     this.#context = context
     this.#options = options
     this.#client = new RegistrationClient(context, () => this.#addresses())
@@ -158,7 +158,7 @@ export class JoinCluster {
   }
 
   /** Queries another controller for its record of this broker. Returns null if it does not respond. */
-  async #queryOwnRecord(address: PeerAddress): Promise<KnownBroker | null> {
+  async #queryOwnRecord(address: PeerAddress): Promise<WhoAmIResponse | null> {
     try {
       return await this.#context.requests.sendToAddress(address, WHO_AM_I, null)
     } catch (error) {
