@@ -1,5 +1,5 @@
 /** Finds the leader of a topic's first partition. Retries, because a partition has no leader during an election. */
-import { withRetries } from './retried.ts'
+import { withRetries } from './with-retries.ts'
 
 /** @param leaders returns the leader of each partition, or null for a partition without a leader */
 export function firstLeader<Server>(

@@ -26,7 +26,7 @@ export function createTracker(
 ): OffsetTracker {
   partition.tracker = new OffsetTracker(start, {
     onProcessingEnded,
-    onLateFinish: ({ offset }) => partition.returned.remove(offset),
+    onAbandonedProcessed: ({ offset }) => partition.returned.remove(offset),
     onAbandoned: (entry) => {
       const { item, offset, generation } = entry
       if (item instanceof ConsumerBatch && offset > item.baseOffset) entry.item = sliceFrom(item, offset)
@@ -37,8 +37,8 @@ export function createTracker(
 }
 
 /**
- * Marks an item as being processed. Must be called when the item is delivered or redelivered.
- * @param sinceMs when processing started; null if the item is still waiting. See {@link DeliveredEntry}.
+ * Records that an item was delivered or redelivered.
+ * @param sinceMs when its processing started; null if it has not started yet.
  */
 export function trackDelivery<K, V>(
   tracker: OffsetTracker,

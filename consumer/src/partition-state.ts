@@ -109,7 +109,7 @@ export class PartitionState {
   halted = false
   /** If true, only returned items are delivered, because too many of the partition's records are unfinished. */
   redeliversOnly = false
-  /** The items that await redelivery. */
+  /** The items that the application returned unprocessed, and that await redelivery. */
   readonly returned: ReturnedItems<ReturnedItem> = new ReturnedItems()
   /** Null if deliveries are not tracked. */
   tracker: OffsetTracker | null = null

@@ -32,8 +32,8 @@ export class ElectionWait<Batch> {
   }
 
   /**
-   * Whether a batch must be passed to {@link add}. While other batches are waiting, the result is true even if
-   * `mayWait` is false, to preserve the order.
+   * Whether a batch must be passed to {@link add}. Always true while other batches are waiting, to preserve the order.
+   * @param mayWait whether the request allows waiting for an election, and its timeout is long enough for that.
    */
   mustWait(mayWait: boolean): boolean {
     return (this.#waiting !== null && this.#waiting.length > 0) || (mayWait && this.#mayBecomeLeader())

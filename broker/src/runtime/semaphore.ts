@@ -1,4 +1,4 @@
-/** Limits how many asynchronous tasks run concurrently; the others wait in order. */
+/** Limits how many asynchronous tasks run concurrently: N for a Semaphore, one for a SerialQueue. */
 import type { Clock } from './clock.ts'
 import type { Histogram } from './histogram.ts'
 

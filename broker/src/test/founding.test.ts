@@ -9,7 +9,7 @@ import { until } from '@stratalog/test-support'
 import type { BrokerDependencies } from '../broker.ts'
 import { reservePorts } from '../runtime/free-ports.ts'
 import { WireClient } from '../testing/clients/wire-client.ts'
-import { CuttablePeerNetwork } from '../testing/network/cut-peers.ts'
+import { CuttablePeerNetwork } from '../testing/network/cuttable-peer-network.ts'
 import { startTestBroker, type TestBroker } from '../testing/test-broker.ts'
 
 const FOUNDED_TWICE = /cluster production was founded twice/

@@ -19,8 +19,8 @@ import type { ClientServices, ClientSettings } from '../service/client-services.
 import type { FileSystem } from '../storage/file-system.ts'
 import { newIncarnation } from '../storage/incarnations.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
+import { TEST_GROUP_SETTINGS, testClientSettings } from './default-settings.ts'
 import { seededRandom } from './disk/fake-disk.ts'
-import { TEST_GROUP_SETTINGS, testClientSettings } from './group-settings.ts'
 
 export interface BrokerCoreOptions {
   readonly fileSystem: FileSystem

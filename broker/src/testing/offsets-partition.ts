@@ -9,8 +9,8 @@ import { type TopicCatalog, topicCatalogOf } from '../coordinator/consumer-group
 import type { ActiveCoordinator } from '../coordinator/group-host/active-coordinator.ts'
 import { GroupCoordinatorPartition } from '../coordinator/group-host/group-coordinator-partition.ts'
 import { GroupRecordStore } from '../coordinator/group-host/group-record-store.ts'
+import { TEST_GROUP_SETTINGS } from './default-settings.ts'
 import { MemoryStore } from './disk/memory-store.ts'
-import { TEST_GROUP_SETTINGS } from './group-settings.ts'
 import { ManualClock, settled } from './manual-clock.ts'
 import { MemoryLogCluster, type MemoryReplicatedLog } from './memory-replicated-log.ts'
 

@@ -2,7 +2,7 @@
 import { checkOptions, type OptionNames, StratalogError } from '@stratalog/proto'
 import { reservePorts } from '../runtime/free-ports.ts'
 import { checkInitialTopics, type InitialTopic } from '../startup/initial-topics.ts'
-import { CuttablePeerNetwork } from './network/cut-peers.ts'
+import { CuttablePeerNetwork } from './network/cuttable-peer-network.ts'
 import { startTestBroker, type TestBroker, type TestBrokerOptions } from './test-broker.ts'
 
 export interface TestClusterOptions {

@@ -40,7 +40,7 @@ export interface TrackerListener {
   /** Called when the application's loop exits without finishing this entry, which must then be redelivered. */
   readonly onAbandoned?: ((entry: DeliveredEntry) => void) | undefined
   /** Called when an abandoned entry is processed after all. `entry.offset` is the same as it was in `onAbandoned`. */
-  readonly onLateFinish?: ((entry: DeliveredEntry) => void) | undefined
+  readonly onAbandonedProcessed?: ((entry: DeliveredEntry) => void) | undefined
 }
 
 /** A record or batch that has been delivered to the application. */
@@ -237,7 +237,7 @@ export class OffsetTracker {
   /** Called by an entry that has been finished or abandoned. */
   onEntryEnded(entry: DeliveredEntry, wasAbandoned: boolean): void {
     const wasProcessing = this.#processing.delete(entry)
-    if (wasAbandoned && this.#isTracked(entry)) this.#listener.onLateFinish?.(entry)
+    if (wasAbandoned && this.#isTracked(entry)) this.#listener.onAbandonedProcessed?.(entry)
     if (wasProcessing && entry.state === 'abandoned') {
       this.#listener.onAbandoned?.(entry)
       entry.finishBelow(this.#confirmedOffset)
@@ -250,7 +250,7 @@ export class OffsetTracker {
   finishPart(entry: DeliveredEntry, offset: number): void {
     if (!this.#isTracked(entry)) return
     const isAbandoned = entry.state === 'abandoned'
-    if (isAbandoned) this.#listener.onLateFinish?.(entry)
+    if (isAbandoned) this.#listener.onAbandonedProcessed?.(entry)
     entry.offset = offset
     entry.isPartlyFinished = true
     if (isAbandoned) this.#listener.onAbandoned?.(entry)

@@ -5,7 +5,7 @@
 import { Broker } from '@stratalog/broker'
 import { type CloseOptions, closeTimeoutOf, formatAddress } from '@stratalog/client'
 import { type EmbedOptions, resolveEmbedOptions } from './embed-options.ts'
-import { InProcessTransport } from './program-transport.ts'
+import { InProcessTransport } from './in-process-transport.ts'
 
 /**
  * An embedded broker. Pass it as the client options of `createClient`, `createProducer`, `createConsumer` or

@@ -97,7 +97,7 @@ test('keys, values and headers with a schema id are binary in every output', asy
     '1',
   )
   assert.equal(text.includes(0), false)
-  assert.match(stderr, /key: 1 that are not UTF-8 text/)
+  assert.match(stderr, /key: 1 with invalid UTF-8/)
   const { stdout: replayed } = await ok('replay', 'framed', '--parallel', '1')
   const { stdout: consumed } = await ok('consume', 'framed', '--format', 'json')
   for (const line of [replayed, consumed]) {

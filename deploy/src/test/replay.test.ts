@@ -283,7 +283,7 @@ describe('stratalog replay', () => {
     await ok(['produce', 'lines', '--quiet'], Buffer.concat(lines))
     const { stdout, stderr } = await run(['replay', 'lines', '--format', 'csv'])
     assert.match(stdout.toString(), /,line 49,\n.*,"data:application\/octet-stream;base64,Y2Fm6Q==",\n.*,line 51,\n/)
-    assert.match(stderr, /value: 1 that are not UTF-8 .* offset 50 of lines-0/)
+    assert.match(stderr, /value: 1 with invalid UTF-8, written in base64; first at offset 50 of lines-0/)
   })
 
   it('corruption stops it with the position and file, or is skipped and reported', async () => {

@@ -1,7 +1,7 @@
 /** Benchmark client for `@platformatic/kafka`, which is loaded from the directory of installed third-party systems. */
 import { randomUUID } from 'node:crypto'
 import { partitionForKey } from '@stratalog/proto'
-import { withRetries } from '../../retried.ts'
+import { withRetries } from '../../with-retries.ts'
 import { importCompetitorPackage } from '../competitors/install-directory.ts'
 import { type Client, type Reader, readByCallback } from './client.ts'
 import { type PartitionedRecord, RequestWriter } from './request-writer.ts'

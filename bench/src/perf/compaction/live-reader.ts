@@ -3,7 +3,7 @@
  * The last pass begins when everything is written.
  */
 import { createConsumer } from '@stratalog/consumer'
-import { withRetries } from '../../retried.ts'
+import { withRetries } from '../../with-retries.ts'
 import type { KeyWriter } from './key-writer.ts'
 import { assertSuperseded, PassCheck } from './pass-check.ts'
 

@@ -8,7 +8,7 @@ import { once } from 'node:events'
 import { closeSync, openSync } from 'node:fs'
 import { createConnection } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { killedWithParent } from './bound-command.ts'
+import { killedWithParent } from './killed-with-parent.ts'
 
 export interface ServerOptions {
   readonly command: string

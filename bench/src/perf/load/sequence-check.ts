@@ -32,7 +32,11 @@ export class SequenceCheck {
    * partition, unknown or of the wrong size.
    */
   checkRecord(partition: number, value: Buffer): number {
-    if (value.length !== this.#options.valueBytes) throw new Error(`a value of ${value.length} B in ${partition}`)
+    if (value.length !== this.#options.valueBytes) {
+      throw new Error(
+        `a value in partition ${partition} has ${value.length} bytes instead of ${this.#options.valueBytes}`,
+      )
+    }
     const sequence = sequenceOf(value)
     if (sequence >= this.#options.recordCount) throw new Error(`record ${sequence} was never written`)
     const expected = partitionOf(sequence, this.#options)

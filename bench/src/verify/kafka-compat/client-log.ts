@@ -5,7 +5,7 @@
 import { createClient } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
-import { withRetries } from '../../retried.ts'
+import { withRetries } from '../../with-retries.ts'
 
 export interface ExpectedLog {
   readonly topic: string

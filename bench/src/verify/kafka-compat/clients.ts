@@ -1,6 +1,6 @@
 /** Checks that each Kafka client can produce, and can consume a log with known edge cases until its lag is 0. */
 import { type ClientOptions, createClient } from '@stratalog/client'
-import { withRetries } from '../../retried.ts'
+import { withRetries } from '../../with-retries.ts'
 import { type ExpectedLog, writeTestLog } from './client-log.ts'
 import { type ClientProgram, clientNames, prepareClient } from './client-programs.ts'
 import type { Report } from './report.ts'

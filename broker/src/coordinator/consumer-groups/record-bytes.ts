@@ -15,6 +15,7 @@ const MEMBER_VALUE_BYTES = 16
 const CURRENT_ASSIGNMENT_BYTES = 12
 const OFFSET_KEY_BYTES = 24
 const OFFSET_VALUE_BYTES = 20
+/** An `interruption` is stored with a committed offset. It names the records that may have crashed a member. */
 const INTERRUPTION_BYTES = 10
 const STAGED_KEY_BYTES = 12
 const QUEUE_END_BYTES = 6
@@ -25,8 +26,12 @@ const TOPIC_BYTES = 22
 const PARTITION_BYTES = 2
 
 /**
- * The size estimate for each record type. `target` and `current` are a member's target and current assignment. `staged`
- * is the offsets and jobs of an open transaction. `controls` is a queue group's pause flag, rate limit and filters.
+ * The size estimate for each record type:
+ * - `target`, `current`: a member's target assignment and current assignment.
+ * - `staged`: the offsets and jobs of an open transaction.
+ * - `controls`: a queue group's pause flag, rate limit and bindings (job filters).
+ * - `queueEnd`: the offset up to which a partition's jobs have been delivered to a queue group.
+ * - `queuePage`: the delivered but unfinished ("open") jobs in a fixed range of offsets.
  */
 export const estimatedBytesOf = {
   group: (groupId: string, value: GroupValue | null): number =>

@@ -5,10 +5,11 @@
  * If the workers have capacity for more jobs than are available, the jobs are divided evenly. This spreads slow jobs
  * across the workers.
  */
+
+import { assignJobs, type JobSupply } from './assign-jobs.ts'
 import type { Backlog } from './backlog.ts'
 import type { CrashIsolation } from './crash-isolation.ts'
 import type { JobPolicy } from './job-policy.ts'
-import { assignJobs, type JobSupply } from './job-sharing.ts'
 import type { JobTransitions } from './job-transitions.ts'
 import type { KeyedJobs } from './keyed-jobs.ts'
 import type { KeyedSelection } from './keyed-selection.ts'

@@ -24,7 +24,6 @@ import {
 } from '../../service/request-context.ts'
 import { ConnectionCounts, type ConnectionLimits } from './connection-counts.ts'
 import { endConnection } from './end-connection.ts'
-import { type Protocol, protocolOf } from './first-bytes.ts'
 import {
   type ConnectionBudgets,
   type ConnectionEnds,
@@ -33,6 +32,7 @@ import {
   withoutIpv4Mapping,
 } from './port-connection.ts'
 import type { PreAuthConnections } from './pre-auth-connections.ts'
+import { type Protocol, protocolOf } from './protocol-detection.ts'
 import { type ClientTls, TlsHandshakes } from './tls-handshakes.ts'
 
 export interface PortLimits extends ConnectionLimits, ConnectionBudgets {

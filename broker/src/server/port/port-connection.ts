@@ -9,8 +9,8 @@ import { IN_PROCESS_ADDRESS } from '../../runtime/in-process-client.ts'
 import type { Live } from '../../runtime/live.ts'
 import { sentBytesOf } from '../../runtime/socket-progress.ts'
 import type { ClientConnection, Listener, Principal, UnauthenticatedConnection } from '../../service/request-context.ts'
-import type { Protocol } from './first-bytes.ts'
 import type { PreAuthConnection, PreAuthConnections } from './pre-auth-connections.ts'
+import type { Protocol } from './protocol-detection.ts'
 import type { SecureClient } from './tls-handshakes.ts'
 
 export interface ConnectionBudgets {

@@ -12,7 +12,7 @@ import type { CertificateFiles } from '../../runtime/certificate-files.ts'
 import { type CertificateIdentity, identityOf } from '../../runtime/certificate-identity.ts'
 import { TrustedSockets } from '../../runtime/trusted-sockets.ts'
 import type { Principal } from '../../service/request-context.ts'
-import type { Protocol } from './first-bytes.ts'
+import type { Protocol } from './protocol-detection.ts'
 
 export interface ClientTls {
   /** If false, plaintext clients are accepted too. */

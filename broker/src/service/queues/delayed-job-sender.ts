@@ -30,7 +30,7 @@ export interface JobSenderOptions {
   readonly appender: Pick<BatchAppend, 'append'>
   readonly newProducer: () => Promise<ProducerIdentity>
   /** Writes jobs that the queue rejects, such as those that are too large for it, to its dead letters. */
-  readonly deadLetterRejected: (queue: string, jobs: readonly DueJob[], error: StratalogError) => Promise<void>
+  readonly onJobsRejected: (queue: string, jobs: readonly DueJob[], error: StratalogError) => Promise<void>
   readonly scheduleOwners: Pick<ScheduleOwners, 'mayRun' | 'charge'>
   readonly clock: Clock
 }
@@ -152,7 +152,7 @@ export class JobSender {
    */
   async #send(dispatch: JobDispatch, jobs: readonly DueJob[], isRetry: boolean): Promise<DelayedJobChange> {
     const table = this.#table
-    const { clock, deadLetterRejected } = this.#options
+    const { clock, onJobsRejected } = this.#options
     const error = jobs.length === 0 ? null : await this.#append(dispatch, jobs, isRetry)
     if (
       error !== null &&
@@ -169,7 +169,7 @@ export class JobSender {
     }
     this.#batchJobCountMax = Math.min(DUE_COUNT_MAX, this.#batchJobCountMax * 2)
     if (error !== null) {
-      await deadLetterRejected(table.queue, jobs, error)
+      await onJobsRejected(table.queue, jobs, error)
       await table.save({ ...this.#changeAfterRun(jobs), dispatch: null })
       return NO_CHANGE
     }

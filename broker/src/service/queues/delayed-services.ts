@@ -36,7 +36,7 @@ export function openDelayedServices(options: DelayedServicesOptions): DelayedSer
     ...producerOptions,
     features: featureGate(() => image().featureLevel),
     topicView: topicViewOf(options),
-    deadLetterRejected: (queue, jobs, error) => deadLetters.addRejected(queue, jobs, error),
+    onJobsRejected: (queue, jobs, error) => deadLetters.addRejected(queue, jobs, error),
   })
   serveDelayedJobs(requests, delayed)
   return { delayed, deadLetters, writer }

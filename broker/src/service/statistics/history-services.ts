@@ -7,7 +7,7 @@ import { ClusterEvents, type ClusterEventsOptions } from './cluster-events.ts'
 import { History } from './history.ts'
 import { HistoryApi } from './history-api.ts'
 import { HistoryRecorder, type HistoryRecorderOptions } from './history-recorder.ts'
-import type { LocalStatistics } from './own-statistics.ts'
+import type { LocalStatistics } from './local-statistics.ts'
 
 export interface HistoryServicesOptions
   extends Omit<HistoryRecorderOptions, 'rates' | 'resetRateBaseline' | 'cluster' | 'clock'>,
@@ -29,7 +29,7 @@ export class HistoryServices {
   constructor(options: HistoryServicesOptions) {
     const { rates } = options.statistics
     // Takes a new snapshot of the counters, from which the next minute's rates are computed.
-    const renewRates = (nowMs: number): void => rates.setMark('minute', options.statistics.counts(), nowMs)
+    const renewRates = (nowMs: number): void => rates.takeSnapshot('minute', options.statistics.counts(), nowMs)
     this.#recorder = new HistoryRecorder({ ...options, rates, resetRateBaseline: renewRates })
     this.#events = new ClusterEvents(options)
     this.minuteHistory = new HistoryApi({ ...options, history: new History({ ...options, recorder: this.#recorder }) })

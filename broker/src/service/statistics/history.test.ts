@@ -43,7 +43,7 @@ class World {
       traffic: total,
       registry: { all: () => [{ topic: TOPIC, traffic }] },
       image: () => ({ brokers: new Map([1, 2].map((id) => [id, {}])) }),
-      resetRateBaseline: (nowMs: number) => rates.setMark('minute', [total, traffic], nowMs),
+      resetRateBaseline: (nowMs: number) => rates.takeSnapshot('minute', [total, traffic], nowMs),
       groups: { localProgress: async () => groups },
     } as never)
     recorder.begin()

@@ -14,7 +14,7 @@ import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { nullOnError } from '../../cluster/leader-requests.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import type { PeerRequestType } from '../../peer/peer-requests.ts'
-import { LocalStatistics, type LocalStatisticsOptions } from './own-statistics.ts'
+import { LocalStatistics, type LocalStatisticsOptions } from './local-statistics.ts'
 import {
   type BrokerStatistics,
   EXPIRING_BYTES,

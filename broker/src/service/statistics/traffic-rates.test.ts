@@ -12,14 +12,14 @@ test('rates are those since the newest mark that is old enough', () => {
     bytesIn: 100,
     bytesOut: 0,
   })
-  rates.setMark('minute', [traffic], 60_000)
+  rates.takeSnapshot('minute', [traffic], 60_000)
   traffic.recordWrite(100, 1000)
   traffic.recordRead(50)
   assert.equal(rates.baseline(61_000), 'recent', 'the last minute is better than one second')
   assert.deepEqual(rates.ratesSince('minute', traffic, 65_000), { recordsIn: 20, bytesIn: 200, bytesOut: 10 })
-  assert.equal(rates.isRecentMarkDue(64_000), false)
-  assert.equal(rates.isRecentMarkDue(65_000), true)
-  rates.setMark('recent', [traffic], 65_000)
+  assert.equal(rates.isSnapshotDue(64_000), false)
+  assert.equal(rates.isSnapshotDue(65_000), true)
+  rates.takeSnapshot('recent', [traffic], 65_000)
   traffic.recordWrite(5, 50)
   assert.equal(rates.baseline(70_000), 'recent')
   assert.deepEqual(rates.ratesSince('recent', traffic, 70_000), { recordsIn: 1, bytesIn: 10, bytesOut: 0 })
@@ -29,7 +29,7 @@ test('a partition without traffic keeps no marks, and a newly opened one counts 
   const rates = new TrafficRates(0)
   const total = new BrokerTraffic()
   const [idle, late] = [new PartitionTraffic(total), new PartitionTraffic(total)]
-  rates.setMark('minute', [idle], 10_000)
+  rates.takeSnapshot('minute', [idle], 10_000)
   assert.equal(idle.samples, null)
   assert.equal(rates.ratesSince('minute', idle, 20_000), NO_TRAFFIC)
   late.recordWrite(10, 100)

@@ -1,11 +1,11 @@
 /**
- * Computes traffic rates from monotonic counters. A *mark* is a snapshot of the counters. A rate is the increase since
- * a mark, divided by the elapsed time.
+ * Computes traffic rates from monotonic counters. A rate is the increase since a snapshot of the counters,
+ * divided by the elapsed time.
  *
- * There are two marks. The `minute` mark is renewed every minute, so that the first request for rates gets a result
- * immediately. The `recent` mark is renewed every few seconds, but only while rates are being requested.
+ * The `minute` snapshot is renewed every minute, so that the first request for rates gets a result immediately.
+ * The `recent` snapshot is renewed every few seconds, but only while rates are being requested.
  *
- * Invariant: counters that have no stored snapshot (`samples`) were 0 when the marks were set.
+ * Invariant: counters that have no `samples` were 0 when the snapshots were taken.
  */
 import type { SampledCounts } from '../../partition/traffic.ts'
 
@@ -17,39 +17,39 @@ export interface Rates {
 }
 
 /** Selects one of the two snapshots of the counters. */
-export type Mark = 'minute' | 'recent'
+export type SnapshotKind = 'minute' | 'recent'
 
 export const NO_TRAFFIC: Rates = { recordsIn: 0, bytesIn: 0, bytesOut: 0 }
 
-/** Where each mark's three values start in `SampledCounts.samples`. */
-const MARK_INDEXES: Readonly<Record<Mark, number>> = { minute: 0, recent: 3 }
-const MARKED_VALUE_COUNT = 6
+/** Where each snapshot's three values start in `SampledCounts.samples`. */
+const SNAPSHOT_INDEXES: Readonly<Record<SnapshotKind, number>> = { minute: 0, recent: 3 }
+const SAMPLE_COUNT = 6
 /** Rates over a shorter span would be noisy. */
 const SPAN_MS_MIN = 2_000
-/** A new recent mark is set when both marks are this old. */
+/** A new `recent` snapshot is taken when both snapshots are this old. */
 const RENEWAL_INTERVAL_MS = 5_000
 
 export class TrafficRates {
-  /** When each mark was set, on the monotonic clock. */
-  readonly #markedMs: Record<Mark, number>
+  /** When each snapshot was taken, on the monotonic clock. */
+  readonly #takenAtMs: Record<SnapshotKind, number>
 
   /** @param nowMs the monotonic time at which all counters are 0. */
   constructor(nowMs: number) {
-    this.#markedMs = { minute: nowMs, recent: nowMs }
+    this.#takenAtMs = { minute: nowMs, recent: nowMs }
   }
 
-  /** Returns the mark to measure from: the newer one, unless it is too recent to give a stable rate. */
-  baseline(nowMs: number): Mark {
-    const { minute, recent } = this.#markedMs
+  /** Returns the snapshot to measure from: the newer one, unless it is too recent to give a stable rate. */
+  baseline(nowMs: number): SnapshotKind {
+    const { minute, recent } = this.#takenAtMs
     const [newer, older] = minute > recent ? (['minute', 'recent'] as const) : (['recent', 'minute'] as const)
-    return nowMs - this.#markedMs[newer] >= SPAN_MS_MIN ? newer : older
+    return nowMs - this.#takenAtMs[newer] >= SPAN_MS_MIN ? newer : older
   }
 
-  ratesSince(mark: Mark, counts: SampledCounts, nowMs: number): Rates {
+  ratesSince(snapshot: SnapshotKind, counts: SampledCounts, nowMs: number): Rates {
     const { recordsIn, bytesIn, bytesOut, samples } = counts
     if (recordsIn === 0 && bytesOut === 0) return NO_TRAFFIC
-    const at = MARK_INDEXES[mark]
-    const seconds = Math.max(0.001, (nowMs - this.#markedMs[mark]) / 1000)
+    const at = SNAPSHOT_INDEXES[snapshot]
+    const seconds = Math.max(0.001, (nowMs - this.#takenAtMs[snapshot]) / 1000)
     return {
       recordsIn: (recordsIn - (samples?.[at] ?? 0)) / seconds,
       bytesIn: (bytesIn - (samples?.[at + 1] ?? 0)) / seconds,
@@ -57,23 +57,23 @@ export class TrafficRates {
     }
   }
 
-  /** Whether the caller should {@link setMark} the recent mark now. */
-  isRecentMarkDue(nowMs: number): boolean {
-    return nowMs - Math.max(this.#markedMs.minute, this.#markedMs.recent) >= RENEWAL_INTERVAL_MS
+  /** Whether the caller should take a new `recent` snapshot now. */
+  isSnapshotDue(nowMs: number): boolean {
+    return nowMs - Math.max(this.#takenAtMs.minute, this.#takenAtMs.recent) >= RENEWAL_INTERVAL_MS
   }
 
-  /** Sets the mark to the current values of all counters. */
-  setMark(mark: Mark, all: Iterable<SampledCounts>, nowMs: number): void {
-    const at = MARK_INDEXES[mark]
+  /** Stores the current values of all counters as the given snapshot. */
+  takeSnapshot(snapshot: SnapshotKind, all: Iterable<SampledCounts>, nowMs: number): void {
+    const at = SNAPSHOT_INDEXES[snapshot]
     for (const counts of all) {
       const { recordsIn, bytesIn, bytesOut } = counts
       if (recordsIn === 0 && bytesOut === 0) continue
-      counts.samples ??= new Array<number>(MARKED_VALUE_COUNT).fill(0)
+      counts.samples ??= new Array<number>(SAMPLE_COUNT).fill(0)
       counts.samples[at] = recordsIn
       counts.samples[at + 1] = bytesIn
       counts.samples[at + 2] = bytesOut
     }
-    this.#markedMs[mark] = nowMs
+    this.#takenAtMs[snapshot] = nowMs
   }
 }
 

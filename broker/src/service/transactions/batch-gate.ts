@@ -16,7 +16,7 @@ import { type Clock, sleepOn } from '../../runtime/clock.ts'
 import { OrderedResults } from '../../runtime/ordered-results.ts'
 import type { AccessControl } from '../../security/access-control.ts'
 import type { ClientConnection, RequestContext } from '../request-context.ts'
-import type { ParticipantJoiner } from './joins.ts'
+import type { ParticipantJoiner } from './participant-joiner.ts'
 
 export interface BatchGateOptions {
   readonly image: () => MetadataImage

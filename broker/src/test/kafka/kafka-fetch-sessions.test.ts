@@ -16,7 +16,7 @@ import {
   LONG_WAIT_MS,
   securedSettings,
   setAcl,
-} from '../revocation/scene.ts'
+} from '../revocation/case-context.ts'
 
 const ALICE = { user: 'alice', password: 'the first password' }
 const ALL = { 0: 0, 1: 0, 2: 0 }

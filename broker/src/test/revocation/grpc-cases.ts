@@ -29,7 +29,7 @@ import {
   outcomeOf,
   type Resource,
   type RevocationCase,
-} from './scene.ts'
+} from './case-context.ts'
 
 type ErrorDetail = stratalog.v1.ErrorDetail.$Properties | null | undefined
 type FetchStream = WireStream<stratalog.v1.FetchRequest.$Properties, stratalog.v1.FetchResponse>

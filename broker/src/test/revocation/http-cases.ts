@@ -6,7 +6,7 @@ import { once } from 'node:events'
 import { type ClientRequest, type IncomingMessage, request } from 'node:http'
 import { WebSocket } from 'ws'
 import { ROUTES } from '../../testing/described-api.ts'
-import { type CaseContext, LONG_WAIT_MS, type Resource, type RevocationCase } from './scene.ts'
+import { type CaseContext, LONG_WAIT_MS, type Resource, type RevocationCase } from './case-context.ts'
 
 function urlOf({ broker, name }: CaseContext, operation: string, query: string): string {
   const path = ROUTES.get(operation)!

@@ -11,7 +11,13 @@ import {
 } from '@stratalog/kafka'
 import type { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
 import { waitFor } from '../../testing/clients/wire-client.ts'
-import { ADMIN_CREDENTIALS, type CaseContext, LONG_WAIT_MS, type OpenCall, type RevocationCase } from './scene.ts'
+import {
+  ADMIN_CREDENTIALS,
+  type CaseContext,
+  LONG_WAIT_MS,
+  type OpenCall,
+  type RevocationCase,
+} from './case-context.ts'
 
 const FETCH_BYTES_MAX = 1_000_000
 /** The last version in which a new member joins with one request. */

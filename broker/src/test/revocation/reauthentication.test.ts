@@ -6,7 +6,7 @@ import { ApiClient } from '../../testing/clients/api-client.ts'
 import { basicLogin } from '../../testing/clients/http-request.ts'
 import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
 import { startTestBroker } from '../../testing/test-broker.ts'
-import { ADMIN_HEADERS, ISSUER, securedSettings } from './scene.ts'
+import { ADMIN_HEADERS, ISSUER, securedSettings } from './case-context.ts'
 
 const SESSION_MS = 600_000
 const TIMEOUT = { timeout: 60_000 }

@@ -10,9 +10,6 @@ import { basicLogin } from '../../testing/clients/http-request.ts'
 import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker } from '../../testing/test-broker.ts'
 import { startTestCluster } from '../../testing/test-cluster.ts'
-import { GRPC_CASES } from './grpc-cases.ts'
-import { HTTP_CASES, HTTP_TAKE } from './http-cases.ts'
-import { KAFKA_CASES, prepareShareFetch } from './kafka-cases.ts'
 import {
   ADMIN_HEADERS,
   CaseContext,
@@ -21,7 +18,10 @@ import {
   type RevocationCase,
   securedSettings,
   setAcl,
-} from './scene.ts'
+} from './case-context.ts'
+import { GRPC_CASES } from './grpc-cases.ts'
+import { HTTP_CASES, HTTP_TAKE } from './http-cases.ts'
+import { KAFKA_CASES, prepareShareFetch } from './kafka-cases.ts'
 
 const CASES = [...HTTP_CASES, ...KAFKA_CASES, ...GRPC_CASES]
 const PASSWORD_CASES = CASES.filter(({ needsToken }) => !needsToken)

@@ -8,12 +8,12 @@ import { isUtf8 } from 'node:buffer'
 import { type JsonMember, messageOf, type TopicPartition } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 import { type Column, columnsOf, type OutputSchema } from './columns.ts'
+import { duplicateMembers } from './duplicate-members.ts'
 import { isJsonObject, ownField, parseVerbatim } from './exact-json.ts'
 import { type Cell, describeMismatch, fieldCell, fitsTextColumn, headersCell, textCell } from './field-cell.ts'
 import { fieldReader } from './field-path.ts'
 import { fitsNanoseconds, fractionDigitCountOf, type Instant, type TimePrecision, truncateInstant } from './instant.ts'
 import { MisfitLog } from './misfits.ts'
-import { duplicateMembers } from './repeated-names.ts'
 
 /** The JSON texts of the fields that did not fully fit a column, by name. A duplicated field has several texts. */
 type OverflowFields = Map<string, readonly string[]>

@@ -109,10 +109,10 @@ function firstNeededOffset(
   { name, saved }: PlannedTopic,
   { partition, startOffset }: PlannedPartition,
 ): number {
-  const firstOpenOffsets = plan.groups
+  const firstUnfinishedOffsets = plan.groups
     .flatMap(({ queues }) => queues)
     .filter((progress) => progress.topic === name && progress.partition === partition)
     .map(firstUnfinishedOffset)
   const deletesDoneJobs = effectiveConfig(saved, 'queue.done.jobs') === 'delete'
-  return deletesDoneJobs && firstOpenOffsets.length > 0 ? Math.min(...firstOpenOffsets) : startOffset
+  return deletesDoneJobs && firstUnfinishedOffsets.length > 0 ? Math.min(...firstUnfinishedOffsets) : startOffset
 }

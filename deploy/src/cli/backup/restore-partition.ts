@@ -24,8 +24,8 @@ import {
 import type { BackupDirectory } from './backup-directory.ts'
 import type { BackupFile } from './manifest.ts'
 import { type BatchPiece, checkRecordFile, readBatches } from './record-file-reader.ts'
+import { retryWhileThrottled } from './retry-while-throttled.ts'
 import { replaySplitOf } from './split-of.ts'
-import { retryWhileThrottled } from './within-quota.ts'
 
 /** Files are read and sent in pieces of about this size. A piece is a sequence of whole batches. */
 const PIECE_BYTES = 1024 * 1024

@@ -10,7 +10,7 @@ import type { AssignedPartition, GroupSubscription } from '@stratalog/consumer'
 import type { TopicPartition } from '@stratalog/proto'
 import { formatTopicPartitions } from '../group/partition-selection.ts'
 import { formatDuration } from '../output/quantity.ts'
-import { findLaggingMembers, type LaggingMember } from './unread-owners.ts'
+import { findLaggingMembers, type LaggingMember } from './lagging-members.ts'
 
 const CHECK_INTERVAL_MS = 100
 /** The poll interval while waiting for a silent member's session to expire, which takes seconds. */

@@ -23,7 +23,7 @@ import { ShutdownSignal } from '../shutdown-signal.ts'
 import { printConnectionEvents } from './connection-events.ts'
 import { type ConsumeOptions, type GroupConsumeRequest, isolationOf } from './consume-request.ts'
 import { GroupEndDetector, memberName } from './group-end.ts'
-import type { LaggingMember } from './unread-owners.ts'
+import type { LaggingMember } from './lagging-members.ts'
 
 /** How often offsets are committed. After a crash, the records of up to one interval may be printed again. */
 const COMMIT_INTERVAL_MS = 1000

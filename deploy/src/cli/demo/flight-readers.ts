@@ -6,7 +6,7 @@ import { type Client, createClient, delay, type GroupDescription, isStratalogErr
 import { type Consumer, createConsumer, type GroupSubscription } from '@stratalog/consumer'
 import { CommandError } from '../command-error.ts'
 import { FLIGHTS_TOPIC } from './load-flights.ts'
-import { ReadCounter } from './read-ledger.ts'
+import { ReadCounter } from './read-counter.ts'
 
 export const FLIGHTS_GROUP = 'flight-readers'
 

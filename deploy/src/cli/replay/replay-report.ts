@@ -20,9 +20,9 @@ const MISFIT_TEXT = {
   'no-column': 'without a column',
   type: 'not of its type',
   precision: 'truncated to the precision of the column',
-  'no-object': 'that are not JSON objects',
+  'no-object': 'other than a JSON object',
   repeated: 'with a duplicate name',
-  'not-utf8': 'that are not UTF-8 text',
+  'not-utf8': 'with invalid UTF-8',
 } as const
 
 export function progressBarLine(progress: ReplayProgress): string {
@@ -107,7 +107,7 @@ function misfitLines({ misfits, form }: ReplaySummary): string[] {
     const what = `${formatCount(count)} ${MISFIT_TEXT[reason]}${where}`
     const first = `first at offset ${firstOffset} of ${topic}-${partition}: ${detail}`
     return reason === 'not-utf8'
-      ? `${field}: ${formatCount(count)} ${MISFIT_TEXT[reason]} are in base64, the first at offset ${firstOffset} of ${topic}-${partition}`
+      ? `${field}: ${formatCount(count)} ${MISFIT_TEXT[reason]}, written in base64; first at offset ${firstOffset} of ${topic}-${partition}`
       : `${field === null ? 'values' : `field ${JSON.stringify(field)}`}: ${what}; ${first}`
   })
   const more = misfits.length - lines.length
@@ -128,8 +128,8 @@ function summaryLines(summary: ReplaySummary): string[] {
   lines.push(...renamedColumnLines(summary), ...misfitLines(summary))
   if (rejectedCount > 0) {
     const where = rejects[0]?.path.split('/')[0] ?? ''
-    const count = formatCount(rejectedCount)
-    lines.push(`${count} records do not fit the columns: they are also in ${where}, complete and with the reasons`)
+    const records = counted(rejectedCount, 'record')
+    lines.push(`${records} did not fit the columns; see ${where} for the complete data and the reasons`)
   }
   for (const gap of gaps.filter(({ cause }) => cause !== 'control').slice(0, GAPS_MAX)) {
     const { topic, partition, startOffset, endOffset, missingCount, cause, detail } = gap

@@ -185,7 +185,7 @@ async function sinkOf(
   if (target.kind === 'files') return { sink: { kind: 'files', dir: target.dir, ...outputFormat } }
   if (target.kind === 'stdout') return { sink: { kind: 'text', ...outputFormat, write: writeRecordData } }
   if (client === null) throw new Error('writing a topic requires a client')
-  const { createTopicSink } = await import('./copy-into.ts')
+  const { createTopicSink } = await import('./topic-sink.ts')
   const sink = await createTopicSink(client, target, manifest, options.output, signal)
   return target.checkpointDir === null ? { sink } : { sink, checkpointDir: target.checkpointDir }
 }

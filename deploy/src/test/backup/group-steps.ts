@@ -15,8 +15,8 @@ import {
   ShareGroupHeartbeat,
   SyncGroup,
 } from '@stratalog/kafka'
+import { eventually } from './backup-test-cluster.ts'
 import { type History, PLAIN_TOPICS, SHARE_GROUPS } from './history.ts'
-import { eventually } from './site.ts'
 
 /** Kafka's config resource type for groups. */
 export const GROUP_RESOURCE = 32

@@ -4,7 +4,7 @@
  */
 import type { TopicMetadata } from '@stratalog/client'
 import { type TestRandom, testRandom } from '@stratalog/test-support'
-import type { BackupTestCluster } from './site.ts'
+import type { BackupTestCluster } from './backup-test-cluster.ts'
 
 export const HOUR_MS = 3_600_000
 export const PLAIN_TOPICS: readonly string[] = ['orders', 'clicks']

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { DescribeConfigs, IncrementalAlterConfigs, OffsetCommit, OffsetFetch } from '@stratalog/kafka'
 import { TemporaryDirectory } from '../temporary-directory.ts'
-import { BackupTestCluster, eventually } from './site.ts'
+import { BackupTestCluster, eventually } from './backup-test-cluster.ts'
 
 const TOPIC = 'orders'
 const GROUP_IDS = ['', 'a\0b', 'g'.repeat(5000)]

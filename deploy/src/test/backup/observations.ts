@@ -13,9 +13,9 @@ import {
 import { DescribeConfigs, DescribeShareGroupOffsets, ListGroups } from '@stratalog/kafka'
 import { BackupService, QueuesService, type StateKind, type stratalog } from '@stratalog/proto'
 import { resumesAtLogStart } from '../../cli/backup/resumed-offsets.ts'
+import { type BackupTestCluster, type SeenRecord, textOf } from './backup-test-cluster.ts'
 import { GROUP_RESOURCE } from './group-steps.ts'
 import { COMPACTED_TOPIC, groupsOf, PASSWORDS, QUEUES, SHARE_GROUPS } from './history.ts'
-import { type BackupTestCluster, type SeenRecord, textOf } from './site.ts'
 
 type Observation = (cluster: BackupTestCluster, topics: readonly TopicMetadata[]) => Promise<unknown>
 

@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict'
 import { QueueAdminService, QueuesService, type stratalog } from '@stratalog/proto'
+import { eventually } from './backup-test-cluster.ts'
 import { groupsOf, type History, HOUR_MS, JOB_IDS, QUEUES } from './history.ts'
-import { eventually } from './site.ts'
 
 type Outcome = Omit<stratalog.v1.JobResult.$Properties, 'delivery' | 'outcome'>
 

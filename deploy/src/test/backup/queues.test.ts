@@ -8,8 +8,8 @@ import { AlterShareGroupOffsets, DescribeShareGroupOffsets } from '@stratalog/ka
 import { BackupService, QueuesService, type stratalog } from '@stratalog/proto'
 import { runCommand } from '../run-command.ts'
 import { TemporaryDirectory } from '../temporary-directory.ts'
+import { BackupTestCluster, eventually, textOf } from './backup-test-cluster.ts'
 import { HOUR_MS } from './history.ts'
-import { BackupTestCluster, eventually, textOf } from './site.ts'
 
 let source: BackupTestCluster
 let target: BackupTestCluster

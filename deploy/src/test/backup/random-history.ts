@@ -9,10 +9,10 @@ import { QueuesService, type StateKind } from '@stratalog/proto'
 import { BackupDirectory } from '../../cli/backup/backup-directory.ts'
 import { takeBackup } from '../../cli/backup/take-backup.ts'
 import { TemporaryDirectory } from '../temporary-directory.ts'
+import { BackupTestCluster, eventually } from './backup-test-cluster.ts'
 import { filesKilledAtOperation } from './failing-files.ts'
 import { History, HOUR_MS, JOB_IDS, QUEUES } from './history.ts'
 import { observe, observeJobs } from './observations.ts'
-import { BackupTestCluster, eventually } from './site.ts'
 import { STEPS } from './steps.ts'
 
 /** The kinds that are drawn most often, because their steps interact with earlier backups. All others occur too. */

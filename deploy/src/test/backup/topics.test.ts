@@ -8,8 +8,8 @@ import { BackupDirectory } from '../../cli/backup/backup-directory.ts'
 import { backUpPartition } from '../../cli/backup/partition-backup.ts'
 import { type CommandResult, runCommand } from '../run-command.ts'
 import { TemporaryDirectory } from '../temporary-directory.ts'
+import { BackupTestCluster, eventually } from './backup-test-cluster.ts'
 import { History } from './history.ts'
-import { BackupTestCluster, eventually } from './site.ts'
 import { COMPACTED_TOPIC_CONFIGS, openTransaction } from './topic-steps.ts'
 
 let source: BackupTestCluster

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setTimeout as pause } from 'node:timers/promises'
+import { readDockerfile } from './read-dockerfile.ts'
 import { readYaml } from './read-yaml.ts'
-import { readDockerfile } from './recipe.ts'
 import { BASE_ENVIRONMENT, Sandbox, sandboxSkipReason } from './sandbox.ts'
 
 const FOLDER = new URL('../../../container/', import.meta.url)

@@ -18,8 +18,8 @@ import {
   mergedVariables,
   readStatefulSet,
 } from './pods.ts'
+import { readDockerfile } from './read-dockerfile.ts'
 import { readYaml } from './read-yaml.ts'
-import { readDockerfile } from './recipe.ts'
 import { BASE_ENVIRONMENT, Sandbox, sandboxSkipReason } from './sandbox.ts'
 
 const random = testRandom('kubernetes')

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { missingTool } from '@stratalog/test-support'
-import { readDockerfile } from './recipe.ts'
+import { readDockerfile } from './read-dockerfile.ts'
 
 const FOLDER = new URL('../../../systemd/', import.meta.url)
 const COMMAND = fileURLToPath(new URL('../../../bin/stratalog.mjs', import.meta.url))

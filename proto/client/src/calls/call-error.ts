@@ -40,7 +40,7 @@ export function fromCallError(error: ServiceError, address: BrokerAddress): Stra
 const CLOSED_AFTER_HANDSHAKE_HINT =
   "The broker may have rejected the client certificate, for example because it is revoked. See the broker's log."
 const UNREACHABLE_HINT =
-  'Check that the brokers are running, that the addresses are correct (option bootstrap, or STRATALOG_BOOTSTRAP), and whether they require TLS (option tls).'
+  'Check that the brokers are running, that the addresses are correct (option bootstrap, or STRATALOG_BOOTSTRAP), and whether they require TLS (option tls, or --tls-ca in the CLI).'
 
 /**
  * A connection that closed right after the TLS handshake. A broker does this, without reporting a reason, when it

@@ -1,7 +1,7 @@
 /** Administration of a Kafka cluster, through the admin client of `@platformatic/kafka`. */
 import { readFile } from 'node:fs/promises'
 import { firstLeader } from '../../../first-leader.ts'
-import { withRetries } from '../../../retried.ts'
+import { withRetries } from '../../../with-retries.ts'
 import { importCompetitorPackage } from '../install-directory.ts'
 
 interface Partition {

@@ -15,7 +15,7 @@ import { LatencyHistogram, type LatencySummary } from '../../load/latency-histog
 import { type Measurement, Meter } from '../../load/meter.ts'
 import { makePayloadPool } from '../../load/payload.ts'
 import type { SystemLoad } from '../../systems/system.ts'
-import { killedWithParent } from '../bound-command.ts'
+import { killedWithParent } from '../killed-with-parent.ts'
 import { type ClientProgram, programCommand } from './client-programs.ts'
 
 export interface ProgramLoadOptions {

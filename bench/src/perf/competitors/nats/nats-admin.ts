@@ -1,6 +1,6 @@
 /** Administration of NATS servers, through `@nats-io/jetstream`. */
 
-import { withRetries } from '../../../retried.ts'
+import { withRetries } from '../../../with-retries.ts'
 import { streamOf, subjectOf } from '../../clients/nats-client.ts'
 import type { SystemTopic } from '../../systems/system.ts'
 import { importCompetitorPackage } from '../install-directory.ts'

@@ -6,8 +6,8 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, mkdirSync, openSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { killedWithParent } from '../../../perf/competitors/bound-command.ts'
 import { type ClientProgram, programCommand } from '../../../perf/competitors/kafka/client-programs.ts'
+import { killedWithParent } from '../../../perf/competitors/killed-with-parent.ts'
 import type { GroupMemberJob, RunningClient } from '../workload/job.ts'
 
 const HEARTBEATS_PER_SESSION = 6

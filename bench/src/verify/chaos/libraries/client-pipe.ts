@@ -5,8 +5,8 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
-import { killedWithParent } from '../../../perf/competitors/bound-command.ts'
 import type { ProgramCommand } from '../../../perf/competitors/kafka/client-programs.ts'
+import { killedWithParent } from '../../../perf/competitors/killed-with-parent.ts'
 
 export class ClientPipe {
   readonly #child: ChildProcess

@@ -6,7 +6,7 @@
  * values.
  */
 import { CreatePartitions, CreateTopics, DeleteRecords, DeleteTopics, ListOffsets, Metadata } from '@stratalog/kafka'
-import { withRetries } from '../../../retried.ts'
+import { withRetries } from '../../../with-retries.ts'
 import type { RequestTarget } from '../requests/request-case.ts'
 import { batchOf, produce } from '../requests/topics.ts'
 import { awaitMetadataApplied } from './metadata-barrier.ts'

@@ -10,7 +10,7 @@ import {
   OffsetDelete,
   OffsetFetch,
 } from '@stratalog/kafka'
-import { withRetries } from '../../../retried.ts'
+import { withRetries } from '../../../with-retries.ts'
 import { GroupMember } from '../requests/group-member.ts'
 import type { RequestTarget } from '../requests/request-case.ts'
 import { createTopic } from '../requests/topics.ts'

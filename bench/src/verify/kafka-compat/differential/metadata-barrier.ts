@@ -3,7 +3,7 @@
  * applied in order, so once a later change is visible, all earlier ones are too.
  */
 import { DescribeConfigs, IncrementalAlterConfigs } from '@stratalog/kafka'
-import { withRetries } from '../../../retried.ts'
+import { withRetries } from '../../../with-retries.ts'
 import type { RequestTarget } from '../requests/request-case.ts'
 import { createTopic } from '../requests/topics.ts'
 

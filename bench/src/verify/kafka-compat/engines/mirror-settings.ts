@@ -3,7 +3,7 @@
  * topics with many overridden settings.
  */
 import type { Admin } from 'kafkajs'
-import { withRetries } from '../../../retried.ts'
+import { withRetries } from '../../../with-retries.ts'
 import { clientOf, formatRecord, type MirrorSetup, readFromStratalog, startMirrorMaker } from './mirror-program.ts'
 import { FIRST_TIMESTAMP_MS } from './numbered-records.ts'
 import { assertSameElements } from './same-elements.ts'

@@ -12,7 +12,7 @@ import {
   SyncGroup,
 } from '@stratalog/kafka'
 import { ConsumerProtocolSubscription } from '@stratalog/kafka/records'
-import { withRetries } from '../../../retried.ts'
+import { withRetries } from '../../../with-retries.ts'
 import { RawConnection } from './raw-connection.ts'
 import type { RequestTarget } from './request-case.ts'
 

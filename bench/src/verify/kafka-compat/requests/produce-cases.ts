@@ -4,7 +4,7 @@
  */
 import { Fetch, InitProducerId, ListOffsets, Metadata, Produce } from '@stratalog/kafka'
 import { encodeLeaderChange } from '@stratalog/proto/records'
-import { withRetries } from '../../../retried.ts'
+import { withRetries } from '../../../with-retries.ts'
 import { RawConnection } from './raw-connection.ts'
 import { type RequestCase, type RequestTarget, requestCase } from './request-case.ts'
 import { batchOf, createTopic, produce } from './topics.ts'

@@ -1,6 +1,6 @@
 /** Kafka compatibility cases: which values of topic and broker settings are accepted, and how they are read back. */
 import { CreateTopics, DescribeConfigs, IncrementalAlterConfigs } from '@stratalog/kafka'
-import { withRetries } from '../../../retried.ts'
+import { withRetries } from '../../../with-retries.ts'
 import { type RequestCase, type RequestTarget, requestCase } from './request-case.ts'
 
 const [TOPIC_RESOURCE, BROKER_RESOURCE] = [2, 4]

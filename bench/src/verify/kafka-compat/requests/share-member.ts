@@ -11,7 +11,7 @@ import {
   type ShareGroupHeartbeatRequest,
   type ShareGroupHeartbeatResponse,
 } from '@stratalog/kafka'
-import { withRetries } from '../../../retried.ts'
+import { withRetries } from '../../../with-retries.ts'
 import { RawConnection } from './raw-connection.ts'
 import type { RequestTarget } from './request-case.ts'
 

@@ -14,7 +14,7 @@ import {
   Metadata,
   NO_UUID,
 } from '@stratalog/kafka'
-import { withRetries } from '../../../retried.ts'
+import { withRetries } from '../../../with-retries.ts'
 import { type RequestCase, type RequestTarget, requestCase } from './request-case.ts'
 import { settingValueCases } from './setting-value-cases.ts'
 import { batchOf, createTopic, produce } from './topics.ts'

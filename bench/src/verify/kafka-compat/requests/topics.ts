@@ -1,7 +1,7 @@
 /** Creates topics and record batches for the tests that compare Stratalog's responses with Apache Kafka's. */
 import { CreateTopics, ListOffsets, NO_UUID, Produce, type ProduceResponse } from '@stratalog/kafka'
 import { type BuildOptions, type CompressionName, RecordBatchBuilder, type RecordInput } from '@stratalog/proto/records'
-import { withRetries } from '../../../retried.ts'
+import { withRetries } from '../../../with-retries.ts'
 import type { RequestTarget } from './request-case.ts'
 
 const TIMEOUT_MS = 10_000

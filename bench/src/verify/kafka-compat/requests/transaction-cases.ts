@@ -13,7 +13,7 @@ import {
   Produce,
   TxnOffsetCommit,
 } from '@stratalog/kafka'
-import { withRetries } from '../../../retried.ts'
+import { withRetries } from '../../../with-retries.ts'
 import { type RequestCase, type RequestTarget, requestCase } from './request-case.ts'
 import { batchOf, createTopic } from './topics.ts'
 

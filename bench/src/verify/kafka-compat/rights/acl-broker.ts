@@ -18,7 +18,7 @@ import {
   SaslHandshake,
 } from '@stratalog/kafka'
 import { ACL_OPERATIONS, ACL_PERMISSIONS, PATTERN_TYPES, RESOURCE_TYPES } from '@stratalog/proto'
-import { withRetries } from '../../../retried.ts'
+import { withRetries } from '../../../with-retries.ts'
 import { EVERY_ACL } from '../requests/acl-filter.ts'
 import { RawConnection } from '../requests/raw-connection.ts'
 

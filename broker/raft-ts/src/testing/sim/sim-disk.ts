@@ -18,7 +18,7 @@ import type { Random } from './random.ts'
 export class SimDisk {
   /** Everything handed to the disk. */
   readonly written: MemoryStorage<number>
-  /** Everything that has been synced. */
+  /** Everything reported as durable. With `memoryAcks`, only the entries before `#syncedEnd` have been synced. */
   readonly durable: MemoryStorage<number>
   #queue: PersistRequest<number>[] = []
   #syncingWriteCount = 0
@@ -153,7 +153,7 @@ function tear(surviving: MemoryStorage<number>, request: PersistRequest<number>,
  */
 function repairHardState(hardStateOnDisk: HardState | null, surviving: MemoryStorage<number>): HardState | null {
   const logTerm = surviving.termAt(surviving.endPosition())
-  invariant(typeof logTerm === 'number', 'a log knows the term of its end')
+  invariant(typeof logTerm === 'number', 'the term of the last log entry must be known')
   const { hardState } = surviving
   const newest =
     hardStateOnDisk !== null && hardStateOnDisk.term >= (hardState?.term ?? 0) ? hardStateOnDisk : hardState

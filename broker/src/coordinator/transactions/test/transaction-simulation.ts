@@ -32,11 +32,11 @@ import type { Marker, Participant, TransactionId } from '../transaction-types.ts
 import { participantKey } from '../transaction-types.ts'
 import { SimClient } from './sim-client.ts'
 import { type CoordinatorWorld, SimCoordinator } from './sim-coordinator.ts'
-import { SimV1Client, type V1World, type V1Write } from './sim-older-client.ts'
 import { type ParticipantWorld, SimParticipant, type WriteResult } from './sim-participant.ts'
 import type { SimProcess } from './sim-process.ts'
 import { type RegisteredWorld, SimRegisteredClient } from './sim-registered-client.ts'
 import { SimTransaction } from './sim-transaction.ts'
+import { SimV1Client, type V1World, type V1Write } from './sim-v1-client.ts'
 
 /** How long faults are injected. */
 const FAULTY_MS = 20_000

@@ -99,7 +99,7 @@ export class DelayedJobsFixture {
       features: featureGate(() => this.featureLevel),
       appender: { append: async ({ topicId }, batch) => this.#append(topicId, batch) },
       newProducer: async () => ({ producerId: ++this.#producerCount, producerEpoch: 0 }),
-      deadLetterRejected: async (_queue, _jobs, error) => {
+      onJobsRejected: async (_queue, _jobs, error) => {
         throw error
       },
       scheduleOwners: { mayRun: () => true, charge: () => 0 },

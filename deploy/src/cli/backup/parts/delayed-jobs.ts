@@ -16,7 +16,7 @@ import { forEachConcurrently, REQUESTS_IN_FLIGHT_MAX } from '../for-each-concurr
 import { type BackupJob, type DelayedJobsFile, delayedJobsPath } from '../manifest.ts'
 import type { PlannedTopic } from '../restore-plan.ts'
 import { isOriginalTopicStillPresent, type RestoreRun, restoreItem } from '../restore-run.ts'
-import { retryWhileThrottled } from '../within-quota.ts'
+import { retryWhileThrottled } from '../retry-while-throttled.ts'
 
 type JobMessage = stratalog.v1.StoredDelayedJob.$Properties
 

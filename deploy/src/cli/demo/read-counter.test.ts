@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ReadCounter } from './read-ledger.ts'
+import { ReadCounter } from './read-counter.ts'
 
 test('records are counted by member, and duplicates are detected', () => {
   const ledger = new ReadCounter()

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { missingTool } from '@stratalog/test-support'
-import { killedWithParent } from './bound-command.ts'
+import { killedWithParent } from './killed-with-parent.ts'
 
 test('a command runs as it is given', async () => {
   const [command, args] = killedWithParent('echo', ['one', 'two words'])

@@ -33,7 +33,6 @@ export function testClientSettings(): ClientSettings {
     produceTimeoutDefaultMs: 30_000,
     produceTimeoutMaxMs: 300_000,
     replayBytesPerSecond: 0,
-    // The rate limit of replay reads while the broker has live traffic; 0 = no limit.
     replayBytesPerSecondUnderLoad: 0,
     rack: '',
     defaultPartitionCount: 1,

@@ -71,7 +71,7 @@ export class LocalStatistics {
     clock.schedule(CACHE_TTL_MS, () => {
       this.#cachedStatistics = null
     })
-    if (this.rates.isRecentMarkDue(nowMs)) this.rates.setMark('recent', this.counts(), nowMs)
+    if (this.rates.isSnapshotDue(nowMs)) this.rates.takeSnapshot('recent', this.counts(), nowMs)
     return this.#cachedStatistics
   }
 
@@ -81,7 +81,7 @@ export class LocalStatistics {
     const rows = this.#replicasOf(topicId).map(({ partition, traffic }): PartitionRow => {
       return [partition, ...toRateRow(this.rates.ratesSince(baseline, traffic, nowMs))]
     })
-    if (this.rates.isRecentMarkDue(nowMs)) this.rates.setMark('recent', this.counts(), nowMs)
+    if (this.rates.isSnapshotDue(nowMs)) this.rates.takeSnapshot('recent', this.counts(), nowMs)
     return rows
   }
 

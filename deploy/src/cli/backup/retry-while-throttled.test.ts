@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/client'
-import { retryWhileThrottled } from './within-quota.ts'
+import { retryWhileThrottled } from './retry-while-throttled.ts'
 
 const THROTTLED = new StratalogError('THROTTLING_QUOTA_EXCEEDED', undefined, { metadata: { throttleMs: '1' } })
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { GroupDescription } from '@stratalog/client'
-import { findLaggingMembers } from './unread-owners.ts'
+import { findLaggingMembers } from './lagging-members.ts'
 
 /** Builds a group description with only the relevant fields. */
 function group(members: Record<string, number>, lags: readonly [string | null, number | null][]): GroupDescription {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { protocolOf } from './first-bytes.ts'
+import { protocolOf } from './protocol-detection.ts'
 
 test('a protocol is known by the first bytes of a connection', () => {
   const of = (text: string) => protocolOf(Buffer.from(text, 'latin1'))
