@@ -71,6 +71,7 @@ test('keys, headers, partitions and timestamps travel as jsonl, and what consume
       .split('\n')
       .sort()
   assert.deepEqual(withoutTopic(await output(['consume', 'again', '--format', 'json'])), withoutTopic(printed))
+  assert.deepEqual(withoutTopic(await output(['consume', 'again', '--format', 'jsonl'])), withoutTopic(printed))
 })
 
 test('keys from a separator or a field, and templates', async () => {

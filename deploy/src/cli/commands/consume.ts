@@ -32,7 +32,7 @@ export function consumeCommand(): Command {
     .option('--rack <name>', 'read from replicas in this rack (broker.rack) instead of from the leaders')
     .option('--uncommitted', 'include records of aborted transactions, and with --follow of open ones')
     .option('--follow', 'wait for more records instead of exiting')
-    .option('--format <format>', 'raw, json or a template (default: raw, or json with --output json)')
+    .option('--format <format>', 'raw, json (or jsonl), or a template (default: raw, or json with --output json)')
     .option('--quiet', 'no summary')
     .addHelpText('after', HELP)
   return withClusterOptions(command).action(lazyActions(() => import('../consume/run-consume.ts'))('runConsume'))

@@ -31,11 +31,11 @@ const NEWLINE = 0x0a
 /**
  * Returns the record writer for a value of `--format`.
  * Errors: `USAGE` for a template that has no placeholder or an unknown one.
- * @param text `raw`, `json` or a template.
+ * @param text `raw`, `json`, its synonym `jsonl`, or a template.
  * @param isTerminal whether to escape control characters in records. The template's text is never escaped.
  */
 export function recordFormat(text: string, isTerminal: boolean = process.stdout.isTTY): RecordFormat {
-  if (text === 'json') return isTerminal ? writeEscapedJson : writeJson
+  if (text === 'json' || text === 'jsonl') return isTerminal ? writeEscapedJson : writeJson
   if (text === 'raw') return isTerminal ? templateFormat('%v\n', true) : writeRaw
   return templateFormat(text, isTerminal)
 }
