@@ -275,7 +275,7 @@ export class ClientPort {
     if (this.#tls?.isRequired && !connection.isEncrypted) {
       const missing = protocol === 'kafka' ? 'security.protocol = SSL or SASL_SSL' : 'tls'
       const fields = { peer: connection.clientAddress, protocol, missing }
-      this.#warnings.warn(fields, 'refused a client without TLS: tls = required here, and the client lacks a setting')
+      this.#warnings.warn(fields, 'rejected a plaintext connection because TLS is required')
       endConnection(socket)
     } else if (server === undefined) {
       endConnection(socket)

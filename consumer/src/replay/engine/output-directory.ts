@@ -62,7 +62,7 @@ export class OutputDirectory {
     throw new StratalogError('OUTPUT_EXISTS', `${path} is not empty: it holds ${others.slice(0, 3).join(', ')}`, {
       metadata: { path },
       hint: hasJournal
-        ? 'It holds a replay that was already started: resume it, or choose another directory.'
+        ? 'It holds an earlier replay. If that is unfinished, resume it; otherwise choose another directory.'
         : 'Choose a directory that is empty or does not exist.',
     })
   }

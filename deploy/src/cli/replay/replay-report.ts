@@ -20,7 +20,7 @@ const MISFIT_TEXT = {
   'no-column': 'without a column',
   type: 'not of its type',
   precision: 'truncated to the precision of the column',
-  'no-object': 'other than a JSON object',
+  'no-object': 'not of type JSON object',
   repeated: 'with a duplicate name',
   'not-utf8': 'with invalid UTF-8',
 } as const
