@@ -51,7 +51,7 @@ test('fails on a repeated, a misplaced, a resized and an unknown record', () => 
     check.checkRecord(0, value(0))
   }, /came after 0/)
   throws(() => makeCheck().checkRecord(1, value(0)), /record 0 is in partition 1/)
-  throws(() => makeCheck().checkRecord(0, Buffer.alloc(2 * VALUE_BYTES)), /a value of 32 B/)
+  throws(() => makeCheck().checkRecord(0, Buffer.alloc(2 * VALUE_BYTES)), /has 32 bytes instead of 16/)
   throws(() => makeCheck().checkRecord(0, value(6)), /never written/)
 })
 

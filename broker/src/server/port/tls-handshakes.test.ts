@@ -171,7 +171,7 @@ test('tls = required rejects plaintext and logs the missing client setting once'
   assert.deepEqual(await echoOf(secure(), KAFKA), KAFKA)
   assert.equal(accepted.length, 1)
   assert.equal(warnings.length, 1)
-  assert.match(JSON.stringify(warnings[0]), /security\.protocol = SSL.*tls = required/)
+  assert.match(JSON.stringify(warnings[0]), /security\.protocol = SSL.*TLS is required/)
 })
 
 test('a certificate identifies the client', async (t) => {
