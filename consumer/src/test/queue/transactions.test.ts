@@ -105,6 +105,38 @@ test('a job is not redelivered while its transaction may commit, which ends soon
   await again.done()
 })
 
+test('a job whose output the cluster rejects fails alone, and a caller gets its response after the commit', async () => {
+  await client.admin.createTopic({ name: 'small', replicationFactor: 3, configs: { 'max.message.bytes': '2000' } })
+  await using texts = createQueue<number>(client, 'texts')
+  const stop = new AbortController()
+  const failed: unknown[] = []
+  const working = texts.run({
+    transactions: producer,
+    concurrency: 20,
+    signal: stop.signal,
+    onError: (error) => {
+      failed.push(error)
+      return 'fail'
+    },
+    handler: async (job, { tx }) => {
+      await assert.rejects(job.done(), { code: 'INVALID_REQUEST' })
+      const padding = job.value === 7 ? Array.from({ length: 2000 }, () => random.fraction()).join() : ''
+      await tx.send({ topic: 'small', value: `${job.value} ${padding}` })
+      return job.value * 2
+    },
+  })
+  await texts.putMany(range(0, 20))
+  await texts.join()
+  assert.equal(await texts.request<number>(100), 200)
+  const written = [...range(0, 7), ...range(8, 20), 100]
+  assert.deepEqual(await outputsOf('small'), written)
+  assert.equal(failed.length, 1, failed.join())
+  assert.deepEqual(await texts.dead.count(), 1)
+  stop.abort()
+  await working
+})
+
+// Keep this test last. After its restarts, leadership returns to the preferred leaders, which redelivers jobs.
 test('what a handler sends counts once, although handlers throw and brokers fail', async () => {
   await createOutputs('doubled')
   await using numbers = createQueue<number>(client, 'numbers', { partitionCount: 2 })
@@ -135,35 +167,4 @@ test('what a handler sends counts once, although handlers throw and brokers fail
   await Promise.all(workers)
   for (const own of clients) await own.close()
   assert.deepEqual(await outputsOf('doubled'), range(0, 600))
-})
-
-test('a job whose output the cluster rejects fails alone, and a caller gets its response after the commit', async () => {
-  await client.admin.createTopic({ name: 'small', replicationFactor: 3, configs: { 'max.message.bytes': '2000' } })
-  await using texts = createQueue<number>(client, 'texts')
-  const stop = new AbortController()
-  const failed: unknown[] = []
-  const working = texts.run({
-    transactions: producer,
-    concurrency: 20,
-    signal: stop.signal,
-    onError: (error) => {
-      failed.push(error)
-      return 'fail'
-    },
-    handler: async (job, { tx }) => {
-      await assert.rejects(job.done(), { code: 'INVALID_REQUEST' })
-      const padding = job.value === 7 ? Array.from({ length: 2000 }, () => random.fraction()).join() : ''
-      await tx.send({ topic: 'small', value: `${job.value} ${padding}` })
-      return job.value * 2
-    },
-  })
-  await texts.putMany(range(0, 20))
-  await texts.join()
-  assert.equal(await texts.request<number>(100), 200)
-  const written = [...range(0, 7), ...range(8, 20), 100]
-  assert.deepEqual(await outputsOf('small'), written)
-  assert.equal(failed.length, 1, failed.join())
-  assert.deepEqual(await texts.dead.count(), 1)
-  stop.abort()
-  await working
 })
