@@ -98,6 +98,7 @@ export class DeadLetterTopics {
           }
           return
         }
+        // Set first, so that a failure to look up the settings is also reported as a failed creation.
         wanted = { name }
         wanted = await this.#newTopicSettings(name, source, signal)
         await this.#client.admin.createTopic(wanted, { signal })
