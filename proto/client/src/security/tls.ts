@@ -5,6 +5,7 @@ import {
   checkServerIdentity,
   connect,
   createSecureContext,
+  type PeerCertificate,
   type SecureContext,
   type TLSSocket,
 } from 'node:tls'
@@ -107,8 +108,18 @@ export function certificateError(address: BrokerAddress, cause: unknown): Strata
   }
   const hint = UNTRUSTED_CERTIFICATE_HINTS.find(([pattern]) => pattern.test(code))?.[1]
   if (hint === undefined) return null
-  const text = `${broker} has a certificate that is not trusted: ${messageOf(cause)}`
+  const text = `${broker} has a certificate that is not trusted: ${reasonOf(cause)}`
   return new StratalogError('BROKER_NOT_TRUSTED', text, { cause, hint })
+}
+
+/**
+ * Describes why a certificate was rejected. For a name mismatch it lists all names in the certificate, because Node's
+ * message for an IP address lists only the certificate's IP addresses, and there may be none.
+ */
+function reasonOf(cause: unknown): string {
+  const { host, cert } = cause as { host?: string; cert?: PeerCertificate }
+  if (host === undefined || cert?.subjectaltname === undefined) return messageOf(cause)
+  return `it is valid for ${cert.subjectaltname}, not for ${host}`
 }
 
 /** Returns the SNI option for a host name. An IP address gets none, because RFC 6066, section 3, forbids it. */

@@ -62,6 +62,10 @@ test('a client trusts only brokers with a certificate from its CA for the host n
     await assert.rejects(call({ tls: true }), { ...untrusted, hint: /tls\.ca/ })
     await assert.rejects(call({ tls: { ca: createClusterAuthority('secured').certificate } }), untrusted)
     await assert.rejects(call({ tls: { ca, serverName: 'broker-2.secured.stratalog' } }), untrusted)
+    await assert.rejects(call({ tls: { ca, serverName: '127.0.0.2' } }), {
+      code: 'BROKER_NOT_TRUSTED',
+      message: /valid for .*DNS:broker-1\.secured\.stratalog.*, not for 127\.0\.0\.2/,
+    })
     await assert.rejects(call({}), { code: 'BROKER_NOT_AVAILABLE', hint: /require TLS/ })
   } finally {
     server.stop()
