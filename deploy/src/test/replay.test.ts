@@ -168,7 +168,7 @@ describe('stratalog replay', () => {
     assert.deepEqual(numbersIn([...filesOf(cluster).values()].join('')), EVERY)
     const before = filesOf(cluster)
     await fails(['replay', '--plan', plan, '--out', cluster], 4, /OUTPUT_EXISTS: .* is not empty[\s\S]*resume it/)
-    await ok(['replay', '--plan', plan, '--out', cluster, '--resume'])
+    assert.match(await ok(['replay', '--plan', plan, '--out', cluster, '--resume']), /^the output has \d+ files/m)
     assert.deepEqual(filesOf(cluster), before)
   })
 

@@ -124,7 +124,9 @@ function summaryLines(summary: ReplaySummary): string[] {
   const lines = [
     `replayed ${counted(recordCount, 'record')}, ${formatBytes(readBytes)} in ${formatDuration(durationMs)}${rate}${resumed}`,
   ]
-  if (files.length > 0) lines.push(`wrote ${counted(files.length, 'file')}, ${formatBytes(fileBytes)}`)
+  // The list of files includes those of earlier runs.
+  const verb = summary.resumedSplitCount === 0 ? 'wrote' : 'the output has'
+  if (files.length > 0) lines.push(`${verb} ${counted(files.length, 'file')}, ${formatBytes(fileBytes)}`)
   lines.push(...renamedColumnLines(summary), ...misfitLines(summary))
   if (rejectedCount > 0) {
     const where = rejects[0]?.path.split('/')[0] ?? ''
