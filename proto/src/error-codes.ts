@@ -178,7 +178,8 @@ export const ERRORS = {
       "See the broker's log and `stratalog cluster health`. This broker does not serve the partition until the replica is repaired or rebuilt." },
   SASL_AUTHENTICATION_FAILED: { code: 58, scope: 'any', grpcStatus: 'UNAUTHENTICATED', retriable: false,
     text: 'Authentication failed.',
-    whatToDo: 'Check the user name and password, or the token. The broker logs the reason.' },
+    whatToDo:
+      'Check the user name and password, or the token. The CLI takes them from --profile, or from --login and --password-file. The broker logs the reason.' },
   UNKNOWN_PRODUCER_ID: { code: 59, scope: 'partition', grpcStatus: 'FAILED_PRECONDITION', retriable: false,
     text: 'The partition has no state for this producer id.',
     whatToDo: 'Request a new producer id. The client library does so automatically.' },
