@@ -280,7 +280,7 @@ async function startComponents(
     },
   })
   const { clusterId } = core.image
-  invariant(clusterId !== null, 'a broker that has registered knows its cluster')
+  invariant(clusterId !== null, 'a registered broker must know its cluster id')
   const change = (records: readonly SecurityRecord[]) => core.controller.changeSecurity(records)
   await prepareAuthentication(settings, { ...core.image, change })
   const server = createBrokerServer({

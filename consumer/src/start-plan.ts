@@ -54,7 +54,7 @@ export async function planStartSettled(
     end: addTimeQuery(request, request.end),
   }))
   const results = await offsetLookup.listOffsets(queries, { signal })
-  invariant(results.length === queries.length, 'every query has a result')
+  invariant(results.length === queries.length, 'every query must have a result')
   return requests.map((request, index) => {
     const { bounds, start, end } = indexes[index]!
     const latest = results[bounds]!

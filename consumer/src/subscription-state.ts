@@ -107,7 +107,7 @@ export class SubscriptionState {
   /** Removes a partition and drops its buffered data. */
   remove(partition: PartitionState): void {
     const index = this.#partitions.indexOf(partition)
-    invariant(index >= 0, 'only a known partition is removed')
+    invariant(index >= 0, 'cannot remove an unknown partition')
     this.#sendStop(partition)
     this.#partitions.splice(index, 1)
     this.#discard(partition)
@@ -143,7 +143,7 @@ export class SubscriptionState {
   }
 
   attach(partition: PartitionState, sessionId: number, followerFields: FollowerFetchFields = {}): void {
-    invariant(partition.phase === 'detached', () => `attach of a ${partition.phase} partition`)
+    invariant(partition.phase === 'detached', () => `cannot attach a partition that is ${partition.phase}`)
     const handle = this.#nextHandle++
     const creditBytes = partition.paused ? 0 : Math.max(0, this.windowBytes - partition.bufferedBytes)
     partition.phase = 'attached'
@@ -298,7 +298,7 @@ export class SubscriptionState {
    * @param isSymbolic whether the offset was resolved from a position such as `earliest`; see PartitionStart.
    */
   endSeek(partition: PartitionState, offset: number, isSymbolic = false): void {
-    invariant(partition.phase === 'resolving', () => `end of a seek of a ${partition.phase} partition`)
+    invariant(partition.phase === 'resolving', () => `cannot end a seek on a partition that is ${partition.phase}`)
     partition.position = offset
     partition.fetchPosition = offset
     partition.resolvedStartOffset = isSymbolic ? offset : null
@@ -312,7 +312,7 @@ export class SubscriptionState {
    * then the position jumps.
    */
   reset(partition: PartitionState, offset: number): void {
-    invariant(partition.phase === 'detached', () => `reset of a ${partition.phase} partition`)
+    invariant(partition.phase === 'detached', () => `cannot reset a partition that is ${partition.phase}`)
     if (partition.isAtResolvedStart && partition.queue.length === 0) partition.resolvedStartOffset = offset
     partition.queue.push({ bytes: null, cursor: 0, nextOffset: offset, servingEpoch: -1 })
     partition.fetchPosition = offset
@@ -379,9 +379,12 @@ export class SubscriptionState {
       let buffered = 0
       for (const slice of partition.queue) buffered += slice.bytes === null ? 0 : slice.bytes.length - slice.cursor
       invariant(buffered === partition.bufferedBytes, 'bufferedBytes does not match the queue')
-      invariant((partition.handle !== null) === (partition.phase === 'attached'), 'a handle without being attached')
+      invariant(
+        (partition.handle !== null) === (partition.phase === 'attached'),
+        'a partition must have a handle exactly while it is attached',
+      )
       const head = partition.queue[0]
-      invariant(head?.bytes !== null || partition.taken !== null, 'an empty slice waits at the head')
+      invariant(head?.bytes !== null || partition.taken !== null, 'an empty slice is at the head of the queue')
       invariant((partition.failure !== null) === (partition.phase === 'failed'), 'failure does not match the phase')
     }
   }
@@ -430,7 +433,7 @@ export class SubscriptionState {
   #replenishCredit(partition: PartitionState): void {
     if (partition.phase !== 'attached' || partition.paused) return
     const { handle, sessionId } = partition
-    invariant(handle !== null && sessionId !== null, 'attached without a handle')
+    invariant(handle !== null && sessionId !== null, 'an attached partition has no handle')
     const windowBytes = this.windowBytes
     const freeBytes = windowBytes - partition.unusedCreditBytes - partition.bufferedBytes
     if (freeBytes < windowBytes / 2) return

@@ -44,7 +44,7 @@ export class BatchSequencer {
     unsent: readonly ProducerBatch[],
   ): boolean {
     if (batch.identity !== null) {
-      invariant(batch.identity === this.#identity, 'a repeated batch has the identity of its queue')
+      invariant(batch.identity === this.#identity, 'a retried batch must have the producer id and epoch of its queue')
       return true
     }
     if (currentIdentity === null) return false

@@ -159,7 +159,7 @@ export class SendBatchCall {
   }
 
   setResult(index: number, result: RecordAck | StratalogError): void {
-    invariant(this.#results[index] === undefined, 'a record is settled once')
+    invariant(this.#results[index] === undefined, 'a record was settled twice')
     this.#results[index] = result
     if (result instanceof StratalogError) this.#hasFailure = true
     this.#unsettledCount--

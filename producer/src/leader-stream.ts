@@ -418,7 +418,7 @@ export class LeaderStream {
   }
 
   #onStreamFailed(error: StratalogError): void {
-    invariant(this.#batches.length === 0, 'a message is written in the turn in which it is begun')
+    invariant(this.#batches.length === 0, 'a message must be written in the same event loop turn in which it is begun')
     this.#failureCount++
     this.#retryAtMs =
       this.#environment.now() + backoffDelayMs(this.#failureCount, RETRY_BACKOFF, this.#environment.random)

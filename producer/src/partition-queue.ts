@@ -306,7 +306,7 @@ export class PartitionQueue {
 
   #removeInFlight(batch: ProducerBatch): void {
     const index = this.#inFlight.indexOf(batch)
-    invariant(index >= 0, 'only a batch in flight is answered')
+    invariant(index >= 0, 'only a batch in flight can receive a response')
     this.#inFlight.splice(index, 1)
   }
 

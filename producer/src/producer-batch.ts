@@ -177,8 +177,8 @@ export class ProducerBatch {
    */
   split(partCount: number, pool: BuilderPool): ProducerBatch[] {
     const { bytes, recordCount } = this
-    invariant(bytes !== null && !this.done, 'only a batch that was sent and is not settled is split')
-    invariant(partCount >= 2 && partCount <= recordCount, 'a split leaves no batch empty')
+    invariant(bytes !== null && !this.done, 'only a batch that was sent and is not settled may be split')
+    invariant(partCount >= 2 && partCount <= recordCount, 'a split must not leave a batch empty')
     const records = decodeBatchSync(bytes)
     const parts: ProducerBatch[] = []
     for (let index = 0; index < partCount; index++) {
@@ -244,7 +244,7 @@ export class ProducerBatch {
    * until the next full garbage collection.
    */
   #settle(): DeliveryRun[] {
-    invariant(!this.done, 'a batch is settled once')
+    invariant(!this.done, 'a batch was settled twice')
     const runs = this.#runs
     this.done = true
     this.bytes = null

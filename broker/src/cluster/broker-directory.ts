@@ -114,6 +114,6 @@ function isSameAddress(left: PeerAddress, right: PeerAddress): boolean {
 function routeTo(known: readonly PeerAddress[]): PeerRoute {
   const reachable = known.filter(isDialable)
   const [first, ...alternatives] = reachable.length > 0 ? reachable : known
-  invariant(first !== undefined, 'a broker that is known has an address')
+  invariant(first !== undefined, 'a known broker must have an address')
   return alternatives.length === 0 ? first : { ...first, alternatives }
 }

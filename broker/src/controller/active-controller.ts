@@ -171,7 +171,7 @@ export class ActiveController {
     if (position !== null) this.#barrier = position
     committed
       .then(async () => {
-        invariant(position !== null, 'a committed batch has a log position')
+        invariant(position !== null, 'a committed batch must have a log position')
         await metadataLog.whenApplied(position.endOffset)
         completeCommands(outcomes, clusterId, position.endOffset)
       })

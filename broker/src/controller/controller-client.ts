@@ -151,7 +151,7 @@ export class ControllerClient {
   async registerBroker(registration: BrokerRegistration, featureLevelMax: number): Promise<RegistrationResponse> {
     const response = await this.#execute({ type: 'register-broker', registration, featureLevelMax })
     const metadataGeneration = this.image.brokers.get(registration.brokerId)?.metadataGeneration
-    invariant(metadataGeneration !== undefined, 'a broker that has registered is in the image')
+    invariant(metadataGeneration !== undefined, 'a registered broker must be in the metadata image')
     const { clusterId, metadataOffset, result } = response
     return { clusterId, metadataOffset, metadataGeneration, storageLost: result['storageLost'] === true }
   }

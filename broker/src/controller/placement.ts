@@ -69,7 +69,10 @@ export class ReplicaPlacer {
    * @param replicationFactor 1..candidateCount.
    */
   place(replicationFactor: number): readonly number[] {
-    invariant(replicationFactor >= 1 && replicationFactor <= this.candidateCount, 'there are brokers for every replica')
+    invariant(
+      replicationFactor >= 1 && replicationFactor <= this.candidateCount,
+      'there must be a broker for every replica',
+    )
     const chosen: BrokerLoad[] = []
     while (chosen.length < replicationFactor) chosen.push(this.#pickBroker(chosen))
     return this.#leaderFirst(chosen)
@@ -114,7 +117,7 @@ export class ReplicaPlacer {
       best = load
       bestScore = score
     }
-    invariant(best !== null, 'there is a broker for the replica')
+    invariant(best !== null, 'there must be a broker for the replica')
     best.topicReplicaCount++
     best.replicaCount++
     return best

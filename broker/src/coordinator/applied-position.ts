@@ -43,7 +43,7 @@ export function positionAfterMark(
 }
 
 export function positionAfterBatch(position: AppliedPosition, endOffset: number, sizeBytes: number): AppliedPosition {
-  invariant(endOffset > position.foldedEnd, 'batches are applied in the order of the log')
+  invariant(endOffset > position.foldedEnd, 'batches must be applied in log order')
   return { ...position, foldedEnd: endOffset, bytesSinceCheckpoint: position.bytesSinceCheckpoint + sizeBytes }
 }
 

@@ -248,7 +248,8 @@ export class LogReader {
     }
     await this.repairIndexes(segment)
     const retried = await new SegmentRead(this.#core, file, segment, query).run({ position: 0, anchorLastOffset: null })
-    if (retried === 'anchor-mismatch') throw new InvariantError('a read from the segment start has no anchor')
+    if (retried === 'anchor-mismatch')
+      throw new InvariantError('a read from the segment start has no anchor, so it cannot have an anchor mismatch')
     return retried
   }
 

@@ -93,7 +93,7 @@ function applyRecord(draft: Draft, record: MetadataRecord): void {
       initializeCluster(draft, record)
       return
     case 'feature-level-raised':
-      invariant(record.featureLevel > draft.featureLevel, 'feature levels only rise')
+      invariant(record.featureLevel > draft.featureLevel, 'the feature level must increase')
       draft.featureLevel = record.featureLevel
       return
     case 'controllers-changed':
@@ -106,7 +106,7 @@ function applyRecord(draft: Draft, record: MetadataRecord): void {
       applyTopicRecord(draft, record)
       return
     case 'producer-ids-allocated':
-      invariant(record.nextProducerId >= draft.nextProducerId, 'the next producer id never decreases')
+      invariant(record.nextProducerId >= draft.nextProducerId, 'the next producer id must not decrease')
       draft.nextProducerId = record.nextProducerId
       return
     case 'broker-registered':
@@ -244,7 +244,7 @@ function putSettings(draft: Draft, broker: number | 'all', settings: ReadonlyMap
 
 function renewMetadataReplica(draft: Draft, { brokerId, generation }: RecordOf<'replica-renewed'>): void {
   const broker = brokerOf(draft, brokerId)
-  invariant(generation === broker.metadataGeneration + 1, 'generations are consecutive')
+  invariant(generation === broker.metadataGeneration + 1, 'generations must be consecutive')
   putBroker(draft, { ...broker, metadataGeneration: generation })
   draft.controllers = withNextGeneration(draft.controllers, brokerId)
 }
@@ -365,7 +365,10 @@ function changePartition(
 ): void {
   const topic = topicOf(draft, partitionName.topicId)
   const partition = topic.partitions[partitionName.partition]
-  invariant(partition !== undefined, () => `a record names partition ${topic.name}-${partitionName.partition}`)
+  invariant(
+    partition !== undefined,
+    () => `a record names partition ${topic.name}-${partitionName.partition}, which does not exist`,
+  )
   const partitions = topic.partitions.with(partitionName.partition, change(partition))
   putTopic(draft, { ...topic, partitions })
 }

@@ -148,7 +148,7 @@ export class MetadataLog implements ReplicatedState {
    * open replicas that later records declare lost.
    */
   async subscribe(subscriber: MetadataSubscriber): Promise<void> {
-    invariant(this.#subscriber === null, 'the metadata log has one subscriber')
+    invariant(this.#subscriber === null, 'the metadata log already has a subscriber')
     let started = Promise.resolve()
     await this.#follower.pauseFor(async () => {
       this.#subscriber = subscriber
@@ -217,7 +217,7 @@ export class MetadataLog implements ReplicatedState {
     const before = this.#image
     const records = batches.flatMap((batch) => [...decodeRecords(batch)])
     const { endOffset } = batches.at(-1)!
-    invariant(endOffset >= before.metadataOffset + records.length, 'batches come in the order of the log')
+    invariant(endOffset >= before.metadataOffset + records.length, 'batches must arrive in log order')
     const after = replay(before, records, endOffset)
     await this.#options.store.apply(before, after, this.#options.extraWrites?.(records, before))
     this.#image = after

@@ -252,7 +252,7 @@ function rowChangesOfMap<Key extends string | number, Value extends object>(
 }
 
 function commandKey(serial: number): string {
-  invariant(Number.isSafeInteger(serial), 'command serials stay exact')
+  invariant(Number.isSafeInteger(serial), 'a command serial must be a safe integer')
   return `meta/command/${String(serial % RETAINED_COMMAND_COUNT).padStart(4, '0')}`
 }
 

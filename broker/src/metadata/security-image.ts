@@ -157,7 +157,7 @@ export class SecurityDraft {
         removeExisting(this.#mutableMap('quotas'), quotaKey(record))
         return
       case 'secret-made':
-        invariant(this.#image.secret === null, 'the cluster secret is created only once')
+        invariant(this.#image.secret === null, 'the cluster secret already exists')
         this.#image = { ...this.#image, secret: record.secret }
     }
   }

@@ -128,7 +128,7 @@ class LogEvents implements LogListener {
   }
 
   async createDirectory(): Promise<void> {
-    invariant(this.#state !== null, 'a log is written before its group is open')
+    invariant(this.#state !== null, 'the log was written before its Raft group was open')
     const { fileSystem } = this.#context
     await claimDirectory(fileSystem, this.#spec, true)
     // Record that the directory exists. This is not awaited, because the store may reject writes for a while. Until it

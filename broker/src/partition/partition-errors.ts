@@ -82,7 +82,7 @@ export function proposalError(
     case 'malformed':
     case 'conf-change-refused':
     case 'forwarded':
-      invariant(false, `a checked batch was refused as ${rejection.kind}`)
+      invariant(false, `a validated batch was rejected as ${rejection.kind}`)
   }
 }
 

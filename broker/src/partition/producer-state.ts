@@ -210,7 +210,10 @@ export class ProducerState {
 
   /** Advances the end offset past a batch that has no producer id. */
   advanceTo(endOffset: number): void {
-    invariant(endOffset > this.#endOffset, () => `producer state at ${this.#endOffset} is advanced to ${endOffset}`)
+    invariant(
+      endOffset > this.#endOffset,
+      () => `producer state at ${this.#endOffset} cannot be advanced to ${endOffset}`,
+    )
     this.#endOffset = endOffset
   }
 
@@ -281,11 +284,11 @@ export class ProducerState {
       invariant(batches.length >= 1, 'a producer without batches')
       invariant(batches.at(-1)!.lastOffset < this.#endOffset, 'a batch lies beyond the end')
       for (let i = 1; i < batches.length; i++) {
-        invariant(batches[i]!.baseOffset > batches[i - 1]!.lastOffset, 'offsets ascend')
+        invariant(batches[i]!.baseOffset > batches[i - 1]!.lastOffset, 'batch offsets must ascend')
         if (batches[i]!.producerEpoch !== batches[i - 1]!.producerEpoch) continue
         invariant(
           batches[i]!.firstSequence === addSequence(batches[i - 1]!.lastSequence, 1),
-          'sequences are consecutive',
+          'batch sequences must be consecutive',
         )
       }
     }

@@ -77,7 +77,7 @@ export function encodeFrame(frame: PeerFrame): EncodedFrame {
   for (const chunk of payload) payloadBytes += chunk.length
   const head = Buffer.allocUnsafe(FRAME_PREFIX_BYTES + bytes.length)
   const lengthBytes = 4 + bytes.length + payloadBytes
-  invariant(lengthBytes <= 0xffff_ffff, 'a frame fits its length field')
+  invariant(lengthBytes <= 0xffff_ffff, 'the frame is too large for its length field')
   head.writeUInt32BE(lengthBytes, 0)
   head.writeUInt32BE(bytes.length, 4)
   head.set(bytes, FRAME_PREFIX_BYTES)

@@ -112,7 +112,7 @@ function pushPayload(message: Message<Buffer>, payload: Buffer[]): number {
 
 function pushData(data: unknown, payload: Buffer[]): number {
   if (data === null) return 0
-  invariant(Buffer.isBuffer(data), 'data of a message is bytes')
+  invariant(Buffer.isBuffer(data), 'the data of a message must be bytes')
   if (data.length > 0) payload.push(data)
   return data.length
 }
@@ -123,7 +123,7 @@ function pushData(data: unknown, payload: Buffer[]): number {
 function batchOf(entry: Entry<Buffer>): Buffer {
   const batch = entry.data
   invariant(batch !== null, () => `entry ${entry.base}..${entry.end} of kind ${entry.kind} is sent without its batch`)
-  invariant(batch.length === sizeOf(batch, 0), 'data of an entry is one whole batch')
+  invariant(batch.length === sizeOf(batch, 0), 'the data of an entry must be one whole batch')
   invariant(
     baseOffsetOf(batch, 0) === entry.base && lastOffsetOf(batch, 0) + 1 === entry.end,
     () => `the batch of entry ${entry.base}..${entry.end} covers other offsets`,

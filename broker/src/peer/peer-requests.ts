@@ -99,7 +99,7 @@ export class PeerRequests {
       const request = decodeBody(type.request, body, 'INVALID_REQUEST', `the request ${type.kind}`)
       return type.response.encode(await handle(request, from))
     }
-    invariant(!this.#handlers.has(type.kind), () => `${type.kind} is served twice`)
+    invariant(!this.#handlers.has(type.kind), () => `${type.kind} already has a handler`)
     this.#handlers.set(type.kind, { handle, receive })
   }
 

@@ -336,7 +336,7 @@ export class ReplicaRegistry {
 
   async #closeFailed(entry: TopicEntry, replica: Partition): Promise<void> {
     const failed = replica.failedReplica()
-    invariant(failed !== null, 'a replica that has not failed stays open')
+    invariant(failed !== null, 'a replica that has not failed must stay open')
     const error = replica.problem() ?? new StratalogError('STORAGE_ERROR')
     const { topic, partition } = replica
     entry.failed.set(partition, failed)

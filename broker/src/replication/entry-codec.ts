@@ -69,8 +69,8 @@ export class EntryBatches {
   /** Returns the entry's batch, stamped with offset and term. */
   of(entry: Entry<Buffer>): Buffer {
     const batch = entry.data ?? this.#encodedBatches?.get(entry) ?? this.#encodeBatch(entry)
-    invariant(baseOffsetOf(batch, 0) === entry.base, 'a batch is stamped with the offset of its entry')
-    invariant(lastOffsetOf(batch, 0) + 1 === entry.end, 'a batch covers the offsets of its entry')
+    invariant(baseOffsetOf(batch, 0) === entry.base, 'a batch must be stamped with the offset of its entry')
+    invariant(lastOffsetOf(batch, 0) + 1 === entry.end, 'a batch must cover the offsets of its entry')
     return batch
   }
 
@@ -82,7 +82,7 @@ export class EntryBatches {
   }
 
   #encodeBatch(entry: Entry<Buffer>): Buffer {
-    invariant(entry.kind !== 'data', 'a data entry has a batch')
+    invariant(entry.kind !== 'data', 'a data entry must have a batch')
     const batch = entry.kind === 'leader' ? leaderBatch(this.#node) : votersBatch(this.#node.members, entry.change)
     stampEntry(batch, entry)
     this.#encodedBatches ??= new WeakMap()
@@ -111,7 +111,7 @@ function leaderBatch({ nodeId: leaderId, members: { voters, votersOutgoing } }: 
 
 /** The batch of a membership change: the resulting members and the change itself. */
 function votersBatch(before: ConfState, change: ConfChange | null): Buffer {
-  invariant(change !== null, 'a config entry has a change')
+  invariant(change !== null, 'a config entry must have a change')
   const result = changeMembership(before, change)
   const after = result.kind === 'changed' ? result.confState : before
   return encodeVoters({

@@ -256,7 +256,7 @@ export class LogPersister {
   async #reset(snapshot: NonNullable<PersistRequest<Buffer>['snapshot']>): Promise<void> {
     const [log, state] = [this.#log, this.#state]
     const { position, term, confState, confPosition, data } = snapshot
-    invariant(data === null, 'a snapshot of a partition has no data')
+    invariant(data === null, 'a snapshot of a partition must not have data')
     const conf = { confState, confPosition, pending: [] }
     // After a crash between these steps, startup empties the log, so the new membership never applies to the old log.
     await state.update({ conf, resetTo: { position, term }, flushedEnd: 0 })

@@ -304,7 +304,7 @@ export class Reservation {
    * @returns false if the timeout, the signal or {@link release} came first.
    */
   wait(timeoutMs: number, signal: AbortSignal | null = null): Promise<boolean> {
-    invariant(this.#usedBytes === 0 && this.#endWait === null, 'a reservation waits only while it holds nothing')
+    invariant(this.#usedBytes === 0 && this.#endWait === null, 'a reservation may wait only while it holds no memory')
     const { account } = this
     const { memory } = account
     const bytes = Math.max(this.#neededBytes, memory.smallResponseBytes)

@@ -26,7 +26,7 @@ export async function newIncarnation(store: KeyValueStore, randomBytes: (count: 
   const earlier: unknown = row === null ? [] : JSON.parse(row.toString())
   invariant(
     Array.isArray(earlier) && earlier.every((run) => typeof run === 'string'),
-    'the stored incarnation ids are strings',
+    'the stored incarnation ids must be strings',
   )
   const runs = [...earlier.slice(1 - RUN_COUNT_MAX), randomBytes(RUN_ID_BYTES).toString('hex')]
   await store.batch([{ kind: 'put', key: KEY, value: Buffer.from(JSON.stringify(runs)) }], { sync: true })

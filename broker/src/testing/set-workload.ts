@@ -123,7 +123,11 @@ export class SetWorkload {
     }
     for (const { producerId, acknowledged } of this.#writers) {
       for (const [sequence, offset] of acknowledged) {
-        assert.equal(byLabel.get(`p${producerId}.${sequence}`), offset, `p${producerId}.${sequence} was acknowledged`)
+        assert.equal(
+          byLabel.get(`p${producerId}.${sequence}`),
+          offset,
+          `p${producerId}.${sequence} is not at its acknowledged offset`,
+        )
       }
     }
   }

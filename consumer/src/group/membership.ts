@@ -120,7 +120,7 @@ export class Membership {
   }
 
   start(nowMs: number): MemberEffect[] {
-    invariant(this.#stage === 'out', () => `start of a member that is ${this.#stage}`)
+    invariant(this.#stage === 'out', () => `cannot start a member that is ${this.#stage}`)
     this.#join(nowMs)
     return this.#flushEffects(nowMs)
   }
@@ -280,7 +280,7 @@ export class Membership {
   }
 
   #join(nowMs: number): void {
-    invariant(this.#owned.size === 0, 'a member joins with partitions')
+    invariant(this.#owned.size === 0, 'a member must not hold partitions when it joins')
     this.#resume()
     this.#stage = 'joining'
     this.#memberEpoch = 0

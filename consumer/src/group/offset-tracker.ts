@@ -163,7 +163,7 @@ export class OffsetTracker {
    */
   deliver(offset: number, nextOffset: number, leaderEpoch: number, sinceMs: number | null): DeliveredEntry {
     const last = this.#entries.at(-1)
-    invariant(nextOffset > offset, 'a delivered range is not empty')
+    invariant(nextOffset > offset, 'a delivered range must not be empty')
     invariant(last === undefined || offset >= last.nextOffset, () => `offset ${offset} is delivered twice`)
     const entry = new DeliveredEntry(this, offset, nextOffset, leaderEpoch, sinceMs)
     this.#entries.push(entry)
@@ -185,7 +185,7 @@ export class OffsetTracker {
    */
   splitBatch(entry: DeliveredEntry, offsets: readonly number[]): void {
     const index = this.#entries.indexOf(entry, this.#head)
-    invariant(index >= 0 && entry.state === 'abandoned', 'only an abandoned batch is redelivered')
+    invariant(index >= 0 && entry.state === 'abandoned', 'only an abandoned batch may be redelivered')
     const parts = offsets.map((offset, at) => {
       const part = new DeliveredEntry(this, offset, offsets[at + 1] ?? entry.nextOffset, entry.leaderEpoch, null)
       part.lastOffset = offset

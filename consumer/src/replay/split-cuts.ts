@@ -35,7 +35,7 @@ export function divideIntoSplits(
   ]
   let bytesBefore = 0
   for (const [index, point] of points.entries()) {
-    invariant(point.offset >= startOffset && point.offset < endOffset, () => `a split point at ${point.offset}`)
+    invariant(point.offset >= startOffset && point.offset < endOffset, () => `invalid split point ${point.offset}`)
     const last = splits.at(-1)!
     // A split begins at the point nearest to its ideal start.
     const reachesNextSplit =

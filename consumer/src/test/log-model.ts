@@ -95,7 +95,7 @@ export class ModelLeader {
       })
     }
     for (const { handle, bytes } of commands.credits) {
-      invariant((bytes ?? 0) > 0, 'a credit of nothing')
+      invariant((bytes ?? 0) > 0, 'credit must be positive')
       const handleState = this.#handles.get(handle ?? 0)
       if (handleState !== undefined) handleState.credit += bytes ?? 0
     }

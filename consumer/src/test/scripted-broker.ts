@@ -142,7 +142,7 @@ export class ScriptedBroker implements AsyncDisposable {
 
   #offsetResult(query: stratalog.v1.OffsetQuery.$Properties): stratalog.v1.OffsetAnswer.$Properties {
     const log = this.logs[query.partition ?? 0]
-    invariant(log !== undefined, 'a partition that exists')
+    invariant(log !== undefined, 'the partition must exist')
     const visibleEnd = visibleEndOf(log)
     const { topic, partition } = query
     const highWatermark = (log.at(-1)?.lastOffset ?? -1) + 1

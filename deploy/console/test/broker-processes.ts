@@ -111,6 +111,6 @@ async function startBroker(settings: Readonly<Record<string, string>>, disk: str
     createInterface(child.stdout!).once('line', (line) => {
       resolve({ child, address: (JSON.parse(line) as { address: string }).address })
     })
-    child.once('exit', () => reject(new Error(`a broker ended at its start:\n${log}`)))
+    child.once('exit', () => reject(new Error(`a broker exited at startup:\n${log}`)))
   })
 }

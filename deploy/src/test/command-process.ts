@@ -52,6 +52,8 @@ export async function waitForOutput(child: ChildProcess, pattern: RegExp): Promi
       text += chunk.toString()
       if (pattern.test(text)) resolve(text)
     })
-    child.once('close', (status) => reject(new Error(`ended with ${status} before ${pattern}:\n${text}\n${errors}`)))
+    child.once('close', (status) =>
+      reject(new Error(`exited with ${status} before printing ${pattern}:\n${text}\n${errors}`)),
+    )
   })
 }

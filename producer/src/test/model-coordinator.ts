@@ -117,7 +117,7 @@ export class ModelCoordinator implements CoordinatorCalls {
       producer.epoch++
     }
     if (producer.committedEpoch === producerEpoch)
-      throw new Error('a committed transaction has data that its end did not name')
+      throw new Error('a committed transaction has data in a partition that its end request did not list')
     partition.endTransaction(producerId, producerEpoch + 1, false)
   }
 

@@ -8,7 +8,7 @@ const CREDIT_BYTES = 16 * 1024 * 1024
 /** Returns all records that the partition currently has, in offset order. */
 export async function readBack(client: Client, topic: string, partition: number): Promise<LogRecord[]> {
   const [offsets] = await client.admin.listOffsets([{ topic, partition, position: 'latest' }])
-  if (offsets === undefined || offsets.error !== null) throw offsets?.error ?? new Error('no answer')
+  if (offsets === undefined || offsets.error !== null) throw offsets?.error ?? new Error('no response')
   const { visibleEnd } = offsets
   if (visibleEnd === 0) return []
   const leader = await client.metadata.leader(topic, partition)

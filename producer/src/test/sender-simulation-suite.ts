@@ -86,7 +86,7 @@ async function simulate(
     const record = { key: null, value: text, keyLength: -1, valueLength: text.length, timestamp: time.nowMs }
     const queue = accumulator.queue(TOPIC, entry.partition)
     const settle = (outcome: RecordAck | StratalogError): void => {
-      assert.equal(entry.outcome, null, `record ${value} is settled once`)
+      assert.equal(entry.outcome, null, `record ${value} must be settled exactly once`)
       entry.settledAtMs = time.nowMs
       entry.outcome = outcome
     }
@@ -100,7 +100,7 @@ async function simulate(
     if (sent.length === scenario.recordCount && accumulator.outstandingCount === 0) break
   }
   sender.close()
-  assert.equal(accumulator.outstandingCount, 0, 'everything is settled in the end')
+  assert.equal(accumulator.outstandingCount, 0, 'all records must be settled in the end')
   return { sent, cluster }
 }
 
@@ -115,8 +115,9 @@ function checkLogs(sent: readonly SentRecord[], cluster: ModelCluster): void {
     assert.ok(outcome !== null)
     if (outcome instanceof StratalogError) return
     const { log } = cluster.partitions[partition]!
-    if (outcome.offset >= 0) assert.equal(log[outcome.offset], value, `record ${value} is at its offset`)
-    else assert.ok(log.includes(value), `record ${value} is somewhere`)
+    if (outcome.offset >= 0)
+      assert.equal(log[outcome.offset], value, `record ${value} must be at its acknowledged offset`)
+    else assert.ok(log.includes(value), `record ${value} must be in the log`)
   })
 }
 

@@ -98,9 +98,9 @@ export class TransactionWorld {
     promise.then(done, done)
     let idleTurns = 0
     for (let steps = 0; !isSettled; steps++) {
-      assert.ok(steps < 200_000, 'it does not terminate')
+      assert.ok(steps < 200_000, 'the simulation does not terminate')
       idleTurns = (await this.time.step()) ? 0 : idleTurns + 1
-      assert.ok(idleTurns < 5, 'nothing will happen any more')
+      assert.ok(idleTurns < 5, 'the simulation is stuck: no event is pending')
       await turn()
     }
     return await promise

@@ -16,7 +16,10 @@ export const BATCH_OFFSETS_MAX: number = 2 ** 31
  *   tombstones from this range, and that no later record replaces them.
  */
 export function encodeEmptyBatch(offsetCount: number, hasRemovedTombstones = false): Buffer {
-  invariant(offsetCount >= 1 && offsetCount <= BATCH_OFFSETS_MAX, () => `an empty batch of ${offsetCount} offsets`)
+  invariant(
+    offsetCount >= 1 && offsetCount <= BATCH_OFFSETS_MAX,
+    () => `an empty batch cannot cover ${offsetCount} offsets`,
+  )
   const batch = Buffer.alloc(layout.RECORD_BATCH_OVERHEAD_BYTES)
   batch.writeInt32BE(batch.length - layout.LOG_OVERHEAD_BYTES, layout.BATCH_LENGTH_POSITION)
   batch.writeInt32BE(layout.NO_LEADER_EPOCH, layout.LEADER_EPOCH_POSITION)

@@ -25,6 +25,6 @@ export async function install({ files = {}, commands }: Recipe, onProgress: (lin
     onProgress(command)
     const child = spawn(command, { cwd: COMPETITORS_DIRECTORY, shell: true, stdio: ['ignore', 'ignore', 'inherit'] })
     const [status] = await once(child, 'exit')
-    if (status !== 0) throw new Error(`${command} ended with ${status}`)
+    if (status !== 0) throw new Error(`${command} exited with status ${status}`)
   }
 }

@@ -59,7 +59,7 @@ export class ServerGroup implements AsyncDisposable {
 
   async kill(name: string): Promise<void> {
     const server = this.#running.get(name)
-    if (server === undefined) throw new Error(`${name} does not run`)
+    if (server === undefined) throw new Error(`${name} is not running`)
     this.#running.delete(name)
     server.child.kill('SIGKILL')
     await server.exited
@@ -94,7 +94,7 @@ async function waitUntilReachable({ child }: Server, { command, logPath, port }:
   while (!(await acceptsConnections(port))) {
     const hasExited = child.exitCode !== null || child.signalCode !== null
     if (hasExited || child.pid === undefined) throw new Error(`${command} ended; see ${logPath}`)
-    if (performance.now() > deadlineMs) throw new Error(`${command} does not answer; see ${logPath}`)
+    if (performance.now() > deadlineMs) throw new Error(`${command} does not respond; see ${logPath}`)
     await sleep(RETRY_MS)
   }
 }

@@ -24,7 +24,7 @@ export async function commitLoad(job: LoadJob, meter: Meter): Promise<Partial<Lo
   const commitNext = async (group: CommittingGroup): Promise<void> => {
     const offset = group.acknowledgedOffset + 1
     const [response] = await group.client.admin.commitOffsets(group.groupId, [{ topic, partition: PARTITION, offset }])
-    if (response?.error !== null) throw response?.error ?? new Error(`${group.groupId} got no answer`)
+    if (response?.error !== null) throw response?.error ?? new Error(`${group.groupId} received no response`)
     group.acknowledgedOffset = offset
   }
   // The first commits find the coordinators.
@@ -39,5 +39,5 @@ export async function commitLoad(job: LoadJob, meter: Meter): Promise<Partial<Lo
 async function checkCommitted({ client, groupId, acknowledgedOffset }: CommittingGroup, topic: string): Promise<void> {
   const [found] = await client.admin.fetchOffsets(groupId, [{ topic, partitions: [PARTITION] }])
   if (found?.offset === acknowledgedOffset) return
-  throw new Error(`${groupId} has committed ${acknowledgedOffset}, and has ${found?.offset}`)
+  throw new Error(`${groupId} committed offset ${acknowledgedOffset}, but the stored offset is ${found?.offset}`)
 }

@@ -29,7 +29,7 @@ export async function queueLoad(load: LoadJob, meter: Meter): Promise<Partial<Lo
   const put = (): Promise<void> => queue.put(Buffer.from(pool.value(firstRecord + startedCount++)))
   const checkNotDuplicate = (value: Buffer): void => {
     const sequence = sequenceOf(value)
-    if (seen.has(sequence)) throw new Error(`job ${sequence} came twice`)
+    if (seen.has(sequence)) throw new Error(`job ${sequence} was delivered twice`)
     seen.add(sequence)
   }
   // The first job is not measured, because it makes the client connect and the servers set up the queue.

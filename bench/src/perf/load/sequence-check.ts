@@ -70,7 +70,7 @@ export class SequenceCheck {
   }
 
   #markSeen(sequence: number): void {
-    if (this.#wasSeen(sequence)) throw new Error(`record ${sequence} came twice`)
+    if (this.#wasSeen(sequence)) throw new Error(`record ${sequence} was delivered twice`)
     this.#seen[sequence >>> 3]! |= 1 << (sequence & 7)
     this.#count++
   }

@@ -27,7 +27,7 @@ export async function startNullBroker(partitionCount: number, nodeFlags: readonl
   const exited = once(child, 'exit')
   const address = await Promise.race([
     once(child, 'message').then(([message]) => message as string),
-    exited.then(([status]) => Promise.reject(new Error(`the null broker has ended (exit status ${status})`))),
+    exited.then(([status]) => Promise.reject(new Error(`the null broker has exited with status ${status}`))),
   ])
   const stop = async (): Promise<void> => {
     if (child.connected) child.disconnect()

@@ -59,7 +59,8 @@ export class ReplayedTopic {
     for (;;) {
       const bounds = await source.bounds(partitions)
       if (bounds.reduce((sum, { visibleEnd }) => sum + visibleEnd, 0) >= recordCount) return
-      if (performance.now() > deadlineMs) throw new Error('the folder never showed all that was written')
+      if (performance.now() > deadlineMs)
+        throw new Error('timed out waiting for all written records to appear in the data directory')
       await sleep(VISIBILITY_POLL_MS)
     }
   }
@@ -75,7 +76,7 @@ export class ReplayedTopic {
   async cat(): Promise<void> {
     const child = spawn('cat', this.segmentPaths, { stdio: ['ignore', 'ignore', 'inherit'] })
     const [status] = await once(child, 'exit')
-    if (status !== 0) throw new Error(`cat ended with ${status}`)
+    if (status !== 0) throw new Error(`cat exited with status ${status}`)
   }
 
   /**

@@ -150,7 +150,8 @@ class CompactionRun {
     const startedMs = performance.now()
     let [lastSizes, unchangedPollCount, changedMs] = ['', 0, startedMs]
     while (unchangedPollCount < UNCHANGED_POLLS_REQUIRED) {
-      if (performance.now() - startedMs > COMPACTION_TIMEOUT_MS) throw new Error('compaction does not come to an end')
+      if (performance.now() - startedMs > COMPACTION_TIMEOUT_MS)
+        throw new Error('timed out waiting for compaction to finish')
       const replicaSizes = await Promise.all(this.#brokerIds.map((id) => this.#sizeOf(id)))
       const sizes = replicaSizes.join(' ')
       unchangedPollCount = sizes === lastSizes ? unchangedPollCount + 1 : 0

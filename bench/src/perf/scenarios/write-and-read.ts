@@ -32,7 +32,7 @@ export async function writeAndRead(
   return { written: resultOf(written), read: resultOf(read) }
 }
 
-const NOTHING_WRITTEN = new Error('the client has no such load')
+const NOTHING_WRITTEN = new Error('the client does not support this kind of load')
 
 function resultOf(settled: PromiseSettledResult<LoadResult | null>): LoadResult | null {
   return settled.status === 'fulfilled' ? settled.value : null

@@ -34,7 +34,7 @@ const firstDueMs = Date.now() + lead * 1000
 const dueIntervalMs = (minutes * 60_000 * JOBS_PER_PUT) / jobs
 
 await putAll()
-if (Date.now() > firstDueMs) throw new Error(`not all jobs were put after ${lead} s: give more time with --lead`)
+if (Date.now() > firstDueMs) throw new Error(`not all jobs were enqueued after ${lead} s: allow more time with --lead`)
 console.log(`${jobs} jobs are put; the first is due in ${Math.round((firstDueMs - Date.now()) / 1000)} s`)
 const stopMemoryWatch = new AbortController()
 const memoryWatch = watchMemory(stopMemoryWatch.signal)

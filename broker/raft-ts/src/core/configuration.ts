@@ -19,7 +19,7 @@ import { becomeFollower } from './roles.ts'
  */
 export function applyConfChange<D>(raft: Raft<D>, change: ConfChange, end: Position): ConfState {
   if (end <= raft.log.confPosition) return raft.confState
-  invariant(raft.confState.voters.length > 0, 'a change of membership, but no configuration to change')
+  invariant(raft.confState.voters.length > 0, 'a membership change requires an existing configuration')
   const result = changeMembership(raft.confState, change)
   raft.log.configAppliedTo(end)
   if (result.kind === 'refused') {
@@ -31,7 +31,7 @@ export function applyConfChange<D>(raft: Raft<D>, change: ConfChange, end: Posit
 }
 
 function switchToConfiguration<D>(raft: Raft<D>, result: Extract<MembershipResult, { kind: 'changed' }>): void {
-  invariant(result.confState.voters.length > 0, 'a configuration without voters')
+  invariant(result.confState.voters.length > 0, 'a configuration must have voters')
   raft.tracker.configure(result.confState, result.fresh, raft.log.boundaryBelow(raft.log.lastEnd()))
   if (raft.tracing) raft.trace({ kind: 'configuration', confState: result.confState })
   if (raft.role !== 'leader') return

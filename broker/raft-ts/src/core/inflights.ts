@@ -42,7 +42,7 @@ export class Inflights {
 
   /** @param end the log position after the message's last entry. */
   add(end: Position, bytes: number): void {
-    invariant(this.#count < this.#countMax, 'append sent past a full window')
+    invariant(this.#count < this.#countMax, 'an append was sent while the in-flight window was full')
     if (this.#count === this.#ends.length) this.#grow()
     const slot = (this.#head + this.#count) % this.#ends.length
     this.#ends[slot] = end

@@ -158,7 +158,10 @@ export class RaftLog<D> {
   append(entries: readonly Entry<D>[]): void {
     if (entries.length === 0) return
     const base = entries[0]!.base
-    invariant(base >= this.committed, () => `append at ${base} would replace what is committed up to ${this.committed}`)
+    invariant(
+      base >= this.committed,
+      () => `append at ${base} would replace entries that are committed up to ${this.committed}`,
+    )
     if (base < this.lastEnd()) {
       while (this.configEntries.length > 0 && this.configEntries[this.configEntries.length - 1]!.end > base) {
         this.configEntries.pop()

@@ -13,7 +13,7 @@ import { endRecovery } from './recovery.ts'
 import { appendAsLeader } from './replication.ts'
 
 function reset<D>(raft: Raft<D>, term: Term): void {
-  invariant(term >= raft.term, () => `term would fall from ${raft.term} to ${term}`)
+  invariant(term >= raft.term, () => `term would decrease from ${raft.term} to ${term}`)
   if (raft.term !== term) {
     raft.term = term
     raft.vote = NO_NODE

@@ -46,7 +46,7 @@ export class SnapshotSender {
    * @param window chunks in flight, >= 1.
    */
   constructor(position: Position, term: Term, data: Uint8Array, chunkBytes: number, window = 4) {
-    invariant(chunkBytes >= 1 && window >= 1, () => `chunks of ${chunkBytes} bytes, ${window} in flight`)
+    invariant(chunkBytes >= 1 && window >= 1, () => `invalid chunk size (${chunkBytes} bytes) or window (${window})`)
     this.#position = position
     this.#term = term
     this.#data = data

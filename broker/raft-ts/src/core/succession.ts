@@ -33,7 +33,7 @@ export function successionTicks(
     .filter((voter) => voter !== lostLeader)
     .sort((a, b) => a - b)
   const rank = successors.indexOf(id)
-  invariant(rank >= 0, () => `node ${id} is not a voter, or is the lost one`)
+  invariant(rank >= 0, () => `node ${id} is not a voter, or is the lost leader`)
   // `| 0` keeps the result a small integer. V8 represents the remainder of a large number as a float, and storing one
   // in a timer field would change the layout of all nodes and deoptimize their code.
   const turn = ((rank + hashOf(String(group))) % successors.length) | 0

@@ -86,7 +86,10 @@ export class GroupShard {
 
   /** Applies a committed record on a follower. A leader applies its records when it creates them instead. */
   apply(record: GroupRecord): void {
-    invariant(!this.#table.isLeading, 'a leader applies its records when it creates them')
+    invariant(
+      !this.#table.isLeading,
+      'apply() must not be called on a leader, which applies its records when it creates them',
+    )
     this.#table.apply(record)
   }
 

@@ -19,7 +19,7 @@ export class GroupTable {
   #stateBytes = 0
 
   get context(): GroupContext {
-    invariant(this.#context !== null, 'only a leader handles requests')
+    invariant(this.#context !== null, 'only a leader may handle requests')
     return this.#context
   }
 

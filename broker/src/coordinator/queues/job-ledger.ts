@@ -136,14 +136,14 @@ export class JobLedger {
   /** Sets when a job that no worker holds may be delivered; Infinity = not until this is called again. */
   setNotBefore(job: Job, notBeforeMs: number): void {
     const entry = this.#entryOf(job)
-    invariant(!entry.isTaken, () => `the job at ${job.offset} is taken`)
+    invariant(!entry.isTaken, () => `the job at ${job.offset} is already in flight`)
     this.#schedule(entry, notBeforeMs)
   }
 
   /** Takes an open job for redelivery. */
   take(job: Job, lockedUntilMs: number): void {
     const entry = this.#entryOf(job)
-    invariant(!entry.isTaken, () => `the job at ${job.offset} is taken`)
+    invariant(!entry.isTaken, () => `the job at ${job.offset} is in flight`)
     entry.isTaken = true
     entry.attempts++
     this.#takenCount++
@@ -153,7 +153,7 @@ export class JobLedger {
   /** Extends the lock of a taken job. */
   extend(job: Job, lockedUntilMs: number): void {
     const entry = this.#entryOf(job)
-    invariant(entry.isTaken, () => `the job at ${job.offset} is not taken`)
+    invariant(entry.isTaken, () => `the job at ${job.offset} is not in flight`)
     this.#schedule(entry, lockedUntilMs)
   }
 
@@ -185,7 +185,7 @@ export class JobLedger {
    */
   release(job: Job, notBeforeMs: number, crashCount = 0): void {
     const entry = this.#entryOf(job)
-    invariant(entry.isTaken, () => `the job at ${job.offset} is not taken`)
+    invariant(entry.isTaken, () => `the job at ${job.offset} is not in flight`)
     entry.isTaken = false
     entry.crashCount = crashCount
     entry.storedDelivery = null
@@ -300,7 +300,10 @@ export class JobLedger {
       invariant(offset < this.#nextOffset, () => `the open job at ${offset} is not below the next offset`)
       if (isTaken) takenCount++
     }
-    invariant(takenCount === this.#takenCount, () => `${takenCount} jobs are taken, ${this.#takenCount} are counted`)
+    invariant(
+      takenCount === this.#takenCount,
+      () => `${takenCount} jobs are in flight, but ${this.#takenCount} are counted`,
+    )
     invariant(this.#nextStoredEnd <= this.#nextOffset, 'the end offset to store is beyond the next offset')
   }
 

@@ -125,7 +125,10 @@ export class OpenJobs {
           ledger.find(job.offset) === job,
           () => `the job at ${job.offset} is tracked but not open in its ledger`,
         )
-        invariant(worker === null || job.isTaken, () => `a worker has the job at ${job.offset}, which is not taken`)
+        invariant(
+          worker === null || job.isTaken,
+          () => `a worker holds the job at ${job.offset}, which is not in flight`,
+        )
         if (content !== null) cachedBytes += sizeOf(content)
       }
     }

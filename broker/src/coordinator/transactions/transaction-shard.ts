@@ -67,7 +67,10 @@ export class TransactionShard {
 
   /** Applies a committed record while the log is replayed. A leader applies its own records when it creates them. */
   apply({ producerId, value }: TransactionRecord): void {
-    invariant(!this.#isLeading, 'a leader applies its records when it creates them')
+    invariant(
+      !this.#isLeading,
+      'apply() must not be called on a leader, which applies its records when it creates them',
+    )
     this.#table.set(producerId, value)
   }
 

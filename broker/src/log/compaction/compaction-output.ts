@@ -105,10 +105,10 @@ export async function replaceSegment(
   { newSegment, path }: CompactionOutput,
 ): Promise<void> {
   const index = core.segments.indexOf(oldSegment)
-  invariant(index !== -1 && oldSegment.sealedAtMs !== null, 'a segment to be replaced is sealed and in the log')
+  invariant(index !== -1 && oldSegment.sealedAtMs !== null, 'a segment to be replaced must be sealed and in the log')
   invariant(
     newSegment.baseOffset === oldSegment.baseOffset && newSegment.endOffset === oldSegment.endOffset,
-    'a compacted segment keeps its offsets',
+    'a compacted segment must keep its offset range',
   )
   await recordReplacement(checkpointer, oldSegment, newSegment)
   await core.indexUpdateQueue.run(async () => {

@@ -71,7 +71,7 @@ export class CompactionThread implements CompactionEngine {
   }
 
   async #request(request: CompactionRequest, transfer: ArrayBuffer[]): Promise<CompactionReply> {
-    invariant(this.#pending === null, 'one request at a time')
+    invariant(this.#pending === null, 'the compaction thread already has a request in flight')
     this.#worker ??= this.#start()
     const worker = this.#worker
     worker.ref()
@@ -90,7 +90,7 @@ export class CompactionThread implements CompactionEngine {
 
   #start(): Worker {
     const entry = workerEntry()
-    invariant(entry !== null, 'the file of the compaction thread exists')
+    invariant(entry !== null, 'the entry file of the compaction thread is missing')
     const worker = new Worker(entry, { name: 'compaction' })
     worker.on('message', (reply: CompactionReply) => this.#pending?.resolve(reply))
     worker.on('error', (error) => this.#onWorkerExit(worker, error))

@@ -63,7 +63,7 @@ function errorReply(error: unknown): CompactionReply {
 }
 
 const port = parentPort
-invariant(port !== null, 'compaction-worker.ts is the main file of a thread')
+invariant(port !== null, 'compaction-worker.ts must run in a worker thread')
 port.on('message', (request: CompactionRequest) => {
   let reply: CompactionReply
   try {

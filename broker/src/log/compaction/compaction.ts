@@ -131,7 +131,10 @@ export class Compaction {
     let mappedEnd: Offset
     try {
       mappedEnd = await this.#mapDirty(plan)
-      invariant(mappedEnd > plan.cleanedEnd || plan.end === plan.cleanedEnd, 'a round maps at least one batch')
+      invariant(
+        mappedEnd > plan.cleanedEnd || plan.end === plan.cleanedEnd,
+        'a compaction round must map at least one batch',
+      )
       await this.#filterSegments(plan, mappedEnd)
     } finally {
       await engine.end()
@@ -172,7 +175,7 @@ export class Compaction {
     for (const segment of this.#core.segments) {
       const { sealedAtMs, baseOffset, endOffset, cleaned } = segment
       if (sealedAtMs === null || baseOffset >= mappedEnd) break
-      invariant(endOffset <= committedEnd, 'only what is committed is compacted')
+      invariant(endOffset <= committedEnd, 'only committed batches may be compacted')
       const hasExpiredTombstones = areTombstonesExpired(segment, config, nowMs)
       const isDirty = end > cleanedEnd
       if (!isDirty && !(hasExpiredTombstones && cleaned!.tombstoneCount > 0)) continue

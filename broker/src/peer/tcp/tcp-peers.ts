@@ -78,7 +78,7 @@ export class TcpPeers implements PeerNetwork {
   }
 
   begin(listener: PeerListener, advertised: PeerAddress = this.address): void {
-    invariant(this.#context === null && !this.#isClosed, 'the peer network begins once')
+    invariant(this.#context === null && !this.#isClosed, 'the peer network is already started or closed')
     const context = { ...this.#baseContext, listener, advertised }
     this.#context = context
     this.#acceptor.begin(context, {
@@ -130,7 +130,7 @@ export class TcpPeers implements PeerNetwork {
 
   requestAt(address: PeerAddress, kind: string, body: Buffer, timeoutMs: number): Promise<PeerResponse> {
     const context = this.#context
-    invariant(context !== null, 'the peer network has begun')
+    invariant(context !== null, 'the peer network must be started first')
     if (this.#isClosed) return Promise.reject(new StratalogError('SHUTTING_DOWN'))
     const problem = this.#checkBodySize(kind, body)
     if (problem !== null) return Promise.reject(problem)
@@ -143,7 +143,10 @@ export class TcpPeers implements PeerNetwork {
   }
 
   broadcast(kind: string, body: Buffer, to?: number): void {
-    invariant(body.length <= this.#baseContext.limits.bodyBytesMax, () => `an announcement of ${body.length} bytes`)
+    invariant(
+      body.length <= this.#baseContext.limits.bodyBytesMax,
+      () => `an announcement of ${body.length} bytes is too large`,
+    )
     const links = to === undefined ? this.#links.values() : [this.#links.get(to)]
     for (const link of links) link?.session?.broadcast(kind, body)
     this.#flushLater()

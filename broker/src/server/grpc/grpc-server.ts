@@ -252,7 +252,10 @@ export class GrpcServer {
     if (call instanceof LocalServerCall || call instanceof LocalUnaryCall) return call.connection
     // The public API exposes the client's address, but not the local address that it connected to.
     const { call: inner } = call as { readonly call?: { getConnectionInfo?(): ConnectionEnds } }
-    invariant(typeof inner?.getConnectionInfo === 'function', 'this version of grpc-js keeps the addresses elsewhere')
+    invariant(
+      typeof inner?.getConnectionInfo === 'function',
+      'this version of grpc-js stores its addresses elsewhere: adapt grpc-server.ts',
+    )
     return this.#port.find(inner.getConnectionInfo())
   }
 

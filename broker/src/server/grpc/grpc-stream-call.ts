@@ -155,6 +155,9 @@ export class GrpcStreamCall<In, Out> extends GrpcOutboundStream<Out> implements 
  */
 function disableReadAhead(call: ServerDuplexStream<unknown, unknown>): void {
   const state = (call as unknown as { _readableState?: { highWaterMark: number } })._readableState
-  invariant(state !== undefined && typeof state.highWaterMark === 'number', 'Node keeps its read-ahead elsewhere')
+  invariant(
+    state !== undefined && typeof state.highWaterMark === 'number',
+    'this version of Node stores its read-ahead limit elsewhere: adapt grpc-stream-call.ts',
+  )
   state.highWaterMark = 0
 }

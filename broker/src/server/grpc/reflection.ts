@@ -44,7 +44,7 @@ export function addReflection(server: GrpcServer, onFailure: (error: unknown) =>
   let methods: ReadonlyMap<string, Method> | null = null
   const loadedMethod = (path: string): Method => {
     const found = methods?.get(path)
-    invariant(found !== undefined, () => `nothing is read for ${path} before it is loaded`)
+    invariant(found !== undefined, () => `${path} was read before it was loaded`)
     return found
   }
   const handle = async (path: string, call: Call): Promise<void> => {

@@ -88,7 +88,7 @@ export class KafkaAuthenticator {
 
   /** Watches a long-polling request for revocation of the current session. */
   watchRequest(request: Identity): CallAuthorization {
-    invariant(this.#session !== null, 'requests that wait are served only within a session')
+    invariant(this.#session !== null, 'a long-polling request requires a session')
     return this.#options.logins.reauthorizer.watch(request, this.#session)
   }
 
@@ -178,7 +178,7 @@ export class KafkaAuthenticator {
   async #runSaslStep(message: Buffer): Promise<Outcome> {
     const exchange = this.#exchange
     const mechanism = this.#mechanism
-    invariant(exchange !== null && mechanism !== null, 'a login begins with a handshake')
+    invariant(exchange !== null && mechanism !== null, 'authentication must begin with a handshake')
     this.#isBusy = true
     try {
       const rejectionReason = this.#state.mechanismChangeError

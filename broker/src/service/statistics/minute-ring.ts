@@ -35,7 +35,7 @@ export class MinuteRing {
 
   /** Sets the values of a minute, which may be an earlier one. A minute that is too old for the ring is ignored. */
   put(minute: number, row: MinuteRow): void {
-    invariant(row.length === this.width, 'a row has a value for each column')
+    invariant(row.length === this.width, 'a row must have a value for each column')
     if (minute < this.#end - this.length) return
     this.#advance(minute + 1)
     const at = this.#indexOf(minute)

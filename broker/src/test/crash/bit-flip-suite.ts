@@ -105,7 +105,8 @@ export async function flipBits({ clean, stride }: FlipTask): Promise<ReadonlyMap
       const outcome = await flipOutcome(corrupted, model).catch((cause: unknown) => {
         throw new Error(`bit ${position % 8} of byte ${position} of ${path}: ${cause}`, { cause })
       })
-      if (fileType === '.log') assert.notEqual(outcome, 'no effect', `byte ${position} of ${path} went unnoticed`)
+      if (fileType === '.log')
+        assert.notEqual(outcome, 'no effect', `the corruption of byte ${position} of ${path} was not detected`)
       const key = `${fileType}: ${outcome}`
       outcomes.set(key, (outcomes.get(key) ?? 0) + 1)
     }

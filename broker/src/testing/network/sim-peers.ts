@@ -54,7 +54,7 @@ export class SimPeers implements PeerNetwork, SimPeerEndpoint {
   }
 
   begin(listener: PeerListener): void {
-    invariant(this.#listener === null && !this.#isClosed, 'the peer network begins once')
+    invariant(this.#listener === null && !this.#isClosed, 'the peer network is already started or closed')
     this.#listener = listener
     const { clock, pingIntervalMs } = this.#network
     this.#cancelTicks = clock.every(pingIntervalMs, () => {
@@ -109,7 +109,7 @@ export class SimPeers implements PeerNetwork, SimPeerEndpoint {
       })
     })
     return response.then((received) => {
-      invariant(responder !== null, 'the responder is known')
+      invariant(responder !== null, 'the responder must be known')
       return { body: received, peer: responder }
     })
   }
@@ -214,7 +214,7 @@ export class SimPeers implements PeerNetwork, SimPeerEndpoint {
     this.#network.clock.schedule(this.#network.delayMs(), () => {
       const { listener } = other
       if (listener === null || this.#losesMessage(other)) return
-      invariant(sent.kind === 'request', 'a request decodes as a request')
+      invariant(sent.kind === 'request', 'an encoded request must decode as a request')
       // Broken invariants are not caught: they end the simulation.
       void listener
         .onRequest(sent.request, sent.body, from)

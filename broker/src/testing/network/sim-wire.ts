@@ -13,7 +13,10 @@ export function roundTripFrame(frame: PeerFrame): PeerFrame {
   const { head, payload } = encodeFrame(frame)
   const bytes = frame.kind === 'raft' && payload.length > 0 ? concatUnpooled(payload) : null
   const decoded = decodeFrame(Buffer.from(head.subarray(FRAME_PREFIX_BYTES)), bytes ?? Buffer.concat(payload))
-  invariant(decoded.kind === 'frame', () => `a frame does not survive the wire: ${JSON.stringify(decoded)}`)
+  invariant(
+    decoded.kind === 'frame',
+    () => `a frame changed in an encode and decode round trip: ${JSON.stringify(decoded)}`,
+  )
   // Use reference counting even for small buffers, so that every run can expose a use after free.
   if (bytes !== null) startRefCounting(decoded.frame, bytes)
   return decoded.frame

@@ -174,7 +174,7 @@ class Direction {
     while (this.#departedCount < this.#queue.length && this.#queue[this.#departedCount]!.departsAtMs <= nowMs) {
       const { flow, bytes } = this.#queue[this.#departedCount++]!
       flow.queuedBytes -= bytes?.length ?? 0
-      invariant(flow.queuedBytes >= 0, 'a packet leaves the queue once')
+      invariant(flow.queuedBytes >= 0, 'a packet must leave the queue only once')
       this.#updateFlowControl(flow)
     }
     let arrivedCount = 0

@@ -58,7 +58,7 @@ export function clusterSource(client: Client, options: ClusterSourceOptions = {}
     clusterId: async (callOptions = {}) => (await client.admin.describeCluster(callOptions)).clusterId || null,
     async topic(name, callOptions = {}) {
       const [topic] = await client.admin.describeTopics([name], callOptions)
-      invariant(topic !== undefined, 'every topic has a result')
+      invariant(topic !== undefined, 'every topic must have a result')
       const partitions = topic.partitions.map(({ partition }) => partition)
       return { topic: name, topicId: topic.topicId.toString('hex'), partitions }
     },
@@ -79,7 +79,7 @@ export function clusterSource(client: Client, options: ClusterSourceOptions = {}
       const hosts = await hostsOf(client, range, callOptions)
       if (range.startOffset >= range.endOffset) return { points: [], hosts }
       const [result] = await client.admin.planSplits([{ ...range, targetBytes }], callOptions)
-      invariant(result !== undefined, 'every query has a result')
+      invariant(result !== undefined, 'every query must have a result')
       if (result.error !== null) throw result.error
       const points = result.splits.map(({ startOffset, bytes, leaderEpoch }) => {
         return { offset: startOffset, bytes, leaderEpoch }

@@ -192,7 +192,7 @@ class ReplayRun {
     const form = this.#form
     if (sink.kind === 'records') return { kind: 'records' }
     if (sink.kind === 'module') return { kind: 'module', url: sink.url, options: sink.options }
-    if (form === null) throw new InvariantError('a text or file output has a form')
+    if (form === null) throw new InvariantError('a text or file output must have a form')
     return sink.kind === 'files' ? { kind: 'files', directory: sink.dir, form } : { kind: 'text', form }
   }
 }

@@ -179,7 +179,7 @@ export class ChunkCredit implements ByteTarget {
   /** Returns null if more can be sent, or else a promise that resolves when the main thread has taken enough. */
   waitForCapacity(): Promise<void> | null {
     if (this.#outstandingBytes <= this.#bytesMax || this.#isUnlimited) return null
-    invariant(this.#wakeWaitingSplit === null, 'only one split at a time waits for credit')
+    invariant(this.#wakeWaitingSplit === null, 'only one split at a time may wait for credit')
     return new Promise((resolve) => {
       this.#wakeWaitingSplit = resolve
     })
@@ -195,7 +195,7 @@ export class ChunkCredit implements ByteTarget {
   /** Records that the main thread has taken this many bytes, which frees their credit. */
   grant(bytes: number): void {
     this.#outstandingBytes -= bytes
-    invariant(this.#outstandingBytes >= 0, 'no more is taken than was sent')
+    invariant(this.#outstandingBytes >= 0, 'more was consumed than was sent')
     if (this.#outstandingBytes > this.#bytesMax) return
     this.#wakeWaitingSplit?.()
     this.#wakeWaitingSplit = null

@@ -112,7 +112,7 @@ export class SplitWorker {
 
   /** Reads a split and sends `done` or `failed` at its end. */
   run(split: ReplaySplit, withHeader: boolean): Promise<void> {
-    invariant(this.#running === null, 'a worker reads one split at a time')
+    invariant(this.#running === null, 'a worker may read only one split at a time')
     this.#running = this.#run(split, withHeader)
     return this.#running
   }

@@ -5,7 +5,7 @@ import { startSplitWorker } from './split-worker.ts'
 import type { FromWorker, ToWorker, WorkerSetup } from './thread-messages.ts'
 
 const port = parentPort
-invariant(port !== null, 'this file runs in a worker thread')
+invariant(port !== null, 'this file must run in a worker thread')
 
 const send = (message: FromWorker): void => {
   // Chunks are large, so their memory is transferred instead of copied.

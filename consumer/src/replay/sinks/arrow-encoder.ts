@@ -65,10 +65,10 @@ class ArrowWriter implements RowGroupWriter {
   writeRows(cells: readonly (readonly Cell[])[]): void {
     const codec = this.#codec === 'zstd' ? { codec: this.#arrow.CompressionType.ZSTD } : {}
     const encoded = this.#arrow.tableToIPC(this.#buildTable(cells), { format: 'stream', ...codec })
-    invariant(encoded !== null, 'tableToIPC returns the bytes when it has no sink')
+    invariant(encoded !== null, 'tableToIPC must return the bytes when it has no sink')
     const bytes = Buffer.from(encoded)
     const end = bytes.length - END_OF_STREAM.length
-    invariant(bytes.subarray(end).equals(END_OF_STREAM), 'an Arrow stream ends with its mark')
+    invariant(bytes.subarray(end).equals(END_OF_STREAM), 'an Arrow stream must end with its end-of-stream marker')
     // The length of the metadata follows the continuation marker; a schema message has no body.
     const schemaEnd = MESSAGE_PREFIX_BYTES + bytes.readInt32LE(4)
     this.#target.write(bytes.subarray(this.#hasWrittenSchema ? schemaEnd : 0, end))

@@ -60,7 +60,7 @@ export function* unpackRecords(chunk: Buffer): Generator<LogRecord, void, undefi
     const headersBytes = chunk.readInt32LE(at + 24)
     const keyEnd = at + FIXED_BYTES + Math.max(keyBytes, 0)
     const valueEnd = keyEnd + Math.max(valueBytes, 0)
-    invariant(valueEnd + headersBytes <= chunk.length, 'a packed record lies in one chunk')
+    invariant(valueEnd + headersBytes <= chunk.length, 'a packed record must lie within one chunk')
     yield {
       offset: chunk.readDoubleLE(at),
       timestamp: chunk.readDoubleLE(at + 8),

@@ -58,7 +58,7 @@ export async function readAll(
     const gapOffsetCount = gaps.reduce((sum, { missingCount }) => sum + missingCount, 0)
     assert.equal(stats.missingCount, gapOffsetCount)
     const accounted = stats.recordCount + stats.filteredCount + gapOffsetCount
-    assert.equal(accounted, split.endOffset - split.startOffset, `every offset of ${split.id} is accounted for`)
+    assert.equal(accounted, split.endOffset - split.startOffset, `every offset of ${split.id} must be accounted for`)
     let last = split.startOffset - 1
     for (const { offset } of records) {
       assert.ok(offset > last && offset < split.endOffset, `offset ${offset} of ${split.id} after ${last}`)

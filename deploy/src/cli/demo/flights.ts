@@ -20,7 +20,7 @@ export async function readFlights(): Promise<FlightRecord[]> {
   const packed = await readFile(new URL('../../../data/flights.json.br', import.meta.url))
   const text = (await promisify(brotliDecompress)(packed)).toString()
   const flights = JSON.parse(text) as readonly { readonly origin: string }[]
-  invariant(flights.length === FLIGHT_COUNT, 'the dataset holds 20,000 flights')
+  invariant(flights.length === FLIGHT_COUNT, 'the dataset must hold 20,000 flights')
   return flights.map((flight) => ({ key: flight.origin, value: JSON.stringify(flight) }))
 }
 

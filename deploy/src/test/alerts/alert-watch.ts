@@ -32,7 +32,7 @@ export async function watchFault(prometheus: PrometheusProcess, fault: Fault): P
     assert.deepEqual(
       [...seen].filter((each) => !expected.includes(each)),
       [],
-      `${name}: further alerts`,
+      `${name}: unexpected alerts`,
     )
     assert.ok(performance.now() - startMs < durationMs + DEADLINE_MS, `${name}: ${alert} does not fire`)
     await sleep(POLL_MS)
@@ -43,7 +43,7 @@ export async function watchFault(prometheus: PrometheusProcess, fault: Fault): P
     assert.deepEqual(
       firing.filter((each) => !expected.includes(each)),
       [],
-      `${name}: alerts after its end`,
+      `${name}: alerts fire after the fault has ended`,
     )
     assert.ok(performance.now() - endedMs < DEADLINE_MS, `${name}: ${firing} still fires after the fault`)
     await sleep(POLL_MS)

@@ -63,7 +63,7 @@ export class PrometheusProcess implements AsyncDisposable {
     while (!(await started.#isReady())) {
       if (performance.now() > deadlineMs) {
         await started[Symbol.asyncDispose]()
-        throw new Error(`Prometheus does not answer after ${START_TIMEOUT_MS / 1000} s`)
+        throw new Error(`Prometheus does not respond after ${START_TIMEOUT_MS / 1000} s`)
       }
       await new Promise((resolve) => setTimeout(resolve, 200))
     }

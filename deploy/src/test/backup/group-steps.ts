@@ -121,7 +121,7 @@ async function fetchAndAcknowledge(
   const offsets = (responses[0]?.partitions[0]?.acquiredRecords ?? []).flatMap(({ firstOffset, lastOffset }) => {
     return Array.from({ length: lastOffset - firstOffset + 1 }, (_, index) => firstOffset + index)
   })
-  assert.ok(offsets.length > 0, 'the member gets records')
+  assert.ok(offsets.length > 0, 'the member must receive records')
   const acknowledgementBatches = offsets.map((offset, index) => {
     return { firstOffset: offset, lastOffset: offset, acknowledgeTypes: [acknowledgeTypes[index] ?? ACCEPT] }
   })

@@ -105,9 +105,7 @@ export async function addDeadLetters(history: History): Promise<void> {
   await takeAndSettleJobs(history, queue, queue, () => ({ fail: 'the handler has failed' }))
   // A job counts as taken until its dead letter is written. Wait for that, because restoring a backup taken in
   // between could duplicate the dead letter.
-  await eventually(async () =>
-    assert.ok((await takenCount()) <= takenBefore, 'the jobs have moved to the dead letters'),
-  )
+  await eventually(async () => assert.ok((await takenCount()) <= takenBefore, 'the jobs must have been dead-lettered'))
   await client.call(QueuesService.settleJobs, { queue })
   const deadLetterQueue = `${queue}.dead`
   if (history.chance(0.4))

@@ -71,10 +71,10 @@ export async function changeCompactedTopic(history: History): Promise<void> {
     await eventually(async () => {
       await send('filler', Buffer.from('x'))
       const records = (await cluster.records(topic)).filter(({ key }) => key !== 'filler')
-      assert.equal(new Set(records.map(({ key }) => key)).size, records.length, 'old values are removed')
+      assert.equal(new Set(records.map(({ key }) => key)).size, records.length, 'old values must be removed')
       assert.ok(
         records.every(({ value }) => value !== null),
-        'tombstones are removed',
+        'tombstones must be removed',
       )
     })
     await setSegmentMs(HOUR_MS)

@@ -98,11 +98,11 @@ export class TestCluster implements AsyncDisposable {
     const subscription = await consumer.assign({ topics: [topic], from: 'earliest', until: 'end' })
     for await (const { partition, offset, value } of subscription) {
       const text = String(value)
-      assert.equal(found.has(text), false, `${text} came twice: at ${found.get(text)} and ${partition}@${offset}`)
+      assert.equal(found.has(text), false, `${text} is duplicated: at ${found.get(text)} and ${partition}@${offset}`)
       found.set(text, `${partition}@${offset}`)
     }
     for (const [value, { partition, offset }] of this.#acknowledged) {
-      assert.equal(found.get(value), `${partition}@${offset}`, `${value} was acknowledged`)
+      assert.equal(found.get(value), `${partition}@${offset}`, `${value} is not at its acknowledged offset`)
     }
     assert.ok(this.#acknowledged.size > 0)
   }

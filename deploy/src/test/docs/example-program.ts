@@ -64,7 +64,7 @@ export class ExampleProgram {
       const end = await Promise.race([this.#ended, once(this.#child.stdout!, 'data').then(() => null)])
       assert.ok(
         end === null || this.output.includes(text),
-        `it ended with ${end?.join(' ')} before "${text}":\n${this.output}`,
+        `the program exited with ${end?.join(' ')} before printing "${text}":\n${this.output}`,
       )
     }
   }

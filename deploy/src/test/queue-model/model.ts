@@ -138,7 +138,7 @@ export class QueueModel {
     const entry = candidates.find(
       ({ attempts, isAttemptUncertain }) => attempt === attempts + 1 || (isAttemptUncertain && attempt === attempts),
     )
-    assert.ok(entry, `${value} came as attempt ${attempt} after ${candidates[0]!.attempts} attempts`)
+    assert.ok(entry, `${value} was delivered as attempt ${attempt} after ${candidates[0]!.attempts} attempts`)
     entry.isTaken = true
     entry.attempts = attempt
     entry.isAttemptUncertain = false

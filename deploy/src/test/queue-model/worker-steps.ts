@@ -22,7 +22,7 @@ export async function take(history: History): Promise<void> {
   history.log.push(`${group} takes ${job?.value ?? 'nothing'}`)
   if (job === null) await worker.close()
   else history.heldJobs.push({ newWorker: worker, job, entry: checkDelivery(history, group, job) })
-  assert.equal(job !== null, isJobExpected, 'a job is delivered if the model has one')
+  assert.equal(job !== null, isJobExpected, 'a job must be delivered exactly when the model has one')
 }
 
 export async function acknowledge(history: History): Promise<void> {
@@ -91,7 +91,7 @@ export async function crash(history: History): Promise<void> {
   const taking = history.newWorker(group, client).take({ count: 3, waitMs: DEADLINE_MS })
   const jobs = await taking.finally(() => client.close())
   history.log.push(`${group} crashes with ${jobs.map(({ value }) => value)}`)
-  assert.ok(jobs.length > 0, 'a job is delivered if the model has one')
+  assert.ok(jobs.length > 0, 'a job must be delivered if the model has one')
   for (const entry of jobs.map((job) => checkDelivery(history, group, job))) {
     if (jobs.length === 1) model.retry(entry, null, 0)
     else model.markSuspect(entry)

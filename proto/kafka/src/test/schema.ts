@@ -69,7 +69,7 @@ export function readSchemas(): Schema[] {
     const [, indent = '', name = '', list, type = '', versions, nullable, nullableVersions, tag, value] =
       FIELD_LINE.exec(line) ?? []
     const parent = enclosing[indent.length / 2 - 1]
-    if (parent === undefined) throw new Error(`not understood: ${line}`)
+    if (parent === undefined) throw new Error(`cannot parse: ${line}`)
     const fieldVersions = versions === undefined ? parent.versions : rangeOf(versions)
     const field = {
       name,

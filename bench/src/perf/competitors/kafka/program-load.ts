@@ -88,7 +88,7 @@ export async function runProgramLoad(
     }
   }
   const [status] = await exit
-  if (status !== 0 || result === null) throw new Error(`${load.kind} through ${program} ended with status ${status}`)
+  if (status !== 0 || result === null) throw new Error(`${load.kind} through ${program} exited with status ${status}`)
   const latencies: Record<string, LatencySummary> = {}
   for (const name of latencyNames) latencies[name] = await readAndDeleteLatencies(`${prefix}${name}`)
   if (isWriter) await rm(valuesPath)

@@ -10,7 +10,10 @@ class PartitionCounts {
   processed = new Uint8Array(CAPACITY_MIN)
 
   ensureCapacity(offset: number): void {
-    invariant(offset >= 0 && offset < OFFSET_MAX, () => `offset ${offset} is beyond what a run writes`)
+    invariant(
+      offset >= 0 && offset < OFFSET_MAX,
+      () => `offset ${offset} exceeds the number of records that a run writes`,
+    )
     if (offset < this.written.length) return
     const capacity = Math.max(offset + 1, this.written.length * 2)
     this.written = resizedCopy(this.written, capacity)

@@ -19,7 +19,7 @@ export const CLOCK_FAULTS: Readonly<Record<string, FaultKind<ClockFaultContext>>
     holdMsMin: 2000,
     holdMsMax: 12_000,
     begin: async ({ clocks, random }) => {
-      if (clocks === null) throw new Error('there are no clocks to set')
+      if (clocks === null) throw new Error('this run cannot set the clocks of brokers')
       const jump = (name: string): void => clocks.set(name, pick(random, CLOCK_OFFSETS_SECONDS))
       for (const name of clocks.names) jump(name)
       const stopping = new AbortController()

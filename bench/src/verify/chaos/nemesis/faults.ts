@@ -42,7 +42,7 @@ export function chooseFaults(names: readonly string[] | null, brokerCount: numbe
   const applicable = (names ?? Object.keys(DEFAULT_FAULTS)).filter(
     (name) => (FAULTS_BY_NAME[name]!.brokersMin ?? 1) <= brokerCount,
   )
-  if (applicable.length === 0) throw new Error(`none of the faults suits ${brokerCount} brokers`)
+  if (applicable.length === 0) throw new Error(`none of the faults applies to a cluster of ${brokerCount} brokers`)
   return applicable
 }
 

@@ -296,7 +296,7 @@ class TransactionRun implements AsyncDisposable {
       const outcome = await this.#lane.run(async (transaction) => {
         for (const partition of PARTITIONS) await transaction.send(partition, [PROBE_VALUE_BYTES])
       })
-      if (outcome !== 'ok') throw new Error(`its outcome is: ${outcome}`)
+      if (outcome !== 'ok') throw new Error(`unexpected transaction outcome: ${outcome}`)
       const tookMs = performance.now() - startedMs
       if (tookMs > 1000) this.#run.log(`  a transaction took ${Math.round(tookMs)} ms`)
     })

@@ -11,5 +11,5 @@ export function assertSameElements(found: readonly string[], expected: readonly 
   }
   if ([...counts.values()].every((count) => count === 0)) return
   const [missing, extra] = [summarize((count) => count > 0), summarize((count) => count < 0)]
-  throw new Error(`${description}: ${found.length} of ${expected.length}; missing ${missing}, too many ${extra}`)
+  throw new Error(`${description}: ${found.length} of ${expected.length}; missing ${missing}, unexpected ${extra}`)
 }

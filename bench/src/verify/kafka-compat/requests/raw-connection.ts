@@ -42,7 +42,7 @@ export class RawConnection implements Disposable {
     if (frame === null) throw new Error('closed')
     const { correlationId, message } = decodeResponse(api, responseVersion, frame)
     if (correlationId !== this.#correlationId)
-      throw new Error(`response ${correlationId} to request ${this.#correlationId}`)
+      throw new Error(`request ${this.#correlationId} received response ${correlationId}`)
     return message
   }
 

@@ -21,8 +21,8 @@ export function testPlantedBugs<Focus>({ sample, budgetMs, ...catalogue }: BugTe
 
   test('every mutant still matches the sources', async () => {
     const names = new Set(catalogue.bugs.map(({ name }) => name))
-    assert.equal(names.size, catalogue.bugs.length, 'names are unique')
-    for (const name of sample) assert.ok(names.has(name), `${name} is in the sample only`)
+    assert.equal(names.size, catalogue.bugs.length, 'mutant names must be unique')
+    for (const name of sample) assert.ok(names.has(name), `${name} is in the sample, but not in the catalogue`)
     for (const bug of catalogue.bugs) await checkBug(catalogue, bug)
   })
 
@@ -31,7 +31,7 @@ export function testPlantedBugs<Focus>({ sample, budgetMs, ...catalogue }: BugTe
       catalogue.bugs.filter(isSelected).map((bug) =>
         t.test(bug.name, async () => {
           const { invariant, seed } = await huntBug(catalogue, bug, scaled(budgetMs))
-          assert.notEqual(invariant, null, `not found with ${seed} seeds`)
+          assert.notEqual(invariant, null, `the mutant was not caught with ${seed} seeds`)
         }),
       ),
     )

@@ -212,7 +212,7 @@ export class ClassicFixture {
     for (const { requestId, response } of classicResponses) {
       const reply = this.#replies.get(requestId)
       if (reply === undefined) continue
-      assert.equal(reply.response, null, 'a request gets one response')
+      assert.equal(reply.response, null, 'a request must get exactly one response')
       reply.response = response
     }
   }

@@ -203,7 +203,7 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
   onProcessed(id: string, partition: number, offset: number): void {
     const key = `${id}/${partition}`
     const end = this.#processedEnd.get(key) ?? 0
-    assert.ok(offset <= end, `offset ${offset} of ${key} is processed, and ${end} was not`)
+    assert.ok(offset <= end, `offset ${offset} of ${key} was processed, but offset ${end} was skipped`)
     this.#processedEnd.set(key, Math.max(end, offset + 1))
   }
 
@@ -366,7 +366,7 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     const before = this.#committed.get(key) ?? 0
     assert.ok(
       record.value.offset >= before,
-      `the committed offset of ${key} goes from ${before} to ${record.value.offset}`,
+      `the committed offset of ${key} changed from ${before} to ${record.value.offset}`,
     )
     this.#committed.set(key, record.value.offset)
   }
@@ -375,8 +375,11 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     for (const [i, { error, offset }] of results.entries()) {
       const { topicId: id, partition, offset: requestedOffset } = commits[i]!
       if (error !== null || !this.#topics.byId.has(id)) continue
-      assert.ok(offset >= requestedOffset, 'what is acknowledged is not committed')
-      assert.ok((this.#committed.get(`${groupId}/${id}/${partition}`) ?? -1) >= offset, 'what is acknowledged is lost')
+      assert.ok(offset >= requestedOffset, 'an acknowledged offset is not committed')
+      assert.ok(
+        (this.#committed.get(`${groupId}/${id}/${partition}`) ?? -1) >= offset,
+        'an acknowledged offset is lost',
+      )
     }
   }
 
@@ -418,7 +421,7 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
         for (const partition of partitions) {
           const key = `${member.groupId}/${id}/${partition}`
           const other = owners.get(key)
-          assert.ok(other === undefined, `${key} is with ${member.memberId} and with ${other?.memberId}`)
+          assert.ok(other === undefined, `${key} is owned by both ${member.memberId} and ${other?.memberId}`)
           owners.set(key, member)
         }
       }
@@ -428,7 +431,10 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
   #checkNoOtherOwner(sender: SimMember, id: string, partition: number): void {
     for (const other of [...this.#members, ...this.#classicMembers]) {
       if (other === sender || other.isDead || other.groupId !== sender.groupId || this.#isFenced(other)) continue
-      assert.ok(!other.holds(id, partition), `${sender.memberId} commits for what ${other.memberId} holds`)
+      assert.ok(
+        !other.holds(id, partition),
+        `${sender.memberId} committed an offset for a partition that ${other.memberId} owns`,
+      )
     }
   }
 
@@ -464,7 +470,7 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
         for (let partition = 0; partition < partitionCount; partition++) {
           const holders = members.filter((member) => hasPartition(member.owned, id, partition))
           assert.equal(holders.length, 1, `${name}-${partition} of group ${groupId} has ${holders.length} owners`)
-          assert.ok(readsTopic(holders[0]!, name), 'its holder does not subscribe to it')
+          assert.ok(readsTopic(holders[0]!, name), 'the owner of a partition does not subscribe to its topic')
         }
       }
     }
@@ -473,12 +479,16 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
   /** Checks that the coordinator's view of a member matches the member's own. */
   #checkMember(member: SimMember): void {
     const known = this.#coordinator.describe(member.groupId)!.members.find((each) => each.memberId === member.memberId)!
-    assert.deepEqual(known.assigned, member.owned, `${member.memberId} does not have what it was assigned`)
+    assert.deepEqual(
+      known.assigned,
+      member.owned,
+      `${member.memberId} does not own the partitions that it was assigned`,
+    )
     assert.deepEqual([...known.subscription.topics], [...member.subscription.topics].sort())
     assert.equal(known.subscription.topicPattern, member.subscription.topicPattern)
     assert.equal(known.subscription.clientId, member.subscription.clientId)
     for (const id of member.owned.keys())
-      assert.ok(this.#topics.byId.has(id), `${member.memberId} holds a topic that is gone`)
+      assert.ok(this.#topics.byId.has(id), `${member.memberId} owns partitions of a deleted topic`)
   }
 
   #every(ms: number, run: () => void): void {

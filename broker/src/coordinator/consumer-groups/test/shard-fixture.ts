@@ -78,7 +78,7 @@ export function ok<Response>(result: Result<Response>): Outcome<Response> {
 
 /** Asserts that the request was rejected with this error. */
 export function assertRejected(result: unknown, code: ErrorName, message?: RegExp): StratalogError {
-  assert.ok(result instanceof StratalogError, 'it was not refused')
+  assert.ok(result instanceof StratalogError, 'the request was not rejected')
   assert.equal(result.code, code)
   if (message !== undefined) assert.match(result.message, message)
   return result

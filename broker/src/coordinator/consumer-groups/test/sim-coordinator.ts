@@ -149,7 +149,7 @@ export class SimCoordinator {
   /** Throws if an invariant is violated. */
   check(): void {
     this.shard.checkInvariants()
-    assert.equal(this.shard.stateBytes, this.#mirror.stateBytes, "the leader's size is not that of a follower")
+    assert.equal(this.shard.stateBytes, this.#mirror.stateBytes, "the leader's state size differs from a follower's")
     for (const groupId of this.#changedGroupIds) {
       const [leaderRecords, followerRecords] = [this.shard, this.#mirror].map((shard) =>
         encodedRecords(shard.recordsOf(groupId)),
@@ -157,7 +157,7 @@ export class SimCoordinator {
       assert.deepEqual(
         leaderRecords,
         followerRecords,
-        `the leader's state of group ${groupId} is not what a follower applied`,
+        `the leader's state of group ${groupId} differs from a follower's`,
       )
     }
     this.#changedGroupIds.clear()
@@ -168,7 +168,7 @@ export class SimCoordinator {
         else
           assert.ok(
             this.#woken.has(member.memberId),
-            `member ${member.memberId} has a change to learn of and was not woken`,
+            `member ${member.memberId} has a pending change, but was not woken`,
           )
       }
     }
@@ -196,7 +196,7 @@ export class SimCoordinator {
     this.#changeCount++
     for (const { requestId, response } of classicResponses) {
       const reply = this.#classicReplies.get(requestId)
-      assert.ok(reply !== undefined, 'a request is answered once')
+      assert.ok(reply !== undefined, 'a request must get exactly one response')
       this.#classicReplies.delete(requestId)
       this.#respondAfterCommit(() => reply(response))
     }

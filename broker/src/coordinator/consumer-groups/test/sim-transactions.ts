@@ -141,7 +141,7 @@ export class SimTransactions implements TransactionalWorld {
         if (each.error !== null || !this.#options.hasTopic(each.topicId)) continue
         assert.ok(
           Math.max(each.offset, 0) >= floor,
-          `${key} begins at ${each.offset}: a transaction has committed ${floor}`,
+          `${key} starts at offset ${each.offset}, but a transaction has committed ${floor}`,
         )
       }
     }

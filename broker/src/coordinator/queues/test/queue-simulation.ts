@@ -130,8 +130,8 @@ export class QueueSimulation implements TransactionsQueue {
     this.#controls.current = { ...this.#controls.current, isPaused: false }
     this.#coordinator.dispatch.setControls(this.#controls.current)
     for (let step = 0; step < HEALING_STEPS && !this.#isDone(); step++) this.#stepWithoutFaults()
-    for (const job of this.#jobs.all()) assert.ok(job.hasEnded, `job ${nameOf(job)} is neither done nor dead`)
-    assert.equal(this.#coordinator.dispatch.takenCount, 0, 'no worker has a job, but some are taken')
+    for (const job of this.#jobs.all()) assert.ok(job.hasEnded, `job ${nameOf(job)} is neither done nor dead-lettered`)
+    assert.equal(this.#coordinator.dispatch.takenCount, 0, 'no worker holds a job, but some are counted as in flight')
   }
 
   #step(): void {
@@ -247,7 +247,7 @@ export class QueueSimulation implements TransactionsQueue {
     const deliver: Claim['deliver'] = (deliveries) => {
       this.#partitionClaims.delete(claim)
       for (const delivery of deliveries) {
-        assert.equal(delivery.partition, partition, 'a job is of another partition than was asked for')
+        assert.equal(delivery.partition, partition, 'a job was delivered from a partition that was not requested')
         this.#onDelivered(taker, delivery, 'single')
       }
     }
@@ -292,7 +292,10 @@ export class QueueSimulation implements TransactionsQueue {
     if (isOver) this.#held = this.#held.filter((each) => each !== held)
     const { holder } = job
     const isHeldByOther = holder !== null && (holder.epoch !== delivery.epoch || holder.attempt !== delivery.attempt)
-    assert.ok(error !== null || !isHeldByOther, `job ${nameOf(job)} is ended by a worker that does not have it`)
+    assert.ok(
+      error !== null || !isHeldByOther,
+      `job ${nameOf(job)} accepted a result from a worker that does not hold it`,
+    )
     if (error !== null || !isOver) return error
     job.holder = null
     if (outcome.kind === 'done') this.#markEnded(job)
@@ -445,14 +448,14 @@ export class QueueSimulation implements TransactionsQueue {
     // A delivery that is saved before it is sent may arrive after another exclusive worker has become active.
     if (!worker.isExclusive || this.#persistsDeliveryState) return
     this.#activeExclusiveWorker ??= worker
-    assert.equal(worker, this.#activeExclusiveWorker, 'two workers have jobs that want to be the only one')
+    assert.equal(worker, this.#activeExclusiveWorker, 'two exclusive workers hold jobs at the same time')
   }
 
   #checkFairness(): void {
     const largestCount = Math.max(0, ...this.#roundDeliveryCounts.values())
     for (const each of this.#workers) {
       if (each.isExclusive || each.worker.claim.count === 0 || this.#roundDeliveryCounts.has(each)) continue
-      assert.ok(largestCount < 2, `a worker gets ${largestCount} jobs, and another one waits for its first`)
+      assert.ok(largestCount < 2, `one worker received ${largestCount} jobs while another was waiting for its first`)
     }
   }
 
@@ -471,7 +474,7 @@ export class QueueSimulation implements TransactionsQueue {
         nextOffset === overtaken.nextOffset
       overtaken.count = isOvertaken ? overtaken.count + count : 0
       overtaken.nextOffset = nextOffset
-      assert.ok(overtaken.count <= OVERTAKEN_COUNT_MAX, `jobs of priority ${partition} wait for all others`)
+      assert.ok(overtaken.count <= OVERTAKEN_COUNT_MAX, `jobs of priority ${partition} are starved`)
     }
   }
 
@@ -585,7 +588,7 @@ export class QueueSimulation implements TransactionsQueue {
       this.#committedShard.apply(record)
       for (const [partition, first] of this.#firstOpenOffsets().entries()) {
         const former = before[partition]!
-        assert.ok(first >= former, `the first open job of the log goes back from ${former} to ${first}`)
+        assert.ok(first >= former, `the stored offset of the first open job decreased from ${former} to ${first}`)
       }
     }
   }

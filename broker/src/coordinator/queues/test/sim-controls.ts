@@ -43,7 +43,7 @@ export class SimControls {
 
   checkDelivery({ content }: Delivery, nowMs: number): void {
     invariant(!this.current.isPaused, 'a job is delivered while the group is paused')
-    invariant(this.accepts(content), 'a job is delivered that is not for the group')
+    invariant(this.accepts(content), "a job is delivered that the group's filter excludes")
     if (this.current.rateLimit === null) return
     this.#deliveryTimesMs.push(nowMs)
     invariant(this.#recentCount(nowMs) <= RATE_LIMIT.max, 'the rate limit is exceeded')

@@ -45,7 +45,10 @@ export class SimCrashes {
 
   checkDead(job: SimJob, { reason }: DeadJob): void {
     const isDueToLoss = /^the (worker disconnected|lock expired)/.test(reason)
-    invariant(!isDueToLoss || !this.#innocent.has(job), () => `job ${nameOf(job)} is dead-lettered with its neighbours`)
+    invariant(
+      !isDueToLoss || !this.#innocent.has(job),
+      () => `job ${nameOf(job)} is dead-lettered because it was lost together with other jobs`,
+    )
   }
 
   /**

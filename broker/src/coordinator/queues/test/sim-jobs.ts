@@ -139,32 +139,35 @@ export class SimJobs {
     const name = nameOf(job)
     invariant(!job.isEndStored, () => `job ${name} has ended, and is redelivered`)
     invariant(!job.hasDeadLetter, () => `job ${name} is dead-lettered, and is redelivered`)
-    invariant(job.holder === null, () => `job ${name} is given to two workers`)
-    invariant(job.notBeforeMs <= nowMs, () => `job ${name} comes before its time`)
+    invariant(job.holder === null, () => `job ${name} is delivered to two workers`)
+    invariant(job.notBeforeMs <= nowMs, () => `job ${name} is delivered before its delay has passed`)
     invariant(
       nowMs < job.expiryMs || this.#rules.persistsDeliveryState,
       () => `job ${name} is delivered after it has expired`,
     )
     invariant(
       job.outcomeSaveNumber <= this.#completedSaveCount,
-      () => `job ${name} comes before its last delivery is saved`,
+      () => `job ${name} is redelivered before its last outcome is saved`,
     )
-    invariant(delivery.countedAttempts <= job.attemptsMax, () => `job ${name} comes too often`)
+    invariant(
+      delivery.countedAttempts <= job.attemptsMax,
+      () => `job ${name} is delivered more often than its attempt limit allows`,
+    )
     invariant(
       delivery.countedAttempts <= job.deliveryCount + 1,
-      () => `job ${name} has used an attempt that no worker began`,
+      () => `job ${name} was charged an attempt that no worker began`,
     )
     job.deliveryCount = delivery.countedAttempts
-    invariant(delivery.content === job.content, () => `job ${name} has the content of another one`)
+    invariant(delivery.content === job.content, () => `job ${name} has the content of another job`)
     if (this.#rules.isKeyOrdered) {
       for (const earlier of this.#earlierJobsWithSameKey(job)) {
         const hasReleasedKey =
           earlier.isEndStored || earlier.isDeleted || earlier.isPurged || this.#isExpiredOrFiltered(earlier, nowMs)
-        invariant(hasReleasedKey, () => `job ${name} comes before ${nameOf(earlier)} of the same key has ended`)
+        invariant(hasReleasedKey, () => `job ${name} is delivered before ${nameOf(earlier)} of the same key has ended`)
       }
       const { key } = job.content
       const isShared = key !== null && this.#open.some(({ holder, content }) => holder && content.key?.equals(key))
-      invariant(!isShared, () => `job ${name} is in flight together with another one of its key`)
+      invariant(!isShared, () => `job ${name} is in flight together with another job of its key`)
     }
     job.holder = delivery
   }
@@ -194,7 +197,7 @@ export class SimJobs {
       const isOverdue = isWaiting && job.expiryMs <= nowMs && this.#rules.accepts(job.content) && isRead(job)
       job.overdueSinceMs = isOverdue ? (job.overdueSinceMs ?? nowMs) : null
       const overdueMs = nowMs - (job.overdueSinceMs ?? nowMs)
-      invariant(overdueMs <= EXPIRY_SCAN_MS, () => `job ${nameOf(job)} has expired, and is still there`)
+      invariant(overdueMs <= EXPIRY_SCAN_MS, () => `job ${nameOf(job)} has expired, but was not removed`)
     }
   }
 
@@ -217,7 +220,7 @@ export class SimJobs {
       if (isGone && job.endSaveNumber === 0) job.endSaveNumber = this.#startedSaveCount + 1
       invariant(
         isGone === job.hasEnded,
-        () => `job ${nameOf(job)} is ${isGone ? 'lost' : 'there, though it has ended'}`,
+        () => `job ${nameOf(job)} is ${isGone ? 'lost' : 'still open, although it has ended'}`,
       )
       // One dispatch run may have released the job and then rejected it. New jobs must wait until that is saved.
       const isRejected =
@@ -231,7 +234,7 @@ export class SimJobs {
       if (ledgerJob.deadlineMs === Number.POSITIVE_INFINITY || (ledgerJob.isTaken && isStaged(job))) continue
       const isLockBounded =
         !ledgerJob.isTaken || (ledgerJob.deadlineMs > nowMs && ledgerJob.deadlineMs <= nowMs + this.#rules.lockMs)
-      invariant(isLockBounded, () => `job ${nameOf(job)} stays with a silent worker for longer than its lock`)
+      invariant(isLockBounded, () => `job ${nameOf(job)} is in flight for longer than its lock duration`)
       invariant(
         ledgerJob.deadlineMs <= nowMs || nextMs <= ledgerJob.deadlineMs,
         () => `no timer is set for when job ${nameOf(job)} is due`,
@@ -264,10 +267,10 @@ export class SimJobs {
     for (const job of this.#open) {
       if (job.hasEnded || !awaited.has(job.partition) || held.has(job.partition)) continue
       const ledgerJob = ledgers[job.partition]!.find(job.offset)
-      invariant(ledgerJob !== null, () => `a worker waits, and job ${nameOf(job)} is new`)
+      invariant(ledgerJob !== null, () => `a worker is waiting, but the new job ${nameOf(job)} is not delivered`)
       const isReady =
         !ledgerJob.isTaken && ledgerJob.deadlineMs <= nowMs && job.outcomeSaveNumber <= this.#completedSaveCount
-      invariant(!isReady, () => `a worker waits, and job ${nameOf(job)} is ready`)
+      invariant(!isReady, () => `a worker is waiting, but the due job ${nameOf(job)} is not delivered`)
     }
   }
 
@@ -282,14 +285,14 @@ export class SimJobs {
         isGone ||
         countedAttemptsOf(ledgerJob) >= (job.holder?.countedAttempts ?? 0)
       invariant(isCounted, () => `a worker held job ${nameOf(job)}, and the log does not count that attempt`)
-      invariant(isGone || !job.isEndStored, () => `job ${nameOf(job)} had ended, and the log does not know it`)
+      invariant(isGone || !job.isEndStored, () => `job ${nameOf(job)} had ended, but the log does not record that`)
       invariant(!isGone || job.hasEnded, () => `job ${nameOf(job)} had not ended, and is lost`)
       const before = former.ledgers[job.partition]!.find(job.offset)
       const deliveryCount = countedAttemptsOf(ledgerJob)
       const isKept = isGone || deliveryCount >= countedAttemptsOf(before) - 1
       invariant(
         isKept,
-        () => `job ${nameOf(job)} had ${countedAttemptsOf(before)} deliveries, and the log knows of ${deliveryCount}`,
+        () => `job ${nameOf(job)} had ${countedAttemptsOf(before)} deliveries, but the log records ${deliveryCount}`,
       )
       const mustFollowEarlierJobs =
         isGone && !job.isDeleted && !job.isPurged && job.deliveryCount > 0 && this.#rules.isKeyOrdered

@@ -108,7 +108,7 @@ export function outcomeOf(verdict: Verdict): Outcome | 'open' {
 }
 
 export function assertRejected(result: Result<unknown>, code: ErrorName, text: RegExp = /./): void {
-  assert.ok(result instanceof StratalogError, 'the request is not refused')
+  assert.ok(result instanceof StratalogError, 'the request was not rejected')
   assert.equal(result.code, code)
   assert.match(result.message, text)
 }

@@ -165,7 +165,7 @@ export class SimCoordinator {
     if (leader.isDeposed) return
     for (const { producerId } of records) {
       const [ours, theirs] = [leader.shard, this.#mirror].map((shard) => encodeAsText(shard.recordsOf(producerId)))
-      assert.deepEqual(ours, theirs, `the leader's state of producer ${producerId} is not what a follower applied`)
+      assert.deepEqual(ours, theirs, `the leader's state of producer ${producerId} differs from a follower's`)
     }
     const end = leader.log.length
     const { random, timeline } = this.#world

@@ -54,6 +54,6 @@ export abstract class SimProcess {
 
 /** Asserts that the error is retriable, and returns false so that the request is retried. */
 export function assertRetriable({ code, retriable, message }: StratalogError): false {
-  invariant(retriable, () => `a client is refused with ${code}: ${message}`)
+  invariant(retriable, () => `a client request was rejected with ${code}: ${message}`)
   return false
 }

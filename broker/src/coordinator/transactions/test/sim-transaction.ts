@@ -25,7 +25,7 @@ export class SimTransaction {
   recordWrite(participant: string): void {
     invariant(
       !this.#outcomesByParticipant.has(participant),
-      () => `${participant} takes data of ${this.name} behind its marker`,
+      () => `${participant} accepted data of ${this.name} after its marker`,
     )
     this.#writtenParticipants.add(participant)
   }

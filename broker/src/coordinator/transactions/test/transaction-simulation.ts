@@ -124,7 +124,7 @@ export class TransactionSimulation implements RegisteredWorld, V1World, Coordina
 
   onTransactionBegun(transaction: SimTransaction): void {
     const { name } = transaction
-    invariant(!this.#transactions.has(name), () => `${name} is given to two clients, or to one twice`)
+    invariant(!this.#transactions.has(name), () => `the id ${name} was issued twice`)
     this.#transactions.set(name, transaction)
   }
 

@@ -300,7 +300,7 @@ export class DelayedSimulation {
     const shared = new Map<string, { enqueueCount: number; mustBeEnqueued: boolean }>()
     for (const [n, job] of this.#jobs.entries()) {
       const { id, sharedId, isRemoved, isCancelled, everyMs, enqueueCount, lastEnqueuedAtMs } = job
-      assert.ok(everyMs > 0 || enqueueCount <= (isCancelled ? 0 : 1), `job ${n} was put ${enqueueCount} times`)
+      assert.ok(everyMs > 0 || enqueueCount <= (isCancelled ? 0 : 1), `job ${n} was enqueued ${enqueueCount} times`)
       if (sharedId !== null) {
         const all = shared.get(sharedId) ?? { enqueueCount: 0, mustBeEnqueued: false }
         shared.set(sharedId, {
@@ -308,12 +308,15 @@ export class DelayedSimulation {
           mustBeEnqueued: all.mustBeEnqueued || (id !== null && isRemoved === false),
         })
       } else if (id !== null && isRemoved === false) {
-        assert.ok(enqueueCount > 0, `job ${n} was never put`)
-        assert.ok(everyMs === 0 || nowMs - lastEnqueuedAtMs <= 2 * everyMs, `job ${n} does not come any more`)
+        assert.ok(enqueueCount > 0, `job ${n} was never enqueued`)
+        assert.ok(everyMs === 0 || nowMs - lastEnqueuedAtMs <= 2 * everyMs, `job ${n} has stopped recurring`)
       }
     }
     for (const [id, { enqueueCount, mustBeEnqueued }] of shared) {
-      assert.ok(enqueueCount <= 1 && (enqueueCount === 1 || !mustBeEnqueued), `${enqueueCount} jobs of ${id} were put`)
+      assert.ok(
+        enqueueCount <= 1 && (enqueueCount === 1 || !mustBeEnqueued),
+        `${enqueueCount} jobs of ${id} were enqueued`,
+      )
     }
   }
 }
