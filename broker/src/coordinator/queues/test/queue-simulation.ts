@@ -7,21 +7,16 @@
  * - The group's controls (pause, rate limit and job filters) change.
  * - Jobs with the same key are spread over all partitions. In a queue that is ordered by key, partition reads lag.
  *
- * The invariants for jobs are in the sim-*.ts files. For workers:
+ * Most invariants are in the sim-*.ts files. This file checks these:
  * - No worker waits while a job is deliverable.
- * - In one dispatch round, every waiting worker gets a job before any worker gets a second one.
  * - Only one exclusive worker has jobs at a time.
- * - No priority waits for more than a dozen jobs of other priorities.
  * At the end faults stop, and every enqueued job is done, dropped or dead-lettered.
  */
 import assert from 'node:assert/strict'
 import { JOB_HEADERS, type StratalogError } from '@stratalog/proto'
 import { Random } from 'raft-ts/testing'
-import { type GroupRecord, OFFSETS_PER_QUEUE_PAGE } from '../../consumer-groups/group-records.ts'
-import { GroupShard } from '../../consumer-groups/group-shard.ts'
-import type { Result } from '../../consumer-groups/group-types.ts'
-import { CONFIG } from '../../consumer-groups/test/shard-fixture.ts'
-import { NO_TOPICS } from '../../consumer-groups/topic-catalog.ts'
+import { OFFSETS_PER_QUEUE_PAGE } from '../../consumer-groups/group-records.ts'
+import type { GroupShard } from '../../consumer-groups/group-shard.ts'
 import type { Marker } from '../../transactions/transaction-types.ts'
 import { JobDispatch } from '../job-dispatch.ts'
 import { JobLedger } from '../job-ledger.ts'
@@ -29,18 +24,18 @@ import type { Delivery, DispatchEffects, JobContent, JobPosition, Outcome } from
 import { type Claim, Worker } from '../waiting-workers.ts'
 import { GROUP_ID, SimControls } from './sim-controls.ts'
 import { SimCrashes } from './sim-crashes.ts'
+import { SimFairness } from './sim-fairness.ts'
 import { type Coordinator, nameOf, type SimJob, SimJobs } from './sim-jobs.ts'
+import { SimStateLog } from './sim-state-log.ts'
 import { SimTransactions, type TransactionsQueue } from './sim-transactions.ts'
 
 const PARTITIONS = 3
 const TOPIC_ID = 'a'.repeat(32)
 const STEPS = 400
-const HEALING_STEPS = 5000
+const FAULT_FREE_STEPS_MAX = 5000
 const LOCK_MS = 1000
 const BACKOFF_MS = 50
 const RULES = { attemptsMax: 3, backoffMs: BACKOFF_MS, backoffMaxMs: 400, ttlMs: Number.POSITIVE_INFINITY }
-/** Maximum number of jobs of other priorities between two jobs of one priority. */
-const OVERTAKEN_COUNT_MAX = 11
 
 /** A delivery that a worker has received and may still report on. */
 interface HeldDelivery {
@@ -55,16 +50,11 @@ interface SimWorker {
   readonly isExclusive: boolean
 }
 
-/** Records being written to the log, and the callbacks that wait for them. */
-interface Save {
-  readonly records: readonly GroupRecord[]
-  readonly callbacks: readonly (() => void)[]
-}
-
 export class QueueSimulation implements TransactionsQueue {
   readonly #random: Random
   readonly #rules: typeof RULES & { readonly isKeyOrdered: boolean; readonly hasPriorities: boolean }
   readonly #jobs: SimJobs
+  readonly #fairness: SimFairness
   readonly #controls = new SimControls()
   readonly #crashes = new SimCrashes()
   readonly #changesControls: boolean
@@ -72,17 +62,14 @@ export class QueueSimulation implements TransactionsQueue {
   /** By partition: the number of jobs that the coordinator knows to be in the log. */
   #knownCounts: number[] = Array.from({ length: PARTITIONS }, () => 0)
   /** The in-flight check of the partitions' ends that the dispatcher requested, and the job counts that it found. */
-  #confirmation: { readonly ticket: number; readonly counts: number[] } | null = null
+  #unreadJobCheck: { readonly id: number; readonly counts: number[] } | null = null
   #nowMs = 1000
-  #isHealing = false
+  #haveFaultsStopped = false
   #isDispatching = false
   #epoch = 1
-  /** The committed state. */
-  readonly #committedShard = new GroupShard(CONFIG)
+  readonly #log = new SimStateLog(TOPIC_ID, PARTITIONS)
   /** The current coordinator's in-memory state of the group. */
   #shard!: GroupShard
-  /** The records that `#shard` has produced and that are not part of a save yet. */
-  #unsaved: GroupRecord[] = []
   readonly #transactions: SimTransactions
   #coordinator: Coordinator
   /** By partition: the number of jobs that the coordinator has read. */
@@ -90,10 +77,7 @@ export class QueueSimulation implements TransactionsQueue {
   /** The start offset of each partition. */
   readonly #logStarts: number[] = Array.from({ length: PARTITIONS }, () => 0)
   readonly #workers: SimWorker[] = []
-  #held: HeldDelivery[] = []
-  /** Only one save is in flight; later ones wait for it. */
-  #save: Save | null = null
-  #nextSaveCallbacks: (() => void)[] = []
+  #heldDeliveries: HeldDelivery[] = []
   // The remaining fields belong to the current coordinator.
   #pendingDeadLetters: DispatchEffects['dead'][number][] = []
   /** Jobs whose contents are being read from the log. */
@@ -101,12 +85,6 @@ export class QueueSimulation implements TransactionsQueue {
   /** The claims (pending requests for jobs) that are limited to one partition, each with that partition. */
   readonly #partitionClaims = new Map<Claim, number>()
   #activeExclusiveWorker: SimWorker | null = null
-  /** The number of jobs that each worker received in the current round. */
-  readonly #roundDeliveryCounts = new Map<SimWorker, number>()
-  /** The number of jobs in the current round that were delivered for the first time. */
-  #firstDeliveryCount = 0
-  /** By partition: how many new jobs of other partitions overtook its waiting jobs since it was last served. */
-  readonly #overtaken = Array.from({ length: PARTITIONS }, () => ({ count: 0, nextOffset: 0 }))
 
   constructor(seed: number) {
     this.#random = new Random(seed)
@@ -119,6 +97,7 @@ export class QueueSimulation implements TransactionsQueue {
       persistsDeliveryState: this.#persistsDeliveryState,
       accepts: (content) => this.#controls.accepts(content),
     })
+    this.#fairness = new SimFairness(this.#jobs, PARTITIONS)
     this.#transactions = new SimTransactions(this.#random, this)
     this.#coordinator = this.#newCoordinator()
     for (let i = 0; i < 4; i++) this.#addWorker(i > 0, seed % 5 === 0 && i > 1)
@@ -126,10 +105,10 @@ export class QueueSimulation implements TransactionsQueue {
 
   run(): void {
     for (let step = 0; step < STEPS; step++) this.#step()
-    this.#isHealing = true
+    this.#haveFaultsStopped = true
     this.#controls.current = { ...this.#controls.current, isPaused: false }
     this.#coordinator.dispatch.setControls(this.#controls.current)
-    for (let step = 0; step < HEALING_STEPS && !this.#isDone(); step++) this.#stepWithoutFaults()
+    for (let step = 0; step < FAULT_FREE_STEPS_MAX && !this.#isDone(); step++) this.#stepWithoutFaults()
     for (const job of this.#jobs.all()) assert.ok(job.hasEnded, `job ${nameOf(job)} is neither done nor dead-lettered`)
     assert.equal(this.#coordinator.dispatch.takenCount, 0, 'no worker holds a job, but some are counted as in flight')
   }
@@ -156,7 +135,7 @@ export class QueueSimulation implements TransactionsQueue {
   /** Runs one step without faults, in which the workers are fast and correct. */
   #stepWithoutFaults(): void {
     this.#nowMs += 20
-    const [held] = this.#held
+    const [held] = this.#heldDeliveries
     if (held === undefined) this.#grantCredit()
     else this.#reportOutcome(held, { kind: 'done' })
     this.#stepTransactions()
@@ -167,40 +146,35 @@ export class QueueSimulation implements TransactionsQueue {
 
   #stepTransactions(): void {
     for (const each of this.#coordinator.dispatch.staged.takeAbandoned()) this.#shard.queues.staged.abandon('g', each)
-    this.#transactions.step(this.#shard.offsets.staged(this.#nowMs), this.#nowMs, this.#isHealing)
+    this.#transactions.step(this.#shard.offsets.staged(this.#nowMs), this.#nowMs, this.#haveFaultsStopped)
   }
 
   /** Applies a transaction marker to the staged jobs, as StagedAckResolver does in the broker. */
   endStaged({ producerId, producerEpoch, outcome }: Marker, done: Iterable<SimJob>, confirmed: () => void): void {
     const { dispatch } = this.#coordinator
     const forget = (epoch: number, end: Marker['outcome']): void => {
-      this.#collectRecords(this.#shard.offsets.endStaged('g', producerId, epoch, end, this.#nowMs))
+      this.#log.addRecords(this.#shard.offsets.endStaged('g', producerId, epoch, end, this.#nowMs))
     }
     const isStaged = this.#shard.queues.staged.topicIds('g', producerId, producerEpoch).length > 0
     if (!isStaged || outcome === 'abort') {
       forget(producerEpoch, outcome)
       if (isStaged) dispatch.endStaged(producerId, producerEpoch, 'abort')
-      this.#nextSaveCallbacks.push(confirmed)
+      this.#log.afterNextSave(confirmed)
       return
     }
     forget(producerEpoch - 1, 'abort')
     dispatch.endStaged(producerId, producerEpoch - 1, 'abort')
     dispatch.endStaged(producerId, producerEpoch, 'commit')
     for (const job of done) if (!job.hasEnded) this.#markEnded(job)
-    this.#nextSaveCallbacks.push(() => {
+    this.#log.afterNextSave(() => {
       forget(producerEpoch, outcome)
-      this.#nextSaveCallbacks.push(confirmed)
+      this.#log.afterNextSave(confirmed)
     })
   }
 
-  #collectRecords(result: Result<unknown>): void {
-    assert.ok('records' in result, String(result))
-    this.#unsaved.push(...result.records)
-  }
-
   #isDone(): boolean {
-    const isOver = this.#jobs.all().every(({ hasEnded }) => hasEnded)
-    return isOver && this.#save === null && this.#coordinator.dispatch.takenCount === 0
+    const haveAllEnded = this.#jobs.all().every(({ hasEnded }) => hasEnded)
+    return haveAllEnded && !this.#log.isSaving && this.#coordinator.dispatch.takenCount === 0
   }
 
   #put(): void {
@@ -258,7 +232,7 @@ export class QueueSimulation implements TransactionsQueue {
 
   /** A worker reports a result, possibly for a job that it no longer holds. */
   #reportRandomOutcome(): void {
-    const held = this.#pick(this.#held)
+    const held = this.#pick(this.#heldDeliveries)
     if (held === undefined) return
     const delayMs = this.#random.below(300)
     const outcomes: readonly Outcome[] = [
@@ -281,22 +255,22 @@ export class QueueSimulation implements TransactionsQueue {
     const { producerId, producerEpoch } = transaction
     const error = this.#reportOutcome(held, { kind: 'stage', transaction: { producerId, producerEpoch } })
     if (error === null)
-      this.#nextSaveCallbacks.push(this.#transactions.recordStaged(transaction, this.#jobs.at(held.delivery)))
+      this.#log.afterNextSave(this.#transactions.recordStaged(transaction, this.#jobs.at(held.delivery)))
   }
 
   #reportOutcome(held: HeldDelivery, outcome: Outcome): StratalogError | null {
     const { delivery } = held
     const job = this.#jobs.at(delivery)
     const error = this.#coordinator.dispatch.applyResult({ delivery, outcome }, this.#nowMs)
-    const isOver = outcome.kind !== 'extend' && outcome.kind !== 'progress' && outcome.kind !== 'stage'
-    if (isOver) this.#held = this.#held.filter((each) => each !== held)
+    const endsDelivery = outcome.kind !== 'extend' && outcome.kind !== 'progress' && outcome.kind !== 'stage'
+    if (endsDelivery) this.#heldDeliveries = this.#heldDeliveries.filter((each) => each !== held)
     const { holder } = job
     const isHeldByOther = holder !== null && (holder.epoch !== delivery.epoch || holder.attempt !== delivery.attempt)
     assert.ok(
       error !== null || !isHeldByOther,
       `job ${nameOf(job)} accepted a result from a worker that does not hold it`,
     )
-    if (error !== null || !isOver) return error
+    if (error !== null || !endsDelivery) return error
     job.holder = null
     if (outcome.kind === 'done') this.#markEnded(job)
     else if (outcome.kind === 'give-back') job.deliveryCount--
@@ -310,7 +284,7 @@ export class QueueSimulation implements TransactionsQueue {
 
   #markEnded(job: SimJob): void {
     job.hasEnded = true
-    this.#nextSaveCallbacks.push(() => {
+    this.#log.afterNextSave(() => {
       job.isEndStored = true
     })
   }
@@ -335,7 +309,7 @@ export class QueueSimulation implements TransactionsQueue {
   #replaceRandomWorker(): void {
     const index = this.#random.below(this.#workers.length)
     const leaving = this.#workers.splice(index, 1)[0]!
-    const held = this.#held.filter(
+    const held = this.#heldDeliveries.filter(
       ({ worker, delivery }) => worker === leaving && this.#jobs.at(delivery).holder === delivery,
     )
     this.#coordinator.dispatch.removeWorker(leaving.worker)
@@ -356,18 +330,13 @@ export class QueueSimulation implements TransactionsQueue {
   }
 
   #failOver(): void {
-    // The last save may have been partially written.
-    const records = this.#save?.records ?? []
-    this.#apply(records.slice(0, this.#random.below(records.length + 1)))
-    this.#save = null
-    this.#nextSaveCallbacks = []
-    this.#unsaved = []
+    this.#log.failOver(this.#random)
     this.#pendingDeadLetters = []
     this.#pendingContentReads = []
     this.#partitionClaims.clear()
     this.#activeExclusiveWorker = null
-    for (const overtaken of this.#overtaken) overtaken.count = 0
-    this.#confirmation = null
+    this.#fairness.failOver()
+    this.#unreadJobCheck = null
     this.#controls.failOver()
     this.#crashes.failOver()
     this.#epoch++
@@ -384,9 +353,7 @@ export class QueueSimulation implements TransactionsQueue {
   }
 
   #newCoordinator(): Coordinator {
-    this.#shard = new GroupShard(CONFIG)
-    for (const record of this.#committedShard.checkpoint()) this.#shard.apply(record)
-    this.#shard.becomeLeader(NO_TOPICS, this.#nowMs)
+    this.#shard = this.#log.loadShard(this.#nowMs)
     const progress = this.#shard.queues.progress('g', TOPIC_ID, PARTITIONS)
     assert.ok('response' in progress)
     const ledgers = progress.response.map((each, partition) => {
@@ -417,10 +384,8 @@ export class QueueSimulation implements TransactionsQueue {
 
   #newWorker(simWorker: SimWorker): Worker {
     const deliver = (deliveries: readonly Delivery[], kind: 'streamed' | 'prefetched'): void => {
-      this.#roundDeliveryCounts.set(simWorker, (this.#roundDeliveryCounts.get(simWorker) ?? 0) + deliveries.length)
       for (const delivery of deliveries) this.#onDelivered(simWorker, delivery, kind)
-      const fresh = deliveries.filter(({ partition, offset }) => offset >= this.#overtaken[partition]!.nextOffset)
-      this.#firstDeliveryCount += fresh.length
+      this.#fairness.onDelivered(simWorker.worker, deliveries)
     }
     return new Worker({
       lockMs: LOCK_MS,
@@ -444,38 +409,11 @@ export class QueueSimulation implements TransactionsQueue {
     this.#transactions.checkDelivery(job)
     this.#controls.checkDelivery(delivery, this.#nowMs)
     this.#crashes.onDelivered(job, kind === 'single' ? null : worker.worker, this.#coordinator)
-    this.#held.push({ worker, delivery })
+    this.#heldDeliveries.push({ worker, delivery })
     // A delivery that is saved before it is sent may arrive after another exclusive worker has become active.
     if (!worker.isExclusive || this.#persistsDeliveryState) return
     this.#activeExclusiveWorker ??= worker
     assert.equal(worker, this.#activeExclusiveWorker, 'two exclusive workers hold jobs at the same time')
-  }
-
-  #checkFairness(): void {
-    const largestCount = Math.max(0, ...this.#roundDeliveryCounts.values())
-    for (const each of this.#workers) {
-      if (each.isExclusive || each.worker.claim.count === 0 || this.#roundDeliveryCounts.has(each)) continue
-      assert.ok(largestCount < 2, `one worker received ${largestCount} jobs while another was waiting for its first`)
-    }
-  }
-
-  /** Checks that no priority is starved by the new jobs delivered in this round. Each partition is one priority. */
-  #checkPriorities(): void {
-    const count = this.#firstDeliveryCount
-    this.#firstDeliveryCount = 0
-    const held = this.#jobs.blockedPartitions(this.#coordinator, this.#nowMs)
-    for (const [partition, { nextOffset }] of this.#coordinator.ledgers.entries()) {
-      const overtaken = this.#overtaken[partition]!
-      const isWaiting = (this.#jobs.inPartition(partition).at(-1)?.offset ?? -1) >= nextOffset
-      const isOvertaken =
-        isWaiting &&
-        !this.#coordinator.dispatch.awaitsRead &&
-        !held.has(partition) &&
-        nextOffset === overtaken.nextOffset
-      overtaken.count = isOvertaken ? overtaken.count + count : 0
-      overtaken.nextOffset = nextOffset
-      assert.ok(overtaken.count <= OVERTAKEN_COUNT_MAX, `jobs of priority ${partition} are starved`)
-    }
   }
 
   /** Does the coordinator's work after an event: reads jobs, dispatches them and saves changes. Checks invariants. */
@@ -488,10 +426,10 @@ export class QueueSimulation implements TransactionsQueue {
         dispatch.supplyContent(position, isDeleted ? null : content)
       }
     }
-    if (this.#confirmation !== null && this.#random.below(2) === 0) {
-      this.#knownCounts = this.#confirmation.counts
-      dispatch.completeUnreadJobCheck(this.#confirmation.ticket)
-      this.#confirmation = null
+    if (this.#unreadJobCheck !== null && this.#random.below(2) === 0) {
+      this.#knownCounts = this.#unreadJobCheck.counts
+      dispatch.completeUnreadJobCheck(this.#unreadJobCheck.id)
+      this.#unreadJobCheck = null
     }
     const mustServeWorkers = this.#runDispatch()
     const isRead = (job: SimJob): boolean => {
@@ -501,12 +439,14 @@ export class QueueSimulation implements TransactionsQueue {
     this.#jobs.checkExpiry(this.#coordinator, this.#nowMs, isRead)
     this.#jobs.check(this.#coordinator, this.#nowMs, (job) => this.#transactions.mayHold(job))
     // In a by-key queue, jobs may wait for other jobs of their partition, so priorities are not checked.
-    if (this.#rules.hasPriorities && !this.#rules.isKeyOrdered && !this.#persistsDeliveryState) this.#checkPriorities()
-    if (this.#save === null && (dispatch.hasChanges || this.#nextSaveCallbacks.length > 0)) {
+    if (this.#rules.hasPriorities && !this.#rules.isKeyOrdered && !this.#persistsDeliveryState) {
+      this.#fairness.checkPriorities(this.#coordinator, this.#nowMs)
+    }
+    if (!this.#log.isSaving && (dispatch.hasChanges || this.#log.isNextSaveAwaited)) {
       const changes = dispatch.takeChanges()
       const staged = dispatch.staged.takeUnsaved(TOPIC_ID, this.#nowMs)
-      this.#collectRecords(this.#shard.queues.save('g', changes, this.#nowMs, staged))
-      this.#save = { records: this.#unsaved.splice(0), callbacks: this.#nextSaveCallbacks.splice(0) }
+      this.#log.addRecords(this.#shard.queues.save('g', changes, this.#nowMs, staged))
+      this.#log.beginSave()
       this.#jobs.beginSave()
     }
     const isAllRead = this.#loadedCounts.every((count, partition) => count === this.#jobs.inPartition(partition).length)
@@ -523,14 +463,16 @@ export class QueueSimulation implements TransactionsQueue {
   #runDispatch(): boolean {
     const coordinator = this.#coordinator
     this.#jobs.releaseExpiredLocks(coordinator, this.#nowMs)
-    this.#roundDeliveryCounts.clear()
-    const hasUnwanted = this.#jobs.hasJobsToSkip(coordinator, this.#nowMs)
+    this.#fairness.beginRound()
+    const hasJobsToSkip = this.#jobs.hasJobsToSkip(coordinator, this.#nowMs)
     const hadSuspects = this.#crashes.check(coordinator)
     this.#isDispatching = true
     const { dead, needingContent, unreadJobCheckId } = coordinator.dispatch.run(this.#nowMs)
     this.#isDispatching = false
     const hasSuspects = this.#crashes.check(coordinator) || hadSuspects
-    if (!hasUnwanted && !hasSuspects && !this.#persistsDeliveryState) this.#checkFairness()
+    if (!hasJobsToSkip && !hasSuspects && !this.#persistsDeliveryState) {
+      this.#fairness.checkWorkers(this.#workers.filter(({ isExclusive }) => !isExclusive).map(({ worker }) => worker))
+    }
     for (const each of dead) {
       const job = this.#jobs.at(each.delivery)
       job.isDeadLetterRequested = true
@@ -541,7 +483,7 @@ export class QueueSimulation implements TransactionsQueue {
     this.#pendingContentReads.push(...needingContent)
     if (unreadJobCheckId !== null) {
       const counts = coordinator.ledgers.map((_, partition) => this.#jobs.inPartition(partition).length)
-      this.#confirmation = { ticket: unreadJobCheckId, counts }
+      this.#unreadJobCheck = { id: unreadJobCheckId, counts }
     }
     return !hasSuspects && !this.#controls.mayBlockDelivery(this.#nowMs)
   }
@@ -551,9 +493,9 @@ export class QueueSimulation implements TransactionsQueue {
     for (const partition of ledgers.keys()) {
       if (this.#rules.isKeyOrdered && this.#random.below(3) > 0) continue
       const jobs = this.#jobs.inPartition(partition)
-      const fresh = jobs.slice(this.#loadedCounts[partition])
-      if (fresh.some(({ isDeleted }) => isDeleted)) dispatch.dropDeleted(partition, this.#logStarts[partition]!)
-      dispatch.addNewJobs(partition, fresh)
+      const unreadJobs = jobs.slice(this.#loadedCounts[partition])
+      if (unreadJobs.some(({ isDeleted }) => isDeleted)) dispatch.dropDeleted(partition, this.#logStarts[partition]!)
+      dispatch.addNewJobs(partition, unreadJobs)
       this.#loadedCounts[partition] = jobs.length
     }
   }
@@ -564,38 +506,24 @@ export class QueueSimulation implements TransactionsQueue {
     const exclusive = this.#workers.filter(({ isExclusive }) => isExclusive && !this.#persistsDeliveryState)
     const others = this.#workers.filter(({ isExclusive }) => !isExclusive)
     const waits = ({ worker }: SimWorker): boolean => worker.claim.count > 0
-    const limited = [...this.#partitionClaims].filter(([{ worker, count }]) => count > 0 && !worker.options.isExclusive)
+    const partitionClaims = [...this.#partitionClaims].filter(
+      ([{ worker, count }]) => count > 0 && !worker.options.isExclusive,
+    )
     // A worker that waits for a partition may also be exclusive.
-    const isFree = this.#activeExclusiveWorker === null && limited.length === this.#partitionClaims.size
+    const isFree = this.#activeExclusiveWorker === null && partitionClaims.length === this.#partitionClaims.size
     const isExclusiveWaiting =
       this.#activeExclusiveWorker === null ? isFree && exclusive.some(waits) : waits(this.#activeExclusiveWorker)
     const isAnyPartitionAwaited = others.some(waits) || isExclusiveWaiting
-    return new Set(isAnyPartitionAwaited ? this.#coordinator.ledgers.keys() : limited.map(([, partition]) => partition))
+    return new Set(
+      isAnyPartitionAwaited ? this.#coordinator.ledgers.keys() : partitionClaims.map(([, partition]) => partition),
+    )
   }
 
   #endSave(): void {
-    if (this.#save === null) return
-    this.#apply(this.#save.records)
-    for (const callback of this.#save.callbacks) callback()
-    this.#save = null
+    if (!this.#log.isSaving) return
+    this.#log.endSave()
     this.#jobs.endSave()
     this.#coordinator.dispatch.onSaved()
-  }
-
-  #apply(records: readonly GroupRecord[]): void {
-    for (const record of records) {
-      const before = this.#firstOpenOffsets()
-      this.#committedShard.apply(record)
-      for (const [partition, first] of this.#firstOpenOffsets().entries()) {
-        const former = before[partition]!
-        assert.ok(first >= former, `the stored offset of the first open job decreased from ${former} to ${first}`)
-      }
-    }
-  }
-
-  #firstOpenOffsets(): readonly number[] {
-    const [starts = []] = this.#committedShard.firstOpenOffsets(TOPIC_ID, PARTITIONS)
-    return Array.from({ length: PARTITIONS }, (_, partition) => starts[partition] ?? 0)
   }
 
   #writeDeadLetter(): void {
@@ -603,7 +531,7 @@ export class QueueSimulation implements TransactionsQueue {
       const job = this.#jobs.at(dead.delivery)
       job.hasDeadLetter = true
       // The coordinator may fail before it learns the result.
-      if (!this.#isHealing && this.#random.below(4) === 0) {
+      if (!this.#haveFaultsStopped && this.#random.below(4) === 0) {
         this.#failOver()
         return
       }
