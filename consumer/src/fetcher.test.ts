@@ -34,7 +34,7 @@ async function read(subscription: Subscription, count: number): Promise<number[]
 async function until(condition: () => boolean): Promise<void> {
   const deadlineMs = performance.now() + 5_000
   while (!condition()) {
-    assert.ok(performance.now() < deadlineMs, 'the condition did not come to hold')
+    assert.ok(performance.now() < deadlineMs, 'timed out waiting for the condition')
     await new Promise((resolve) => setImmediate(resolve))
   }
 }
@@ -125,7 +125,7 @@ describe('a fetcher', () => {
     const startedMs = performance.now()
     await read(subscription, 5)
     assert.equal(broker.starts.length, 6)
-    assert.ok(performance.now() - startedMs > 25 + 50 + 100 + 200, 'backed off')
+    assert.ok(performance.now() - startedMs > 25 + 50 + 100 + 200, 'the retries backed off')
     assert.equal(broker.streamsOpened, 1)
     assert.ok(broker.describeCalls <= 6, `${broker.describeCalls} metadata calls`)
   })
@@ -203,7 +203,7 @@ describe('a fetcher', () => {
     assert.deepEqual(await read(subscription, 3), [2, 3, 4])
   })
 
-  it('ends with CLIENT_CLOSED when the client is closed under it', async () => {
+  it('ends with CLIENT_CLOSED when its client is closed', async () => {
     await using broker = await ScriptedBroker.start([buildLog([{ data: 1 }])])
     await using consumer = consumerOf(broker)
     const subscription = await consumer.assign(ALL)

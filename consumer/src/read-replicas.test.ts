@@ -16,7 +16,7 @@ function setUp(rack: string) {
   return { replicas, ended, route }
 }
 
-test('after a follower has failed, the leader serves the partition for a while and is then asked for one again', (t) => {
+test('after a follower fails, the leader serves the partition for a while, then may redirect again', (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] })
   const { replicas, ended, route } = setUp('b')
   assert.deepEqual(route(), [1, { rack: 'b' }])

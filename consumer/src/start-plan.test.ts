@@ -12,7 +12,7 @@ const PLACE = { topic: 't', partition: 0 }
  * batch.
  */
 function leaderOf(error: StratalogError | null = null): OffsetLookup {
-  const answer = ({ position, ...place }: OffsetQuery): OffsetAnswer => {
+  const response = ({ position, ...place }: OffsetQuery): OffsetAnswer => {
     const time = typeof position === 'object' ? Math.max(10, Math.ceil(position.timestamp / 1_000)) : null
     const offset = time === null ? 100 : time < 100 ? time : null
     const timestamp = time === null ? null : time * 1_000
@@ -27,7 +27,7 @@ function leaderOf(error: StratalogError | null = null): OffsetLookup {
       highWatermark: 101,
     }
   }
-  return { listOffsets: async (queries) => queries.map(answer) }
+  return { listOffsets: async (queries) => queries.map(response) }
 }
 
 async function plan(
@@ -60,12 +60,12 @@ describe('the start of a partition', () => {
     await assert.rejects(plan({ offset: 102 }), /nothing has been written there yet/)
   })
 
-  it('out of range moves under a policy', async () => {
+  it('out of range is moved by the reset policy', async () => {
     assert.deepEqual(await plan({ offset: 3 }, undefined, 'earliest'), [10, null, 3])
     assert.deepEqual(await plan({ offset: 300 }, 'end', 'latest'), [100, 100, 300])
   })
 
-  it('is an error when the broker has one for the partition', async () => {
+  it('fails with the partition error that the broker returns', async () => {
     const error = new StratalogError('UNKNOWN_TOPIC_OR_PARTITION')
     const request = { ...PLACE, start: resolveStart(PLACE, 'earliest'), end: null }
     await assert.rejects(planStart(leaderOf(error), [request], 'fail', undefined), error)

@@ -121,7 +121,10 @@ class Schedule {
       held += Math.max(0, partition.unusedCreditBytes) + partition.bufferedBytes
     }
     const perPartition = Math.max(1, largest)
-    assert.ok(held <= this.#budget + perPartition * this.#logs.length, `${held} bytes held with ${this.#budget}`)
+    assert.ok(
+      held <= this.#budget + perPartition * this.#logs.length,
+      `${held} bytes held with a budget of ${this.#budget}`,
+    )
   }
 
   #take(partition: PartitionState): void {

@@ -22,7 +22,7 @@ it('sends the isolation level to leaders unless it is committed', () => {
 })
 
 describe('credit', () => {
-  it('starts with the share of the budget and returns what is taken, in steps of half a window', () => {
+  it('starts at the budget share, and is replenished in half-window steps as records are consumed', () => {
     const log = buildLog(Array.from({ length: 8 }, () => ({ data: 1, valueBytes: 200 })))
     const batchBytes = log[0]!.bytes.length
     const state = newState({ prefetchBytesMax: batchBytes * 4 })
@@ -38,7 +38,7 @@ describe('credit', () => {
     // The leader is quicker than the application: its credit is always used up.
     for (let round = 0; round < 2; round++) {
       takeOffsets(state, partition, log)
-      assert.equal(state.drainCommands(SESSION), null, 'less than half a window is missing')
+      assert.equal(state.drainCommands(SESSION), null, 'less than half a window has been consumed')
       takeOffsets(state, partition, log)
       const commands = state.drainCommands(SESSION)
       assert.deepEqual(commands?.credits, [{ handle: 1, bytes: batchBytes * 2 }])
@@ -106,7 +106,7 @@ describe('ends', () => {
     assert.deepEqual(takeOffsets(state, partition, log), [0, 1])
     assert.equal(state.ended, true)
     assert.equal(partition.position, 7)
-    assert.equal(state.drainCommands(SESSION), null, 'the leader has ended the handle itself')
+    assert.equal(state.drainCommands(SESSION), null, 'the leader has already closed the handle')
   })
 
   it('are reached immediately for an empty range, without a request', () => {
@@ -116,7 +116,7 @@ describe('ends', () => {
     assert.equal(state.ended, true)
   })
 
-  it('cut the last batch and leave the position at the end', () => {
+  it('truncate the last batch and leave the position at the end', () => {
     const log = buildLog([{ data: 10 }])
     const state = newState({ prefetchBytesMax: 10_000 })
     const partition = addPartition(state, { offset: 2, endOffset: 5 })
@@ -207,7 +207,7 @@ describe('lag', () => {
     partition.bounds = { logStartOffset: 15, highWatermark: 20, visibleEnd: 20 }
     assert.equal(partition.lag, 5)
     partition.fetchPosition = 4
-    assert.equal(partition.lag, 9, 'four that are buffered, and five in the log')
+    assert.equal(partition.lag, 9, 'four buffered records plus five in the log')
     partition.bounds = { logStartOffset: 20, highWatermark: 20, visibleEnd: 20 }
     partition.position = 4
     assert.equal(partition.lag, 0)

@@ -32,7 +32,7 @@ test('partitions with unread records are reported once, and paused ones separate
   )
 })
 
-test('while records are processed the others may wait for longer', () => {
+test('unread partitions are reported later while records are being processed', () => {
   assert.deepEqual(
     foundAt(() => [partition(0)], true),
     [[10, [0], false]],

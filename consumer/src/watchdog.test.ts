@@ -26,7 +26,7 @@ describe('the watchdog', () => {
     assert.deepEqual(watchdog.tick(60_000), [])
   })
 
-  it('keeps counting for one that is watched already and forgets on demand', () => {
+  it('accepts repeated watch calls for an item, and does not report it after unwatch', () => {
     const watchdog = new Watchdog<string>(800)
     watchdog.tick(0)
     for (let nowMs = 100; nowMs < 800; nowMs += 100) {

@@ -26,7 +26,7 @@ function cycle(pool: BuilderPool, sizes: readonly number[]): Set<ArrayBufferLike
 const countOf = (some: Set<ArrayBufferLike>, among: Set<ArrayBufferLike>): number =>
   [...some].filter((memory) => among.has(memory)).length
 
-test('hundreds of batches whose sizes vary use the memory of those before them', () => {
+test('hundreds of batches of varying size reuse the memory of earlier batches', () => {
   const pool = new BuilderPool('none', undefined)
   const sizes = Array.from({ length: 200 }, (_, index) => 70 + ((index * 37) % 50))
   const first = cycle(pool, sizes)
@@ -44,5 +44,5 @@ test('an idle pool keeps 8 MiB at most', () => {
   const first = cycle(pool, Array(30).fill(1000))
   pool.shrink()
   const keptCount = countOf(cycle(pool, Array(30).fill(1000)), first)
-  assert.ok(keptCount >= 7 && keptCount <= 8, `${keptCount} slabs of a megabyte`)
+  assert.ok(keptCount >= 7 && keptCount <= 8, `${keptCount} 1 MiB slabs were kept`)
 })

@@ -72,7 +72,7 @@ test('a failed batch rejects all its callers, and is settled once', async () => 
     (one) =>
       one.registerCallbacks(
         10,
-        () => assert.fail('it failed'),
+        () => assert.fail('the success callback of a failed batch was called'),
         (error) => errors.push(error),
       ),
     (one) => one.registerInBulk(12, bulk, 0),

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { EnqueuedRecords } from './enqueued-records.ts'
 
-test('the end is the first record that is not acknowledged, wherever it is', () => {
+test('the acknowledged end is the first unacknowledged record, whether pending or lost', () => {
   const records = new EnqueuedRecords()
   assert.equal(records.acknowledgedEnd(Infinity), 0)
   const waiting = records.assignUnbatchedNumber()

@@ -4,17 +4,17 @@ import { SILENT_LOGGER } from '@stratalog/client'
 import { StratalogError } from '@stratalog/proto'
 import { Idempotence, type ProducerIdentity } from './idempotence.ts'
 
-function setUp(answers: (ProducerIdentity | StratalogError)[]) {
-  const asked: (ProducerIdentity | null)[] = []
+function setUp(responses: (ProducerIdentity | StratalogError)[]) {
+  const requested: (ProducerIdentity | null)[] = []
   const timers: (() => void)[] = []
   const refused: StratalogError[] = []
   let identityCount = 0
   const idempotence = new Idempotence({
     initProducerId: async (previous) => {
-      asked.push(previous)
-      const answer = answers.shift()
-      if (answer === undefined || answer instanceof StratalogError) throw answer
-      return answer
+      requested.push(previous)
+      const response = responses.shift()
+      if (response === undefined || response instanceof StratalogError) throw response
+      return response
     },
     after: (_ms, callback) => void timers.push(callback),
     random: () => 0.5,
@@ -22,18 +22,23 @@ function setUp(answers: (ProducerIdentity | StratalogError)[]) {
     onRejected: (error) => refused.push(error),
     logger: SILENT_LOGGER,
   })
-  return { idempotence, asked, timers, refused, identityCount: () => identityCount }
+  return { idempotence, asked: requested, timers, refused, identityCount: () => identityCount }
 }
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
 test('one request is in flight at a time, and failures are retried with a backoff', async () => {
   const first = { producerId: 7, producerEpoch: 0 }
-  const { idempotence, asked, timers, identityCount } = setUp([new StratalogError('NETWORK_EXCEPTION'), first])
+  const {
+    idempotence,
+    asked: requested,
+    timers,
+    identityCount,
+  } = setUp([new StratalogError('NETWORK_EXCEPTION'), first])
   idempotence.request()
   idempotence.request()
   await turn()
-  assert.equal(asked.length, 1)
+  assert.equal(requested.length, 1)
   assert.deepEqual([idempotence.current, timers.length], [null, 1])
   timers.shift()?.()
   await turn()
@@ -45,7 +50,11 @@ test('a renewal requests the next epoch once for all partitions; an expired prod
   const first = { producerId: 7, producerEpoch: 0 }
   const second = { producerId: 7, producerEpoch: 1 }
   const other = { producerId: 8, producerEpoch: 0 }
-  const { idempotence, asked, timers } = setUp([first, second, new StratalogError('UNKNOWN_PRODUCER_ID'), other])
+  const {
+    idempotence,
+    asked: requested,
+    timers,
+  } = setUp([first, second, new StratalogError('UNKNOWN_PRODUCER_ID'), other])
   idempotence.request()
   await turn()
   idempotence.renew(first)
@@ -60,7 +69,7 @@ test('a renewal requests the next epoch once for all partitions; an expired prod
   timers.shift()?.()
   await turn()
   assert.equal(idempotence.current, other)
-  assert.deepEqual(asked, [null, first, second, null])
+  assert.deepEqual(requested, [null, first, second, null])
 })
 
 test('a non-retriable error is reported', async () => {

@@ -6,30 +6,30 @@ import type { PartitionQueue } from './partition-queue.ts'
 import type { SenderEnvironment } from './sender-environment.ts'
 
 function lookupsOf(partitionCount: number) {
-  const asked: (readonly number[])[] = []
+  const requested: (readonly number[])[] = []
   const port: Pick<SenderEnvironment, 'random' | 'after' | 'refresh' | 'waitForNewLeader'> = {
     random: () => 0,
     after: () => () => {},
     refresh: async (_topic, partitions) => {
-      asked.push(partitions)
+      requested.push(partitions)
       return null
     },
     waitForNewLeader: async (_topic, _partition, _maxMs, partitions) => {
-      asked.push(partitions)
+      requested.push(partitions)
       return true
     },
   }
   const queues = Array.from({ length: partitionCount }, (_, partition) => ({ topic: 't', partition }) as PartitionQueue)
-  return { lookups: new LeaderLookups(port as SenderEnvironment, () => {}), queues, asked }
+  return { lookups: new LeaderLookups(port as SenderEnvironment, () => {}), queues, asked: requested }
 }
 
 test('a lookup includes only the partitions that need one, not those whose leader is now known', async () => {
-  const { lookups, queues, asked } = lookupsOf(4)
+  const { lookups, queues, asked: requested } = lookupsOf(4)
   for (const queue of queues) lookups.request(queue)
   await turn()
   for (const partition of [1, 2]) {
     lookups.request(queues[partition]!)
     await turn()
   }
-  assert.deepEqual(asked, [[0], [1, 2, 3], [2]])
+  assert.deepEqual(requested, [[0], [1, 2, 3], [2]])
 })

@@ -124,7 +124,7 @@ test('a stream that fails reports its written batches as undelivered and returns
   assert.deepEqual(harness.log, ['0 none', 'end', 'undelivered 3 NETWORK_EXCEPTION', '1 lost NETWORK_EXCEPTION'])
 })
 
-test('only a clean end after confirm confirms: errors, an early end and close report the records', () => {
+test('only a clean stream end after confirm confirms records; errors, an early end and close report them', () => {
   const endings: [string, (harness: Harness) => void][] = [
     ['SHUTTING_DOWN', ({ handlers }) => handlers?.onEnd(new StratalogError('SHUTTING_DOWN'))],
     ['NETWORK_EXCEPTION', ({ handlers }) => handlers?.onEnd(null)],
@@ -201,10 +201,10 @@ test('with acknowledgements only the response settles a batch, and there is noth
 })
 
 test('the memory of a message is freed once it is written and acknowledged, but not if its stream failed', () => {
-  const answer = { acks: [{ correlationId: 1, baseOffset: 7 }] }
+  const response = { acks: [{ correlationId: 1, baseOffset: 7 }] }
   const steps = [
     (harness: Harness) => harness.written[0]?.(),
-    (harness: Harness) => harness.handlers?.onMessage(answer),
+    (harness: Harness) => harness.handlers?.onMessage(response),
   ]
   for (const order of [steps, steps.toReversed()]) {
     const harness = new Harness('all')
@@ -218,7 +218,7 @@ test('the memory of a message is freed once it is written and acknowledged, but 
   broken.send(0)
   broken.written[0]?.()
   broken.handlers?.onEnd(null)
-  broken.handlers?.onMessage(answer)
+  broken.handlers?.onMessage(response)
   assert.equal(broken.frame.length, FRAME_BYTES)
 })
 
@@ -234,18 +234,18 @@ test('a broker that throttles the client does not count as unresponsive', () => 
 
 test('batches grow while the broker has a large backlog and still responds', () => {
   const harness = new Harness('all')
-  const answer = (correlationId: number): void => harness.handlers!.onMessage({ acks: [{ correlationId }] })
+  const response = (correlationId: number): void => harness.handlers!.onMessage({ acks: [{ correlationId }] })
   const growthMs = (nowMs = 0): number => harness.link.fillDelayMs(nowMs)
   for (let ordinal = 1; ordinal <= 4; ordinal++) harness.send(ordinal)
   assert.equal(growthMs(), 0)
   harness.send(5)
   assert.equal(growthMs(), 50)
-  answer(1)
+  response(1)
   assert.equal(growthMs(), 0)
   harness.send(6, Buffer.alloc(4 * 1024 * 1024))
   assert.equal(growthMs(), 10_000)
   assert.equal(growthMs(1e9), 50)
-  answer(6)
+  response(6)
   assert.equal(growthMs(), 0)
   for (let ordinal = 7; ordinal <= 102; ordinal++) harness.send(ordinal)
   assert.equal(growthMs(), 10_000)

@@ -111,7 +111,7 @@ test('after a rejection nothing is sent until all responses arrive; retries keep
   harness.error(flight[0]!, 'OVERLOADED')
   assert.deepEqual(harness.send(), [])
   for (const batch of flight.slice(1)) harness.error(batch, 'OUT_OF_ORDER_SEQUENCE_NUMBER')
-  assert.deepEqual(harness.send(), [], 'the backoff is not over')
+  assert.deepEqual(harness.send(), [], 'the backoff has not elapsed')
   harness.nowMs += 50
   const [again] = harness.send()
   assert.equal(again, flight[0])
@@ -156,7 +156,7 @@ test('a permanently rejected batch fails alone: later ones are resent under a ne
   for (const batch of flight.slice(1)) harness.error(batch, 'OUT_OF_ORDER_SEQUENCE_NUMBER')
   assert.deepEqual(harness.log, ['0 ok', '1 INVALID_RECORD'])
   harness.nowMs += 50
-  assert.deepEqual(harness.send(), [], 'the old epoch stamps nothing more')
+  assert.deepEqual(harness.send(), [], 'no more batches are sent under the old epoch')
   assert.equal(harness.queue.identityToRenew, ID)
   harness.identity = NEXT_ID
   const [next] = harness.send()
@@ -181,7 +181,7 @@ test('an oversized batch is split and retried, keeping its order and sequences',
   assert.deepEqual(harness.log, ['0 ok', '1 ok', '1.5 MESSAGE_TOO_LARGE'])
 })
 
-test('parts of a batch that was written after all fail instead of being written again', () => {
+test('parts of a split batch that was already written fail instead of being duplicated', () => {
   const { harness, flight } = Harness.busy()
   harness.queue.onConnectionLost(flight, new StratalogError('NETWORK_EXCEPTION'), 0)
   harness.nowMs += 50
@@ -219,7 +219,7 @@ test('data loss at the broker fails the batch that detects it', () => {
   assert.equal(harness.queue.identityToRenew, ID)
 })
 
-test('a producer that the broker forgot restarts its sequence; batches that may have been written fail instead', () => {
+test('a producer unknown to the broker restarts its sequence; possibly written batches fail instead', () => {
   const { harness, flight } = Harness.busy()
   harness.error(flight[0]!, 'UNKNOWN_PRODUCER_ID')
   for (const batch of flight.slice(1))
@@ -236,7 +236,7 @@ test('a producer that the broker forgot restarts its sequence; batches that may 
   assert.deepEqual(second.harness.log, ['0 ok', '1 UNKNOWN_PRODUCER_ID'])
 })
 
-test('another identity is adopted when nothing of the old one is outstanding, not before', () => {
+test('a new producer identity is adopted only when no batch of the old one is outstanding', () => {
   const { harness, flight } = Harness.busy()
   harness.identity = NEXT_ID
   harness.ack(flight[0]!)
@@ -288,7 +288,7 @@ test('a batch that expires after QUEUE_FULL was certainly not written, unless a 
   assert.deepEqual(expired('lost', 'refused'), ['0 DELIVERY_TIMED_OUT'])
 })
 
-test('without idempotence a batch that may be written fails, and an unsent one is retried', () => {
+test('without idempotence a batch that may have been written fails, and an unsent one is retried', () => {
   const harness = new Harness({ idempotent: false, maxInFlight: 2 })
   harness.identity = null
   harness.add(3)

@@ -48,7 +48,7 @@ test('a non-object record is rejected, naming its type', () => {
   }
 })
 
-test('a record with an object names its field, and the option that takes a serializer', () => {
+test('an object in a record is rejected, naming the field and the serializer option', () => {
   const order = { id: 5 } as unknown as string
   assert.throws(() => preparer.prepare({ topic: 't', key: 'k', value: order }, 5), {
     code: 'SERIALIZATION_FAILED',

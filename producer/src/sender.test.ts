@@ -27,7 +27,7 @@ class Bench {
   #soon: (() => void)[] = []
   readonly #timers = new Set<{ readonly atMs: number; readonly callback: () => void }>()
   #handlers: ProduceHandlers | null = null
-  #answeredCount = 0
+  #respondedCount = 0
 
   constructor() {
     const pool = new BuilderPool('none', undefined)
@@ -98,8 +98,8 @@ class Bench {
 
   /** Answers the batches that were sent first. */
   answer(count: number): void {
-    const first = this.#answeredCount + 1
-    this.#answeredCount += count
+    const first = this.#respondedCount + 1
+    this.#respondedCount += count
     this.#handlers!.onMessage({ acks: Array.from({ length: count }, (_, index) => ({ correlationId: first + index })) })
   }
 
@@ -119,17 +119,17 @@ function recordCountOf(batch: Uint8Array): number {
   return Buffer.from(batch.buffer, batch.byteOffset, batch.length).readInt32BE(57)
 }
 
-test('a broker that falls silent is noticed although records keep coming', () => {
+test('an unresponsive broker is detected although records keep arriving', () => {
   const bench = new Bench()
   while (bench.nowMs < 1000) {
     bench.append(0)
     bench.pass()
   }
   bench.sender.close()
-  assert.ok(bench.doubts[0]! <= 700, `noticed after ${bench.doubts[0]} ms`)
+  assert.ok(bench.doubts[0]! <= 700, `detected after ${bench.doubts[0]} ms`)
 })
 
-test('a busy broker is given the batches that have waited longest, which have grown by then', () => {
+test('a busy broker is sent the oldest batches first, and they keep filling while they wait', () => {
   const bench = new Bench()
   for (let round = 0; round < 4; round++) {
     for (let partition = 0; partition < 300; partition++) bench.append(partition)
@@ -173,7 +173,7 @@ for (const waiting of [null, 'for-all'] as const) {
   })
 }
 
-test('when a silent broker has lost one partition, the leaders of all that wait for it are looked up', async () => {
+test('when an unresponsive broker loses one partition, leaders of all its pending ones are looked up', async () => {
   const bench = new Bench()
   bench.successor = { brokerId: 2, host: 'none', port: 2 }
   // An answer shows that the line is fast: silence is then noticed after 400 ms.

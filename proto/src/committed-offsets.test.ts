@@ -27,7 +27,7 @@ test('a truncated, zeroed or foreign file decodes to null', () => {
   for (let length = 0; length < whole.length; length++) {
     assert.equal(decodeCommittedOffsets(whole.subarray(0, length)), null, `${length} bytes`)
     const zeros = Buffer.concat([whole.subarray(0, length), Buffer.alloc(whole.length - length)])
-    assert.equal(decodeCommittedOffsets(zeros), null, `zeros from ${length} on`)
+    assert.equal(decodeCommittedOffsets(zeros), null, `zeroed from byte ${length}`)
   }
   for (const text of [
     '1\n0\n',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { decodeText } from './decode-text.ts'
 
-test('a text is the same however an editor saved it, and other bytes are refused', () => {
+test('UTF-8 and UTF-16 with a BOM decode to the same text, and invalid UTF-8 is rejected', () => {
   const text = 'listen = "café:9400"\r\n'
   const marked = `\ufeff${text}`
   for (const bytes of [

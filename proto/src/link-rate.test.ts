@@ -14,22 +14,22 @@ class Sender {
   sentBytes = 0
   #freeAtMs = 0
   #nowMs = 0
-  readonly #underWay: { readonly message: UnderWay; readonly answeredMs: number }[] = []
+  readonly #inFlight: { readonly message: UnderWay; readonly respondedAtMs: number }[] = []
 
   run(line: Line, ms: number, messageBytes: number): void {
     const endMs = this.#nowMs + ms
     for (; this.#nowMs < endMs; this.#nowMs++) {
-      while (this.#underWay.length > 0 && this.#underWay[0]!.answeredMs <= this.#nowMs) {
-        const { message } = this.#underWay.shift()!
+      while (this.#inFlight.length > 0 && this.#inFlight[0]!.respondedAtMs <= this.#nowMs) {
+        const { message } = this.#inFlight.shift()!
         this.rate.delivered(message, this.#nowMs)
         this.waitsMs.push(this.#nowMs - message.sentMs)
       }
       while (this.rate.hasRoom) {
         const bytes = Math.min(messageBytes, Math.ceil(this.rate.boundBytes / 4))
         this.#freeAtMs = Math.max(this.#nowMs, this.#freeAtMs) + bytes / line.bytesPerMs
-        this.#underWay.push({
+        this.#inFlight.push({
           message: this.rate.sent(bytes, this.#nowMs),
-          answeredMs: this.#freeAtMs + line.roundTripMs,
+          respondedAtMs: this.#freeAtMs + line.roundTripMs,
         })
         this.sentBytes += bytes
       }
@@ -55,7 +55,7 @@ test('links of every rate and delay stay busy, and no message queues for long', 
   }
 })
 
-test('a fast network is never held up', () => {
+test('a fast network is never throttled', () => {
   const sender = new Sender()
   sender.run({ bytesPerMs: 500_000, roundTripMs: 2 }, 100, 1024 * 1024)
   assert.ok(sender.rate.boundBytes > 100 * 1024 * 1024)

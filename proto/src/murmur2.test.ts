@@ -15,7 +15,7 @@ test("murmur2 gives the values of Kafka's own test (UtilsTest.testMurmur2)", () 
   for (const [text, hash] of vectors) assert.equal(murmur2(Buffer.from(text)), hash, text)
 })
 
-test('a key keeps its partition, within the number of partitions', () => {
+test('a key always maps to the same valid partition', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 64 }), fc.integer({ min: 1, max: 10_000 }), (key, partitionCount) => {
       const partition = partitionForKey(key, partitionCount)
@@ -26,7 +26,7 @@ test('a key keeps its partition, within the number of partitions', () => {
   assert.equal(partitionForKey(Buffer.from('foobar'), 6), (-790332482 & 0x7fffffff) % 6)
 })
 
-test('a string key has the partition of its UTF-8', () => {
+test('a string key maps to the same partition as its UTF-8 bytes', () => {
   const keys = [
     '',
     'a',

@@ -13,7 +13,7 @@ test('a long text keeps its start and end, with a note of the omitted length', (
   assert.match(short, /^name a+… \(\d+ characters omitted\) …a* ?is too long$/)
 })
 
-test('halves of surrogate pairs are replaced, also those that the cut makes', () => {
+test('lone surrogates are replaced, including those created by truncation', () => {
   assert.equal(shortText('a\ud800b', 60), 'a\ufffdb')
   assert.equal(Buffer.from(shortText('\u{1f600}'.repeat(100), 61)).toString(), shortText('\u{1f600}'.repeat(100), 61))
 })

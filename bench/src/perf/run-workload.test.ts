@@ -22,7 +22,7 @@ const WORKLOAD: Workload = {
   },
 }
 
-test('every contender leaves its figures, and no data', async (t) => {
+test('every contender produces figures and leaves no data behind', async (t) => {
   const outDirectory = await mkdtemp(join(tmpdir(), 'stratalog-bench-'))
   t.after(() => rm(outDirectory, { recursive: true, force: true }))
   const options: RunOptions = {

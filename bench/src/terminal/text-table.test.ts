@@ -13,7 +13,7 @@ const sample = (contender: string, round: number, figures: Sample['figures']): S
   figures,
 })
 
-test('figures are split by work, and a contender stands only where it was measured', () => {
+test('figures are grouped by operation, and a contender is listed only where it was measured', () => {
   const samples = [
     sample('bare', 1, { writeRecordsPerSecond: 2000 }),
     sample('stratalog', 1, { writeRecordsPerSecond: 1000, readRecordsPerSecond: 5000 }),

@@ -54,13 +54,13 @@ function mayReplicate(peer: Partial<PeerIdentity>, image: MetadataImage = IMAGE)
   return directory.mayReplicate({ ...identity, ...peer })
 }
 
-test('a peer may replicate if its data directory has the run that the metadata names, or the metadata names none', () => {
+test('a peer may replicate if its data directory has the registered run id, or none is registered', () => {
   assert.equal(mayReplicate({}), true)
   assert.equal(mayReplicate({ runs: ['second', 'third', 'fourth'] }), true)
   assert.equal(mayReplicate({ brokerId: 3, directoryId: 'another', runs: ['any'] }), true)
 })
 
-test('a peer of another founding never replicates, however far its own metadata log is', () => {
+test('a peer with a different founding id never replicates, even if its metadata log is ahead', () => {
   assert.equal(mayReplicate({ foundingId: 'first' }), true)
   assert.equal(mayReplicate({ foundingId: 'second', registeredAt: METADATA_OFFSET + 1 }), false)
   assert.equal(mayReplicate({ foundingId: 'second', brokerId: 3 }), false)
@@ -69,7 +69,11 @@ test('a peer of another founding never replicates, however far its own metadata 
 test('a peer whose data directory has lost data may not replicate before it has registered', () => {
   for (const forgetful of [{ directoryId: 'wiped', runs: ['new'] }, { runs: ['second', 'again'] }]) {
     assert.equal(mayReplicate(forgetful), false)
-    assert.equal(mayReplicate({ ...forgetful, registeredAt: METADATA_OFFSET }), false, 'the image knows it better')
+    assert.equal(
+      mayReplicate({ ...forgetful, registeredAt: METADATA_OFFSET }),
+      false,
+      'the local image already covers that registration',
+    )
     assert.equal(
       mayReplicate({ ...forgetful, registeredAt: METADATA_OFFSET + 1 }),
       true,
@@ -116,7 +120,7 @@ test('a broker that has left the cluster has no address, and its data directory 
   assert.equal(mayReplicate({ brokerId: 3, directoryId: 'new' }, image), true)
 })
 
-test('an address that came with the registration is tried before one of an image that is behind it', () => {
+test('the address from a registration is tried before the one in a stale metadata image', () => {
   const registered = { ...IMAGE.brokers.get(2)!, brokerId: 4, peerPort: 9404 }
   const [[, route]] = addresses([], { ...IMAGE, brokers: new Map([[4, registered]]) }) as [[number, PeerAddress]]
   assert.deepEqual(route, { ...at(9504), alternatives: [at(9404)] })

@@ -34,7 +34,7 @@ test('the partitions of a lost broker are shared among the other replicas, whate
   }
 })
 
-test('so are topics of one partition', () => {
+test('single-partition topics of a lost broker are also shared among the other replicas', () => {
   const chosen = Array.from({ length: COUNT }, (_, i) =>
     contactReplicaOf((i * 7919).toString(16).padStart(32, '0'), placed(0, [1, 2, 3]), (id) => id !== 1),
   )

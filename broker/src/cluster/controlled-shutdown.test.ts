@@ -51,7 +51,7 @@ test('a stopping broker waits until its leaderships are transferred', async () =
   assert.equal(await handOverAll(clock, led), 60)
 })
 
-test('brokers that stop together do not pass their partitions around', async () => {
+test('brokers that stop together do not keep transferring leadership back and forth', async () => {
   const clock = new ManualClock()
   const led = Array.from({ length: 10 }, () => new Led((each) => void each.leaderEpoch++))
   assert.ok((await handOverAll(clock, led)) <= 60)

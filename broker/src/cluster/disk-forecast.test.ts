@@ -13,7 +13,7 @@ function forecastOf(minutes: number, freeAt: (minute: number) => number): DiskFo
 
 test('a disk that fills steadily is full when only the reserve is left', () => {
   const steady = (minute: number): number => 10_000 - minute * 10
-  assert.equal(forecastOf(9, steady).msUntilFull(0), null, 'too short to tell')
+  assert.equal(forecastOf(9, steady).msUntilFull(0), null, 'too few samples for a forecast')
   assert.equal(forecastOf(100, steady).msUntilFull(1000), 800 * MINUTE_MS)
   assert.equal(forecastOf(950, steady).msUntilFull(1000), 0)
 })

@@ -53,13 +53,13 @@ export class HostResources {
     })
   }
 
-  startReclaimingSpace(options: Omit<SpaceReclaimerOptions, 'hasRoom' | 'clock' | 'logger'>): void {
+  startReclaimingSpace(options: Omit<SpaceReclaimerOptions, 'hasCapacity' | 'clock' | 'logger'>): void {
     const { brokerId, clock, logger } = this.#options
     this.#reclaimer = new SpaceReclaimer({
       ...options,
       clock,
       logger,
-      hasRoom: () => this.diskSpace.acceptsRecords(brokerId),
+      hasCapacity: () => this.diskSpace.acceptsRecords(brokerId),
     })
   }
 

@@ -19,8 +19,8 @@ const EMPTY: WhoAmIResponse = { clusterId: null, directoryId: null, controllerId
 const address = (port: number): PeerAddress => ({ host: '127.0.0.1', port })
 const controllers = new Map([3, 1, 2].map((id) => [id, address(id)]))
 
-function plan(facts: Partial<JoinPlanInputs>, answers: Readonly<Record<number, WhoAmIResponse>> = {}) {
-  const queryController = async ({ port }: PeerAddress) => answers[port] ?? null
+function plan(facts: Partial<JoinPlanInputs>, responses: Readonly<Record<number, WhoAmIResponse>> = {}) {
+  const queryController = async ({ port }: PeerAddress) => responses[port] ?? null
   return planJoin({ identity, storedGeneration: null, controllers, queryController, ...facts })
 }
 
@@ -28,7 +28,7 @@ test('a broker that has a metadata replica keeps it, whichever brokers are the c
   assert.deepEqual(await plan({ storedGeneration: 4 }), { kind: 'resume', generation: 4 })
 })
 
-test('the configured controllers found the cluster, also when they do not reach each other yet', async () => {
+test('the configured controllers bootstrap the cluster, even before they can reach each other', async () => {
   const voters = [1, 2, 3].map((brokerId) => ({ brokerId, generation: 0 }))
   assert.deepEqual(await plan({}), { kind: 'found', voters })
   const founders = { 2: EMPTY, 3: { ...EMPTY, clusterId: 'c' } }
@@ -49,11 +49,11 @@ test('controllers without their disks do not wait for one another', async () => 
   })
   const withClusterId = { ...EMPTY, clusterId: 'c', foundingId: null }
   await assert.rejects(plan({}, { 2: withClusterId, 3: knowing }), { code: 'QUORUM_WOULD_BE_LOST' })
-  assert.equal((await plan({}, { 3: knowing })).kind, 'join', 'the other one may have its disk')
+  assert.equal((await plan({}, { 3: knowing })).kind, 'join', 'the unreachable controller may still have its disk')
   const elsewhere = { ...knowing, controllerIds: [3, 4, 5] }
-  assert.equal((await plan({}, { 2: EMPTY, 3: elsewhere })).kind, 'join', 'others are the controllers by now')
+  assert.equal((await plan({}, { 2: EMPTY, 3: elsewhere })).kind, 'join', 'the controller set has changed')
 })
 
-test('a broker that is no controller joins', async () => {
+test('a broker that is not a controller joins', async () => {
   assert.deepEqual(await plan({ identity: { ...identity, brokerId: 9 } }), { kind: 'join' })
 })

@@ -11,13 +11,13 @@ import { LeaderRequests } from './leader-requests.ts'
 const TOPIC_ID = '00112233445566778899aabbccddeeff'
 const PARTITION = { topicId: TOPIC_ID, partition: 3 }
 
-/** Sets up broker 1 in a cluster where `leaderId` leads every partition and responds with `answer`. */
-function asking(leaderId: number | null, answer: () => unknown) {
-  const asked: [brokerId: number, kind: string, body: unknown][] = []
+/** Sets up broker 1 in a cluster where `leaderId` leads every partition and responds with `response`. */
+function asking(leaderId: number | null, response: () => unknown) {
+  const requested: [brokerId: number, kind: string, body: unknown][] = []
   const requests = new PeerRequests(() => rawIdentity(1), {
     request: async (brokerId, kind, body) => {
-      asked.push([brokerId, kind, JSON.parse(body.toString())])
-      return Buffer.from(JSON.stringify(answer()))
+      requested.push([brokerId, kind, JSON.parse(body.toString())])
+      return Buffer.from(JSON.stringify(response()))
     },
     requestAt: () => assert.fail('the leader is known'),
   })
@@ -26,14 +26,14 @@ function asking(leaderId: number | null, answer: () => unknown) {
     { brokerId: 1, clock: new ManualClock(), image: () => EMPTY_IMAGE, registry, requests },
     { leaderOf: () => ({ leaderId, leaderEpoch: 1 }), onChange: () => () => undefined },
   )
-  return { leaders, asked }
+  return { leaders, asked: requested }
 }
 
 test('the query for the log start of a leader is compatible with release 0.1.0', async () => {
-  const answer = { logStartOffset: 42, visibleEnd: 50, recordTimestampMs: null, offsetForTimestamp: null }
-  const { leaders, asked } = asking(2, () => [answer])
+  const response = { logStartOffset: 42, visibleEnd: 50, recordTimestampMs: null, offsetForTimestamp: null }
+  const { leaders, asked: requested } = asking(2, () => [response])
   assert.equal(await leaders.leaderLogStart(PARTITION), 42)
-  assert.deepEqual(asked, [[2, 'log-positions', [{ ...PARTITION, offset: null, timestampMs: null }]]])
+  assert.deepEqual(requested, [[2, 'log-positions', [{ ...PARTITION, offset: null, timestampMs: null }]]])
 })
 
 test('the log start is unknown without a response, and the leader does not query itself', async () => {
@@ -45,10 +45,10 @@ test('the log start is unknown without a response, and the leader does not query
   assert.equal(await gone.leaders.leaderLogStart(PARTITION), 0)
   assert.equal(await gone.leaders.replicatedEnd(PARTITION), 0)
   for (const leaderId of [1, null]) {
-    const { leaders, asked } = asking(leaderId, () => [{ logStartOffset: 42 }])
+    const { leaders, asked: requested } = asking(leaderId, () => [{ logStartOffset: 42 }])
     assert.equal(await leaders.leaderLogStart(PARTITION), 0)
     assert.equal(await leaders.replicatedEnd(PARTITION), 0)
-    assert.deepEqual(asked, [])
+    assert.deepEqual(requested, [])
   }
 })
 

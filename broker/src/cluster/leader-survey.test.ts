@@ -20,8 +20,8 @@ test('a leader counts when a majority of the voters is live without the broker i
     [false, 'no leader', status(null, [replica(2, 'missing'), replica(3, 'missing'), replica(1, 'missing')])],
     [false, 'one that is being rebuilt', status(2, [replica(2, 'leader'), replica(3, 'learner'), replica(1, 'voter')])],
   ]
-  for (const [expected, what, answer] of cases) {
-    const survey = new LeaderSurvey(new ManualClock(), async () => [answer])
+  for (const [expected, what, response] of cases) {
+    const survey = new LeaderSurvey(new ManualClock(), async () => [response])
     assert.equal(survey.hasLeader('a', 0, 1), false, 'no survey has run yet')
     await survey.refresh()
     assert.equal(survey.hasLeader('a', 0, 1), expected, what)

@@ -4,7 +4,7 @@ import { LeaderTable } from './leader-table.ts'
 
 const LEADER = { topicId: 'new', partition: 0, leaderId: 2, leaderEpoch: 1 }
 
-test('the leader of a topic that the metadata here do not have yet is remembered until they do', () => {
+test('the leader of a topic that is not in the local metadata yet is kept until the topic appears', () => {
   const table = new LeaderTable()
   table.update(LEADER)
   // Another topic has come in the meantime.
@@ -17,7 +17,7 @@ test('the leader of a topic that the metadata here do not have yet is remembered
   assert.equal(table.get('new', 0).leaderId, null)
 })
 
-test('the leaders of topics that never come are forgotten', () => {
+test('leaders of topics that never appear in the metadata are dropped', () => {
   const table = new LeaderTable()
   table.update(LEADER)
   table.dropDeletedTopics(() => false, 1_000)

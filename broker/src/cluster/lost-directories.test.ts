@@ -24,7 +24,11 @@ test('a broker logs its rebuild, and reports a problem until the last replica is
       }),
     }))
   const notice = new RebuildNotice({ brokerId: 2, dataDirectory: '/data', partitions, logger })
-  assert.deepEqual([notice.problem(), logger.lines], [null, []], 'a broker that had its folder')
+  assert.deepEqual(
+    [notice.problem(), logger.lines],
+    [null, []],
+    'a broker that kept its data directory reports nothing',
+  )
   notice.begin()
   notice.update()
   assert.match(

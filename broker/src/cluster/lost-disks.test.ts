@@ -64,7 +64,7 @@ test('two brokers without their disks do not wait for each other: they are rejec
   const isOnBoth = schedule
     .partitions()
     .some(({ replicas }) => replicas.filter((r) => both.includes(r.brokerId)).length > 1)
-  assert.ok(isOnBoth, 'some partition needs one of them')
+  assert.ok(isOnBoth, 'some partition has replicas on both brokers')
   const emptied = both.map((id) => schedule.broker(id))
   const mounts = emptied.map(unmount)
   const counts = emptied.map(({ startCount }) => startCount)
@@ -77,7 +77,7 @@ test('two brokers without their disks do not wait for each other: they are rejec
   assert.deepEqual([generationsOn(schedule, 4), generationsOn(schedule, 5)], [[0], [0]])
 })
 
-test('a broker without its disk keeps out while the replicas of another one are being rebuilt', async () => {
+test('a broker without its disk is not admitted while the replicas of another are being rebuilt', async () => {
   const schedule = await started()
   const [first, second] = [schedule.broker(4), schedule.broker(5)]
   first.kill()
@@ -87,14 +87,14 @@ test('a broker without its disk keeps out while the replicas of another one are 
   const mount = unmount(second)
   schedule.world.after(0, () => second.start())
   await schedule.runFor(20_000)
-  assert.deepEqual(generationsOn(schedule, 5), [0], 'too few are left of some partition')
+  assert.deepEqual(generationsOn(schedule, 5), [0], 'some partition would have too few replicas left')
   mount()
   await schedule.startAll()
   await settled(schedule)
   assert.deepEqual([generationsOn(schedule, 4), generationsOn(schedule, 5)], [[1], [0]])
 })
 
-test('two controllers without their disks report that, and resume once they have them', async () => {
+test('two controllers without their disks fail to start, and recover once the disks are mounted', async () => {
   const schedule = await started()
   const emptied = [1, 2].map((id) => schedule.broker(id))
   const mounts = emptied.map(unmount)

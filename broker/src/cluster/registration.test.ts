@@ -30,20 +30,20 @@ const REQUEST = {
   runs: ['first'],
 }
 
-type Answer = ErrorName | 'taken in'
+type Reply = ErrorName | 'taken in'
 
 /** A registrar that tries ports 1, 2, ... in each round. Each port responds with the current value of its entry. */
-async function registrar(answers: Answer[]): Promise<{ clock: ManualClock; outcome: Promise<unknown> }> {
+async function registrar(responses: Reply[]): Promise<{ clock: ManualClock; outcome: Promise<unknown> }> {
   const clock = new ManualClock()
   const peers: Peers = {
     ...noPeers(),
     requestAt: async ({ port }: PeerAddress) => {
-      const answer = answers[port - 1]!
-      if (answer !== 'taken in') throw new StratalogError(answer)
+      const response = responses[port - 1]!
+      if (response !== 'taken in') throw new StratalogError(response)
       return { body: Buffer.from(JSON.stringify(REGISTRATION)), peer: rawIdentity(port) }
     },
   }
-  const addresses = () => answers.map((_, index) => ({ host: 'h', port: index + 1 }))
+  const addresses = () => responses.map((_, index) => ({ host: 'h', port: index + 1 }))
   const logger = pino({ level: 'silent' })
   const requests = new PeerRequests(() => rawIdentity(2), peers)
   const outcome = codeOf(new RegistrationClient({ clock, requests, logger }, addresses).register(REQUEST))
@@ -58,23 +58,23 @@ async function codeOf(outcome: Promise<unknown>): Promise<string> {
   )
 }
 
-test('an address that belongs to another cluster by now does not keep a broker out of its own', async () => {
+test('an address that now belongs to another cluster does not prevent registration', async () => {
   assert.equal(await (await registrar(['INCONSISTENT_CLUSTER_ID', 'taken in'])).outcome, 'taken in')
-  const answers: Answer[] = ['INCONSISTENT_CLUSTER_ID', 'BROKER_NOT_AVAILABLE']
-  const { clock, outcome } = await registrar(answers)
+  const responses: Reply[] = ['INCONSISTENT_CLUSTER_ID', 'BROKER_NOT_AVAILABLE']
+  const { clock, outcome } = await registrar(responses)
   await clock.advance(60_000)
-  answers[1] = 'taken in'
+  responses[1] = 'taken in'
   await clock.advance(1_000)
   assert.equal(await outcome, 'taken in')
   const nowhere = await registrar(['INCONSISTENT_CLUSTER_ID', 'INCONSISTENT_CLUSTER_ID'])
   assert.equal(await nowhere.outcome, 'INCONSISTENT_CLUSTER_ID')
 })
 
-test('a process that has the id is waited for as long as it may be the former one of this broker', async () => {
-  const answers: Answer[] = ['DUPLICATE_BROKER_REGISTRATION', 'BROKER_NOT_AVAILABLE']
-  const restarted = await registrar(answers)
+test('a duplicate registration is retried while the id may belong to the previous process', async () => {
+  const responses: Reply[] = ['DUPLICATE_BROKER_REGISTRATION', 'BROKER_NOT_AVAILABLE']
+  const restarted = await registrar(responses)
   await restarted.clock.advance(3_000)
-  answers[0] = 'taken in'
+  responses[0] = 'taken in'
   await restarted.clock.advance(1_000)
   assert.equal(await restarted.outcome, 'taken in')
   const twin = await registrar(['DUPLICATE_BROKER_REGISTRATION'])

@@ -44,7 +44,7 @@ test('a slow topic creation blocks neither other topics nor other metadata chang
   await core.stop()
 })
 
-test('of a topic that is deleted and created again while it is still being created, the last one remains', async () => {
+test('if a topic is deleted and re-created while its creation is in progress, the last one remains', async () => {
   const { core, fileSystem, release } = await holding('orders')
   const steps = [core.createTopic('orders', 3)]
   await settled()

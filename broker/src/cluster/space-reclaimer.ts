@@ -14,7 +14,7 @@ import type { PartitionStatus } from './cluster-types.ts'
 export interface SpaceReclaimerOptions {
   readonly clock: Clock
   /** Whether this broker has enough free disk space to accept writes. */
-  readonly hasRoom: () => boolean
+  readonly hasCapacity: () => boolean
   /** Starts a retention pass. */
   readonly runRetention: () => void
   /** Queries the leaders for the status of their partitions. */
@@ -44,8 +44,8 @@ export class SpaceReclaimer {
   }
 
   #run(): void {
-    const { hasRoom, runRetention } = this.#options
-    if (hasRoom()) return
+    const { hasCapacity, runRetention } = this.#options
+    if (hasCapacity()) return
     runRetention()
     this.#running ??= this.#trimToLeaderLogStarts().finally(() => {
       this.#running = null

@@ -14,13 +14,13 @@ import {
 } from './load-config.ts'
 
 function withFile(text: string | Buffer, use: (path: string) => void): void {
-  const folder = mkdtempSync(join(tmpdir(), 'stratalog-config-'))
+  const directory = mkdtempSync(join(tmpdir(), 'stratalog-config-'))
   try {
-    const path = join(folder, 'broker.toml')
+    const path = join(directory, 'broker.toml')
     writeFileSync(path, text)
     use(path)
   } finally {
-    rmSync(folder, { recursive: true })
+    rmSync(directory, { recursive: true })
   }
 }
 

@@ -69,7 +69,7 @@ test('malformed values are rejected', () => {
   for (const text of ['', 'serial:1', '-serial:1,+name:a:1']) assert.ok(isRevocationText(text), text)
 })
 
-test('a change is applied to the present list, and a list replaces it', () => {
+test('a +/- change edits the current list, and a plain list replaces it', () => {
   assert.equal(
     applyRevocationText('serial:1:kept,serial:2', '+serial:01,-serial:02:any,+serial:3'),
     'serial:1:kept,serial:3',

@@ -31,7 +31,7 @@ export const SECURITY_SETTINGS: { readonly [Name in keyof SecuritySettings]: Set
     'Whether a resource without ACLs is open to all users. Its first ACL restricts it to the users that ACLs allow.',
   ),
   'metadata.max.staleness.ms': integer({ default: 15 * 60_000, min: STALENESS_MS_MIN, orZero: true }).describeDynamic(
-    'How long a broker keeps serving clients without a controller majority confirming that its users, ACLs and revoked certificates are current. It then serves only diagnostics until it catches up. Applies only with authentication, client certificates or rights = on. 0 for no limit.',
+    'How long a broker keeps serving clients after the controller quorum last confirmed that its users, ACLs and revoked certificates are current. It then serves only diagnostics until it catches up. Applies only with authentication, client certificates or rights = on. 0 for no limit.',
   ),
 }
 

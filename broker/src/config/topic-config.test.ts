@@ -30,7 +30,7 @@ test('a topic config overrides the broker default, which overrides the built-in 
   )
 })
 
-test('bad values name key, value and what is allowed', () => {
+test('the error for an invalid value names the key, the value and the allowed values', () => {
   for (const value of ['', '1.5', '1e3', '0x10', '5 5', '-2', '9'.repeat(19), 'abc']) {
     const error = checkTopicConfig('retention.ms', value)
     assert.equal(error?.code, 'INVALID_CONFIG', value)
@@ -60,7 +60,7 @@ test('local retention of a tiered topic deletes nothing', () => {
   assert.deepEqual(resolved(tiered), resolved({}))
 })
 
-test('notes name values that are replaced and configs without an effect', () => {
+test('notes report effective values that differ, and configs that have no effect', () => {
   const configs = { 'max.message.bytes': '2147483647', 'index.interval.bytes': '0', preallocate: 'true' }
   const entries = describeTopicConfig(new Map(Object.entries(configs)), new Map())
   assert.deepEqual(

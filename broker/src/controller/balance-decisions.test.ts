@@ -51,7 +51,7 @@ class Cluster {
 
 const STEP = { partition: 0, from: [1, 2], to: [4, 2] }
 
-test('a round begins when a broker joins or leaves, at a level that knows it', () => {
+test('a round begins when a broker joins or leaves, from feature level 2 on', () => {
   const cluster = new Cluster()
   assert.equal(cluster.image.balance.requestCount, 0)
   assert.deepEqual(cluster.register(4), ['broker-registered', 'balancing-requested'])
@@ -62,7 +62,7 @@ test('a round begins when a broker joins or leaves, at a level that knows it', (
   assert.throws(() => new Cluster(1).run({ type: 'request-balancing' }), /needs feature level 2/)
 })
 
-test('steps are taken only in a round that is not paused, and only where nothing has changed', () => {
+test('steps apply only in an unpaused round, and only if their assignment is still current', () => {
   const cluster = new Cluster()
   assert.deepEqual(cluster.balance(STEP), [])
   cluster.register(4)

@@ -111,7 +111,7 @@ test('many commands share few batches, and each gets its own response', async ()
   assert.ok(cluster.log.batches.length - before < 10, `${cluster.log.batches.length - before} batches`)
 })
 
-test('the queue of commands is bounded, and an overload passes', async () => {
+test('a burst of 1,001 commands completes once the log commits again', async () => {
   const cluster = await ControllerCluster.bootstrapped([1])
   cluster.log.commitsManually = true
   const names = Array.from({ length: 1001 }, (_, i) => `topic-${i}`)
@@ -132,7 +132,7 @@ test('producer ids are never issued twice, across brokers and crashes', async ()
       const before = cluster.log.batches.length
       const { controller, metadataLog, disk } = cluster.node(brokerId)
       const identities = await Promise.all(Array.from({ length: 1500 }, () => controller.allocateProducerId()))
-      assert.ok(cluster.log.batches.length - before <= 2, 'one write per thousand')
+      assert.ok(cluster.log.batches.length - before <= 2, 'one write per thousand producer ids')
       for (const { producerId, producerEpoch } of identities) {
         assert.equal(seen.has(producerId), false)
         assert.equal(producerEpoch, 0)
@@ -145,7 +145,7 @@ test('producer ids are never issued twice, across brokers and crashes', async ()
   }
 })
 
-test('epochs are raised until they are used up, also by a broker that does not know the id yet', async () => {
+test('epochs are bumped until exhausted, also by a broker that does not know the producer id yet', async () => {
   const cluster = await ControllerCluster.bootstrapped([1, 2])
   const [leader, other] = [cluster.controller(1), cluster.controller(2)]
   cluster.node(2).log.setBehind(true)
@@ -160,7 +160,7 @@ test('epochs are raised until they are used up, also by a broker that does not k
   await assertRefused(leader.nextProducerEpoch(producerId, -1), 'INVALID_REQUEST', /0 to 32767/)
 })
 
-test('listeners are called with each change once it is durable, and nothing after they stop', async () => {
+test('listeners are called with each change once it is durable, and not after they unsubscribe', async () => {
   const cluster = await ControllerCluster.bootstrapped([1])
   const controller = cluster.controller(1)
   const received: string[] = []
@@ -173,7 +173,7 @@ test('listeners are called with each change once it is durable, and nothing afte
   await assertRefused(controller.createTopic(command('x')), 'SHUTTING_DOWN', /stopping/)
 })
 
-test('on a real partition: commands are committed in its log and there again after a power loss', async () => {
+test('on a real partition, commands are committed to its log and survive a power loss', async () => {
   const fileSystem = new FakeFileSystem()
   const store = new MemoryStore()
   const core = await BrokerCore.start({ fileSystem, store, clock: new ManualClock() })

@@ -93,7 +93,7 @@ function registration(changes: Partial<BrokerRegistration> & { readonly brokerId
 const replicasOf = ({ replicas }: PartitionImage): string[] => replicas.map((r) => `${r.brokerId} g${r.generation}`)
 const ids = (replicas: readonly { readonly brokerId: number }[]): number[] => replicas.map((r) => r.brokerId)
 
-test('a broker that starts again keeps its replicas; a repetition changes nothing', () => {
+test('a restarted broker keeps its replicas, and a repeated registration changes nothing', () => {
   const cluster = Cluster.of(3)
   cluster.create('a', 3)
   assert.deepEqual(cluster.register({ brokerId: 1, runs: ['first', 'second'] }), { storageLost: false })
@@ -106,7 +106,7 @@ test('a broker that starts again keeps its replicas; a repetition changes nothin
   assert.equal(cluster.partition('a').moved, false)
 })
 
-test('a partition counts as moved once a move is completed; for release 0.1.0 once one begins, or a replica is lost', () => {
+test('moved is set when a move completes; at feature level 1, when it begins or a replica is lost', () => {
   for (const featureLevel of [1, 2]) {
     const cluster = Cluster.of(4)
     cluster.create('a', 3)
@@ -155,7 +155,7 @@ test('an old backup or a different disk gives all replicas of a broker a new gen
   }
 })
 
-test('a registration of a former run that comes late is refused, and costs nothing', () => {
+test('a late registration from an earlier run is rejected and changes no generation', () => {
   const cluster = Cluster.of(3)
   cluster.create('a', 3)
   // The run between the two was killed before it got a response.
@@ -173,7 +173,7 @@ test('a registration of a former run that comes late is refused, and costs nothi
   assert.equal(cluster.image.brokers.get(2)?.metadataGeneration, 1)
 })
 
-test('a second broker under an id that is up is refused', () => {
+test('a second broker with the id of a live broker is rejected', () => {
   const cluster = Cluster.of(3)
   cluster.register({ brokerId: 2, runs: ['first', 'fifth'] })
   cluster.refused(
@@ -191,7 +191,7 @@ test('a copy of the data directory cannot replace the running broker', () => {
   cluster.running.add(2)
   cluster.refused(clone, 'DUPLICATE_BROKER_REGISTRATION', /running at .* a copy of it/)
   cluster.running.delete(2)
-  assert.deepEqual(cluster.run(clone).length, 2, 'the same folder, started again')
+  assert.deepEqual(cluster.run(clone).length, 2, 'the same data directory, restarted')
 })
 
 test('a broker without its data directory is registered only if the others can rebuild all its replicas', () => {
@@ -209,7 +209,7 @@ test('a broker without its data directory is registered only if the others can r
   assert.deepEqual(cluster.result(wiped), { storageLost: true })
 })
 
-test('registrations that cannot be are refused', () => {
+test('invalid registrations are rejected', () => {
   const cluster = Cluster.of(1)
   cluster.refused(registration({ brokerId: 2, clusterId: 'other' }), 'INCONSISTENT_CLUSTER_ID', /cluster c, not other/)
   cluster.refused(registration({ brokerId: 70_000 }), 'INVALID_REQUEST', /0 to 65535/)
@@ -225,7 +225,7 @@ test('a broker that belongs to no cluster yet joins, and follows the metadata as
   assert.deepEqual(metadataMembers(cluster.image).learners, [{ brokerId: 9, generation: 0 }])
 })
 
-test('a cluster is founded once', () => {
+test('a cluster is bootstrapped only once', () => {
   const cluster = Cluster.of(1)
   const controllers = [{ brokerId: 1, generation: 0 }]
   const founding = { type: 'found-cluster', controllers, featureLevel: 1 } as const
@@ -235,7 +235,7 @@ test('a cluster is founded once', () => {
   new Cluster().refused({ ...founding, clusterId: 'd', featureLevel: 99 }, 'INVALID_REQUEST', /feature level is 99/)
 })
 
-test('topics go to brokers that are up and take replicas', () => {
+test('new partitions are placed only on live brokers that accept replicas', () => {
   const cluster = Cluster.of(3)
   cluster.down.add(3)
   const create = { type: 'create-topic', name: 'a', partitionCount: 1, replicationFactor: 3, configs: {} } as const
@@ -293,7 +293,7 @@ test('a move goes to the target, and a replica that comes back is a new generati
   cluster.refused({ type: 'cancel-move', topic: 'a', partition: 0 }, 'NO_REASSIGNMENT_IN_PROGRESS', /not being moved/)
 })
 
-test('moves that cannot be are refused', () => {
+test('invalid moves are rejected', () => {
   const cluster = Cluster.of(4)
   cluster.create('a', 1)
   const [home] = ids(cluster.partition('a').replicas) as [number]
@@ -335,7 +335,7 @@ test('a lost replica is replaced once, unless there is no other', () => {
   Cluster.of(1).refused(renew(1, 0, METADATA_TOPIC_ID), 'PARTITION_DAMAGED', /only one/)
 })
 
-test('generations end: a broker that lost its storage too often must get another id', () => {
+test('a broker that has lost its storage too often exhausts its generations and needs a new id', () => {
   const cluster = Cluster.of(2)
   const broker = { ...cluster.image.brokers.get(2)!, metadataGeneration: GENERATION_MAX }
   const seat = { brokerId: 2, generation: GENERATION_MAX }
@@ -405,7 +405,7 @@ test('an impossible decommission is refused; one that began can be cancelled', (
   assert.equal(cluster.image.brokers.get(1)?.isDecommissioning, false)
 })
 
-test('a seat goes to a broker in a rack of its own; the last one stays', () => {
+test('a replacement controller is chosen from an unused rack, and the last controller stays', () => {
   const cluster = Cluster.of(5, ['a', 'b', 'c', 'b', 'a'])
   cluster.run({ type: 'decommission-broker', brokerId: 1, decommissioning: true })
   assert.deepEqual(ids(cluster.image.controllers), [2, 3, 5])

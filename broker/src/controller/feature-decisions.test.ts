@@ -95,7 +95,7 @@ test('a cluster at level 2 stays there until its last broker of release 0.2.0 is
   brokers.refuse(registration(4, 2), 'INVALID_REQUEST', /at feature level 3, and broker 4 supports levels up to 2/)
 })
 
-test('brokers that do not know the level, or are not up, are named', () => {
+test('the error names the brokers that are down or do not support the level', () => {
   const brokers = new Brokers(1)
   brokers.register(1, 2)
   brokers.register(2, 1)
@@ -139,7 +139,7 @@ test('a broker of an older release joins before the level is raised, or not at a
   brokers.refuse(upgrade(2), 'FEATURE_UPDATE_FAILED', /broker 4 supports levels up to 1/)
 })
 
-test('a cluster begins at the highest level that all its controllers know', () => {
+test('a new cluster starts at the highest level that all its controllers support', () => {
   assert.equal(initialFeatureLevel([2], 0), 2)
   assert.equal(initialFeatureLevel([2, 2, 2], 0), 2)
   assert.equal(initialFeatureLevel([2, 1, 2], 0), 1)

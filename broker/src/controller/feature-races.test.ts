@@ -101,7 +101,7 @@ const step = fc.oneof(
   },
 )
 
-test('property: whatever is started and registered meanwhile, every registered broker knows the level in force', () => {
+test('property: despite concurrent starts and registrations, every broker supports the active level', () => {
   let raisedCount = 0
   fc.assert(
     fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {

@@ -28,13 +28,13 @@ test('a broker that is behind responds once it has caught up', async () => {
   const cluster = await ControllerCluster.bootstrapped([1, 2])
   const { controller, log } = cluster.node(2)
   log.setBehind(true)
-  let isAnswered = false
+  let hasResponse = false
   const created = controller.createTopic(topic('a')).finally(() => {
-    isAnswered = true
+    hasResponse = true
   })
   await settled()
   assert.equal(cluster.controller(1).image.topicsByName.has('a'), true)
-  assert.equal(isAnswered, false)
+  assert.equal(hasResponse, false)
   log.setBehind(false)
   await created
   assert.equal(controller.image.topicsByName.has('a'), true)
@@ -81,10 +81,10 @@ test('without a leader a command waits for one, up to its deadline', async () =>
 
 test('a command in flight during a leader change takes effect once or not at all', async () => {
   for (const uncommitted of ['kept', 'lost'] as const) {
-    for (const asked of [1, 2, 3]) {
+    for (const requested of [1, 2, 3]) {
       const cluster = await ControllerCluster.bootstrapped([1, 2, 3])
       cluster.log.commitsManually = true
-      const waiting = cluster.controller(asked).createTopic(topic('a', 2))
+      const waiting = cluster.controller(requested).createTopic(topic('a', 2))
       await settled()
       cluster.log.elect(2, uncommitted)
       cluster.log.commitsManually = false
@@ -135,8 +135,8 @@ test('a request is forwarded at most once', async () => {
     mayForward: true,
   } as const
   const newcomer = { ...identityOf(9), clusterId: null }
-  const answer = await cluster.controller(2).receive(request, newcomer)
-  assert.equal(answer.clusterId, 'the-cluster')
+  const response = await cluster.controller(2).receive(request, newcomer)
+  assert.equal(response.clusterId, 'the-cluster')
   assert.equal(cluster.controller(3).image.brokers.has(9), true)
   const direct = { ...request, commandId: 'other', mayForward: false }
   await assert.rejects(cluster.controller(2).receive(direct, newcomer), (error) => {
@@ -174,7 +174,7 @@ test('closing settles the commands in flight', async () => {
   }
 })
 
-test('a leader of release 0.1.0 is sent nothing that it does not know', async () => {
+test('a leader of release 0.1.0 is sent no command or field that it does not support', async () => {
   const command = { type: 'register-broker', registration: registrationOf(9), featureLevelMax: 2 } as const
   const sentTo = (featureLevelMax: number | null) => adaptCommandToReceiver(1, featureLevelMax, command)
   assert.deepEqual(sentTo(2), command)
@@ -208,7 +208,7 @@ test('a leader of release 0.1.0 is sent nothing that it does not know', async ()
   assert.deepEqual(cluster.node(1).failures, [])
 })
 
-test('property: bytes are a request or INVALID_REQUEST, nothing else', () => {
+test('property: arbitrary bytes decode to a request or fail with INVALID_REQUEST', () => {
   const request = {
     commandId: 'c',
     command: { type: 'barrier' },
@@ -282,7 +282,7 @@ test('property: under lost requests, lost responses and leader changes, every co
   )
 })
 
-test('a broker that restarts follows on from its own disk', async () => {
+test('a restarted broker catches up on metadata, from its own disk or from an empty one', async () => {
   const cluster = await ControllerCluster.bootstrapped([1, 2])
   await cluster.controller(1).createTopic(topic('a'))
   const { metadataLog, disk } = cluster.node(2)

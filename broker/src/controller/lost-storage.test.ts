@@ -55,9 +55,9 @@ function checkRefused(situation: Situation, code: string, text: RegExp): void {
   assert.match(error.message, text)
 }
 
-test('a broker comes in without its disk when others lead all that it had', () => {
+test('a broker without its disk is admitted when other brokers lead all its partitions', () => {
   assert.equal(check({ replicas: [1, 2, 3], isLed: true }), null)
-  assert.equal(check({ replicas: [2, 3, 4] }), null, 'it had nothing')
+  assert.equal(check({ replicas: [2, 3, 4] }), null, 'the broker had no replicas')
 })
 
 test('the broker retries while the others can elect a leader, and the error names the remedy', () => {
@@ -104,14 +104,14 @@ test('storage counts as lost when the data directory differs or lacks the regist
   assert.equal(lacksStorage(image, { ...registration, brokerId: 9 }), false, 'a new broker')
 })
 
-test('a refused broker is known as such until it is registered, whichever controller decides on that', () => {
+test('a rejected broker stays marked as rejected until any controller registers it', () => {
   const image = imageOf({ replicas: [1] })
   const known = image.brokers.get(LOST)!
   const command = { type: 'register-broker', registration } as const
   const refused = new RejectedBrokers()
   refused.recordDecision(command, check({ replicas: [1] })!, image)
   assert.deepEqual([refused.has(known), refused.has(image.brokers.get(2)!)], [true, false])
-  assert.equal(refused.has({ ...known, run: 'later' }), false, 'another leader has taken it in')
+  assert.equal(refused.has({ ...known, run: 'later' }), false, 'another controller has registered it')
   refused.recordDecision(command, { records: [], result: {} }, image)
   assert.equal(refused.has(known), false)
 })

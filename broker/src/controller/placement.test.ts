@@ -123,7 +123,7 @@ test('a broker that has just joined does not get all of a new topic', () => {
   assert.deepEqual(new ReplicaPlacer(image, acceptsNewReplicas).place(1), [3])
 })
 
-test('property: the same image gives the same places', () => {
+test('property: the same image gives the same placement', () => {
   fc.assert(
     fc.property(shape, ({ rackSizes, replicationFactor, partitionCount }) => {
       const image = imageOf(rackSizes.map((_, i) => `rack-${i}`))

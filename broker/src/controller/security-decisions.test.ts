@@ -51,7 +51,7 @@ function changed(image: MetadataImage, records: readonly SecurityRecord[]): Meta
   return next
 }
 
-test('users, ACLs and quotas come, stay when repeated, survive a restart, and go', () => {
+test('users, ACLs and quotas are added idempotently, survive a restart, and can be removed', () => {
   const all: readonly SecurityRecord[] = [CREDENTIAL, { type: 'acl-added', ...ACL }, QUOTA]
   const image = changed(founded(2), all)
   const { credentials, acls, quotas, secret } = image.security
@@ -82,7 +82,7 @@ test('users, ACLs and quotas come, stay when repeated, survive a restart, and go
   assert.equal(changed(emptied, removals).security, emptied.security)
 })
 
-test('a cluster with brokers of the first release has none of them', () => {
+test('users, ACLs and quotas are unavailable in a cluster with brokers of the first release', () => {
   const refusal = change(founded(1), [QUOTA])
   assert.ok(refusal instanceof StratalogError)
   assert.match(refusal.message, /a user, an ACL or a quota needs feature level 2/)

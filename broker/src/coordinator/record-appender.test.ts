@@ -34,7 +34,7 @@ function start() {
   return { clock, appender, takeCounts, append, commitAfter }
 }
 
-test('gathered records form one batch with one commit', async () => {
+test('accumulated records form one batch with one commit', async () => {
   const { appender, takeCounts, append, commitAfter } = start()
   const flush = appender.deferFlush()
   const waiting = append(6)

@@ -63,7 +63,7 @@ for (const [what, timestamp] of [
     await appendDated(log, timestamp)
     assert.ok(await isKeptAt(ARRIVED_MS + KEPT_MS, log))
     await log.roll()
-    assert.ok(await isKeptAt(ARRIVED_MS + KEPT_MS, log), 'nor does its segment go when it is sealed')
+    assert.ok(await isKeptAt(ARRIVED_MS + KEPT_MS, log), 'sealing the segment does not make it expire earlier')
     assert.equal(await isKeptAt(ARRIVED_MS + KEPT_MS + 1, log), false)
   })
 }
@@ -179,9 +179,13 @@ test('files of the first release, which stores no arrival times, lose no record 
   const again = await openAt(ARRIVED_MS + 2 * DAY_MS, disk)
   assert.ok(await isKeptAt(ARRIVED_MS + KEPT_MS, again))
   await again.enforceRetention(ARRIVED_MS + KEPT_MS + 1, again.logEndOffset)
-  assert.equal(again.logStartOffset, toOffset(1), 'a sealed segment counts from its sealing')
+  assert.equal(again.logStartOffset, toOffset(1), 'retention of a sealed segment counts from when it was sealed')
   assert.ok(await isKeptAt(ARRIVED_MS + DAY_MS + KEPT_MS, again))
-  assert.equal(await isKeptAt(ARRIVED_MS + DAY_MS + KEPT_MS + 1, again), false, 'the active one from the first start')
+  assert.equal(
+    await isKeptAt(ARRIVED_MS + DAY_MS + KEPT_MS + 1, again),
+    false,
+    'retention of the active segment counts from the first start',
+  )
 })
 
 /** Rewrites checkpoint and recovery point in the format of the first release. */

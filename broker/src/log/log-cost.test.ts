@@ -99,7 +99,7 @@ test('a start reads the checkpoint, and after a crash the batches since, not the
   const [small, large] = costs
   assert.ok(
     large!.readBytes < small!.readBytes + 4_000,
-    `${large!.readBytes} bytes read, ${small!.readBytes} of a tenth`,
+    `${large!.readBytes} bytes read, ${small!.readBytes} for a log a tenth the size`,
   )
   assert.equal(large!.opens, small!.opens)
 })

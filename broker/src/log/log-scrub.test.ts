@@ -53,7 +53,7 @@ class Scrubbed {
   async pass(from: ScrubCursor | null = null): Promise<number> {
     let total = 0
     for (let next = from, steps = 0; ; steps++) {
-      assert.ok(steps < 10_000, 'the check ends')
+      assert.ok(steps < 10_000, 'the scrub terminates')
       const step = await this.log.scrub(next, this.buffer)
       total += step.readBytes
       next = step.next
@@ -182,7 +182,7 @@ test('a log that starts inside a segment passes, regardless of earlier leader ep
   const { log } = subject
   await log.roll()
   await log.deleteTo(toOffset(12))
-  assert.equal(log.epochs.epochAt(3), 0, 'it is forgotten')
+  assert.equal(log.epochs.epochAt(3), 0, 'the epoch of the deleted offset is dropped')
   await subject.pass()
   // Compaction reads the segment from its start as well.
   await log.compact({

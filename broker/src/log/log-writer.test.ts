@@ -59,7 +59,7 @@ test('after a failed sync, recovery rewrites the batches before it treats them a
   self.fileSystem = self.fileSystem.kill()
   assert.equal((await open()).flushedEndOffset, 5)
   self.fileSystem = self.fileSystem.crash({ keep: 'none' })
-  assert.equal((await open()).logEndOffset, 5, 'what recovery took for durable is lost')
+  assert.equal((await open()).logEndOffset, 5, 'batches that recovery treated as durable were lost')
 })
 
 test('batches that a start has scanned count as durable: the next start reports their loss', async () => {

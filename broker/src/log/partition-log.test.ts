@@ -17,11 +17,11 @@ import { OpenFileCache } from './open-file-cache.ts'
 import { PartitionLog } from './partition-log.ts'
 
 test('open, append, flush, read, close, open again on the real file system', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-log-'))
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-log-'))
   const fileSystem = new NodeFileSystem()
   const openFiles = new OpenFileCache({ fileSystem })
   const options: PartitionLogOptions = {
-    directory: join(folder, 'topic-0'),
+    directory: join(directory, 'topic-0'),
     fileSystem,
     config: { ...DEFAULT_LOG_CONFIG, segmentBytesMax: 10_000 },
     flusher: new Semaphore(8),
@@ -45,10 +45,10 @@ test('open, append, flush, read, close, open again on the real file system', asy
     assert.deepEqual(await readAll(again, 3_000), Buffer.concat(batches))
     assert.equal((await again.offsetForTimestamp(1_051, toOffset(100)))?.offset, 51)
     await again.delete()
-    assert.deepEqual(await fileSystem.readDirectory(folder), [])
+    assert.deepEqual(await fileSystem.readDirectory(directory), [])
   } finally {
     await openFiles.close()
-    await rm(folder, { recursive: true })
+    await rm(directory, { recursive: true })
   }
 })
 
@@ -141,7 +141,7 @@ test('a flush below a truncation stays valid', async () => {
   assert.equal(await flushed, 3)
 })
 
-test('reads: whole batches from the one that holds the offset, never the end offset, within the bytes', async () => {
+test('a read returns whole batches from the requested offset, within the end offset and byte limit', async () => {
   const { open } = await logFixture()
   const log = await open({ segmentBytesMax: 2_000, indexIntervalBytes: 200 })
   const batches: Buffer[] = []
@@ -179,7 +179,7 @@ for (const [source, valueBytes] of [
   ['a file with an index entry for each batch', 500],
   ['a file with an index entry for some batches', 10],
 ] as const) {
-  test(`a read from ${source} ends with the batch that makes it enough, within its limit`, async () => {
+  test(`a read from ${source} ends with the batch that reaches enoughBytes, within maxBytes`, async () => {
     const { open } = await logFixture()
     const log = await open({ indexIntervalBytes: 200 })
     const batches = appendBatches(log, 20, valueBytes)
@@ -261,7 +261,7 @@ test('the visible end does not count control batches, also after a restart', asy
   )
 })
 
-test('retention by age and size takes whole segments, none above the high watermark', async () => {
+test('retention by age and size deletes whole segments, none above the high watermark', async () => {
   const test = await logFixture()
   const config = { segmentBytesMax: 600, retentionMs: 500, retentionBytes: -1 }
   const log = await test.open(config)

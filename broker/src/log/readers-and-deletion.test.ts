@@ -50,19 +50,22 @@ function assertWanted(chunks: readonly Buffer[], from: Offset): void {
     for (let at = 0; at < chunk.length; at += sizeOf(chunk, at)) {
       assert.equal(baseOffsetOf(chunk, at), expected)
       const wanted = BATCHES[expected]!
-      assert.ok(chunk.subarray(at, at + wanted.length).equals(wanted), `the batch at ${expected} is another`)
+      assert.ok(
+        chunk.subarray(at, at + wanted.length).equals(wanted),
+        `the batch at ${expected} differs from the one written`,
+      )
       expected++
     }
   }
 }
 
 test('a read returns the right batches or fails with LOG_OFFSET_OUT_OF_RANGE while segments are deleted', async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-log-'))
-  t.after(() => rm(folder, { recursive: true, force: true }))
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-log-'))
+  t.after(() => rm(directory, { recursive: true, force: true }))
   const damages: LogSegmentCorruptError[] = []
   const fileSystem = new NodeFileSystem()
   const log = await PartitionLog.open({
-    directory: join(folder, 't-0'),
+    directory: join(directory, 't-0'),
     fileSystem,
     config: { ...DEFAULT_LOG_CONFIG, segmentBytesMax: 50_000 },
     flusher: new Semaphore(8),
@@ -93,6 +96,6 @@ test('a read returns the right batches or fails with LOG_OFFSET_OUT_OF_RANGE whi
   await log.deleteTo(toOffset(BATCH_COUNT))
   assert.ok(nextOffset < BATCH_COUNT)
   assert.equal(await readOn(log, nextOffset, 1), nextOffset)
-  assert.deepEqual(damages, [], 'a deleted file is no damage')
+  assert.deepEqual(damages, [], 'a deleted file is not reported as corruption')
   await log.close()
 })

@@ -35,7 +35,7 @@ function change(
   return decision instanceof StratalogError ? decision : decision.records
 }
 
-test('settings are stored for one broker and for all, and go with their broker', async () => {
+test('settings are stored per broker and cluster-wide, and are removed with their broker', async () => {
   const store = new MemoryStore()
   let image = founded(2)
   await new MetadataStore(store).apply(EMPTY_IMAGE, image)

@@ -190,7 +190,7 @@ test('without a subscriber no change is applied, and few writes catch up with a 
   const { metadataLog, carriedOut } = await follow(log, disk, false)
   await metadataLog.whenApplied(log.committedEnd)
   assert.equal(carriedOut.length, 0)
-  assert.equal(disk.syncCount, 2, 'one on each side of the change of leaders')
+  assert.equal(disk.syncCount, 2, 'one sync before and one after the leader change')
   const started: MetadataImage[] = []
   await metadataLog.subscribe({
     ...following((change) => carriedOut.push(change)),
@@ -209,7 +209,7 @@ test('without a subscriber no change is applied, and few writes catch up with a 
   )
 })
 
-test('changes do not wait for a subscriber that starts', async () => {
+test('changes are applied while a subscriber is still starting', async () => {
   const log = new MemoryLogCluster()
   const leader = log.replica(1)
   log.elect(1)
@@ -235,7 +235,7 @@ test('changes do not wait for a subscriber that starts', async () => {
   assert.deepEqual(changes, ['topic-created', 'started'])
 })
 
-test('a change that cannot be applied ends it; one that takes long holds up nothing', async () => {
+test('a change that fails to apply fails the metadata log, and a slow one does not block it', async () => {
   const log = new MemoryLogCluster()
   const { metadataLog, failures } = await follow(log, new MemoryStore(), false)
   const { promise, reject } = withResolvers<void>()
@@ -276,7 +276,7 @@ test('unreadable records fail the log and leave earlier changes intact', async (
   }
 })
 
-test('a feature level from the future ends it', async () => {
+test('an unsupported feature level fails the metadata log', async () => {
   const log = new MemoryLogCluster()
   const leader = log.replica(1)
   log.elect(1)

@@ -87,7 +87,7 @@ const scripted: fc.Arbitrary<Scripted> = fc.oneof(
       folder: fc.constantFrom('d', 'e'),
       runs: fc.subarray(['x', 'y', 'z'], { minLength: 1 }),
     })
-    .map(({ brokerId: id, folder, runs }) =>
+    .map(({ brokerId: id, folder: directory, runs }) =>
       fixed({
         type: 'register-broker',
         registration: {
@@ -98,7 +98,7 @@ const scripted: fc.Arbitrary<Scripted> = fc.oneof(
           rack: '',
           peerHost: 'h',
           peerPort: 9500,
-          directoryId: `${folder}${id}`,
+          directoryId: `${directory}${id}`,
           runs,
         },
       }),
@@ -161,7 +161,7 @@ function recordsOf(script: readonly Scripted[], upSeed: number): MetadataRecord[
 
 const scripts = fc.tuple(fc.array(scripted, { maxLength: 60 }), fc.nat(3))
 
-test('property: records survive their bytes, and replaying them one by one or together gives the same image', () => {
+test('property: records round-trip, and replaying them singly or together gives the same image', () => {
   fc.assert(
     fc.property(scripts, ([script, upSeed]) => {
       const decided = recordsOf(script, upSeed)
@@ -189,7 +189,7 @@ test('property: at feature level 1 nothing is written that release 0.1.0 does no
   )
 })
 
-test('property: no lost replica ever comes back as the node that it was', () => {
+test('property: the node id of a lost replica is never reused', () => {
   fc.assert(
     fc.property(scripts, ([script, upSeed]) => {
       const gone = new Set<string>()
@@ -199,7 +199,7 @@ test('property: no lost replica ever comes back as the node that it was', () => 
         image = replay(image, records)
         const now = nodesOf(image)
         for (const node of current) if (!now.has(node)) gone.add(node)
-        for (const node of now) assert.equal(gone.has(node), false, `${node} is back`)
+        for (const node of now) assert.equal(gone.has(node), false, `${node} was reused`)
         current = now
       }
     }),
@@ -207,7 +207,7 @@ test('property: no lost replica ever comes back as the node that it was', () => 
   )
 })
 
-test('property: whatever is decided, replicas are on brokers that exist, each on another, and a repetition changes nothing', () => {
+test('property: replicas are always on distinct existing brokers, and commands are idempotent', () => {
   fc.assert(
     fc.property(scripts, ([script, upSeed]) => {
       let image = FOUNDED
@@ -242,7 +242,7 @@ test('property: whatever is decided, replicas are on brokers that exist, each on
   )
 })
 
-test('property: the store gives back the image, also after a power loss', async () => {
+test('property: the image round-trips through the store, also after a power loss', async () => {
   await fc.assert(
     fc.asyncProperty(scripts, async ([script, upSeed]) => {
       const disk = new MemoryStore()
@@ -263,7 +263,7 @@ test('property: the store gives back the image, also after a power loss', async 
   )
 })
 
-test('the last commands are remembered, no more', async () => {
+test('only the most recent commands are retained', async () => {
   const disk = new MemoryStore()
   const store = new MetadataStore(disk)
   let image = FOUNDED
@@ -280,7 +280,7 @@ test('the last commands are remembered, no more', async () => {
   assert.deepEqual(stored, image)
 })
 
-test('records of another release, and bytes that are none, are refused', () => {
+test('records of a newer release and corrupt bytes are rejected', () => {
   const refused = (bytes: Buffer, code: string): void => {
     assert.throws(
       () => decodeMetadataRecord(bytes, 'the record'),
@@ -296,7 +296,7 @@ test('records of another release, and bytes that are none, are refused', () => {
   refused(Buffer.alloc(0), 'METADATA_CORRUPT')
 })
 
-test('property: bytes are a record or a MetadataError, nothing else', () => {
+test('property: arbitrary bytes decode to a record or throw a MetadataError', () => {
   fc.assert(
     fc.property(
       fc.oneof(
@@ -314,7 +314,7 @@ test('property: bytes are a record or a MetadataError, nothing else', () => {
   )
 })
 
-test('rows that cannot be read are refused, whatever is wrong with them', async () => {
+test('unreadable rows are rejected, whatever the defect', async () => {
   const load = async (change: (rows: Map<string, Buffer>) => void): Promise<unknown> => {
     const disk = new MemoryStore()
     const topic = {
@@ -351,7 +351,7 @@ test('rows that cannot be read are refused, whatever is wrong with them', async 
   }
 })
 
-test('records that cannot follow are refused', () => {
+test('records that are inconsistent with the image violate an invariant', () => {
   const replicas = [{ brokerId: 1, generation: 0 }]
   const impossible: MetadataRecord[] = [
     { type: 'topic-deleted', topicId: hexId(1) },

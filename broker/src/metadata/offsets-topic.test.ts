@@ -60,7 +60,7 @@ function replicasOf(image: MetadataImage): number[][] {
   return topic.partitions.map(({ replicas, target }) => (target ?? replicas).map(({ brokerId }) => brokerId))
 }
 
-test('the topic is created once, with three replicas at most, on brokers that are up and stay', () => {
+test('the topic is created once, with at most three replicas, on live brokers that are not drained', () => {
   const brokers = [broker(1), broker(2), broker(3), broker(4), broker(5, { isDrained: true })]
   const image = ensured(imageOf(brokers), contextOf([4]))
   assert.deepEqual(
@@ -72,14 +72,14 @@ test('the topic is created once, with three replicas at most, on brokers that ar
   assert.equal(image.topicsByName.get(OFFSETS_TOPIC)?.configs.get('retention.ms'), '-1')
 })
 
-test('without a broker that takes replicas there is none', () => {
+test('the topic is not created if no broker accepts replicas', () => {
   const command = { type: 'ensure-offsets-topic', partitionCount: PARTITION_COUNT } as const
   const decision = decideEnsureOffsetsTopic(imageOf([broker(1)]), command, contextOf([1]))
   assert.ok(decision instanceof StratalogError)
   assert.equal(decision.code, 'INVALID_REPLICATION_FACTOR')
 })
 
-test('one that was created on a single broker gets more replicas once there are more brokers', () => {
+test('a topic created on a single broker gets more replicas once there are more brokers', () => {
   const alone = ensured(imageOf([broker(1)]))
   const topic = alone.topicsByName.get(OFFSETS_TOPIC)!
   assert.equal(lacksReplicas(topic, 1), false)
@@ -87,14 +87,18 @@ test('one that was created on a single broker gets more replicas once there are 
   const grown = ensured(imageOf([broker(1), broker(2), broker(3), broker(4)], alone))
   for (const placed of replicasOf(grown)) {
     assert.equal(placed.length, 3)
-    assert.equal(placed[0], 1, 'who is there stays')
+    assert.equal(placed[0], 1, 'the existing replica stays first')
   }
-  assert.equal(lacksReplicas(grown.topicsByName.get(OFFSETS_TOPIC)!, 4), false, 'it is on its way')
+  assert.equal(
+    lacksReplicas(grown.topicsByName.get(OFFSETS_TOPIC)!, 4),
+    false,
+    'a reassignment in progress counts as enough replicas',
+  )
   const again = ensured(grown)
   assert.deepEqual(replicasOf(again), replicasOf(grown))
 })
 
-test('clients do not change, grow or delete it', () => {
+test('clients cannot alter, expand or delete the topic', () => {
   const image = ensured(imageOf([broker(1)]))
   const refusals = [
     decideAlterTopicConfig(image, { type: 'alter-topic-config', name: OFFSETS_TOPIC, set: {}, unset: [] }),

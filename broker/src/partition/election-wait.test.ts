@@ -16,22 +16,22 @@ async function orphaned(...others: readonly number[]) {
   await set.produce(clientBatch('a', PRODUCER))
   await set.run(3000)
   for (const brokerId of [1, ...others]) set.crash(brokerId, null)
-  const answers: (number | string)[] = []
+  const responses: (number | string)[] = []
   const send = (options: ProduceOptions, batch: ClientBatchOptions = {}): void => {
     set.at(2).produce(clientBatch('a', batch), options, (outcome) => {
-      answers.push(outcome.kind === 'ok' ? outcome.baseOffset : outcome.error.code)
+      responses.push(outcome.kind === 'ok' ? outcome.baseOffset : outcome.error.code)
     })
   }
-  return { set, answers, send }
+  return { set, answers: responses, send }
 }
 
 test('batches that trigger an election are written after it, in order', async () => {
-  const { set, answers, send } = await orphaned()
+  const { set, answers: responses, send } = await orphaned()
   assert.equal(set.at(2).inspection.isDormant, true)
   for (let i = 0; i < 3; i++) send(WAITING)
-  await set.until(() => answers.length === 3, 'answers', ELECTION_WAIT_MS)
+  await set.until(() => responses.length === 3, 'answers', ELECTION_WAIT_MS)
   // The new leader's own entry is at 1.
-  assert.deepEqual(answers, [2, 3, 4])
+  assert.deepEqual(responses, [2, 3, 4])
   await set.close()
 })
 
@@ -47,12 +47,12 @@ function watchAppends(set: ReplicaSet): string[] {
 }
 
 test('waiting batches are replicated together with the first entry of the new leader', async () => {
-  const { set, answers, send } = await orphaned()
+  const { set, answers: responses, send } = await orphaned()
   const appends = watchAppends(set)
   send(WAITING, { ...PRODUCER, baseSequence: 1 })
   send(WAITING, { ...PRODUCER, baseSequence: 2 })
-  await set.until(() => answers.length === 2, 'answers', ELECTION_WAIT_MS)
-  assert.deepEqual([answers, appends], [[2, 3], ['leader,data,data']])
+  await set.until(() => responses.length === 2, 'answers', ELECTION_WAIT_MS)
+  assert.deepEqual([responses, appends], [[2, 3], ['leader,data,data']])
   await set.close()
 })
 
@@ -63,52 +63,52 @@ test('duplicates, sequence gaps, batches without acks=all and all later batches 
     { options: { ...WAITING, acks: 'leader' }, batch: {}, expected: [2, 3] },
   ] as const
   for (const { options, batch, expected } of cases) {
-    const { set, answers, send } = await orphaned()
+    const { set, answers: responses, send } = await orphaned()
     const appends = watchAppends(set)
     send(options, batch)
     send(WAITING)
-    await set.until(() => answers.length === 2, 'answers', ELECTION_WAIT_MS)
-    assert.deepEqual([answers, appends[0]], [expected, 'leader'])
+    await set.until(() => responses.length === 2, 'answers', ELECTION_WAIT_MS)
+    assert.deepEqual([responses, appends[0]], [expected, 'leader'])
     await set.close()
   }
 })
 
 test('a batch sent with the first entry is rejected if the leader cannot reach a majority', async () => {
-  const { set, answers, send } = await orphaned()
+  const { set, answers: responses, send } = await orphaned()
   set.onDeliver = ({ type }) => type.includes('vote')
   send(WAITING)
   await set.until(() => set.at(2).inspection.leaderId === 2, 'the election', ELECTION_WAIT_MS)
-  assert.equal(answers.length, 0)
-  await set.until(() => answers.length === 1, 'the answer', 5 * ELECTION_WAIT_MS)
-  assert.deepEqual(answers, ['NOT_LEADER_OR_FOLLOWER'])
+  assert.equal(responses.length, 0)
+  await set.until(() => responses.length === 1, 'the answer', 5 * ELECTION_WAIT_MS)
+  assert.deepEqual(responses, ['NOT_LEADER_OR_FOLLOWER'])
   await set.close()
 })
 
 test('without a majority, waiting batches are rejected when the wait times out', async () => {
-  const { set, answers, send } = await orphaned(3)
+  const { set, answers: responses, send } = await orphaned(3)
   send(WAITING)
   await set.run(ELECTION_WAIT_MS / 2)
-  assert.equal(answers.length, 0)
+  assert.equal(responses.length, 0)
   await set.run(ELECTION_WAIT_MS)
-  assert.match(String(answers), /^(LEADER_NOT_AVAILABLE|NOT_LEADER_OR_FOLLOWER)$/)
+  assert.match(String(responses), /^(LEADER_NOT_AVAILABLE|NOT_LEADER_OR_FOLLOWER)$/)
   await set.close()
 })
 
 test('a batch that may not wait, or whose timeout is shorter than the wait, is rejected immediately', async () => {
-  const { set, answers, send } = await orphaned()
+  const { set, answers: responses, send } = await orphaned()
   send({ ...WAITING, awaitsElection: false })
   send({ ...WAITING, timeoutMs: ELECTION_WAIT_MS })
   assert.deepEqual(
-    answers.map((answer) => typeof answer),
+    responses.map((response) => typeof response),
     ['string', 'string'],
   )
   await set.close()
 })
 
 test('a replica that stops ends the wait', async () => {
-  const { set, answers, send } = await orphaned(3)
+  const { set, answers: responses, send } = await orphaned(3)
   send(WAITING)
   await set.stop(2)
-  assert.deepEqual(answers, ['SHUTTING_DOWN'])
+  assert.deepEqual(responses, ['SHUTTING_DOWN'])
   await set.close()
 })

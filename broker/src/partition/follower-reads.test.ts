@@ -119,7 +119,7 @@ test('a new replica deletes old records when its leader does, although they arri
   assert.equal(requestCount, 1)
   assert.ok(copy.bounds().logStartOffset > 0 && copy.bounds().logStartOffset <= logStartOffset)
   await copy.enforceRetention(leaderStart)
-  assert.equal(requestCount, 1, 'the leader is asked only if its answer matters')
+  assert.equal(requestCount, 1, 'the leader is queried only if its log start matters')
   await set.close()
 })
 

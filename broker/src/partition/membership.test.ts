@@ -218,7 +218,7 @@ test('a leader that has just started does not consider a lagging replica caught 
   await set.close()
 })
 
-test('silent replicas stay live while the group waits for a new one', async () => {
+test('quiescent replicas stay live while the group waits for a new one', async () => {
   const set = await filledSet([1, 2, 3])
   await set.add(4)
   set.isolate(4)
@@ -237,7 +237,7 @@ test('silent replicas stay live while the group waits for a new one', async () =
   await set.close()
 })
 
-test('a silent replica stays live while another one repeatedly disconnects and reconnects', async () => {
+test('a quiescent replica stays live while another one repeatedly disconnects and reconnects', async () => {
   const set = await filledSet([1, 2, 3])
   await set.run(3_000)
   const { groups } = set.host(1).environment!
@@ -257,7 +257,7 @@ test('a silent replica stays live while another one repeatedly disconnects and r
   await set.close()
 })
 
-test('a leader whose log was truncated considers matching replicas caught up, even when all are silent', async () => {
+test('a leader whose log was truncated considers matching replicas caught up, even if all are quiescent', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
   await set.awaitLeader([1])
   await set.produce(clientBatch('first'))

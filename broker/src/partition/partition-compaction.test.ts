@@ -122,7 +122,7 @@ test('a tombstone stays until every member has it', async () => {
   await put(set, 'k', null)
   await fill(set, 20, 'a')
   assert.equal(leader.compaction.replicatedEnd, before)
-  assert.equal(set.at(2).compaction.replicatedEnd, 0, 'only the leader knows')
+  assert.equal(set.at(2).compaction.replicatedEnd, 0, 'only the leader tracks the replicated end')
   await compact(leader, 0)
   await set.run(1_000)
   await compact(leader, leader.compaction.replicatedEnd)

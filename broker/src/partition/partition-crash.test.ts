@@ -57,7 +57,7 @@ async function sequencesOf(core: BrokerCore): Promise<Map<number, number>> {
     for (const { position } of iterateBatches(bytes)) {
       for (const record of decodeBatchSync(bytes, position) as Iterable<LogRecord>) {
         const sequence: number = Number(/^b(\d+)-0/.exec(record.value!.toString('latin1', 0, 8))![1])
-        assert.equal(found.has(sequence), false, `batch ${sequence} is there twice`)
+        assert.equal(found.has(sequence), false, `batch ${sequence} is duplicated`)
         found.set(sequence, record.offset)
       }
     }
@@ -79,7 +79,7 @@ async function crashAndFinish(step: number, loss: CrashLoss): Promise<boolean> {
   const again = await BrokerCore.start({ fileSystem: survivor, store: store.crash(), clock: new ManualClock() })
   const kept = await sequencesOf(again)
   for (const [sequence, offset] of acknowledged)
-    assert.equal(kept.get(sequence), offset, `batch ${sequence} was acknowledged`)
+    assert.equal(kept.get(sequence), offset, `acknowledged batch ${sequence} is missing or at another offset`)
   await send(again, survivor, acknowledged)
   const all = await sequencesOf(again)
   assert.deepEqual(

@@ -47,13 +47,13 @@ function batchOf({ producerId }: Producer, { baseSequence, recordCount, valueByt
 
 async function until(condition: () => boolean): Promise<void> {
   for (let turn = 0; !condition(); turn++) {
-    assert.ok(turn < 100_000, 'the condition is never met')
+    assert.ok(turn < 100_000, 'timed out waiting for the condition')
     await new Promise<void>((resolve) => setImmediate(resolve))
   }
 }
 
 /** Sends a batch. A duplicate must get the same offset as the first response. */
-function send(world: World, producer: Producer, sent: Sent, onAnswer: () => void): void {
+function send(world: World, producer: Producer, sent: Sent, onResponse: () => void): void {
   const { generation } = world
   world.core.partition('orders').produce(batchOf(producer, sent), OPTIONS, (outcome: ProduceOutcome) => {
     if (world.generation !== generation) return
@@ -61,7 +61,7 @@ function send(world: World, producer: Producer, sent: Sent, onAnswer: () => void
       assert.equal(outcome.baseOffset, sent.baseOffset ?? outcome.baseOffset)
       sent.baseOffset = outcome.baseOffset
     }
-    onAnswer()
+    onResponse()
   })
 }
 

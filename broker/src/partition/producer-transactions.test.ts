@@ -43,7 +43,7 @@ function remembered(state: ProducerState): unknown {
   return entries.sort((left, right) => left.producerId - right.producerId)
 }
 
-test('property: a snapshot, whole or of a shorter log, and a truncation know which transactions are open', () => {
+test('property: open transactions are correct after a full or partial snapshot and after a truncation', () => {
   fc.assert(
     fc.property(steps, fc.double({ min: 0, max: 1, noNaN: true }), (history, fraction) => {
       const state = new ProducerState(10)

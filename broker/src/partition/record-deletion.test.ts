@@ -99,7 +99,7 @@ test('a deletion beyond the visible end is rejected, and one below the log start
   await deleteAt(set, 5)
   assert.equal(set.at(1).bounds().logEndOffset, logEndOffset + 1)
   assert.deepEqual(await deleteAt(set, 3), { logStartOffset: 5, previousLogStartOffset: 5, visibleEnd: 10 })
-  assert.equal(set.at(1).bounds().logEndOffset, logEndOffset + 1, 'nothing is written for it')
+  assert.equal(set.at(1).bounds().logEndOffset, logEndOffset + 1, 'a deletion below the log start writes nothing')
   await set.close()
 })
 
@@ -233,12 +233,12 @@ test('an acknowledged deletion survives a power loss at any step', async () => {
     const outcome = settledOf(set.at(1).deleteRecords(17, false))
     await set.run(500)
     finished = !fileSystem.stopped
-    const isAnswered = outcome.value !== null
-    assert.ok(isAnswered || !finished)
+    const hasResponse = outcome.value !== null
+    assert.ok(hasResponse || !finished)
     set.crash(1, step % 2 === 0 ? { keep: 'none' } : { keep: 'random', seed: step })
     await set.open(1)
     const { logStartOffset } = (await set.awaitLeader()).bounds()
-    assert.ok(isAnswered ? logStartOffset === 17 : [0, 17].includes(logStartOffset), `step ${step}: ${logStartOffset}`)
+    assert.ok(hasResponse ? logStartOffset === 17 : [0, 17].includes(logStartOffset), `step ${step}: ${logStartOffset}`)
     assert.deepEqual(await rangeOf(set.at(1)), [logStartOffset, 29])
     await deleteAt(set, 17)
     await set.stop(1)
@@ -305,7 +305,7 @@ test('through crashes and leader changes acknowledged deletions last, and no oth
     const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], seed, config: { segmentBytesMax: 2_000 } })
     const written = new Map<number, string>()
     let deleted = 0
-    let asked = 0
+    let requested = 0
     for (let round = 0; round < 25; round++) {
       await set.awaitLeader()
       const act = draw(6)
@@ -315,8 +315,8 @@ test('through crashes and leader changes acknowledged deletions last, and no oth
         if (outcome.kind === 'ok') written.set(outcome.baseOffset, label)
       } else if (act === 3) {
         const { visibleEnd } = set.at(set.leaderId!).bounds()
-        asked = Math.max(asked, draw(visibleEnd + 1))
-        const { logStartOffset } = await deleteAt(set, asked)
+        requested = Math.max(requested, draw(visibleEnd + 1))
+        const { logStartOffset } = await deleteAt(set, requested)
         deleted = Math.max(deleted, logStartOffset)
       } else {
         const brokerId = 1 + draw(3)

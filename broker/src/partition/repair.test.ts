@@ -62,7 +62,7 @@ test('after a failed sync the replica is reopened without unflushed records', as
   await registry.close()
 })
 
-test('while the disk keeps failing attempts become rare, and the replica is reopened once it works', async () => {
+test('retries back off while the disk keeps failing, and the replica is reopened once it recovers', async () => {
   const { fileSystem, registry, produce, repairFor, place } = await opened()
   assert.equal(await produce('kept'), 'ok')
   let syncCount = 0

@@ -124,7 +124,7 @@ test('uncommitted batches of a deposed leader are truncated, and their producers
   await set.close()
 })
 
-test('they are truncated also after a restart, when old batch boundaries are not in memory', async () => {
+test('uncommitted batches are also truncated after a restart, when their boundaries are not in memory', async () => {
   for (const batchCount of [3, 1500]) {
     const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], tailBytes: 0 })
     await set.awaitLeader()
@@ -152,7 +152,7 @@ test('a sync that ends after its batches were truncated acknowledges no later on
   set.isolate(1)
   const release = set.host(1).fileSystem.holdSyncs()
   let outcome: ProduceOutcome | null = null
-  set.send(clientBatch('alone', { recordCount: 4 }), (answer) => (outcome = answer), 'all', 1)
+  set.send(clientBatch('alone', { recordCount: 4 }), (response) => (outcome = response), 'all', 1)
   await set.awaitLeader([2, 3])
   await set.produce(clientBatch('new', { recordCount: 4 }))
   set.heal()
@@ -163,9 +163,9 @@ test('a sync that ends after its batches were truncated acknowledges no later on
   await set.run(500)
   const { highWatermark } = set.at(leaderId).bounds()
   let second: ProduceOutcome | null = null
-  set.send(clientBatch('second'), (answer) => (second = answer), 'all', leaderId)
+  set.send(clientBatch('second'), (response) => (second = response), 'all', leaderId)
   await set.run(500)
-  assert.equal(second, null, 'the sync of 1 is still held')
+  assert.equal(second, null, 'the sync on broker 1 is still blocked')
   assert.equal(set.at(leaderId).bounds().highWatermark, highWatermark)
   assert.equal(outcome!.kind, 'error')
   release()

@@ -14,12 +14,12 @@ function storedAt(baseOffset: number, ...given: Parameters<typeof clientBatch>):
 }
 
 async function restore(set: ReplicaSet, range: StoredRange): Promise<number> {
-  const answer = set.at(set.leaderId!).restore(range)
-  let isAnswered = false
-  const done = answer.finally(() => (isAnswered = true)).catch(() => {})
-  await set.until(() => isAnswered, 'an answer')
+  const response = set.at(set.leaderId!).restore(range)
+  let hasResponse = false
+  const done = response.finally(() => (hasResponse = true)).catch(() => {})
+  await set.until(() => hasResponse, 'an answer')
   await done
-  return await answer
+  return await response
 }
 
 /** Offsets, record counts and producer ids of the batches that a reader gets. */

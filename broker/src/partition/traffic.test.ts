@@ -31,7 +31,7 @@ test('client batches are counted per partition and in total, excluding duplicate
       [4, bytes[0]! + bytes[2]!, 0],
     ],
   )
-  assert.equal(core.environment.traffic.produceLatency.count, 3, 'repeats are acknowledged, too')
-  assert.ok(core.environment.internalTraffic.recordsIn > 0, 'the metadata of the topic')
+  assert.equal(core.environment.traffic.produceLatency.count, 3, 'duplicates are acknowledged too')
+  assert.ok(core.environment.internalTraffic.recordsIn > 0, "the topic's metadata records count as internal traffic")
   await core.stop()
 })

@@ -40,7 +40,7 @@ async function end(set: ReplicaSet, producerId: number, isCommit: boolean, produ
   await ended
 }
 
-test('records of a transaction are seen when it is committed, and never when it is aborted', async () => {
+test('records of a transaction become visible on commit, and never after an abort', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
   await set.awaitLeader()
   await set.produce(clientBatch('plain'))
@@ -116,7 +116,7 @@ test('a transaction is rejected if its epoch is too high for a marker to follow'
   await set.close()
 })
 
-test('clients of the Kafka protocol are shown aborted records with their markers, and a list of the aborted transactions', async () => {
+test('Kafka clients receive aborted records with their markers, and the list of aborted transactions', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1] })
   await write(set, 'a', 7)
   await write(set, 'b', 8)
@@ -189,7 +189,7 @@ class Run {
       const decided = this.#written.filter(({ offset }) => offset < readableEnd)
       assert.ok(
         decided.every(({ transaction }) => transaction.isCommit !== null),
-        'undecided records are readable',
+        'records of an undecided transaction are readable',
       )
       const committed = decided.filter(({ transaction }) => transaction.isCommit).map(({ value }) => value)
       assert.deepEqual(seen, committed)
@@ -274,7 +274,7 @@ class Run {
     for (const { transactions } of set.partitions) {
       assert.ok(
         [...transactions.open].some((open) => open.producerId === producerId),
-        'it is open again',
+        'the transaction is open again',
       )
     }
   }
@@ -295,7 +295,7 @@ class Run {
 }
 
 for (const seed of fixedSeeds(6)) {
-  test(`transactions have one outcome at every replica, whatever fails (seed ${seed})`, async () => {
+  test(`a transaction has the same outcome on every replica under faults (seed ${seed})`, async () => {
     const config = { segmentBytesMax: 1_500, indexIntervalBytes: 200 }
     const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], seed, config, tailBytes: seed % 2 === 0 ? 0 : 1e6 })
     await set.awaitLeader()
@@ -306,7 +306,7 @@ for (const seed of fixedSeeds(6)) {
     await run.check()
     for (const partition of set.partitions) {
       const { readableEnd, highWatermark } = partition.committedBounds()
-      assert.equal(readableEnd, highWatermark, 'nothing is undecided')
+      assert.equal(readableEnd, highWatermark, 'no transaction is still open')
       assert.deepEqual([...partition.transactions.open], [])
     }
     set.assertIdentical()

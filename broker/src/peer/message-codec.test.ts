@@ -127,7 +127,7 @@ test('a flipped bit in a batch is detected, also outside the checksummed range',
   }
 })
 
-test('batches that do not match their message are refused, with the reason', () => {
+test('batches that do not match their message are rejected with the reason', () => {
   const group = groupOf(1, 0)
   const first = dataBatch({ baseOffset: 5, epoch: 2 })
   const cases: [RegExp, Buffer[], { prev: number; prevTerm: number; term: number }][] = [
@@ -154,7 +154,7 @@ test('an entry with a mismatched batch is never sent', () => {
   })
 })
 
-test('payload that belongs to no message, and payload that is missing, are refused', () => {
+test('surplus and missing payload are rejected', () => {
   const { header, payload } = bytesOf([
     appendMessage(groupOf(1, 0), ROUTE, [dataBatch({ baseOffset: 5 })], { prev: 5, term: 1 }),
   ])

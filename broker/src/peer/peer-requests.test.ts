@@ -24,9 +24,9 @@ const PEER: PeerIdentity = {
 }
 
 /** Requests to a broker that responds through its handlers, or with the given bytes. */
-function requests(answer: string | null = null): PeerRequests {
+function requests(response: string | null = null): PeerRequests {
   const all: PeerRequests = new PeerRequests(() => ({ ...PEER, brokerId: 1 }), {
-    request: async (_, kind, body) => (answer === null ? all.receive(kind, body, PEER) : Buffer.from(answer)),
+    request: async (_, kind, body) => (response === null ? all.receive(kind, body, PEER) : Buffer.from(response)),
     requestAt: async (_, kind, body) => ({ body: await all.receive(kind, body, PEER), peer: PEER }),
   })
   all.serve(DOUBLE, ({ number }) => ({ doubled: 2 * number }))
@@ -37,13 +37,17 @@ test('requests and responses survive a round trip, without fields of later relea
   assert.deepEqual(await requests().send(2, DOUBLE, { number: 21 }), { doubled: 42 })
   assert.deepEqual(await requests().sendToAddress({ host: 'b', port: 1 }, DOUBLE, { number: 4 }), { doubled: 8 })
   assert.deepEqual(await requests('{"doubled":1,"later":true}').send(2, DOUBLE, { number: 0 }), { doubled: 1 })
-  assert.deepEqual(await requests('not asked').send(1, DOUBLE, { number: 5 }), { doubled: 10 }, 'by this broker itself')
+  assert.deepEqual(
+    await requests('not asked').send(1, DOUBLE, { number: 5 }),
+    { doubled: 10 },
+    'a request to the local broker is handled locally',
+  )
   assert.equal(EMPTY_BODY.encode(null).length, 0)
 })
 
-test('malformed bodies and unknown kinds are refused by name', async () => {
-  const codeOf = (answer: Promise<unknown>): Promise<string> =>
-    answer.then(
+test('malformed bodies and unknown request kinds are rejected by name', async () => {
+  const codeOf = (response: Promise<unknown>): Promise<string> =>
+    response.then(
       () => 'none',
       (error) => (error instanceof StratalogError ? error.code : String(error)),
     )

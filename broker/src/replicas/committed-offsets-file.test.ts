@@ -105,10 +105,10 @@ test('a stop writes all lines, and the next start keeps those of replicas that a
   const again = await bench(fileSystem)
   new FakeReplica('c', again.file)
   await again.pass()
-  assert.deepEqual(read(fileSystem), [line('a', 3), line('c', 0)], 'b has no folder')
+  assert.deepEqual(read(fileSystem), [line('a', 3), line('c', 0)], 'b has no directory')
 })
 
-test('the line of a removed replica is deleted, also if it had just advanced', async () => {
+test('the line of a removed replica is deleted, even if it had just advanced', async () => {
   const { fileSystem, file, pass } = await bench()
   const a = new FakeReplica('a', file)
   await pass()
@@ -121,7 +121,7 @@ test('the line of a removed replica is deleted, also if it had just advanced', a
   assert.deepEqual(read(fileSystem), [line('b', 0)])
   file.onReplicasRemoved('b', new Set([0]))
   await pass()
-  assert.deepEqual(read(fileSystem), [], 'also when no other replica advances')
+  assert.deepEqual(read(fileSystem), [], 'the line is deleted even if no other replica advances')
 })
 
 test('after a full disk the next change writes the file', async () => {
@@ -181,7 +181,7 @@ test('the committed end is never beyond the log after a power loss, and exact af
   assert.deepEqual([named?.logStartOffset, named?.committedEnd], [0, highWatermark])
 })
 
-test('the file learns where the log starts after records were deleted', async () => {
+test('the file records the new log start offset after records are deleted', async () => {
   const world = { fileSystem: new FakeFileSystem(), store: new MemoryStore(), clock: new ManualClock() }
   const core = await BrokerCore.start({ ...world, dataDirectory: '/data' })
   await core.createTopic('orders')

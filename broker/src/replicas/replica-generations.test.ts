@@ -114,7 +114,7 @@ test('the directory of an abandoned replica is renamed and kept until the next o
   await next.registry.close()
 })
 
-test('a first replica gets the initial voters however late it opens; one that joins gets none', async () => {
+test('an initial replica gets the initial voters however late it opens; a joining replica gets none', async () => {
   const first = (brokerId: number) => ({ brokerId, generation: 0 })
   const replicas = [{ brokerId: 2, generation: 1 }, first(1), first(3)]
   const open = async (placed: Pick<PartitionAssignment, 'replicas' | 'target'>): Promise<readonly number[]> => {

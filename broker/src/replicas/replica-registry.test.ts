@@ -278,7 +278,7 @@ test('two hundred partitions open with few synced writes to the store, and close
   await core.stop()
 })
 
-test('with very many idle partitions a start serves those that were written, and opens the rest afterwards', async () => {
+test('with many idle partitions, startup serves the written ones first and opens the rest afterwards', async () => {
   const world = newWorld()
   let core = await BrokerCore.start(world)
   await ended(world, core.createTopic('idle', 1001))

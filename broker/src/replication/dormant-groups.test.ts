@@ -16,13 +16,13 @@ test('dormant groups are woken gradually, those with the preferred replica first
   assert.equal(dormant.has(groups[1]!), false)
 
   await clock.advance(1000, turn)
-  assert.equal(woken.length, 0, 'clients come first')
+  assert.equal(woken.length, 0, 'background wake-ups are delayed in favour of clients')
   await clock.advance(200, turn)
   assert.ok(woken.length > 0 && woken.length < 50)
   await clock.advance(5000, turn)
-  assert.equal(woken.length, 99, 'all but the one that did not wait any more')
+  assert.equal(woken.length, 99, 'all groups are woken except the one that was no longer dormant')
   assert.ok(woken.slice(0, 49).every((i) => i % 2 === 1))
-  assert.equal(clock.timerCount, 0, 'nothing is left to do')
+  assert.equal(clock.timerCount, 0, 'no timer remains')
 })
 
 test('a broker with few groups defers no elections', () => {

@@ -13,7 +13,7 @@ class Group implements Candidate {
   }
 }
 
-test('few groups hold elections at a time, and the next begin as soon as others are decided', () => {
+test('concurrent elections are limited, and waiting ones start as soon as others are decided', () => {
   const limiter = new ElectionLimiter()
   const groups = Array.from({ length: 1000 }, () => new Group())
   const standing = groups.filter((group) => limiter.tryAcquire(group))
@@ -25,15 +25,12 @@ test('few groups hold elections at a time, and the next begin as soon as others 
   assert.deepEqual(
     waiting.slice(0, 4).map(({ standsAgain }) => standsAgain),
     [0, 0, 1, 0],
-    'a group that has a leader by now is passed over',
+    'a group that has a leader by now is skipped',
   )
-  assert.equal(limiter.tryAcquire(standing[1]!), false, 'a group that asks again makes room')
+  assert.equal(limiter.tryAcquire(standing[1]!), false, 'a group that retries gives up its slot')
   assert.deepEqual([waiting[3]!.standsAgain, waiting[4]!.standsAgain], [1, 0])
   for (const group of groups) limiter.release(group)
-  assert.ok(
-    limiter.tryAcquire(standing[1]!) && limiter.tryAcquire(standing[1]!),
-    'below the limit a group may ask again',
-  )
+  assert.ok(limiter.tryAcquire(standing[1]!) && limiter.tryAcquire(standing[1]!), 'below the limit a group may retry')
 })
 
 test('no group holds an election while votes cannot be stored', () => {

@@ -64,7 +64,7 @@ test('a message whose entries all have batches is not copied', () => {
   assert.equal(batches().withBatches(message), message)
 })
 
-test('entriesDefect names what is wrong with a received entry', () => {
+test('entriesDefect describes the defect of a received entry', () => {
   const data = dataBatch({ baseOffset: 3, recordCount: 2, epoch: 5 })
   const [entry] = entriesIn(data)
   assert.ok(entry)

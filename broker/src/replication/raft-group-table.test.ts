@@ -41,7 +41,7 @@ test('idle groups are notified with pauses between slices, and active groups imm
   const { table, heard } = tableOf(clock, 600)
   table.peerLost(2)
   for (let i = 0; i < 10; i++) await clock.advance(0, turn)
-  assert.ok(heard.length >= 600 && heard.length < GROUP_COUNT, `${heard.length} have heard`)
+  assert.ok(heard.length >= 600 && heard.length < GROUP_COUNT, `${heard.length} groups were notified`)
 })
 
 test('a reconnected broker is not reported as lost to groups that were not notified yet', async () => {

@@ -19,7 +19,7 @@ test('one proposal at a time is timed until it is committed, regardless of other
   meters.onProposed(payments, 4)
   meters.onSoftState(payments, { role: 'follower', leaderId: null, term: 2 }, 'leader')
   meters.onCommitted(payments, 4)
-  assert.equal(meters.commitLatency.count, 1, 'its leader was deposed')
+  assert.equal(meters.commitLatency.count, 1, 'the proposal of a deposed leader is not timed')
 })
 
 test('a proposal that is never committed counts after a while, and does not keep others from being timed', () => {

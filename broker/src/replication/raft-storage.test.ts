@@ -161,7 +161,7 @@ test('pages for followers that lag at different positions are kept at the same t
   await log.close()
 })
 
-test('reads from files keep to the catch-up limit on average', async () => {
+test('reads from files stay within the catch-up rate limit on average', async () => {
   const log = await filledLog(0)
   let loads = 0
   const { storage, clock } = await storageOver(log, { bytesPerSecond: 100, onLoaded: () => loads++ })

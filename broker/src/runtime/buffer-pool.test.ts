@@ -5,7 +5,7 @@ import { BufferPool, PooledMemory } from './buffer-pool.ts'
 
 const MIB = 1024 * 1024
 
-test('a buffer is used again, for any read that fits', () => {
+test('a buffer is reused for any read that fits', () => {
   const pool = new BufferPool({ clock: new ManualClock() })
   const first = pool.take(MIB)
   assert.ok(first.length >= MIB + 4096)
@@ -29,7 +29,7 @@ test('the pool is bounded, and is emptied when idle', async () => {
   await clock.advance(9_000)
   pool.release(pool.take(MIB))
   await clock.advance(9_000)
-  assert.ok(pool.keptBytes > 0, 'it was used in between')
+  assert.ok(pool.keptBytes > 0, 'the pool was used in the meantime')
   await clock.advance(20_000)
   assert.equal(pool.keptBytes, 0)
 })
@@ -41,7 +41,7 @@ test('a read keeps one buffer, the largest that it needed', () => {
   assert.equal(small.length, 100)
   assert.equal(memory.take(200).buffer, small.buffer)
   assert.notEqual(memory.take(5 * MIB).buffer, small.buffer)
-  assert.equal(pool.take(1).buffer, small.buffer, 'the smaller one went back')
+  assert.equal(pool.take(1).buffer, small.buffer, 'the smaller buffer was returned to the pool')
   memory.release()
   memory.release()
   assert.ok(pool.keptBytes > 5 * MIB)

@@ -14,29 +14,29 @@ const other = newServerCertificate(authority, 'other')
 const ca = authority.certificate
 
 async function open(t: TestContext, contents: { cert?: string; key?: string; ca?: string } = {}, hosts: string[] = []) {
-  const folder = new CertificateFolder()
-  t.after(() => folder[Symbol.dispose]())
-  folder.write({ cert, key, ca, ...contents })
+  const directory = new CertificateFolder()
+  t.after(() => directory[Symbol.dispose]())
+  directory.write({ cert, key, ca, ...contents })
   const clock = new ManualClock(Date.now())
   const lines: string[] = []
   const write = (_fields: object, message: string): void => void lines.push(message)
   const paths = Object.fromEntries(
-    Object.entries(folder.settings).map(([setting, path]) => [setting.split('.')[1], { setting, path }]),
+    Object.entries(directory.settings).map(([setting, path]) => [setting.split('.')[1], { setting, path }]),
   ) as unknown as Parameters<typeof CertificateFiles.open>[0]['paths']
   const files = await CertificateFiles.open({ paths, hosts, clock, logger: { info: write, warn: write, error: write } })
   t.after(() => files.close())
-  return { folder, clock, lines, files }
+  return { folder: directory, clock, lines, files }
 }
 
 test('files that were replaced are used within ten seconds', async (t) => {
-  const { files, folder, clock } = await open(t)
+  const { files, folder: directory, clock } = await open(t)
   let changes = 0
   files.onChange(() => changes++)
   await clock.advance(30_000)
   // No new reload starts while one is reading the files, and the manual clock does not advance meanwhile.
   await files.reload()
   assert.equal(changes, 0)
-  folder.write({ cert: other.certificate, key: other.key })
+  directory.write({ cert: other.certificate, key: other.key })
   await clock.advance(10_000)
   await waitFor(() => changes === 1, 'the change')
   assert.equal(files.current.cert, other.certificate)
@@ -44,7 +44,7 @@ test('files that were replaced are used within ten seconds', async (t) => {
 })
 
 test('invalid files are ignored and reported until they are fixed', async (t) => {
-  const { files, folder, lines } = await open(t)
+  const { files, folder: directory, lines } = await open(t)
   const before = files.current
   const expired = newServerCertificate(authority, 'late', -1)
   const bad: ReadonlyArray<readonly [object, RegExp]> = [
@@ -55,7 +55,7 @@ test('invalid files are ignored and reported until they are fixed', async (t) =>
     [{ cert, ca: 'nothing' }, /tls\.ca\.file .* has no certificate/],
   ]
   for (const [contents, problem] of bad) {
-    folder.write(contents)
+    directory.write(contents)
     await files.reload()
     await files.reload()
     assert.match(files.problems().join(), problem)
@@ -63,15 +63,15 @@ test('invalid files are ignored and reported until they are fixed', async (t) =>
     assert.equal(files.current, before)
   }
   assert.equal(lines.length, bad.length, 'each is logged once')
-  folder.write({ ca })
+  directory.write({ ca })
   await files.reload()
   assert.deepEqual(files.problems(), [])
-  rmSync(folder.settings['tls.key.file'])
+  rmSync(directory.settings['tls.key.file'])
   await files.reload()
   assert.match(files.problems().join(), /tls\.key\.file .* cannot be read: ENOENT/)
 })
 
-test('a certificate that is about to expire is a problem', async (t) => {
+test('a certificate that is about to expire is reported as a problem', async (t) => {
   const { files, clock } = await open(t)
   clock.suspend(59 * DAY_MS)
   assert.deepEqual(files.problems(), [])
@@ -81,7 +81,7 @@ test('a certificate that is about to expire is a problem', async (t) => {
   assert.match(files.problems().join(), /expired on 20/)
 })
 
-test('a certificate without the advertised hosts is a problem', async (t) => {
+test('a certificate without the advertised hosts is reported as a problem', async (t) => {
   const { files } = await open(t, {}, ['localhost', '127.0.0.1', 'a.example', '10.0.0.1'])
   const hosts = files.problems().map((problem) => / is not valid for the advertised host (\S+),/.exec(problem)?.[1])
   assert.deepEqual(hosts, ['a.example', '10.0.0.1'])
@@ -89,9 +89,9 @@ test('a certificate without the advertised hosts is a problem', async (t) => {
 
 test('a broker starts with an expired certificate and reports it', async (t) => {
   const expired = newServerCertificate(authority, 'late', -1)
-  const { lines, files, folder } = await open(t, { cert: expired.certificate, key: expired.key })
+  const { lines, files, folder: directory } = await open(t, { cert: expired.certificate, key: expired.key })
   assert.match(lines.join(), /expired on .* clients refuse it/)
-  folder.write({ cert, key })
+  directory.write({ cert, key })
   await files.reload()
   assert.deepEqual(files.problems(), [])
 })

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { test } from 'node:test'
 import { FAIL_STOP_EXIT_STATUS } from './fail-stop.ts'
 
-test('an uncaught error ends the process with its status, and its last line is in the log', () => {
+test('an uncaught error exits the process with its status, and the last line is logged', () => {
   const failStop = new URL('./fail-stop.ts', import.meta.url)
   const logger = new URL('./logger.ts', import.meta.url)
   for (const failure of [

@@ -11,7 +11,7 @@ test('a duration is counted in the first bucket whose upper bound it does not ex
   assert.equal(histogram.sum, 13.001)
 })
 
-test('a quantile lies between the bounds of its bucket in proportion, and not above the last bound', () => {
+test('a quantile is interpolated within its bucket, and never exceeds the last bound', () => {
   const histogram = new Histogram([1, 2, 5])
   assert.equal(histogram.quantile(0.5), null)
   for (const seconds of [1.5, 1.5, 1.5, 1.5]) histogram.observe(seconds)
@@ -21,7 +21,7 @@ test('a quantile lies between the bounds of its bucket in proportion, and not ab
   assert.equal(histogram.quantile(0.99), 5)
 })
 
-test('a difference has only what came after the copy', () => {
+test('since() contains only the observations made after the copy', () => {
   const histogram = new Histogram([1, 2])
   histogram.observe(1)
   const earlier = histogram.copy()

@@ -20,13 +20,13 @@ interface Line {
 
 /** A non-blocking pipe that rejects writes when it is full, like standard error. */
 function openPipe(t: TestContext): number {
-  const folder = mkdtempSync(join(tmpdir(), 'stratalog-pipe-'))
-  const path = join(folder, 'pipe')
+  const directory = mkdtempSync(join(tmpdir(), 'stratalog-pipe-'))
+  const path = join(directory, 'pipe')
   execFileSync('mkfifo', [path])
   const pipe = openSync(path, constants.O_RDWR | constants.O_NONBLOCK)
   t.after(() => {
     closeSync(pipe)
-    rmSync(folder, { recursive: true })
+    rmSync(directory, { recursive: true })
   })
   return pipe
 }

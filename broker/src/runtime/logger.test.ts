@@ -7,9 +7,9 @@ import { StratalogError } from '@stratalog/proto'
 import { createLogger } from './logger.ts'
 
 test('lines are written synchronously with their bindings, and errors with code, hint and causes', (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'stratalog-logger-'))
-  t.after(() => rmSync(folder, { recursive: true }))
-  const destination = join(folder, 'broker.log')
+  const directory = mkdtempSync(join(tmpdir(), 'stratalog-logger-'))
+  t.after(() => rmSync(directory, { recursive: true }))
+  const destination = join(directory, 'broker.log')
   const logger = createLogger({ level: 'info', brokerId: 7, destination })
   const cause = new TypeError('inner')
   logger.child({ topic: 't' }).warn({ err: new StratalogError('DISK_FULL', 'no room', { cause }) }, 'trouble')

@@ -7,7 +7,7 @@ test('an overdraft delays later callers, so the average rate is maintained', () 
   const rate = new TokenBucket({ nowMs: () => nowMs }, 1_000)
   assert.equal(rate.delayMs, 0)
   rate.spend(1_100)
-  assert.equal(rate.delayMs, 1_000, 'the first 100 bytes were there')
+  assert.equal(rate.delayMs, 1_000, 'the initial burst covers the first 100 bytes')
   nowMs += 999
   assert.equal(rate.delayMs, 1)
   nowMs += 2

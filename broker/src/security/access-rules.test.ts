@@ -41,11 +41,11 @@ test('a deny rule wins regardless of its pattern', () => {
   ] as const) {
     const rules = [rule({ operation: 'all' }), rule({ ...denied, permission: 'deny' })]
     assert.equal(isAllowed(rules, 'read'), false, JSON.stringify(denied))
-    assert.equal(isAllowed(rules, 'describe'), true, 'denying implies nothing')
+    assert.equal(isAllowed(rules, 'describe'), true, 'denying read does not deny describe')
   }
 })
 
-test('allowing implies weaker operations', () => {
+test('allowing an operation implies the weaker operations', () => {
   for (const operation of ['read', 'write', 'delete', 'alter'] as const) {
     assert.equal(isAllowed([rule({ operation })], 'describe'), true)
   }
@@ -53,7 +53,7 @@ test('allowing implies weaker operations', () => {
   assert.equal(isAllowed([rule({ operation: 'describe' })], 'read'), false)
 })
 
-test('a prefix of a star is no wildcard', () => {
+test('a prefixed pattern of * is not a wildcard', () => {
   assert.equal(isAllowed([rule({ name: '*', pattern: 'prefixed' })], 'read'), false)
   assert.equal(isAllowed([rule({ name: '*' })], 'read'), true)
 })
@@ -103,7 +103,7 @@ const randomCaller = fc.record({
 })
 const randomSettings = fc.boolean().map((allowsWithoutRules) => ({ ...SETTINGS, allowsWithoutRules }))
 
-interface Question {
+interface Query {
   readonly rules: readonly AccessRule[]
   readonly settings: AccessSettings
   readonly caller: Caller
@@ -111,7 +111,7 @@ interface Question {
 }
 
 /** Reference implementation of the rules in Kafka's documentation, by a linear scan of all ACLs. */
-function isAllowedPlainly({ rules, settings, caller, operation }: Question, name: string): boolean {
+function isAllowedPlainly({ rules, settings, caller, operation }: Query, name: string): boolean {
   if (settings.superUsers.has(caller.principal)) return true
   const naming = rules.filter(
     (each) =>
@@ -132,33 +132,33 @@ function isAllowedPlainly({ rules, settings, caller, operation }: Question, name
   return !isDenied && own.some((each) => each.permission === 'allow' && allowing.includes(each.operation))
 }
 
-const randomQuestion = fc.record({
+const randomQuery = fc.record({
   rules: randomRules,
   settings: randomSettings,
   caller: randomCaller,
   operation: fc.constantFrom(...OPERATIONS),
 })
 
-test('the index decides as a loop over all rules does', () => {
+test('the index gives the same decisions as a linear scan of all rules', () => {
   fc.assert(
-    fc.property(randomQuestion, fc.constantFrom(...NAMES, 'abcd', 'c'), (question, name) => {
-      const { rules, settings, caller, operation } = question
+    fc.property(randomQuery, fc.constantFrom(...NAMES, 'abcd', 'c'), (query, name) => {
+      const { rules, settings, caller, operation } = query
       const { isAllowed } = new AccessRules(rules, settings).decide(caller, operation, { type: 'topic', name })
-      assert.equal(isAllowed, isAllowedPlainly(question, name))
+      assert.equal(isAllowed, isAllowedPlainly(query, name))
     }),
     { numRuns: 3_000 },
   )
 })
 
-test('an operation on any resource is allowed if there can be one on which it is', () => {
+test('decideAny allows an operation exactly when it is allowed on some resource name', () => {
   const names = [...NAMES, ...NAMES.map((name) => `${name}~`), 'c']
   fc.assert(
-    fc.property(randomQuestion, (question) => {
-      const { rules, settings, caller, operation } = question
+    fc.property(randomQuery, (query) => {
+      const { rules, settings, caller, operation } = query
       const { isAllowed } = new AccessRules(rules, settings).decideAny(caller, operation, 'topic')
       assert.equal(
         isAllowed,
-        names.some((name) => isAllowedPlainly(question, name)),
+        names.some((name) => isAllowedPlainly(query, name)),
       )
     }),
     { numRuns: 3_000 },

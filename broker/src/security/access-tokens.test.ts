@@ -67,7 +67,7 @@ test('a valid token yields its user and expiry', async () => {
   tokens.close()
 })
 
-test('every other token is refused', async () => {
+test('invalid tokens are rejected', async () => {
   const { tokens } = await start()
   const unsigned = `${part({ alg: 'none' })}.${part(CLAIMS)}.`
   const shared = `${part({ alg: 'HS256', kid: 'ec' })}.${part(CLAIMS)}`
@@ -103,11 +103,11 @@ test('every other token is refused', async () => {
 test('an unknown key triggers a reload at most every ten seconds; cached keys stay if it fails', async () => {
   const { tokens, source, reads } = await start([KEYS[0]!])
   assert.ok('refusal' in (await tokens.check(token())))
-  assert.equal(reads.length, 1, 'they were just read')
+  assert.equal(reads.length, 1, 'the keys were just loaded')
   source.keys = KEYS
   await clock.advance(10_000)
-  const answers = await Promise.all([token(), token(), token()].map((each) => tokens.check(each)))
-  assert.ok(answers.every((answer) => 'user' in answer))
+  const responses = await Promise.all([token(), token(), token()].map((each) => tokens.check(each)))
+  assert.ok(responses.every((response) => 'user' in response))
   assert.equal(reads.length, 2)
   source.isDown = true
   await clock.advance(10_000)
@@ -161,7 +161,7 @@ test('a key that is rotated under the same id is picked up', async () => {
   tokens.close()
 })
 
-test('the message of OAUTHBEARER', () => {
+test('an OAUTHBEARER message is parsed, and malformed ones are rejected', () => {
   const read = (text: string) => readTokenMessage(Buffer.from(text.replaceAll('^', '\u0001')))
   assert.deepEqual(read('n,,^auth=Bearer a.b-c_d^^'), { token: 'a.b-c_d', authorizationId: '' })
   assert.deepEqual(read('n,a=x=2Cy,^extension=1^auth=bearer  t^^'), { token: 't', authorizationId: 'x,y' })

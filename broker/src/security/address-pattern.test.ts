@@ -12,8 +12,8 @@ test('addresses are compared as numbers, however they are written', () => {
   ] as const) {
     const parsed = AddressPattern.parse(pattern)
     assert.equal(parsed.text, pattern)
-    for (const address of matching) assert.ok(parsed.matches(address), `${pattern} is for ${address}`)
-    for (const address of others) assert.ok(!parsed.matches(address), `${pattern} is not for ${address}`)
+    for (const address of matching) assert.ok(parsed.matches(address), `${pattern} matches ${address}`)
+    for (const address of others) assert.ok(!parsed.matches(address), `${pattern} does not match ${address}`)
   }
 })
 

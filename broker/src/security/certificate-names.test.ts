@@ -22,7 +22,7 @@ function certificateOf(...parts: ReadonlyArray<readonly Part[]>): Buffer {
   return sequence(sequence(explicit(0, element(TAG.integer, Buffer.of(2))), empty, empty, empty, empty, name))
 }
 
-test('names have the form that they have in Kafka', () => {
+test('names are formatted as in Kafka', () => {
   const expected: ReadonlyArray<readonly [string, ReadonlyArray<readonly Part[]>]> = [
     ['CN=alice,OU=apps,O=test', [[['2.5.4.10', 'test']], [[OU, 'apps']], [[CN, 'alice', PRINTABLE]]]],
     ['', []],

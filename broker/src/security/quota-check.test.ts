@@ -9,7 +9,7 @@ function faultOf(entity: QuotaEntity, key: string, value = 1000): string {
   return error === null ? '' : `${error.metadata['field']}: ${error.message}`
 }
 
-test('users, client ids, both and addresses can have quotas, and so can all others of a kind', () => {
+test('quotas are valid for users, client ids, both, addresses, and the default entity of each type', () => {
   for (const entity of [{ user: 'alice' }, { user: null }, { clientId: 'app' }, { user: 'alice', clientId: null }]) {
     for (const key of ['producer_byte_rate', 'consumer_byte_rate']) assert.equal(faultOf(entity, key), '')
     assert.equal(faultOf(entity, 'controller_mutation_rate', 0.5), '')

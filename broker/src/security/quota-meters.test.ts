@@ -43,7 +43,7 @@ test('all connections of an entity share its quota, and other entities are unaff
   assert.equal(meters.spend(user('bob', 'one'), 1e9), 0)
   cluster.set({ user: null }, 1_000)
   assert.equal(meters.spend(user('bob'), 11_000), 1_000)
-  assert.equal(meters.waitMs(user('carol')), 0, 'a quota for any user counts for each of them apart')
+  assert.equal(meters.waitMs(user('carol')), 0, 'the default user quota applies to each user separately')
 })
 
 test('a change applies from the next request, also to throttled clients', () => {
@@ -58,7 +58,7 @@ test('a change applies from the next request, also to throttled clients', () => 
   assert.equal(meters.size, 0)
 })
 
-test('addresses are compared whatever their spelling', () => {
+test('addresses are compared regardless of notation', () => {
   const cluster = new Cluster()
   const meters = cluster.meters('connection_creation_rate')
   cluster.set({ address: '0:0:0:0:0:0:0:1' }, 1, 'connection_creation_rate')
@@ -74,10 +74,10 @@ test('memory stays bounded, however many clients there are', async () => {
   cluster.set({ clientId: null }, 1_000)
   for (let client = 0; client < 25_000; client++) meters.spend(user('alice', `client-${client}`), 20_000)
   assert.ok(meters.size <= 10_000, `${meters.size}`)
-  assert.ok(meters.waitMs(user('alice', 'client-24999')) > 0, 'who came last is remembered')
+  assert.ok(meters.waitMs(user('alice', 'client-24999')) > 0, 'the most recent client is still tracked')
   await cluster.clock.advance(60_000)
   for (let client = 0; client < 2_000; client++) meters.spend(user('alice', `later-${client}`), 1)
-  assert.ok(meters.size <= 2_000, `${meters.size}: who was silent is forgotten`)
+  assert.ok(meters.size <= 2_000, `${meters.size}: idle clients are evicted`)
 })
 
 const NAMES = [undefined, null, 'alice', 'bob'] as const
@@ -94,7 +94,7 @@ const ORDER: readonly (readonly ['own' | null | undefined, 'own' | null | undefi
   [undefined, null],
 ]
 
-test("of several quotas the first in Kafka's order counts", () => {
+test("of several matching quotas, the first in Kafka's order of precedence applies", () => {
   const entity = fc.record({ user: fc.constantFrom(...NAMES), clientId: fc.constantFrom(...CLIENT_IDS) })
   fc.assert(
     fc.property(fc.array(entity, { maxLength: 8 }), (entities) => {

@@ -61,13 +61,13 @@ test('a last message with another nonce, binding or proof fails', () => {
     assert.throws(
       () => exchange.finish(Buffer.from(`c=biws,r=${NONCE},p=${PROOF}`)),
       AuthenticationError,
-      'it has ended',
+      'the exchange has already ended',
     )
   }
   assert.throws(() => login().finish(Buffer.from(`c=biws,r=${NONCE},p=${PROOF}`)), AuthenticationError)
 })
 
-test('a client that computes its own proof is authenticated, with either digest', () => {
+test('the user name is decoded from the first message, and invalid first messages are rejected', () => {
   const users: string[] = []
   const begin = (text: string): Buffer =>
     new ScramServer({
@@ -97,7 +97,7 @@ test('a client that computes its own proof is authenticated, with either digest'
   }
 })
 
-test('a client that computes its own proof gets in, with either digest', async () => {
+test('a client that computes its own proof is authenticated, with either digest', async () => {
   for (const [mechanism, hash] of [
     ['SCRAM-SHA-256', 'sha256'],
     ['SCRAM-SHA-512', 'sha512'],

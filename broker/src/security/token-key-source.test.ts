@@ -16,33 +16,33 @@ const { certificate: cert, key } = newServerCertificate(authority)
 const KEYS = '{"keys":[]}'
 
 async function serve(t: TestContext, answer: RequestListener) {
-  const asked: string[] = []
+  const requested: string[] = []
   const server = createServer({ cert, key }, (request, response) => {
-    asked.push(request.url ?? '')
+    requested.push(request.url ?? '')
     answer(request, response)
   })
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
   t.after(() => server.close())
-  return { asked, address: `https://127.0.0.1:${(server.address() as AddressInfo).port}` }
+  return { asked: requested, address: `https://127.0.0.1:${(server.address() as AddressInfo).port}` }
 }
 
 test('keys come from a server whose certificate is trusted', async (t) => {
-  const { address, asked } = await serve(t, (_, response) => response.end(KEYS))
+  const { address, asked: requested } = await serve(t, (_, response) => response.end(KEYS))
   assert.equal(await readTokenKeySource(`${address}/keys?x=1`, authority.certificate), KEYS)
   await assert.rejects(readTokenKeySource(address), /certificate/)
   await assert.rejects(readTokenKeySource(address, newAuthority('Another').certificate), /certificate/)
-  assert.deepEqual(asked, ['/keys?x=1'])
+  assert.deepEqual(requested, ['/keys?x=1'])
 })
 
 test('redirects are not followed', async (t) => {
   const elsewhere = await serve(t, (_, response) => response.end(KEYS))
   for (const status of [301, 302, 303, 307, 308]) {
-    const { address, asked } = await serve(t, (_, response) => {
+    const { address, asked: requested } = await serve(t, (_, response) => {
       response.writeHead(status, { location: `${elsewhere.address}/stolen` }).end(KEYS)
     })
     await assert.rejects(readTokenKeySource(address, authority.certificate), /redirects are not followed/)
-    assert.equal(asked.length, 1)
+    assert.equal(requested.length, 1)
   }
   assert.deepEqual(elsewhere.asked, [])
 })
@@ -57,7 +57,7 @@ test('an unusable response fails quickly', async (t) => {
   await assert.rejects(readTokenKeySource(broken.address, authority.certificate))
 })
 
-test('the address is https or a file, and keys of a file are read', async () => {
+test('the JWKS endpoint must be an https URL or a file, and keys are loaded from a file', async () => {
   const settingOf = (value: string) => loadConfig({ flags: { 'sasl.oauthbearer.jwks.endpoint.url': value } })
   for (const wrong of [
     'http://127.0.0.1/keys',
@@ -69,9 +69,9 @@ test('the address is https or a file, and keys of a file are read', async () => 
   ]) {
     assert.throws(() => settingOf(wrong), /an https URL, or a file path/, wrong)
   }
-  using folder = new CertificateFolder()
-  folder.write({ ca: KEYS })
-  const path = folder.settings['tls.ca.file']
+  using directory = new CertificateFolder()
+  directory.write({ ca: KEYS })
+  const path = directory.settings['tls.ca.file']
   const file = join(dirname(path), 'broker.toml')
   writeFileSync(file, `sasl.oauthbearer.jwks.endpoint.url = "${basename(path)}"`)
   assert.ok(loadConfig({ file }).effective.some(({ name, value }) => name.endsWith('endpoint.url') && value === path))

@@ -43,7 +43,7 @@ export interface BrokerCoreLimits {
   readonly diskReserveBytes?: number | null
 }
 
-export interface GroupSettings {
+export interface GroupCoordinatorSettings {
   readonly config: GroupConfig
   readonly transactionTimeoutMaxMs: Live<number>
   readonly transactionalIdExpirationMs: Live<number>
@@ -118,7 +118,7 @@ export interface BrokerCoreOptions {
   readonly balance?: BalanceLimits
   /** Runs compaction rounds. */
   readonly compactionEngine: CompactionEngine
-  readonly groups: GroupSettings
+  readonly groups: GroupCoordinatorSettings
   readonly clients: ClientSettings
   readonly logger: EventLog
   /** Aborts a start that is waiting for other brokers. */

@@ -11,7 +11,7 @@ import { FetchMemory } from '../runtime/fetch-memory.ts'
 import { IN_PROCESS_PRINCIPAL, principalText } from '../security/principal.ts'
 import type { ClientSettings } from '../service/client-services.ts'
 import { openFilesLimit } from '../storage/open-files-limit.ts'
-import type { BrokerCoreLimits, BrokerCoreOptions, GroupSettings } from './broker-core-options.ts'
+import type { BrokerCoreLimits, BrokerCoreOptions, GroupCoordinatorSettings } from './broker-core-options.ts'
 import { loginRules } from './login-rules.ts'
 
 export function coreSettings(
@@ -55,7 +55,7 @@ function balanceLimits({ settings }: DynamicSettings): BalanceLimits {
   }
 }
 
-function groupSettings({ settings }: DynamicSettings): GroupSettings {
+function groupSettings({ settings }: DynamicSettings): GroupCoordinatorSettings {
   return {
     config: {
       get heartbeatIntervalMs() {

@@ -13,15 +13,15 @@ const logger = createLogger({ level: 'silent', brokerId: 1 })
 const authority = createClusterAuthority('c')
 
 function filesOf(t: TestContext, brokerId: number): CertificateFolder {
-  const folder = new CertificateFolder()
-  t.after(() => folder[Symbol.dispose]())
+  const directory = new CertificateFolder()
+  t.after(() => directory[Symbol.dispose]())
   const { certificate: cert, key } = issueBrokerCertificate(authority, {
     brokerId,
     clusterId: 'c',
     hosts: ['localhost'],
   })
-  folder.write({ cert, key, ca: authority.certificate })
-  return folder
+  directory.write({ cert, key, ca: authority.certificate })
+  return directory
 }
 
 async function open(
@@ -58,7 +58,7 @@ test('brokers use the files of the client port unless they have their own', asyn
   )
 })
 
-test('a broker whose certificate the others would refuse does not start, and keeps its old one later', async (t) => {
+test('a certificate that peers would reject fails startup, and is ignored on reload', async (t) => {
   const [own, other] = [filesOf(t, 1), filesOf(t, 2)]
   await assert.rejects(open(t, other.settings), /is not for this broker: .*broker-1\.c\.stratalog/)
   await assert.rejects(open(t, own.settings, null), /cluster\.id is not set/)

@@ -6,10 +6,10 @@ import { type TestContext, test } from 'node:test'
 import { StartupError, type StartupErrorCode } from '../runtime/startup-error.ts'
 import { DataDirectory, parseMetaProperties, renderMetaProperties } from './data-directory.ts'
 
-async function freshFolder(t: TestContext): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-data-'))
-  t.after(() => rm(folder, { recursive: true, force: true }))
-  return folder
+async function freshDirectory(t: TestContext): Promise<string> {
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-data-'))
+  t.after(() => rm(directory, { recursive: true, force: true }))
+  return directory
 }
 
 async function refusal(path: string, code: StartupErrorCode, brokerId = 1): Promise<StartupError> {
@@ -25,7 +25,7 @@ async function refusal(path: string, code: StartupErrorCode, brokerId = 1): Prom
 }
 
 test('a new directory gets an identity once and keeps it', async (t) => {
-  const path = join(await freshFolder(t), 'new', 'data')
+  const path = join(await freshDirectory(t), 'new', 'data')
   const first = await DataDirectory.open({ path, brokerId: 4 })
   await first.close()
   const second = await DataDirectory.open({ path, brokerId: 4 })
@@ -35,7 +35,7 @@ test('a new directory gets an identity once and keeps it', async (t) => {
 })
 
 test('a directory with other files is rejected and not changed', async (t) => {
-  const path = await freshFolder(t)
+  const path = await freshDirectory(t)
   await writeFile(join(path, 'thesis.txt'), 'years of work')
   const error = await refusal(path, 'DATA_DIRECTORY_FOREIGN')
   assert.match(error.message, /thesis\.txt/)
@@ -46,29 +46,29 @@ test('a directory with other files is rejected and not changed', async (t) => {
 })
 
 test('a directory of another broker, another cluster or a newer release is rejected', async (t) => {
-  const path = await freshFolder(t)
-  const folder = await DataDirectory.open({ path, brokerId: 1, clusterId: 'mine' })
-  await folder.close()
+  const path = await freshDirectory(t)
+  const directory = await DataDirectory.open({ path, brokerId: 1, clusterId: 'mine' })
+  await directory.close()
   assert.match((await refusal(path, 'DATA_DIRECTORY_MISMATCH', 2)).message, /belongs to broker 1, not to broker 2/)
   await assert.rejects(DataDirectory.open({ path, brokerId: 1, clusterId: 'other' }), /belongs to cluster/)
-  await writeFile(join(path, 'meta.properties'), renderMetaProperties({ ...folder.properties, version: 2 }))
+  await writeFile(join(path, 'meta.properties'), renderMetaProperties({ ...directory.properties, version: 2 }))
   assert.match((await refusal(path, 'DATA_DIRECTORY_MISMATCH')).message, /format version 2/)
 })
 
 test('the cluster id of a new directory is stored once and kept', async (t) => {
-  const path = await freshFolder(t)
-  const folder = await DataDirectory.open({ path, brokerId: 1 })
-  assert.equal(folder.properties.clusterId, null)
-  await folder.storeClusterId('mine')
-  await assert.rejects(folder.storeClusterId('other'), /belongs to cluster mine/)
-  await folder.close()
+  const path = await freshDirectory(t)
+  const directory = await DataDirectory.open({ path, brokerId: 1 })
+  assert.equal(directory.properties.clusterId, null)
+  await directory.storeClusterId('mine')
+  await assert.rejects(directory.storeClusterId('other'), /belongs to cluster mine/)
+  await directory.close()
   const again = await DataDirectory.open({ path, brokerId: 1, clusterId: 'mine' })
-  assert.deepEqual(again.properties, folder.properties)
+  assert.deepEqual(again.properties, directory.properties)
   await again.close()
 })
 
 test('a directory that cannot be used is rejected with the cause', async (t) => {
-  const path = join(await freshFolder(t), 'file')
+  const path = join(await freshDirectory(t), 'file')
   await writeFile(path, '')
   await refusal(path, 'DATA_DIRECTORY_UNUSABLE')
   const below = join(path, 'data')
@@ -76,7 +76,7 @@ test('a directory that cannot be used is rejected with the cause', async (t) => 
 })
 
 test('the error for a directory in use names the process; after a close the directory is free', async (t) => {
-  const path = await freshFolder(t)
+  const path = await freshDirectory(t)
   const holder = await DataDirectory.open({ path, brokerId: 1 })
   const before = await readFile(join(path, 'meta.properties'), 'utf8')
   const error = await refusal(path, 'DATA_DIRECTORY_IN_USE')
@@ -87,19 +87,19 @@ test('the error for a directory in use names the process; after a close the dire
 })
 
 test('a directory with lost+found or a temporary file of an interrupted first start is accepted', async (t) => {
-  const path = await freshFolder(t)
+  const path = await freshDirectory(t)
   await mkdir(join(path, 'lost+found'))
   await writeFile(join(path, 'meta.properties.77.tmp'), 'half')
   await (await DataDirectory.open({ path, brokerId: 1 })).close()
 })
 
 test('only the owner can read the password verifiers, also in a directory of an earlier release', async (t) => {
-  const path = await freshFolder(t)
+  const path = await freshDirectory(t)
   const secrets = ['level', 'metadata'].map((name) => join(path, name))
-  const modes = () => Promise.all(secrets.map(async (folder) => (await stat(folder)).mode & 0o777))
+  const modes = () => Promise.all(secrets.map(async (directory) => (await stat(directory)).mode & 0o777))
   await (await DataDirectory.open({ path, brokerId: 1 })).close()
   assert.deepEqual(await modes(), [0o700, 0o700])
-  for (const folder of secrets) await chmod(folder, 0o755)
+  for (const directory of secrets) await chmod(directory, 0o755)
   await (await DataDirectory.open({ path, brokerId: 1 })).close()
   assert.deepEqual(await modes(), [0o700, 0o700])
 })

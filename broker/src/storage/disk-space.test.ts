@@ -25,7 +25,7 @@ test('the warning begins well above the reserve on disks of any size', () => {
   assert.equal(diskSpaceLimits(250 * GIB, null).lowBytes, 5 * GIB)
 })
 
-test('levels begin at their limits and end a little above them', () => {
+test('disk space levels are entered at their thresholds, and left with hysteresis', () => {
   const limits = { lowBytes: 2000, reserveBytes: 1000, exhaustedBytes: 250 }
   const levels = (before: DiskSpaceLevel, ...frees: number[]): DiskSpaceLevel[] =>
     frees.map((freeBytes) => diskSpaceLevel(freeBytes, limits, before))

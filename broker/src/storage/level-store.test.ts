@@ -13,7 +13,7 @@ import { LevelStore, sealValue, unsealValue } from './level-store.ts'
 
 const execFileAsync = promisify(execFile)
 
-async function temporaryFolder(): Promise<string> {
+async function temporaryDirectory(): Promise<string> {
   return mkdtemp(join(tmpdir(), 'stratalog-store-'))
 }
 
@@ -38,19 +38,19 @@ async function logBytes(path: string): Promise<number> {
 process.on('SIGXFSZ', () => undefined)
 
 registerStoreTests('LevelStore', async () => {
-  const folder = await temporaryFolder()
-  let store = await LevelStore.open(join(folder, 'store'))
+  const directory = await temporaryDirectory()
+  let store = await LevelStore.open(join(directory, 'store'))
   return {
     store,
     reopen: async () => {
       await store.close()
-      store = await LevelStore.open(join(folder, 'store'))
+      store = await LevelStore.open(join(directory, 'store'))
       return store
     },
-    failWrites: async (failing) => limitFileSize(failing ? await logBytes(join(folder, 'store')) : null),
+    failWrites: async (failing) => limitFileSize(failing ? await logBytes(join(directory, 'store')) : null),
     dispose: async () => {
       await store.close()
-      await rm(folder, { recursive: true })
+      await rm(directory, { recursive: true })
     },
   }
 })
@@ -68,9 +68,9 @@ registerStoreTests('MemoryStore', async () => {
   }
 })
 
-test('mayHaveHoles is true if the store ended while LevelDB switched logs', async () => {
-  const folder = await temporaryFolder()
-  const path = join(folder, 'store')
+test('mayHaveHoles is true if the store stopped while LevelDB was switching logs', async () => {
+  const directory = await temporaryDirectory()
+  const path = join(directory, 'store')
   const open = async (): Promise<boolean> => {
     const store = await LevelStore.open(path)
     await store.batch([{ kind: 'put', key: 'k', value: Buffer.from('value') }], { sync: true })
@@ -84,48 +84,48 @@ test('mayHaveHoles is true if the store ended while LevelDB switched logs', asyn
     if (keptBytes !== null) await truncate(join(path, log), keptBytes)
     assert.deepEqual([await open(), await open()], [true, false])
   }
-  await rm(folder, { recursive: true })
+  await rm(directory, { recursive: true })
 })
 
 test('reopen does not create a missing directory again', async () => {
-  const folder = await temporaryFolder()
-  const path = join(folder, 'store')
+  const directory = await temporaryDirectory()
+  const path = join(directory, 'store')
   const store = await LevelStore.open(path)
   await store.batch([{ kind: 'put', key: 'k', value: Buffer.from('value') }], { sync: true })
   await rm(path, { recursive: true })
   await assert.rejects(store.reopen(), (error) => error instanceof StoreError && !error.retriable)
-  assert.deepEqual(await readdir(folder), [])
+  assert.deepEqual(await readdir(directory), [])
   await store.close()
-  await rm(folder, { recursive: true })
+  await rm(directory, { recursive: true })
 })
 
 test('a store in use is rejected with STORE_LOCKED', async () => {
-  const folder = await temporaryFolder()
-  const store = await LevelStore.open(join(folder, 'store'))
-  await assert.rejects(LevelStore.open(join(folder, 'store')), (error) => {
+  const directory = await temporaryDirectory()
+  const store = await LevelStore.open(join(directory, 'store'))
+  await assert.rejects(LevelStore.open(join(directory, 'store')), (error) => {
     assert.ok(error instanceof StoreError)
     assert.equal(error.code, 'STORE_LOCKED')
     assert.match(error.hint, /another data directory/)
     return true
   })
   await store.close()
-  await rm(folder, { recursive: true })
+  await rm(directory, { recursive: true })
 })
 
 test('a path that is not a directory is rejected with STORE_OPEN_FAILED', async () => {
-  const folder = await temporaryFolder()
-  await writeFile(join(folder, 'file'), 'in the way')
-  await assert.rejects(LevelStore.open(join(folder, 'file')), (error) => {
+  const directory = await temporaryDirectory()
+  await writeFile(join(directory, 'file'), 'in the way')
+  await assert.rejects(LevelStore.open(join(directory, 'file')), (error) => {
     assert.ok(error instanceof StoreError)
     assert.equal(error.code, 'STORE_OPEN_FAILED')
     return true
   })
-  await rm(folder, { recursive: true })
+  await rm(directory, { recursive: true })
 })
 
 test('a changed value fails its checksum', async () => {
-  const folder = await temporaryFolder()
-  const path = join(folder, 'store')
+  const directory = await temporaryDirectory()
+  const path = join(directory, 'store')
   const store = await LevelStore.open(path)
   await store.batch([{ kind: 'put', key: 'k', value: Buffer.from('value') }], { sync: true })
   await store.close()
@@ -137,7 +137,7 @@ test('a changed value fails its checksum', async () => {
   const again = await LevelStore.open(path)
   await assert.rejects(again.get('k'), (error) => error instanceof StoreError && error.code === 'STORE_VALUE_CORRUPT')
   await again.close()
-  await rm(folder, { recursive: true })
+  await rm(directory, { recursive: true })
 })
 
 test('the envelope rejects every flipped bit, other keys and other versions', () => {

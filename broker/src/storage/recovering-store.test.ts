@@ -36,7 +36,7 @@ registerBasicStoreTests('RecoveringStore', async () => {
   }
 })
 
-test('after a failed write the store is reopened and the write repeated', async () => {
+test('after a failed write the store is reopened and the write is retried', async () => {
   const { disk, reported, store } = recovering()
   let failures = 1
   disk.shouldFail = (step) => step === 'append' && failures-- > 0
@@ -120,7 +120,7 @@ test('reads wait while the store is being reopened', async () => {
   await assert.rejects(store.get('k1'), /cannot be read/)
 })
 
-test('after stopRetrying failing writes are rejected instead of repeated', async () => {
+test('after stopRetrying, failing writes are rejected instead of retried', async () => {
   const { disk, clock, lost, store } = recovering()
   disk.failWrites()
   const written = store.batch([put('k1')], { sync: true })

@@ -25,7 +25,7 @@ fileSystemConformance('RetryingFileSystem', async () => {
   return { fileSystem: retrying(fake), directory: '/data', cleanUp: () => Promise.resolve() }
 })
 
-test('without file handles idle files are closed and calls wait until there are some', async () => {
+test('when file handles run out, idle files are closed and calls wait until handles are available', async () => {
   const faulty = new FaultyFileSystem(new FakeFileSystem())
   const releases: string[] = []
   const shortages: (string | null)[] = []

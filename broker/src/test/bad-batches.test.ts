@@ -75,7 +75,7 @@ const BAD_BATCHES: readonly BadBatch[] = [
   },
 ]
 
-test('every bad batch is answered with its error, the good ones between them are written', async (t) => {
+test('every invalid batch gets its error, and the valid batches between them are written', async (t) => {
   const kept = await KeptRecords.start(t)
   await kept.client.call(AdminService.alterTopicConfig, { name: 'kept', set: { 'max.message.bytes': '2048' } })
   await kept.client.call(AdminService.createTopic, { name: 'beside' })
@@ -108,7 +108,7 @@ test('every bad batch is answered with its error, the good ones between them are
   await kept.assertHealthy()
 })
 
-test('bad topic names and counts are refused with a reason', async (t) => {
+test('invalid topic names and counts are rejected with a reason', async (t) => {
   const kept = await KeptRecords.start(t)
   const { client } = kept
   for (const name of ['', '.', '..', 'a/b', 'ü', 'a b', 'a\0b', 'x'.repeat(250), '../../etc', '__stratalog_internal']) {
@@ -127,7 +127,7 @@ test('bad topic names and counts are refused with a reason', async (t) => {
   await kept.assertHealthy()
 })
 
-test('offsets out of range are errors that say what exists, and leave the stream open', async (t) => {
+test('an out-of-range offset gets an error with the valid range, and the stream stays open', async (t) => {
   const kept = await KeptRecords.start(t)
   const stream = kept.client.stream(FetchService.fetchStream)
   const offsets = [4, -1, Number.MAX_SAFE_INTEGER]

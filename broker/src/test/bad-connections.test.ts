@@ -57,7 +57,7 @@ test('streams that send garbage end with INVALID_REQUEST; other streams continue
   good.cancel()
 })
 
-test('bytes that are no HTTP/2, and HTTP/2 that is no gRPC', async (t) => {
+test('bytes that are not HTTP/2, and HTTP/2 that is not gRPC', async (t) => {
   const kept = await KeptRecords.start(t)
   const { host, port } = kept.broker.broker.address
   const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')
@@ -109,7 +109,7 @@ test('1,000 connections opened and dropped, in every state', async (t) => {
   await kept.assertHealthy()
 })
 
-test('1,000 gRPC clients with a stream each, dropped in the middle', async (t) => {
+test('1,000 gRPC clients with a stream each, dropped mid-stream', async (t) => {
   const kept = await KeptRecords.start(t)
   const { host, port } = kept.broker.broker.address
   const before = kept.broker.broker.connectionCount
@@ -148,7 +148,7 @@ test('connections over the limit are refused while the others are served', async
   for (const socket of sockets) socket.destroy()
 })
 
-test('a consumer that grants credit and stops reading holds a bounded number of bytes, and is cut off', async (t) => {
+test('a consumer that grants credit and stops reading holds bounded memory, and is disconnected', async (t) => {
   const kept = await KeptRecords.start(t, {
     settings: { 'limits.write.stall.ms': 1500, 'fetch.heartbeat.ms': 300, 'tail.cache.bytes': MIB },
   })
@@ -168,11 +168,11 @@ test('a consumer that grants credit and stops reading holds a bounded number of 
   stream.send({ starts })
   await waitFor(() => !client.isCutOff, 'the connection')
   await waitFor(() => client.isCutOff || stream.ending !== undefined, 'the end of the stalled stream')
-  assert.ok(meter.peakMib < 32, `${meter.peakMib} MiB were held of 48 MiB that there was credit for`)
+  assert.ok(meter.peakMib < 32, `${meter.peakMib} MiB were held with 48 MiB of credit granted`)
   await kept.assertHealthy()
 })
 
-test('a producer that floods a slow disk is not read on; once the disk is back all is acknowledged', async (t) => {
+test('a producer that floods a slow disk gets backpressure; all is acknowledged once the disk recovers', async (t) => {
   const fileSystem = new FakeFileSystem()
   const kept = await KeptRecords.start(t, {
     dependencies: { fileSystem },

@@ -14,13 +14,13 @@ import { startTestBroker, type TestBrokerOptions } from '../testing/test-broker.
 /** A user id that is unprivileged on every system. */
 const NOBODY = 65_534
 
-async function temporaryFolder(t: TestContext): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-bad-start-'))
+async function temporaryDirectory(t: TestContext): Promise<string> {
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-bad-start-'))
   t.after(async () => {
-    await chmod(folder, 0o700)
-    await rm(folder, { recursive: true, force: true })
+    await chmod(directory, 0o700)
+    await rm(directory, { recursive: true, force: true })
   })
-  return folder
+  return directory
 }
 
 async function assertRefused(options: TestBrokerOptions, code: StartupErrorCode, text: RegExp): Promise<void> {
@@ -33,15 +33,15 @@ async function assertRefused(options: TestBrokerOptions, code: StartupErrorCode,
   })
 }
 
-test('a foreign folder is refused and stays as it is', async (t) => {
-  const dataDir = await temporaryFolder(t)
+test('a directory with foreign files is rejected and not changed', async (t) => {
+  const dataDir = await temporaryDirectory(t)
   await writeFile(join(dataDir, 'photo.jpg'), 'cat')
   await assertRefused({ dataDir }, 'DATA_DIRECTORY_FOREIGN', /photo\.jpg/)
   assert.deepEqual(await readdir(dataDir), ['photo.jpg'])
 })
 
-test('an unreadable folder is refused', async (t) => {
-  const dataDir = await temporaryFolder(t)
+test('an unreadable directory is rejected', async (t) => {
+  const dataDir = await temporaryDirectory(t)
   await chmod(dataDir, 0o000)
   // Root can read everything, so switch to an unprivileged user.
   const isRoot = process.geteuid?.() === 0
@@ -53,8 +53,8 @@ test('an unreadable folder is refused', async (t) => {
   }
 })
 
-test('a path that is no folder is refused', async (t) => {
-  const dataDir = join(await temporaryFolder(t), 'file')
+test('a path that is not a directory is rejected', async (t) => {
+  const dataDir = join(await temporaryDirectory(t), 'file')
   await writeFile(dataDir, 'not a folder')
   await assertRefused({ dataDir }, 'DATA_DIRECTORY_UNUSABLE', /cannot be used/)
   assert.equal(await readFile(dataDir, 'utf8'), 'not a folder')
@@ -66,10 +66,10 @@ test('a data directory in use is rejected, and the broker that owns it keeps run
   await kept.assertHealthy()
 })
 
-test('a port in use is refused, and the data directory is free again afterwards', async (t) => {
+test('a port in use fails startup, and the data directory is released', async (t) => {
   const kept = await KeptRecords.start(t)
   const { port } = kept.broker.broker.address
-  const dataDir = join(await temporaryFolder(t), 'data')
+  const dataDir = join(await temporaryDirectory(t), 'data')
   const settings = { listen: `127.0.0.1:${port}` }
   await assertRefused({ dataDir, settings }, 'PORT_IN_USE', new RegExp(`port ${port} on 127\\.0\\.0\\.1`))
   await kept.assertHealthy()
@@ -77,7 +77,7 @@ test('a port in use is refused, and the data directory is free again afterwards'
   await second[Symbol.asyncDispose]()
 })
 
-test('a full disk: produce is refused with DISK_FULL, reads continue, and writing resumes by itself', async (t) => {
+test('on a full disk produce fails with DISK_FULL, reads continue, and writes resume automatically', async (t) => {
   const fileSystem = new FakeFileSystem()
   const kept = await KeptRecords.start(t, { dependencies: { fileSystem } })
   fileSystem.diskFullAfterBytes(200)
@@ -127,7 +127,7 @@ test('a failed sync stops its partition and notifies watchers; other partitions 
   await kept.assertReadable()
 })
 
-test('a damaged partition is not served and is named; the others are, also after a restart', async (t) => {
+test('a corrupt partition is reported and not served; the others are served, also after a restart', async (t) => {
   const kept = await KeptRecords.start(t)
   await kept.client.call(AdminService.createTopic, { name: 'hurt' })
   const records = [{ value: Buffer.from('to be damaged') }]

@@ -40,7 +40,7 @@ function batchOf(
   return builder.buildSync(producer === null ? {} : { ...producer, producerEpoch: 0 })
 }
 
-test('records go in through a stream and come out of one, before and after a restart', async (t) => {
+test('records are produced and fetched over streams, before and after a restart', async (t) => {
   const { broker, client } = await start(t)
   const created = await client.call(AdminService.createTopic, { name: 'orders', partitionCount: 2 })
   assert.equal(created.topic?.partitions?.length, 2)
@@ -61,7 +61,7 @@ test('records go in through a stream and come out of one, before and after a res
   assert.deepEqual(await readUpTo(client, 'orders', 3), ['a', 'b', 'c'])
 })
 
-test('a follower of the log is pushed what is committed while it waits', async (t) => {
+test('newly committed records are pushed to a waiting fetch stream', async (t) => {
   const { client } = await start(t)
   await client.call(AdminService.createTopic, { name: 'live' })
   const stream = client.stream(FetchService.fetchStream)
@@ -74,7 +74,7 @@ test('a follower of the log is pushed what is committed while it waits', async (
   stream.cancel()
 })
 
-test('plain records: by key as Kafka does, by partition, keyless to one partition', async (t) => {
+test('plain records are partitioned by key as in Kafka, explicitly, or to one partition if keyless', async (t) => {
   const { client } = await start(t)
   await client.call(AdminService.createTopic, { name: 'plain', partitionCount: 6 })
   const keyed = await client.call(ProduceService.produceRecords, {
@@ -124,7 +124,7 @@ test('producer ids are unique, also across a restart; duplicates are recognised'
   assert.ok((await init()).producerId > bumped.producerId)
 })
 
-test('topics: create, describe, configure, grow, delete; nothing happens when only validated', async (t) => {
+test('topics are created, described, configured, expanded and deleted; validate-only changes nothing', async (t) => {
   const { client } = await start(t, {
     settings: { 'topic.defaults.partition.count': 3, 'topic.defaults.retention.ms': '5000' },
   })
@@ -160,7 +160,7 @@ test('offsets by position and time', async (t) => {
   const records = [1000, 3000, 2000].map((timestampMs) => ({ value: Buffer.from('v'), timestampMs }))
   await client.call(ProduceService.produceRecords, { topic: 't', records })
   const query = { topic: 't', partition: 0 }
-  const { answers } = await client.call(FetchService.listOffsets, {
+  const { answers: responses } = await client.call(FetchService.listOffsets, {
     queries: [
       { ...query, anchor: OffsetAnchor.OFFSET_ANCHOR_EARLIEST },
       { ...query, anchor: OffsetAnchor.OFFSET_ANCHOR_LATEST },
@@ -173,7 +173,7 @@ test('offsets by position and time', async (t) => {
     ],
   })
   assert.deepEqual(
-    answers.map((answer) => [answer.offset, answer.timestampMs, answer.error?.reason]),
+    responses.map((response) => [response.offset, response.timestampMs, response.error?.reason]),
     [
       [0, -1, undefined],
       [3, -1, undefined],
@@ -187,7 +187,7 @@ test('offsets by position and time', async (t) => {
   )
 })
 
-test('a watch tells of topics at once and of every change', async (t) => {
+test('a watch reports the topics immediately and after every change', async (t) => {
   const { client } = await start(t)
   const watch = client.watch(MetadataService.watchTopics, {})
   await watch.next((message) => message.brokers.length === 1 && message.topics.length === 0, 'the first answer')
@@ -219,7 +219,7 @@ test('the cluster describes itself, and clients receive the advertised address',
   assert.equal(described.brokers[0]?.endpoint?.host, 'log.example.org')
 })
 
-test('health: the whole, each service, unknown names, and news of a stop', async (t) => {
+test('health checks cover the broker, a single service, unknown services and shutdown', async (t) => {
   const { broker, client } = await start(t)
   assert.equal((await client.call(HealthService.check, {})).status, 1)
   assert.equal((await client.call(HealthService.check, { service: 'stratalog.v1.Fetch' })).status, 1)
@@ -236,7 +236,7 @@ const SERVICE_NAMES: readonly string[] = Object.entries(proto)
   .filter(([name]) => name.endsWith('Service') && name !== 'HealthService')
   .map(([, methods]) => (Object.values(methods) as { path: string }[])[0]!.path.split('/')[1]!)
 
-test('the health check knows every service', async (t) => {
+test('the health check covers every service', async (t) => {
   const { client } = await start(t)
   assert.ok(SERVICE_NAMES.includes('stratalog.v1.Transactions'))
   for (const service of SERVICE_NAMES)
@@ -258,9 +258,9 @@ test('reflection lists the services', async (t) => {
   await waitFor(async () => {
     const stream = client.stream(method)
     stream.send(listServices)
-    const answer = await stream.next((bytes) => bytes, 'an answer').catch(() => null)
+    const response = await stream.next((bytes) => bytes, 'an answer').catch(() => null)
     stream.cancel()
-    return answer !== null && [...SERVICE_NAMES, 'grpc.health.v1.Health'].every((name) => answer.includes(name))
+    return response !== null && [...SERVICE_NAMES, 'grpc.health.v1.Health'].every((name) => response.includes(name))
   }, 'the list of services')
 })
 
@@ -281,10 +281,10 @@ test('a stop completes requests in flight, ends streams with SHUTTING_DOWN and l
   await stopped
   const acknowledged = produce.received.flatMap((message) => message.acks).filter((ack) => !ack.error)
   await broker.restart()
-  const { answers } = await client.call(FetchService.listOffsets, {
+  const { answers: responses } = await client.call(FetchService.listOffsets, {
     queries: [{ topic: 't', partition: 0, anchor: OffsetAnchor.OFFSET_ANCHOR_LATEST }],
   })
-  assert.ok((answers[0]?.offset ?? 0) >= acknowledged.length)
-  const values = await readUpTo(client, 't', answers[0]?.offset ?? 0)
+  assert.ok((responses[0]?.offset ?? 0) >= acknowledged.length)
+  const values = await readUpTo(client, 't', responses[0]?.offset ?? 0)
   for (const ack of acknowledged) assert.equal(values[ack.baseOffset ?? -1], `v${ack.correlationId}`)
 })

@@ -43,7 +43,7 @@ test('replaced and deleted values leave the disk of every replica of an idle par
   await onAll('new street', false)
 })
 
-test('the lag counts across restarts, and a metric shows a delay', { timeout: 60_000 }, async () => {
+test('the compaction lag counts across restarts, and a metric reports the delay', { timeout: 60_000 }, async () => {
   await using broker = await startTestBroker({ settings: { 'log.cleaner.backoff.ms': 100 } })
   {
     using client = new WireClient(broker.bootstrap)

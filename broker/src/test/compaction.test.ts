@@ -11,7 +11,7 @@ import { valuesOf } from '../testing/kept-records.ts'
 
 const KEYED = { 'cleanup.policy': 'compact', 'segment.bytes': String(1024 * 1024), 'min.cleanable.dirty.ratio': '0.1' }
 
-test('a policy that does not exist is refused by name, and one that does can be changed', async () => {
+test('an unknown cleanup policy is rejected by name, and a valid one can be changed', async () => {
   await using broker = await startTestBroker()
   using client = new WireClient(broker.bootstrap)
   const create = (configs: Record<string, string>) => client.call(AdminService.createTopic, { name: 't', configs })
@@ -49,7 +49,7 @@ test('a policy that does not exist is refused by name, and one that does can be 
   assert.equal(acks[0]?.error?.reason, 'INVALID_RECORD')
 })
 
-test('a broker compacts what is due, in a thread of its own, and serves the same last values', async () => {
+test('a broker compacts a log that is due, and still serves the last value of each key', async () => {
   await using broker = await startTestBroker({ settings: { 'log.cleaner.backoff.ms': 100 } })
   using client = new WireClient(broker.bootstrap)
   await client.call(AdminService.createTopic, { name: 'keyed', configs: KEYED })
@@ -84,11 +84,11 @@ test('a broker compacts what is due, in a thread of its own, and serves the same
   await waitFor(async () => (await logBytes()) < 1.6 * 1024 * 1024, 'a compaction')
   await check()
   await broker.restart()
-  assert.ok((await check()) < full / 2, 'after a restart nothing is in memory')
+  assert.ok((await check()) < full / 2, 'the log is still compacted after a restart')
   produce.cancel()
 })
 
-test('a deleted value is gone from files and readers in the documented time, though nothing more is written', async () => {
+test('a deleted value is removed from files and reads in the documented time, without further writes', async () => {
   const settings = { 'log.cleaner.backoff.ms': 100, 'retention.check.ms': 100 }
   await using broker = await startTestBroker({ settings })
   using client = new WireClient(broker.bootstrap)
@@ -103,9 +103,9 @@ test('a deleted value is gone from files and readers in the documented time, tho
     assert.equal(acks[0]?.error ?? null, null)
   }
   await waitFor(async () => !(await readBytes(client, 2)).includes('address'), 'the value is handed out no more')
-  const folder = join(broker.dataDir, 'topics', 'keyed-0')
-  for (const name of readdirSync(folder))
-    assert.equal(readFileSync(join(folder, name)).includes('address'), false, name)
+  const directory = join(broker.dataDir, 'topics', 'keyed-0')
+  for (const name of readdirSync(directory))
+    assert.equal(readFileSync(join(directory, name)).includes('address'), false, name)
 })
 
 /** Values of all records of the topic below `endOffset`. */

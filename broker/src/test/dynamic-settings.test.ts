@@ -71,7 +71,7 @@ test('kafka-configs changes one broker and all brokers, and learns why other set
   assert.equal(brokers[2]!.broker.config.settings['group.max.size'], 60)
 })
 
-test('defaults of topics count at once, for topics that exist, too', async () => {
+test('changed topic defaults apply immediately, also to existing topics', async () => {
   const topics = [{ name: 'before', numPartitions: 1, replicationFactor: 3, assignments: [], configs: [] }]
   await kafka.call(CreateTopics, 7, { topics, timeoutMs: 20_000, validateOnly: false })
   await grpc.call(AdminService.alterBrokerConfig, { set: { 'num.partitions': '4', 'log.segment.bytes': '2000000' } })
@@ -92,9 +92,9 @@ test('defaults of topics count at once, for topics that exist, too', async () =>
 test('HTTP shows and changes settings', async () => {
   const { bootstrap } = brokers[2]!
   const change = (body: object) => requestHttp(bootstrap, '/v1/brokers/2/settings', { method: 'PATCH', body })
-  const answer = await change({ set: { 'metrics.open': 'true' } })
-  assert.equal(answer.status, 200, answer.text)
-  const settings = answer.json?.['settings'] as { name: string; value: string; source: string }[]
+  const response = await change({ set: { 'metrics.open': 'true' } })
+  assert.equal(response.status, 200, response.text)
+  const settings = response.json?.['settings'] as { name: string; value: string; source: string }[]
   const open = settings.find(({ name }) => name === 'metrics.open')!
   assert.deepEqual([open.value, open.source], ['true', 'broker'])
   assert.equal((await change({ set: { 'metrics.open': 'perhaps' } })).status, 400)
@@ -103,7 +103,7 @@ test('HTTP shows and changes settings', async () => {
   assert.doesNotMatch(shared.text, /metrics\.open/)
 })
 
-test('what was set outlives a restart, and goes when it is taken back', async () => {
+test('a dynamic setting survives a restart, and is removed when it is unset', async () => {
   const second = brokers[1]!
   await second.restart()
   assert.equal(second.broker.config.settings['metrics.open'], true)

@@ -20,12 +20,12 @@ async function register(port: number, featureLevelMax: number): Promise<PeerFram
   // A later release may say more of itself: it must not get into the metadata log.
   const body = Buffer.from(JSON.stringify({ brokerId, clusterId, directoryId, runs, ...address, later: 'more' }))
   peer.send({ kind: 'request', id: 1, request: 'register', body })
-  const answer = await peer.waitForFrame('answer', 'error')
+  const response = await peer.waitForFrame('answer', 'error')
   peer.socket.destroy()
-  return answer
+  return response
 }
 
-test('a new cluster begins at the newest level, and takes in only brokers that know it', async () => {
+test('a new cluster starts at the latest feature level, and admits only brokers that support it', async () => {
   const [port = 0] = await freePorts(1)
   await using server = await startTestBroker({ settings: { 'peer.listen': `127.0.0.1:${port}` } })
   using client = new WireClient(server.bootstrap)

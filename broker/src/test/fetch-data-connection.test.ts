@@ -70,7 +70,7 @@ async function start(t: TestContext, { recordBytesMax = 64 * MIB, creditBytes = 
   return { ...served, stream, ticket, openData, readMoved }
 }
 
-test('a backlog waits for the data connection, and comes there in order', async (t) => {
+test('a backlog waits for the data connection, and is delivered on it in order', async (t) => {
   const { stream, readMoved } = await start(t, { creditBytes: LOG_BYTES })
   const moved = await readMoved()
   assert.equal(bytesOf(stream.received), 0)
@@ -81,21 +81,21 @@ test('a backlog waits for the data connection, and comes there in order', async 
   )
 })
 
-test('without the connection it comes on the stream after 100 ms', async (t) => {
+test('without a data connection the backlog is sent on the stream after 100 ms', async (t) => {
   const { stream, ticket, clock } = await start(t, { creditBytes: LOG_BYTES })
   await ticket()
   await clock.advance(100)
   await waitFor(() => bytesOf(stream.received) === LOG_BYTES, 'the whole log')
 })
 
-test('what waits is sent before the stream ends', async (t) => {
+test('pending data is sent before the stream ends', async (t) => {
   const { stream } = await start(t)
   stream.halfClose()
   assert.equal(await stream.end(), null)
   assert.equal(bytesOf(stream.received), FIRST_BYTES)
 })
 
-test('a reader of little is offered no connection', async (t) => {
+test('a reader with little credit is not offered a data connection', async (t) => {
   const { stream } = await start(t, { creditBytes: BATCH.length })
   await waitFor(() => bytesOf(stream.received) > 0, 'a batch')
   assert.ok(stream.received.every(({ dataTicket }) => dataTicket.length === 0))
@@ -106,13 +106,13 @@ for (const [recordBytesMax, largestCount] of [
   [2 * MIB, 8],
   [0, 4],
 ] as const) {
-  test(`on a fast line a client that takes ${recordBytesMax} bytes gets ${largestCount} batches at once`, async (t) => {
+  test(`on a fast link a client that accepts ${recordBytesMax} bytes gets ${largestCount} batches per response`, async (t) => {
     const { readMoved } = await start(t, { recordBytesMax })
     assert.equal(Math.max(...sizesOf(await readMoved())), largestCount * BATCH.length)
   })
 }
 
-test('on a line that takes a quarter of a second for each, answers stay within 1 MiB', async (t) => {
+test('on a link that takes 250 ms per response, responses stay within 1 MiB', async (t) => {
   const { ticket, readMoved, clock } = await start(t)
   await ticket()
   let nowMs = clock.monotonicMs()
@@ -123,7 +123,7 @@ test('on a line that takes a quarter of a second for each, answers stay within 1
   assert.equal(Math.max(...sizesOf(await readMoved())), FIRST_BYTES)
 })
 
-test('one read uses all of a grant, with the batch that crosses it', async (t) => {
+test('one read uses a whole credit grant, including the batch that exceeds it', async (t) => {
   const { stream, openData } = await start(t)
   const { moved } = await openData()
   stream.send({ credits: [{ handle: 1, bytes: 17 * BATCH.length + 1 }] })
@@ -131,7 +131,7 @@ test('one read uses all of a grant, with the batch that crosses it', async (t) =
   assert.deepEqual(sizesOf(moved), [FIRST_BYTES, 18 * BATCH.length])
 })
 
-test('credit counts whichever way it comes', async (t) => {
+test('credit is accepted on both the stream and the data connection', async (t) => {
   const { stream, openData } = await start(t)
   const { socket, moved } = await openData()
   const frame = creditFrame([{ handle: 1, bytes: BATCH.length }])

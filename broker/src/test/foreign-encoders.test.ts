@@ -86,7 +86,7 @@ const UNREADABLE: readonly { readonly what: string; readonly batch: Buffer; read
   },
 ]
 
-test('unreadable records are refused by place and reason, and those around them are written in order', async (t) => {
+test('unreadable records are rejected with the reason, and the other batches are written in order', async (t) => {
   const kept = await KeptRecords.start(t)
   await kept.client.call(AdminService.createTopic, { name: 'foreign' })
   const stream = kept.client.stream(ProduceService.produceStream)
@@ -114,7 +114,7 @@ test('unreadable records are refused by place and reason, and those around them 
   assert.deepEqual(
     answered,
     answered.toSorted((a, b) => a - b),
-    'batches of a partition are answered in order',
+    'batches of a partition are acknowledged in order',
   )
   const values = await readUpTo(kept.client, 'foreign', UNREADABLE.length)
   assert.deepEqual(
@@ -124,7 +124,7 @@ test('unreadable records are refused by place and reason, and those around them 
   await kept.assertHealthy()
 })
 
-test('a greatest timestamp that the encoder left out is set, so that the record is found by its time', async (t) => {
+test('a max timestamp that the encoder omitted is filled in, so the record is found by timestamp', async (t) => {
   const kept = await KeptRecords.start(t)
   await kept.client.call(AdminService.createTopic, { name: 'times' })
   const batch = batchOf(['a'])
@@ -132,10 +132,10 @@ test('a greatest timestamp that the encoder left out is set, so that the record 
   const stream = kept.client.stream(ProduceService.produceStream)
   stream.send({ batches: [{ correlationId: 1, topic: 'times', recordBatch: sealed(batch) }] })
   const ack = await stream.next((message) => message.acks[0], 'the answer')
-  const { answers } = await kept.client.call(FetchService.listOffsets, {
+  const { answers: responses } = await kept.client.call(FetchService.listOffsets, {
     queries: [{ topic: 'times', timestampMs: 10 }],
   })
-  assert.deepEqual([answers[0]?.offset, answers[0]?.timestampMs], [ack.baseOffset, 10])
+  assert.deepEqual([responses[0]?.offset, responses[0]?.timestampMs], [ack.baseOffset, 10])
 })
 
 test('plain records with an unreadable timestamp are rejected', async (t) => {

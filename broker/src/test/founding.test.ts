@@ -82,7 +82,7 @@ class Hosts implements AsyncDisposable {
   }
 }
 
-test('brokers of the first founding refuse a second one, running or not, and keep their data', async () => {
+test('brokers of the original cluster, running or not, reject a re-founded one and keep their data', async () => {
   await using hosts = await Hosts.create()
   const failures: unknown[] = []
   let isCut = false
@@ -151,7 +151,7 @@ test('without cluster.id, health names a refused broker of the first cluster unt
   }
 })
 
-test('one empty controller rejoins its founding; two do not found another while the third is up', async () => {
+test('one wiped controller rejoins its cluster; two do not found a new one while the third is up', async () => {
   await using hosts = await Hosts.create()
   await hosts.startAll(1, 2, 3)
   const { foundingId } = await hosts.describe(1)

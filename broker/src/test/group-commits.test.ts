@@ -12,7 +12,7 @@ function summaryOf({ error, offsets }: stratalog.v1.GroupCommitResult.$Propertie
   return offsets!.map((each) => each.error?.reason ?? each.offset!)
 }
 
-test('each group has its own answer, as if it had committed alone', async () => {
+test('each group gets its own result, as if it had committed alone', async () => {
   await using broker = await startTestBroker({ settings: { 'offsets.topic.partitions': 3 } })
   using client = new WireClient(broker.bootstrap)
   await client.call(AdminService.createTopic, { name: 'orders', partitionCount: 1 })

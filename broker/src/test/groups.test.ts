@@ -7,7 +7,7 @@ import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker, type TestBrokerOptions } from '../testing/index.ts'
 
 type Beat = stratalog.v1.GroupHeartbeatRequest.$Properties
-type BeatAnswer = stratalog.v1.GroupHeartbeatResponse
+type HeartbeatReply = stratalog.v1.GroupHeartbeatResponse
 
 const { GroupState } = stratalog.v1
 const GROUP = 'billing'
@@ -40,7 +40,7 @@ async function findCoordinator(client: WireClient, groupId = GROUP): Promise<voi
   )
 }
 
-function beat(client: WireClient, request: Beat): Promise<BeatAnswer> {
+function beat(client: WireClient, request: Beat): Promise<HeartbeatReply> {
   return client.call(GroupsService.heartbeat, { groupId: GROUP, memberId: 'm1', ...request })
 }
 
@@ -50,22 +50,22 @@ async function commit(
   memberEpoch: number,
   offsets: stratalog.v1.CommittedOffset.$Properties[],
 ): Promise<(number | string)[]> {
-  const answer = await client.call(GroupsService.commitOffsets, {
+  const response = await client.call(GroupsService.commitOffsets, {
     groupId: GROUP,
     memberId: 'm1',
     memberEpoch,
     offsets,
   })
-  return answer.offsets.map(({ offset, error }) => error?.reason ?? offset!)
+  return response.offsets.map(({ offset, error }) => error?.reason ?? offset!)
 }
 
-function partitionsOf({ assignment }: Pick<BeatAnswer, 'assignment'>): string[] {
+function partitionsOf({ assignment }: Pick<HeartbeatReply, 'assignment'>): string[] {
   return (assignment?.partitions ?? []).flatMap(({ topic, partitions }) =>
     partitions!.map((each) => `${topic}-${each}`),
   )
 }
 
-test('a member joins, is given the partitions, commits, and the offsets are there after a restart', async (t) => {
+test('a member joins, is assigned the partitions and commits, and the offsets survive a restart', async (t) => {
   const { broker, client } = await start(t)
   await client.call(AdminService.createTopic, { name: 'orders', partitionCount: 3 })
   await findCoordinator(client)
@@ -111,7 +111,7 @@ test('a member joins, is given the partitions, commits, and the offsets are ther
   assert.equal(again.memberEpoch, memberEpoch)
 })
 
-test('a group is described: members, owners, lag in records and time, and why it does not move', async (t) => {
+test('a group description has members, owners, lag in records and time, and the reasons for a stall', async (t) => {
   const { client } = await start(t)
   await client.call(AdminService.createTopic, { name: 'orders', partitionCount: 2 })
   const records = Array.from({ length: 4 }, (_, i) => ({
@@ -166,7 +166,7 @@ test('a group is described: members, owners, lag in records and time, and why it
   assert.deepEqual(stable, [])
 })
 
-test('records that were deleted before the group read them are no lag', async (t) => {
+test('records that were deleted before the group read them do not count as lag', async (t) => {
   const { client } = await start(t)
   await client.call(AdminService.createTopic, { name: 'orders', partitionCount: 1 })
   const ages = [7200, 3600, 60, 60].map((seconds) => seconds * 1000)
@@ -185,7 +185,7 @@ test('records that were deleted before the group read them are no lag', async (t
   assert.equal(behind.lagRecords, 2)
   assert.ok(
     behind.lagMs >= 60_000 && behind.lagMs < 600_000,
-    `the age is that of the first record left, not ${behind.lagMs}`,
+    `the lag is the age of the first remaining record, not ${behind.lagMs}`,
   )
   assert.match(behind.reasons[0]!, /orders-0 is committed at offset 1, and the records before 2 are deleted/)
   await client.call(AdminService.deleteRecords, { topic: 'orders', partition: 0, beforeOffset: -1 })
@@ -193,7 +193,7 @@ test('records that were deleted before the group read them are no lag', async (t
   assert.deepEqual([lagRecords, lagMs], [0, 0])
 })
 
-test('offsets are reset by every rule, first dry, and only of a group without members', async (t) => {
+test('offsets are reset by every strategy, first as a dry run, and only for an empty group', async (t) => {
   const { client } = await start(t)
   await client.call(AdminService.createTopic, { name: 'orders', partitionCount: 1 })
   const records = Array.from({ length: 10 }, (_, i) => ({ value: Buffer.from(`${i}`), timestampMs: 1000 + i }))
@@ -234,7 +234,7 @@ test('offsets are reset by every rule, first dry, and only of a group without me
   assert.equal((await failure({ earliest: true, dryRun: true })).code, 'GROUP_NOT_EMPTY')
 })
 
-test('what cannot be is refused with its name, and nothing breaks', async (t) => {
+test('invalid group requests are rejected with a specific error code', async (t) => {
   const { client } = await start(t)
   await client.call(AdminService.createTopic, { name: 'orders', partitionCount: 2 })
   const beforeAnyGroup = await client.failure(GroupsService.heartbeat, { groupId: GROUP, memberId: 'm1' })
@@ -294,7 +294,7 @@ test('what cannot be is refused with its name, and nothing breaks', async (t) =>
   assert.equal(deleted.offsets[0]?.error?.reason, 'GROUP_SUBSCRIBED_TO_TOPIC')
 })
 
-test('clients cannot write, make, change, grow or delete the topic of the groups', async (t) => {
+test('clients cannot write to, create, alter, expand or delete the offsets topic', async (t) => {
   const { client } = await start(t, { settings: { 'offsets.topic.partitions': 3 } })
   await findCoordinator(client)
   const name = '__consumer_offsets'
@@ -319,7 +319,7 @@ test('clients cannot write, make, change, grow or delete the topic of the groups
   )
 })
 
-test('a member that is silent for its session is removed, and its partitions go to another', async (t) => {
+test('a member whose session times out is removed, and its partitions are reassigned', async (t) => {
   const { client } = await start(t)
   await client.call(AdminService.createTopic, { name: 'orders', partitionCount: 2 })
   await findCoordinator(client)
@@ -329,9 +329,9 @@ test('a member that is silent for its session is removed, and its partitions go 
   let epoch = 0
   let owned: stratalog.v1.GroupAssignment.$Properties = {}
   await waitFor(async () => {
-    const answer = await beat(client, { memberId: 'lively', memberEpoch: epoch, subscription, owned })
-    epoch = answer.memberEpoch
-    owned = answer.assignment ?? owned
+    const response = await beat(client, { memberId: 'lively', memberEpoch: epoch, subscription, owned })
+    epoch = response.memberEpoch
+    owned = response.assignment ?? owned
     return partitionsOf({ assignment: owned }).length === 2
   }, 'the lively member has all partitions')
   const late = await client.failure(GroupsService.heartbeat, {
@@ -342,7 +342,7 @@ test('a member that is silent for its session is removed, and its partitions go 
   assert.equal(late.code, 'UNKNOWN_MEMBER_ID')
 })
 
-test('a heartbeat waits for news for as long as its sender says, and brings it at once', async (t) => {
+test('a heartbeat waits up to maxWaitMs for a new assignment, and returns it immediately', async (t) => {
   const { broker, client } = await start(t, { settings: NO_TIMERS })
   const other = new WireClient(broker.bootstrap)
   t.after(() => other[Symbol.dispose]())
@@ -364,10 +364,10 @@ test('a heartbeat waits for news for as long as its sender says, and brings it a
   const waiting = beat(client, { memberEpoch, owned: joined.assignment!, maxWaitMs: 60_000 })
   const second = await beat(other, { memberId: 'm2', memberEpoch: 0, subscription, owned: {} })
   assert.deepEqual(partitionsOf(second), [])
-  const told = await waiting
-  assert.deepEqual(partitionsOf(told), ['orders-0'])
+  const notified = await waiting
+  assert.deepEqual(partitionsOf(notified), ['orders-0'])
   const free = beat(other, { memberId: 'm2', memberEpoch: second.memberEpoch, owned: {}, maxWaitMs: 60_000 })
-  await beat(client, { memberEpoch: told.memberEpoch, owned: told.assignment! })
+  await beat(client, { memberEpoch: notified.memberEpoch, owned: notified.assignment! })
   assert.deepEqual(partitionsOf(await free), ['orders-1'])
 })
 
@@ -396,7 +396,7 @@ test('a member that disconnects during a waiting heartbeat receives nothing, and
   await waitFor(async () => (await members()).length === 1, 'its session ends')
 })
 
-test('a broker that stops does not wait for heartbeats that wait', async (t) => {
+test('shutdown does not wait for long-polling heartbeats', async (t) => {
   const { broker, client } = await start(t, { settings: { ...NO_TIMERS, 'shutdown.grace.ms': NEVER_MS } })
   await client.call(AdminService.createTopic, { name: 'orders', partitionCount: 2 })
   await findCoordinator(client)

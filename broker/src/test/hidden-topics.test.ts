@@ -38,43 +38,43 @@ after(() => cluster.stop())
 const idOf = (topic: string): string => cluster.core.controller.image.topicsByName.get(topic)!.topicId
 
 /** Everything that was answered must be without the name and the id of the hidden topic. */
-function assertHidden(answers: readonly unknown[]): void {
-  const text = JSON.stringify(answers, (_, value) =>
+function assertHidden(responses: readonly unknown[]): void {
+  const text = JSON.stringify(responses, (_, value) =>
     value instanceof Uint8Array ? Buffer.from(value).toString('hex') : value,
   )
   assert.ok(!text.includes(HIDDEN) && !text.includes(idOf(HIDDEN)), text)
 }
 
-test('a member that speaks gRPC', async () => {
-  const answers: stratalog.v1.GroupHeartbeatResponse.$Properties[] = []
+test('unauthorized topics are hidden from a gRPC member', async () => {
+  const responses: stratalog.v1.GroupHeartbeatResponse.$Properties[] = []
   const beat = async (more: stratalog.v1.GroupHeartbeatRequest.$Properties): Promise<void> => {
     const request = { groupId: GROUP, memberId: 'reader', ...more }
-    answers.push((await cluster.grpc(GroupsService.heartbeat, request)) as (typeof answers)[number])
+    responses.push((await cluster.grpc(GroupsService.heartbeat, request)) as (typeof responses)[number])
   }
   await beat({ memberEpoch: 0, subscription: { topicPattern: '.*' }, owned: {} })
-  const topicsOf = () => answers.flatMap(({ assignment }) => assignment?.partitions?.map(({ topic }) => topic) ?? [])
+  const topicsOf = () => responses.flatMap(({ assignment }) => assignment?.partitions?.map(({ topic }) => topic) ?? [])
   await waitFor(async () => {
     if (topicsOf().length > 0) return true
-    await beat({ memberEpoch: Number(answers.at(-1)!.memberEpoch), owned: {} })
+    await beat({ memberEpoch: Number(responses.at(-1)!.memberEpoch), owned: {} })
     return false
   }, 'an assignment')
   assert.deepEqual(topicsOf(), [TOPIC])
-  assertHidden(answers)
+  assertHidden(responses)
 })
 
-test('a member that speaks the Kafka protocol', async () => {
+test('unauthorized topics are hidden from a Kafka protocol member', async () => {
   const join = { groupId: GROUP, memberId: 'kafka-reader', memberEpoch: 0, rebalanceTimeoutMs: 60_000 }
-  const answer = await cluster.kafka(ConsumerGroupHeartbeat, 1, {
+  const response = await cluster.kafka(ConsumerGroupHeartbeat, 1, {
     ...join,
     subscribedTopicRegex: '.*',
     topicPartitions: [],
   })
-  assert.equal(answer.errorCode, KAFKA_ERRORS.NONE)
-  const beat = { ...join, memberEpoch: answer.memberEpoch, topicPartitions: [] }
-  assertHidden([answer, await cluster.kafka(ConsumerGroupHeartbeat, 1, beat)])
+  assert.equal(response.errorCode, KAFKA_ERRORS.NONE)
+  const beat = { ...join, memberEpoch: response.memberEpoch, topicPartitions: [] }
+  assertHidden([response, await cluster.kafka(ConsumerGroupHeartbeat, 1, beat)])
 })
 
-test('who describes the group, or asks for its offsets', async () => {
+test('unauthorized topics are hidden from a client that describes the group or fetches its offsets', async () => {
   assertHidden([
     await cluster.grpc(GroupsService.describeGroup, { groupId: GROUP }),
     await cluster.grpc(GroupsService.fetchOffsets, { groupId: GROUP }),

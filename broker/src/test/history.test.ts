@@ -79,7 +79,7 @@ test('records are permanently deleted up to an offset, and reading them reports 
   stream.cancel()
 })
 
-test('a deletion that makes no sense is refused, and names what does not', async (t) => {
+test('an invalid deletion is rejected with a specific error, and deletes nothing', async (t) => {
   const { client } = await start(t)
   await produce(client, 0, 3)
   const call = (request: stratalog.v1.DeleteRecordsRequest.$Properties): Promise<StratalogError> =>
@@ -98,12 +98,12 @@ test('a deletion that makes no sense is refused, and names what does not', async
   assert.equal((await readUpTo(client, TOPIC, 3)).length, 3)
 })
 
-test('ranges are cut on batch boundaries, each query by itself', async (t) => {
+test('ranges are split on batch boundaries, and each query has its own result', async (t) => {
   const { client } = await start(t, { 'segment.bytes': '1048576' })
   await produce(client, 0, 120, 10_000)
   const created = await client.call(AdminService.deleteRecords, { topic: TOPIC, beforeOffset: 5 })
   assert.equal(created.logStartOffset, 5)
-  const { answers } = await client.call(FetchService.planSplits, {
+  const { answers: responses } = await client.call(FetchService.planSplits, {
     queries: [
       { topic: TOPIC, startOffset: -1, endOffset: -1, targetBytes: 200_000 },
       { topic: TOPIC, startOffset: 10, endOffset: 20 },
@@ -115,7 +115,7 @@ test('ranges are cut on batch boundaries, each query by itself', async (t) => {
       { topic: TOPIC, topicId: Buffer.alloc(16), startOffset: 0, endOffset: -1 },
     ],
   })
-  const [all, one, empty, below, reversed, beyond, nowhere, other] = answers
+  const [all, one, empty, below, reversed, beyond, nowhere, other] = responses
   const splits = all?.splits ?? []
   assert.ok(splits.length >= 4 && splits.length <= 7, `${splits.length} splits`)
   assert.deepEqual([splits[0]?.startOffset, splits.at(-1)?.endOffset], [5, 120])
@@ -131,13 +131,13 @@ test('ranges are cut on batch boundaries, each query by itself', async (t) => {
   )
   assert.deepEqual([empty?.splits, empty?.error ?? null], [[], null])
   assert.deepEqual(
-    [below, reversed, beyond, nowhere, other].map((answer) => answer?.error?.reason),
+    [below, reversed, beyond, nowhere, other].map((response) => response?.error?.reason),
     ['OFFSET_OUT_OF_RANGE', 'INVALID_REQUEST', 'OFFSET_OUT_OF_RANGE', 'UNKNOWN_TOPIC_OR_PARTITION', 'UNKNOWN_TOPIC_ID'],
   )
   assert.equal(below?.error?.metadata?.['logStartOffset'], '5')
 })
 
-test('a reader that retention overtakes gets what was there, then what is left; nothing else and no silence', async (t) => {
+test('a reader that retention overtakes gets records without gaps, then an error with the remaining range', async (t) => {
   const settings = { 'retention.check.ms': 100 }
   const { client } = await start(t, { 'segment.bytes': '1048576' }, { settings })
   await produce(client, 0, 100, 50_000)
@@ -157,7 +157,7 @@ test('a reader that retention overtakes gets what was there, then what is left; 
   stream.cancel()
 })
 
-test('a replay and a live reader read the same, from the leader or from any copy', async (t) => {
+test('a replay and a live reader read the same records, from the leader or any replica', async (t) => {
   const { client } = await start(t)
   await produce(client, 0, 50, 1_000)
   const { READ_CLASS_LIVE, READ_CLASS_REPLAY } = stratalog.v1.ReadClass
@@ -181,7 +181,7 @@ test('a replay and a live reader read the same, from the leader or from any copy
   stream.cancel()
 })
 
-test('who reads the folder without its broker finds how far it is committed', async (t) => {
+test('the data directory records the committed end for offline readers', async (t) => {
   const { broker, client } = await start(t)
   await produce(client, 0, 10)
   await client.call(AdminService.deleteRecords, { topic: TOPIC, beforeOffset: 3 })

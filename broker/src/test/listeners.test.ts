@@ -55,8 +55,8 @@ test("a client receives its listener's addresses, also when it contacts the wron
   await inside.call(AdminService.createTopic, { name: 't', partitionCount: 2, replicationFactor: 1 })
   const queries = [0, 1].map((partition) => ({ topic: 't', partition, timestampMs: 0 }))
   const leadersToldTo = async (client: WireClient): Promise<string[]> => {
-    const { answers } = await client.call(FetchService.listOffsets, { queries })
-    const endpoints = answers.map(({ error }) => error?.leader?.endpoint)
+    const { answers: responses } = await client.call(FetchService.listOffsets, { queries })
+    const endpoints = responses.map(({ error }) => error?.leader?.endpoint)
     return endpoints.flatMap((endpoint) => (endpoint ? [`${endpoint.host}:${endpoint.port}`] : []))
   }
   await waitFor(async () => (await leadersToldTo(inside)).length === 1, 'a leader on the other broker')
@@ -64,7 +64,7 @@ test("a client receives its listener's addresses, also when it contacts the wron
   assert.deepEqual(await leadersToldTo(outside), [text(external[1]!)])
 })
 
-test('a broker without that listener is named by its default address', async (t) => {
+test('a broker without that listener is advertised with its default address', async (t) => {
   const [first, second] = await startTwo(t, '')
   const external = first.broker.listeners.get('external')!
   await waitFor(async () => (await addressesOf(clientOf(t, external))).length === 2, 'both brokers')

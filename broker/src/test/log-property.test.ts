@@ -132,7 +132,7 @@ const commands = [
   ),
 ]
 
-test('the log does as its model under any commands', async () => {
+test('the log matches its model under any command sequence', async () => {
   await fc.assert(
     fc.asyncProperty(fc.commands(commands, { maxCommands: 40 }), async (program) => {
       await fc.asyncModelRun(async () => {

@@ -99,7 +99,7 @@ const CASES = [
   },
 ] as unknown as readonly Case[]
 
-test('errors that quote long input fit the trailers of every client, and leave other calls alone', async (t) => {
+test('errors that quote long input fit the trailers of every client, and do not affect other calls', async (t) => {
   const kept = await KeptRecords.start(t)
   const session = plainClient(t, kept.broker.bootstrap)
   for (const { what, method, request, code } of CASES) {
@@ -117,10 +117,12 @@ test('errors that quote long input fit the trailers of every client, and leave o
   await kept.assertHealthy()
 })
 
-test('errors in the body of an answer are cut as well', async (t) => {
+test('errors in a response body are truncated as well', async (t) => {
   const kept = await KeptRecords.start(t)
-  const { answers } = await kept.client.call(FetchService.listOffsets, { queries: [{ topic: LONG, timestampMs: 1 }] })
-  assert.equal(answers[0]?.error?.reason, 'UNKNOWN_TOPIC_OR_PARTITION')
-  assert.ok((answers[0].error.message?.length ?? 0) <= 2_000)
-  assert.ok((answers[0].error.metadata?.['topic']?.length ?? 0) <= 500)
+  const { answers: responses } = await kept.client.call(FetchService.listOffsets, {
+    queries: [{ topic: LONG, timestampMs: 1 }],
+  })
+  assert.equal(responses[0]?.error?.reason, 'UNKNOWN_TOPIC_OR_PARTITION')
+  assert.ok((responses[0].error.message?.length ?? 0) <= 2_000)
+  assert.ok((responses[0].error.metadata?.['topic']?.length ?? 0) <= 500)
 })

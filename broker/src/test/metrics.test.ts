@@ -21,8 +21,8 @@ async function commitOffset(client: WireClient, groupId: string, topic: string, 
   const request = { groupId, memberId: '', memberEpoch: -1, offsets: [{ topic, partition: 0, offset }] }
   const isCommitted = async (): Promise<boolean> => {
     // The groups of a new topic may still be loading.
-    const answer = await client.call(GroupsService.commitOffsets, request).catch(() => null)
-    return answer?.offsets.every(({ error }) => !error) ?? false
+    const response = await client.call(GroupsService.commitOffsets, request).catch(() => null)
+    return response?.offsets.every(({ error }) => !error) ?? false
   }
   await waitFor(isCommitted, 'an offset is committed')
 }
@@ -33,7 +33,7 @@ function valuesOf(text: string): ReadonlyMap<string, number> {
   return new Map(lines.map((line) => [line.slice(0, line.lastIndexOf(' ')), Number(line.split(' ').at(-1))]))
 }
 
-test('all metrics are there, follow what clients do, and have a form that Prometheus likes', async (t) => {
+test('all metrics are exported, reflect client activity, and have a valid Prometheus format', async (t) => {
   await using broker = await startTestBroker()
   const { bootstrap } = broker
   using client = new WireClient(bootstrap)
@@ -49,12 +49,12 @@ test('all metrics are there, follow what clients do, and have a form that Promet
   const { text, headers } = await requestHttp(bootstrap, '/metrics')
   assert.match(String(headers['content-type']), /^text\/plain; version=0\.0\.4/)
   const values = valuesOf(text)
-  assert.equal(text.split('\n').filter((line) => /^\w/.test(line)).length, values.size, 'no series is there twice')
+  assert.equal(text.split('\n').filter((line) => /^\w/.test(line)).length, values.size, 'no series is duplicated')
   assert.equal(values.get('stratalog_topic_records_in_total{topic="orders"}'), 2)
   assert.equal(values.get('stratalog_group_lag_records{group="billing",topic="orders"}'), 1)
   assert.ok(values.get('stratalog_group_lag_seconds{group="billing",topic="orders"}')! > 0)
   assert.equal(values.get('stratalog_group_rebalances_total'), 1)
-  assert.ok(values.get('stratalog_partitions_led')! > 1, 'the partitions of groups count as well')
+  assert.ok(values.get('stratalog_partitions_led')! > 1, 'the partitions of the offsets topic count as well')
   assert.equal(values.get('stratalog_cluster_partitions_leaderless'), 0)
   assert.equal(values.get('stratalog_is_controller'), 1)
   assert.ok(values.get('stratalog_fsync_duration_seconds_count')! > 0)
@@ -62,7 +62,7 @@ test('all metrics are there, follow what clients do, and have a form that Promet
   assert.equal(values.get('stratalog_request_duration_seconds_count{protocol="grpc",operation="Admin/CreateTopic"}'), 1)
   const missing = [...ALL_METRICS.keys()].filter((name) => !text.includes(`# TYPE ${name} `) && !ABSENT.test(name))
   assert.deepEqual(missing, [])
-  await t.test('promtool finds nothing to say', (t) => {
+  await t.test('promtool reports no problems', (t) => {
     const { status, stdout, stderr, error } = spawnSync('promtool', ['check', 'metrics'], { input: text })
     if (error !== undefined) t.skip(missingTool('promtool'))
     else assert.deepEqual([status, `${stdout}${stderr}`], [0, ''])
@@ -75,10 +75,10 @@ test('all metrics are there, follow what clients do, and have a form that Promet
   assert.match((await requestHttp(bootstrap, '/metrics')).text, /# TYPE process_cpu_seconds_total counter/)
 })
 
-test('they take the right to describe the cluster, unless the broker shows them to everybody', async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-metrics-'))
-  t.after(() => rm(folder, { recursive: true }))
-  const file = join(folder, 'password')
+test('metrics require authentication unless metrics.open is set', async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-metrics-'))
+  t.after(() => rm(directory, { recursive: true }))
+  const file = join(directory, 'password')
   await writeFile(file, 'secret')
   const settings = { auth: 'required', rights: 'on', 'super.users': 'User:admin', 'super.password.file': file }
   await using closed = await startTestBroker({ settings })

@@ -25,9 +25,9 @@ test('each kind of request is declared once and is in the docs', async () => {
   for (const kind of kinds) assert.ok(docs.includes(`\`${kind}\``), `docs/peer-protocol.md has ${kind}`)
 })
 
-test('a kind is served once', () => {
+test('a request kind can have only one handler', () => {
   const requests = new PeerRequests(() => rawIdentity(1), noPeers())
   const type = { kind: 'a', timeoutMs: 1, request: BYTES_BODY, response: BYTES_BODY }
   requests.serve(type, (body) => body)
-  assert.throws(() => requests.serve(type, (body) => body), /a is served twice/)
+  assert.throws(() => requests.serve(type, (body) => body), /a already has a handler/)
 })

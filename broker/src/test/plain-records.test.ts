@@ -88,7 +88,7 @@ function valuesOf(part: Part): string[] {
   return (part.records ?? []).map(({ value }) => Buffer.from(value ?? []).toString())
 }
 
-test('records of every codec come as they were written, in answers of any size, past what is no record', async (t) => {
+test('records of every codec are returned unchanged at any response size, skipping control batches', async (t) => {
   const reader = await PlainReader.start(t)
   const codecs: readonly CompressionName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
   const written: object[] = []
@@ -131,7 +131,7 @@ test('records of every codec come as they were written, in answers of any size, 
   }
 })
 
-test('a place is an offset, a word or a time; what is written after "latest" was asked for is read', async (t) => {
+test('a position is an offset, an anchor or a timestamp; records written after "latest" are read', async (t) => {
   const reader = await PlainReader.start(t)
   for (const timestamp of [10, 20, 30]) {
     const builder = new RecordBatchBuilder()
@@ -149,7 +149,7 @@ test('a place is an offset, a word or a time; what is written after "latest" was
   assert.deepEqual(valuesOf(await reader.fetch({ offset: latest.nextOffset! })), ['new'])
 })
 
-test('an answer waits for the first record, no longer than asked, and several partitions share one wait', async (t) => {
+test('a fetch waits for the first record up to its maximum wait, and several partitions share one wait', async (t) => {
   const reader = await PlainReader.start(t, 3)
   const empty = await reader.fetch({ anchor: EARLIEST }, { maxWaitMs: 50 })
   assert.deepEqual([empty.error ?? null, empty.records], [null, []])
@@ -157,28 +157,28 @@ test('an answer waits for the first record, no longer than asked, and several pa
   const waiting = reader.client.call(FetchService.fetchRecords, { partitions, maxWaitMs: 60_000 })
   await reader.fetch({ anchor: EARLIEST })
   await reader.write('news')
-  const answer = await waiting
-  assert.deepEqual(answer.partitions.map(valuesOf), [[], [], ['news']])
+  const response = await waiting
+  assert.deepEqual(response.partitions.map(valuesOf), [[], [], ['news']])
   assert.deepEqual(
-    answer.partitions.map(({ partition }) => partition),
+    response.partitions.map(({ partition }) => partition),
     [1, 2, 0],
   )
 })
 
-test('a broker that stops answers those who wait', async (t) => {
+test('a stopping broker responds to waiting fetches', async (t) => {
   const reader = await PlainReader.start(t, 1, { 'shutdown.grace.ms': NEVER_MS })
   const maxWaitMs = 60_000
   const sentMs = performance.now()
   const waiting = reader.fetch({ anchor: LATEST }, { maxWaitMs }).catch((error: unknown) => error)
   await reader.fetch({ anchor: EARLIEST })
   await completes(reader.broker.stop(), 'stop')
-  const answer = await waiting
-  if (answer instanceof StratalogError) assert.equal(answer.retriable, true)
+  const response = await waiting
+  if (response instanceof StratalogError) assert.equal(response.retriable, true)
   assert.ok(performance.now() - sentMs < maxWaitMs, 'the stop waited for the fetch to expire')
   await reader.broker.restart()
 })
 
-test('limits are kept, but for a record that is larger, which comes alone', async (t) => {
+test('limits are respected, except that an oversized record is returned alone', async (t) => {
   const reader = await PlainReader.start(t, 2)
   await reader.write('small', Buffer.alloc(300_000, 'x'), 'small')
   const first = await reader.fetch({ anchor: EARLIEST }, { maxBytes: 1000 })
@@ -195,7 +195,7 @@ test('limits are kept, but for a record that is larger, which comes alone', asyn
   assert.ok(bytes > 2 * MIB && bytes < 4 * MIB, `${bytes} bytes`)
 })
 
-test('records that cannot be read are an error with the offset to resume at, after those before them', async (t) => {
+test('unreadable records cause an error with the offset to resume at, after the preceding records', async (t) => {
   const reader = await PlainReader.start(t)
   await reader.write('before')
   const builder = new RecordBatchBuilder()
@@ -215,7 +215,7 @@ test('records that cannot be read are an error with the offset to resume at, aft
   assert.deepEqual(valuesOf(await reader.fetch({ offset: behind })), ['behind'])
 })
 
-test('what cannot be answered names the field, the value and the limit, or the partition', async (t) => {
+test('the error for an invalid fetch names the field, value and limit, or the partition', async (t) => {
   const reader = await PlainReader.start(t)
   const bad: readonly [Request, RegExp][] = [
     [{}, /partitions has 0 entries; it must have 1 to 1000/],
@@ -237,7 +237,7 @@ test('what cannot be answered names the field, the value and the limit, or the p
   assert.equal(unknown.error?.reason, 'UNKNOWN_TOPIC_OR_PARTITION')
 })
 
-test('a reader that goes away while it waits leaves nothing behind', async (t) => {
+test('a reader that disconnects while it waits leaks nothing', async (t) => {
   const reader = await PlainReader.start(t)
   const partitions = [{ topic: 't', anchor: LATEST }]
   const gone = new WireClient(reader.broker.bootstrap)

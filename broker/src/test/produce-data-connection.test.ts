@@ -35,7 +35,7 @@ async function start(t: TestContext) {
   return { ...served, stream, socket, answered }
 }
 
-test('requests on the connection wait for the last one of the stream, however they are cut into pieces', async (t) => {
+test('requests on the data connection wait for the last one on the stream, however they are fragmented', async (t) => {
   const { stream, socket, answered } = await start(t)
   const frames = Buffer.concat([frameOf(2), frameOf(3)])
   for (const [from, to] of [[0, 1], [1, 5], [5, 70_000], [70_000]]) {
@@ -51,7 +51,7 @@ test('requests on the connection wait for the last one of the stream, however th
   ])
 })
 
-test('when the connection ends, whole requests are answered and the stream ends', async (t) => {
+test('when the connection closes, complete requests get a response and the stream ends', async (t) => {
   const { stream, socket, answered } = await start(t)
   stream.send({ dataMoves: true })
   socket.end(Buffer.concat([frameOf(1), frameOf(2).subarray(0, 100)]))
@@ -89,7 +89,7 @@ for (const [what, hex, text] of [
   })
 }
 
-test('a stream that moves without a connection ends with an error', async (t) => {
+test('a stream that switches to a data connection without having one ends with an error', async (t) => {
   const { connectGrpc } = await startServedCore(t)
   const stream = connectGrpc('writer').stream(ProduceService.produceStream)
   stream.send({ dataMoves: true })

@@ -198,7 +198,7 @@ test('max.message.bytes applies after recompression, and max.decompressed.messag
   assert.deepEqual(await produce('expanded', batchOf(records)), ['NONE', []])
 })
 
-test('the end offset of an only replica counts what was acknowledged with acks=1', async () => {
+test('the end offset of a sole replica includes records acknowledged with acks=1', async () => {
   await create('single', {})
   const topics = [{ name: 'single', partitions: [{ partitionIndex: 0, timestamp: -1 }] }]
   for (let count = 1; count <= 20; count++) {

@@ -3,11 +3,11 @@
 import { ByteBudget } from '../runtime/byte-budget.ts'
 import { FetchMemory } from '../runtime/fetch-memory.ts'
 import type { ClientSettings } from '../service/client-services.ts'
-import type { GroupSettings } from '../startup/broker-core-options.ts'
+import type { GroupCoordinatorSettings } from '../startup/broker-core-options.ts'
 import { AUTH_OFF_RULES } from './logins.ts'
 
 /** Group settings with small limits, so that tests reach events that are rare in production, such as checkpoints. */
-export const TEST_GROUP_SETTINGS: GroupSettings = {
+export const TEST_GROUP_SETTINGS: GroupCoordinatorSettings = {
   config: {
     heartbeatIntervalMs: 3000,
     sessionTimeoutMs: 45_000,

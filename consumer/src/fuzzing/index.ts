@@ -83,27 +83,27 @@ let sample: SampleFolder | null = null
 
 async function sampleFolder(): Promise<SampleFolder> {
   if (sample !== null) return sample
-  const folder = await LogDirectoryBuilder.create({ indexIntervalBytes: 100 })
+  const directory = await LogDirectoryBuilder.create({ indexIntervalBytes: 100 })
   for (const codec of ['none', 'zstd', 'lz4', 'gzip'] as const) {
-    folder.appendNumbers(10, codec)
-    folder.roll()
+    directory.appendNumbers(10, codec)
+    directory.roll()
   }
-  folder.appendNumbers(5)
-  await folder.finish()
-  const names = await readdir(folder.dataDir, { recursive: true, withFileTypes: true })
+  directory.appendNumbers(5)
+  await directory.finish()
+  const names = await readdir(directory.dataDir, { recursive: true, withFileTypes: true })
   const paths = names.filter((each) => each.isFile()).map((each) => join(each.parentPath, each.name))
   const files = await Promise.all(paths.sort().map(async (path) => [path, await readFile(path)] as const))
-  sample = { folder, files }
+  sample = { folder: directory, files }
   return sample
 }
 
 async function readWithReplacedFile(input: Buffer): Promise<void> {
-  const { folder, files } = await sampleFolder()
+  const { folder: directory, files } = await sampleFolder()
   const [path, content] = files[(input[0] ?? 0) % files.length]!
   await writeFile(path, input.subarray(1))
   try {
-    const source = folderSource(folder.dataDir)
-    const manifest = await planReplay(source, { topics: [folder.topic], splitBytes: 200 })
+    const source = folderSource(directory.dataDir)
+    const manifest = await planReplay(source, { topics: [directory.topic], splitBytes: 200 })
     for (const split of manifest.splits) {
       for await (const batch of readSplit(source, split, { skipCorrupt: (input.length & 1) === 0 })) {
         batch.forEach((record) => void record.headers)

@@ -8,7 +8,7 @@ import { GroupPartition } from './group-partition.ts'
 import type { MemberDriver } from './member-driver.ts'
 import { OffsetTracker } from './offset-tracker.ts'
 
-test('the start of a window has the epoch of its first record, as leaders write between records', async () => {
+test('the start of a window is committed with the epoch of its first record, after a leader change', async () => {
   const partition = new GroupPartition({ topic: 't', partition: 0, topicId: Buffer.alloc(16) })
   partition.state = { position: 8, lastEpoch: 4 } as never
   partition.tracker = new OffsetTracker({ offset: 5, leaderEpoch: 3 })

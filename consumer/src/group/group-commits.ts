@@ -195,7 +195,7 @@ export class GroupCommits {
 
   /** During a search for a poison record, adds the range of records being processed to the commit as `interruption`. */
   #withInterruption(commit: PartitionCommit): PartitionCommit {
-    const interruption = this.#partitions.get(partitionKey(commit.topicPartition))?.interruption ?? null
+    const interruption = this.#partitions.get(partitionKey(commit.topicPartition))?.suspectRange ?? null
     return interruption === null ? commit : { ...commit, interruption }
   }
 

@@ -3,8 +3,8 @@
  * new object.
  *
  * ```
- *   starting --(offset known, onAssigned done)--> reading --(revoke)--> leaving --> gone
- *      '----------------------------------(revoke, lose)-------------------'---------^
+ *   starting --(offset known, onAssigned done)--> reading --(revoke)--> revoking --> gone
+ *      '----------------------------------(revoke, lose)-------------------'----------^
  * ```
  */
 import type { CommittedOffset } from '@stratalog/client'
@@ -16,7 +16,7 @@ import type { SubscriptionState } from '../subscription-state.ts'
 import { type MemberPartition, partitionKey } from './member-effects.ts'
 import type { CommitPosition, OffsetRange, OffsetTracker } from './offset-tracker.ts'
 
-type Interruption = NonNullable<CommittedOffset['interruption']>
+type CrashRange = NonNullable<CommittedOffset['interruption']>
 
 export class GroupPartition {
   readonly topicPartition: MemberPartition
@@ -27,19 +27,19 @@ export class GroupPartition {
   /** The last commit that the coordinator has acknowledged; null = none. */
   committed: CommitPosition | null = null
   /** The range of records that previous owners were processing when they crashed; null = none. */
-  inheritedCrashRange: Interruption | null = null
+  inheritedCrashRange: CrashRange | null = null
   /**
    * The range of records that this member is processing while it searches for a poison record (one that crashes the
    * process). The range is sent with every commit, so that the next owner knows it after a crash.
    */
-  interruption: Interruption | null = null
+  suspectRange: CrashRange | null = null
   /** Whether `onAssigned` has been called for the partition. */
   wasOnAssignedCalled = false
   /** Whether `onAssigned` has returned, so that records may be delivered. */
   isReady = false
   /** Completes when `onAssigned` has returned, or will not be called. */
   readonly started: Latch = new Latch()
-  readonly #leaving = new AbortController()
+  readonly #revocation = new AbortController()
   readonly #lost = new AbortController()
   readonly #processingEnded = new ChangeSignal()
   readonly #onProcessingEnded: ((partition: GroupPartition) => void) | undefined
@@ -51,14 +51,14 @@ export class GroupPartition {
     this.key = partitionKey(topicPartition)
   }
 
-  get name(): TopicPartition {
+  get topicAndPartition(): TopicPartition {
     const { topic, partition } = this.topicPartition
     return { topic, partition }
   }
 
   /** Aborted when the partition is being revoked, or is lost. */
   get revocationSignal(): AbortSignal {
-    return this.#leaving.signal
+    return this.#revocation.signal
   }
 
   /** Aborted when the partition is lost. Further work on it cannot be committed. */
@@ -81,11 +81,11 @@ export class GroupPartition {
   }
 
   signalRevocation(): void {
-    this.#leaving.abort()
+    this.#revocation.abort()
   }
 
   markLost(): void {
-    this.#leaving.abort()
+    this.#revocation.abort()
     this.#lost.abort()
   }
 

@@ -54,7 +54,7 @@ class ModelCoordinator {
       return { memberEpoch, heartbeatIntervalMs: 0, assignment: null }
     }
     if (memberEpoch === 0) {
-      assert.deepEqual(owned, [], 'joins with nothing')
+      assert.deepEqual(owned, [], 'a joining member owns no partitions')
       this.members.set(id, { epoch: ++this.#epoch, assigned: new Set(), revoking: new Set(), heardMs: nowMs })
     } else if (known === undefined) return new StratalogError('UNKNOWN_MEMBER_ID')
     else if (memberEpoch > known.epoch) return new StratalogError('FENCED_MEMBER_EPOCH')
@@ -190,7 +190,7 @@ class Simulation {
     assert.deepEqual(this.#members.flatMap(({ reading }) => [...reading]).toSorted(), ALL)
     for (const member of this.#members) member.apply(member.core.close(this.#nowMs, 1_000))
     for (let step = 0; step < 1_000 && this.#members.length > 0; step++) this.#step()
-    assert.equal(this.#members.length, 0, 'not all have left')
+    assert.equal(this.#members.length, 0, 'not all members have left')
     assert.equal(this.#coordinator.members.size, 0)
   }
 
@@ -262,11 +262,11 @@ class Simulation {
       return
     }
     this.#later(() => {
-      const answer = this.#coordinator.beat(member.id, heartbeat, this.#nowMs)
+      const response = this.#coordinator.beat(member.id, heartbeat, this.#nowMs)
       if (isLost()) this.#later(fail)
-      else if (answer instanceof StratalogError) {
-        this.#later(() => member.apply(member.core.onHeartbeatFailed(heartbeat.id, answer, this.#nowMs)))
-      } else this.#later(() => member.apply(member.core.onHeartbeatResponse(heartbeat.id, answer, this.#nowMs)))
+      else if (response instanceof StratalogError) {
+        this.#later(() => member.apply(member.core.onHeartbeatFailed(heartbeat.id, response, this.#nowMs)))
+      } else this.#later(() => member.apply(member.core.onHeartbeatResponse(heartbeat.id, response, this.#nowMs)))
     })
   }
 
@@ -281,7 +281,11 @@ class Simulation {
       for (const partition of reading) {
         // One that was removed reads on until it hears of it; its commits are refused.
         if (known === undefined || !(known.assigned.has(partition) || known.revoking.has(partition))) continue
-        assert.equal(owners.get(partition), undefined, `${partition} is with ${owners.get(partition)} and ${id}`)
+        assert.equal(
+          owners.get(partition),
+          undefined,
+          `${partition} is owned by both ${owners.get(partition)} and ${id}`,
+        )
         owners.set(partition, id)
       }
     }

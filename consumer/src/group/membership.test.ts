@@ -103,9 +103,9 @@ describe('a member of a group', () => {
     const driven = Driven.joined()
     assert.deepEqual(driven.answer(4, [1]), ['revoke 0', 'send 4 owned 0,1'])
     assert.equal(driven.member.isOwned(place(0)), true)
-    assert.deepEqual(driven.notify('onCommitted', 0), [], 'out of turn')
-    assert.deepEqual(driven.notify('onReleased', 0), [], 'out of turn')
-    assert.deepEqual(driven.notify('onProcessed', 0, 1), ['commit 0'], 'and nothing of a partition that stays')
+    assert.deepEqual(driven.notify('onCommitted', 0), [], 'an out-of-order notification is ignored')
+    assert.deepEqual(driven.notify('onReleased', 0), [], 'an out-of-order notification is ignored')
+    assert.deepEqual(driven.notify('onProcessed', 0, 1), ['commit 0'], 'only the revoked partition is committed')
     driven.answer(4, null)
     assert.deepEqual(driven.next(), ['send 4'], 'the session continues meanwhile')
     assert.deepEqual(driven.notify('onCommitted', 0), ['release 0'])
@@ -131,7 +131,11 @@ describe('a member of a group', () => {
     driven.notify('onProcessed', 0)
     driven.notify('onCommitted', 0)
     assert.deepEqual(driven.notify('onReleased', 0), ['assign 0'])
-    assert.deepEqual(driven.next(), ['send 5'], 'what it owns is what it was assigned')
+    assert.deepEqual(
+      driven.next(),
+      ['send 5'],
+      'the owned partitions equal the assignment, so the heartbeat omits them',
+    )
   })
 
   it('sends a full heartbeat after a failure', () => {

@@ -38,7 +38,7 @@ describe('the offsets of a partition', () => {
     assert.equal(tracker.commitPosition({ position: 11, lastEpoch: 4 }).offset, 11)
   })
 
-  it('start again after a rewind, which entries from before do not disturb', () => {
+  it('restart after a rewind, and ignore entries from before it', () => {
     const tracker = new OffsetTracker(START)
     const before = tracker.deliver(10, 11, 4, 0)
     tracker.rewind({ offset: 3, leaderEpoch: -1 })

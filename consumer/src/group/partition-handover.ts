@@ -151,7 +151,9 @@ export class PartitionHandover {
   async release(topicPartitions: readonly MemberPartition[]): Promise<void> {
     const { options, emit } = this.#context
     const partitions = this.#ownedAmong(topicPartitions)
-    const names = partitions.filter(({ wasOnAssignedCalled }) => wasOnAssignedCalled).map(({ name }) => name)
+    const names = partitions
+      .filter(({ wasOnAssignedCalled }) => wasOnAssignedCalled)
+      .map(({ topicAndPartition: name }) => name)
     if (names.length > 0) await this.#runHookReportingErrors('onRevoked', async () => options.hooks.onRevoked?.(names))
     // Exclude partitions that were lost while the hook ran.
     const released = partitions.filter((partition) => this.#partitions.get(partition.key) === partition)
@@ -175,8 +177,13 @@ export class PartitionHandover {
       this.#remove(partition)
     }
     const { group, memberId } = this.#member
-    client.options.logger.warn({ group, memberId, partitions: partitions.map(({ name }) => name) }, reason.message)
-    const names = partitions.filter(({ wasOnAssignedCalled }) => wasOnAssignedCalled).map(({ name }) => name)
+    client.options.logger.warn(
+      { group, memberId, partitions: partitions.map(({ topicAndPartition: name }) => name) },
+      reason.message,
+    )
+    const names = partitions
+      .filter(({ wasOnAssignedCalled }) => wasOnAssignedCalled)
+      .map(({ topicAndPartition: name }) => name)
     if (names.length === 0) return
     const onLostCall = this.#runHookReportingErrors('onLost', async () => options.hooks.onLost?.(names, reason))
     void onLostCall.then(() => emit('lost', { partitions: names, reason }))
@@ -224,7 +231,12 @@ export class PartitionHandover {
         subscriptionState.fail(state, error)
       }
       if (planned !== null && planned.reset !== null) {
-        emit('reset', { ...partition.name, from: planned.reset.from, to: offset, error: planned.reset.error })
+        emit('reset', {
+          ...partition.topicAndPartition,
+          from: planned.reset.from,
+          to: offset,
+          error: planned.reset.error,
+        })
       }
       started.push(partition)
     }
@@ -240,7 +252,7 @@ export class PartitionHandover {
         const partitions = started.filter(({ revocationSignal }) => !revocationSignal.aborted)
         if (partitions.length === 0) return
         for (const partition of partitions) partition.wasOnAssignedCalled = true
-        const names = partitions.map(({ name }) => name)
+        const names = partitions.map(({ topicAndPartition: name }) => name)
         await options.hooks.onAssigned?.(names, control)
         if (!options.autoCommit && options.from?.kind === 'latest') this.commits.commitStartOffsets(partitions)
         for (const partition of partitions) {

@@ -224,12 +224,12 @@ export class StartOffsets {
   ): Promise<readonly (PlannedPartition | StratalogError)[]> {
     const start = this.#from
     if (start === null) {
-      return partitions.map(({ name }) => {
+      return partitions.map(({ topicAndPartition: name }) => {
         const text = `group ${this.#member.group} has no committed offset for ${name.topic}-${name.partition}`
         return new StratalogError('NO_COMMITTED_OFFSET', text, name)
       })
     }
-    const requests = partitions.map(({ topicPartition, name }) => {
+    const requests = partitions.map(({ topicPartition, topicAndPartition: name }) => {
       const latestOffset = this.#ends?.endOf(topicPartition) ?? undefined
       return { ...name, start, latestOffset, end: null }
     })
@@ -243,7 +243,7 @@ export class StartOffsets {
 }
 
 function failedStart(partition: GroupPartition, cause: StratalogError): LocatedPartition {
-  const { topic, partition: number } = partition.name
+  const { topic, partition: number } = partition.topicAndPartition
   const error =
     cause.topic !== null ? cause : new StratalogError(cause.code, cause.message, { cause, topic, partition: number })
   return { partition, start: { offset: 0, leaderEpoch: -1 }, committed: null, planned: null, error }

@@ -118,7 +118,7 @@ function stagedOffsets<K, V>(
       // If a partition was lost and then reassigned to this member, the coordinator accepts its offset. Fail anyway,
       // because its records are already being read again.
       const lost = [...offsets.keys()].find((partition) => partition.lossSignal.aborted)
-      if (lost !== undefined) throw new StratalogError('PARTITION_NOT_OWNED', undefined, lost.name)
+      if (lost !== undefined) throw new StratalogError('PARTITION_NOT_OWNED', undefined, lost.topicAndPartition)
       for (const { commit, error } of outcomes) {
         // A topic that was deleted meanwhile needs no offset.
         if (error === null || isUnknownTopic(error)) continue

@@ -22,7 +22,7 @@ function handle(prefetch: JobPrefetch, count: number, ms: number): void {
   for (let i = 1; i <= count; i++) prefetch.recordHandlerFinished(1000 + (i - 1) * ms, 1000 + i * ms)
 }
 
-test('there are as many prefetched jobs as are done in 50 ms, and none when handlers take long', () => {
+test('prefetches as many jobs as are handled in 50 ms, and none when handlers are slow', () => {
   const { prefetch } = opened()
   equal(prefetch.missingCount, 0)
   handle(prefetch, 100, 1)
@@ -33,7 +33,7 @@ test('there are as many prefetched jobs as are done in 50 ms, and none when hand
   ok(prefetch.missingCount <= 0)
 })
 
-test('a worker may have no more than its limit, nor more than 4 MiB', () => {
+test("prefetch is bounded by the worker's limit and by 4 MiB", () => {
   const few = opened(7).prefetch
   handle(few, 100, 0.5)
   equal(few.missingCount, 7)

@@ -36,7 +36,7 @@ export interface JobTrace {
 const PROCESS_CHANNEL = tracingChannel<unknown, JobTrace>('stratalog:consumer:process')
 
 /**
- * Traces the enqueuing of jobs that do not go through a producer, which would otherwise trace them.
+ * Traces jobs that are enqueued without a producer. A producer traces its own sends.
  * @param send receives the records, including any changes by subscribers.
  */
 export async function tracePut<Result>(

@@ -58,7 +58,7 @@ test('createQueue', async () => {
   await checkAll(cases, async (options) => createQueue(client, 'jobs', options))
 })
 
-test('put and request', async () => {
+test('put and request reject invalid options', async () => {
   const cases: Cases = [
     ['id', 4711],
     ['id', ''],
@@ -79,7 +79,7 @@ test('put and request', async () => {
   for (const value of [undefined, 1n]) await assert.rejects(queue.put(value), { code: 'SERIALIZATION_FAILED' })
 })
 
-test('take and run', async () => {
+test('take and run reject invalid options', async () => {
   await checkAll([...SHARED, ['count', 0], ['waitMs', '5']], (options) => queue.take(options))
   const cases: Cases = [
     ['handler', undefined],
@@ -94,7 +94,7 @@ test('take and run', async () => {
   await checkAll([...SHARED, ...cases], (options: object) => queue.run({ handler: () => {}, ...options }))
 })
 
-test('all other calls', async () => {
+test('all other calls reject invalid options', async () => {
   const calls: ((options: never) => Promise<unknown>)[] = [
     (options) => queue.stats(options),
     (options) => queue.peek(1, options),

@@ -22,10 +22,10 @@ function memorySource(partitions: readonly MemoryPartition[]): ReplaySource {
     clusterId: async () => 'memory',
     topic: async (topic) => ({ topic, topicId: 'a'.repeat(32), partitions: partitions.map((_, index) => index) }),
     bounds: async (places) => places.map(at),
-    offsetsForTime: async (questions) =>
-      questions.map((question) => {
-        const { firstTimestampMs, logStartOffset, visibleEnd } = at(question)
-        const offset = logStartOffset + Math.max(0, Math.ceil((question.timestampMs - firstTimestampMs) / 1_000))
+    offsetsForTime: async (queries) =>
+      queries.map((query) => {
+        const { firstTimestampMs, logStartOffset, visibleEnd } = at(query)
+        const offset = logStartOffset + Math.max(0, Math.ceil((query.timestampMs - firstTimestampMs) / 1_000))
         return offset < visibleEnd ? offset : null
       }),
     committedOffsets: async (_, places) => places.map((place) => at(place).committed),
@@ -109,7 +109,7 @@ describe('the bounds of a replay', () => {
     ])
   })
 
-  it('make an empty plan when nothing lies between them', async () => {
+  it('yield an empty plan when the range is empty', async () => {
     const manifest = await planReplay(SOURCE, { topics: ['t'], from: { offset: 300 }, to: 'latest', partitions: [0] })
     assert.deepEqual(manifest.splits, [])
     assert.deepEqual(manifest.topics[0]!.partitions, [

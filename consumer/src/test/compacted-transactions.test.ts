@@ -66,12 +66,12 @@ test('a compacted topic stays small, however many transactions write to it, also
 
 /** Of a replica; infinite while there is none. */
 function logBytes(dataDir: string, partition: number): number {
-  const folder = join(dataDir, 'topics', `${TOPIC}-${partition}`)
+  const directory = join(dataDir, 'topics', `${TOPIC}-${partition}`)
   try {
-    const names = readdirSync(folder).filter((name) => name.endsWith('.log'))
+    const names = readdirSync(directory).filter((name) => name.endsWith('.log'))
     return names.length === 0
       ? Number.POSITIVE_INFINITY
-      : names.reduce((sum, name) => sum + statSync(join(folder, name)).size, 0)
+      : names.reduce((sum, name) => sum + statSync(join(directory, name)).size, 0)
   } catch {
     return Number.POSITIVE_INFINITY
   }

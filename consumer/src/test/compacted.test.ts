@@ -36,7 +36,7 @@ async function compactedBroker() {
   await produceRaw(client, { topic: 't', batches })
   const deadlineMs = performance.now() + DEADLINE_MS
   while ((await logBytes(client)) > 2.2 * MIB) {
-    assert.ok(performance.now() < deadlineMs, 'the topic is compacted')
+    assert.ok(performance.now() < deadlineMs, 'timed out waiting for compaction')
     await new Promise((resolve) => setTimeout(resolve, 20))
   }
   // What is read twice must be the same: no further round.
@@ -103,9 +103,9 @@ describe('a compacted topic', () => {
       offsets.push(...found)
     }
     for (const timestamp of [0, 800, offsets[3]! + 1, 1_999]) {
-      const [answer] = await client.admin.listOffsets([{ topic: 't', partition: 0, position: { timestamp } }])
+      const [response] = await client.admin.listOffsets([{ topic: 't', partition: 0, position: { timestamp } }])
       assert.equal(
-        answer?.offset,
+        response?.offset,
         offsets.find((offset) => offset >= timestamp),
       )
     }

@@ -16,9 +16,9 @@ const RECORDS = 160
 const VALUE_BYTES = 512 * 1024
 const DAMAGED_BYTE = 3 * VALUE_BYTES
 
-async function damage(folder: string): Promise<void> {
-  const name = (await readdir(folder)).find((file) => file.endsWith('.log'))
-  await using file = await open(join(folder, name!), 'r+')
+async function damage(directory: string): Promise<void> {
+  const name = (await readdir(directory)).find((file) => file.endsWith('.log'))
+  await using file = await open(join(directory, name!), 'r+')
   const byte = Buffer.alloc(1)
   await file.read(byte, 0, 1, DAMAGED_BYTE)
   byte[0] = byte[0]! ^ 1

@@ -72,11 +72,11 @@ describe('bulk data', () => {
   })
 
   it('arrives intact over TLS', async () => {
-    using folder = new CertificateFolder()
+    using directory = new CertificateFolder()
     const authority = newAuthority()
     const { certificate: cert, key } = newServerCertificate(authority)
-    folder.write({ cert, key, ca: authority.certificate })
-    await using broker = await startTestBroker({ settings: { tls: 'required', ...folder.settings } })
+    directory.write({ cert, key, ca: authority.certificate })
+    await using broker = await startTestBroker({ settings: { tls: 'required', ...directory.settings } })
     await writeAndRead({ bootstrap: broker.bootstrap, tls: { ca: authority.certificate } })
   })
 })

@@ -97,7 +97,7 @@ describe('a broker that restarts', () => {
 })
 
 describe('a topic that changes under the reader', () => {
-  it('is an error when it is deleted, after the buffered records', async () => {
+  it('fails the read when it is deleted, after the buffered records', async () => {
     await using world = await World.start()
     await world.write(0, 10)
     await using consumer = createConsumer(world.client)
@@ -112,7 +112,7 @@ describe('a topic that changes under the reader', () => {
     await ended
   })
 
-  it('can be read again when it was created again', async () => {
+  it('can be read again after it is re-created', async () => {
     await using world = await World.start()
     await world.write(0, 10)
     await using consumer = createConsumer(world.client)
@@ -160,7 +160,7 @@ describe('an offset that does not exist', () => {
     }
   })
 
-  it('may be one that retention took from a slow reader', async () => {
+  it('is an error when retention deletes it before a slow reader fetches it', async () => {
     const small = { 'segment.bytes': String(MIB), 'retention.bytes': String(MIB) }
     await using world = await World.start(small, { settings: { 'retention.check.ms': 100 } })
     await using consumer = createConsumer(world.client, { prefetchBytesMax: 1 })
@@ -181,7 +181,7 @@ describe('an offset that does not exist', () => {
   })
 })
 
-describe('an application in control', () => {
+describe('application control of a subscription', () => {
   it('pauses, resumes and seeks, by offset, time and anchor', async () => {
     await using world = await World.start()
     await world.write(0, 10, 5)
@@ -202,11 +202,11 @@ describe('an application in control', () => {
     await world.write(50, 1)
     assert.deepEqual(await read(subscription, 1), [50])
     await Promise.all([subscription.seek(FIRST, 'earliest'), subscription.seek(FIRST, { offset: 20 })])
-    assert.deepEqual(await read(subscription, 1), [20], 'the last seek holds')
+    assert.deepEqual(await read(subscription, 1), [20], 'the last seek wins')
     await assert.rejects(subscription.seek({ topic: 't', partition: 3 }, 'earliest'), { code: 'INVALID_REQUEST' })
   })
 
-  it('aborts anything with a signal', async () => {
+  it('cancels assign, seek and reads with a signal', async () => {
     await using world = await World.start()
     await using consumer = createConsumer(world.client)
     await assert.rejects(consumer.assign({ topics: ['t'], from: 'latest' }, { signal: AbortSignal.abort() }), {
@@ -222,7 +222,7 @@ describe('an application in control', () => {
     assert.equal(consumer.subscription, null)
   })
 
-  it('holds no more than its budget while it is slow', async () => {
+  it('buffers no more than its budget while the application is slow', async () => {
     await using world = await World.start()
     const value = Buffer.alloc(50_000, 1)
     const batches = range(0, 200).map(() => range(0, 4).map((index) => ({ value, timestamp: index })))

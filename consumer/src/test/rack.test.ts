@@ -60,7 +60,7 @@ test('a consumer with a rack', { timeout: 180_000 }, async (t) => {
     }
   }
 
-  await t.test('reads from the follower there as a member of a group', async () => {
+  await t.test('reads from the follower in its rack as a group member', async () => {
     await using consumer = createConsumer(client, { rack })
     const subscription = await consumer.subscribe({ group: 'g', topics: ['t'], from: 'earliest' })
     const reader = readerOf(subscription)
@@ -81,7 +81,7 @@ test('a consumer with a rack', { timeout: 180_000 }, async (t) => {
     },
   )
 
-  await t.test('falls back to the leader when the follower is cut off', async () => {
+  await t.test('falls back to the leader when the follower is unreachable', async () => {
     await using consumer = createConsumer(client, { rack })
     const reader = readerOf(await consumer.assign({ topics: ['t'], from: 'earliest' }))
     await reader.untilServedBy(follower)

@@ -70,7 +70,7 @@ describe('reading from a broker', () => {
     assert.deepEqual(await offsets({ topics: ['numbers'], from: 'earliest', until: 'end' }), range(0, 100))
   })
 
-  it('follows what is written later, from the latest offset on', async () => {
+  it('follows new records from the latest offset', async () => {
     await client.admin.createTopic({ name: 'followed' })
     await using reader = consumer()
     const subscription = await reader.assign({ topics: ['followed'], from: 'latest' })
@@ -99,7 +99,7 @@ describe('reading from a broker', () => {
     )
   })
 
-  it('gives batches in every codec byte for byte, with headers, null keys and null values', async () => {
+  it('returns batches in every codec byte for byte, with headers, null keys and null values', async () => {
     await client.admin.createTopic({ name: 'codecs' })
     const big = Buffer.alloc(20_000, 'abcdefgh')
     const headers = [
@@ -239,7 +239,7 @@ describe('reading from a broker', () => {
     assert.equal(subscription.closed, true)
   })
 
-  it('begins at a record that was read before', async () => {
+  it('accepts a consumed record as the start position', async () => {
     await using reader = consumer()
     for await (const record of await reader.assign({ partitions, from: { offset: 97 } })) {
       assert.deepEqual(await offsets({ partitions: [record], until: 'end' }), [97, 98, 99])

@@ -62,7 +62,7 @@ async function committedCount(topic: string): Promise<number> {
 }
 
 describe('a run with transactions', () => {
-  it('commits what handlers send with the offsets, and closes when all is there', async () => {
+  it('commits handler outputs with the offsets, and closes after all are committed', async () => {
     await createTopics('plain', 'plain-out')
     await write('plain', range(0, 600))
     const consumer = createConsumer({ bootstrap: cluster.bootstrap })
@@ -198,8 +198,8 @@ describe('a run with transactions', () => {
   })
 })
 
-describe('a transaction that waits for its readers', () => {
-  it('resolves when an older one of the same partition has ended', async () => {
+describe('a transaction that waits until it is visible to consumers', () => {
+  it('resolves when an older transaction on the same partition has ended', async () => {
     await createTopics('seen')
     const [first, second] = [
       { topic: 'seen', partition: 0, value: '1' } as const,
@@ -215,8 +215,8 @@ describe('a transaction that waits for its readers', () => {
       })
     })
     const isWritten = async (): Promise<boolean> => {
-      const [answer] = await client.admin.listOffsets([{ topic: 'seen', partition: 0, position: 'latest' }])
-      return answer!.highWatermark > 20
+      const [response] = await client.admin.listOffsets([{ topic: 'seen', partition: 0, position: 'latest' }])
+      return response!.highWatermark > 20
     }
     await until(isWritten, 'the older one is open')
     await producer.transaction((tx) => tx.send(second))
@@ -235,7 +235,7 @@ describe('a transaction that waits for its readers', () => {
   })
 })
 
-describe('each input has its output once', () => {
+describe('each input produces its output exactly once', () => {
   const INPUT_COUNT = 1_200
 
   it('while brokers are stopped in turn, and members are killed and replaced', async () => {

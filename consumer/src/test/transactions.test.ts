@@ -45,7 +45,7 @@ async function write(topic: string, values: readonly number[]): Promise<void> {
 }
 
 describe('a transaction', () => {
-  test('is seen in all partitions or in none', ['whole'], async () => {
+  test('is visible in all partitions or in none', ['whole'], async () => {
     const run = (values: readonly number[], throws: boolean): Promise<void> =>
       producer.transaction(async (tx) => {
         for (const value of values) {
@@ -115,7 +115,7 @@ describe('offsets in a transaction', () => {
     }
   }
 
-  test('make reads and writes count exactly once, whichever member resumes', ['in', 'out'], async () => {
+  test('make processing exactly-once, whichever member resumes', ['in', 'out'], async () => {
     await write('in', range(0, 300))
     const first = createConsumer({ bootstrap: cluster.bootstrap })
     await double(await join(first, 'doublers', 'in'), 100)

@@ -63,12 +63,12 @@ test('the files that the installed code references exist', async (t) => {
   const files = new Set(await readdir(installed, { recursive: true }))
   let threads = 0
   for (const file of files) {
-    assert.ok(!/\.d\.ts\.map$|\.test\.|tsbuildinfo/.test(file), `${file} is of no use to who installs it`)
+    assert.ok(!/\.d\.ts\.map$|\.test\.|tsbuildinfo/.test(file), `${file} should not be in the installed package`)
     if (!/\.js(\.map)?$/.test(file)) continue
     const text = await readFile(join(installed, file), 'utf8')
     if (file.endsWith('.map')) {
       const { sources, sourcesContent } = JSON.parse(text) as { sources: string[]; sourcesContent?: string[] }
-      assert.equal(sourcesContent?.length, sources.length, `${file} names sources that are not there`)
+      assert.equal(sourcesContent?.length, sources.length, `${file} references sources that it does not embed`)
       continue
     }
     assert.doesNotMatch(text, /(from |import\(|resolve\()'(@stratalog\/|raft-ts)/, file)
@@ -79,5 +79,5 @@ test('the files that the installed code references exist', async (t) => {
       threads++
     }
   }
-  assert.ok(threads > 0, 'no worker thread was looked for')
+  assert.ok(threads > 0, 'no worker thread reference was checked')
 })

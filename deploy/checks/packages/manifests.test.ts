@@ -20,13 +20,13 @@ interface Manifest {
   readonly optionalDependencies?: Versions
 }
 
-function manifestOf(folder: string): Manifest {
-  return JSON.parse(readFileSync(join(ROOT, folder, 'package.json'), 'utf8')) as Manifest
+function manifestOf(directory: string): Manifest {
+  return JSON.parse(readFileSync(join(ROOT, directory, 'package.json'), 'utf8')) as Manifest
 }
 
 const root = manifestOf('.')
 const installed = Object.keys(readLayers().packages)
-  .filter((folder) => folder !== 'bench' && folder !== 'deploy/test-support')
+  .filter((directory) => directory !== 'bench' && directory !== 'deploy/test-support')
   .map(manifestOf)
 const ours = new Set(installed.map(({ name }) => name))
 
@@ -36,7 +36,7 @@ test('the root depends on what its packages depend on, in the same versions', ()
     for (const manifest of installed) {
       for (const [name, version] of Object.entries(manifest[kind] ?? {})) {
         if (ours.has(name)) continue
-        assert.equal(wanted[name] ?? version, version, `${name} in two versions`)
+        assert.equal(wanted[name] ?? version, version, `${name} is required in two versions`)
         wanted[name] = version
       }
     }
@@ -44,7 +44,7 @@ test('the root depends on what its packages depend on, in the same versions', ()
   }
 })
 
-test('the root has what the console is built with, in the same versions', () => {
+test("the root has the console's build dependencies, in the same versions", () => {
   const wanted = manifestOf('deploy/console').devDependencies ?? {}
   for (const name of ['esbuild', 'preact', '@preact/signals']) {
     assert.equal(root.devDependencies?.[name], wanted[name], name)
@@ -61,10 +61,10 @@ test('packages depend on each other at the shared version', () => {
   }
 })
 
-test('packages that are packed by themselves carry the licence', () => {
+test('separately packed packages include the licence', () => {
   const licence = readFileSync(join(ROOT, 'LICENSE'), 'utf8')
-  for (const folder of ['proto', 'proto/client', 'proto/kafka', 'producer', 'consumer']) {
-    assert.equal(readFileSync(join(ROOT, folder, 'LICENSE'), 'utf8'), licence, folder)
+  for (const directory of ['proto', 'proto/client', 'proto/kafka', 'producer', 'consumer']) {
+    assert.equal(readFileSync(join(ROOT, directory, 'LICENSE'), 'utf8'), licence, directory)
   }
 })
 

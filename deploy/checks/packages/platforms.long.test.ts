@@ -63,7 +63,7 @@ for (const version of NODE_VERSIONS) {
     await t.test('require() loads every entry, and the ES module where Node can', () =>
       assertRuns(node, ['require.cjs']),
     )
-    await t.test('only V8 flags that it knows are set', () => assertKnowsFlags(node))
+    await t.test('only V8 flags that this Node version supports are set', () => assertKnowsFlags(node))
     if (version === OLDEST_NODE) await t.test('the list of newer APIs is current', () => assertListsNewerApis(node))
     if (version.startsWith('20')) return
     await t.test('the CLI works and prints no stray errors', () => assertRuns(node, ['cli.mjs']))

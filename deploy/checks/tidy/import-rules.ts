@@ -90,13 +90,13 @@ export function layerViolations(imports: readonly FileImports[], layersBySourceR
 
 /** Reports imports outside a directory's allowlist. */
 export function allowlistViolations(imports: readonly FileImports[], allowlists: Layers['reaches']): string[] {
-  return Object.entries(allowlists).flatMap(([folder, allowed]) =>
+  return Object.entries(allowlists).flatMap(([directory, allowed]) =>
     imports
-      .filter(({ path }) => path.startsWith(`${folder}/`) && !isTestFile(path))
+      .filter(({ path }) => path.startsWith(`${directory}/`) && !isTestFile(path))
       .flatMap(({ path, files }) =>
         files
           .filter((file) => !allowed.some((each) => file.startsWith(`${each}/`)))
-          .map((file) => `${path} imports ${file}: ${folder} may not`),
+          .map((file) => `${path} imports ${file}: ${directory} may not`),
       ),
   )
 }

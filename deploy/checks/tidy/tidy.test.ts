@@ -39,7 +39,7 @@ test('packages import only those below them, through their public entries', () =
   none(packageViolations(imports, layers, packages))
 })
 
-test('folders of the broker import only those below them', () => {
+test('directories of the broker import only those below them', () => {
   none(layerViolations(imports, layers.columns))
   none(allowlistViolations(imports, layers.reaches))
 })
@@ -48,11 +48,11 @@ test('only codecs of the broker use protobuf messages', () => {
   none(protobufViolations(sources, layers.protobuf))
 })
 
-test('no file imports itself through others, types included', () => {
+test('there are no import cycles, including type imports', () => {
   none(importCycles(imports))
 })
 
-test('circles are found through types, re-exports and modules that are loaded later, and only where they are', () => {
+test('import cycles are found through type imports, re-exports and dynamic imports, with no false hits', () => {
   const sources = {
     'a/main.ts': "import type { Part } from './part.ts'\nimport { last } from '../last.ts'\n",
     'a/part.ts': "export { more } from './more.ts'\n",
@@ -67,11 +67,11 @@ test('circles are found through types, re-exports and modules that are loaded la
   ])
 })
 
-test('files are at most as long as allowed', () => {
+test('no file exceeds the length limit', () => {
   none(longFiles(sources, layers.sizes))
 })
 
-test('functions are at most as long as allowed, and the list of exceptions only shrinks', () => {
+test('no function exceeds the length limit, and the list of exceptions only shrinks', () => {
   none(longFunctions(sources, layers.sizes))
 })
 
@@ -133,16 +133,16 @@ test('tests draw random values only from TEST_SEED', () => {
   )
 })
 
-test('every source file begins with what it is', () => {
+test('every source file starts with a header comment', () => {
   none(filesWithoutHeader(sources))
 })
 
-test('nothing of one machine and no unfinished note is in the repository', () => {
+test('the repository has no machine-specific paths, registry hosts or to-do markers', () => {
   const endings = ['.ts', '.tsx', '.css', '.html', '.mjs', '.md', '.json', '.proto', '.yaml', '.toml', '.txt']
   none(forbiddenContent([...readTree(endings), ...readTree([''], join(ROOT, '.ci'))]))
 })
 
-test('links between documents lead somewhere', () => {
+test('links between documents resolve', () => {
   none(brokenLinks(readTree(['.md'])))
   const text = '# A `b`, c\n# A b c\n```\n# d\n```\n[](#a-b-c) [](x.md#a-b-c-1) [](#d) [](missing.md)'
   assert.deepEqual(
@@ -161,7 +161,7 @@ test('docs and comments use standard terms', () => {
   )
 })
 
-test('the rules themselves see what they should', () => {
+test('the parsers behind the rules find imports, functions and names', () => {
   const text =
     "import type { A } from './a.ts'\nexport * from './b.ts'\nimport 'c'\nconst d = await import('d')\n// from 'e'\n"
   assert.deepEqual(importSpecifiers(text), ['./a.ts', './b.ts', 'c', 'd'])

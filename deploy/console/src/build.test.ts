@@ -29,7 +29,7 @@ function assertBudget(paths: readonly string[], { bytesMax, zippedBytesMax }: ty
   assert.ok(zipped > 0 && zipped <= zippedBytesMax, `${zipped} bytes compressed, at most ${zippedBytesMax}`)
 }
 
-test('scripts and styles keep to their budgets', () => {
+test('scripts and styles stay within their size budgets', () => {
   const page = readFileSync(join(out, 'index.html'), 'utf8')
   const files = assets.filter((path) => !path.endsWith('.gz'))
   const initial = files.filter((path) => page.includes(basename(path)))

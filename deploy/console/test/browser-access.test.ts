@@ -98,7 +98,7 @@ test('a page on an allowed origin authenticates and posts JSON, and no other pag
   assert.equal(json?.['endOffset'], 2)
 })
 
-test('console.records=false holds over plain HTTP, where browsers send no Fetch Metadata', options, async () => {
+test('console.records=false is enforced over plain HTTP, where browsers send no Fetch Metadata', options, async () => {
   const dependencies = { consoleDirectory: join(CONSOLE, 'dist') }
   await using broker = await startTestBroker({ topics: TOPICS, settings: { 'console.records': false }, dependencies })
   await requestHttp(broker.bootstrap, '/v1/topics/orders/records', { method: 'POST', body: RECORDS })

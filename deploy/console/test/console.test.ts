@@ -68,10 +68,10 @@ async function send(method: string, path: string, body?: object): Promise<unknow
 }
 
 /** Waits for a background change in the brokers, such as a leader election. */
-async function waitFor<Answer>(path: string, isSettled: (answer: Answer) => boolean): Promise<void> {
+async function waitFor<Reply>(path: string, isSettled: (response: Reply) => boolean): Promise<void> {
   const untilMs = performance.now() + SETTLED_WITHIN_MS
-  while (!isSettled((await send('GET', path)) as Answer)) {
-    assert.ok(performance.now() < untilMs, `${path} is not settled`)
+  while (!isSettled((await send('GET', path)) as Reply)) {
+    assert.ok(performance.now() < untilMs, `timed out waiting for ${path} to settle`)
     await setTimeout(100)
   }
 }

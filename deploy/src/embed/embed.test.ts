@@ -34,7 +34,7 @@ function runProgram(text: string): Promise<string> {
   })
 }
 
-test('clients of every kind use a broker in memory, and no port is open', async () => {
+test('clients of every kind use an in-memory broker, and no port is open', async () => {
   const tcpCount = (): number => process.getActiveResourcesInfo().filter((name) => name.startsWith('TCP')).length
   const before = tcpCount()
   await using broker = await embed({ topics: ['orders', { name: 'wide', partitionCount: 3 }] })
@@ -63,7 +63,7 @@ test('clients of every kind use a broker in memory, and no port is open', async 
   assert.ok(tcpCount() <= before)
 })
 
-test('groups, replays and errors are those of any broker', async () => {
+test('groups, replays and errors work as with a standalone broker', async () => {
   await using broker = await embed({ topics: [{ name: 'orders', partitionCount: 3 }] })
   await using client = createClient(broker)
   await assert.rejects(client.admin.createTopic({ name: 'orders' }), { code: 'TOPIC_ALREADY_EXISTS', topic: 'orders' })
@@ -85,15 +85,15 @@ test('groups, replays and errors are those of any broker', async () => {
   assert.equal(seen.size, count)
   await subscription.close()
 
-  using folder = new TemporaryDirectory()
-  const sink = { kind: 'files', dir: folder.join('out'), format: 'ndjson' } as const
+  using directory = new TemporaryDirectory()
+  const sink = { kind: 'files', dir: directory.join('out'), format: 'ndjson' } as const
   const { recordCount } = await replay({ source: clusterSource(client), plan: { topics: ['orders'] }, sink })
   assert.equal(recordCount, count)
 })
 
 test('buffered records are flushed on close, and are present after reopening the directory', async () => {
-  using folder = new TemporaryDirectory()
-  const options = { folder: folder.path, topics: ['orders'] }
+  using directory = new TemporaryDirectory()
+  const options = { folder: directory.path, topics: ['orders'] }
   const broker = await embed(options)
   const producer = createProducer(broker)
   for (const value of ['one', 'two']) void producer.send({ topic: 'orders', value })
@@ -106,12 +106,12 @@ test('buffered records are flushed on close, and are present after reopening the
 })
 
 test('opening a directory that is in use reports the process that holds it', async () => {
-  using folder = new TemporaryDirectory()
-  await using broker = await embed({ folder: folder.path })
-  await assert.rejects(embed({ folder: folder.path }), { code: 'DATA_DIRECTORY_IN_USE', message: /this one/ })
-  const folderText = JSON.stringify(folder.path)
+  using directory = new TemporaryDirectory()
+  await using broker = await embed({ folder: directory.path })
+  await assert.rejects(embed({ folder: directory.path }), { code: 'DATA_DIRECTORY_IN_USE', message: /this one/ })
+  const directoryText = JSON.stringify(directory.path)
   const output = await runProgram(
-    `await embed({ folder: ${folderText} }).catch((error) => console.log(error.code, error.message))`,
+    `await embed({ folder: ${directoryText} }).catch((error) => console.log(error.code, error.message))`,
   )
   assert.match(output, new RegExp(`DATA_DIRECTORY_IN_USE .* process ${process.pid}`))
   assert.equal(broker.address, null)
@@ -158,7 +158,7 @@ test('in-process clients bypass authentication and authorization', async () => {
   assert.deepEqual(await valuesOf(broker, 'orders'), ['mine'])
 })
 
-test('bad options are refused by name', async () => {
+test('invalid options are rejected by name', async () => {
   const cases: readonly [options: object, message: RegExp][] = [
     [{ dataDir: 'x' }, /no option dataDir: did you mean folder/],
     [{ folder: '' }, /option folder/],

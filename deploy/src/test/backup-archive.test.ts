@@ -57,43 +57,43 @@ test('format 1: files, records, offsets, groups, users and ACLs', async () => {
 })
 
 test('a directory that is not a backup, or belongs to another cluster, is left unchanged', async () => {
-  using folder = new TemporaryDirectory()
-  cpSync(ARCHIVE, folder.join('other'), { recursive: true })
+  using directory = new TemporaryDirectory()
+  cpSync(ARCHIVE, directory.join('other'), { recursive: true })
   const cases: readonly (readonly [string[], number, RegExp])[] = [
-    [['backup', folder.join('other')], 2, /BACKUP_MISMATCH.*ea1bca81/],
-    [['backup', folder.path], 4, /OUTPUT_EXISTS.*it contains other/],
-    [['restore', folder.path], 3, /FILE_NOT_FOUND.*backup\.json/],
+    [['backup', directory.join('other')], 2, /BACKUP_MISMATCH.*ea1bca81/],
+    [['backup', directory.path], 4, /OUTPUT_EXISTS.*it contains other/],
+    [['restore', directory.path], 3, /FILE_NOT_FOUND.*backup\.json/],
     [['restore', ARCHIVE, '--topic', 'order'], 3, /the backup has no topic order/],
     [['restore', ARCHIVE, '--rename', 'a=b'], 2, /--rename names a/],
-    [['backup', folder.join('new'), '--topic', 'nope'], 3, /there is no topic nope/],
+    [['backup', directory.join('new'), '--topic', 'nope'], 3, /there is no topic nope/],
   ]
   for (const [args, status, text] of cases) {
     const result = await runCommand(args, { bootstrap: broker.bootstrap })
     assert.equal(result.status, status, `${args.join(' ')}: ${result.stderr}`)
     assert.match(result.stderr, text)
   }
-  await run('backup', 'verify', folder.join('other'))
+  await run('backup', 'verify', directory.join('other'))
 })
 
 test('read permission suffices to back up a topic and its offsets; users need Alter on the cluster', async () => {
-  using folder = new TemporaryDirectory()
-  writeFileSync(folder.join('admin'), 'the word of the admin')
-  writeFileSync(folder.join('alice'), 'secret-of-alice')
-  const login = { 'super.users': 'User:admin', 'super.password.file': folder.join('admin') }
+  using directory = new TemporaryDirectory()
+  writeFileSync(directory.join('admin'), 'the word of the admin')
+  writeFileSync(directory.join('alice'), 'secret-of-alice')
+  const login = { 'super.users': 'User:admin', 'super.password.file': directory.join('admin') }
   await using secured = await startTestBroker({ settings: { auth: 'required', rights: 'on', ...login } })
   const runAs = async (user: string, ...args: string[]) => {
-    const as = ['--login', user, '--password-file', folder.join(user)]
+    const as = ['--login', user, '--password-file', directory.join(user)]
     return await runCommand([...args, ...as], { bootstrap: secured.bootstrap })
   }
   const restored = await runAs('admin', 'restore', ARCHIVE)
   assert.equal(restored.status, 0, restored.stderr)
-  const refused = await runAs('alice', 'backup', folder.join('all'))
+  const refused = await runAs('alice', 'backup', directory.join('all'))
   assert.equal(refused.status, 1)
   assert.match(refused.stderr, /CLUSTER_AUTHORIZATION_FAILED[\s\S]*--no-access/)
-  const saved = await runAs('alice', 'backup', folder.join('orders'), '--topic', 'orders', '--output', 'json')
+  const saved = await runAs('alice', 'backup', directory.join('orders'), '--topic', 'orders', '--output', 'json')
   assert.equal(saved.status, 0, saved.stderr)
   const { added, total, hasUsers } = JSON.parse(saved.stdout.toString())
   assert.deepEqual([added.recordCount, total.groupCount, hasUsers], [13, 1, false])
-  const denied = await runAs('alice', 'restore', folder.join('orders'), '--rename', 'orders=mine')
+  const denied = await runAs('alice', 'restore', directory.join('orders'), '--rename', 'orders=mine')
   assert.match(denied.stderr, /AUTHORIZATION_FAILED/)
 })

@@ -57,7 +57,7 @@ test('partitions and their replicas are shown', async () => {
   assert.match(String((await command('topic', 'describe', 'watched')).stdout), /LIVE +IN SYNC/)
 })
 
-test('the quorum of a cluster of one is its broker', async () => {
+test('the quorum of a single-broker cluster is that broker', async () => {
   const quorum = await json('cluster', 'quorum')
   assert.equal(quorum.leaderId, 1)
   assert.equal(quorum.voters.length, 1)

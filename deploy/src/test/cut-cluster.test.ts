@@ -5,7 +5,7 @@ import { createClient } from '@stratalog/client'
 import { createConsumer, createQueue } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
 
-test('writes continue when the leader is cut off, and when it is stopped; nothing acknowledged is lost', async () => {
+test('writes continue when the leader is partitioned or stopped; no acknowledged record is lost', async () => {
   await using cluster = await startTestCluster({ topics: ['orders'] })
   await using client = createClient({ bootstrap: cluster.bootstrap })
   await using producer = createProducer(client)

@@ -12,9 +12,9 @@ async function stop(child: ChildProcess, signal: NodeJS.Signals = 'SIGTERM'): Pr
   assert.deepEqual(await ended, [0, null])
 }
 
-test('the demo loads once, reads back, and keeps its data from one start to the next', async () => {
-  using folder = new TemporaryDirectory()
-  const args = ['demo', '--data', folder.path, '--port', '0']
+test('the demo loads once, reads back, and keeps its data across restarts', async () => {
+  using directory = new TemporaryDirectory()
+  const args = ['demo', '--data', directory.path, '--port', '0']
   const first = startCommand(args)
   const text = await waitForOutput(first, /stop with Ctrl-C/)
   assert.match(text, /created topic flights with 6 partitions/)
@@ -36,7 +36,7 @@ test('the demo loads once, reads back, and keeps its data from one start to the 
   await runCommand(['produce', 'flights'], { bootstrap, input: 'one more\n' })
   await stop(first, 'SIGINT')
 
-  const second = startCommand(['demo'], { env: { STRATALOG_DEMO_DATA: folder.path, STRATALOG_DEMO_PORT: '0' } })
+  const second = startCommand(['demo'], { env: { STRATALOG_DEMO_DATA: directory.path, STRATALOG_DEMO_PORT: '0' } })
   const again = await waitForOutput(second, /stop with Ctrl-C/)
   assert.match(again, /topic flights is already loaded: nothing was sent/)
   assert.match(again, /two members, (resumes from its committed offsets|read 1 more)/)
@@ -48,8 +48,8 @@ test('the demo loads once, reads back, and keeps its data from one start to the 
 })
 
 test('dev serves until it is stopped, and no broker outlives it', async () => {
-  using folder = new TemporaryDirectory()
-  const args = ['dev', '--data', folder.path, '--port', '0', '--output', 'json']
+  using directory = new TemporaryDirectory()
+  const args = ['dev', '--data', directory.path, '--port', '0', '--output', 'json']
   const dev = startCommand(args)
   const ready = JSON.parse(await waitForOutput(dev, /\n/))
   assert.equal(ready.event, 'ready')
@@ -79,5 +79,5 @@ async function waitUntilGone(pid: number): Promise<void> {
     }
     await new Promise((resolve) => setTimeout(resolve, 20))
   }
-  assert.fail(`process ${pid} is still there`)
+  assert.fail(`process ${pid} is still running`)
 }

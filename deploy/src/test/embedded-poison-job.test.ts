@@ -26,12 +26,14 @@ await running
 await broker.close()
 `
 
-test('it is dead-lettered after its attempts, without its neighbours', { timeout: 240_000 }, async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-poison-job-'))
-  t.after(() => rm(folder, { recursive: true, force: true }))
+test('a poison job is dead-lettered after its attempts, and neighbouring jobs are not', {
+  timeout: 240_000,
+}, async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-poison-job-'))
+  t.after(() => rm(directory, { recursive: true, force: true }))
   const outcomes: string[] = []
   for (const start of ['0', '1', '2']) {
-    const args = ['--conditions=typescript-source', '--input-type=module', '--eval', PROGRAM, folder, start]
+    const args = ['--conditions=typescript-source', '--input-type=module', '--eval', PROGRAM, directory, start]
     const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'], signal: t.signal })
     const [output, [, signal]] = await Promise.all([text(child.stdout), once(child, 'exit')])
     outcomes.push(signal ?? output.trim())

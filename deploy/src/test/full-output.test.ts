@@ -15,8 +15,16 @@ const skip = process.platform !== 'linux' && 'needs /dev/full'
 test('a broker serves and stops gracefully although its output and log cannot be written', {
   skip,
 }, async (t) => {
-  using folder = new TemporaryDirectory()
-  const args = ['broker', '--data', folder.join('data'), '--listen', '127.0.0.1:0', '--set', 'peer.listen=127.0.0.1:0']
+  using directory = new TemporaryDirectory()
+  const args = [
+    'broker',
+    '--data',
+    directory.join('data'),
+    '--listen',
+    '127.0.0.1:0',
+    '--set',
+    'peer.listen=127.0.0.1:0',
+  ]
   const full = openSync('/dev/full', 'w')
   const broker = spawn(process.execPath, ['--conditions=typescript-source', MAIN, ...args], {
     stdio: ['ignore', full, full, 'ipc'],

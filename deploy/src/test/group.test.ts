@@ -85,7 +85,7 @@ test('a group resumes where it stopped, after a count, the end of the log, or a 
   assert.equal(first.length, 7)
   const rest = await read('resumed', '--group', 'resume')
   assert.equal(new Set([...first, ...rest]).size, 30)
-  assert.equal(first.length + rest.length, 30, 'each record once')
+  assert.equal(first.length + rest.length, 30, 'each record is read once')
   assert.deepEqual(await read('resumed', '--group', 'resume'), [])
   await produce('resumed', 3, 10, 1)
   assert.deepEqual((await read('resumed', '--group', 'resume')).sort(), ['0:10', '1:10', '2:10'])
@@ -96,7 +96,7 @@ test('a group resumes where it stopped, after a count, the end of the log, or a 
   assert.equal(summary.recordCount, 33)
 })
 
-test('two members share the partitions, hand them over, and leave at once', async () => {
+test('two members share the partitions, hand them over, and leave immediately', async () => {
   await fill('shared', 4, 5)
   using first = new Member('shared', '--group', 'share')
   await until(
@@ -121,8 +121,8 @@ test('two members share the partitions, hand them over, and leave at once', asyn
     () => first.lines.length + second.lines.length === 40,
     () => `read ${first.lines} and ${second.lines}`,
   )
-  assert.equal(new Set([...first.lines, ...second.lines]).size, 40, 'each record once')
-  assert.equal(second.lines.length, 10, 'two of four partitions')
+  assert.equal(new Set([...first.lines, ...second.lines]).size, 40, 'each record is read once')
+  assert.equal(second.lines.length, 10, 'the second member reads two of the four partitions')
   // What is read is committed within a second.
   await until(
     async () => (await json('group', 'lag', 'share')).total.lagRecords === 0,
@@ -163,7 +163,7 @@ test('records that did not reach the reader of the output are redelivered', asyn
   const [status] = await once(child, 'close')
   assert.deepEqual([status, stderr], [0, ''])
   const { members, partitions } = await json('group', 'describe', 'cut')
-  assert.deepEqual(members, [], 'it has left')
+  assert.deepEqual(members, [], 'the member has left the group')
   const rest = await read('cut', '--group', 'cut')
   assert.equal(rest.length, 20_000 - (partitions[0].committedOffset ?? 0))
   assert.equal(rest.at(-1), '0:19999')
@@ -282,7 +282,7 @@ test('the lag of all groups is reported, highest first, and limits apply to each
     ['every-b', 0, 8],
     ['every-c', 0, 0],
   ])
-  assert.equal(all.at(-1)?.groupId, 'every-c', 'who has nothing to read comes last')
+  assert.equal(all.at(-1)?.groupId, 'every-c', 'the group without lag is listed last')
   const above = await command('group', 'lag', '--topic', 'every', '--max-records', '5')
   assert.equal(above.status, 6)
   assert.match(String(above.stdout), /^every-b +empty +0 +8 /m)
@@ -308,10 +308,10 @@ test('after a crash the next member names the owner of the partitions, and waits
   next.stderr?.on('data', (chunk: Buffer) => {
     stderr += chunk.toString()
   })
-  const told =
+  const notified =
     /^waiting: member \S+ of \S+ has sent no heartbeat for \d.* holds crashed:0; the group reassigns them in \d/m
   await until(
-    () => told.test(stderr),
+    () => notified.test(stderr),
     () => stderr,
   )
   next.kill('SIGINT')

@@ -23,14 +23,14 @@ interface Started extends Disposable {
 }
 
 /** Starts `script`, in which $1 is Node, $2 the command and the rest its arguments; resolves when the broker serves. */
-async function start(folder: TemporaryDirectory, name: string, script: string): Promise<Started> {
-  const path = folder.join(name)
-  mkdirSync(folder.join('node_modules', '.bin'), { recursive: true })
+async function start(directory: TemporaryDirectory, name: string, script: string): Promise<Started> {
+  const path = directory.join(name)
+  mkdirSync(directory.join('node_modules', '.bin'), { recursive: true })
   writeFileSync(path, `#!/bin/sh\n${script}\n`)
   chmodSync(path, 0o755)
-  const logPath = folder.join('broker.log')
+  const logPath = directory.join('broker.log')
   writeFileSync(logPath, '')
-  const args = ['--data', folder.join('data'), '--listen', '127.0.0.1:0', '--set', 'peer.listen=127.0.0.1:0']
+  const args = ['--data', directory.join('data'), '--listen', '127.0.0.1:0', '--set', 'peer.listen=127.0.0.1:0']
   const launcher = spawn(path, [process.execPath, COMMAND, 'broker', ...args, '--output', 'json'], {
     stdio: ['pipe', 'pipe', 'ignore'],
     env: { ...process.env, STRATALOG_FROM_SOURCE: '1', LOG: logPath },
@@ -78,19 +78,19 @@ async function stopped({ port, log }: Started): Promise<void> {
 }
 
 test('a broker stops gracefully when its shim script is terminated', { skip }, async () => {
-  using folder = new TemporaryDirectory()
+  using directory = new TemporaryDirectory()
   // As pnpm writes it for a program without a script's first line: the shell stays, and passes no signal on.
-  using started = await start(folder, 'node_modules/.bin/stratalog', '"$@" 2>"$LOG"\nexit $?')
+  using started = await start(directory, 'node_modules/.bin/stratalog', '"$@" 2>"$LOG"\nexit $?')
   assert.ok(await serves(started.port))
   started.launcher.kill('SIGTERM')
   await stopped(started)
 })
 
 test('a broker survives the exit of the script that started it, and SIGHUP', { skip }, async () => {
-  using folder = new TemporaryDirectory()
+  using directory = new TemporaryDirectory()
   const script = 'nohup "$@" 2>"$LOG" </dev/null & echo $! >"$LOG.pid"; read -r line'
-  using started = await start(folder, 'start.sh', script)
-  const pid = Number(readFileSync(folder.join('broker.log.pid'), 'utf8'))
+  using started = await start(directory, 'start.sh', script)
+  const pid = Number(readFileSync(directory.join('broker.log.pid'), 'utf8'))
   started.launcher.kill('SIGKILL')
   process.kill(pid, 'SIGHUP')
   await sleep(SEVERAL_LOOKS_MS)

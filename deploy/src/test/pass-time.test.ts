@@ -9,7 +9,7 @@ const HOUR_MS = 3_600_000
 const DAY_MS = 24 * HOUR_MS
 const TIMEOUT = { timeout: 120_000 }
 
-test('current timestamps move with the date, and chosen ones are kept', TIMEOUT, async () => {
+test('default timestamps follow the advanced clock, and explicit ones are kept', TIMEOUT, async () => {
   await using broker = await startTestBroker({ topics: [{ name: 'events', partitionCount: 1 }] })
   await using producer = createProducer({ bootstrap: broker.bootstrap }, { compression: 'gzip' })
   broker.passTime(DAY_MS)

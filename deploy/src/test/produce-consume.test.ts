@@ -29,7 +29,7 @@ async function createTopic(name: string, partitions = 1): Promise<void> {
   await output(['topic', 'create', name, '--partitions', String(partitions)])
 }
 
-test('keys, headers, partitions and timestamps travel as jsonl, and what consume prints can be produced again', async () => {
+test('keys, headers, partitions and timestamps round-trip through produce and consume as jsonl', async () => {
   await createTopic('jsonl', 2)
   await createTopic('again', 2)
   const records = [
@@ -123,7 +123,7 @@ test('--follow prints new records, stops at --count, and reports its offsets whe
   assert.equal(String((await counted).stdout), 'one\ntwo\nthree\n')
 })
 
-test('an interrupted input is sent as far as it was read', async () => {
+test('on Ctrl-C, produce sends the complete lines read so far and reports where to resume', async () => {
   await createTopic('interrupted')
   const producer = startCommand(['produce', 'interrupted'], { bootstrap: broker.bootstrap })
   let stderr = ''
@@ -141,9 +141,9 @@ test('an interrupted input is sent as far as it was read', async () => {
 })
 
 test('several files are one input, and a failure reports where to resume', async () => {
-  using folder = new TemporaryDirectory()
+  using directory = new TemporaryDirectory()
   await createTopic('files', 2)
-  const files = [folder.join('a.jsonl'), folder.join('b.jsonl')] as const
+  const files = [directory.join('a.jsonl'), directory.join('b.jsonl')] as const
   writeFileSync(files[0], '{"value":"1"}\r\n\r\n{"value":"2"}\r\n')
   writeFileSync(files[1], Buffer.from('\ufeff{"value":"3"}\n{"value":"é"}\n{"vlaue":"5"}', 'utf16le'))
   const args = ['produce', 'files', '--format', 'jsonl', '--partition', '1']
@@ -224,8 +224,8 @@ test('a missing topic, partition or file gives status 3', async () => {
 })
 
 test('all codecs, and JSON summaries', async () => {
-  using folder = new TemporaryDirectory()
-  const file = folder.join('input')
+  using directory = new TemporaryDirectory()
+  const file = directory.join('input')
   const content = Array.from({ length: 2000 }, (_, index) => `line ${index} ${'ab'.repeat(index % 50)}\n`).join('')
   writeFileSync(file, content)
   for (const codec of ['none', 'gzip', 'snappy', 'lz4', 'zstd']) {
@@ -260,17 +260,17 @@ test('without acknowledgements a rejected record fails the command, which does n
 test('segment dump and verify read what the broker wrote, and detect corruption', async () => {
   await createTopic('inspected')
   await output(['produce', 'inspected', '--key-separator', ':'], { input: 'k:first\nk:second\n' })
-  const folder = join(broker.dataDir, 'topics', 'inspected-0')
-  const dumped = await output(['segment', 'dump', folder, '--records'])
+  const directory = join(broker.dataDir, 'topics', 'inspected-0')
+  const dumped = await output(['segment', 'dump', directory, '--records'])
   assert.match(dumped, /batch at byte 0: offsets 0\.\.1, 2 records/)
   assert.match(dumped, /"key":"k","value":"second"/)
-  const lines = (await output(['segment', 'dump', folder, '--records', '--output', 'jsonl'])).trimEnd().split('\n')
+  const lines = (await output(['segment', 'dump', directory, '--records', '--output', 'jsonl'])).trimEnd().split('\n')
   assert.ok(lines.map((line) => JSON.parse(line)).some(({ kind, value }) => kind === 'record' && value === 'first'))
-  assert.match(await output(['segment', 'verify', folder]), /0\.\.2 .* intact/)
+  assert.match(await output(['segment', 'verify', directory]), /0\.\.2 .* intact/)
 
   using copy = new TemporaryDirectory()
   const file = copy.join('00000000000000000000.log')
-  copyFileSync(join(folder, '00000000000000000000.log'), file)
+  copyFileSync(join(directory, '00000000000000000000.log'), file)
   const bytes = readFileSync(file)
   bytes[bytes.length - 3]! ^= 1
   writeFileSync(file, bytes)

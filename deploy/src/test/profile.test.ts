@@ -15,20 +15,20 @@ import { TemporaryDirectory } from './temporary-directory.ts'
 const COMMAND = fileURLToPath(new URL('../../bin/stratalog.mjs', import.meta.url))
 
 let broker: TestBroker
-let folder: TemporaryDirectory
+let directory: TemporaryDirectory
 let env: Readonly<Record<string, string>>
 
 before(async () => {
   broker = await startTestBroker()
-  folder = new TemporaryDirectory()
-  env = { XDG_CONFIG_HOME: join(folder.path, 'config') }
+  directory = new TemporaryDirectory()
+  env = { XDG_CONFIG_HOME: join(directory.path, 'config') }
   for (const name of ['orders', 'orders-archive']) {
     assert.equal((await runCommand(['topic', 'create', name], { bootstrap: broker.bootstrap })).status, 0)
   }
 })
 after(async () => {
   await broker.close()
-  folder[Symbol.dispose]()
+  directory[Symbol.dispose]()
 })
 
 async function succeed(...args: string[]): Promise<string> {
@@ -42,8 +42,8 @@ async function completed(...words: string[]): Promise<readonly string[]> {
   return (await succeed('completion', 'words', '--', ...words)).split('\n').slice(0, -1)
 }
 
-test('a profile is kept for its owner only, and used by name or without one', async () => {
-  const file = join(folder.path, 'client.env')
+test('a profile is readable only by its owner, and is used by name or as the default', async () => {
+  const file = join(directory.path, 'client.env')
   writeFileSync(file, `STRATALOG_BOOTSTRAP=${broker.bootstrap}\n`)
   await succeed('profile', 'add', 'test', '--profile', file)
   await succeed('profile', 'add', 'other', '--bootstrap', '127.0.0.1:1')
@@ -104,7 +104,7 @@ for (const shell of SHELLS) {
   test(`${shell} completes the names of topics`, async (t) => {
     if (spawnSync(shell, ['-c', 'true']).status !== 0) return t.skip(missingTool(shell))
     await succeed('profile', 'use', 'test')
-    const bin = join(folder.path, 'bin')
+    const bin = join(directory.path, 'bin')
     mkdirSync(bin, { recursive: true })
     writeFileSync(join(bin, 'stratalog'), `#!/bin/sh\nexec '${process.execPath}' '${COMMAND}' "$@"\n`)
     chmodSync(join(bin, 'stratalog'), 0o755)

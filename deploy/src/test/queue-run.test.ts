@@ -83,9 +83,9 @@ test('a stopped worker lets programs finish, and kills those that exceed --stop-
     [ $(cat) = quick ] && { until [ -e "$0" ]; do sleep 0.02; done; kill -INT $PPID; exec sleep 0.1; }
     touch "$0"
     sleep 1000`
-  using folder = new TemporaryDirectory()
+  using directory = new TemporaryDirectory()
   const options = ['--concurrency', '2', '--stop-timeout', '2s']
-  const worker = start(t, ['run', 'stopping', ...options, '--', 'sh', '-c', script, folder.join('started')])
+  const worker = start(t, ['run', 'stopping', ...options, '--', 'sh', '-c', script, directory.join('started')])
   assert.equal(await closed(worker), 0)
   await cli.waitForJobs('stopping', 0)
   const [letter] = await cli.waitForJobs('stopping --state dead', 1)

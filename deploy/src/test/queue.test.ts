@@ -39,9 +39,9 @@ test('bytes are kept by put, peek, get and take, and through JSON', LIMITED, asy
 })
 
 test('put reads files, encodings and keys as produce does, in input order', LIMITED, async () => {
-  using folder = new TemporaryDirectory()
-  writeFileSync(folder.join('jobs.txt'), Buffer.from('\ufeffskipped\r\na:Müller\r\nb:2\r\na:3\r\n', 'utf16le'))
-  await cli.text(['put', 'keyed', '--file', folder.join('jobs.txt'), '--key-separator', ':', '--skip-lines', '1'])
+  using directory = new TemporaryDirectory()
+  writeFileSync(directory.join('jobs.txt'), Buffer.from('\ufeffskipped\r\na:Müller\r\nb:2\r\na:3\r\n', 'utf16le'))
+  await cli.text(['put', 'keyed', '--file', directory.join('jobs.txt'), '--key-separator', ':', '--skip-lines', '1'])
   const jobs = (await cli.json('jobs keyed')).map(({ key, value }) => `${key} ${value}`)
   assert.deepEqual(jobs, ['a Müller', 'b 2', 'a 3'])
 })

@@ -62,8 +62,8 @@ test('a field of --where that no record has is reported, but not one that merely
 })
 
 test('the summary of files has the absent fields and the sampled precision, also after a resume', async () => {
-  using folder = new TemporaryDirectory()
-  const out = folder.join('out')
+  using directory = new TemporaryDirectory()
+  const out = directory.join('out')
   const args = [
     'replay',
     'events',

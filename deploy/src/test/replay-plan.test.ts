@@ -8,7 +8,7 @@ import { TemporaryDirectory } from './temporary-directory.ts'
 
 test('--save-plan and --plan of the same plan resume each other', async () => {
   await using broker = await startTestBroker()
-  using folder = new TemporaryDirectory()
+  using directory = new TemporaryDirectory()
   const run = async (args: readonly string[], expected = 0, input = ''): Promise<string> => {
     const { status, stderr } = await runCommand(args, { bootstrap: broker.bootstrap, input })
     assert.equal(status, expected, stderr)
@@ -16,7 +16,7 @@ test('--save-plan and --plan of the same plan resume each other', async () => {
   }
   await run(['topic', 'create', 'orders', '--partitions', '1'])
   await run(['produce', 'orders'], 0, 'a\nb\nc\n')
-  const [plan, saved, planned] = [folder.join('plan.json'), folder.join('saved'), folder.join('planned')]
+  const [plan, saved, planned] = [directory.join('plan.json'), directory.join('saved'), directory.join('planned')]
   const save = ['replay', 'orders', '--from', '1', '--save-plan', plan, '--out', saved]
   await run(save)
   await run([...save, '--resume'])

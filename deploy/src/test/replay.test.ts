@@ -19,15 +19,15 @@ const PARTITIONS = 3
 const COUNT = 3_000
 
 describe('stratalog replay', () => {
-  const folder = new TemporaryDirectory()
+  const directory = new TemporaryDirectory()
   let broker: BrokerProcess
   let outputs = 0
 
   before(async () => {
-    const logPath = folder.join('broker.log')
+    const logPath = directory.join('broker.log')
     broker = await BrokerProcess.start({
       brokerId: 1,
-      dataDir: folder.join('data'),
+      dataDir: directory.join('data'),
       host: '127.0.0.1',
       port: 0,
       logPath,
@@ -53,7 +53,7 @@ describe('stratalog replay', () => {
 
   after(async () => {
     await broker?.stop()
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
 
   /** With one thread where the number does not matter: starting them takes most of a small replay's time. */
@@ -82,7 +82,7 @@ describe('stratalog replay', () => {
     return stdout.toString()
   }
 
-  const out = (): string => folder.join(`out-${++outputs}`)
+  const out = (): string => directory.join(`out-${++outputs}`)
   const numbersIn = (lines: string): number[] =>
     lines
       .trimEnd()
@@ -102,7 +102,7 @@ describe('stratalog replay', () => {
   }
 
   it('prints a plan, saves it, and runs a saved one', async () => {
-    const plan = folder.join('plan.json')
+    const plan = directory.join('plan.json')
     const table = await ok(['replay', 'orders', '--dry-run', '--splits', '9', '--save-plan', plan])
     assert.match(table, /^TOPIC +PARTITION +START +END/)
     assert.match(table, /plan [0-9a-f]{32}: 3,000 offsets, about .*, in \d+ splits?; from earliest to latest/)
@@ -113,9 +113,9 @@ describe('stratalog replay', () => {
     assert.deepEqual(numbersIn(await ok(['replay', '--plan', plan, '--quiet'])), EVERY)
     await fails(['replay', 'orders', '--dry-run', '--save-plan', plan], 4, /already exists/)
     await fails(['replay', 'orders', '--plan', plan], 2, /--plan already defines the range/)
-    writeFileSync(folder.join('no.json'), '{"format":"x"}')
-    await fails(['replay', '--plan', folder.join('no.json')], 1, /INVALID_REQUEST/)
-    await fails(['replay', '--plan', folder.join('missing.json')], 3, /FILE_NOT_FOUND/)
+    writeFileSync(directory.join('no.json'), '{"format":"x"}')
+    await fails(['replay', '--plan', directory.join('no.json')], 1, /INVALID_REQUEST/)
+    await fails(['replay', '--plan', directory.join('missing.json')], 3, /FILE_NOT_FOUND/)
   })
 
   it('writes records to standard output, filtered', async () => {
@@ -154,11 +154,11 @@ describe('stratalog replay', () => {
   })
 
   it('writes the same files from the cluster and from a data directory, and never overwrites files', async () => {
-    const [cluster, fromFolder, plan] = [out(), out(), folder.join('both.json')]
+    const [cluster, fromFolder, plan] = [out(), out(), directory.join('both.json')]
     await ok(['replay', 'orders', '--splits', '8', '--dry-run', '--save-plan', plan])
     for (const [dir, args] of [
       [cluster, []],
-      [fromFolder, ['--data', folder.join('data')]],
+      [fromFolder, ['--data', directory.join('data')]],
     ] as const) {
       const summary = JSON.parse(await ok(['replay', '--plan', plan, '--out', dir, '--output', 'json', ...args]))
       assert.equal(summary.recordCount, COUNT)
@@ -183,7 +183,7 @@ describe('stratalog replay', () => {
       const closed = once(child, 'close')
       // At a split further on, wherever the others are then.
       await waitUntil(() => doneSplits(dir) > done || child.exitCode !== null)
-      assert.equal(child.exitCode, null, 'it is slow enough to be killed')
+      assert.equal(child.exitCode, null, 'the replay finished before it could be killed')
       child.kill('SIGKILL')
       await closed
       done = doneSplits(dir)
@@ -209,7 +209,7 @@ describe('stratalog replay', () => {
     )
   })
 
-  it('copies a topic over more partitions, keys, headers and timestamps kept, once each over kills', async () => {
+  it('copies each record once to more partitions despite kills, keeping keys, headers and timestamps', async () => {
     const args = ['replay', 'orders', '--into', 'wider', '--partitions', '5', '--splits', '12', '--quiet']
     const [state] = [out()]
     const slow = [...args, '--checkpoint', state, '--resume', '--rate-limit', '150kb']
@@ -287,8 +287,8 @@ describe('stratalog replay', () => {
   })
 
   it('corruption stops it with the position and file, or is skipped and reported', async () => {
-    const copy = folder.join('copy')
-    cpSync(folder.join('data'), copy, { recursive: true })
+    const copy = directory.join('copy')
+    cpSync(directory.join('data'), copy, { recursive: true })
     const path = damage(copy, 'orders')
     const args = ['replay', 'orders', '--data', copy, '--partition', '0']
     const { status, stderr } = await run([...args, '--output', 'json'])
@@ -312,7 +312,7 @@ describe('stratalog replay', () => {
     const topic = 'trimmed'
     await ok(['topic', 'create', topic, '--partitions', '1'])
     await ok(['produce', topic, '--quiet'], 'one\ntwo\nthree\nfour\n')
-    const plan = folder.join('trimmed.json')
+    const plan = directory.join('trimmed.json')
     await ok(['replay', topic, '--dry-run', '--save-plan', plan])
     await ok(['topic', 'delete-records', topic, '--partition', '0', '--before', '2', '--yes'])
     await fails(['replay', '--plan', plan], 1, /OFFSET_OUT_OF_RANGE/)
@@ -358,10 +358,10 @@ describe('stratalog replay', () => {
     await fails(['replay', 'orders', '--from', '99999'], 1, /OFFSET_OUT_OF_RANGE/)
     await fails(['replay', 'orders', '--to', 'group:nobody'], 1, /INVALID_REQUEST|GROUP_ID_NOT_FOUND/)
     await fails(['replay', 'missing'], 3, /UNKNOWN_TOPIC_OR_PARTITION/)
-    await fails(['replay', 'orders', '--data', folder.join('nothing')], 1, /nothing/)
+    await fails(['replay', 'orders', '--data', directory.join('nothing')], 1, /nothing/)
     await ok(['topic', 'create', 'gone', '--partitions', '1'])
     await ok(['produce', 'gone', '--quiet'], 'one\ntwo\n')
-    const plan = folder.join('gone.json')
+    const plan = directory.join('gone.json')
     await ok(['replay', 'gone', '--dry-run', '--save-plan', plan])
     await ok(['topic', 'delete', 'gone', '--yes'])
     await fails(['replay', '--plan', plan], 3, /UNKNOWN_TOPIC_OR_PARTITION/)
@@ -394,7 +394,7 @@ function doneSplits(dir: string): number {
 async function waitUntil(condition: () => boolean): Promise<void> {
   const deadlineMs = performance.now() + 60_000
   while (!condition()) {
-    assert.ok(performance.now() < deadlineMs, 'the condition is met in time')
+    assert.ok(performance.now() < deadlineMs, 'timed out waiting for the condition')
     await new Promise((resolve) => setTimeout(resolve, 10))
   }
 }

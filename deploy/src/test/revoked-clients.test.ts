@@ -70,19 +70,19 @@ async function errorsAfter(client: Client, revoke: () => Promise<unknown>): Prom
   return await Promise.all([...open, codeOf(producer.send({ topic: 'events', value: 'late' }))])
 }
 
-test('a denial ends workers, consumers and producers with the authorization error', TIMEOUT, async (t) => {
+test('an ACL denial stops workers, consumers and producers with the authorization error', TIMEOUT, async (t) => {
   const { admin, client } = await start(t, ALICE)
   const deny = () => admin.admin.security.createAcls([{ ...aclOn('topic'), permission: 'deny' }])
   assert.deepEqual(await errorsAfter(client, deny), Array(4).fill('TOPIC_AUTHORIZATION_FAILED'))
 })
 
-test('removing the user ends them with the authentication error', TIMEOUT, async (t) => {
+test('removing the user stops workers, consumers and producers with the authentication error', TIMEOUT, async (t) => {
   const { admin, client } = await start(t, () => ALICE)
   const remove = () => admin.admin.security.removeUser(ALICE.user)
   assert.deepEqual(await errorsAfter(client, remove), Array(4).fill('SASL_AUTHENTICATION_FAILED'))
 })
 
-test('a job and a request outlive the tokens that the client renews in time', TIMEOUT, async (t) => {
+test('a job and a request survive token expiry if the client renews its tokens in time', TIMEOUT, async (t) => {
   const lifetimeMs = 4_000
   const thirdToken = withResolvers<void>()
   let tokenCount = 0

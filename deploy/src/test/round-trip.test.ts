@@ -16,9 +16,9 @@ import { TemporaryDirectory } from './temporary-directory.ts'
 const LOGHUB = process.env['LOGHUB_DIR'] ?? ''
 const HOST = '127.0.0.1'
 
-function startBroker(folder: TemporaryDirectory, port = 0): Promise<BrokerProcess> {
-  const logPath = folder.join('broker.log')
-  return BrokerProcess.start({ brokerId: 1, dataDir: folder.join('data'), host: HOST, port, logPath })
+function startBroker(directory: TemporaryDirectory, port = 0): Promise<BrokerProcess> {
+  const logPath = directory.join('broker.log')
+  return BrokerProcess.start({ brokerId: 1, dataDir: directory.join('data'), host: HOST, port, logPath })
 }
 
 /** Standard output of a command that must succeed. */
@@ -50,7 +50,7 @@ async function sendKillAndCompare(
   let broker = await startBroker(folder)
   const compare = async (topic: string, path: string, when: string): Promise<void> => {
     const read = await consume(broker.address, ['consume', topic, '--quiet'])
-    assert.ok(read.equals(closedByNewline(readFileSync(path))), `${topic} comes back as it was ${when}`)
+    assert.ok(read.equals(closedByNewline(readFileSync(path))), `${topic} is read back unchanged ${when}`)
   }
   try {
     await twoAtATime(files, async (topic, path) => {
@@ -94,36 +94,40 @@ function awkwardBytes(): Buffer {
   ])
 }
 
-test('awkward bytes come back as they were, before and after kill -9', async () => {
-  using folder = new TemporaryDirectory()
+test('unusual bytes are read back unchanged, before and after kill -9', async () => {
+  using directory = new TemporaryDirectory()
   const files = { awkward: awkwardBytes(), empty: Buffer.alloc(0), newline: Buffer.from('\n'), one: Buffer.from('x') }
-  for (const [name, content] of Object.entries(files)) writeFileSync(folder.join(name), content)
-  await sendKillAndCompare(folder, new Map(Object.keys(files).map((name) => [name, folder.join(name)])), pipedOutput)
+  for (const [name, content] of Object.entries(files)) writeFileSync(directory.join(name), content)
+  await sendKillAndCompare(
+    directory,
+    new Map(Object.keys(files).map((name) => [name, directory.join(name)])),
+    pipedOutput,
+  )
 })
 
-test('a running total of what was acknowledged survives kill -9 in the middle of a load', async () => {
-  using folder = new TemporaryDirectory()
-  let broker = await startBroker(folder)
+test('produce survives kill -9 of the broker mid-load, and every record is acknowledged and stored once', async () => {
+  using directory = new TemporaryDirectory()
+  let broker = await startBroker(directory)
   try {
     await output(broker.address, ['topic', 'create', 'load', '--partitions', '1'])
     const input = Array.from({ length: 200_000 }, (_, index) => `record ${index}\n`).join('')
     const producing = runProcess(['produce', 'load'], { bootstrap: broker.address, input })
     await waitUntilNotEmpty(broker.address)
     await broker.kill()
-    broker = await startBroker(folder, broker.port)
+    broker = await startBroker(directory, broker.port)
     const { status, stderr } = await producing
     assert.equal(status, 0, stderr)
     assert.match(stderr, /acknowledged 200,000 records/)
     const read = String(await pipedOutput(broker.address, ['consume', 'load', '--quiet']))
-    assert.ok(read === input, 'no record is lost, doubled or out of order')
+    assert.ok(read === input, 'no record is lost, duplicated or out of order')
   } finally {
     await broker.stop()
   }
 })
 
 test('consume --follow reports a lost broker, and resumes when it is back', async () => {
-  using folder = new TemporaryDirectory()
-  let broker = await startBroker(folder)
+  using directory = new TemporaryDirectory()
+  let broker = await startBroker(directory)
   try {
     await output(broker.address, ['topic', 'create', 'news', '--partitions', '1'])
     await output(broker.address, ['produce', 'news', '--key-separator', '='], 'a=first\n')
@@ -137,7 +141,7 @@ test('consume --follow reports a lost broker, and resumes when it is back', asyn
     })
     await waitForOutput(follower, /first\n/)
     await broker.kill()
-    broker = await startBroker(folder, broker.port)
+    broker = await startBroker(directory, broker.port)
     await output(broker.address, ['produce', 'news', '--key-separator', '='], 'a=second\n')
     assert.equal(await read, 'first\nsecond\n')
     await closed
@@ -158,14 +162,14 @@ async function waitUntilNotEmpty(bootstrap: string): Promise<void> {
   assert.fail('no record became visible')
 }
 
-test('real logs come back as they were, before and after kill -9', {
+test('real logs are read back unchanged, before and after kill -9', {
   skip: LOGHUB === '' && 'LOGHUB_DIR is not set',
 }, async () => {
-  using folder = new TemporaryDirectory()
+  using directory = new TemporaryDirectory()
   const names = readdirSync(LOGHUB).filter((name) => name.endsWith('.log'))
   assert.equal(names.length, 16)
   await sendKillAndCompare(
-    folder,
+    directory,
     new Map(names.map((name) => [name.replace('_2k.log', ''), join(LOGHUB, name)])),
     output,
   )

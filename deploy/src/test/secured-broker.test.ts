@@ -38,8 +38,8 @@ const ca = authority.certificate + nextAuthority.certificate
 const keys = [newServerCertificate(authority)]
 const issuer = new TokenIssuer()
 const token = issuer.tokenFor('service')
-const folder = new CertificateFolder()
-const logFile = join(folder.path, 'log')
+const directory = new CertificateFolder()
+const logFile = join(directory.path, 'log')
 /** Everything that a client or an operator was shown. */
 const shown: string[] = []
 const clients: Client[] = []
@@ -53,15 +53,15 @@ function connect(auth: NonNullable<ClientOptions['auth']>): Client {
 }
 
 before(async () => {
-  folder.write({ cert: keys[0]!.certificate, key: keys[0]!.key, ca: authority.certificate })
+  directory.write({ cert: keys[0]!.certificate, key: keys[0]!.key, ca: authority.certificate })
   const file = (name: string, text: string): string => {
-    writeFileSync(join(folder.path, name), text)
-    return join(folder.path, name)
+    writeFileSync(join(directory.path, name), text)
+    return join(directory.path, name)
   }
   const settings = {
     tls: 'required',
     'tls.client.certificates': 'requested',
-    ...folder.settings,
+    ...directory.settings,
     auth: 'required',
     rights: 'on',
     'super.users': 'User:admin',
@@ -79,7 +79,7 @@ before(async () => {
 after(async () => {
   await Promise.all(clients.map((client) => client.close()))
   await broker.close()
-  folder[Symbol.dispose]()
+  directory[Symbol.dispose]()
 })
 
 const rightsTo = (name: string, principal = 'User:alice') =>
@@ -162,8 +162,8 @@ async function nameFor(more: object = {}): Promise<string | null> {
     const name = String(socket.getPeerCertificate().subject.CN)
     // With TLS 1.3 a client learns after the handshake that its certificate was refused.
     socket.write(Buffer.from([0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 1, 0xff, 0xff]))
-    const [answer] = (await Promise.race([once(socket, 'data'), once(socket, 'close')])) as [unknown]
-    return Buffer.isBuffer(answer) ? name : null
+    const [response] = (await Promise.race([once(socket, 'data'), once(socket, 'close')])) as [unknown]
+    return Buffer.isBuffer(response) ? name : null
   } catch {
     return null
   } finally {
@@ -171,7 +171,7 @@ async function nameFor(more: object = {}): Promise<string | null> {
   }
 }
 
-test('certificates and authorities change under load, and no connection notices', async () => {
+test('certificates and CAs are rotated under load without disrupting any connection', async () => {
   await admin.admin.security.createAcls(rightsTo('payments'))
   const streams = openStreams(connect(ALICE))
   using kafka = await KafkaWireClient.connect(broker.bootstrap, { ca })
@@ -188,7 +188,7 @@ test('certificates and authorities change under load, and no connection notices'
     load(() => kafka.call(Metadata, 9, {})),
   ])
   const reload = async (files: Parameters<CertificateFolder['write']>[0]): Promise<void> => {
-    folder.write(files)
+    directory.write(files)
     const countBefore = sentCount
     await broker.broker.reloadCertificates()
     await until(() => sentCount > countBefore + 10, 'more work')
@@ -213,7 +213,7 @@ test('certificates and authorities change under load, and no connection notices'
       [null, 'renewed'],
       JSON.stringify(Object.keys(broken)),
     )
-    folder.write({ cert: renewed.certificate, key: renewed.key, ca: nextAuthority.certificate })
+    directory.write({ cert: renewed.certificate, key: renewed.key, ca: nextAuthority.certificate })
   }
   isOver = true
   await loads
@@ -267,5 +267,5 @@ test("the broker's output contains no password, token or key", async () => {
   shown.push(String(dump.stdout))
   const text = [readFileSync(logFile, 'utf8'), ...shown].join('\n')
   assert.match(text, /audit: login/)
-  for (const secret of secrets) assert.ok(!text.includes(secret), `${secret} was shown`)
+  for (const secret of secrets) assert.ok(!text.includes(secret), `${secret} appears in the output`)
 })

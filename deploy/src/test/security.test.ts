@@ -16,9 +16,9 @@ function settingsOf(file: string): ReadonlyMap<string, unknown> {
   return new Map(loadConfig({ file }).effective.map(({ name, value }) => [name, value]))
 }
 
-test('init writes all that brokers and the administrator need, and nothing twice', async () => {
-  using folder = new TemporaryDirectory()
-  const dir = folder.join('made')
+test('init writes all files that brokers and the administrator need, and refuses to overwrite them', async () => {
+  using directory = new TemporaryDirectory()
+  const dir = directory.join('made')
   const read = (path: string) => readFileSync(`${dir}/${path}`, 'utf8')
   const brokers = ['1=a.example', '2=b.example:9092,10.0.0.2', '3=127.0.0.1:9410'].flatMap((each) => ['--broker', each])
   const made = await security('init', '--dir', dir, '--cluster-id', 'Orders', ...brokers)
@@ -54,8 +54,8 @@ test('init writes all that brokers and the administrator need, and nothing twice
 })
 
 test('issue adds brokers and clients, and renews certificates', async () => {
-  using folder = new TemporaryDirectory()
-  const dir = folder.join('made')
+  using directory = new TemporaryDirectory()
+  const dir = directory.join('made')
   const read = (path: string) => readFileSync(`${dir}/${path}`, 'utf8')
   await security('init', '--dir', dir, '--broker', '1=a.example')
   const before = new X509Certificate(read('broker-1/broker.pem'))
@@ -80,8 +80,8 @@ test('issue adds brokers and clients, and renews certificates', async () => {
 })
 
 test('renewal covers the administrator and all clients, and keeps the password and a bundle of CAs', async () => {
-  using folder = new TemporaryDirectory()
-  const dir = folder.join('made')
+  using directory = new TemporaryDirectory()
+  const dir = directory.join('made')
   const read = (path: string) => readFileSync(`${dir}/${path}`, 'utf8')
   await security('init', '--dir', dir, '--broker', '1=a.example', '--days', '1')
   await security('issue', '--dir', dir, '--client', 'shop', '--days', '1')
@@ -99,9 +99,9 @@ test('renewal covers the administrator and all clients, and keeps the password a
   assert.equal(read('broker-1/ca.pem'), bundle)
 })
 
-test('a new address reaches every settings file and profile, and edits by hand are kept or reported', async () => {
-  using folder = new TemporaryDirectory()
-  const dir = folder.join('made')
+test('a new address reaches every settings file and profile, and manual edits are kept or reported', async () => {
+  using directory = new TemporaryDirectory()
+  const dir = directory.join('made')
   const read = (path: string) => readFileSync(`${dir}/${path}`, 'utf8')
   const edit = (path: string, from: string, to: string) => writeFileSync(`${dir}/${path}`, read(path).replace(from, to))
   await security('init', '--dir', dir, ...['1=a', '2=b', '3=c'].flatMap((each) => ['--broker', each]))
@@ -130,8 +130,8 @@ test('a new address reaches every settings file and profile, and edits by hand a
 })
 
 test('invalid certificate subjects are rejected before anything is written', async () => {
-  using folder = new TemporaryDirectory()
-  const dir = folder.join('made')
+  using directory = new TemporaryDirectory()
+  const dir = directory.join('made')
   const wrong: [string[], RegExp][] = [
     [['init'], /required option '--broker/],
     [['init', '--broker', 'a.example'], /invalid value "a\.example" for --broker/],
@@ -148,7 +148,7 @@ test('invalid certificate subjects are rejected before anything is written', asy
     assert.equal(status, 2, text)
     assert.match(text, complaint)
   }
-  assert.equal(readdirSync(folder.join('.')).length, 0)
+  assert.equal(readdirSync(directory.join('.')).length, 0)
   const lost = await security('issue', '--client', 'x', '--dir', dir)
   assert.equal(lost.status, 3)
   assert.match(lost.text, /security init/)

@@ -97,7 +97,7 @@ test('a request that the broker rejects gives status 2 and the reason', async ()
   assert.match(badConfig.stderr, /retention\.mss.*did you mean retention\.ms/)
 })
 
-test('lists come as json and jsonl', async () => {
+test('lists are printed as json and jsonl', async () => {
   await command('topic', 'create', 'list-a', '--partitions', '1')
   await command('topic', 'create', 'list-b', '--partitions', '2')
   const listed = (await json('topic', 'list')).map(({ name }: { name: string }) => name)

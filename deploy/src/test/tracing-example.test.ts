@@ -32,12 +32,12 @@ test('the tracing example links a handler to the code, or the HTTP request, that
       void subscription.run({ handler })
     })
     const requester = 'c'.repeat(32)
-    const answer = await fetch(`http://${broker.bootstrap}/v1/topics/orders/records`, {
+    const response = await fetch(`http://${broker.bootstrap}/v1/topics/orders/records`, {
       method: 'POST',
       headers: { traceparent: `00-${requester}-${'d'.repeat(16)}-01` },
       body: JSON.stringify({ records: [{ value: 'y' }] }),
     })
-    assert.equal(answer.status, 200)
+    assert.equal(response.status, 200)
     await seen
     assert.deepEqual(traceIds, [sender.traceId, requester])
   } finally {

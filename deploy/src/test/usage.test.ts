@@ -115,9 +115,9 @@ test('an unreachable cluster gives status 5, also with JSON output', async () =>
 })
 
 test('a broker that cannot start reports the cause: configuration, directory or port', async () => {
-  using folder = new TemporaryDirectory()
+  using directory = new TemporaryDirectory()
   const start = (...args: string[]) => runProcess(['broker', '--listen', '127.0.0.1:0', ...args])
-  const unknown = await start('--data', folder.join('a'), '--set', 'open.file.max=3')
+  const unknown = await start('--data', directory.join('a'), '--set', 'open.file.max=3')
   assert.equal(unknown.status, 78)
   assert.match(unknown.stderr, /error: CONFIG_INVALID: .*open\.file\.max.*did you mean open\.files\.max/)
   const foreign = await start('--data', fileURLToPath(new URL('.', import.meta.url)))
@@ -126,19 +126,19 @@ test('a broker that cannot start reports the cause: configuration, directory or 
   const server = createServer().listen(0, '127.0.0.1')
   await new Promise((resolve) => server.once('listening', resolve))
   const { port } = server.address() as { port: number }
-  const taken = await runProcess(['broker', '--data', folder.join('b'), '--listen', `127.0.0.1:${port}`])
+  const taken = await runProcess(['broker', '--data', directory.join('b'), '--listen', `127.0.0.1:${port}`])
   server.close()
   assert.equal(taken.status, 75)
   assert.match(taken.stderr, new RegExp(`error: PORT_IN_USE: .*${port}`))
 })
 
 test('a local cluster whose majority cannot start reports the cause and exits', { timeout: 60_000 }, async () => {
-  using folder = new TemporaryDirectory()
+  using directory = new TemporaryDirectory()
   for (const name of ['broker-2', 'broker-3']) {
-    mkdirSync(folder.join(name))
-    writeFileSync(join(folder.join(name), 'letter.txt'), '')
+    mkdirSync(directory.join(name))
+    writeFileSync(join(directory.join(name), 'letter.txt'), '')
   }
-  const { status, stderr } = await runProcess(['dev', '--data', folder.path, '--port', '0'])
+  const { status, stderr } = await runProcess(['dev', '--data', directory.path, '--port', '0'])
   assert.equal(status, 73)
   assert.match(stderr, /error: DATA_DIRECTORY_FOREIGN: .*broker-[23]/)
 })

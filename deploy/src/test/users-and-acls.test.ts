@@ -37,7 +37,7 @@ test('a user is added with a password from standard input, given a new one, and 
 test('an invalid password is rejected, as is one in the arguments', async () => {
   for (const input of ['', '\n', 'two\nlines\n', Buffer.from('\ufeffsecret', 'utf16le'), Buffer.from([0x70, 0xfc])]) {
     const { status, stderr } = await command(['user', 'add', 'bob'], input)
-    assert.ok(status === 1 || status === 2, `${JSON.stringify(String(input))} is taken`)
+    assert.ok(status === 1 || status === 2, `the invalid password ${JSON.stringify(String(input))} was accepted`)
     assert.match(stderr, /password/)
   }
   const visible = await command(['user', 'add', 'bob', '--password', 'secret'])

@@ -29,7 +29,7 @@ async function writeUntil(options: ClientOptions, isEnough: (writtenBytes: numbe
   const untilMs = performance.now() + DEADLINE_MS
   let count = 0
   for (; !isEnough(count * VALUE_BYTES); count += ROUND_COUNT) {
-    assert.ok(performance.now() < untilMs, `not enough after ${count} records`)
+    assert.ok(performance.now() < untilMs, `timed out after sending ${count} records`)
     const round = Array.from({ length: ROUND_COUNT }, (_, index) => numberedValue(count + index))
     await Promise.all(round.map((value) => producer.send({ topic: 'bulk', value })))
   }
@@ -57,11 +57,11 @@ describe('bulk data', () => {
   })
 
   it('arrives intact over TLS', async () => {
-    using folder = new CertificateFolder()
+    using directory = new CertificateFolder()
     const authority = newAuthority()
     const { certificate: cert, key } = newServerCertificate(authority)
-    folder.write({ cert, key, ca: authority.certificate })
-    await using broker = await startTestBroker({ settings: { tls: 'required', ...folder.settings } })
+    directory.write({ cert, key, ca: authority.certificate })
+    await using broker = await startTestBroker({ settings: { tls: 'required', ...directory.settings } })
     await writeUntil({ bootstrap: broker.bootstrap, tls: { ca: authority.certificate } }, (bytes) => bytes > 24 * MIB)
   })
 })

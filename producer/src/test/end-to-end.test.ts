@@ -38,7 +38,7 @@ test('partitions that were added through the same client can be used immediately
   assert.equal((await producer.send({ topic: name, value: 'after', partition: 2 })).partition, 2)
 })
 
-test('a record comes back as it was sent: key, value, headers, timestamp, nulls', async () => {
+test('a record is read back as it was sent: key, value, headers, timestamp, nulls', async () => {
   const name = await topic('whole-records', 1)
   await using producer = createProducer(client)
   const ack = await producer.send({
@@ -100,7 +100,7 @@ test('a record whose memory is transferred while it waits fails, and no other do
   assert.ok(next?.status === 'fulfilled' && next.value.offset === 0)
 })
 
-test('records with a key go where Kafka sends them, in order; a partition or a partitioner decides otherwise', async () => {
+test("keyed records follow Kafka's partitioning, in order, unless a partition or partitioner is given", async () => {
   const name = await topic('keyed', 4)
   await using producer = createProducer<string, string>(client, {
     keySerde: STRING_SERDE,
@@ -140,7 +140,7 @@ test('batches without keys rotate over the partitions, and same-tick sends share
   assert.equal(producer.stats().batchesAcknowledged, 6)
 })
 
-test('without a key many records at once are spread over the partitions, batch by batch', async () => {
+test('many keyless records sent together are spread over the partitions, batch by batch', async () => {
   const name = await topic('sticky-bulk', 3)
   await using producer = createProducer(client, { batchBytesMax: 16_384 })
   const acks = await producer.sendBatch(Array.from({ length: 9_000 }, () => ({ topic: name, value: 'v'.repeat(100) })))
@@ -151,7 +151,7 @@ test('without a key many records at once are spread over the partitions, batch b
 })
 
 for (const compression of ['gzip', 'snappy', 'lz4', 'zstd'] satisfies CompressionName[]) {
-  test(`a million bytes come back through ${compression}, in order`, async () => {
+  test(`a million bytes round-trip through ${compression}, in order`, async () => {
     const name = await topic(`compressed-${compression}`, 1)
     await using producer = createProducer<string, object>(client, { valueSerde: jsonSerde(), compression })
     const records = Array.from({ length: 10_000 }, (_, index) => ({
@@ -400,8 +400,8 @@ test('without acknowledgements close waits until the broker has all accepted rec
     const deadlineMs = performance.now() + 60_000
     let visibleEnd = 0
     while (visibleEnd < round * recordCount && performance.now() < deadlineMs) {
-      const [answer] = await client.admin.listOffsets([{ topic: name, partition: 0, position: 'latest' }])
-      if (answer?.error === null) visibleEnd = answer.visibleEnd
+      const [response] = await client.admin.listOffsets([{ topic: name, partition: 0, position: 'latest' }])
+      if (response?.error === null) visibleEnd = response.visibleEnd
     }
     assert.equal(visibleEnd, round * recordCount)
   }

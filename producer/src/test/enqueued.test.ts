@@ -5,7 +5,7 @@ import { startTestBroker } from '@stratalog/broker/testing'
 import { createClient } from '@stratalog/client'
 import { createProducer } from '../index.ts'
 
-test('the records before the first that was not acknowledged are counted, over all partitions', async () => {
+test('enqueuedAcknowledgedEnd counts the records before the first unacknowledged one, over all partitions', async () => {
   const broker = await startTestBroker()
   await using client = createClient({ bootstrap: broker.bootstrap })
   await client.admin.createTopic({ name: 'counted', partitionCount: 3 })

@@ -41,7 +41,7 @@ if (process.send !== undefined && childDataDir !== undefined) {
   process.send(broker.bootstrap)
   process.on('disconnect', () => process.exit(1))
 } else {
-  test('kill -9 of the broker, again and again: acknowledged records are there once and in order', async () => {
+  test('after repeated kill -9 of the broker, acknowledged records are stored once and in order', async () => {
     const dataDir = await mkdtemp(join(tmpdir(), 'stratalog-killed-'))
     let broker = await startBrokerProcess(dataDir, 0)
     const port = Number(broker.bootstrap.split(':')[1])

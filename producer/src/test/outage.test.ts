@@ -80,7 +80,10 @@ test('the system time may be set while a record waits for its broker', async (co
   await broker.restart()
   const { timestamp } = await waiting
   const next = await producer.send({ topic: 'set', value: 'third' })
-  assert.ok(Math.abs(next.timestamp - timestamp + 3_600_000) < 60_000, 'records have the time that is set')
+  assert.ok(
+    Math.abs(next.timestamp - timestamp + 3_600_000) < 60_000,
+    'record timestamps follow the changed system time',
+  )
 })
 
 test('an undeliverable record fails with DELIVERY_TIMED_OUT and its cause, whether or not its topic is known', async () => {
@@ -105,8 +108,8 @@ test('an undeliverable record fails with DELIVERY_TIMED_OUT and its cause, wheth
     failures.map(({ topic, recordCount, error }) => [topic, recordCount, error.code]),
     [['timing-out', 1, 'DELIVERY_TIMED_OUT']],
   )
-  await using stranger = createProducer({ bootstrap }, { deliveryTimeoutMs: 300 })
-  await assert.rejects(stranger.send({ topic: 'timing-out', value: 'x' }), (error) => {
+  await using outsider = createProducer({ bootstrap }, { deliveryTimeoutMs: 300 })
+  await assert.rejects(outsider.send({ topic: 'timing-out', value: 'x' }), (error) => {
     assert.ok(error instanceof StratalogError)
     assert.equal(error.code, 'DELIVERY_TIMED_OUT')
     assert.match(error.message, new RegExp(bootstrap.replaceAll('.', '\\.')))
@@ -154,7 +157,7 @@ test('close waits through a short outage, and gives up on a long one after a few
   await lost
 })
 
-test('a client closes the producers that share it first; a second close may shorten the first', async () => {
+test('a client first closes the producers that share it; a second close may shorten the timeout', async () => {
   await using broker = await startTestBroker()
   const client = createClient({ bootstrap: broker.bootstrap })
   await client.admin.createTopic({ name: 'shared', partitionCount: 1 })

@@ -64,7 +64,7 @@ test('each record is traced by send, sendBatch and enqueue, and gets the headers
       [`${number} start`, `${number} asyncEnd`],
     )
   }
-  assert.deepEqual(mine.headers, { own: 'x' }, "the application's record is as it was")
+  assert.deepEqual(mine.headers, { own: 'x' }, "the application's record is not modified")
   const records = await readBack(client, 'traced', 0)
   assert.deepEqual(
     records.map(({ headers }) => headers.map(({ key, value }) => `${key}=${value}`).join()),

@@ -24,7 +24,7 @@ test('a slow link carries each byte once, without a retry', async () => {
   await Promise.all(values.map((value, index) => producer.send({ topic: 'far', value, partition: index % 3 })))
   const bytes = values.length * VALUE_BYTES
   const carriedBytes = broker.line.carriedBytes.up - upBefore
-  assert.ok(carriedBytes < bytes * 1.1, `${carriedBytes} bytes for ${bytes}`)
+  assert.ok(carriedBytes < bytes * 1.1, `${carriedBytes} bytes were transmitted for ${bytes} bytes of values`)
   assert.equal(producer.stats().retryCount, 0)
 })
 

@@ -92,8 +92,8 @@ class ModelGroup {
   async #abort({ producerId, producerEpoch }: Staged): Promise<ErrorName | null> {
     const identity = { producerId, producerEpoch, transactional: true, timeoutMs: 10_000, coordinatorId: 1 } as const
     try {
-      const [answer] = await this.coordinator.end([{ identity, commit: false, partitions: [], groupIds: ['g'] }])
-      return answer!.error?.code ?? null
+      const [response] = await this.coordinator.end([{ identity, commit: false, partitions: [], groupIds: ['g'] }])
+      return response!.error?.code ?? null
     } catch {
       return 'NETWORK_EXCEPTION'
     }
@@ -135,7 +135,7 @@ class Member {
       tx.series<ReadInput>({
         offsetsOf: (inputs) => this.#offsetsOf(inputs),
         onDropped: ({ reading }) => {
-          assert.ok(reading.isOver, 'an input is dropped although its lane is read on')
+          assert.ok(reading.isOver, 'an input was dropped although its lane is still being read')
           reading.unsettledCount--
         },
         onRefused: (read, error) => {
@@ -262,7 +262,7 @@ async function simulate(scenario: Scenario): Promise<void> {
     await world.transactions.waitUntilIdle()
   }
   await world.runUntilSettled(all())
-  assert.equal(world.memory.usedBytes + world.memory.heldBytes, 0, 'all memory comes back')
+  assert.equal(world.memory.usedBytes + world.memory.heldBytes, 0, 'all memory is released')
   await world.runUntilIdle()
   check(world, scenario, skipped)
 }

@@ -82,7 +82,7 @@ async function simulate(scenario: Scenario): Promise<{ attempted: Attempted[]; c
     await transactions.waitUntilIdle()
   })()
   await world.runUntilSettled(all)
-  assert.equal(memory.usedBytes, 0, 'all memory comes back')
+  assert.equal(memory.usedBytes, 0, 'all memory is released')
   assert.equal(memory.heldBytes, 0)
   await world.runUntilIdle()
   return { attempted, cluster: world.cluster }

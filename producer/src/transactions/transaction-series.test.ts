@@ -130,7 +130,7 @@ describe('a series of transactions', () => {
     await assert.rejects(first.send({ topic: TOPIC, value: '8' }), { message: /after the handler had ended/ })
   })
 
-  it('drops what comes after a dropped input in its lane, and nothing else', async () => {
+  it('drops the inputs after a dropped input in the same lane, and no others', async () => {
     const all = await NumberSeries.open()
     const other = {}
     for (const item of [1, 2, 3, 4]) all.add(item)
@@ -173,9 +173,9 @@ describe('a series of transactions', () => {
       deliveryTimeoutMs: 3_000,
       calls: (model) => ({
         end: async (due) => {
-          const answers = await model.end(due)
+          const responses = await model.end(due)
           if (isDown) throw new StratalogError('NETWORK_EXCEPTION')
-          return answers
+          return responses
         },
       }),
     })
@@ -209,7 +209,7 @@ describe('a series of transactions', () => {
     assert.deepEqual(all.world.committed[0], [1])
   })
 
-  it('ends with its producer', async () => {
+  it('fails with CLIENT_CLOSED when its producer is closed', async () => {
     const all = await NumberSeries.open()
     all.world.transactions.close()
     await all.handle(1)

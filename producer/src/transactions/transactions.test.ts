@@ -217,7 +217,7 @@ describe('a transaction', () => {
 })
 
 describe('concurrent transactions', () => {
-  it('have identities of their own, and end in few calls', async () => {
+  it('have separate producer identities, and share coordinator calls', async () => {
     const { world, endings, inits } = watched()
     const runs = Array.from({ length: 50 }, (_, value) => world.transactions.run(everywhere(value), {}))
     await world.runUntilSettled(Promise.all(runs))
@@ -283,7 +283,7 @@ describe('misuse', () => {
     }
   })
 
-  it('after the function has returned is an error of the call', async () => {
+  it('by sending after the callback has returned rejects the send', async () => {
     const { world } = watched()
     let late: Transaction<string, string> | undefined
     await world.runUntilSettled(
@@ -296,7 +296,7 @@ describe('misuse', () => {
     })
   })
 
-  it('that is not awaited or is caught fails the transaction', async () => {
+  it('in a send that is not awaited, or whose error is caught, fails the transaction', async () => {
     const { world } = watched()
     const run = world.transactions.run(async (tx) => {
       void tx.send({ topic: TOPIC, value: '1', partition: 9 })

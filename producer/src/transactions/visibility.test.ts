@@ -7,16 +7,16 @@ import { type VisibleEnds, waitUntilVisible } from './visibility.ts'
 const ENDS = [0, 1, 2].map((partition) => ({ topic: 't', partition, endOffset: 10 }))
 
 async function wait(
-  answers: readonly (readonly number[] | null)[],
+  responses: readonly (readonly number[] | null)[],
   signal = new AbortController().signal,
 ): Promise<string[]> {
   const time = new VirtualTime()
-  const asked: string[] = []
+  const requested: string[] = []
   const visibleEnds: VisibleEnds = async (partitions) => {
-    asked.push(partitions.map(({ partition }) => partition).join())
-    const answer = answers[asked.length - 1]
-    if (!answer) throw new StratalogError('NETWORK_EXCEPTION')
-    return answer
+    requested.push(partitions.map(({ partition }) => partition).join())
+    const response = responses[requested.length - 1]
+    if (!response) throw new StratalogError('NETWORK_EXCEPTION')
+    return response
   }
   const environment = { after: (ms: number, callback: () => void) => time.after(ms, callback), random: seededRandom(1) }
   let isOver = false
@@ -28,13 +28,13 @@ async function wait(
     await time.step()
   }
   await waiting
-  return asked
+  return requested
 }
 
 test('each partition is polled until its last record is visible, despite failures', async () => {
   assert.deepEqual(await wait([[10, 9, 0], null, [9, Number.POSITIVE_INFINITY], [12]]), ['0,1,2', '1,2', '1,2', '1'])
 })
 
-test('a signal ends the waiting', async () => {
+test('a signal aborts the wait', async () => {
   assert.deepEqual(await wait([], AbortSignal.abort()), [])
 })

@@ -26,13 +26,13 @@ function topicOf(name: string, leaderId: number | null, leaderEpoch = 1, id = 1)
   return { name, topicId, partitions: [partition], configs: {}, replicationFactor: 1, internal: false }
 }
 
-function setUp(answer: (topics: readonly string[], call: number) => Map<string, TopicMetadata | StratalogError>) {
+function setUp(response: (topics: readonly string[], call: number) => Map<string, TopicMetadata | StratalogError>) {
   const calls: string[][] = []
   const describe = async (topics: readonly string[]): Promise<MetadataResponse> => {
     calls.push([...topics])
     const number = calls.length
     await new Promise((resolve) => setImmediate(resolve))
-    return { topics: answer(topics, number), brokers: [broker(1)] }
+    return { topics: response(topics, number), brokers: [broker(1)] }
   }
   return { cache: new MetadataCache(describe, () => 0), calls }
 }
@@ -64,8 +64,8 @@ test('a topic that does not exist is an error, is forgotten, and can appear late
 })
 
 test('a leader is never replaced by one with a lower epoch, unless the topic was re-created', async () => {
-  const answers = [topicOf('a', 1, 5), topicOf('a', 2, 4), topicOf('a', 3, 1, 2)]
-  const { cache } = setUp((_, call) => new Map([['a', answers[call - 1]!]]))
+  const responses = [topicOf('a', 1, 5), topicOf('a', 2, 4), topicOf('a', 3, 1, 2)]
+  const { cache } = setUp((_, call) => new Map([['a', responses[call - 1]!]]))
   await cache.topic('a')
   assert.equal(cache.applyLeader('a', 0, { leader: broker(9), leaderEpoch: 3 }), false)
   assert.equal(cache.applyLeader('a', 0, { leader: broker(8), leaderEpoch: 6 }), true)
@@ -77,10 +77,10 @@ test('a leader is never replaced by one with a lower epoch, unless the topic was
 
 test('only the requested partitions of a large topic are refreshed', async () => {
   const leaders = [1, 1, 1]
-  const asked: (readonly number[])[] = []
+  const requested: (readonly number[])[] = []
   let id = 1
   const cache = new MetadataCache(async ([name = ''], _signal, { partitions = [] } = {}) => {
-    asked.push(partitions)
+    requested.push(partitions)
     const all = leaders.map((leaderId, partition) => {
       const topic = topicOf(name, leaderId, leaderId)
       return { ...topic.partitions[0]!, partition }
@@ -91,12 +91,12 @@ test('only the requested partitions of a large topic are refreshed', async () =>
   await cache.refreshPartitions('a', [2])
   leaders.fill(2)
   await Promise.all([cache.refreshPartitions('a', [0]), cache.refreshPartitions('a', [2])])
-  assert.deepEqual(asked, [[], [0, 2]])
+  assert.deepEqual(requested, [[], [0, 2]])
   const known = [0, 1, 2].map((partition) => cache.peekLeader('a', partition)?.brokerId)
   assert.deepEqual(known, [2, 1, 2])
   id = 2
   await cache.refreshPartitions('a', [1])
-  assert.equal(cache.peek('a'), undefined, 'it was created again')
+  assert.equal(cache.peek('a'), undefined, 'the re-created topic is dropped from the cache')
   await cache.refreshPartitions('a', [1])
   assert.equal(cache.peek('a')?.partitions.length, 3)
 })

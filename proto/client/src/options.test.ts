@@ -31,7 +31,7 @@ test('bootstrap comes from the option, then the environment, then the default', 
   })
 })
 
-test('a backoff doubles from its first to its largest value and stays within half of it', () => {
+test('a backoff doubles from its initial to its maximum value, and jitter reduces it by at most half', () => {
   assert.equal(
     backoffDelayMs(0, RETRY_BACKOFF, () => 1),
     0,

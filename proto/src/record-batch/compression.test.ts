@@ -61,14 +61,14 @@ for (const [name, codec] of implementations) {
       }
     })
 
-    test('one byte over the limit is corrupt, at the limit is not', async () => {
+    test('output one byte over the limit is corrupt, and output at the limit is accepted', async () => {
       const compressed = codec.compressSync(Buffer.alloc(100_000, 'xyz'), undefined)
       assert.equal(codec.decompressSync(compressed, 100_000).length, 100_000)
       assert.throws(() => codec.decompressSync(compressed, 99_999), CorruptMessageError)
       await assert.rejects(codec.decompress(compressed, 99_999), CorruptMessageError)
     })
 
-    test('mutated, cut and random input never throws anything else, nor yields more than the limit', async () => {
+    test('mutated, truncated and random input throws only corruption errors, and never exceeds the limit', async () => {
       const sound = codec.compressSync(Buffer.from('hello hello hello hello '.repeat(40)), undefined)
       const damaged = fc.oneof(
         fc.uint8Array({ maxLength: 200 }),
@@ -92,7 +92,7 @@ for (const [name, codec] of implementations) {
   })
 }
 
-test('lz4 by native code: a section of up to 4 MiB is one block that names its size', {
+test('native lz4: a section of up to 4 MiB is one block with a declared size', {
   skip: nativeLz4Codec === null && missingTool('lz4-napi'),
 }, async () => {
   const codec = nativeLz4Codec!
@@ -114,7 +114,7 @@ test('lz4 by native code: a section of up to 4 MiB is one block that names its s
   await assert.rejects(codec.decompress(lying, large.length), CorruptMessageError)
 })
 
-test('native and JavaScript read each other', {
+test("the native and JavaScript codecs read each other's output", {
   skip: (nativeSnappyCodec === null || nativeLz4Codec === null) && missingTool('snappy or lz4-napi'),
 }, () => {
   const pairs = [
@@ -153,7 +153,7 @@ test('a small input with a large output is decompressed', async () => {
   }
 })
 
-test('a small input that claims a huge output is refused before memory is taken for it', () => {
+test('a small input that claims a huge output is rejected before memory is allocated for it', () => {
   const snappy = Buffer.from('ffffffff0f0041', 'hex')
   assert.throws(() => decompressSync('snappy', snappy), { code: 'CORRUPT_MESSAGE', reason: /claims 4294967295 bytes/ })
   const bomb = gzipSync(Buffer.alloc(8 << 20))

@@ -86,7 +86,7 @@ test('other control record types are identified by number', () => {
   })
 })
 
-test('cut and random control records are corrupt, nothing else', () => {
+test('truncated and random control records throw only CorruptMessageError', () => {
   const record = decodeBatchSync(encodeVoters({ voterIds: [1, 2], outgoingVoterIds: [3], timestamp: 1 })).next()!
   for (let end = 0; end < record.value!.length; end++) {
     const cut = { key: record.key, value: record.value!.subarray(0, end) }

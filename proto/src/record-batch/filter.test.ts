@@ -50,7 +50,7 @@ test('the remaining records and the offsets of the batch are unchanged', () => {
         const buffer = Buffer.concat([Buffer.alloc(position, 1), batch])
         const original = Buffer.from(buffer)
         const filtered = filterBatch(buffer, position, ({ offset }) => stays(offset))
-        assert.ok(buffer.equals(original), 'what is given does not change')
+        assert.ok(buffer.equals(original), 'the input buffer is not modified')
         if (drawn.every(([, isKept]) => isKept)) {
           assert.equal(filtered, null)
           return
@@ -81,7 +81,7 @@ test('the remaining records and the offsets of the batch are unchanged', () => {
 })
 
 for (const codec of CODECS) {
-  test(`a batch of codec ${codec} that loses all its records is a header alone, and may be filtered again`, () => {
+  test(`a batch of codec ${codec} that loses all its records is only a header, and may be filtered again`, () => {
     const batch = build([{ key: 'a', value: 'x'.repeat(500) }], codec)
     const filtered = filterBatch(batch, 0, () => false)!
     assert.equal(filtered.length, RECORD_BATCH_OVERHEAD_BYTES)
@@ -108,7 +108,7 @@ test('the append timestamp is kept for the remaining records', () => {
   )
 })
 
-test('the mark for removed tombstones is permanent', () => {
+test('the removed-tombstones flag survives further filtering', () => {
   const batch = build([
     { key: 'a', value: null },
     { key: 'b', value: '2' },

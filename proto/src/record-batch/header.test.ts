@@ -51,7 +51,7 @@ test('reading a header needs only its own bytes', () => {
   assert.throws(() => readBatchHeader(buffer.subarray(0, PREFIX_BYTES + 60), PREFIX_BYTES), { code: 'CORRUPT_MESSAGE' })
 })
 
-test('impossible fields are named', () => {
+test('invalid header fields are rejected by name', () => {
   const cases: [string, number, string][] = [
     ['negative base offset', 0, 'ffffffffffffffff'],
     ['base offset beyond 2^53', 0, '0020000000000000'],
@@ -86,7 +86,7 @@ test('impossible fields are named', () => {
   })
 })
 
-test('codecs that do not exist have an error of their own', () => {
+test('unknown codecs have a dedicated error', () => {
   for (const codecId of [5, 6, 7]) {
     const buffer = sample({})
     buffer[PREFIX_BYTES + 22] = codecId
@@ -94,7 +94,7 @@ test('codecs that do not exist have an error of their own', () => {
   }
 })
 
-test('the size is known from twelve bytes on', () => {
+test('the batch size can be read from the first twelve bytes', () => {
   const buffer = sample({})
   const sizeBytes = buffer.length - PREFIX_BYTES
   assert.equal(peekBatchSize(buffer, PREFIX_BYTES, 11), null)

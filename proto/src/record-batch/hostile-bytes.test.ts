@@ -33,17 +33,17 @@ const random = fc.uint8Array({ maxLength: 300 }).map((bytes) => Buffer.from(byte
 const hostile = fc.oneof(flipped, cut, spliced, stuffed, random)
 
 describe('hostile bytes', () => {
-  test('as they are', async () => {
+  test('without further changes', async () => {
     await fc.assert(fc.asyncProperty(hostile, survives), { numRuns: 500 })
   })
 
-  test('with length and CRC made right, so that they reach the deeper layers', async () => {
+  test('with length and CRC corrected, so that they reach the deeper layers', async () => {
     const resealed = hostile.filter((bytes) => bytes.length >= 61).map(reseal)
     await fc.assert(fc.asyncProperty(resealed, survives), { numRuns: 1000 })
   })
 })
 
-test('every single flipped bit of a batch is noticed, but for the stamps outside the CRC', () => {
+test('every single-bit flip in a batch is detected, except in the stamped fields outside the CRC', () => {
   for (const batch of sound) {
     for (let at = 16; at < batch.length; at++) {
       for (let bit = 0; bit < 8; bit++) {

@@ -14,7 +14,7 @@ test('safe integers are written as BigInt would write them and read back', () =>
   )
 })
 
-test('values around the ends of 32 bits keep their sign and size', () => {
+test('values around the 32-bit boundaries keep their sign and magnitude', () => {
   for (const edge of [-(2 ** 32), -(2 ** 31), 2 ** 31, 2 ** 32]) {
     for (const value of [edge - 1, edge, edge + 1]) {
       const buffer = Buffer.alloc(8)
@@ -24,7 +24,7 @@ test('values around the ends of 32 bits keep their sign and size', () => {
   }
 })
 
-test('what does not fit a safe integer is corrupt, not rounded', () => {
+test('a value beyond the safe integer range is corrupt, not rounded', () => {
   for (const value of [2n ** 53n, 2n ** 63n - 1n, -(2n ** 53n), -(2n ** 63n)]) {
     const buffer = Buffer.alloc(8)
     buffer.writeBigInt64BE(value)

@@ -67,7 +67,7 @@ describe('batches that Kafka wrote', () => {
   }
 })
 
-describe('our bytes are the same', () => {
+describe('our encoder writes the same bytes', () => {
   const plain = cases.filter(({ batches }) => batches.length === 1 && !batches[0]!.header.transactional)
   for (const { name, hex, batches } of plain.filter(({ batches }) => !batches[0]!.header.control)) {
     test(name, () => {

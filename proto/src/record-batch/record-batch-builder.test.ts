@@ -94,7 +94,7 @@ test('append time gives every record the largest timestamp', () => {
   )
 })
 
-test('a builder makes batch after batch; a built one is never written again', async () => {
+test('a builder is reusable, and never overwrites a built batch', async () => {
   for (const codec of NAMES) {
     const builder = new RecordBatchBuilder({ codec, initialBytes: 200 })
     const pending: Promise<Buffer>[] = []
@@ -130,11 +130,11 @@ test('a small batch does not keep a large slab alive, a full one is not copied',
   assert.equal(large.buffer.byteLength, 10_000)
 })
 
-test('a builder continues in the slabs that it is given, and takes a compressed batch out of its own', async () => {
+test('a builder grows into the supplied slabs, and keeps its slab after building a compressed batch', async () => {
   const slab = Buffer.alloc(4_000)
-  const asked: number[] = []
+  const requested: number[] = []
   const takeSlab = (bytesMin: number): Buffer | null => {
-    asked.push(bytesMin)
+    requested.push(bytesMin)
     return bytesMin <= slab.length && bytesMin > 1_000 ? slab : null
   }
   const plain = new RecordBatchBuilder({ initialBytes: 1_000, takeSlab })
@@ -145,7 +145,7 @@ test('a builder continues in the slabs that it is given, and takes a compressed 
     Array.from(decodeBatchSync(batch), ({ value }) => value?.[0]),
     [0, 1, 2, 3],
   )
-  assert.equal(asked.length, 2)
+  assert.equal(requested.length, 2)
   const packed = new RecordBatchBuilder({ codec: 'gzip', initialBytes: 2_000, takeSlab })
   for (let round = 0; round < 3; round++) {
     packed.append({ value: Buffer.alloc(700, round) })
@@ -153,7 +153,7 @@ test('a builder continues in the slabs that it is given, and takes a compressed 
     assert.equal(decodeBatchSync(built).next()?.value?.[0], round)
     packed.reset()
   }
-  assert.equal(asked.length, 3)
+  assert.equal(requested.length, 3)
 })
 
 test('calls in the wrong order fail immediately', () => {

@@ -23,7 +23,7 @@ function batchOf(
   return builder.buildSync()
 }
 
-test('property: sound records without headers are recognised', () => {
+test('property: valid records without headers are recognised', () => {
   fc.assert(
     fc.property(records, fc.boolean(), (given, needsKeys) => {
       const batch = batchOf(given)
@@ -34,7 +34,7 @@ test('property: sound records without headers are recognised', () => {
   )
 })
 
-test('property: whatever is changed, it accepts nothing that the full check refuses', () => {
+test('property: after any mutation, skimming accepts nothing that the full check rejects', () => {
   const change = fc.tuple(fc.double({ min: 0, max: 0.999, noNaN: true }), fc.integer({ min: 0, max: 255 }))
   fc.assert(
     fc.property(

@@ -18,7 +18,7 @@ test('offset and epoch are stamped outside the CRC: only their twelve bytes chan
   assert.ok(before.subarray(8, 12).equals(after.subarray(8, 12)))
 })
 
-test('append time and producer stamps keep the CRC right', () => {
+test('append time and producer stamps keep the CRC valid', () => {
   const batch = Buffer.concat([Buffer.alloc(7), sample()])
   stampAppendTime(batch, 7, 123_456_789_012)
   assert.ok(verifyBatchCrc(batch, 7, batch.length - 7))
@@ -33,7 +33,7 @@ test('append time and producer stamps keep the CRC right', () => {
   assert.deepEqual([producerId, producerEpoch, baseSequence], [4, 1, 0])
 })
 
-test('a batch becomes part of a transaction with its stamp, and its CRC stays right', () => {
+test('stamping makes a batch transactional, and its CRC stays valid', () => {
   const stamp = { producerId: 4, producerEpoch: 1, baseSequence: 0, transactional: true }
   const patched = sample()
   patchProducer(patched, stamp)
@@ -48,7 +48,7 @@ test('a batch becomes part of a transaction with its stamp, and its CRC stays ri
   assert.equal(readBatchHeader(sample(), 0).transactional, false)
 })
 
-test('values that no leader or producer can have are a broken invariant', () => {
+test('out-of-range offsets, epochs, timestamps and sequences throw InvariantError', () => {
   const batch = sample()
   assert.throws(() => stampBatch(batch, 0, -1, 0), InvariantError)
   assert.throws(() => stampBatch(batch, 0, 2 ** 53, 0), InvariantError)
@@ -65,7 +65,7 @@ function sample(): Buffer {
   return builder.buildSync()
 }
 
-test('sequences continue at 0 after 2^31 - 1', () => {
+test('sequences wrap to 0 after 2^31 - 1', () => {
   assert.equal(addSequence(0, 10), 10)
   assert.equal(addSequence(2 ** 31 - 1, 1), 0)
   assert.equal(addSequence(2 ** 31 - 5, 10), 5)

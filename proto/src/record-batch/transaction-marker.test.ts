@@ -44,7 +44,7 @@ test('the key and the first bytes of the value are those of Kafka', () => {
   assert.equal(record.value!.subarray(0, 6).toString('hex'), '000000000003')
 })
 
-test('only a marker that ends a transaction with records reports an abort', () => {
+test('only an abort marker of a non-empty transaction yields an aborted transaction', () => {
   const marker = {
     producerId: 5,
     producerEpoch: 2,
@@ -64,7 +64,7 @@ test('only a marker that ends a transaction with records reports an abort', () =
   assert.equal(abortedTransactionIn(encodeLeaderChange({ leaderId: 1, voterIds: [1], timestamp: 1 }), 0), null)
 })
 
-test('a batch is aborted if its producer has aborted a transaction at its offset', () => {
+test('a batch is aborted if its offset is within an aborted transaction of its producer', () => {
   const aborted = new AbortedBatches([
     { producerId: 5, firstOffset: 4, lastOffset: 9 },
     { producerId: 5, firstOffset: 20, lastOffset: 22 },

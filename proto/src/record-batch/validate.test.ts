@@ -13,7 +13,7 @@ test('a valid batch passes and its header is returned', () => {
   assert.equal(validateBatch(sample('zstd'), { ...LIMITS, deep: true }).codec, 'zstd')
 })
 
-test('the limit is inclusive, and has an error of its own', () => {
+test('the size limit is inclusive, and exceeding it is MESSAGE_TOO_LARGE', () => {
   const batch = sample()
   validateBatch(batch, { maxBatchBytes: batch.length })
   const expected = { code: 'MESSAGE_TOO_LARGE', sizeBytes: batch.length, maxBatchBytes: batch.length - 1 }
@@ -53,7 +53,7 @@ test('other clients may leave epoch and sequence at 0 without a producer id', ()
   assert.deepEqual([header.producerId, header.producerEpoch, header.baseSequence], [null, null, null])
 })
 
-test('from the log: control, stamped and thinned batches pass', () => {
+test('from the log: control, stamped and compacted batches pass', () => {
   const log = { ...LIMITS, source: 'log' } as const
   const control = encodeLeaderChange({ leaderId: 1, voterIds: [1], timestamp: 5 })
   assert.equal(validateBatch(control, { ...log, deep: true }).control, true)

@@ -53,7 +53,7 @@ test('every int32 and safe integer round-trips, in the predicted number of bytes
   )
 })
 
-test('over-long, overflowing and cut varints are corrupt', () => {
+test('over-long, overflowing and truncated varints are corrupt', () => {
   const varints = ['', '80', 'ffffffff', 'ffffffff10', 'ffffffff8f00', '8080808080808000']
   for (const hex of varints) assert.throws(() => reader(hex).readVarint(), CorruptMessageError, hex)
   const varlongs = ['', '80', 'ffffffffff', 'ffffffffffffffffffff01', 'ffffffffffffffffff01', '8080808080808080808000']

@@ -33,7 +33,7 @@ function summary(responses: readonly stratalog.v1.FetchResponse.$Properties[]): 
   )
 }
 
-test('responses arrive whole, however the network cuts them', () => {
+test('responses are reassembled however the network fragments them', () => {
   const bytes = Buffer.concat(RESPONSES.flatMap(dataFrame))
   for (let run = 0; run < 200; run++) {
     const received: stratalog.v1.FetchResponse.$Properties[] = []
@@ -56,7 +56,7 @@ test('responses arrive whole, however the network cuts them', () => {
 
 test('impossible sizes are rejected before memory is allocated for them', () => {
   const refused = { code: 'CORRUPT_MESSAGE', message: /part of \d+ bytes/ }
-  const reader = (): DataFrameReader => new DataFrameReader(BATCH_BYTES_MAX, () => assert.fail('no response'))
+  const reader = (): DataFrameReader => new DataFrameReader(BATCH_BYTES_MAX, () => assert.fail('unexpected response'))
   assert.throws(() => reader().push(Buffer.from([0xff, 0, 0, 0])), refused)
   assert.throws(() => reader().push(Buffer.alloc(4)), refused)
   assert.throws(() => reader().push(Buffer.from([0, 0, 0, 1, 0xff])), {

@@ -52,7 +52,7 @@ test('a gathered FetchResponse is plain protobuf', () => {
   assert.deepEqual(decoded, stratalog.v1.FetchResponse.decode(stratalog.v1.FetchResponse.encode(response).finish()))
 })
 
-test('an error survives the wire in a body and in a trailer', () => {
+test('an error round-trips in a body and in a trailer', () => {
   const error = new StratalogError('NOT_LEADER_OR_FOLLOWER', 'broker 2 does not lead orders-3', {
     topic: 'orders',
     partition: 3,

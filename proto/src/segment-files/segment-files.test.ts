@@ -65,7 +65,7 @@ test('partition.metadata is the text that Kafka writes', () => {
   }
 })
 
-test('a log checkpoint counts only if no byte of it has changed', () => {
+test('a log checkpoint is valid only if no byte of it has changed', () => {
   const checkpoint: LogCheckpoint = {
     version: 1,
     generation: 7,
@@ -129,7 +129,7 @@ test('the newest valid recovery point comes first', () => {
   assert.equal(decodeRecoveryPoints(file).points[0]?.times, null)
 })
 
-test('a batch is found whole, in part, or not at all, with the reason', () => {
+test('a batch is found if complete, needs more bytes if partial, and is reported with a reason if invalid', () => {
   const builder = new RecordBatchBuilder()
   builder.append({ key: null, value: Buffer.from('value'), timestamp: 1 })
   const batch = builder.buildSync()

@@ -9,7 +9,7 @@ const REPLIES = [
   { line: 'INSERTED 8', job: null },
 ]
 
-test('answers come out whole, wherever the chunks end', () => {
+test('responses are parsed whole, regardless of chunk boundaries', () => {
   for (let cut = 0; cut <= SENT.length; cut++) {
     const splitter = new ReplySplitter()
     const replies = [...splitter.push(SENT.subarray(0, cut)), ...splitter.push(SENT.subarray(cut))]

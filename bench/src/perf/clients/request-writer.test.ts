@@ -29,7 +29,7 @@ function makeWriter(requestsMax = 1) {
   return { writer, sent, answers: responses }
 }
 
-test('a request has a batch of each partition of one broker, and the next waits for its answer', async () => {
+test('a request carries one batch per partition of a broker, and the next waits for its response', async () => {
   const { writer, sent, answers: responses } = makeWriter()
   for (let sequence = 0; sequence < 8; sequence++) equal(writer.enqueue(record(sequence % 2, sequence)), undefined)
   equal(writer.enqueue(record(null, 9)), undefined)
@@ -44,7 +44,7 @@ test('a request has a batch of each partition of one broker, and the next waits 
   await flushed
 })
 
-test('batches fill up to their size, and no more requests than allowed are unanswered', async () => {
+test('batches fill up to their size limit, and the number of requests in flight is limited', async () => {
   const { writer, sent, answers: responses } = makeWriter(2)
   for (let sequence = 0; sequence < 10; sequence++) equal(writer.enqueue(record(2, sequence)), undefined)
   const flushed = writer.flush()
@@ -60,7 +60,7 @@ test('batches fill up to their size, and no more requests than allowed are unans
   deepEqual(sent.slice(2), [['2:6', '2:7', '2:8'], ['2:9']])
 })
 
-test('records that are sent within a tick go together, and those that come meanwhile go next', async () => {
+test('records sent in one tick share a request, and those sent while it is in flight share the next', async () => {
   const { writer, sent, answers: responses } = makeWriter()
   const first = [writer.send(record(0, 1)), writer.send(record(1, 2))]
   await Promise.resolve()
@@ -74,7 +74,7 @@ test('records that are sent within a tick go together, and those that come meanw
   for (const each of second) await rejects(each, /refused/)
 })
 
-test('values that are enqueued may be used again after the call; a failure ends the flush', async () => {
+test('a value buffer can be reused after enqueue(), and a failed request rejects the flush', async () => {
   const { writer, sent, answers: responses } = makeWriter()
   const given = record(1, 7)
   equal(writer.enqueue(given), undefined)

@@ -23,7 +23,7 @@ function makeWriter() {
   return { writer, sent, answers: responses }
 }
 
-test('a full window says so, and has room again after an answer', async () => {
+test('a full window applies backpressure until a response arrives', async () => {
   const { writer, sent, answers: responses } = makeWriter()
   const given = record(1)
   equal(writer.enqueue(given), undefined)
@@ -37,14 +37,14 @@ test('a full window says so, and has room again after an answer', async () => {
   await writer.flush()
 })
 
-test('a record that is refused fails the flush', async () => {
+test('a rejected record fails the flush', async () => {
   const { writer, answers: responses } = makeWriter()
   equal(writer.enqueue(record(1)), undefined)
   responses[0]!.reject(new Error('refused'))
   await rejects(writer.flush(), /refused/)
 })
 
-test('a record that is waited for goes by a call of its own where the client has one', async () => {
+test('send() uses the single-record call if the client has one', async () => {
   const calls: string[] = []
   const options = {
     partitionCount: 1,

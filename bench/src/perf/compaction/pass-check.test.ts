@@ -18,13 +18,13 @@ function passOver(...records: ReturnType<typeof record>[]): PassCheck {
   return check
 }
 
-test('offsets must grow, and the numbers of a key with them, whatever ended it in between', () => {
+test('offsets and the sequence numbers of a key must increase, even across tombstones', () => {
   doesNotThrow(() => passOver(record(3, null), record(5, 0), record(8, null), record(9, null), record(10, 4)))
   throws(() => passOver(record(5, 1), record(5, 2)), /offset 5 follows 5/)
   throws(() => passOver(record(5, 2), record(6, null), record(7, 2)), /update 2 of k at 7 follows 2/)
 })
 
-test('an update is seen when it or a later record of its key is, though that has no number', () => {
+test('an update counts as seen if it or a later record of its key was read, even a tombstone', () => {
   deepEqual(passOver(record(20, 7)).unseenUpdates(update(20)), new Map())
   deepEqual(passOver(record(31, null)).unseenUpdates(update(20)), new Map())
   deepEqual(passOver(record(19, 6)).unseenUpdates(update(20)), update(20))
@@ -32,7 +32,7 @@ test('an update is seen when it or a later record of its key is, though that has
   deepEqual(passOver().unseenUpdates(update(20, null)), new Map())
 })
 
-test('only a later update beyond the end of the pass, or the end of the key, explains one that was not seen', () => {
+test('an unseen update must be superseded by an update beyond the pass or by a tombstone', () => {
   throws(() => assertSuperseded(update(20), update(20), 50), /update 7 of k at 20 is missing before 50/)
   throws(() => assertSuperseded(update(20), update(49), 50), /missing/)
   throws(() => assertSuperseded(update(20), new Map(), 50), /missing/)

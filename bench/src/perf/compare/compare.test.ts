@@ -14,20 +14,20 @@ const run = (contender: string, ...values: readonly number[]): Sample[] =>
 
 const verdicts = (changes: readonly Change[]): string[] => changes.map(({ verdict }) => verdict)
 
-test('a change counts when it is larger than the rounds differ among themselves', () => {
+test('a change counts only if it exceeds the variation between rounds', () => {
   const before = run('stratalog', 95, 100, 105)
   deepEqual(verdicts(compareSamples(before, run('stratalog', 101, 107, 110))), ['same', 'same'])
   deepEqual(verdicts(compareSamples(before, run('stratalog', 118, 120, 122))), ['better', 'worse'])
   deepEqual(verdicts(compareSamples(before, run('stratalog', 79, 80, 81))), ['worse', 'better'])
 })
 
-test('rounds that agree by chance do not make the band nothing', () => {
+test('the noise band has a minimum width, even if all rounds are equal', () => {
   const [change] = compareSamples(run('stratalog', 100, 100, 100), run('stratalog', 102, 102, 102))
   equal(change?.verdict, 'same')
   equal(change?.band, 0.03)
 })
 
-test('two rounds tell no noise', () => {
+test('two rounds are too few to estimate noise', () => {
   const [change] = compareSamples(run('stratalog', 100, 100), run('stratalog', 10, 10, 10))
   equal(change?.verdict, 'too few rounds')
   equal(change?.band, null)

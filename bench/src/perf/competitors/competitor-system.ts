@@ -30,7 +30,7 @@ export interface RunningCompetitor {
   /** Lists partition leaders and deletes topics; see `CrashableSystem`. */
   readonly partitions?: PartitionAdmin
   /** Runs a load for a system that was started with a null `client`. */
-  readonly load?: RunningSystem['load']
+  readonly load?: RunningSystem['runLoad']
 }
 
 /**
@@ -59,7 +59,7 @@ export async function startCompetitor(
   const system: RunningSystem = {
     settings,
     createTopic,
-    load,
+    runLoad: load,
     pids: () => servers.pids(),
     [Symbol.asyncDispose]: () => servers[Symbol.asyncDispose](),
   }

@@ -6,12 +6,12 @@ import { promisify } from 'node:util'
 import { missingTool } from '@stratalog/test-support'
 import { killedWithParent } from './killed-with-parent.ts'
 
-test('a command runs as it is given', async () => {
+test('a command runs with its arguments unchanged', async () => {
   const [command, args] = killedWithParent('echo', ['one', 'two words'])
   equal((await promisify(execFile)(command, args)).stdout, 'one two words\n')
 })
 
-test('a command ends when its parent is killed', async (t) => {
+test('a command exits when its parent is killed', async (t) => {
   const [command, args] = killedWithParent('cat', [])
   if (command === 'cat') return t.skip(missingTool('setpriv'))
   // Its output stays open until both are gone, as the command inherits it; its input never ends.

@@ -2,7 +2,7 @@ import { deepEqual, equal, ok } from 'node:assert/strict'
 import { test } from 'node:test'
 import { LatencyHistogram } from './latency-histogram.ts'
 
-test('percentiles are within three figures', () => {
+test('percentiles are accurate to within 0.2 %', () => {
   const histogram = new LatencyHistogram()
   for (let us = 1; us <= 10_000; us++) histogram.record(us * 1000)
   const { count, p50, p99, p999, max } = histogram.summary()
@@ -17,7 +17,7 @@ test('percentiles are within three figures', () => {
   }
 })
 
-test('takes what is out of range to its edge, and is all zero when empty', () => {
+test('clamps out-of-range values, and reports zeros when empty', () => {
   deepEqual(new LatencyHistogram().summary(), { count: 0, min: 0, p50: 0, p90: 0, p99: 0, p999: 0, max: 0 })
   const histogram = new LatencyHistogram()
   histogram.record(-5)

@@ -23,7 +23,7 @@ async function inDirectory(run: (job: LoadJob) => Promise<void>): Promise<void> 
   }
 }
 
-test('the bare writer writes every copy whole', async () => {
+test('the bare writer writes all bytes to every replica file', async () => {
   await inDirectory(async (job) => {
     const { records, valueBytes, seconds } = await runLoad({ ...job, copyCount: 3 })
     equal(records, 3000)
@@ -32,7 +32,7 @@ test('the bare writer writes every copy whole', async () => {
   })
 })
 
-test('the floor is one time for trips and sync', async () => {
+test('the floor load reports one latency for round trips and sync together', async () => {
   await inDirectory(async (job) => {
     const { latencies } = await runLoad({ ...job, kind: 'floor', recordCount: 20, copyCount: 3 })
     equal(latencies['produce']?.count, 20)
@@ -40,7 +40,7 @@ test('the floor is one time for trips and sync', async () => {
   })
 })
 
-test('a load that fails fails the run, and one that is given up ends', async () => {
+test('runLoad rejects when the load fails or is aborted', async () => {
   await inDirectory(async (job) => {
     await rejects(runLoad({ ...job, directory: join(job.directory, 'missing') }), /bare-write failed/)
     const endless: LoadJob = { ...job, kind: 'timed-consume', address: '127.0.0.1:1' }

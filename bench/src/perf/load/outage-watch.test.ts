@@ -2,7 +2,7 @@ import { deepEqual } from 'node:assert/strict'
 import { test } from 'node:test'
 import { OutageWatch } from './outage-watch.ts'
 
-test('an outage is as long as the worst partition, and over with the last one', () => {
+test('an outage has the longest gap of any partition, and ends when the last partition recovers', () => {
   const watch = new OutageWatch(2)
   for (const [partition, atNs] of [
     [0, 100],

@@ -2,12 +2,12 @@ import { equal, ok } from 'node:assert/strict'
 import { test } from 'node:test'
 import { GROUPS_PER_SECOND_MAX, Schedule } from './schedule.ts'
 
-test('up to the most moments a second each record has its own', () => {
+test('up to GROUPS_PER_SECOND_MAX, each record has its own due time', () => {
   const schedule = new Schedule(500)
   for (let i = 0; i < 1000; i++) equal(Math.round(schedule.dueNs(i)), i * 2_000_000)
 })
 
-test('beyond it records are due in groups, at the same rate', () => {
+test('above GROUPS_PER_SECOND_MAX, records are due in groups at the same rate', () => {
   for (const rate of [2000, 6000, 7001, 30_000, 123_457]) {
     const schedule = new Schedule(rate)
     const due = Array.from({ length: rate }, (_, i) => schedule.dueNs(i))

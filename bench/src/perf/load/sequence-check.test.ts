@@ -14,7 +14,7 @@ function makeCheck(options: Partial<SequenceCheckOptions> = {}): SequenceCheck {
   return new SequenceCheck({ partitionCount: 2, valueBytes: VALUE_BYTES, recordCount: 6, ...options })
 }
 
-test('passes when every record comes once and in order within its partition', () => {
+test('passes when every record arrives once and in order within its partition', () => {
   const check = makeCheck()
   for (const sequence of [1, 3, 0, 5, 2, 4]) {
     equal(check.isComplete, false)
@@ -34,17 +34,17 @@ test('records of several writers may interleave, those of one may not', () => {
 test('records with keys may be in any partition, but only once', () => {
   const check = makeCheck({ keyCount: 3 })
   check.checkRecord(1, value(0))
-  throws(() => check.checkRecord(0, value(0)), /record 0 came twice/)
+  throws(() => check.checkRecord(0, value(0)), /record 0 was delivered twice/)
 })
 
-test('when the client chooses, records may be in any partition after the first of each', () => {
+test('with client-side partitioning, only the first record of each partition has a fixed placement', () => {
   const check = makeCheck({ placement: 'by-client' })
   throws(() => check.checkRecord(1, value(0)), /record 0 is in partition 1/)
   check.checkRecord(1, value(2))
   throws(() => makeCheck().checkRecord(1, value(2)), /record 2 is in partition 1/)
 })
 
-test('fails on a repeated, a misplaced, a resized and an unknown record', () => {
+test('fails on a record that is duplicated, in the wrong partition, of the wrong size or unknown', () => {
   throws(() => {
     const check = makeCheck()
     check.checkRecord(0, value(0))
@@ -55,7 +55,7 @@ test('fails on a repeated, a misplaced, a resized and an unknown record', () => 
   throws(() => makeCheck().checkRecord(0, value(6)), /never written/)
 })
 
-test('fails when one is missing, and names the first', () => {
+test('fails when records are missing, and reports the first', () => {
   const check = makeCheck()
   for (const sequence of [0, 1, 2, 4, 5]) check.checkRecord(sequence % 2, value(sequence))
   throws(() => check.assertComplete(), /read 5 of 6 records; the first that is missing is 3/)

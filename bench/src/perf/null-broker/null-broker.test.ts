@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { createProducer } from '@stratalog/producer'
 import { startNullBroker } from './null-broker.ts'
 
-test('the null broker acknowledges every record of every topic, with offsets that count them', async () => {
+test('the null broker acknowledges every record of every topic with consecutive offsets', async () => {
   const broker = await startNullBroker(2)
   try {
     await using producer = createProducer({ bootstrap: broker.address })

@@ -11,7 +11,7 @@ import { topByBytes, topByTime } from './top-frames.ts'
 
 const frame = (functionName: string, url = '') => ({ functionName, url, lineNumber: 4 })
 
-test('time is summed by function, without that in which there was nothing to do', () => {
+test('time is summed by function, excluding idle time', () => {
   const profile = {
     nodes: [
       { id: 1, callFrame: frame('(idle)') },
@@ -41,7 +41,7 @@ test('bytes are summed over the whole tree', () => {
   deepEqual(topByBytes([head], 10), { total: 70, frames: [{ name: 'copy', place: '', share: 1 }] })
 })
 
-test('each level adds a folder, and flags without profiles stay as they are', () => {
+test('each level adds a subdirectory, and flags without profiling are unchanged', () => {
   equal(
     profileDirectory(withProfileSubdirectory(withProfileSubdirectory(profileFlags('/out'), 'a/b@D4'), 'broker 1')),
     '/out/a-b@D4/broker-1',
@@ -50,7 +50,7 @@ test('each level adds a folder, and flags without profiles stay as they are', ()
   equal(profileDirectory([]), null)
 })
 
-test('a process leaves both profiles, and what it allocated though it was collected', async () => {
+test('a process writes CPU and heap profiles, including garbage-collected allocations', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'profiles-'))
   try {
     const code =

@@ -2,7 +2,7 @@ import { equal } from 'node:assert/strict'
 import { test } from 'node:test'
 import { minutesAndSeconds, secondsLeft } from './time-left.ts'
 
-test('a contender takes as long as it did, a new one as long as all do', () => {
+test('the estimate uses the earlier duration of a contender, or the mean for a new one', () => {
   const finished = [
     { contender: 'bare', seconds: 10 },
     { contender: 'stratalog', seconds: 30 },
@@ -13,7 +13,7 @@ test('a contender takes as long as it did, a new one as long as all do', () => {
   equal(secondsLeft([], ['bare'], 1), null)
 })
 
-test('seconds have two digits', () => {
+test('seconds are padded to two digits', () => {
   equal(minutesAndSeconds(64.7), '1:05')
   equal(minutesAndSeconds(59.6), '1:00')
 })

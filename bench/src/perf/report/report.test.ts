@@ -89,7 +89,7 @@ test('sizes are read from the names of cases', () => {
   deepEqual(['100 B', '1 KiB', '2 MiB', '1 KiB, 2,000/s'].map(parseCaseSize), [100, 1024, 2 * 1024 * 1024, null])
 })
 
-test('labels that would cover each other are moved apart, within the plot', () => {
+test('overlapping labels are moved apart, within the plot', () => {
   deepEqual(spreadApart([10, 12, 50], { distance: 14, end: 100 }), [10, 24, 50])
   deepEqual(spreadApart([90, 95], { distance: 14, end: 100 }), [86, 100])
 })

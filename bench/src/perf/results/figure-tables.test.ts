@@ -15,11 +15,11 @@ function ratiosBeside(...samples: readonly Sample[]): (string | undefined)[] {
   return figureTables(samples)[0]!.rows.map((row) => row.at(-1))
 }
 
-test('a contender is compared with Stratalog, wherever that stands', () => {
+test('a contender is compared with Stratalog, regardless of row order', () => {
   deepEqual(ratiosBeside(sample('bare', 20), sample('stratalog', 10), sample('kafka', 5)), ['0.50', '', '2.00'])
 })
 
-test('with several clients, each is compared with the one of Stratalog before it', () => {
+test('with several clients, each contender is compared with the preceding Stratalog row', () => {
   const samples = [sample('stratalog/java', 30), sample('kafka', 10), sample('stratalog/kafkajs', 8)]
   deepEqual(ratiosBeside(...samples, sample('kafka/kafkajs', 4)), ['', '3.00', '', '2.00'])
 })

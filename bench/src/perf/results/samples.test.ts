@@ -17,12 +17,12 @@ test('ratios are formed within a round, and rounds that lack one side are left o
   deepEqual(ratiosOf(samples, 'writeMegabytesPerSecond', { of: keyOf('a'), over: keyOf('b') }), [3, 4])
 })
 
-test('other classes and cells are other figures', () => {
+test('samples of different durability classes are not compared', () => {
   const samples = [sample('a', 1, 30), { ...sample('b', 1, 10), durabilityClass: 'D3' } as const]
   deepEqual(ratiosOf(samples, 'writeMegabytesPerSecond', { of: keyOf('a'), over: keyOf('b') }), [])
 })
 
-test('there is no ratio to nothing', () => {
+test('there is no ratio when the denominator is zero', () => {
   const samples = [sample('a', 1, 30), sample('b', 1, 0)]
   deepEqual(ratiosOf(samples, 'writeMegabytesPerSecond', { of: keyOf('a'), over: keyOf('b') }), [])
 })

@@ -2,7 +2,7 @@ import { deepEqual, equal, ok } from 'node:assert/strict'
 import { test } from 'node:test'
 import { formatSpread, percentile, spreadOf } from './statistics.ts'
 
-test('the middle of an even number of values is between the two', () => {
+test('the median of an even number of values lies between the middle two', () => {
   deepEqual(spreadOf([4, 1, 3, 2]), { min: 1, median: 2.5, max: 4 })
   deepEqual(spreadOf([10, 9, 100]), { min: 9, median: 10, max: 100 })
 })
@@ -12,7 +12,7 @@ test('a cell shows the spread when there is one', () => {
   equal(formatSpread([0.5, 0.25, 1], 2), '0.50 (0.25..1.00)')
 })
 
-test('percentiles are values that occurred', () => {
+test('percentiles are observed values', () => {
   const values = Array.from({ length: 100 }, (_, index) => 100 - index)
   deepEqual(
     [0.01, 0.5, 0.99, 1].map((share) => percentile(values, share)),

@@ -33,7 +33,7 @@ test('the newest run of each workload is taken, other files are left out', async
   }
 })
 
-test('published runs have a line for each sample and no digits that mean nothing', () => {
+test('published runs have one line per sample, with rounded figures', () => {
   const text = serializeForPublishing(run('a', '2026'))
   deepEqual(text.split('\n').slice(4, 6), ['  "samples": [', '    {"round":1,"figures":{"a":1.2346}}'])
   deepEqual(JSON.parse(text).workload, { name: 'a' })

@@ -10,7 +10,7 @@ const turn = (round: number, stealShare: number): TurnRecord => ({
   noise: { stealShare, ioWaitShare: 0.1 },
 })
 
-test('only turns of a disturbed machine are named', () => {
+test('the noise warning lists only turns that ran on a noisy machine', () => {
   equal(noiseNotes([turn(1, 0.01)]).warning, null)
   match(noiseNotes([turn(1, 0.01), turn(2, 0.08)]).warning ?? '', /for stratalog D4 in round 2 \(8\.0/)
   equal(noiseNotes([{ ...turn(1, 0), noise: null }]).warning, null)

@@ -32,7 +32,7 @@ export const appendScenario = defineScenario(parametersSchema, ({ gigabytes, ...
     const load: Load = { ...topic, topic: 'append', directory: turn.directory }
     const recordsIn = (bytes: number) => Math.ceil((bytes * context.scale) / topic.valueBytes)
     await turn.system.createTopic({ name: 'warm-up', partitionCount: topic.partitionCount })
-    await turn.system.load({ ...load, topic: 'warm-up', kind: 'produce', recordCount: recordsIn(WARM_UP_BYTES) })
+    await turn.system.runLoad({ ...load, topic: 'warm-up', kind: 'produce', recordCount: recordsIn(WARM_UP_BYTES) })
     await turn.system.createTopic({ name: load.topic, partitionCount: topic.partitionCount })
     const recordCount = recordsIn((gigabytes * GIGABYTE) / STEPS)
     for (let step = 0; step < STEPS; step++) {
@@ -49,7 +49,7 @@ export const appendScenario = defineScenario(parametersSchema, ({ gigabytes, ...
 )
 
 async function writeStep({ system }: Turn, load: Load, recordCount: number): Promise<StepFigures> {
-  const written = await system.load({ ...load, kind: 'produce', recordCount })
+  const written = await system.runLoad({ ...load, kind: 'produce', recordCount })
   if (written === null) return {}
   const plainFileWrite = await runLoad({
     ...load,

@@ -21,20 +21,20 @@ const parametersSchema = z.strictObject({
 const TOPIC = 'backlog'
 
 export const backlogScenario = defineScenario(parametersSchema, (parameters, context) =>
-  runEachContender(context, async (turn): Promise<ContenderSample[]> => {
+  runEachContender(context, async (contenderRun): Promise<ContenderSample[]> => {
     const { gigabytes, valueBytes, partitionCount, ratePerSecond, measuredSeconds } = parameters
     const recordCount = Math.ceil((gigabytes * GIGABYTE * context.scale) / valueBytes)
-    const load = { topic: TOPIC, partitionCount, directory: turn.directory, valueBytes, recordCount }
-    await turn.system.createTopic({ name: TOPIC, partitionCount })
-    await turn.system.load({ ...load, kind: 'produce' })
+    const workload = { topic: TOPIC, partitionCount, directory: contenderRun.directory, valueBytes, recordCount }
+    await contenderRun.system.createTopic({ name: TOPIC, partitionCount })
+    await contenderRun.system.runLoad({ ...workload, kind: 'produce' })
     const writer = { valueBytes, ratePerSecond, seconds: measuredSeconds * context.scale }
     // `alone` and `during` are the producer's figures without and with readers.
-    const { alone, during, firstResult } = await measureEffectOnWriter(turn, writer, (signal) =>
-      turn.system.load({ ...load, kind: 'consume' }, signal),
+    const { alone, during, firstReadResult } = await measureEffectOnWriter(contenderRun, writer, (signal) =>
+      contenderRun.system.runLoad({ ...workload, kind: 'consume' }, signal),
     )
     return [
       { cell: 'producer by itself', figures: alone },
-      { cell: 'producer beside readers', figures: { ...during, ...loadFigures('read', firstResult) } },
+      { cell: 'producer beside readers', figures: { ...during, ...loadFigures('read', firstReadResult) } },
     ]
   }),
 )

@@ -32,7 +32,7 @@ export const commitsScenario = defineScenario(parametersSchema, (parameters, con
       context.onProgress(`  ${name}`)
       const topic = `committed-${index}`
       await system.createTopic({ name: topic, partitionCount: 1 })
-      const load = await system.load({
+      const load = await system.runLoad({
         kind: 'commit-offsets',
         topic,
         partitionCount: 1,

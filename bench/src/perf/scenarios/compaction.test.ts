@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { runWorkload } from '../run-workload.ts'
 
-test('a topic is compacted while it is written and read, through kill -9 and a change of the leader', async (t) => {
+test('a topic is compacted while it is written and read, through kill -9 and a leader change', async (t) => {
   const outDirectory = await mkdtemp(join(tmpdir(), 'stratalog-compaction-'))
   t.after(() => rm(outDirectory, { recursive: true, force: true }))
   const { samples } = await runWorkload(

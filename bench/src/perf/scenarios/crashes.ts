@@ -52,7 +52,7 @@ export class CrashTestTopic {
   }
 
   async write(recordCount: number): Promise<void> {
-    await this.system.load({
+    await this.system.runLoad({
       ...this.#load,
       kind: 'produce',
       firstRecord: this.#reserveSequences(recordCount),
@@ -103,7 +103,7 @@ export class CrashTestTopic {
   async audit(): Promise<Audit | undefined> {
     // Writes a final record to each partition, so that the reader can detect the end.
     await this.write(this.#load.partitionCount)
-    return (await this.system.load({ ...this.#load, kind: 'audit', recordCount: this.#nextSequence }))?.audit
+    return (await this.system.runLoad({ ...this.#load, kind: 'audit', recordCount: this.#nextSequence }))?.audit
   }
 
   /** Runs a load, and calls `action` as soon as the load has written to every partition. */
@@ -115,7 +115,7 @@ export class CrashTestTopic {
     await rm(readyPath, { force: true })
     let hasLoadEnded = false
     const fullLoad = { ...this.#load, ...load, firstRecord: this.#reserveSequences(load.recordCount), readyPath }
-    const loading = this.system.load(fullLoad).finally(() => {
+    const loading = this.system.runLoad(fullLoad).finally(() => {
       hasLoadEnded = true
     })
     const runActionWhenReady = async (): Promise<Result> => {

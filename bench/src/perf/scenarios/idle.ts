@@ -37,8 +37,8 @@ export const idleScenario = defineScenario(parametersSchema, (parameters, contex
       samples.push({ cell: `${targetCount} partitions`, figures: { createSeconds, ...idle } })
       const recordCount = partitionCount * RECORDS_PER_PARTITION
       const load = { topic, partitionCount, directory, valueBytes: VALUE_BYTES, recordCount }
-      await system.load({ ...load, kind: 'produce' })
-      await system.load({ ...load, kind: 'consume' })
+      await system.runLoad({ ...load, kind: 'produce' })
+      await system.runLoad({ ...load, kind: 'consume' })
     }
     return samples
   }),

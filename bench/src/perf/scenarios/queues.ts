@@ -44,7 +44,7 @@ export const queuesScenario = defineScenario(parametersSchema, (parameters, cont
         secondsMax: secondsMax * context.scale,
         workQueue: { name: client, lanes, warmUpSeconds },
       }
-      const backlogResult = await system.load({
+      const backlogResult = await system.runLoad({
         ...common,
         kind: 'queue-put',
         recordCount: Math.ceil(backlog.jobs * context.scale),
@@ -52,7 +52,7 @@ export const queuesScenario = defineScenario(parametersSchema, (parameters, cont
         workQueue: { name: client, lanes: backlog.lanes, warmUpSeconds: 0 },
       })
       const backlogCount = backlogResult?.writtenCount ?? 0
-      const putResult = await system.load({
+      const putResult = await system.runLoad({
         ...common,
         ...measuredLoadOptions,
         kind: 'queue-put',
@@ -61,14 +61,14 @@ export const queuesScenario = defineScenario(parametersSchema, (parameters, cont
       })
       const putCount = backlogCount + (putResult?.writtenCount ?? 0)
       const takenMax = Math.floor(putCount * TAKEN_FRACTION)
-      const takeResult = await system.load({
+      const takeResult = await system.runLoad({
         ...common,
         ...measuredLoadOptions,
         kind: 'queue-take',
         recordCount: takenMax,
       })
       const remainingCount = putCount - (takeResult?.writtenCount ?? 0)
-      const handlerResult = await system.load({
+      const handlerResult = await system.runLoad({
         ...common,
         ...measuredLoadOptions,
         kind: 'queue-work',

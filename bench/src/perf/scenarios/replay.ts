@@ -49,7 +49,7 @@ export const replayScenario = defineScenario(parametersSchema, (parameters, cont
     if (brokers.length > 1) throw new RangeError('replay reads the files of one broker: it needs a class with one copy')
     const recordCount = Math.ceil((parameters.mebibytes * MEBIBYTE * context.scale) / valueBytes)
     await system.createTopic({ name: TOPIC, partitionCount })
-    await system.load({ kind: 'produce', topic: TOPIC, partitionCount, directory, valueBytes, recordCount })
+    await system.runLoad({ kind: 'produce', topic: TOPIC, partitionCount, directory, valueBytes, recordCount })
     const { dataDir } = brokers[0]!
     const topic = new ReplayedTopic({ bootstrap, dataDir, topic: TOPIC, partitionCount, recordCount })
     await topic.waitUntilVisibleOnDisk()

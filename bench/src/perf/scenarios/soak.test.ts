@@ -2,7 +2,7 @@ import { deepEqual } from 'node:assert/strict'
 import { test } from 'node:test'
 import { soakSamples } from './soak.ts'
 
-test('the last quarter is set against the first', () => {
+test('the last quarter is compared with the first', () => {
   const slices = [100, 110, 120, 130, 140, 150, 160, 220].map((value) => ({
     produceP99Microseconds: value,
     idleRssMebibytes: value,

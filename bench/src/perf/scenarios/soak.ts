@@ -40,10 +40,10 @@ export const soakScenario = defineScenario(parametersSchema, ({ minutes, ...para
     const slices: Slice[] = []
     for (let slice = 0; slice < sliceCount; slice++) {
       context.onProgress(`  slice ${slice + 1} of ${sliceCount}`)
-      const written = await system.load({ ...load, kind: 'paced-produce', firstRecord: slice * recordCount })
+      const written = await system.runLoad({ ...load, kind: 'paced-produce', firstRecord: slice * recordCount })
       slices.push({ ...latencyFigures({ written, read: null }), idleRssMebibytes: memoryMebibytes(system) })
     }
-    await system.load({ ...load, kind: 'consume', recordCount: sliceCount * recordCount })
+    await system.runLoad({ ...load, kind: 'consume', recordCount: sliceCount * recordCount })
     return soakSamples(slices, seconds / sliceCount)
   }),
 )

@@ -80,9 +80,9 @@ function loadOf(benchmarkCase: BenchmarkCase, scale: number): Omit<CaseLoad, 'to
 
 async function measureCase({ system, directory }: Turn, load: CaseLoad): Promise<Figures> {
   await system.createTopic({ name: load.topic, partitionCount: load.partitionCount })
-  const written = await system.load({ ...load, kind: 'produce', directory })
+  const written = await system.runLoad({ ...load, kind: 'produce', directory })
   const recordCount = written?.writtenCount ?? load.recordCount
-  const read = await system.load({ ...load, kind: 'consume', directory, recordCount })
+  const read = await system.runLoad({ ...load, kind: 'consume', directory, recordCount })
   return { ...loadFigures('write', written), ...loadFigures('read', read) }
 }
 

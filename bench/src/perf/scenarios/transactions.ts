@@ -24,7 +24,7 @@ export const transactionsScenario = defineScenario(parametersSchema, (parameters
       context.onProgress(`  ${name}`)
       const topic = `transactions-${index}`
       await system.createTopic({ name: topic, partitionCount })
-      const load = await system.load({
+      const load = await system.runLoad({
         kind: 'transactions',
         topic,
         partitionCount,

@@ -19,7 +19,7 @@ const READER: SystemLoad = { ...WRITER, kind: 'timed-consume' }
 /** A system with the given writer, and a reader that waits until it is stopped. */
 function systemThat(write: () => Promise<LoadResult | null>) {
   const reader = { isEnded: false }
-  const load: RunningSystem['load'] = async ({ kind }, signal) => {
+  const load: RunningSystem['runLoad'] = async ({ kind }, signal) => {
     if (kind === 'paced-produce') return write()
     if (signal?.aborted === false) await once(signal, 'abort')
     reader.isEnded = true
@@ -29,13 +29,13 @@ function systemThat(write: () => Promise<LoadResult | null>) {
     settings: {},
     pids: () => ({}),
     createTopic: async () => {},
-    load,
+    runLoad: load,
     [Symbol.asyncDispose]: async () => {},
   }
   return { system, reader }
 }
 
-test('a writer that fails ends the reader, and its failure is reported', async () => {
+test('a writer failure stops the reader and is reported', async () => {
   const { system, reader } = systemThat(() => Promise.reject(new Error('refused')))
   await rejects(writeAndRead(system, WRITER, READER), /refused/)
   equal(reader.isEnded, true)
@@ -49,6 +49,6 @@ test('without a writer there is nothing to read', async () => {
 
 test('a system without a reader has the figures of its writer', async () => {
   const { system } = systemThat(() => Promise.resolve(RESULT))
-  const load: RunningSystem['load'] = async ({ kind }) => (kind === 'paced-produce' ? RESULT : null)
-  deepEqual(await writeAndRead({ ...system, load }, WRITER, READER), { written: RESULT, read: null })
+  const load: RunningSystem['runLoad'] = async ({ kind }) => (kind === 'paced-produce' ? RESULT : null)
+  deepEqual(await writeAndRead({ ...system, runLoad: load }, WRITER, READER), { written: RESULT, read: null })
 })

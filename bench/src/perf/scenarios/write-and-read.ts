@@ -17,7 +17,7 @@ export async function writeAndRead(
   const stop = new AbortController()
   const runOrAbortBoth = async (load: SystemLoad): Promise<LoadResult | null> => {
     try {
-      return await system.load(load, stop.signal)
+      return await system.runLoad(load, stop.signal)
     } catch (error) {
       stop.abort(error)
       throw error

@@ -15,7 +15,7 @@ export interface EffectOnWriter<Result> {
   /** The writer's latencies during the other work. */
   readonly during: ContenderSample['figures']
   /** The result of the first run of the other work. */
-  readonly firstResult: Result
+  readonly firstReadResult: Result
 }
 
 const TOPIC = 'live'
@@ -42,12 +42,12 @@ export async function measureEffectOnWriter<Result>(
   }
   await system.createTopic({ name: TOPIC, partitionCount: 1 })
   const write = async (firstRecord: number): Promise<ContenderSample['figures']> =>
-    latencyFigures({ written: await system.load({ ...load, firstRecord }), read: null })
+    latencyFigures({ written: await system.runLoad({ ...load, firstRecord }), read: null })
   const alone = await write(0)
   const writerFinished = new AbortController()
   const writing = write(recordCount).finally(() => writerFinished.abort())
   const [during, first] = await Promise.all([writing, repeat(work, writerFinished.signal)])
-  return { alone, during, firstResult: first }
+  return { alone, during, firstReadResult: first }
 }
 
 async function repeat<Result>(

@@ -13,7 +13,7 @@ const random = testRandom('group-line')
 const LINE = { bytesPerSecond: 300_000, delayMs: 50 }
 const RECORD_COUNT = 1_000
 
-test('a group on a busy slow line reads everything, once, and loses no member', async () => {
+test('a group on a busy slow link reads every record once and loses no member', async () => {
   await using broker = await startDistantBroker(LINE)
   const { bootstrap } = broker
   await using writing = createClient({ bootstrap })

@@ -27,7 +27,7 @@ export const bareSystem: SystemKind = {
     settings: { copies: options.brokerCount },
     pids: () => ({}),
     createTopic: async () => {},
-    load: (load, signal) => runBareLoad(load, options, signal),
+    runLoad: (load, signal) => runBareLoad(load, options, signal),
     [Symbol.asyncDispose]: async () => {},
   }),
 }

@@ -23,7 +23,7 @@ export const nullBrokerSystem: SystemKind = {
       settings: { partitions: PARTITION_COUNT },
       pids,
       createTopic: async () => {},
-      load: async (load, signal) => {
+      runLoad: async (load, signal) => {
         if (load.kind !== 'produce' && load.kind !== 'paced-produce') return null
         return runLoad({ ...load, address: broker.address, serverPids: pids() }, nodeFlags, signal)
       },

@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { inScratchDirectory } from '../cluster/scratch-directory.ts'
 import { stratalogCluster, stratalogSystem } from './stratalog-system.ts'
 
-test('a run that is ended by hand kills its brokers before it removes their folder', async (t) => {
+test('an interrupted run kills its brokers before it removes their directory', async (t) => {
   const parent = await mkdtemp(join(tmpdir(), 'stratalog-bench-'))
   t.after(() => rm(parent, { recursive: true, force: true }))
   const listenerCount = process.listenerCount('exit')

@@ -87,7 +87,7 @@ class StratalogSystem implements CrashableSystem {
     await createTopic(this.cluster.bootstrap, { name, partitionCount, replicationFactor, configs })
   }
 
-  load(load: SystemLoad, signal?: AbortSignal): Promise<LoadResult | null> {
+  runLoad(load: SystemLoad, signal?: AbortSignal): Promise<LoadResult | null> {
     const { client, directory, nodeFlags } = this.#options
     const target = { address: this.cluster.bootstrap, serverPids: this.pids() }
     if (isKafkaClient(client)) return runKafkaLoad(client, load, { ...target, directory, nodeFlags, signal })

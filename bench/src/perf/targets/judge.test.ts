@@ -25,7 +25,7 @@ const target: Target = {
   aim: 3,
 }
 
-test('each round is set against the best rival of that round', () => {
+test('each round is compared with the best competitor of that round', () => {
   const samples = [
     ...[sample('stratalog', 1, 20), sample('kafka', 1, 10), sample('kafka/kafkajs', 1, 5)],
     ...[sample('stratalog', 2, 20), sample('kafka', 2, 10), sample('kafka/kafkajs', 2, 40)],
@@ -35,7 +35,7 @@ test('each round is set against the best rival of that round', () => {
   deepEqual(judge(target, samples), verdict)
 })
 
-test('where less is better the least is the best, and the bar is an upper one', () => {
+test('if lower is better, the lowest competitor is the best and the bar is an upper bound', () => {
   const latency: Target = { ...target, figure: 'produceP50Microseconds', direction: 'at most', aim: 0.6 }
   const samples = [sample('stratalog', 1, 20), sample('kafka', 1, 10), sample('kafka/kafkajs', 1, 80)]
   deepEqual(judge(latency, samples), {
@@ -47,13 +47,13 @@ test('where less is better the least is the best, and the bar is an upper one', 
   })
 })
 
-test('without a case all must hold: the worst is shown', () => {
+test('a target without a case applies to all cases, and the worst is shown', () => {
   const all: Target = { ...target, case: undefined, over: 10, bar: 2 }
   const verdict = judge(all, [sample('stratalog', 1, 30, 'a'), sample('stratalog', 1, 10, 'b')])
   deepEqual(verdict, { target: all, status: 'missed', isAimReached: false, case: 'b', values: [1] })
 })
 
-test('a case can be set against another, and a figure against a bare number', () => {
+test('a case can be compared with another case, and a figure with a fixed number', () => {
   const samples = [sample('stratalog', 1, 30, 'empty'), sample('stratalog', 1, 33, 'full')]
   const cost: Target = { ...target, case: 'full', over: { case: 'empty' }, direction: 'at most', bar: 1.2 }
   equal(judge(cost, samples).status, 'met')
@@ -61,7 +61,7 @@ test('a case can be set against another, and a figure against a bare number', ()
   equal(judge(plain, samples).status, 'missed')
 })
 
-test('other classes and absent rivals leave a target without a verdict', () => {
+test('a target is not measured if its durability class or its competitors have no samples', () => {
   equal(judge({ ...target, class: 'D3' }, [sample('stratalog', 1, 1)]).status, 'not measured')
   equal(judge(target, [sample('stratalog', 1, 1)]).status, 'not measured')
 })

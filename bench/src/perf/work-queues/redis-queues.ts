@@ -24,7 +24,7 @@ async function connect(address: string): Promise<Redis> {
 
 export const openRedisList: OpenWorkQueue = async ({ address, queue }) => {
   const redis = await connect(address)
-  const inFlightList = `${queue}:under-way`
+  const inFlightList = `${queue}:in-flight`
   const takeOne = async (): Promise<Buffer> => {
     const value = (await redis.callBuffer('LMOVE', queue, inFlightList, 'RIGHT', 'LEFT')) as Buffer
     await redis.callBuffer('LREM', inFlightList, -1, value)

@@ -11,7 +11,7 @@ test('every workload names a scenario and contenders that exist', async () => {
   }
 })
 
-test('workloads are chosen by name and by set', async () => {
+test('workloads are selected by name and by set', async () => {
   const workloads = await readWorkloads()
   const chosen = selectWorkloads(workloads, ['smoke', 'w4-latency']).map(({ name }) => name)
   deepEqual(chosen, ['w-smoke', 'w4-latency'])

@@ -19,7 +19,7 @@ import type { FaultContext, FaultKind } from './nemesis/fault.ts'
 import { type PlannedFault, planFaults } from './nemesis/faults.ts'
 import { ClientProcess } from './workload/client-process.ts'
 import type { Untimed } from './workload/history-file.ts'
-import type { ClientJob } from './workload/job.ts'
+import type { ClientWorkload } from './workload/job.ts'
 
 export interface FaultRunOptions {
   readonly seed: number
@@ -66,7 +66,7 @@ export interface FaultPlan<Context> {
   readonly lastFaultDurationMsMin?: number
 }
 
-type NewJob<Job = ClientJob> = Job extends ClientJob ? Omit<Job, 'bootstrap' | 'historyPath'> : never
+type NewJob<Job = ClientWorkload> = Job extends ClientWorkload ? Omit<Job, 'bootstrap' | 'historyPath'> : never
 
 const PROBLEMS_SHOWN_MAX = 5
 
@@ -107,7 +107,7 @@ export class FaultRun implements AsyncDisposable {
 
   /** Starts a client process. If it fails, the failure is added to `problems`. */
   async startClient(name: string, job: NewJob): Promise<ClientProcess> {
-    const fullJob = { ...job, bootstrap: this.cluster.bootstrap, historyPath: this.historyPath(name) } as ClientJob
+    const fullJob = { ...job, bootstrap: this.cluster.bootstrap, historyPath: this.historyPath(name) } as ClientWorkload
     const client = await ClientProcess.start(name, fullJob, join(this.#options.directory, 'logs', `${name}.log`))
     this.#clients.push(client)
     client.done.catch((error: unknown) => this.problems.push(String(error)))

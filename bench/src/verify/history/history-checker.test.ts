@@ -172,7 +172,7 @@ test('zero-offset: offset 0 for a value sent after a later offset was acknowledg
   assert.deepEqual(found, ['realtime-order', 'zero-offset'])
 })
 
-test('a value that was sent again may be acknowledged after a later one', () => {
+test('a retried value may be acknowledged after a later one', () => {
   const sentByOther = sent(2, 0, 2)
   const late = [invoke(1, 2), ok(1, 1, 1), ok(1, 0, 0), ok(1, 2, 3)]
   const read = poll(0, [0, 1, 0, 2], [2, 2, 0, 1], [3, 1, 2, 1])
@@ -217,7 +217,7 @@ test('send-skip is reported and allowed', () => {
 })
 
 // The successor commits a batch that the replaced leader wrote: the batch's epoch does not identify who committed it.
-test('a leader that was replaced may report a stale end, which is noted', () => {
+test('a stale end offset from a deposed leader is reported but valid', () => {
   const verdict = check([
     ...sent(1, 0, 0),
     invoke(1, 1),

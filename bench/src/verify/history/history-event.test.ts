@@ -53,7 +53,7 @@ test('histories merge by time, those of one client in their order', async () => 
   )
 })
 
-test('a value is recognised, and every change of a byte', () => {
+test('a value round-trips, and any flipped bit is detected', () => {
   const name = fc.record({
     producer: fc.nat(1000),
     partition: fc.nat(1000),

@@ -44,7 +44,7 @@ class Meter {
 
   assertAtLimit(): void {
     const rate = ((this.#bytes - FREE_BYTES) * 1000) / (this.#lastMs - this.#startMs)
-    assert.ok(Math.abs(rate - LIMIT) <= LIMIT / 10, `${Math.round(rate)} bytes a second`)
+    assert.ok(Math.abs(rate - LIMIT) <= LIMIT / 10, `${Math.round(rate)} bytes per second`)
   }
 }
 
@@ -54,7 +54,7 @@ async function fill(topic: string, count: number): Promise<void> {
   await Promise.all(Array.from({ length: count }, () => producer.send({ topic, value })))
 }
 
-describe('quotas of bytes', { concurrency: true }, () => {
+describe('byte rate quotas', { concurrency: true }, () => {
   test('a producer', async () => {
     await admin.admin.createTopic({ name: 'written', partitionCount: 1 })
     await admin.admin.security.setQuotas({ clientId: 'writer' }, { set: { producer_byte_rate: LIMIT } })
@@ -78,7 +78,7 @@ describe('quotas of bytes', { concurrency: true }, () => {
     await until(() => meter.isDone)
     meter.assertAtLimit()
     isOver = true
-    assert.ok((await others) > RECORD_COUNT, 'others write more than the client may')
+    assert.ok((await others) > RECORD_COUNT, 'other clients are not limited by the quota')
     await admin.admin.security.setQuotas({ clientId: 'writer' }, { unset: ['producer_byte_rate'] })
     await Promise.all(sent)
   })
@@ -101,7 +101,7 @@ describe('quotas of bytes', { concurrency: true }, () => {
       await consumer.run({ eachMessage: async ({ message }) => meter.add(message.value?.length ?? 0) })
       await until(() => meter.isDone)
       meter.assertAtLimit()
-      assert.equal(joinCount, 1, 'it never lost its group')
+      assert.equal(joinCount, 1, 'the consumer never had to rejoin')
     } finally {
       await consumer.disconnect()
     }

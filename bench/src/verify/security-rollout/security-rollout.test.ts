@@ -141,11 +141,11 @@ async function addUser({ admin }: Client, { bootstrap, secured }: ConnectionSett
 test('an open cluster is secured by rolling restarts, and no client fails or misses a record', async () => {
   await using brokers = await (IS_DEEP ? startProcesses : startInProcess)(join(directory, 'data'))
   const open: ConnectionSettings = { bootstrap: [...brokers.addresses.values()].join(',') }
-  await using stranger = openClient(open)
-  await healthy(stranger)
-  await stranger.admin.upgradeCluster()
-  await stranger.admin.createTopic({ name: TOPIC, partitionCount: 3, replicationFactor: 3 })
-  const administrator = await initSecurity(brokers, stranger)
+  await using outsider = openClient(open)
+  await healthy(outsider)
+  await outsider.admin.upgradeCluster()
+  await outsider.admin.createTopic({ name: TOPIC, partitionCount: 3, replicationFactor: 3 })
+  const administrator = await initSecurity(brokers, outsider)
 
   const clients = [
     new SteadyWriter('own', TOPIC, openStratalogSender),
@@ -158,7 +158,7 @@ test('an open cluster is secured by rolling restarts, and no client fails or mis
   for (const each of clients) await each.start(open)
 
   const [first, ...others] = await readSteps()
-  await restartAll(brokers, first!, stranger)
+  await restartAll(brokers, first!, outsider)
   await using client = openClient(administrator)
   const notices = async (): Promise<string> => (await client.admin.describeCluster()).notices.join('\n')
   assert.match(await notices(), /clients connected without TLS: 127\.0\.0\.1/)
@@ -168,7 +168,7 @@ test('an open cluster is secured by rolling restarts, and no client fails or mis
     await each.stop()
     await each.start(user)
   }
-  await stranger.close()
+  await outsider.close()
   await until(async () => /clients connected without.*/.exec(await notices())?.[0] ?? null)
 
   for (const step of others) await restartAll(brokers, step, client)

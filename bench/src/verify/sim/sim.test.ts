@@ -21,7 +21,7 @@ async function run(task: SimTask): Promise<SimOutcome['reports']> {
   return outcome.reports
 }
 
-test('seeds with every kind of fault violate nothing, and run the same way each time', async () => {
+test('seeds with every kind of fault violate no invariant and are deterministic', async () => {
   const reports = await run({ seeds: EVERY_FAULT, faults: 'everyFault' })
   const sum = (value: (report: (typeof reports)[number]) => number): number =>
     reports.reduce((total, report) => total + value(report), 0)
@@ -36,7 +36,7 @@ test('seeds with every kind of fault violate nothing, and run the same way each 
   assert.equal(repeated?.hash, reports[REPEATED_SEED]?.hash)
 })
 
-test('new seeds violate nothing', async () => {
+test('new seeds violate no invariant', async () => {
   await run({ seeds: testSeedRange(RANDOM_COUNT), faults: 'drawn' })
 })
 
@@ -45,7 +45,7 @@ test('nothing acknowledged is lost when all brokers lose power simultaneously, r
   for (const { faults } of reports) assert.ok((faults.get('power-loss-all') ?? 0) > 5)
 })
 
-test('nothing is acknowledged that a disk loses when it hangs, then fails, and reports the error once', async () => {
+test('no acknowledged write is lost when a disk hangs, then fails, and reports the error only once', async () => {
   const reports = await run({ seeds: fixedSeeds(1), faults: 'hangingDisks' })
   assert.ok(
     reports.some(({ failedSharedSyncs }) => failedSharedSyncs > 0),

@@ -20,7 +20,7 @@ test('the window fills by count and by bytes, and frees in order', () => {
   assert.equal(window.count, 0)
 })
 
-test('it knows the ends in flight, also after wrapping around', () => {
+test('endAtOrBelow finds in-flight end positions, also after the buffer wraps around', () => {
   const window = new Inflights(64, Number.POSITIVE_INFINITY)
   for (let end = 1; end <= 40; end++) {
     window.add(end * 3, 1)
@@ -32,7 +32,7 @@ test('it knows the ends in flight, also after wrapping around', () => {
   assert.equal(window.endAtOrBelow(120), 0)
 })
 
-test('after a setback the window reopens, growing by one with each message that arrives', () => {
+test('after a reset to one, the window grows by one with each acknowledged message', () => {
   const window = new Inflights(4, Number.POSITIVE_INFINITY)
   window.resetWindowToOne()
   let end = 0

@@ -32,7 +32,7 @@ const spansArbitrary = fc
     })
   })
 
-test('terms, boundaries and slices are the same wherever the log is kept', () => {
+test('terms, boundaries and slices are the same for stable and unstable entries', () => {
   fc.assert(
     fc.property(spansArbitrary, fc.nat(12), (spans, split) => {
       const whole = logOf(spans, 0)
@@ -83,7 +83,7 @@ test('committed entries are never replaced, and the commit position never passes
   assert.throws(() => log.append([entry]), RaftInvariantError)
 })
 
-test('a write over entries that were returned truncates them', () => {
+test('overwriting entries that takeEntries has returned requests a truncation', () => {
   const log = logOf(
     [
       { length: 2, term: 1 },

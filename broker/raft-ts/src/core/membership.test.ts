@@ -30,7 +30,7 @@ function couldDisagree(a: ConfState, b: ConfState): boolean {
   return false
 }
 
-test('no change ever leads to two majorities that could decide apart', () => {
+test('no membership change allows two disjoint majorities', () => {
   fc.assert(
     fc.property(fc.array(change, { maxLength: 6 }), (changes) => {
       let confState = confStateOf([1, 2, 3])
@@ -54,7 +54,7 @@ test('a member that is removed and added back starts afresh', () => {
   assert.ok(result.kind === 'changed' && result.fresh.has(3) && isVoter(result.confState, 3))
 })
 
-test('defects of configurations from outside are named', () => {
+test('confStateDefect describes what is wrong with an invalid configuration', () => {
   const good = confStateOf([1, 2], [3])
   assert.equal(confStateDefect(good), null)
   assert.match(confStateDefect({ ...good, voters: [2, 1] })!, /sorted/)

@@ -49,7 +49,7 @@ test('only the rejection of the latest probe decreases next', () => {
   assert.equal(peer.next, 2)
 })
 
-test('while replicating, a rejection that is older than what matched is ignored', () => {
+test('while replicating, a rejection from before the match position is ignored', () => {
   const peer = progress(5, 5)
   peer.becomeReplicate()
   peer.recordSent(9, 1)
@@ -59,7 +59,7 @@ test('while replicating, a rejection that is older than what matched is ignored'
   assert.equal(peer.next, 5)
 })
 
-test('after a snapshot it probes from there', () => {
+test('after a snapshot, probing resumes from the snapshot position', () => {
   const peer = progress(1, 1)
   peer.becomeSnapshot(20)
   assert.ok(peer.paused())

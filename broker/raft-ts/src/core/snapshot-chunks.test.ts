@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
 import { type SnapshotChunk, SnapshotReceiver, SnapshotSender } from './snapshot-chunks.ts'
 
-test('whatever is lost, repeated or reordered, the state arrives as it was', () => {
+test('the state arrives intact despite lost, duplicated or reordered chunks', () => {
   const state = fc.uint8Array({ maxLength: 200 })
   const fates = fc.array(fc.constantFrom('deliver', 'lose', 'repeat', 'delay'), { minLength: 1, maxLength: 50 })
   fc.assert(
@@ -31,7 +31,7 @@ test('whatever is lost, repeated or reordered, the state arrives as it was', () 
         }
         if (chunk === null && due.length === 0) sender.resumeAt(0)
       }
-      assert.fail('never complete')
+      assert.fail('the transfer never completed')
     }),
     { numRuns: 2000 },
   )
@@ -60,7 +60,7 @@ test('a receiver allocates at most bytesMax, for one state at a time', () => {
   assert.deepEqual(receiver.accept({ ...chunk, term: 2 }), { kind: 'more', nextOffset: 4 })
 })
 
-test('a sender keeps to its window', () => {
+test('a sender does not exceed its window', () => {
   const sender = new SnapshotSender(5, 1, new Uint8Array(100), 10, 2)
   assert.deepEqual([sender.next()?.offset, sender.next()?.offset, sender.next()], [0, 10, null])
   sender.acknowledge(10)

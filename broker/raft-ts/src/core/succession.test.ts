@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { confStateOf } from './conf-change.ts'
 import { successionTicks } from './succession.ts'
 
-test('each voter of a group has a turn of its own, far enough from the next for an election', () => {
+test('voters campaign in distinct slots, far enough apart for an election', () => {
   const joint = { ...confStateOf([1, 2, 5]), votersOutgoing: [1, 2, 3, 4] }
   for (const [confState, heirs] of [[confStateOf([1, 2, 3]), [2, 3]] as const, [joint, [2, 3, 4, 5]] as const]) {
     for (let i = 0; i < 20; i++) {
@@ -16,7 +16,7 @@ test('each voter of a group has a turn of its own, far enough from the next for 
   }
 })
 
-test('the groups of a lost node are shared out among the others, however their keys count up', () => {
+test('the groups of a lost node are spread evenly over the others, for any stride of partition numbers', () => {
   const confState = confStateOf([1, 2, 3])
   for (const step of [1, 2, 3, 4, 5, 8, 16, 100]) {
     const keys = Array.from({ length: 1000 }, (_, i) => `1b4f0e98-51a3-4ec2-9a3b-1d7f3c4e5a6b/${i * step}`)

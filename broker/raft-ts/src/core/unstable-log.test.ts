@@ -30,7 +30,7 @@ test('spans are found by any position within them', () => {
   assert.throws(() => log.slice(12, 20), RaftInvariantError)
 })
 
-test('entries are taken once, and those that replace them again', () => {
+test('takeEntries returns each entry once, and also returns replacement entries', () => {
   const log = new UnstableLog<string>(0)
   log.truncateAndAppend([entry(0, 1, 1), entry(1, 2, 1), entry(2, 3, 1)])
   assert.equal(ends(log.takeEntries()), '1@1 2@1 3@1')
@@ -66,7 +66,7 @@ test('a gap is an impossible state', () => {
   assert.throws(() => log.truncateAndAppend([entry(2, 3, 1)]), RaftInvariantError)
 })
 
-test('many small entries come and go', () => {
+test('many small entries are appended and become stable', () => {
   const log = new UnstableLog<string>(0)
   for (let end = 1; end <= 1000; end++) {
     log.truncateAndAppend([entry(end - 1, end, 1)])

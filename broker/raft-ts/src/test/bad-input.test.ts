@@ -115,14 +115,14 @@ test('an append that begins within an entry is refused', () => {
   assert.equal(node.status().progress.find((peer) => peer.id === 3)!.match, 0)
 })
 
-for (const told of ['append', 'heartbeat'] as const) {
-  test(`a commit position within an entry commits only the entries before it (${told})`, () => {
+for (const notified of ['append', 'heartbeat'] as const) {
+  test(`a commit position within an entry commits only the entries before it (${notified})`, () => {
     const group = new MemoryGroup({ voters: [1, 2] })
     const { node } = group.at(2)
     const [first] = logOf([1])
     const entries = [first!, { ...first!, base: 1, end: 5 }]
-    node.step({ ...FROM_1, entries, commit: told === 'append' ? 3 : 0 })
-    if (told === 'heartbeat') node.step({ ...FROM_1, type: 'heartbeat', commit: 3, readRound: 0 })
+    node.step({ ...FROM_1, entries, commit: notified === 'append' ? 3 : 0 })
+    if (notified === 'heartbeat') node.step({ ...FROM_1, type: 'heartbeat', commit: 3, readRound: 0 })
     group.pump(2)
     assert.equal(node.commit, 1)
   })
@@ -136,8 +136,8 @@ test('the response to an old snapshot carries the position of this log', () => {
     'accepted',
   )
   group.pump(2)
-  const answer = group.queue[0]!
-  assert.ok(answer.type === 'append-accepted' && answer.end === 5)
+  const response = group.queue[0]!
+  assert.ok(response.type === 'append-accepted' && response.end === 5)
   assert.equal(group.at(2).storage.startPosition(), 0)
 })
 
@@ -172,7 +172,7 @@ test('malformed proposals and changes are refused', () => {
   assert.equal(node.proposeConfChange({ transition: 'auto', steps: [{ kind: 'remove', id: -4 }] }).kind, 'malformed')
 })
 
-test('options out of range name themselves', () => {
+test('the error for an out-of-range option names the option', () => {
   const storage = new MemoryStorage<string>({ confState: confStateOf([1]) })
   const good = { id: 1, storage, electionTicks: 10, heartbeatTicks: 1, random: () => 0 }
   const bad: [string, object][] = [
@@ -191,7 +191,7 @@ test('options out of range name themselves', () => {
   }
 })
 
-test('a stored state that contradicts itself fails loudly', () => {
+test('an inconsistent stored state throws', () => {
   const storage = new MemoryStorage<string>({ confState: confStateOf([1]) })
   storage.hardState = { term: 1, vote: null, commit: 5 }
   const options = { id: 1, storage, electionTicks: 10, heartbeatTicks: 1, random: () => 0 }
@@ -267,7 +267,7 @@ const wellFormedAppend = fc
     return { ...message, type: 'append', term: Math.max(term, message.term), prev, prevTerm, entries }
   })
 
-test('no sequence of messages makes a node throw or take back a commit', () => {
+test('no sequence of messages makes a node throw or revert a commit', () => {
   const sequences = fc.array(fc.oneof(anyMessage, wellFormedAppend), { maxLength: 40 })
   fc.assert(
     fc.property(sequences, fc.boolean(), (messages, lead) => {

@@ -37,7 +37,7 @@ test('a leader with an empty log appends nothing and is ready immediately', () =
   assert.deepEqual(group.at(2).readStates, [{ context: 'r', position: 0 }])
 })
 
-test('diverging spans are cut at a boundary and replaced', () => {
+test('diverging spans are truncated at a boundary and replaced', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3], raft: { preVote: false, checkQuorum: false } })
   group.elect(1)
   group.propose(1, 'kept', 4)
@@ -82,7 +82,7 @@ for (const catchUp of ['snapshot', 'start-position'] as const) {
   })
 }
 
-test('a start-position hand-over brings the present configuration, and replays of older changes are ignored', () => {
+test('a start-position catch-up carries the current configuration, and older changes are ignored', () => {
   const group = new MemoryGroup({ voters: [1, 2], spares: [3, 4], raft: { catchUp: 'start-position' } })
   group.elect(1)
   group.propose(1, 'a')
@@ -107,7 +107,7 @@ test('a node of priority 0 votes but does not campaign until requested', () => {
   assert.equal(group.leader(), 1)
 })
 
-test('among equals the node of higher priority is elected first', () => {
+test('with equal logs, the node with the highest priority is elected first', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3] })
   for (const [id, priority] of [
     [1, 2],
@@ -119,7 +119,7 @@ test('among equals the node of higher priority is elected first', () => {
   assert.equal(group.leader(), 2)
 })
 
-test('an idle group goes silent, and a proposal wakes it', () => {
+test('an idle group becomes quiescent, and a proposal wakes it', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3], raft: { quiesceAfterTicks: 20 } })
   group.elect(1)
   group.propose(1, 'a')
@@ -137,7 +137,7 @@ test('an idle group goes silent, and a proposal wakes it', () => {
   assert.equal(group.at(3).applied.length, 3)
 })
 
-test('when the shell loses the leader of a silent group, another is elected', () => {
+test('when the shell reports the leader of a quiescent group as lost, another is elected', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3], raft: { quiesceAfterTicks: 20 } })
   group.elect(1)
   group.tickAll(60)
@@ -198,17 +198,17 @@ test('a follower that campaigns before others have detected the loss repeats its
 })
 
 test('a follower whose election is deferred retries within two ticks, without delaying later elections', () => {
-  let askedCount = 0
+  let requestCount = 0
   let mayStand = false
   const ask = (): boolean => {
-    askedCount++
+    requestCount++
     return mayStand
   }
   const group = new MemoryGroup({ voters: [1, 2, 3], raft: { mayStand: ask } })
   group.elect(1)
   group.isolate(1)
   group.tick(2, 400)
-  assert.ok(askedCount >= 190, `asked ${askedCount} times in 400 ticks`)
+  assert.ok(requestCount >= 190, `${requestCount} election attempts in 400 ticks`)
   group.heal()
   group.tickAll(5)
   assert.equal(group.leader(), 1)
@@ -247,7 +247,7 @@ test('the uncommitted part of the log is bounded, and drains', () => {
   assert.equal(group.propose(1, 'x'.repeat(60)).kind, 'accepted')
 })
 
-test('entries that storage must load first are sent when they are there', () => {
+test('entries that storage must load first are sent once they are loaded', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3] })
   group.elect(1)
   group.isolate(3)
@@ -265,7 +265,7 @@ test('entries that storage must load first are sent when they are there', () => 
   assert.equal(group.at(3).node.status().endPosition, 6)
 })
 
-test('an idle group does without a follower that is gone, and looks after it when it is back', () => {
+test('an idle group quiesces without a lost follower, and catches it up when it returns', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3], raft: { quiesceAfterTicks: 20 } })
   group.elect(1)
   group.tickAll(40)
@@ -280,13 +280,13 @@ test('an idle group does without a follower that is gone, and looks after it whe
   group.heal()
   for (const id of [1, 2]) group.at(id).node.peerFound(3)
   group.settle()
-  assert.ok(!isSilent(1) && isSilent(2), 'its leader alone has something to do')
+  assert.ok(!isSilent(1) && isSilent(2), 'only the leader wakes')
   group.tickAll(10)
   assert.equal(group.at(3).applied.at(-1)?.data, 'a')
   assert.ok([1, 2, 3].every(isSilent))
 })
 
-test('a follower that comes back to an idle group and lacks nothing costs it one message', () => {
+test('an idle group stays quiescent when an up-to-date follower returns', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3], raft: { quiesceAfterTicks: 20 } })
   group.elect(1)
   group.propose(1, 'a')
@@ -300,7 +300,7 @@ test('a follower that comes back to an idle group and lacks nothing costs it one
   assert.equal(group.at(3).node.leaderId, 1)
 })
 
-test('a leader without a majority in sight wakes to step down', () => {
+test('a quiescent leader that loses its majority wakes and steps down', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3], raft: { quiesceAfterTicks: 20 } })
   group.elect(1)
   group.tickAll(40)
@@ -310,7 +310,7 @@ test('a leader without a majority in sight wakes to step down', () => {
   assert.equal(group.at(1).node.isLeader, false)
 })
 
-test('the last word of a leader that is gone does not put a follower to sleep', () => {
+test('a late quiesce message from a lost leader does not make a follower quiescent', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3], raft: { quiesceAfterTicks: 20 } })
   group.elect(1)
   group.tickAll(40)
@@ -336,7 +336,7 @@ test('an election waits until the shell allows it', () => {
   assert.notEqual(group.leader(), null)
 })
 
-test('two voters that campaign at the same moment without the third one do not wait for an election timeout', () => {
+test('two voters that campaign simultaneously without the third do not wait for an election timeout', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3] })
   group.elect(1)
   const { term } = group.at(1).node

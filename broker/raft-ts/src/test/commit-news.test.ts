@@ -30,7 +30,7 @@ test('a piggybacked commit position arrives with the next heartbeat at the lates
   assert.deepEqual(commitsOf(group), [2, 2, 2])
 })
 
-test('a follower that is named gets each commit by itself, until the leader changes', () => {
+test('announceCommitsTo sends a follower each commit immediately, until the leader changes', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3], raft: CARRIED })
   group.elect(1)
   group.tickAll()

@@ -21,7 +21,7 @@ function request(from: number, to: number, term: number, lastEnd = 0, lastTerm =
   }
 }
 
-test('§5.1 a server that sees a larger term enters it as a follower, whatever it was', () => {
+test('§5.1 a server in any role that sees a higher term becomes a follower in that term', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3], raft: NO_PRE_VOTE })
   group.elect(1)
   group.at(1).node.step({ type: 'heartbeat', group: 0, from: 2, to: 1, term: 7, commit: 0, readRound: 0 })
@@ -104,8 +104,8 @@ test('§5.2 a server votes for at most one candidate in a term, first come first
   group.at(1).node.step(request(3, 1, 1))
   group.at(1).node.step(request(2, 1, 1))
   group.pump(1)
-  const answers = group.queue.map((m) => (m.type === 'vote-response' ? [m.to, m.granted] : m.type))
-  assert.deepEqual(answers, [
+  const responses = group.queue.map((m) => (m.type === 'vote-response' ? [m.to, m.granted] : m.type))
+  assert.deepEqual(responses, [
     [2, true],
     [3, false],
     [2, true],
@@ -120,11 +120,11 @@ test('§5.2 a vote survives a restart', () => {
   group.drop()
   group.at(1).node.step(request(3, 1, 1))
   group.pump(1)
-  const answer = group.queue[0]!
-  assert.ok(answer.type === 'vote-response' && !answer.granted)
+  const response = group.queue[0]!
+  assert.ok(response.type === 'vote-response' && !response.granted)
 })
 
-test('§5.2 no vote leaves before it is durable', () => {
+test('§5.2 no vote is sent before it is durable', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3], raft: NO_PRE_VOTE })
   const { node } = group.at(1)
   node.step(request(2, 1, 1))
@@ -163,13 +163,13 @@ const UP_TO_DATE: [string, number[], number[], boolean][] = [
   ['earlier last term, longer candidate', [2], [1, 1], false],
 ]
 for (const [name, own, theirs, granted] of UP_TO_DATE) {
-  test(`§5.4.1 votes go to logs at least as complete: ${name}`, () => {
+  test(`§5.4.1 votes go only to logs that are at least as up to date: ${name}`, () => {
     const hardStates = { 1: { term: 2, vote: null, commit: 0 } }
     const group = new MemoryGroup({ voters: [1, 2], logs: { 1: own }, hardStates })
     group.at(1).node.step(request(2, 1, 3, theirs.length, theirs[theirs.length - 1]))
     group.pump(1)
-    const answer = group.queue[0]!
-    assert.ok(answer.type === 'vote-response' && answer.granted === granted)
+    const response = group.queue[0]!
+    assert.ok(response.type === 'vote-response' && response.granted === granted)
   })
 }
 
@@ -209,7 +209,7 @@ test('3.10 a transfer brings the target up to date, then it campaigns immediatel
   assert.equal(group.at(2).node.status().endPosition, 3)
 })
 
-test('3.10 a transfer that does not succeed within an election timeout is given up', () => {
+test('3.10 a transfer that does not succeed within an election timeout is aborted', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3] })
   group.elect(1)
   group.isolate(2)
@@ -219,7 +219,7 @@ test('3.10 a transfer that does not succeed within an election timeout is given 
   assert.equal(group.propose(1, 'b').kind, 'accepted')
 })
 
-test('3.10 learners, strangers and the leader itself are no targets', () => {
+test('3.10 a transfer to a learner, an unknown node or the leader itself is rejected', () => {
   const group = new MemoryGroup({ voters: [1, 2], learners: [3] })
   group.elect(1)
   const reason = (to: number): unknown => group.at(1).node.transferLeadership(to)

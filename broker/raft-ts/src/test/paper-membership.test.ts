@@ -48,7 +48,7 @@ test('4.1 a new leader proposes no change before it has committed in its own ter
   assert.equal(group.at(1).node.proposeConfChange(change('auto', ['add-voter', 3])).kind, 'conf-change-refused')
 })
 
-test('4.2.1 a learner receives the log, but neither votes for a commit nor campaigns', () => {
+test('4.2.1 a learner receives the log, but neither counts toward a commit nor campaigns', () => {
   const group = new MemoryGroup({ voters: [1, 2], learners: [3] })
   group.elect(1)
   group.isolate(2)
@@ -109,7 +109,7 @@ test('4.3 a joint configuration needs both majorities', () => {
   assert.equal(group.at(1).node.commit, before + 1)
 })
 
-test('4.3 a joint configuration is left by proposing so, and by nothing else', () => {
+test('4.3 an explicit joint configuration is left only by proposing an empty change', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3], spares: [4] })
   group.elect(1)
   group.at(1).node.proposeConfChange(change('explicit', ['add-voter', 4]))
@@ -121,7 +121,7 @@ test('4.3 a joint configuration is left by proposing so, and by nothing else', (
 })
 
 for (const transition of ['auto', 'implicit'] as const) {
-  test(`4.3 with ${transition} the leader leaves a joint configuration by itself`, () => {
+  test(`4.3 with ${transition} the leader leaves a joint configuration automatically`, () => {
     const group = new MemoryGroup({ voters: [1, 2, 3], spares: [4, 5] })
     group.elect(1)
     group.at(1).node.proposeConfChange(change(transition, ['add-voter', 4], ['add-voter', 5]))

@@ -48,7 +48,7 @@ test('§5.3 the leader itself counts only once its own write is durable', () => 
   assert.equal(node.commit, 2)
 })
 
-test('§5.3 a leader may commit by two others while its own write is in flight', () => {
+test('§5.3 a leader may commit with two followers while its own write is in flight', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3] })
   group.elect(1)
   group.propose(1, 'a')
@@ -81,9 +81,9 @@ test('§5.3 an append that does not match is rejected with a hint', () => {
   }
   group.at(1).node.step(append)
   group.pump(1)
-  const answer = group.queue[0]!
-  assert.ok(answer.type === 'append-rejected')
-  assert.deepEqual([answer.prev, answer.hint, answer.hintTerm], [5, 2, 1])
+  const response = group.queue[0]!
+  assert.ok(response.type === 'append-rejected')
+  assert.deepEqual([response.prev, response.hint, response.hintTerm], [5, 2, 1])
 })
 
 test('§5.3 entries that differ from the leader are replaced, those that agree are kept', () => {
@@ -130,7 +130,7 @@ const FIGURE_7 = {
   f: [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3],
 }
 for (const name of ['a', 'b', 'c', 'd', 'e', 'f'] as const) {
-  test(`figure 7: a leader brings log (${name}) to its own`, () => {
+  test(`figure 7: a leader makes log (${name}) match its own`, () => {
     const logs = { 1: FIGURE_7.leader, 2: FIGURE_7[name], 3: [] }
     const term = { term: 7, vote: null, commit: 0 }
     const group = new MemoryGroup({ voters: [1, 2, 3], logs, hardStates: { 1: term, 2: term, 3: term }, raft: PLAIN })
@@ -156,7 +156,7 @@ test('§5.3 backtracking takes a round per term, not per entry', () => {
   assert.equal(termsOf(group, 2).length, 401)
 })
 
-test('figure 8, §5.4.2: an entry of an older term is not committed by counting', () => {
+test('figure 8, §5.4.2: an entry of an older term is not committed by counting replicas', () => {
   const term = { term: 3, vote: null, commit: 0 }
   const logs = { 1: [1, 2], 2: [1, 2], 3: [1], 4: [1], 5: [1, 3] }
   const hardStates = { 1: term, 2: term, 3: term, 4: term, 5: term }
@@ -191,7 +191,7 @@ test('figure 8, §5.4.2: an entry of an older term is not committed by counting'
   assert.equal(group.at(1).node.commit, 3)
 })
 
-test('§5.4 a leader has everything committed before it', () => {
+test('§5.4 a leader has all previously committed entries', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3], raft: PLAIN })
   group.elect(1)
   group.isolate(3)

@@ -37,7 +37,7 @@ test('a follower that lost an entry cannot elect a leader together with one that
   group.tickAll(60)
   assert.equal(group.at(2).node.recovering, false)
   const leader = group.at(group.leader()!)
-  assert.ok(leader.storage.entries(0, 2, 1000).length === 2, 'what was committed is still there')
+  assert.ok(leader.storage.entries(0, 2, 1000).length === 2, 'committed entries are preserved')
   for (const id of VOTERS) assert.equal(group.at(id).node.endPosition, leader.node.endPosition)
 })
 
@@ -82,7 +82,7 @@ test('a sole voter is elected immediately', () => {
   assert.equal(group.at(1).node.recovering, false)
 })
 
-test('after a while the rest of a group continues without the node that may have more entries', () => {
+test('after a timeout the group elects a leader without the node that may have more entries', () => {
   const group = withLaggard()
   losePower(group, 2, 1)
   group.heal()

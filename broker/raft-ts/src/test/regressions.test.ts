@@ -21,7 +21,7 @@ test('the lists of a Ready are not reused for the next one', () => {
   assert.deepEqual([persist?.responses.length ?? 0, messages.length], before)
 })
 
-test('a hand-over that is lost is sent again', () => {
+test('a lost start-position snapshot is resent', () => {
   const group = new MemoryGroup({ voters: [1, 2], spares: [3], raft: { catchUp: 'start-position' } })
   group.elect(1)
   group.propose(1, 'a')
@@ -37,7 +37,7 @@ test('a hand-over that is lost is sent again', () => {
   assert.equal(group.at(3).node.commit, group.at(1).node.commit)
 })
 
-test('a new member is caught up by a snapshot that was taken before it was one', () => {
+test('a new member is caught up by a snapshot that was taken before it joined', () => {
   const group = new MemoryGroup({ voters: [1, 2], spares: [3] })
   group.elect(1)
   for (const data of ['a', 'b']) group.propose(1, data)
@@ -75,7 +75,7 @@ test('a snapshot for a new member is requested once its configuration is known',
   assert.deepEqual(group.at(3).node.status().confState, node.status().confState)
 })
 
-test('a snapshot that misses a change which this node has in force is never sent', () => {
+test('a snapshot that lacks an applied configuration change is never sent', () => {
   const group = new MemoryGroup({ voters: [1, 2], spares: [3] })
   group.elect(1)
   group.propose(1, 'a')
@@ -96,7 +96,7 @@ function forgetBoundaries(storage: MemoryStorage<string>): void {
   storage.boundaryAtOrBelow = ends
 }
 
-test('a leader brings up a follower though storage has forgotten where entries end', () => {
+test('a leader catches up a follower although its storage has lost the entry boundaries', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3], raft: { maxBytesPerMessage: 0, maxInflightMessages: 2 } })
   group.elect(1)
   group.isolate(3)
@@ -108,7 +108,7 @@ test('a leader brings up a follower though storage has forgotten where entries e
   assert.equal(group.at(3).node.commit, 31)
 })
 
-test('a follower that has forgotten where entries end still replaces its tail', () => {
+test('a follower whose storage has lost the entry boundaries still replaces its tail', () => {
   // Node 3 led term 1 and wrote two entries that no other node has; the others continued in term 2.
   const logs = { 1: [1, 2], 2: [1, 2], 3: [1, 1, 1] }
   const state = (term: Term) => ({ term, vote: null, commit: 0 })
@@ -194,13 +194,13 @@ test('a follower with a longer log than its quiescent leader is found when it re
 
 test('the response of a follower with a longer log may be lost or delayed', () => {
   const group = groupWithLongerLog()
-  const isAnswer = ({ type }: Message<string>): boolean => type === 'append-rejected'
+  const isResponse = ({ type }: Message<string>): boolean => type === 'append-rejected'
   group.at(1).node.campaign()
   let late: Message<string> | undefined
   for (let round = 0; late === undefined && round < 10; round++) {
     for (const id of [1, 2, 3]) group.pump(id)
-    late = group.queue.find(isAnswer)
-    group.drop(isAnswer)
+    late = group.queue.find(isResponse)
+    group.drop(isResponse)
     group.deliver()
   }
   assert.ok(late !== undefined)
@@ -233,7 +233,7 @@ test('a snapshot that arrives when the log already begins after it is followed b
   assert.equal(group.at(3).node.commit, 5)
 })
 
-test('without pre-vote, candidates that cannot win do not keep back the one that can', () => {
+test('without pre-vote, candidates that cannot win do not block the one that can', () => {
   const term = { term: 1, vote: null, commit: 0 }
   const logs = { 1: [1], 2: [1, 1], 3: [1] }
   const raft = { preVote: false, checkQuorum: false }
@@ -269,7 +269,7 @@ test('a node learns from votes that a change in its log is committed, and campai
   group.elect(3)
 })
 
-test('a configuration in force is committed, whatever the stored commit position says', () => {
+test('an applied configuration counts as committed, regardless of the stored commit position', () => {
   const storage = new MemoryStorage<string>({ confState: confStateOf([1, 2]) })
   storage.append(logOf([1, 1, 1]))
   storage.hardState = { term: 1, vote: null, commit: 1 }
@@ -278,14 +278,14 @@ test('a configuration in force is committed, whatever the stored commit position
   assert.equal(node.commit, 2)
 })
 
-test('a start-position hand-over may bring a configuration that is newer than the log is long', () => {
+test('a start-position catch-up may carry a configuration from beyond the end of the log', () => {
   const storage = new MemoryStorage<string>()
   storage.restore({ position: 5, term: 1, confState: confStateOf([1]), confPosition: 50, data: null })
   const node = new RawNode<string>({ id: 1, storage, electionTicks: 10, heartbeatTicks: 1, random: () => 0 })
   assert.equal(node.commit, 5)
 })
 
-test('rejections from before the last match do not repeat the window', () => {
+test('a rejection from before the last match does not return the follower to probing', () => {
   const group = new MemoryGroup({ voters: [1, 2] })
   group.elect(1)
   for (let i = 0; i < 5; i++) group.propose(1, 'x')
@@ -298,7 +298,7 @@ test('rejections from before the last match do not repeat the window', () => {
   assert.equal(node.status().progress.find((peer) => peer.id === 2)?.state, 'replicate')
 })
 
-test('a rejection from before the hand-over does not undo later progress', () => {
+test('a stale rejection from an unconfigured follower does not undo later progress', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3] })
   group.elect(1)
   group.propose(1, 'a')

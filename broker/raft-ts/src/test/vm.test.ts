@@ -18,7 +18,7 @@ function sources(): string[] {
   return [...core.map((file) => `core/${file}`), 'memory-storage.ts', 'raw-node.ts']
 }
 
-test('the core imports nothing but itself', () => {
+test('the core has no external imports', () => {
   for (const file of sources()) {
     const text = readFileSync(SOURCE + file, 'utf8').replace(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, '')
     for (const [, target] of text.matchAll(/from '([^']+)'/g))
@@ -49,8 +49,8 @@ function asFunction(file: string): string {
 }
 
 function resolve(from: string, target: string): string {
-  const folder = from.includes('/') ? from.slice(0, from.lastIndexOf('/') + 1) : ''
-  return (folder + target.slice(2)).replace(/^core\/core\//, 'core/')
+  const directory = from.includes('/') ? from.slice(0, from.lastIndexOf('/') + 1) : ''
+  return (directory + target.slice(2)).replace(/^core\/core\//, 'core/')
 }
 
 const SCENARIO = `

@@ -40,7 +40,7 @@ async function withoutNewcomers(schedule: Schedule): Promise<void> {
   await settled(schedule)
 }
 
-test('a broker that joins gets its share, a few partitions at a time, and then nothing moves by itself', async () => {
+test('a new broker gets its share, a few partitions at a time, and then no more partitions move', async () => {
   const schedule = new Schedule(4)
   await withoutNewcomers(schedule)
   assert.equal(imageOf(schedule).balance.requestCount, 0)
@@ -95,7 +95,7 @@ test('nothing is moved while balancing is paused, a broker is drained, or one is
   assert.deepEqual(placed(schedule).replicas, [9, 9, 9, 9])
 })
 
-test('a partition that is moved by hand during a round stays where it was put', async () => {
+test('a partition that is moved manually during a round is not moved again', async () => {
   const schedule = new Schedule(4)
   await withoutNewcomers(schedule)
   await schedule.startAll()

@@ -69,7 +69,7 @@ test('a new broker gets its share of replicas and leaders, and nothing else move
   }
 })
 
-test('a balanced cluster is left alone, and so is one that is only a little off', () => {
+test('a balanced or nearly balanced cluster needs no moves', () => {
   const brokers = [1, 2, 3].map((id) => broker(id))
   assert.deepEqual(stepsOf(new BalancePlanner(brokers, spread(30, 3, 2))), [])
   assert.deepEqual(stepsOf(new BalancePlanner(brokers, spread(31, 3, 2))), [])
@@ -78,7 +78,7 @@ test('a balanced cluster is left alone, and so is one that is only a little off'
   assert.equal(stepsOf(new BalancePlanner(brokers, uneven)).length, 2)
 })
 
-test('bytes are spread by the size of the disks, and not onto one that is nearly full', () => {
+test('bytes are spread in proportion to disk size, and not onto a nearly full disk', () => {
   const partitions = spread(120, 3, 1)
   const large = { totalBytes: 20 * TIB, freeBytes: 18 * TIB }
   const steps = stepsOf(new BalancePlanner([broker(1, { disk: large }), broker(2), broker(3)], partitions))
@@ -96,13 +96,13 @@ test('bytes are spread by the size of the disks, and not onto one that is nearly
   )
 })
 
-test('partitions that are written to most do not stay on one broker', () => {
+test('the partitions with the highest write rates do not stay on one broker', () => {
   const busy = (i: number) => (i % 3 === 0 ? 10 * 1024 ** 2 : 0)
   const partitions = spread(60, 3, 1).map((each) => ({ ...each, writtenBytesPerSecond: busy(each.partition) }))
   const brokers = [1, 2, 3].map((id) => broker(id))
   const after = brokerLoads(brokers, applied(partitions, stepsOf(new BalancePlanner(brokers, partitions))))
   for (const { writtenBytesPerSecond, replicaCount } of after) {
-    assert.ok(writtenBytesPerSecond <= 90 * 1024 ** 2, `${writtenBytesPerSecond} bytes a second`)
+    assert.ok(writtenBytesPerSecond <= 90 * 1024 ** 2, `${writtenBytesPerSecond} bytes per second`)
     assert.ok(Math.abs(replicaCount - 20) <= 4, `${replicaCount} replicas`)
   }
 })
@@ -117,7 +117,7 @@ test('replicas that share a rack are separated once there is another one', () =>
   )
 })
 
-test('fixed partitions, and brokers that take no replicas, stay as they are', () => {
+test('immovable partitions, and brokers that accept no replicas, are unchanged', () => {
   const brokers = [broker(1), broker(2), broker(3, { takesReplicas: false })]
   assert.deepEqual(stepsOf(new BalancePlanner(brokers, spread(20, 1, 1, { isImmovable: true }))), [])
   const steps = stepsOf(new BalancePlanner(brokers, [...spread(20, 1, 1), partition(20, [3])]))
@@ -168,7 +168,7 @@ const cluster = fc
     }),
   }))
 
-test('property: a plan ends, leads to where no step is left, and never makes the balance worse', () => {
+test('property: a plan terminates with no step left, and never makes the balance worse', () => {
   fc.assert(
     fc.property(cluster, ({ brokers, partitions }) => {
       const planner = new BalancePlanner(brokers, partitions)
@@ -179,7 +179,7 @@ test('property: a plan ends, leads to where no step is left, and never makes the
       let before = planner.imbalance
       for (let step = planner.next(); step !== null; step = planner.next()) {
         steps.push(step)
-        assert.ok(steps.length <= 1000, 'the plan ends')
+        assert.ok(steps.length <= 1000, 'the plan terminates')
         assert.equal(new Set(step.to).size, step.from.length)
         assert.ok(shared(step.to) <= shared(step.from), 'no more replicas share a rack than before')
         const after = planner.imbalance

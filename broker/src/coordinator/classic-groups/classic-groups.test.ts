@@ -30,7 +30,7 @@ test('all members join, the leader assigns, and each member receives its assignm
   const alone = expectJoined(group.join())
   assert.equal(group.state, 'completing')
   const second = group.join()
-  assert.equal(second.response, null, 'it waits for the first')
+  assert.equal(second.response, null, 'the second member waits for the first to rejoin')
   assert.equal(group.heartbeat(alone.memberId, 1), 'REBALANCE_IN_PROGRESS')
   const leader = expectJoined(group.join(alone.memberId))
   const { memberId, generation, members } = expectJoined(second)
@@ -47,7 +47,7 @@ test('all members join, the leader assigns, and each member receives its assignm
   assert.equal(waiting.response, null, 'it waits for the leader')
   assert.equal(assignmentTextOf(group.sync('m-1', 2, { 'm-1': 'one', 'm-2': 'two' })), 'one')
   assert.equal(assignmentTextOf(waiting), 'two')
-  assert.equal(assignmentTextOf(group.sync(memberId, 2)), 'two', 'asked again')
+  assert.equal(assignmentTextOf(group.sync(memberId, 2)), 'two', 'a repeated SyncGroup gets the same assignment')
   assert.equal(group.heartbeat(memberId, 2), null)
 })
 
@@ -57,7 +57,7 @@ test('the initial rebalance delay is extended while new members keep joining', (
   group.advanceTime(2000)
   const second = group.join()
   group.advanceTime(1000)
-  assert.equal(first.response, null, 'a member came, so it waits once more')
+  assert.equal(first.response, null, 'a new member extends the delay')
   group.advanceTime(3000)
   assert.equal(expectJoined(first).generation, 1)
   assert.equal(expectJoined(second).generation, 1)
@@ -173,9 +173,9 @@ test('a restarted static member keeps its partitions, and its former process is 
   assert.deepEqual([back.generation, back.leaderId, back.skipsAssignment], [generation, leader, false])
   assert.equal(group.state, 'stable')
   assert.equal(group.heartbeat(follower, generation, 'i-2'), 'FENCED_INSTANCE_ID')
-  assert.equal(group.heartbeat('', generation, 'i-2'), 'UNKNOWN_MEMBER_ID', 'it is about to join')
+  assert.equal(group.heartbeat('', generation, 'i-2'), 'UNKNOWN_MEMBER_ID', 'an empty member id is unknown, not fenced')
   assert.equal(assignmentTextOf(group.sync(back.memberId, generation, {}, 'i-2')), `for ${follower}`)
-  assert.equal(group.heartbeat(leader, generation, 'i-1'), null, 'the others notice nothing')
+  assert.equal(group.heartbeat(leader, generation, 'i-1'), null, 'the other members do not rebalance')
 })
 
 test('a static leader that returns is instructed to skip the assignment', () => {

@@ -41,7 +41,7 @@ function rejoin(
 test('a consumer that joins a classic group converts it to server-side assignment, and the classic member rejoins', () => {
   const { group, memberId, generation } = withClassicMember()
   const joined = ok(group.consumerHeartbeat('new')).response
-  assert.equal(joined.assignment?.size, 0, 'nothing is free yet')
+  assert.equal(joined.assignment?.size, 0, 'no partition is released yet')
   assert.equal(group.commit(memberId, generation), null, 'it still commits what it has read')
   assert.equal(group.heartbeat(memberId, generation), 'REBALANCE_IN_PROGRESS')
   const next = rejoin(group, memberId)
@@ -89,7 +89,7 @@ test('a cooperative member that missed its last assignment keeps what it reads w
   group.join('m-1', consumerJoinFields(topicAssignment(1, 0, 1)))
   assert.equal(codeOf(group.sync('m-2', generation + 1)), 'REBALANCE_IN_PROGRESS')
   group.join('m-2', consumerJoinFields(topicAssignment(1, 2, 3)))
-  assert.equal(ok(group.consumerHeartbeat('new')).response.assignment?.size, 0, 'nothing is free yet')
+  assert.equal(ok(group.consumerHeartbeat('new')).response.assignment?.size, 0, 'no partition is released yet')
 })
 
 test('partitions that a member reports as owned do not override the assignment of the leader', () => {
@@ -121,7 +121,7 @@ test('a classic member that joins a consumer group receives its id first', () =>
   assert.deepEqual(partitionsOf(group.sync('given', generation)), [])
   const released = ok(group.consumerHeartbeat('new', memberEpoch, topicAssignment(1, 0, 1, 2, 3))).response
   assert.equal([...released.assignment!.values()].flat().length, 2)
-  assert.equal(group.heartbeat('given', generation), null, 'nothing is free yet')
+  assert.equal(group.heartbeat('given', generation), null, 'no partition is released yet')
   ok(group.consumerHeartbeat('new', released.memberEpoch, released.assignment!))
   assert.equal(group.heartbeat('given', generation), 'REBALANCE_IN_PROGRESS')
   assert.equal(rejoin(group, 'given').read.length, 2)
@@ -212,7 +212,7 @@ test('a classic member that does not rejoin in time is removed', () => {
   assert.equal([...assignment!.values()].flat().length, 4)
 })
 
-test('only consumers can be mixed', () => {
+test('a mixed group requires the consumer protocol type and a common assignor', () => {
   const workers = new ClassicFixture()
   expectJoined(workers.join('', { protocolType: 'connect', protocols: protocols('own') }))
   assertRejected(workers.consumerHeartbeat('new'), 'INCONSISTENT_GROUP_PROTOCOL', /type connect/)

@@ -30,14 +30,14 @@ test('a revocation in progress continues, and its timeout restarts', () => {
   const fixture = new ShardFixture([ORDERS])
   const a = fixture.join('a', ['orders'])
   const b = fixture.join('b', ['orders'])
-  const answer = fixture.heartbeatOk('a', a.memberEpoch, topicAssignment(1, 0, 1, 2, 3))
+  const response = fixture.heartbeatOk('a', a.memberEpoch, topicAssignment(1, 0, 1, 2, 3))
   fixture.failOver()
   assert.deepEqual(
     fixture.heartbeatOk('a', a.memberEpoch, topicAssignment(1, 0, 1, 2, 3)),
-    answer,
-    'the answer may have been lost',
+    response,
+    'the response is repeated, as it may have been lost',
   )
-  fixture.heartbeatOk('a', answer.memberEpoch, topicAssignment(1, 0, 1))
+  fixture.heartbeatOk('a', response.memberEpoch, topicAssignment(1, 0, 1))
   assert.deepEqual(fixture.heartbeatOk('b', b.memberEpoch).assignment, topicAssignment(1, 2, 3))
 })
 
@@ -61,7 +61,7 @@ test('an older topic catalog revokes nothing, and a newer one is applied when it
   assert.deepEqual(fixture.failOver(), [])
   assert.equal(fixture.heartbeatOk('a', a.memberEpoch).assignment, null)
   const b = fixture.join('b', ['orders', 'clicks'])
-  assert.equal(b.assignment!.size, 0, 'who joins meanwhile waits')
+  assert.equal(b.assignment!.size, 0, 'a member that joins meanwhile gets no partitions yet')
   const [change] = fixture.setTopics(...newer.byId.values())
   assert.deepEqual(change!.wakes, ['a'])
 })
@@ -116,7 +116,7 @@ test('a member that was removed stays removed', () => {
 test('a follower handles no requests, and a leader does not apply the log', () => {
   const fixture = new ShardFixture([ORDERS])
   const follower = new GroupShard(fixture.config)
-  assert.throws(() => follower.tick(0), /only a leader handles requests/)
+  assert.throws(() => follower.tick(0), /only a leader may handle requests/)
   const record: GroupRecord = { type: 'group', groupId: 'g', value: null }
-  assert.throws(() => fixture.shard.apply(record), /a leader applies its records/)
+  assert.throws(() => fixture.shard.apply(record), /must not be called on a leader/)
 })

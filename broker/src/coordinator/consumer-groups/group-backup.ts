@@ -10,7 +10,7 @@ import { changeControls } from './control-requests.ts'
 import type { Group } from './group.ts'
 import { bindingBytes, hasCustomControls } from './group-controls.ts'
 import { checkOffsetCount } from './group-limits.ts'
-import { type GroupRecord, OFFSETS_PER_QUEUE_PAGE, type OpenJob } from './group-records.ts'
+import { type GroupRecord, OFFSETS_PER_QUEUE_PAGE, type UnfinishedJob } from './group-records.ts'
 import { checkNotQueueGroup, type GroupTable } from './group-table.ts'
 import type { Result } from './group-types.ts'
 import { setKafkaOffsets } from './kafka-offsets.ts'
@@ -49,7 +49,7 @@ export interface QueueState {
    * The unfinished jobs below `endOffset`, in offset order. Entries at or beyond `endOffset` instead mark jobs that are
    * already finished; see stored-job.ts.
    */
-  readonly openJobs: readonly OpenJob[]
+  readonly openJobs: readonly UnfinishedJob[]
 }
 
 export interface ControlsState {
@@ -250,7 +250,7 @@ function importQueue(pending: PendingRecords, state: QueueState): StratalogError
   const existing = group.queues.get(topicId, partition)
   if ((existing?.endOffset ?? -1) >= endOffset) return null
   const recordKey = { groupId: group.groupId, topicId, partition }
-  const pages = new Map<number, OpenJob[]>()
+  const pages = new Map<number, UnfinishedJob[]>()
   for (const job of openJobs) {
     const page = Math.floor(job.offset / OFFSETS_PER_QUEUE_PAGE)
     if (!pages.has(page)) pages.set(page, [])

@@ -1,6 +1,6 @@
 /** A group's stored progress in its queues, and its controls (pause, rate limit, bindings); see {@link QueueRecord}. */
 import { type GroupControls, NO_CONTROLS } from '../queues/queue-types.ts'
-import type { ControlsRecord, OpenJob, QueueRecord } from './group-records.ts'
+import type { ControlsRecord, QueueRecord, UnfinishedJob } from './group-records.ts'
 import { PartitionMap } from './partition-map.ts'
 import { estimatedBytesOf } from './record-bytes.ts'
 
@@ -11,12 +11,12 @@ export interface QueueProgress {
    */
   readonly endOffset: number | null
   /** The open (unfinished) jobs, by page number. A page covers a fixed range of offsets and is stored as one record. */
-  readonly pages: ReadonlyMap<number, readonly OpenJob[]>
+  readonly pages: ReadonlyMap<number, readonly UnfinishedJob[]>
 }
 
 interface Progress {
   endOffset: number | null
-  readonly pages: Map<number, readonly OpenJob[]>
+  readonly pages: Map<number, readonly UnfinishedJob[]>
 }
 
 export class GroupQueues {

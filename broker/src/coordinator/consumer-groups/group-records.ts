@@ -61,7 +61,7 @@ export interface TargetValue {
 }
 
 /** The partitions that a member may read now, and those that it must still release. */
-export interface CurrentValue {
+export interface CurrentAssignmentValue {
   /** Changes whenever `assigned` does, so that a heartbeat shows which assignment the member has received. */
   readonly memberEpoch: number
   /** The previous member epoch; -1 = none. A member that missed the last heartbeat response still sends this epoch. */
@@ -77,7 +77,7 @@ export interface CurrentValue {
  * A range of records, starting at a committed offset, that may have crashed the members that processed them. A member
  * is interrupted when its heartbeats stop while it owns the partition.
  */
-export interface Interruption {
+export interface CrashRange {
   /** The number of consecutive members whose heartbeats stopped while they owned these records; at least 1. */
   readonly count: number
   /** End of the records (exclusive); 0 = unknown. */
@@ -96,7 +96,7 @@ export interface OffsetValue {
   readonly metadata: string
   /** ms since 1970. */
   readonly committedAtMs: number
-  readonly interruption?: Interruption
+  readonly interruption?: CrashRange
 }
 
 /** The offsets and job acknowledgements of a transaction. They take effect only if it commits. */
@@ -138,7 +138,7 @@ export interface SettingsValue {
 }
 
 /** An unfinished job below the group's `endOffset` in its partition; see {@link QueueRecord}. */
-export interface OpenJob {
+export interface UnfinishedJob {
   readonly offset: number
   /** The delivery count, excluding the delivery in flight. */
   readonly attempts: number
@@ -169,7 +169,7 @@ export type GroupRecord =
       readonly type: 'current'
       readonly groupId: string
       readonly memberId: string
-      readonly value: CurrentValue | null
+      readonly value: CurrentAssignmentValue | null
     }
   | {
       readonly type: 'offset'
@@ -294,7 +294,7 @@ export type QueueRecord =
       readonly topicId: string
       readonly partition: number
       readonly page: number
-      readonly value: { readonly jobs: readonly OpenJob[] } | null
+      readonly value: { readonly jobs: readonly UnfinishedJob[] } | null
     }
 
 export const OFFSETS_PER_QUEUE_PAGE = 1024

@@ -11,7 +11,7 @@ import { ClassicGroup } from '../classic-groups/classic-group.ts'
 import { checkAssignment, EMPTY_ASSIGNMENT, hasMatchingPartition, hasPartition } from './assignment.ts'
 import { GroupQueues } from './group-queues.ts'
 import type {
-  CurrentValue,
+  CurrentAssignmentValue,
   GroupRecord,
   GroupValue,
   InterruptedOffset,
@@ -360,14 +360,14 @@ export class Group {
   }
 }
 
-function* ownedPartitions({ assigned, revoking }: CurrentValue): Generator<readonly [string, number]> {
+function* ownedPartitions({ assigned, revoking }: CurrentAssignmentValue): Generator<readonly [string, number]> {
   for (const set of [assigned, revoking]) {
     for (const [topicId, partitions] of set) for (const partition of partitions) yield [topicId, partition]
   }
 }
 
 /** Whether the change frees any partition of the member. A revoked partition is free only once it is released. */
-function releasesAnyPartition({ assigned, revoking }: CurrentValue, after: CurrentValue): boolean {
+function releasesAnyPartition({ assigned, revoking }: CurrentAssignmentValue, after: CurrentAssignmentValue): boolean {
   const isReleased = (topicId: string, partition: number): boolean =>
     !hasPartition(after.assigned, topicId, partition) && !hasPartition(after.revoking, topicId, partition)
   return hasMatchingPartition(assigned, isReleased) || hasMatchingPartition(revoking, isReleased)

@@ -1,7 +1,7 @@
 /** Tests members that stop sending heartbeats while processing records, one rule per test. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Interruption } from './group-records.ts'
+import type { CrashRange } from './group-records.ts'
 import { GroupShard } from './group-shard.ts'
 import {
   assertRejected,
@@ -16,9 +16,9 @@ import {
 const ORDERS = topic('orders', 1, 2)
 const SESSION_MS = 45_000
 /** An interruption whose records are unknown. */
-const ONCE: Interruption = { count: 1, endOffset: 0, underWay: false }
+const ONCE: CrashRange = { count: 1, endOffset: 0, underWay: false }
 
-function interruptions(fixture: ShardFixture): (Interruption | undefined)[] {
+function interruptions(fixture: ShardFixture): (CrashRange | undefined)[] {
   return ok(fixture.shard.offsets.fetch('g', null, topicAssignment(1, 0, 1))).response.map(
     ({ interruption }) => interruption,
   )

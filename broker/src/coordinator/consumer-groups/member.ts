@@ -3,11 +3,11 @@
  * the durable state by applying records; requests change the rest.
  */
 import { type Assignment, EMPTY_ASSIGNMENT, hasPartition, sameAssignment } from './assignment.ts'
-import type { CurrentValue, MemberValue } from './group-records.ts'
+import type { CurrentAssignmentValue, MemberValue } from './group-records.ts'
 import type { Stall, Subscription } from './group-types.ts'
 
 /** The state of a member that has not received a response yet. */
-const NO_ASSIGNMENT: CurrentValue = {
+const NO_ASSIGNMENT: CurrentAssignmentValue = {
   memberEpoch: 0,
   previousEpoch: -1,
   assigned: EMPTY_ASSIGNMENT,
@@ -23,7 +23,7 @@ export class Member {
   /** The member's stored metadata, such as its subscription and timeouts. */
   value: MemberValue
   /** The member's epoch and current assignment, which is reconciled towards `target`. */
-  current: CurrentValue = NO_ASSIGNMENT
+  current: CurrentAssignmentValue = NO_ASSIGNMENT
   target: Assignment = EMPTY_ASSIGNMENT
 
   /** Not durable. The arrival time of the last heartbeat; initially the time when this broker became coordinator. */

@@ -28,21 +28,25 @@ test('a partition moves when its owner has reported the release, and only then',
   const fixture = new ShardFixture([ORDERS])
   const a = fixture.join('a', ['orders'])
   const b = fixture.join('b', ['orders'])
-  assert.deepEqual(b.assignment, EMPTY_ASSIGNMENT, 'nothing is free yet')
-  assert.equal(b.heartbeatIntervalMs, 300, 'who waits asks more often')
+  assert.deepEqual(b.assignment, EMPTY_ASSIGNMENT, 'no partition is released yet')
+  assert.equal(b.heartbeatIntervalMs, 300, 'a waiting member gets a shorter heartbeat interval')
 
-  const answer = fixture.heartbeatOk('a', a.memberEpoch, topicAssignment(1, 0, 1, 2, 3))
-  assert.deepEqual(answer.assignment, topicAssignment(1, 0, 1))
+  const response = fixture.heartbeatOk('a', a.memberEpoch, topicAssignment(1, 0, 1, 2, 3))
+  assert.deepEqual(response.assignment, topicAssignment(1, 0, 1))
   assert.equal(fixture.heartbeatOk('b', b.memberEpoch, EMPTY_ASSIGNMENT).assignment, null)
 
-  fixture.heartbeatOk('a', answer.memberEpoch, topicAssignment(1, 0, 1, 2, 3))
-  assert.equal(fixture.heartbeatOk('b', b.memberEpoch).assignment, null, 'knowing the epoch is not a release')
+  fixture.heartbeatOk('a', response.memberEpoch, topicAssignment(1, 0, 1, 2, 3))
+  assert.equal(
+    fixture.heartbeatOk('b', b.memberEpoch).assignment,
+    null,
+    'acknowledging the epoch does not release the partitions',
+  )
 
-  const outcome = ok(fixture.heartbeat('a', { memberEpoch: answer.memberEpoch, owned: topicAssignment(1, 0, 1, 3) }))
-  assert.deepEqual(outcome.wakes, ['b'], 'the member that waits for the partition is named')
+  const outcome = ok(fixture.heartbeat('a', { memberEpoch: response.memberEpoch, owned: topicAssignment(1, 0, 1, 3) }))
+  assert.deepEqual(outcome.wakes, ['b'], 'the member that waits for the partition is woken')
   const first = fixture.heartbeatOk('b', b.memberEpoch)
-  assert.deepEqual(first.assignment, topicAssignment(1, 2), 'what is free goes over at once')
-  fixture.heartbeatOk('a', answer.memberEpoch, topicAssignment(1, 0, 1))
+  assert.deepEqual(first.assignment, topicAssignment(1, 2), 'a released partition is reassigned immediately')
+  fixture.heartbeatOk('a', response.memberEpoch, topicAssignment(1, 0, 1))
   assert.deepEqual(
     fixture.heartbeatOk('b', first.memberEpoch, topicAssignment(1, 2)).assignment,
     topicAssignment(1, 2, 3),
@@ -56,11 +60,11 @@ test('a release counts only with the epoch that requested it', () => {
   fixture.join('b', ['orders'])
   fixture.heartbeatOk('a', a.memberEpoch, topicAssignment(1, 0, 1, 2, 3))
   const late = fixture.heartbeatOk('a', a.memberEpoch, EMPTY_ASSIGNMENT)
-  assert.deepEqual(late.assignment, topicAssignment(1, 0, 1), 'sent again')
+  assert.deepEqual(late.assignment, topicAssignment(1, 0, 1), 'the assignment is resent')
   assert.deepEqual(fixture.describe().members[0]!.revoking, topicAssignment(1, 2, 3))
 })
 
-test('a late duplicate of a request to join releases nothing', () => {
+test('a late duplicate of a join request releases nothing', () => {
   const fixture = new ShardFixture([ORDERS])
   const a = fixture.join('a', ['orders'])
   const b = fixture.join('b', ['orders'])
@@ -73,15 +77,15 @@ test('a late duplicate of a request to join releases nothing', () => {
 test('a lost response is repeated', () => {
   const fixture = new ShardFixture([ORDERS])
   const lost = fixture.join('a', ['orders'])
-  assert.deepEqual(fixture.join('a', ['orders']), lost, 'the answer to joining')
+  assert.deepEqual(fixture.join('a', ['orders']), lost, 'the join response is repeated')
   fixture.join('b', ['orders'])
-  const answer = fixture.heartbeatOk('a', lost.memberEpoch, topicAssignment(1, 0, 1, 2, 3))
+  const response = fixture.heartbeatOk('a', lost.memberEpoch, topicAssignment(1, 0, 1, 2, 3))
   assert.deepEqual(
     fixture.heartbeatOk('a', lost.memberEpoch, topicAssignment(1, 0, 1, 2, 3)),
-    answer,
-    'the answer that takes away',
+    response,
+    'the response that revokes partitions is repeated',
   )
-  assert.deepEqual(fixture.heartbeatOk('a', lost.memberEpoch), answer)
+  assert.deepEqual(fixture.heartbeatOk('a', lost.memberEpoch), response)
 })
 
 test('a lost response is repeated when its request changed the subscription', () => {
@@ -92,8 +96,8 @@ test('a lost response is repeated when its request changed the subscription', ()
     subscription: subscriptionTo(['clicks']),
     owned: topicAssignment(1, 0, 1, 2, 3),
   }
-  const answer = ok(fixture.heartbeat('a', request)).response
-  assert.deepEqual(ok(fixture.heartbeat('a', request)).response, answer)
+  const response = ok(fixture.heartbeat('a', request)).response
+  assert.deepEqual(ok(fixture.heartbeat('a', request)).response, response)
 })
 
 test('members that a rebalance does not touch keep their epoch and write nothing', () => {
@@ -166,7 +170,7 @@ test('a member that never acknowledges a revocation is removed at its rebalance 
   }
   const [change] = fixture.advanceTime(1000)
   assert.match(change!.events.join(), /a of group g was removed: it did not release its partitions within 20000 ms/)
-  assert.deepEqual(change!.wakes, ['a', 'b'], 'the removed member too: it gets an error')
+  assert.deepEqual(change!.wakes, ['a', 'b'], 'the removed member is woken too, to receive an error')
   assert.deepEqual(fixture.heartbeatOk('b', b.memberEpoch).assignment, topicAssignment(1, 0, 1, 2, 3))
   assertRejected(fixture.heartbeat('a', { memberEpoch: a.memberEpoch }), 'UNKNOWN_MEMBER_ID')
 })
@@ -180,7 +184,7 @@ test('a static member keeps its partitions while it is away, and its successor g
   const { memberEpoch } = members.get('a1')!
 
   fixture.leave('a1', -2)
-  assert.deepEqual(fixture.leave('a1', -2).records, [], 'twice is once')
+  assert.deepEqual(fixture.leave('a1', -2).records, [], 'leaving is idempotent')
   assert.equal(fixture.heartbeatOk('b1', members.get('b1')!.memberEpoch).assignment, null, 'nothing moves')
   assertRejected(fixture.heartbeat('a1', { memberEpoch }), 'FENCED_MEMBER_EPOCH')
 
@@ -230,12 +234,12 @@ test('a late duplicate of an old subscription does not replace a new one', () =>
   const fixture = new ShardFixture([ORDERS, topic('clicks', 2, 2)])
   const a = fixture.join('a', ['orders'])
   const old = { memberEpoch: a.memberEpoch, subscription: subscriptionTo(['orders']) }
-  const answer = ok(
+  const response = ok(
     fixture.heartbeat('a', { memberEpoch: a.memberEpoch, subscription: subscriptionTo(['clicks']) }),
   ).response
   const late = ok(fixture.heartbeat('a', old))
   assert.deepEqual(late.records, [])
-  assert.deepEqual(late.response, answer)
+  assert.deepEqual(late.response, response)
 })
 
 test('a change of the client id alone changes the epoch and moves nothing', () => {

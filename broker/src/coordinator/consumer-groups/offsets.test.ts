@@ -141,7 +141,7 @@ test('a lower commit does not move the offset back, and returns the current one'
   assert.deepEqual(
     ok(fixture.commit(caller, commitAt(1, 0, 10, { leaderEpoch: 5 }))).records,
     [],
-    'nor is one written twice',
+    'a repeated commit writes no record',
   )
 })
 
@@ -295,7 +295,7 @@ test('offsets of a topic that a new coordinator does not know are kept until its
   assert.equal(offsetOf(fixture, 2, 0), 4)
 })
 
-test('ids at and over their limits', () => {
+test('group, member and instance ids are accepted at their length limit and rejected above it', () => {
   const fixture = new ShardFixture([ORDERS])
   const request = { subscription: subscriptionTo(['orders']) }
   const longest = 'x'.repeat(32_767)

@@ -11,7 +11,7 @@ import { isReadByClassicGroup } from '../classic-groups/consumer-protocol.ts'
 import type { Assignment } from './assignment.ts'
 import type { Group } from './group.ts'
 import { checkCommit } from './group-limits.ts'
-import type { Interruption, OffsetValue } from './group-records.ts'
+import type { CrashRange, OffsetValue } from './group-records.ts'
 import type { CommittedOffset, MemberIdentity, OffsetCommit } from './group-types.ts'
 import type { Member } from './member.ts'
 import { unknownMember } from './membership.ts'
@@ -261,7 +261,7 @@ function isSameCommit(
   return isSamePosition && isClamped === former.isClamped && sameInterruption(former.interruption, interruption)
 }
 
-function sameInterruption(left: Interruption | undefined, right: Interruption | undefined): boolean {
+function sameInterruption(left: CrashRange | undefined, right: CrashRange | undefined): boolean {
   if (left === undefined || right === undefined) return left === right
   return left.count === right.count && left.endOffset === right.endOffset && left.underWay === right.underWay
 }

@@ -5,7 +5,7 @@
 import type { FeatureGate } from '../../config/feature-levels.ts'
 import type { ClassicResponse } from '../classic-groups/classic-types.ts'
 import type { Group } from './group.ts'
-import type { CurrentValue, GroupRecord, OffsetValue } from './group-records.ts'
+import type { CurrentAssignmentValue, GroupRecord, OffsetValue } from './group-records.ts'
 import type { GroupConfig } from './group-types.ts'
 import type { TopicCatalog } from './topic-catalog.ts'
 import type { TopicPatterns } from './topic-patterns.ts'
@@ -43,7 +43,7 @@ export class PendingRecords {
     this.group.apply(record)
   }
 
-  putCurrentAssignment(memberId: string, value: CurrentValue): void {
+  putCurrentAssignment(memberId: string, value: CurrentAssignmentValue): void {
     this.put({ type: 'current', groupId: this.group.groupId, memberId, value })
   }
 

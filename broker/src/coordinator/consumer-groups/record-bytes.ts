@@ -6,7 +6,14 @@ import { estimateClassicValueBytes } from '../classic-groups/classic-value.ts'
 import type { GroupControls } from '../queues/queue-types.ts'
 import type { Assignment } from './assignment.ts'
 import { bindingBytes } from './group-controls.ts'
-import type { CurrentValue, GroupValue, MemberValue, OffsetValue, OpenJob, StagedValue } from './group-records.ts'
+import type {
+  CurrentAssignmentValue,
+  GroupValue,
+  MemberValue,
+  OffsetValue,
+  StagedValue,
+  UnfinishedJob,
+} from './group-records.ts'
 
 /** The overhead of every record: lengths, deltas and tags. */
 const RECORD_OVERHEAD_BYTES = 16
@@ -54,7 +61,7 @@ export const estimatedBytesOf = {
   target: (groupId: string, memberId: string, target: Assignment): number =>
     target.size === 0 ? 0 : RECORD_OVERHEAD_BYTES + groupId.length + memberId.length + assignmentBytes(target),
 
-  current: (groupId: string, memberId: string, { memberEpoch, assigned, revoking }: CurrentValue): number =>
+  current: (groupId: string, memberId: string, { memberEpoch, assigned, revoking }: CurrentAssignmentValue): number =>
     memberEpoch === 0
       ? 0
       : RECORD_OVERHEAD_BYTES +
@@ -91,7 +98,7 @@ export const estimatedBytesOf = {
 
   queueEnd: (groupId: string): number => RECORD_OVERHEAD_BYTES + OFFSET_KEY_BYTES + QUEUE_END_BYTES + groupId.length,
 
-  queuePage: (groupId: string, jobs: readonly OpenJob[]): number =>
+  queuePage: (groupId: string, jobs: readonly UnfinishedJob[]): number =>
     RECORD_OVERHEAD_BYTES + OFFSET_KEY_BYTES + groupId.length + OPEN_JOB_BYTES * jobs.length,
 } as const
 

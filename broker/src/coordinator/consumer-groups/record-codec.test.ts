@@ -155,7 +155,7 @@ test('property: records round-trip', () => {
   )
 })
 
-test('property: any bytes are read or refused as corrupt or too new', () => {
+test('property: arbitrary bytes are decoded, or rejected as corrupt or too new', () => {
   const bytes = fc.uint8Array({ maxLength: 60 })
   fc.assert(
     fc.property(bytes, fc.option(bytes), record, (key, value, each) => {

@@ -10,17 +10,17 @@ import type {
   CheckpointMark,
   ClassicMembership,
   CoordinatorRecord,
-  CurrentValue,
+  CrashRange,
+  CurrentAssignmentValue,
   DelayedJob,
   GroupRecord,
   GroupValue,
-  Interruption,
   JobDispatch,
   MemberValue,
   OffsetValue,
-  OpenJob,
   StagedJobs,
   StagedValue,
+  UnfinishedJob,
 } from './group-records.ts'
 import { OFFSETS_PER_QUEUE_PAGE, ownerField } from './group-records.ts'
 import { GroupRecordError } from './record-error.ts'
@@ -182,7 +182,7 @@ function stagedMessage({ offsets, memberId, jobs = [] }: StagedValue): stratalog
 }
 
 /** Encodes the unfinished jobs of one page, a fixed range of offsets. `places` are their indexes within the page. */
-function pageMessage(jobs: readonly OpenJob[]): stratalog.v1.QueuePageValue.$Properties {
+function pageMessage(jobs: readonly UnfinishedJob[]): stratalog.v1.QueuePageValue.$Properties {
   return {
     places: jobs.map(({ offset }) => offset % OFFSETS_PER_QUEUE_PAGE),
     attempts: jobs.some(({ attempts }) => attempts > 0) ? jobs.map(({ attempts }) => attempts) : [],
@@ -220,7 +220,7 @@ function recordOf(key: Key, value: Uint8Array | null): CoordinatorRecord {
   }
   if (key.member) return { type: 'member', ...memberKey(key.member), value: value && memberValue(value) }
   if (key.target) return { type: 'target', ...memberKey(key.target), value: value && targetValue(value) }
-  if (key.current) return { type: 'current', ...memberKey(key.current), value: value && currentValue(value) }
+  if (key.current) return { type: 'current', ...memberKey(key.current), value: value && currentAssignmentValue(value) }
   if (key.offset) {
     // The only record whose group id may be empty.
     return {
@@ -282,6 +282,7 @@ function memberKey({ groupId, memberId }: stratalog.v1.MemberKey.$Properties) {
   return { groupId: requireId(groupId), memberId: requireId(memberId) }
 }
 
+/** `isPut` is set once the job has been enqueued, when only its id remains for deduplication. */
 function decodeDelayedJob(bytes: Uint8Array): DelayedJob {
   const { everyMs, key, value, headers, cron, timeZone, priority, keepsId, isPut, owner } =
     DelayedJobMessage.decode(bytes)
@@ -322,7 +323,7 @@ function queueEndValue(bytes: Uint8Array): { readonly endOffset: number } {
   return { endOffset: nonNegativeInteger(QueueEndMessage.decode(bytes).endOffset, 'end of a queue') }
 }
 
-function decodeOpenJobs(page: number, bytes: Uint8Array): OpenJob[] {
+function decodeOpenJobs(page: number, bytes: Uint8Array): UnfinishedJob[] {
   const { places, attempts, notBeforeMs } = QueuePageMessage.decode(bytes)
   return places.map((index, i) => {
     if (index >= OFFSETS_PER_QUEUE_PAGE || index <= (places[i - 1] ?? -1))
@@ -403,7 +404,7 @@ function targetValue(bytes: Uint8Array): { readonly partitions: Assignment } {
 }
 
 /** Decodes a member's current assignment. `away` is set while a static member has left temporarily. */
-function currentValue(bytes: Uint8Array): CurrentValue {
+function currentAssignmentValue(bytes: Uint8Array): CurrentAssignmentValue {
   const { memberEpoch, previousEpoch, assigned, revoking, away } = CurrentMessage.decode(bytes)
   return {
     memberEpoch: nonNegativeInteger(memberEpoch, 'member epoch'),
@@ -451,18 +452,18 @@ function offsetOf(message: stratalog.v1.OffsetValue): OffsetValue {
     leaderEpoch,
     metadata,
     committedAtMs: nonNegativeInteger(committedAtMs, 'time'),
-    ...(interruption ? { interruption: interruptionOf(interruption) } : {}),
+    ...(interruption ? { interruption: crashRangeOf(interruption) } : {}),
   }
 }
 
 /**
- * Decodes an interruption: a range of records that may have crashed the members that processed it. `underWay` is set
- * while a member is processing that range.
+ * Decodes a range of records that may have crashed the members that processed it. The schema calls it an
+ * `Interruption`. `underWay` is set while a member is processing the range.
  */
-function interruptionOf({ count, endOffset, underWay }: stratalog.v1.Interruption.$Properties): Interruption {
+function crashRangeOf({ count, endOffset, underWay }: stratalog.v1.Interruption.$Properties): CrashRange {
   return {
-    count: nonNegativeInteger(count, 'count of interruptions'),
-    endOffset: nonNegativeInteger(endOffset, 'end of an interruption'),
+    count: nonNegativeInteger(count, 'crash count'),
+    endOffset: nonNegativeInteger(endOffset, 'end offset of a crash range'),
     underWay: underWay ?? false,
   }
 }

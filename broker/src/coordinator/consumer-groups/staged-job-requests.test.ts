@@ -59,13 +59,14 @@ test('old transactions are listed for a query, and abandoned ones immediately', 
   const fixture = new QueueFixture()
   fixture.save(1, 0, 5)
   fixture.nowMs += 300
-  const asked = () => fixture.shard.offsets.staged(fixture.nowMs).map(({ ageMs, isAbandoned }) => [ageMs, isAbandoned])
-  assert.deepEqual(asked(), [[300, false]])
+  const requested = () =>
+    fixture.shard.offsets.staged(fixture.nowMs).map(({ ageMs, isAbandoned }) => [ageMs, isAbandoned])
+  assert.deepEqual(requested(), [[300, false]])
   fixture.shard.queues.staged.abandon('g', FIRST)
-  assert.deepEqual(asked(), [[300, true]])
+  assert.deepEqual(requested(), [[300, true]])
   fixture.endTransaction(0, 'abort')
   fixture.save(1, 0, 5)
-  assert.deepEqual(asked(), [[0, false]])
+  assert.deepEqual(requested(), [[0, false]])
 })
 
 test('jobs of a deleted topic, and of a queue that the group restarts, are not staged any more', () => {
@@ -78,7 +79,7 @@ test('jobs of a deleted topic, and of a queue that the group restarts, are not s
   assert.deepEqual(fixture.shard.offsets.staged(fixture.nowMs), [])
 })
 
-test('nothing is staged below the feature level, nor by a transaction that has a successor', () => {
+test('nothing is staged below the required feature level, or by a fenced producer epoch', () => {
   const fixture = new QueueFixture()
   fixture.save(1, 4, 5)
   const check = (producerEpoch: number) => fixture.shard.queues.staged.check('g', { producerId: 7, producerEpoch })

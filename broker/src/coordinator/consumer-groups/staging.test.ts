@@ -135,7 +135,7 @@ test('the higher offset of a commit and a transaction wins, in either order', ()
     [15, 10],
   )
   const { records, response } = ok(fixture.commitInTransaction(caller, 1, commitAt(1, 0, 14)))
-  assert.deepEqual(records, [], 'what is committed already need not be staged')
+  assert.deepEqual(records, [], 'an offset below the committed one is not staged')
   assert.equal(response[0]!.offset, 15)
 })
 
@@ -150,8 +150,8 @@ test('an end marker leaves a later transaction open, and aborts an earlier one',
     [0, 1, 2].map((partition) => offsetOf(fixture, partition)),
     [-1, 20, -1],
   )
-  assert.deepEqual(fixture.endTransaction(5, 'commit'), [], 'the end is repeated')
-  assert.deepEqual(fixture.endTransaction(4, 'abort'), [], 'an end comes late')
+  assert.deepEqual(fixture.endTransaction(5, 'commit'), [], 'a repeated end marker changes nothing')
+  assert.deepEqual(fixture.endTransaction(4, 'abort'), [], 'a late end marker changes nothing')
   fixture.endTransaction(6, 'commit')
   assert.equal(offsetOf(fixture, 2), 30)
   assert.deepEqual(ok(fixture.shard.offsets.endStaged('nobody', 7, 1, 'commit', fixture.nowMs)).records, [])

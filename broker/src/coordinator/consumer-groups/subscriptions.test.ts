@@ -34,8 +34,8 @@ test('a topic that is re-created with the same name is a new topic', () => {
   const fixture = new ShardFixture([ORDERS])
   const a = fixture.join('a', ['orders'])
   fixture.setTopics(topic('orders', 7, 1))
-  const answer = fixture.heartbeatOk('a', a.memberEpoch, topicAssignment(1, 0, 1))
-  assert.deepEqual(answer.assignment, topicAssignment(7, 0))
+  const response = fixture.heartbeatOk('a', a.memberEpoch, topicAssignment(1, 0, 1))
+  assert.deepEqual(response.assignment, topicAssignment(7, 0))
 })
 
 test('a pattern matches an internal topic only if it spells out its name', () => {
@@ -111,9 +111,9 @@ test('ten thousand topics can be subscribed to, one more cannot', () => {
   const a = fixture.join('a', names.slice(0, 10_000))
   assert.equal(partitionCount(a.assignment!), 10_000)
   const b = fixture.join('b', names.slice(0, 10_000))
-  const answer = fixture.heartbeatOk('a', a.memberEpoch, a.assignment)
-  assert.equal(partitionCount(answer.assignment!), 5000)
-  fixture.heartbeatOk('a', answer.memberEpoch, answer.assignment)
+  const response = fixture.heartbeatOk('a', a.memberEpoch, a.assignment)
+  assert.equal(partitionCount(response.assignment!), 5000)
+  fixture.heartbeatOk('a', response.memberEpoch, response.assignment)
   assert.equal(partitionCount(fixture.heartbeatOk('b', b.memberEpoch).assignment!), 5000)
 })
 

@@ -35,8 +35,8 @@ class Joining {
         this.leave = listener
       })
       .then(
-        (answer) => {
-          this.outcome = answer
+        (response) => {
+          this.outcome = response
         },
         (error: unknown) => {
           this.outcome = isStratalogError(error) ? error.code : String(error)

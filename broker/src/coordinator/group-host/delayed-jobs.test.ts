@@ -61,7 +61,7 @@ test('delayed jobs are returned by due time, and can be rescheduled and removed'
   assert.deepEqual(
     later.jobs.map(({ jobId }) => jobId),
     ['j1', 'j5'],
-    'what comes later is found from where a look has ended, though others were there',
+    'a query that resumes from the previous cursor finds a job that was added since',
   )
   assert.equal((await storeOf(leader.store).delayedJob({ groupId: QUEUE, jobId: 'j3' }))?.dueMs, 400)
 })
@@ -100,7 +100,7 @@ test('a checkpoint holds the delayed jobs that exist at its end, despite concurr
     }
   }
   await settled()
-  assert.equal(trimCount, 3, 'the log is trimmed again and again')
+  assert.equal(trimCount, 3, 'the log is trimmed repeatedly')
   const names = [...expected].map(([n, dueMs]) => `j${n} ${dueMs} job ${n}`).sort()
   assert.deepEqual((await namesIn(leader.store)).sort(), names)
   const { logStartOffset } = leader.log

@@ -90,7 +90,7 @@ test('parking does not extend the session, which counts from the arrival of the 
   await clock.advance(42_900)
   assert.notEqual(await silentMs(partition, 'm'), undefined)
   await clock.advance(200)
-  assert.equal(await silentMs(partition, 'm'), undefined, 'its session has ended')
+  assert.equal(await silentMs(partition, 'm'), undefined, 'its session has expired')
 })
 
 test('the time in which the coordinator was paused does not count against a member', async () => {
@@ -99,13 +99,13 @@ test('the time in which the coordinator was paused does not count against a memb
   await clock.advance(2000)
   clock.suspend(60_000)
   await clock.advance(100)
-  assert.ok((await silentMs(partition, 'm'))! <= 2200, 'what it said meanwhile is still to be read')
+  assert.ok((await silentMs(partition, 'm'))! <= 2200, 'the pause does not count as time without heartbeats')
   await clock.advance(42_000)
   const beating = new PendingHeartbeat(partition, request, 0)
   await settled()
   assert.notEqual(beating.response, null)
   await clock.advance(45_200)
-  assert.equal(await silentMs(partition, 'm'), undefined, 'its silence since then counts')
+  assert.equal(await silentMs(partition, 'm'), undefined, 'the session expires without heartbeats after the pause')
 })
 
 test('a coordinator pause does not count against the rebalance timeout', async () => {
@@ -137,7 +137,7 @@ test('a heartbeat that is completed later counts from its arrival', async () => 
   assert.equal(await silentMs(partition, 'm'), 2000)
 })
 
-test('a waiting heartbeat is answered when its member is removed, when leadership is lost, and when the broker stops', async () => {
+test('a parked heartbeat completes on member removal, loss of leadership and broker shutdown', async () => {
   const removed = await startWithWaitingMember()
   await join(removed.partition, 'g', 'n')
   await settled()
@@ -158,7 +158,7 @@ test('a waiting heartbeat is answered when its member is removed, when leadershi
   assert.equal(deposed.waiting.outcome, 'NOT_COORDINATOR')
   const there = new PendingHeartbeat(second.partition, deposed.request)
   await settled()
-  assert.equal(there.outcome, null, 'it waits at the next coordinator')
+  assert.equal(there.outcome, null, 'the heartbeat is parked at the next coordinator')
 
   const stopping = await startWithWaitingMember()
   activeCoordinatorOf(stopping.partition).failParkedHeartbeats(new StratalogError('SHUTTING_DOWN'))

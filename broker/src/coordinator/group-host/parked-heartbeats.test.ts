@@ -37,7 +37,7 @@ test('a removed heartbeat is not due, and its member can park another', () => {
   assert.equal(parked.remove(gone), false)
   const next = heartbeat('a', 500)
   parked.put(next)
-  assert.equal(parked.remove(gone), false, 'a former one does not take out its successor')
+  assert.equal(parked.remove(gone), false, 'removing an earlier heartbeat does not remove its successor')
   parked.put(heartbeat('b', 5000))
   assert.deepEqual(names(parked.takeDue(500)), ['a'])
   assert.deepEqual(names(parked.takeDue(4999)), [])

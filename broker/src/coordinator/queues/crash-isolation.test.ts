@@ -36,7 +36,7 @@ for (const attemptsMax of [1, 2, 3, 5]) {
   }
 }
 
-test('a job that was alone in flight when the broker crashed has used its attempt', () => {
+test('a job that was the only one in flight when the broker crashed has used its attempt', () => {
   const queue = new OneQueue({ attemptsMax: 1 }, { persistsDeliveryState: true })
   queue.put(1)
   assert.equal(queue.join(5).jobs.length, 1)
@@ -67,7 +67,7 @@ test('a delivery that is cancelled before it is saved is not sent and uses no at
   assert.deepEqual([queue.join(1).jobs[0]?.countedAttempts, received], [1, []])
 })
 
-test('isolating a suspect withholds other jobs from a busy worker only for a limited time', () => {
+test('isolating a suspected poison job withholds other jobs from a busy worker only for a limited time', () => {
   const queue = new OneQueue({ attemptsMax: 1 })
   queue.put(3)
   const busy = queue.join(1, { lockMs: 10 * ISOLATION_MS_MAX })
@@ -81,7 +81,7 @@ test('isolating a suspect withholds other jobs from a busy worker only for a lim
   assert.deepEqual(offsetsOf(busy.jobs), [0, 1, 3])
 })
 
-test('an expired lock of a worker that may hold other jobs counts in full only after a delivery alone', () => {
+test('if a worker may hold other jobs, an expired lock dead-letters only after an isolated delivery', () => {
   const queue = new OneQueue({ attemptsMax: 1 })
   queue.put(1)
   for (const deadCount of [0, 1]) {

@@ -106,7 +106,7 @@ test('property: after any log truncation, acknowledged results hold and all othe
         const records = ledger.takeChanges()
         for (const record of records.slice(0, count)) log.apply(record)
         if (count < records.length) return
-        for (const answer of unanswered) answer()
+        for (const response of unanswered) response()
         unanswered = []
       }
       for (const { kind, pick, gap } of steps) {
@@ -133,7 +133,7 @@ test('property: after any log truncation, acknowledged results hold and all othe
           ledger = reopened(log)
           for (const offset of given) {
             const isOpen = ledger.find(offset) !== null || offset >= ledger.nextOffset
-            if (model.done.has(offset)) assert.ok(!isOpen, `${offset} was done and is redelivered`)
+            if (model.done.has(offset)) assert.ok(!isOpen, `${offset} was acknowledged but is redelivered`)
           }
           for (const [offset, attempts] of model.attempts) {
             if (!model.done.has(offset)) assert.ok((ledger.find(offset)?.attempts ?? attempts) >= attempts)
@@ -154,7 +154,7 @@ test('property: after any log truncation, acknowledged results hold and all othe
       const last = reopened(log)
       for (const offset of given) {
         const isLost = !ended.has(offset) && last.find(offset) === null && offset < last.nextOffset
-        assert.ok(!isLost, `${offset} was not done and does not come again`)
+        assert.ok(!isLost, `${offset} was not acknowledged and is not redelivered`)
       }
     }),
     { numRuns: 2000 },

@@ -22,7 +22,7 @@
 import { invariant } from '@stratalog/proto'
 import { DeadlineQueue } from '../consumer-groups/deadline-queue.ts'
 import type { QueueProgress } from '../consumer-groups/group-queues.ts'
-import { OFFSETS_PER_QUEUE_PAGE, type OpenJob, type QueueRecord } from '../consumer-groups/group-records.ts'
+import { OFFSETS_PER_QUEUE_PAGE, type QueueRecord, type UnfinishedJob } from '../consumer-groups/group-records.ts'
 import { tooManyRemovedError } from './delivery-errors.ts'
 import {
   type DeliveryKind,
@@ -307,7 +307,7 @@ export class JobLedger {
     invariant(this.#nextStoredEnd <= this.#nextOffset, 'the end offset to store is beyond the next offset')
   }
 
-  #restore(stored: OpenJob): void {
+  #restore(stored: UnfinishedJob): void {
     const isBelowEnd = stored.offset < this.#nextStoredEnd
     if (isFinishedAheadOfCursor(stored) && !isBelowEnd) this.#addFinishedAhead(stored.offset)
     else if (!isFinishedAheadOfCursor(stored) && isBelowEnd) {

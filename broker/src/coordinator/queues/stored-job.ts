@@ -1,11 +1,11 @@
 /**
  * Converts between the in-memory state of an open (unfinished) queue job, which is its entry in a JobLedger, and its
- * stored form, {@link OpenJob}.
+ * stored form, {@link UnfinishedJob}.
  *
  * A `notBeforeMs` below {@link FLAGS_END} holds flags instead of a timestamp. The flags need no feature level, because
  * release 0.2.0 reads such entries as jobs that are due, and ignores entries beyond the end offset.
  */
-import type { OpenJob } from '../consumer-groups/group-records.ts'
+import type { UnfinishedJob } from '../consumer-groups/group-records.ts'
 
 /** How a job was delivered. The worker starts a requested job immediately, but may buffer a prefetched one. */
 export type DeliveryKind = 'requested' | 'prefetched'
@@ -48,7 +48,7 @@ const FLAGS_END = 32
  * Converts a ledger entry to its stored form. The delivery in flight is counted only if `storedDelivery` is set.
  * Otherwise it is left out, so that a failover does not use up an attempt.
  */
-export function storedJob(job: Job): OpenJob {
+export function storedJob(job: Job): UnfinishedJob {
   const { offset, isTaken, deadlineMs, crashCount, storedDelivery } = job
   const attempts = countedAttempts(job)
   if (awaitsDeadLetter(job)) return { offset, attempts, notBeforeMs: NEVER_MS }
@@ -64,7 +64,7 @@ export function storedJob(job: Job): OpenJob {
   return { offset, attempts, notBeforeMs: isTimestamp ? deadlineMs : crashCount }
 }
 
-export function restoredJob({ offset, attempts, notBeforeMs }: OpenJob): Job {
+export function restoredJob({ offset, attempts, notBeforeMs }: UnfinishedJob): Job {
   const isTaken = notBeforeMs === NEVER_MS
   const flags = notBeforeMs < FLAGS_END ? notBeforeMs : 0
   const kind = flags & PREFETCHED ? 'prefetched' : 'requested'
@@ -80,7 +80,7 @@ export function restoredJob({ offset, attempts, notBeforeMs }: OpenJob): Job {
 }
 
 /** Creates the entry for a job that was finished ahead of the ledger's cursor, before some jobs with lower offsets. */
-export function finishedAheadEntry(offset: number): OpenJob {
+export function finishedAheadEntry(offset: number): UnfinishedJob {
   return { offset, attempts: 0, notBeforeMs: FINISHED_AHEAD_OF_CURSOR }
 }
 
@@ -88,7 +88,7 @@ export function finishedAheadEntry(offset: number): OpenJob {
  * Whether the entry marks a job that was finished ahead of the ledger's cursor. Such an entry is not an open job, and
  * may lie beyond the end offset.
  */
-export function isFinishedAheadOfCursor({ notBeforeMs }: Pick<OpenJob, 'notBeforeMs'>): boolean {
+export function isFinishedAheadOfCursor({ notBeforeMs }: Pick<UnfinishedJob, 'notBeforeMs'>): boolean {
   return notBeforeMs === FINISHED_AHEAD_OF_CURSOR
 }
 

@@ -11,8 +11,8 @@ function beat(memberId: string, memberEpoch = 0, rest: Partial<ShareHeartbeat> =
   return { groupId: 'g', memberId, memberEpoch, topics, rack: null, clientId: 'c', address: '127.0.0.1:1', ...rest }
 }
 
-function codeOf(answer: ShareMember | Error | null): string | null {
-  return isStratalogError(answer) ? answer.code : null
+function codeOf(response: ShareMember | Error | null): string | null {
+  return isStratalogError(response) ? response.code : null
 }
 
 test('the epoch of a member changes with its partitions only', () => {

@@ -22,9 +22,9 @@ class Ledger extends TestCoordinator {
   }
 
   register(known: TransactionId | null = null, more: Partial<RegisterRequest> = {}): TransactionId {
-    const answer = this.tryRegister(known, more)
-    assert.ok(!isStratalogError(answer))
-    return answer
+    const response = this.tryRegister(known, more)
+    assert.ok(!isStratalogError(response))
+    return response
   }
 
   tryJoin(transaction: TransactionId, ...participants: readonly Participant[]): ErrorName | null {
@@ -116,7 +116,7 @@ test('repeated registrations use up no epochs while nothing can be written', () 
   assert.deepEqual(ledger.register(), { ...first, producerEpoch: 1 })
 })
 
-test('a client that has seen an error continues with the next epoch, however often it asks', () => {
+test('a client that re-registers after an error gets the next epoch, and retries get the same one', () => {
   const ledger = new Ledger()
   const first = ledger.register()
   ledger.join(first, partition(0))
@@ -125,7 +125,7 @@ test('a client that has seen an error continues with the next epoch, however oft
   assert.deepEqual(ledger.told(), [[1, 'abort', partition(0)]])
   assert.deepEqual(ledger.register(first), second)
   ledger.join(second, partition(0))
-  assert.deepEqual(ledger.register(first), second, 'a late repeat')
+  assert.deepEqual(ledger.register(first), second, 'a late retry gets the same epoch')
   const third = ledger.finish(second, 'commit')
   assert.ok(isStratalogError(ledger.tryRegister(first), 'PRODUCER_FENCED'))
   assert.deepEqual(ledger.register(third), { ...first, producerEpoch: 3 })
@@ -190,13 +190,13 @@ test('a participant can join only after it has confirmed the previous commit', (
   assert.equal(ledger.tryJoin(second, partition(0)), 'CONCURRENT_TRANSACTIONS')
   ledger.join(second, partition(1))
   ledger.failOver()
-  assert.deepEqual(ledger.markers, [zero], 'the other one has joined again')
+  assert.deepEqual(ledger.markers, [zero], 'only the participant that has not rejoined gets the marker again')
   ledger.confirmMarkersWritten([zero!])
   ledger.join(second, partition(0))
   ledger.finish(second, 'commit')
 })
 
-test('used-up epochs lead to a new producer id, which only the present client gets', () => {
+test('exhausted epochs lead to a new producer id, which only the current client gets', () => {
   const ledger = new Ledger({ producerEpochMax: 1 })
   const first = ledger.register()
   const last = ledger.finish(first, 'abort')
@@ -217,7 +217,7 @@ test('used-up epochs lead to a new producer id, which only the present client ge
   ledger.join(latest, partition(0))
 })
 
-test('a client takes over from one whose epochs were used up by a time-out', () => {
+test('a new client takes over from one whose epochs were exhausted by a timeout', () => {
   const ledger = new Ledger({ producerEpochMax: 0 })
   const first = ledger.register()
   ledger.join(first, partition(0))

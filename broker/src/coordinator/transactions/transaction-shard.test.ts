@@ -34,7 +34,7 @@ test('a commit that was decided before a failover is confirmed on retry', () => 
   assert.deepEqual(
     coordinator.markers.map(({ participant }) => participant),
     [group('g'), partition(0)],
-    'the records and the offsets',
+    'both the group and the partition get a marker',
   )
   const next = coordinator.end(first, 'commit', partition(0), group('g'))
   assert.equal(next.producerEpoch, 1)
@@ -79,7 +79,7 @@ test('a commit races with the abort of its timeout: the first one wins', () => {
   assert.deepEqual(
     markers.map(({ outcome, participant }) => [outcome, participant]),
     [partition(0), partition(1)].map((participant) => ['abort', participant]),
-    'the coordinator learns only now who took part',
+    'the coordinator learns the participants only now',
   )
 
   const quick = coordinator.init()
@@ -88,7 +88,7 @@ test('a commit races with the abort of its timeout: the first one wins', () => {
   assert.equal(
     outcomeOf(coordinator.queryOutcome(quick, partition(1), { ageMs: 10_000 })),
     'abort',
-    'it did not take part',
+    'the partition was not a participant',
   )
 })
 
@@ -103,7 +103,7 @@ test('each of a thousand consecutive transactions has its own epoch', () => {
   assert.deepEqual(coordinator.shard.list(coordinator.nowMs), [])
 })
 
-test('epochs are used up by a timeout, and the coordinator is lost: the producer continues with one new id', () => {
+test('after a timeout exhausts its epochs, a producer gets one new id, also across failovers', () => {
   const coordinator = new TestCoordinator({ producerEpochMax: 2 })
   let last = coordinator.init()
   for (let count = 0; count < 2; count++) last = coordinator.end(last, 'commit')
@@ -132,8 +132,8 @@ test('a producer that exhausts its epochs while no ids are available must reques
   const coordinator = new TestCoordinator({ producerEpochMax: 0 })
   const last = coordinator.init()
   while (coordinator.shard.freshIdCount > 0) coordinator.init()
-  const answer = coordinator.commitResult(coordinator.tryEnd(last, 'commit', []))
-  assert.deepEqual(answer, { error: null, next: null })
+  const response = coordinator.commitResult(coordinator.tryEnd(last, 'commit', []))
+  assert.deepEqual(response, { error: null, next: null })
   assertRejected(coordinator.shard.init({ principal: '', count: 1, timeoutMs: 0 }, 0), 'COORDINATOR_LOAD_IN_PROGRESS')
   coordinator.addFreshIds(1)
   assert.equal(coordinator.end(last, 'commit').producerEpoch, 0)
@@ -153,7 +153,7 @@ test('a new coordinator repeats markers until each participant has confirmed', (
   const [zero, one] = coordinator.markers
   coordinator.confirmMarkersWritten([zero!])
   coordinator.failOver()
-  assert.deepEqual(coordinator.markers, [zero, one], 'what was confirmed to the former one is not in the log')
+  assert.deepEqual(coordinator.markers, [zero, one], 'confirmations to the previous coordinator are not in the log')
   coordinator.confirmMarkersWritten([one!, one!])
   assert.equal(coordinator.log.length, 2)
   coordinator.confirmMarkersWritten([zero!])
@@ -163,7 +163,7 @@ test('a new coordinator repeats markers until each participant has confirmed', (
   assert.equal(outcomeOf(coordinator.queryOutcome(next, partition(0))), 'open')
 })
 
-test('a partition that cannot be reached holds up only transactions that name it', () => {
+test('an unreachable partition blocks only the transactions that include it', () => {
   const coordinator = new TestCoordinator()
   const first = coordinator.init()
   const second = coordinator.end(first, 'commit', partition(0), partition(1))
@@ -173,8 +173,8 @@ test('a partition that cannot be reached holds up only transactions that name it
   const third = coordinator.end(second, 'commit', partition(1))
   coordinator.confirmMarkersWritten(coordinator.markers)
   const fourth = coordinator.end(third, 'abort', partition(0), partition(1))
-  const told = coordinator.markers.map(({ participant }) => participant)
-  assert.deepEqual(told, [partition(1)], 'the other one would abort what is committed')
+  const notified = coordinator.markers.map(({ participant }) => participant)
+  assert.deepEqual(notified, [partition(1)], 'an abort marker at partition 0 would abort committed records')
   coordinator.failOver()
   const { markers } = coordinator
   assert.deepEqual(
@@ -184,7 +184,7 @@ test('a partition that cannot be reached holds up only transactions that name it
   assert.deepEqual(coordinator.queryOutcome(third, partition(0)), { kind: 'ended', marker: markers[0] })
   assert.equal(outcomeOf(coordinator.queryOutcome(first, partition(0))), 'commit')
   coordinator.confirmMarkersWritten(markers)
-  assert.deepEqual(coordinator.markers, [], 'the new coordinator does not know who missed an abort')
+  assert.deepEqual(coordinator.markers, [], 'the new coordinator does not know which participants missed an abort')
   coordinator.end(fourth, 'commit', partition(0))
 })
 
@@ -203,10 +203,10 @@ test('a query from a group returns the previous unconfirmed commit first', () =>
   const first = coordinator.init()
   const second = coordinator.end(first, 'commit', group('g'))
   const [committed] = coordinator.markers
-  const asked = { ageMs: 10_000, isAbandoned: true }
-  assert.deepEqual(coordinator.queryOutcome(second, group('g'), asked), { kind: 'ended', marker: committed })
+  const requested = { ageMs: 10_000, isAbandoned: true }
+  assert.deepEqual(coordinator.queryOutcome(second, group('g'), requested), { kind: 'ended', marker: committed })
   coordinator.confirmMarkersWritten([committed!])
-  assert.equal(outcomeOf(coordinator.queryOutcome(second, group('g'), asked)), 'abort')
+  assert.equal(outcomeOf(coordinator.queryOutcome(second, group('g'), requested)), 'abort')
 })
 
 test('an abandoned transaction is aborted immediately at all participants', () => {
@@ -232,7 +232,7 @@ test('a response that depends on a missing record waits for a commit, in case an
   const later = { ...known, producerEpoch: 5 }
   assertResponseError(coordinator.tryEnd(later, 'commit', []), 'UNKNOWN_PRODUCER_ID')
   assert.equal(outcomeOf(coordinator.queryOutcome(later, partition(0))), 'abort')
-  assert.deepEqual(coordinator.log.at(-1), coordinator.log.at(-2), 'the producer is as it was')
+  assert.deepEqual(coordinator.log.at(-1), coordinator.log.at(-2), 'the producer state is unchanged')
   assert.equal(coordinator.end(known, 'commit').producerEpoch, 1)
   assert.deepEqual(coordinator.shard.recordsOf(77), [])
 })
@@ -243,8 +243,8 @@ test('an operator can abort an open transaction, but not a committed one', () =>
   const open = coordinator.init()
   coordinator.queryOutcome(open, partition(0))
   for (let count = 0; count < 2; count++) coordinator.commitResult(shard.abort(open))
-  const answer = assertResponseError(coordinator.tryEnd(open, 'commit', [partition(0)]), 'TRANSACTION_ABORTED')
-  const next = answer.response.next!
+  const response = assertResponseError(coordinator.tryEnd(open, 'commit', [partition(0)]), 'TRANSACTION_ABORTED')
+  const next = response.response.next!
   const last = coordinator.end(next, 'commit', partition(0))
   assertRejected(shard.abort(next), 'INVALID_TXN_STATE', /is committed/)
   assertRejected(shard.abort(open), 'INVALID_TXN_STATE', /too old to abort/)

@@ -13,10 +13,10 @@ class Ledger extends TestCoordinator {
 
   register(known: TransactionId | null = null, timeoutMs = 60_000): TransactionId {
     const request = { transactionalId, principal: '', timeoutMs, known }
-    const answer = this.commitResult(this.shard.registered.register(request, this.nowMs))
-    assert.ok(!isStratalogError(answer))
-    this.client = answer
-    return answer
+    const response = this.commitResult(this.shard.registered.register(request, this.nowMs))
+    assert.ok(!isStratalogError(response))
+    this.client = response
+    return response
   }
 
   #refusal(result: Result<unknown>): ErrorName | null {
@@ -32,8 +32,8 @@ class Ledger extends TestCoordinator {
   /** Epoch and first sequence, or the error. */
   write(participant: Participant, baseSequence: number, transaction = this.client): readonly number[] | ErrorName {
     const request = { transactionalId, transaction, participant, baseSequence }
-    const answer = this.commitResult(this.shard.v1Clients.translate(request, this.nowMs))
-    return isStratalogError(answer) ? answer.code : [answer.transaction.producerEpoch, answer.firstSequence]
+    const response = this.commitResult(this.shard.v1Clients.translate(request, this.nowMs))
+    return isStratalogError(response) ? response.code : [response.transaction.producerEpoch, response.firstSequence]
   }
 
   finish(outcome: Outcome, transaction = this.client): ErrorName | null {
@@ -91,7 +91,7 @@ test('after a timeout the client is fenced until it requests a new epoch', () =>
   )
   const next = ledger.register(first)
   assert.ok(next.producerEpoch > first.producerEpoch)
-  assert.deepEqual(ledger.register(first), next, 'a repeat')
+  assert.deepEqual(ledger.register(first), next, 'a retry gets the same epoch')
   assert.equal(ledger.join([partition(0)]), null)
   assert.equal(ledger.join([partition(1)], first), 'PRODUCER_FENCED')
 })
@@ -118,7 +118,7 @@ test('producer ids with exhausted epochs are replaced transparently', () => {
     for (const { producerId } of ledger.markers) producerIds.add(producerId)
     ledger.confirmMarkersWritten(ledger.markers)
     ledger.failOver()
-    assert.equal(ledger.finish('commit'), null, 'a repeat')
+    assert.equal(ledger.finish('commit'), null, 'a retried commit succeeds')
   }
   assert.equal(producerIds.size, 4)
   assert.notDeepEqual(ledger.register(first), first)

@@ -66,10 +66,10 @@ test('a round fails rather than remove data that a newly joined replica needs', 
   for (let epoch = 0; epoch < 5; epoch++) transaction(subject, epoch, 'k')
   await round(subject)
   const before = await layout(subject)
-  const asked: number[] = []
-  const isReplicated = (end: number): boolean => asked.push(end) === 0
+  const requested: number[] = []
+  const isReplicated = (end: number): boolean => requested.push(end) === 0
   await assert.rejects(round(subject, { isReplicated }), { code: 'LOG_COMPACTION_OVERTAKEN' })
-  assert.deepEqual([await layout(subject), asked], [`${before} 11`, [11]])
+  assert.deepEqual([await layout(subject), requested], [`${before} 11`, [11]])
 })
 
 test('after any producer history the log has all records, a marker for each transaction, and a bounded size', async () => {

@@ -56,7 +56,7 @@ test('segments younger than the compaction lag wait, and all after them', () => 
   const segments = [segment(10), segment(20, { newestMs: NOW_MS - 10, sealedAtMs: NOW_MS }), segment(30)]
   assert.equal(plan(segments, { config: { minCompactionLagMs: 11 } }).end, 10)
   assert.equal(plan(segments, { config: { minCompactionLagMs: 10 } }).end, 30)
-  assert.equal(plan([segment(10, { newestMs: NOW_MS + 1 })]).end, 10, 'nothing waits where there is no lag')
+  assert.equal(plan([segment(10, { newestMs: NOW_MS + 1 })]).end, 10, 'without a compaction lag no segment waits')
 })
 
 test('tombstones expire delete.retention.ms after their segment was compacted', () => {

@@ -66,7 +66,11 @@ test('removed records are not served from memory', async () => {
   assert.notEqual(log.readCached(toOffset(0), log.logEndOffset, 1e6), null)
   await subject.compact()
   assert.equal(await held(), false)
-  assert.equal(log.readCached(toOffset(0), log.logEndOffset, 1e6), null, 'nor do followers get it')
+  assert.equal(
+    log.readCached(toOffset(0), log.logEndOffset, 1e6),
+    null,
+    'the cache does not serve it to followers either',
+  )
   assert.notEqual(log.readCached(toOffset(2), log.logEndOffset, 1e6), null)
   await log.deleteTo(toOffset(3))
   assert.equal(log.readCached(toOffset(2), log.logEndOffset, 1e6), null)

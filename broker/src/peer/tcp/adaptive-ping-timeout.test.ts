@@ -5,7 +5,7 @@ import { AdaptivePingTimeout } from './adaptive-ping-timeout.ts'
 const LIMIT_MS = 1000
 
 /** A peer that answers pings, 200 ms apart. */
-class AnsweringPeer {
+class RespondingPeer {
   readonly limit = new AdaptivePingTimeout(LIMIT_MS)
   nowMs = 0
 
@@ -18,9 +18,9 @@ class AnsweringPeer {
 }
 
 test('a peer that always responds quickly gets a shorter timeout than one that is sometimes slow', () => {
-  const peer = new AnsweringPeer()
+  const peer = new RespondingPeer()
   peer.answer(1, 9)
-  assert.equal(peer.limit.timeoutMs, LIMIT_MS, 'a new peer has all the time')
+  assert.equal(peer.limit.timeoutMs, LIMIT_MS, 'a new peer gets the maximum timeout')
   peer.answer(10, 50)
   assert.equal(peer.limit.timeoutMs, 500)
   peer.answer(150, 1)
@@ -28,11 +28,11 @@ test('a peer that always responds quickly gets a shorter timeout than one that i
   peer.answer(400, 1)
   assert.equal(peer.limit.timeoutMs, LIMIT_MS)
   peer.answer(10, 400)
-  assert.equal(peer.limit.timeoutMs, 500, 'what is long past does not count')
+  assert.equal(peer.limit.timeoutMs, 500, 'old response times no longer count')
 })
 
 test('an announced pause extends the timeout and does not count as a slow response', () => {
-  const peer = new AnsweringPeer()
+  const peer = new RespondingPeer()
   peer.answer(1, 50)
   peer.limit.recordPause(1000, peer.nowMs)
   assert.equal(peer.limit.timeoutMs, 1500)

@@ -55,7 +55,7 @@ test('a broker of the first release gets the version that it expects and can com
   const subject = await start(t)
   const raw = await dialAs(subject, FIRST_RELEASE)
   const { hello } = await raw.waitForFrame('hello')
-  assert.equal(hello.versions.lowest, 1, 'it refuses any other number in this field')
+  assert.equal(hello.versions.lowest, 1, 'the first release rejects any other value in this field')
   raw.send({ kind: 'raft', messages: [heartbeat(GROUP, { from: 2, to: 1 })] })
   await waitFor(() => subject.listener.messages.length === 1, 'the heartbeat')
   raw.socket.write(unknownFrame())

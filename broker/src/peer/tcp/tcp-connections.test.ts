@@ -73,7 +73,7 @@ async function rawBroker(t: TestContext, onPing: (peer: RawPeer) => void): Promi
   return listener
 }
 
-test('an open connection carries nothing more once this broker learns that it belongs to another founding', async (t) => {
+test('an open connection is closed, and delivers nothing more, once the founding ids are known to differ', async (t) => {
   let foundingId: string | null = null
   const subject = await start(t, 2, {}, () => rawIdentity(2, { foundingId }))
   const raw = await RawPeer.dial(subject.peers.address)
@@ -135,7 +135,7 @@ test('invalid connections are rejected and logged, and brokers can still connect
   assert.deepEqual(subject.listener.events, [])
 })
 
-test('a refused broker gets the reason', async (t) => {
+test('a rejected broker receives the reason', async (t) => {
   const subject = await start(t, 1)
   const raw = await RawPeer.dial(subject.peers.address)
   raw.send(rawHello(rawIdentity(2, { clusterId: 'z' }), 'control'))
@@ -183,7 +183,7 @@ test('a peer that is refused after its handshake gets no further response on an 
   assert.deepEqual(kinds, ['before'])
 })
 
-test('random bytes after a good handshake close the connection and nothing else', async (t) => {
+test('random bytes after a valid handshake close only that connection', async (t) => {
   const subject = await start(t, 1)
   const bytes = fc.sample(fc.uint8Array({ minLength: 1, maxLength: 200 }), 60)
   for (const [index, each] of bytes.entries()) {
@@ -213,7 +213,7 @@ test('messages from or to a node of the wrong broker are rejected', async (t) =>
   assert.deepEqual(subject.listener.messages, [])
 })
 
-test('a second broker under an id that is connected is refused; a newer connection of the same one is not', async (t) => {
+test('a second broker with a connected id is rejected; a reconnect of the same broker is accepted', async (t) => {
   const subject = await start(t, 1)
   const first = await shaken(subject, 2)
   const twin = await RawPeer.dial(subject.peers.address)
@@ -227,7 +227,7 @@ test('a second broker under an id that is connected is refused; a newer connecti
   assert.equal(second.isClosed, false)
 })
 
-test('a broker that looks for another one at this address does not close an existing connection', async (t) => {
+test('a connection attempt meant for another broker id does not close an existing connection', async (t) => {
   const [one, two] = [await start(t, 1), await start(t, 2)]
   one.peers.setPeers(new Map([[2, two.peers.address]]))
   await waitFor(() => one.peers.isUp(2), 'up')
@@ -271,12 +271,12 @@ test('a broker that has moved advertises its new address when it connects', asyn
 test('of two processes with one id, the one registered in the metadata is used', async (t) => {
   const subject = await start(t, 1)
   subject.listener.isKnownPeer = ({ directoryId }) => directoryId === 'directory-2'
-  const stranger = await RawPeer.dial(subject.peers.address)
-  stranger.send(rawHello(rawIdentity(2, { directoryId: 'another' }), 'control'))
-  await stranger.waitForFrame('hello')
+  const outsider = await RawPeer.dial(subject.peers.address)
+  outsider.send(rawHello(rawIdentity(2, { directoryId: 'another' }), 'control'))
+  await outsider.waitForFrame('hello')
   const known = await shaken(subject, 2)
   known.send({ kind: 'ping' })
-  await stranger.waitForClose()
+  await outsider.waitForClose()
   const duplicate = await RawPeer.dial(subject.peers.address)
   duplicate.send(rawHello(rawIdentity(2, { runs: ['first', 'second'] }), 'control'))
   assert.match(
@@ -291,7 +291,7 @@ test('of two processes with one id, the one registered in the metadata is used',
   assert.equal(subject.peers.isUp(3), false)
 })
 
-test('connections beyond the limit are closed until another one ends', async (t) => {
+test('connections over the limit are closed until an existing one closes', async (t) => {
   const subject = await start(t, 1, { connectionsMax: 2 })
   const [first] = [await shaken(subject, 2), await shaken(subject, 3)]
   const third = await RawPeer.dial(subject.peers.address)
@@ -325,7 +325,7 @@ test('a peer whose sockets break is down without waiting for the peer timeout', 
   await waitFor(() => subject.listener.events.includes('down 2'), 'down')
 })
 
-test('a peer is down when its sockets break or it falls silent, and up again afterwards', async (t) => {
+test('a peer is marked down when its sockets break or it stops responding, and up when it recovers', async (t) => {
   const subject = await start(t, 1, { pingIntervalMs: 20, peerTimeoutMs: 100 })
   let isSilent = false
   const broker = await rawBroker(t, (peer) => {
@@ -417,7 +417,7 @@ test('a message larger than the queue limit is sent if the queue is empty', asyn
   assert.deepEqual(one.listener.unsent, [])
 })
 
-test('large batches are received in one buffer for a frame, whatever the chunks', async (t) => {
+test('the large batches of a frame are received into a single buffer', async (t) => {
   const [one, two] = [await start(t, 1), await start(t, 2)]
   one.peers.setPeers(new Map([[2, two.peers.address]]))
   await waitFor(() => one.peers.isUp(2), 'up')
@@ -433,7 +433,7 @@ test('large batches are received in one buffer for a frame, whatever the chunks'
   assert.equal(new Set(received.entries.map(({ data }) => data?.buffer)).size, 1)
 })
 
-test('a turn with very many messages or bytes is cut into frames, in order', async (t) => {
+test('a large burst of messages in one event loop turn is split into frames, in order', async (t) => {
   const limits = { framePayloadBytes: 10_000, frameMessagesMax: 100 }
   const [one, two] = [await start(t, 1, limits), await start(t, 2)]
   one.peers.setPeers(new Map([[2, two.peers.address]]))

@@ -25,7 +25,7 @@ const random = testRandom('tls-peers')
 
 const CLUSTER = 'c'
 const authority = createClusterAuthority(CLUSTER)
-const stranger = createClusterAuthority(CLUSTER)
+const outsider = createClusterAuthority(CLUSTER)
 const KIB = 1024
 const DAY_MS = 86_400_000
 const TIMEOUT_MS = 30_000
@@ -139,7 +139,7 @@ test('a peer that cannot prove the identity in its hello is rejected, and both s
     [/is not for broker-2/, ofOther('all', ['*.c.stratalog'])],
     [/not accepted: CERT_HAS_EXPIRED/, ofBroker(2, { days: -1 })],
     [/not accepted: INVALID_PURPOSE/, ofOther('broker-2', ['broker-2.c.stratalog'], ['server'])],
-    [/not accepted: /, ofBroker(2, { by: stranger })],
+    [/not accepted: /, ofBroker(2, { by: outsider })],
     [/it has no certificate/, null],
   ]
   for (const [reason, keyed] of cases) {
@@ -161,7 +161,7 @@ test('a dialling broker sends nothing to a peer that cannot prove the expected i
     [/ERR_TLS_CERT_ALTNAME_INVALID/, ofBroker(3)],
     [/ERR_TLS_CERT_ALTNAME_INVALID/, ofOther('alice', ['127.0.0.1'])],
     [/CERT_HAS_EXPIRED/, ofBroker(2, { days: -1 })],
-    [/UNABLE_TO_VERIFY|SELF_SIGNED|unable to/, ofBroker(2, { by: stranger })],
+    [/UNABLE_TO_VERIFY|SELF_SIGNED|unable to/, ofBroker(2, { by: outsider })],
     [/its certificate is not for broker-2/, ofOther('all', ['*.c.stratalog'])],
   ]
   for (const [reason, certificate] of cases) {
@@ -221,15 +221,15 @@ test('a new certificate applies to new connections and closes no open ones', asy
 })
 
 test('removing a CA closes the connections with its brokers', async (t) => {
-  const [one, two] = [await start(t, 1), await start(t, 2, { certificate: ofBroker(2, { by: stranger }) })]
-  one.credentials.trust(authority.certificate + stranger.certificate)
+  const [one, two] = [await start(t, 1), await start(t, 2, { certificate: ofBroker(2, { by: outsider }) })]
+  one.credentials.trust(authority.certificate + outsider.certificate)
   connectAll(one, two)
   await waitFor(() => one.peers.isUp(2) && two.peers.isUp(1), 'both connections')
   one.credentials.trust(authority.certificate)
   await waitFor(() => !one.peers.isUp(2) && !two.peers.isUp(1), 'the end of both connections')
 })
 
-test('one certificate for all brokers works only where that is set', async (t) => {
+test('brokers can share one certificate when that is configured', async (t) => {
   const certificate = ofOther('all', ['*.c.stratalog'])
   const options = { certificate, isCertificateShared: true }
   const [one, two] = [await start(t, 1, options), await start(t, 2, options)]

@@ -35,7 +35,7 @@ test('a broker certificate is valid for its id and hosts only', () => {
   assert.ok(certificate.checkPrivateKey(createPrivateKey(broker.key)))
 })
 
-test('a client has its name as the whole subject', () => {
+test('the subject of a client certificate is only the client name, as its CN', () => {
   const certificate = new X509Certificate(issueClientCertificate(authority, { name: 'Zoë, O=x', days: 2 }).certificate)
   assert.equal(certificate.subject, 'CN=Zoë\\, O=x')
   assert.equal(certificate.subjectAltName, undefined)
@@ -43,7 +43,7 @@ test('a client has its name as the whole subject', () => {
   assert.ok(leftMs > 47 * 3_600_000 && leftMs <= 48 * 3_600_000)
 })
 
-test('names that no certificate can have are refused', () => {
+test('names that are invalid in a certificate are rejected', () => {
   const issue = (hosts: string[], commonName = 'x') =>
     issueCertificate(authority, { subject: { commonName }, hosts, usages: ['server'], notAfter: new Date() })
   for (const host of ['', 'a.example:9400', 'a b', 'a..b', 'fe80::1%eth0', `${'a.'.repeat(127)}a`]) {
@@ -79,21 +79,23 @@ test('broker and client accept each other in a TLS handshake', async () => {
 
 const whyNoOpenssl = spawnSync('openssl', ['version']).error === undefined ? false : missingTool('openssl')
 
-test('OpenSSL accepts them in strict mode, also from its own RSA authority', { skip: whyNoOpenssl }, () => {
-  const folder = mkdtempSync(join(tmpdir(), 'stratalog-certificates-'))
+test('OpenSSL accepts the certificates in strict mode, including those issued by its own RSA CA', {
+  skip: whyNoOpenssl,
+}, () => {
+  const directory = mkdtempSync(join(tmpdir(), 'stratalog-certificates-'))
   const openssl = (...args: string[]): SpawnSyncReturns<string> =>
-    spawnSync('openssl', args, { cwd: folder, encoding: 'utf8' })
+    spawnSync('openssl', args, { cwd: directory, encoding: 'utf8' })
   const verify = (purpose: string, file: string): SpawnSyncReturns<string> =>
     openssl('verify', '-x509_strict', '-check_ss_sig', '-purpose', purpose, '-CAfile', 'ca.pem', file)
   try {
     const subject = ['-subj', '/O=Example/CN=Company authority', '-addext', 'keyUsage=critical,keyCertSign']
     openssl('req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-keyout', 'ca.key', '-out', 'ca.pem', ...subject)
-    const read = (file: string): string => readFileSync(join(folder, file), 'utf8')
+    const read = (file: string): string => readFileSync(join(directory, file), 'utf8')
     for (const issuer of [{ certificate: read('ca.pem'), key: read('ca.key') }, authority]) {
-      writeFileSync(join(folder, 'ca.pem'), issuer.certificate)
+      writeFileSync(join(directory, 'ca.pem'), issuer.certificate)
       const identity = { brokerId: 1, clusterId: 'x', hosts: ['a.example'], days: 9_500 }
-      writeFileSync(join(folder, 'broker.pem'), issueBrokerCertificate(issuer, identity).certificate)
-      writeFileSync(join(folder, 'client.pem'), issueClientCertificate(issuer, { name: 'alice' }).certificate)
+      writeFileSync(join(directory, 'broker.pem'), issueBrokerCertificate(issuer, identity).certificate)
+      writeFileSync(join(directory, 'client.pem'), issueClientCertificate(issuer, { name: 'alice' }).certificate)
       for (const [purpose, file] of [
         ['sslserver', 'broker.pem'],
         ['sslclient', 'broker.pem'],
@@ -105,7 +107,7 @@ test('OpenSSL accepts them in strict mode, also from its own RSA authority', { s
       assert.notEqual(verify('sslserver', 'client.pem').status, 0)
     }
   } finally {
-    rmSync(folder, { recursive: true })
+    rmSync(directory, { recursive: true })
   }
 })
 

@@ -135,13 +135,13 @@ test('messages sent while a stream is being authenticated are not lost', async (
   const { client } = await start(t)
   const { path, requestSerialize, responseDeserialize } = ProduceService.produceStream
   const stream = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, headerOf('alice', 'secret'))
-  let answers = 0
-  stream.on('data', () => answers++)
+  let responses = 0
+  stream.on('data', () => responses++)
   for (let count = 0; count < 20; count++) stream.write({})
   stream.end()
   await new Promise((resolve, reject) => {
     stream.on('end', resolve)
     stream.on('error', reject)
   })
-  assert.equal(answers, 20)
+  assert.equal(responses, 20)
 })

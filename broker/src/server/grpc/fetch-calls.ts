@@ -77,9 +77,9 @@ function splitResultMessage(
   return { ...withErrorDetail(context, response), ...(messages === undefined ? {} : { splits: messages }) }
 }
 
-function withErrorDetail<Answer extends { readonly error?: StratalogError }>(
+function withErrorDetail<Reply extends { readonly error?: StratalogError }>(
   { connection }: RequestContext,
-  { error, ...response }: Answer,
+  { error, ...response }: Reply,
 ) {
   return error === undefined ? response : { ...response, error: toErrorDetail(errorForClient(connection, error)) }
 }

@@ -5,7 +5,7 @@ import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { bytesOf, openFetchStream, REPLAY } from '../../testing/clients/fetch-stream.ts'
 import { TestAcls } from '../../testing/open-access.ts'
 
-test('a start gets the bounds immediately, then data up to the credit', async () => {
+test('a start request gets the offset bounds immediately, then data up to the credit', async () => {
   const { partition, request, runPending } = openFetchStream()
   partition('a', 50)
   request({ starts: [{ handle: 1, topic: 'a', offset: 10, creditBytes: 1000 }] })
@@ -32,7 +32,7 @@ test('a batch larger than the credit is sent once credit is positive', async () 
   assert.equal(bytesOf(await runPending()), 5000)
 })
 
-test('commits are pushed; control batches move the reader on without data', async () => {
+test('commits are pushed; control batches advance the reader without data', async () => {
   const { partition, request, runPending } = openFetchStream()
   const log = partition('a', 0)
   request({ starts: [{ handle: 1, topic: 'a', offset: 0, creditBytes: 1e6 }] })
@@ -76,7 +76,7 @@ test('a leader that is behind the reader redirects it or makes it wait, and neve
   )
 })
 
-test('a bounded read ends at its end, by position', async () => {
+test('a bounded read ends at its end offset, even if the last offset is a control batch', async () => {
   const { partition, request, runPending, call } = openFetchStream()
   const log = partition('a', 4)
   log.controlOffsets.add(3)
@@ -184,7 +184,7 @@ test('a reused handle fails the call, an unknown one gets an error, and late cre
   )
 })
 
-test('a client that stops reading is held to the outstanding bytes, then disconnected', async () => {
+test('a client that stops reading is limited in outstanding bytes, then disconnected', async () => {
   const { partition, request, call, session, clock, budget } = openFetchStream({ outstandingBytes: 1 << 20 })
   for (const topic of ['a', 'b', 'c']) partition(topic, 1_000_000).batchBytes = 10_000
   const starts = ['a', 'b', 'c'].map((topic, handle) => ({ handle, topic, offset: 0, creditBytes: 16 << 20 }))
@@ -294,7 +294,7 @@ test('an unknown read class is rejected', async () => {
   assert.deepEqual([data?.error?.reason, data?.error?.metadata?.['field']], ['INVALID_REQUEST', 'read_class'])
 })
 
-test('a reader that retention or a deletion overtakes always gets the offsets that are left', async () => {
+test('a reader that retention overtakes gets OFFSET_OUT_OF_RANGE with the remaining range', async () => {
   const { partition, request, runPending } = openFetchStream()
   const log = partition('a', 10)
   request({ starts: [{ handle: 1, topic: 'a', offset: 2, creditBytes: 300, readClass: REPLAY }] })
@@ -337,7 +337,7 @@ test('a client over its quota gets its batches at that rate, and its heartbeats 
   partition('a', 1_000)
   request({ starts: [{ handle: 1, topic: 'a', offset: 0, creditBytes: 1e6 }] })
   const first = bytesOf(await runPending())
-  assert.ok(first >= 10_000 && first <= 11_000, `${first}: ten unused seconds are free`)
+  assert.ok(first >= 10_000 && first <= 11_000, `${first}: the burst is ten seconds of quota`)
   let bytes = 0
   let messageCount = 0
   for (let second = 0; second < 30; second++) {

@@ -107,9 +107,9 @@ test('responses have no date header', async (t) => {
   const { server, client } = await start(t)
   server.serverStream(HealthService.watch, (_request, stream) => stream.write({ status: 1 }, 1))
   const { path, requestSerialize, responseDeserialize } = HealthService.watch
-  const answers = client().makeServerStreamRequest(path, requestSerialize, responseDeserialize, {})
-  answers.on('error', () => {})
-  const [metadata] = (await once(answers, 'metadata')) as [Metadata]
+  const responses = client().makeServerStreamRequest(path, requestSerialize, responseDeserialize, {})
+  responses.on('error', () => {})
+  const [metadata] = (await once(responses, 'metadata')) as [Metadata]
   assert.deepEqual(Object.keys(metadata.getMap()), ['content-type'])
 })
 
@@ -185,7 +185,7 @@ test('a port in use is an error that names it', async (t) => {
   await second.stop(0)
 })
 
-test('connections over the limit are closed at once; dropped ones are forgotten', async (t) => {
+test('connections over the limit are closed immediately; dropped ones no longer count', async (t) => {
   const { clientPort, host, port } = await start(t, { connectionsMax: 3 })
   const sockets = Array.from({ length: 5 }, () => connectTcp(port, host))
   let closedCount = 0
@@ -200,7 +200,7 @@ test('connections over the limit are closed at once; dropped ones are forgotten'
   await until(() => clientPort.size === 0, 'forgetting')
 })
 
-test('bytes that are no HTTP/2 close their connection and nothing else', async (t) => {
+test('bytes that are not HTTP/2 close only their own connection', async (t) => {
   const { server, client, host, port } = await start(t)
   server.unary(HealthService.check, () => ({ status: 1 }))
   const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')
@@ -232,11 +232,11 @@ test('a client that connects before the broker is ready is served once it is', a
   t.after(() => clientPort.stop(0))
   const client = new Client(`${host}:${port}`, credentials.createInsecure())
   t.after(() => client.close())
-  const answer = call(client, HealthService.check, {})
+  const response = call(client, HealthService.check, {})
   await until(() => clientPort.size === 1, 'the connection')
   isReady = true
   clientPort.admit()
-  assert.equal((await answer).status, 1)
+  assert.equal((await response).status, 1)
 })
 
 test('an unresponsive client is disconnected, and one that sends anything is not', async (t) => {

@@ -71,8 +71,8 @@ function open(
         batches: [new stratalog.v1.ProduceBatch({ correlationId, topic, recordBatch: Buffer.alloc(bytes, 1) })],
       }),
     )
-  const answers = () => call.flush().flatMap((message) => message.acks ?? [])
-  return { call, session, produced, send, answers, budget, clock, quotas }
+  const responses = () => call.flush().flatMap((message) => message.acks ?? [])
+  return { call, session, produced, send, answers: responses, budget, clock, quotas }
 }
 
 test('batches are appended with their options, and acknowledgements of one turn share a message', async () => {
@@ -103,7 +103,7 @@ test('batches are appended with their options, and acknowledgements of one turn 
 })
 
 test('a bad batch is rejected by its number and the stream continues', async () => {
-  const { call, send, answers, produced } = open()
+  const { call, send, answers: responses, produced } = open()
   send(1, {}, 'unknown')
   send(2, {}, '')
   send(3, {}, 'known', 0)
@@ -111,7 +111,7 @@ test('a bad batch is rejected by its number and the stream continues', async () 
   produced[0]?.done(OK)
   await nextTurn()
   assert.deepEqual(
-    answers().map((ack) => [ack.correlationId, ack.error?.reason]),
+    responses().map((ack) => [ack.correlationId, ack.error?.reason]),
     [
       [1, 'UNKNOWN_TOPIC_OR_PARTITION'],
       [2, 'INVALID_REQUEST'],
@@ -124,7 +124,11 @@ test('a bad batch is rejected by its number and the stream continues', async () 
 
 test('a delayed error holds back later responses for its partition', async () => {
   const delayed: (() => void)[] = []
-  const { produced, send, answers } = open({
+  const {
+    produced,
+    send,
+    answers: responses,
+  } = open({
     report: (error, done) => {
       if (error.code === 'LEADER_NOT_AVAILABLE') delayed.push(() => done(error))
       else done(error)
@@ -136,11 +140,11 @@ test('a delayed error holds back later responses for its partition', async () =>
     produced[index]?.done({ kind: 'error', error: new StratalogError(code) })
   produced[3]?.done(OK)
   await nextTurn()
-  assert.deepEqual(answers(), [])
+  assert.deepEqual(responses(), [])
   for (const report of delayed) report()
   await nextTurn()
   assert.deepEqual(
-    answers().map(({ correlationId, error }) => [correlationId, error?.reason]),
+    responses().map(({ correlationId, error }) => [correlationId, error?.reason]),
     [
       [1, 'LEADER_NOT_AVAILABLE'],
       [3, 'LEADER_NOT_AVAILABLE'],
@@ -151,14 +155,14 @@ test('a delayed error holds back later responses for its partition', async () =>
 })
 
 test('with acks none, only a rejected batch gets a response', async () => {
-  const { send, answers, produced } = open()
+  const { send, answers: responses, produced } = open()
   send(1, { acks: stratalog.v1.Acks.ACKS_NONE })
   send(2, { acks: stratalog.v1.Acks.ACKS_NONE })
   produced[0]?.done(OK)
   produced[1]?.done({ kind: 'error', error: new StratalogError('CORRUPT_MESSAGE') })
   await nextTurn()
   assert.deepEqual(
-    answers().map((ack) => [ack.correlationId, ack.error?.code]),
+    responses().map((ack) => [ack.correlationId, ack.error?.code]),
     [[2, ERRORS.CORRUPT_MESSAGE.code]],
   )
 })
@@ -196,7 +200,7 @@ test('a stream is paused while its client does not read responses', async () => 
     produced.shift()?.done(OK)
     if (sent % 100 === 0) await nextTurn()
   }
-  assert.ok(call.isPaused, 'never paused')
+  assert.ok(call.isPaused, 'the stream was never paused')
   assert.ok(call.unflushedBytes < 2 * 1024 * 1024)
   await nextTurn()
   call.flush()
@@ -236,10 +240,10 @@ test('draining acknowledges in-flight batches, then ends with SHUTTING_DOWN', as
 })
 
 test('a client over its quota gets a throttle time and its stream is paused; acknowledgements continue', async () => {
-  const { call, produced, send, answers, clock, quotas } = open()
+  const { call, produced, send, answers: responses, clock, quotas } = open()
   quotas.set('producer_byte_rate', { user: 'ANONYMOUS' }, 1_000)
   send(1, {}, 'known', 10_000)
-  assert.equal(call.isPaused, false, 'ten unused seconds are free')
+  assert.equal(call.isPaused, false, 'the burst is ten seconds of quota')
   send(2, {}, 'known', 3_000)
   assert.equal(call.isPaused, true)
   assert.deepEqual(call.flush(), [{ throttleMs: 3_000 }])
@@ -249,7 +253,7 @@ test('a client over its quota gets a throttle time and its stream is paused; ack
   for (const { done } of produced) done(OK)
   await nextTurn()
   assert.deepEqual(
-    answers().map(({ correlationId }) => correlationId),
+    responses().map(({ correlationId }) => correlationId),
     [1, 2, 3],
   )
   await clock.advance(3_999)

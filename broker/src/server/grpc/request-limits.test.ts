@@ -16,7 +16,7 @@ const isRefused = (bytes: Uint8Array, shape: RequestLimits): boolean => {
   }
 }
 
-test('bytes and fields are counted, nested ones where asked', () => {
+test('bytes and fields are limited, counting nested fields down to the configured depth', () => {
   assert.equal(isRefused(new Uint8Array(1001), { ...SHAPE, fieldCountMax: 1e6 }), true)
   const batches = (count: number) =>
     stratalog.v1.ProduceRequest.encode({

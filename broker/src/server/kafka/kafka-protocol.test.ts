@@ -85,7 +85,7 @@ const closed = async (client: KafkaWireClient): Promise<void> => {
   if (!client.socket.destroyed) await once(client.socket, 'close', { signal: AbortSignal.timeout(IDLE_MS / 2) })
 }
 
-test('ApiVersions lists what has a handler, in every version, and is never a reason to close', async (t) => {
+test('ApiVersions lists the handled APIs in every version, and its errors leave the connection open', async (t) => {
   const { connect } = await start(t, [kafkaHandler(Metadata, [0, 13], () => ({}))])
   const client = await connect()
   const software = { clientSoftwareName: 'test', clientSoftwareVersion: '1.0' }
@@ -94,9 +94,9 @@ test('ApiVersions lists what has a handler, in every version, and is never a rea
     { apiKey: ApiVersions.key, minVersion: 0, maxVersion: 5 },
   ]
   for (let version = 0; version <= 5; version++) {
-    const answer = await client.call(ApiVersions, version, version < 3 ? {} : software)
-    assert.equal(answer.errorCode, 0)
-    assert.deepEqual(answer.apiKeys, apiKeys)
+    const response = await client.call(ApiVersions, version, version < 3 ? {} : software)
+    assert.equal(response.errorCode, 0)
+    assert.deepEqual(response.apiKeys, apiKeys)
   }
   // An unsupported newer version gets a version 0 response.
   const later = Buffer.concat(encodeRequest(ApiVersions, 5, { correlationId: 77, clientId: 'later' }, software))
@@ -204,13 +204,13 @@ test('bytes after the last field are ignored, as in Kafka', async (t) => {
     Buffer.alloc(9),
   ])
   tooLong.writeInt32BE(tooLong.length - SIZE_BYTES)
-  const answer = client.nextFrame()
+  const response = client.nextFrame()
   client.send([tooLong])
-  assert.equal((await answer).readInt32BE(0), 1)
+  assert.equal((await response).readInt32BE(0), 1)
   assert.equal((await client.call(Heartbeat, HEARTBEAT_VERSION, {})).errorCode, 0)
 })
 
-test('requests of any size, in pieces of any size', async (t) => {
+test('requests of any size are reassembled from chunks of any size', async (t) => {
   const seen: Buffer[] = []
   const { connect } = await start(
     t,
@@ -239,21 +239,21 @@ test('requests of any size, in pieces of any size', async (t) => {
   const all = Buffer.concat(requests)
   for (const pieceBytes of [all.length, 100_001, 999_983]) {
     seen.length = 0
-    const answers = values.map(() => client.nextFrame())
+    const responses = values.map(() => client.nextFrame())
     for (let at = 0; at < all.length; at += pieceBytes) {
       client.socket.write(all.subarray(at, at + pieceBytes))
       await new Promise((resolve) => setImmediate(resolve))
     }
-    await Promise.all(answers)
+    await Promise.all(responses)
     assert.deepEqual(
       seen.map((each, index) => each.equals(values[index]!)),
       values.map(() => true),
     )
   }
   const small = requests[1]!
-  const answer = client.nextFrame()
+  const response = client.nextFrame()
   for (const byte of small) client.socket.write(Buffer.from([byte]))
-  await answer
+  await response
 })
 
 test('a client that never reads gets a bounded number of responses, is disconnected, and frees its buffers', async (t) => {
@@ -277,7 +277,7 @@ test('a client that never reads gets a bounded number of responses, is disconnec
   }
   await waitFor(() => port.size === 0, 'the end of the connection')
   // Allows for what the socket buffers on both sides hold, plus one or two.
-  assert.ok(begunCount < 30, `${begunCount} answers were made`)
+  assert.ok(begunCount < 30, `${begunCount} responses were started`)
   assert.equal(sentCount, begunCount)
 })
 
@@ -290,14 +290,14 @@ test('a connection times out early within a request, later between requests, and
   const { connect, port } = await start(t, [heartbeat], { stallMs: 150, idleMs: 600 })
   const [truncated, idle, waiting] = [await connect(), await connect(), await connect()]
   truncated.send([Buffer.from([0, 0, 0, 100, 0, 12])])
-  const answer = waiting.call(Heartbeat, HEARTBEAT_VERSION, { groupId: 'g' })
+  const response = waiting.call(Heartbeat, HEARTBEAT_VERSION, { groupId: 'g' })
   await idle.call(ApiVersions, 0, {})
   await closed(truncated)
   assert.ok(!idle.socket.destroyed)
   await closed(idle)
   await waitFor(() => port.size === 1, 'one connection left')
   gate.open('g')
-  assert.equal((await answer).errorCode, 0)
+  assert.equal((await response).errorCode, 0)
 })
 
 test('shutdown completes received requests, then closes the connections', async (t) => {
@@ -309,7 +309,7 @@ test('shutdown completes received requests, then closes the connections', async 
   const { connect, port, protocol } = await start(t, [heartbeat])
   const [busy, idle] = [await connect(), await connect()]
   await idle.call(ApiVersions, 0, {})
-  const answers = ['a', 'b'].map((groupId) => busy.call(Heartbeat, HEARTBEAT_VERSION, { groupId }))
+  const responses = ['a', 'b'].map((groupId) => busy.call(Heartbeat, HEARTBEAT_VERSION, { groupId }))
   await waitFor(() => gate.begun.length === 1, 'the first request')
   const drained = protocol.drain(60_000)
   await closed(idle)
@@ -317,7 +317,7 @@ test('shutdown completes received requests, then closes the connections', async 
   await waitFor(() => gate.begun.length === 2, 'the second request')
   gate.open('b')
   assert.equal(await drained, true)
-  for (const answer of answers) assert.equal((await answer).errorCode, 0)
+  for (const response of responses) assert.equal((await response).errorCode, 0)
   await closed(busy)
   await port.stop(60_000)
 })
@@ -338,7 +338,7 @@ test('a connection is not read while its batches are unacknowledged', async (t) 
   )
   const { connect } = await start(t, [produce], { produceUnansweredBytes: 4 * MIB })
   const client = await connect()
-  const answers = Array.from({ length: 40 }, () => client.call(Produce, PRODUCE_VERSION, produceOf('t', MIB)))
+  const responses = Array.from({ length: 40 }, () => client.call(Produce, PRODUCE_VERSION, produceOf('t', MIB)))
   await waitFor(() => gate.begun.length >= 4, 'four batches')
   await new Promise((resolve) => setTimeout(resolve, 100))
   assert.equal(gate.begun.length, 4)
@@ -346,5 +346,5 @@ test('a connection is not read while its batches are unacknowledged', async (t) 
     await waitFor(() => gate.begun.length > opened, `batch ${opened}`)
     gate.open(String(opened))
   }
-  await Promise.all(answers)
+  await Promise.all(responses)
 })

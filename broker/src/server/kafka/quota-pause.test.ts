@@ -16,7 +16,7 @@ test('a client is paused for its throttle time, and the longest of several appli
   assert.equal(pause.begin(0), 0)
   assert.equal(clock.timerCount, 0)
   assert.equal(pause.begin(5_000), 5_000)
-  assert.equal(pause.begin(0), 5_000, 'an answer of a request that was received before')
+  assert.equal(pause.begin(0), 5_000, 'a response to an earlier request reports the current pause')
   assert.equal(pause.begin(7_000), 7_000)
   assert.equal(pause.isPaused, true)
   await clock.advance(6_999)
@@ -28,12 +28,12 @@ test('a client is paused for its throttle time, and the longest of several appli
   assert.equal(clock.timerCount, 0)
 })
 
-test('a member of a group can heartbeat in time; the rest of the wait follows later', async () => {
+test('a pause is split so that a group member can heartbeat in time', async () => {
   const { clock, ends, pause } = start()
   pause.setSessionTimeout(0)
   assert.equal(pause.begin(5_000), 2_000)
   await clock.advance(1_000)
-  assert.equal(pause.begin(0), 1_000, 'further answers make it no longer')
+  assert.equal(pause.begin(0), 1_000, 'further responses do not extend the pause')
   await clock.advance(1_000)
   assert.equal(pause.isPaused, false)
   // The heartbeat is answered.

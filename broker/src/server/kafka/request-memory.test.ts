@@ -30,7 +30,7 @@ test('above the limit only the oldest request is read, until it releases its mem
   assert.ok(memory.isOverLimit)
   assert.ok(!memory.mustWait(first))
   assert.ok(memory.mustWait(second))
-  assert.ok(!memory.mustWait(third), 'one that holds nothing')
+  assert.ok(!memory.mustWait(third), 'a request that holds no memory does not wait')
   memory.setUsage(first, 100 * MIB)
   assert.equal(second.resumeCount, 0)
   memory.setUsage(first, 0)

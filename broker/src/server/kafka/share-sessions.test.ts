@@ -39,7 +39,7 @@ test('a session ends and releases its records when its connection closes or it i
   assert.deepEqual(released, [0, 1])
   sessions.close()
   assert.deepEqual(released, [0, 1, 2, 3])
-  assert.equal(opened(sessions).isClosed, true, 'one that a late request opens must not keep anything')
+  assert.equal(opened(sessions).isClosed, true, 'a session that a late request opens is already closed')
 })
 
 test('a connection has a bounded number of sessions', () => {

@@ -11,7 +11,7 @@ test('one address cannot use up all connections', () => {
   assert.deepEqual(warnings[0], { address: '10.0.0.1', addressConnectionsMax: 3, refusedCount: 1 })
   assert.ok(counts.add('10.0.0.2'))
   assert.ok(counts.add('10.0.0.3'))
-  assert.ok(!counts.add('10.0.0.4'), 'the limit of all')
+  assert.ok(!counts.add('10.0.0.4'), 'the total connection limit applies')
   counts.remove('10.0.0.1')
   assert.ok(counts.add('10.0.0.1'))
   // Of eight refusals the first, second, fourth and eighth are logged.

@@ -22,7 +22,7 @@ test('unauthenticated connections are closed after a timeout, and the oldest whe
   assert.deepEqual(events.splice(0), ['fourth: not authenticated within 10 s'])
   assert.equal(clock.timerCount, 0)
   for (let count = 0; count < 3; count++) connections.add(() => undefined).onClosed()
-  assert.deepEqual(events, [], 'who has left takes no room')
+  assert.deepEqual(events, [], 'closed connections do not count towards the limit')
   for (let count = 0; count < 3; count++) connections.add(() => undefined)
   assert.deepEqual(events, ['third: more than 3 connections have not authenticated'])
   fourth!.onClosed()

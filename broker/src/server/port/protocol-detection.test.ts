@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { protocolOf } from './protocol-detection.ts'
 
-test('a protocol is known by the first bytes of a connection', () => {
+test('the protocol is detected from the first bytes of a connection', () => {
   const of = (text: string) => protocolOf(Buffer.from(text, 'latin1'))
   assert.equal(of('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'), 'grpc')
   assert.equal(of('\0'), 'kafka')

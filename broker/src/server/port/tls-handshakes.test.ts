@@ -35,9 +35,9 @@ async function start(
   options: Partial<ClientTls> & { readonly silenceMs?: number; hasPings?: boolean } = {},
 ) {
   const { silenceMs = 90_000, hasPings = false, ...tls } = options
-  const folder = new CertificateFolder()
-  folder.write({ cert: server.certificate, key: server.key, ca: authority.certificate })
-  const { 'tls.cert.file': cert, 'tls.key.file': key, 'tls.ca.file': ca } = folder.settings
+  const directory = new CertificateFolder()
+  directory.write({ cert: server.certificate, key: server.key, ca: authority.certificate })
+  const { 'tls.cert.file': cert, 'tls.key.file': key, 'tls.ca.file': ca } = directory.settings
   const warnings: Array<{ readonly message: string; readonly reason?: string }> = []
   const warn = (fields: object, message: string): void => void warnings.push({ ...fields, message })
   const logger = Object.assign(createLogger({ level: 'silent', brokerId: 1 }), { warn })
@@ -77,7 +77,7 @@ async function start(
   t.after(async () => {
     files.close()
     await port.stop(0)
-    folder[Symbol.dispose]()
+    directory[Symbol.dispose]()
   })
   const follow = <Client extends Socket>(client: Client): Client => {
     client.on('error', () => {})
@@ -89,7 +89,7 @@ async function start(
     accepted,
     warnings,
     files,
-    folder,
+    folder: directory,
     plain: () => follow(connectTcp(address)),
     secure: (more: ConnectionOptions = {}) =>
       follow(connectTls({ ...address, ca: authority.certificate, servername: 'localhost', ...more })),
@@ -107,7 +107,7 @@ async function echoOf(client: Socket, bytes: Buffer): Promise<Buffer> {
   return received
 }
 
-test('one port takes each protocol with and without TLS', async (t) => {
+test('one port accepts each protocol with and without TLS', async (t) => {
   const { accepted, plain, secure, port } = await start(t)
   const http2 = Buffer.from('PRI * HTTP/2.0')
   assert.deepEqual(await echoOf(plain(), KAFKA), KAFKA)
@@ -115,7 +115,7 @@ test('one port takes each protocol with and without TLS', async (t) => {
   assert.deepEqual(await echoOf(secure(), KAFKA), KAFKA)
   assert.deepEqual(await echoOf(secure(), http2), http2)
   const named = secure({ ALPNProtocols: ['other', 'h2'] })
-  assert.deepEqual(await echoOf(named, KAFKA), KAFKA, 'a protocol that was named is not guessed')
+  assert.deepEqual(await echoOf(named, KAFKA), KAFKA, 'a protocol negotiated by ALPN is not detected from the bytes')
   assert.equal(named.alpnProtocol, 'h2')
   assert.deepEqual(
     accepted.map(({ protocol, connection }) => [protocol, connection.isEncrypted]),
@@ -132,7 +132,7 @@ test('one port takes each protocol with and without TLS', async (t) => {
   await waitFor(() => port.size === 4, 'the end of a connection that was destroyed')
 })
 
-test('large data pass unharmed, and so does a TLS hello in small pieces', async (t) => {
+test('large payloads arrive intact, and a fragmented TLS hello is accepted', async (t) => {
   const { plain, secure } = await start(t)
   const large = Buffer.alloc(3 << 20, 7)
   KAFKA.copy(large)
@@ -140,12 +140,12 @@ test('large data pass unharmed, and so does a TLS hello in small pieces', async 
 
   const line = plain()
   await once(line, 'connect')
-  const { hello, answer } = await helloTo(line)
+  const { hello, answer: response } = await helloTo(line)
   for (let at = 0; at < hello.length; at += 7) {
     line.write(hello.subarray(at, at + 7))
     await new Promise((resolve) => setImmediate(resolve))
   }
-  assert.equal((await answer)[0], 0x16, 'the answer is a handshake, not an alert')
+  assert.equal((await response)[0], 0x16, 'the response is a handshake, not an alert')
 })
 
 /** The first message of a TLS client, and what comes back on `line`. */
@@ -197,13 +197,17 @@ test('a certificate identifies the client', async (t) => {
   assert.ok(again.isSessionReused())
   assert.deepEqual(accepted.at(-1)!.connection.certificatePrincipal, { kind: 'User', name: 'bob' })
 
-  assert.equal((await echoOf(withCertificate('alice', strangers), KAFKA)).length, 0, 'from another authority')
+  assert.equal(
+    (await echoOf(withCertificate('alice', strangers), KAFKA)).length,
+    0,
+    'a certificate from another CA is rejected',
+  )
   assert.match(warnings.at(-1)!.reason!, /its certificate is not accepted/)
-  assert.equal((await echoOf(withCertificate('Alice1'), KAFKA)).length, 0, 'no rule fits')
+  assert.equal((await echoOf(withCertificate('Alice1'), KAFKA)).length, 0, 'no principal mapping rule matches')
   assert.equal(accepted.length, 5)
 })
 
-test('a client without a certificate is refused where one is required', async (t) => {
+test('a client without a certificate is rejected when one is required', async (t) => {
   const { accepted, warnings, secure } = await start(t, { clientCertificates: 'required' })
   assert.equal((await echoOf(secure(), KAFKA)).length, 0)
   assert.match(warnings[0]!.reason!, /tls\.client\.certificates = required/)
@@ -248,8 +252,8 @@ test('clients that offer other protocols, or an old version, get an alert', asyn
   await waitFor(() => port.size === 0, 'the end of both')
 })
 
-test('a new certificate is for new connections; open ones continue, old sessions do not', async (t) => {
-  const { secure, files, folder } = await start(t)
+test('a new certificate applies to new connections; open ones continue, old TLS sessions do not resume', async (t) => {
+  const { secure, files, folder: directory } = await start(t)
   const first = secure({ maxVersion: 'TLSv1.2' })
   const session = once(first, 'session')
   await echoOf(first, KAFKA)
@@ -259,7 +263,7 @@ test('a new certificate is for new connections; open ones continue, old sessions
   assert.ok(second.isSessionReused())
 
   const renewed = newServerCertificate(authority, 'renewed')
-  folder.write({ cert: renewed.certificate, key: renewed.key })
+  directory.write({ cert: renewed.certificate, key: renewed.key })
   await files.reload()
   assert.deepEqual(await echoOf(first, KAFKA), KAFKA)
   const third = secure(resumed)
@@ -269,8 +273,8 @@ test('a new certificate is for new connections; open ones continue, old sessions
 })
 
 test('removing a CA closes the connections of its certificates, and no others', async (t) => {
-  const { secure, files, folder } = await start(t, { clientCertificates: 'requested' })
-  folder.write({ ca: authority.certificate + strangers.certificate })
+  const { secure, files, folder: directory } = await start(t, { clientCertificates: 'requested' })
+  directory.write({ ca: authority.certificate + strangers.certificate })
   await files.reload()
   const [kept, removed] = [authority, strangers].map((by) => {
     const { certificate: cert, key } = newClientCertificate(by, 'alice')
@@ -279,7 +283,7 @@ test('removing a CA closes the connections of its certificates, and no others', 
   const anonymous = secure()
   for (const socket of [kept!, removed!, anonymous]) await echoOf(socket, KAFKA)
 
-  folder.write({ ca: authority.certificate })
+  directory.write({ ca: authority.certificate })
   await files.reload()
   removed!.resume()
   await waitFor(() => removed!.destroyed, 'the end of the connection')

@@ -8,7 +8,7 @@ function from(host: number, given: Partial<ClientConnection>): ClientConnection 
   return { ...memoryConnection(1), clientAddress: `10.0.0.${host}:50000`, ...given }
 }
 
-test('clients that a stricter setting would refuse are named, each host once', () => {
+test('clients that a stricter setting would reject are reported, once per host', () => {
   const secured = from(1, { isEncrypted: true })
   const plain = [from(3, { isEncrypted: false }), from(2, { isEncrypted: false }), from(3, { isEncrypted: false })]
   const nobody = [4, 5, 6, 7, 8, 9].map((host) => from(host, { isEncrypted: true, hasNoLogin: true }))

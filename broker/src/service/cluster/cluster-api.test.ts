@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import type { PartitionStatus } from '../../cluster/cluster-types.ts'
 import { problemsOf } from './cluster-api.ts'
 
-test('the first hundred faulty partitions get a sentence each, the others are counted', () => {
+test('the first hundred faulty partitions are described individually, and the rest are counted', () => {
   const partitions = Array.from({ length: 301 }, (_, partition) => faulty(partition))
   const { problems, untoldProblemCount } = problemsOf([], partitions)
   assert.equal(problems.length, 100)

@@ -139,7 +139,8 @@ test('a client with a session learns exactly what it would learn from full reque
       assert.deepEqual(world.known, new Map([...full].map(([partition, { range }]) => [partition, range])))
       const withRecords = (outcomes: typeof full) => [...outcomes].filter(([, { hasRecords }]) => hasRecords)
       assert.equal(withRecords(response).length, Math.min(limit, withRecords(full).length))
-      for (const [partition, { range }] of full) assert.ok(range !== null || response.has(partition), 'errors repeat')
+      for (const [partition, { range }] of full)
+        assert.ok(range !== null || response.has(partition), 'errors are repeated in every response')
       for (const [partition, { range, hasRecords }] of response) {
         if (range !== null && !hasRecords) assert.notDeepEqual(range, knownBefore.get(partition))
       }

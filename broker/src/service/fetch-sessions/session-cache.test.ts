@@ -36,7 +36,7 @@ test('only its owner finds or closes a session', () => {
   assert.deepEqual([sessions[0]!.isClosed, state()], [true, [0, 0, 0]])
 })
 
-test('a full cache keeps new sessions, and evicts the least recently used once it is unused', () => {
+test('a full cache protects recent sessions, and evicts the least recently used one once it is idle', () => {
   const { cache, state, closed } = cacheOf(1, 1, 1)
   assert.equal(cache.add(new Session(50), 'User:a', EVICTION_MS), null)
   cache.touch(1, 1)

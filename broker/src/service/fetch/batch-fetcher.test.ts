@@ -94,14 +94,14 @@ const bytesOf = ({ partitions }: BatchResponse): number[] =>
 
 test('partitions are read in request order until the response is full; the first batch may have any size', async () => {
   const { fetch, memory } = fetcherOf(new MemoryRecords(400, 400, 400), new MemoryRecords(700), new MemoryRecords(300))
-  const answer = await fetch({ maxBytes: 1_200 })
-  assert.deepEqual(bytesOf(answer), [800, 0, 0])
+  const response = await fetch({ maxBytes: 1_200 })
+  assert.deepEqual(bytesOf(response), [800, 0, 0])
   assert.deepEqual(bytesOf(await fetch({ maxBytes: 1_500 })), [800, 700, 0])
   assert.deepEqual(bytesOf(await fetch({ maxBytes: 2_000 })), [800, 700, 300])
   assert.deepEqual(bytesOf(await fetch({ maxBytes: 10 })), [400, 0, 0])
   assert.deepEqual(bytesOf(await fetch({ maxBytes: 10, maxWaitMs: 0 }, [3])), [0])
   assert.equal(memory.usedBytes, 800 + 1_500 + 1_800 + 400)
-  answer.release()
+  response.release()
   assert.equal(memory.usedBytes, 1_500 + 1_800 + 400)
 })
 
@@ -110,18 +110,18 @@ test('a partition stays within its own limit, unless its first batch is the firs
   assert.deepEqual(bytesOf(await fetch({})), [5_000, 0, 10])
 })
 
-test('a request waits for its bytes, over all partitions, and reads nothing twice', async () => {
+test('a request waits for its minimum bytes across all partitions, and reads nothing twice', async () => {
   const partitions = [new MemoryRecords(100), new MemoryRecords()]
   const { fetch, clock } = fetcherOf(...partitions)
-  let answer: BatchResponse | null = null
-  void fetch({ minBytes: 300 }).then((found) => (answer = found))
+  let response: BatchResponse | null = null
+  void fetch({ minBytes: 300 }).then((found) => (response = found))
   await settled()
   partitions[1]!.add(100)
   await settled()
-  assert.equal(answer, null)
+  assert.equal(response, null)
   partitions[0]!.add(100)
   await settled()
-  assert.deepEqual(bytesOf(answer!), [200, 100])
+  assert.deepEqual(bytesOf(response!), [200, 100])
   assert.deepEqual([partitions[0]!.readCount, partitions[1]!.readCount], [2, 1])
   assert.equal(clock.timerCount, 0)
   for (const { listeners } of partitions) {
@@ -134,21 +134,21 @@ test('a request waits for its bytes, over all partitions, and reads nothing twic
 
 test('a fetch returns the available data when it times out', async () => {
   const { fetch, clock } = fetcherOf(new MemoryRecords(100))
-  let answer: BatchResponse | null = null
-  void fetch({ minBytes: 300 }).then((found) => (answer = found))
+  let response: BatchResponse | null = null
+  void fetch({ minBytes: 300 }).then((found) => (response = found))
   await settled()
   await clock.advance(499)
-  assert.equal(answer, null)
+  assert.equal(response, null)
   await clock.advance(1)
-  assert.deepEqual(bytesOf(answer!), [100])
+  assert.deepEqual(bytesOf(response!), [100])
   assert.deepEqual(bytesOf(await fetch({ maxWaitMs: 0 }, [1])), [0])
 })
 
 test('errors are returned immediately, including those that occur during the wait', async () => {
   const partitions = [new MemoryRecords(), new MemoryRecords()]
   const { fetch } = fetcherOf(...partitions)
-  const codes = async (answer: Promise<BatchResponse>) =>
-    (await answer).partitions.map(({ error }) => error?.code ?? null)
+  const codes = async (response: Promise<BatchResponse>) =>
+    (await response).partitions.map(({ error }) => error?.code ?? null)
   assert.deepEqual(await codes(fetch({}, [0, 0, 0])), [null, null, 'UNKNOWN_TOPIC_OR_PARTITION'])
   assert.deepEqual(await codes(fetch({}, [0, 7])), [null, 'OFFSET_OUT_OF_RANGE'])
   const waiting = codes(fetch({}))
@@ -175,18 +175,20 @@ test('responses are small under memory pressure, and no reader waits', async () 
   const { fetch, connection } = fetcherOf(new MemoryRecords(60_000, 60_000))
   connection.fetchAccount.open().add(MEMORY_BYTES - 1)
   const queries = [{ topic: 't', partition: 0, topicId: Buffer.alloc(0), offset: 0, leaderEpoch: -1, lastEpoch: -1 }]
-  const answer = await fetch({ queries: queries.map((query) => ({ ...query, maxBytes: 1e6, isolation: 'committed' })) })
-  assert.deepEqual(bytesOf(answer), [60_000])
+  const response = await fetch({
+    queries: queries.map((query) => ({ ...query, maxBytes: 1e6, isolation: 'committed' })),
+  })
+  assert.deepEqual(bytesOf(response), [60_000])
 })
 
 test('a request waits for memory, and then gets a batch that is larger than the limit', async () => {
   const { fetch, connection, memory } = fetcherOf(new MemoryRecords(3 * MEMORY_BYTES))
   const other = connection.fetchAccount.chargeSending(MEMORY_BYTES)
-  const answer = fetch({})
+  const response = fetch({})
   await settled()
   assert.deepEqual([memory.isContended, memory.usedBytes], [true, MEMORY_BYTES])
   other.release()
-  assert.deepEqual(bytesOf(await answer), [3 * MEMORY_BYTES])
+  assert.deepEqual(bytesOf(await response), [3 * MEMORY_BYTES])
   assert.equal(memory.usedBytes, 3 * MEMORY_BYTES)
 })
 
@@ -194,12 +196,12 @@ test('a wait for memory ends at the deadline, on cancellation and at shutdown', 
   for (const cause of ['deadline', 'cancellation', 'shutdown'] as const) {
     const { fetch, connection, memory, clock, abortion, fetcher } = fetcherOf(new MemoryRecords(100))
     connection.fetchAccount.open().add(MEMORY_BYTES)
-    const answer = fetch({})
+    const response = fetch({})
     await settled()
     if (cause === 'deadline') await clock.advance(500)
     else if (cause === 'cancellation') abortion.abort()
     else fetcher.endWaits()
-    assert.deepEqual(bytesOf(await answer), [0], cause)
+    assert.deepEqual(bytesOf(await response), [0], cause)
     assert.deepEqual([memory.isContended, memory.usedBytes], [false, MEMORY_BYTES], cause)
   }
 })
@@ -207,7 +209,7 @@ test('a wait for memory ends at the deadline, on cancellation and at shutdown', 
 test('an idle long poll holds no memory, and one below its minimum size responds when others wait', async () => {
   const partition = new MemoryRecords()
   const { fetch, connection, memory } = fetcherOf(partition)
-  const answer = fetch({ minBytes: 900, maxWaitMs: 60_000 })
+  const response = fetch({ minBytes: 900, maxWaitMs: 60_000 })
   await settled()
   assert.equal(memory.usedBytes, 0)
   partition.add(100)
@@ -215,5 +217,5 @@ test('an idle long poll holds no memory, and one below its minimum size responds
   assert.equal(memory.usedBytes, 100)
   connection.fetchAccount.open().add(MEMORY_BYTES)
   void connection.fetchAccount.open().wait(1_000)
-  assert.deepEqual(bytesOf(await answer), [100])
+  assert.deepEqual(bytesOf(await response), [100])
 })

@@ -12,7 +12,7 @@ test('a replay is sent in small pieces, and no faster than the limit', async () 
     'no read is large',
   )
   // The allowance of 100 ms, exceeded by at most one read.
-  assert.ok(bytesOf(first) <= 100_000 + 256 * 1024, `${bytesOf(first)} bytes at once`)
+  assert.ok(bytesOf(first) <= 100_000 + 256 * 1024, `${bytesOf(first)} bytes in the first burst`)
   assert.equal(bytesOf(await runPending()), 0)
   let sent = bytesOf(first)
   for (let ms = 0; ms < 2_000; ms += 10) {
@@ -41,7 +41,7 @@ test('a replay waits for live reads in flight, but not indefinitely', async () =
   await runPending()
   assert.equal(old.readCount, 0)
   advanceClock(50)
-  assert.equal(bytesOf(await runPending()), 500, 'one read of history goes anyway')
+  assert.equal(bytesOf(await runPending()), 500, 'one replay read proceeds anyway')
   request({ credits: [{ handle: 2, bytes: 500 }] })
   assert.equal(bytesOf(await runPending()), 0)
   release()
@@ -67,7 +67,7 @@ test('the lower replay limit applies only while the broker has writes', async ()
     }
     return sent
   }
-  assert.equal(await sentIn(1_000, false), 8_000_000, 'all of the credit')
+  assert.equal(await sentIn(1_000, false), 8_000_000, 'without writes the whole credit is used')
   const beside = await sentIn(2_000, true)
   assert.ok(beside > 1_800_000 && beside < 2_600_000, `${beside} bytes in 2 seconds`)
   // The last write is noticed only by the next read.
@@ -81,7 +81,7 @@ test('a replay that is stopped, or whose call ends, blocks no other', async () =
   const { partition, request, runPending, advanceClock, call } = openFetchStream({ replayBytesPerSecond: 1_000 })
   const log = partition('a', 1_000)
   request({ starts: [{ handle: 1, topic: 'a', offset: 0, creditBytes: 1e5, readClass: REPLAY }] })
-  assert.equal(bytesOf(await runPending()), 100_000, 'the first read overdraws')
+  assert.equal(bytesOf(await runPending()), 100_000, 'the first read may exceed the limit')
   request({ starts: [{ handle: 2, topic: 'a', offset: 0, creditBytes: 1e5, readClass: REPLAY }] })
   await runPending()
   request({ stops: [{ handle: 2 }] })

@@ -40,7 +40,7 @@ async function survey(first: Broker, second: Broker, leaders: readonly (number |
   }
 }
 
-test('a partition that no response covers is an error', async () => {
+test('a partition that no coordinator responds for is reported as an error', async () => {
   const loading = { coordinators: [[1], []], errors: ['COORDINATOR_LOAD_IN_PROGRESS 1'] }
   assert.deepEqual(await survey(FIRST, { terms: () => [], partitions: [] }), loading)
   assert.deepEqual(await survey(FIRST, { terms: (call) => [[1, call]], partitions: [] }), loading)
@@ -54,7 +54,7 @@ test('a partition that no response covers is an error', async () => {
   })
 })
 
-test('a coordinator that finishes loading, or runs an earlier release, is covered', async () => {
+test('the survey is complete if a coordinator finishes loading or runs an earlier release', async () => {
   const complete = { coordinators: [[1], [2]], errors: [] }
   assert.deepEqual(await survey(FIRST, { terms: (call) => (call < 3 ? [] : [[1, 1]]), partitions: [1] }), complete)
   assert.deepEqual(await survey(FIRST, { terms: () => OLDER_RELEASE, partitions: [1] }), complete)

@@ -1,6 +1,6 @@
 /** Converts clients' offset commits, which may use topic names, to the coordinator's form, which uses topic ids. */
 import { StratalogError } from '@stratalog/proto'
-import type { Interruption } from '../../coordinator/consumer-groups/group-records.ts'
+import type { CrashRange } from '../../coordinator/consumer-groups/group-records.ts'
 import type { CommittedOffset, MemberIdentity, OffsetCommit } from '../../coordinator/consumer-groups/group-types.ts'
 import { checkPartition, type TopicCatalog } from '../../coordinator/consumer-groups/topic-catalog.ts'
 import type { TransactionId } from '../../coordinator/transactions/transaction-types.ts'
@@ -10,7 +10,7 @@ import { failedOffset, findTopic, type OffsetResult, offsetResult } from './grou
 /** An offset to be committed. */
 export interface NamedOffset extends Omit<OffsetResult, 'committedAtMs' | 'interruption' | 'error'> {
   /** A range of records, starting at this offset, that may have crashed the members that processed it. */
-  readonly interruption?: Interruption | null
+  readonly interruption?: CrashRange | null
 }
 
 /** Offsets of one group. */

@@ -75,7 +75,7 @@ test('a response waits exactly until the last transaction that may change it has
   assert.equal(watched.answer, 10)
   const alarmCount = clock.timerCount
   await fetching()
-  assert.equal(clock.timerCount, alarmCount, 'nothing waits any more')
+  assert.equal(clock.timerCount, alarmCount, 'no wait is pending')
 })
 
 test('the client gets UNSTABLE_OFFSET_COMMIT before its deadline', async () => {

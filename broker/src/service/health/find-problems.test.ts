@@ -87,7 +87,7 @@ test('a lost broker is one problem, however many partitions it leaves under-repl
       command: 'stratalog broker list',
     },
   ])
-  assert.equal(countPartitionsAtRisk(partitions), 642, 'with two of three replicas')
+  assert.equal(countPartitionsAtRisk(partitions), 642, 'partitions with two of three replicas are at risk')
 })
 
 test('leaderless partitions are reported with the brokers that they need', () => {
@@ -118,7 +118,11 @@ test('controllers that are lost together are reported as the cause of the missin
   assert.deepEqual(others, [])
   assert.deepEqual([problem!.kind, problem!.sinceAtMs], ['no-controller', null])
   assert.match(problem!.title, /no active controller, as brokers 2 and 3 are unreachable/)
-  assert.deepEqual(kindsOf({ brokers: [brokerOf(1)], controllers }), ['no-controller'], 'an election')
+  assert.deepEqual(
+    kindsOf({ brokers: [brokerOf(1)], controllers }),
+    ['no-controller'],
+    'no controller is reported during an election',
+  )
 })
 
 test('a full disk is one problem, which counts the partitions that reject writes', () => {
@@ -226,7 +230,7 @@ test('a group with lag and no members is a warning, and many such groups are sum
   const empty = { memberCount: 0, state: 'empty' as const, emptySinceMs: NOW_MS - HOUR_MS }
   const [problem] = problemsOf({ groups: [groupOf("it's", { ...empty, lagRecords: 3 })] })
   assert.deepEqual([problem!.severity, problem!.command], ['warning', "stratalog group describe 'it'\\''s'"])
-  assert.deepEqual(kindsOf({ groups: [groupOf('g', empty)] }), [], 'nothing waits')
+  assert.deepEqual(kindsOf({ groups: [groupOf('g', empty)] }), [], 'a group without lag is not a problem')
   const many = Array.from({ length: 300 }, (_, i) => groupOf(`g${i}`, { ...empty, lagRecords: 3 }))
   const [sum, ...others] = problemsOf({ groups: many })
   assert.deepEqual(others, [])
@@ -247,11 +251,11 @@ test('urgent problems come first', () => {
   ])
 })
 
-test('the time of a problem is known if a check ran shortly before it began', () => {
+test('the start time of a problem is known if a check ran shortly before it began', () => {
   const times = new ProblemTimes()
   const [problem] = problemsOf({ partitions: [partitionOf(0, [1], [])] })
   const at = (nowMs: number, problems = [problem!]) => times.addStartTimes(problems, nowMs)[0]?.sinceAtMs
-  assert.equal(at(1000), null, 'it may have been there before')
+  assert.equal(at(1000), null, 'the problem may predate the first check')
   assert.equal(at(2000), null)
   assert.equal(at(3000, []), undefined)
   assert.equal(at(4000), 4000)

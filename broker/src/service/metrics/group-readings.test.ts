@@ -38,7 +38,7 @@ test('a group without members is behind, but not stuck', () => {
   assert.deepEqual(valuesOf(readings, 'group_stuck_seconds'), { stopped: 0, blocked: 30 })
 })
 
-test('no two series are the same, whatever groups are called', () => {
+test('series are unique for any group names', () => {
   const readings = [...groupReadings([groupOf('(other)', 10), groupOf('a', 5), groupOf('b', 4)], 1, NOW_MS)]
   const series = readings.map(({ name, labels }) => JSON.stringify([name, labels]))
   assert.equal(new Set(series).size, series.length)

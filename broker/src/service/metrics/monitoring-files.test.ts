@@ -19,11 +19,11 @@ test('alerts and the dashboard query only metrics that exist', async () => {
   const known = new Set([...ALL_METRICS.keys(), ...(await processMetrics()).map(({ name }) => name)])
   const { panels } = JSON.parse(read('deploy/monitoring/dashboard.json')) as { readonly panels: readonly Panel[] }
   const queries = panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr))
-  const asked = [...queries, read('deploy/monitoring/alerts.yml'), read('docs/metrics.md'), read('docs/runbook.md')]
+  const requested = [...queries, read('deploy/monitoring/alerts.yml'), read('docs/metrics.md'), read('docs/runbook.md')]
     .join('\n')
     .match(/\b(stratalog|process|nodejs)_[a-z0-9_]+/g)
-  assert.ok(queries.length > 20 && asked !== null)
-  const unknown = asked.filter((name) => !known.has(name) && !known.has(name.replace(/_(bucket|sum|count)$/, '')))
+  assert.ok(queries.length > 20 && requested !== null)
+  const unknown = requested.filter((name) => !known.has(name) && !known.has(name.replace(/_(bucket|sum|count)$/, '')))
   assert.deepEqual(unknown, [])
 })
 
@@ -44,10 +44,10 @@ test('promtool accepts the rules, and they fire when they should', (t) => {
     t.skip(missingTool('promtool'))
     return
   }
-  const folder = fileURLToPath(new URL('deploy/monitoring/', ROOT))
+  const directory = fileURLToPath(new URL('deploy/monitoring/', ROOT))
   for (const args of [
-    ['check', 'config', `${folder}prometheus.yml`],
-    ['test', 'rules', `${folder}alerts.test.yml`],
+    ['check', 'config', `${directory}prometheus.yml`],
+    ['test', 'rules', `${directory}alerts.test.yml`],
   ]) {
     const { status, stdout, stderr } = run(...args)
     assert.equal(status, 0, `promtool ${args.join(' ')}\n${stdout}${stderr}`)

@@ -53,7 +53,7 @@ const steps = fc.array(
   { maxLength: 200 },
 )
 
-test('property: no counter of a topic falls while it is shown, and together they grow by what was written', () => {
+test('property: no exported topic counter decreases, and together they grow by the amount written', () => {
   fc.assert(
     fc.property(steps, fc.nat(5), (script, topicsMax) => {
       const counters = new TopicCounters(topicsMax)

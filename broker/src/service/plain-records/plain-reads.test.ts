@@ -140,12 +140,12 @@ test('a waiting read holds no memory, and leaks nothing when its client disconne
   const { local, budget, partitions } = new Leader()
   const memory = new FetchAccount(budget).open()
   const call = new AbortController()
-  const answer = local.fetch(requestOf({ anchor: LATEST }), memory, call.signal)
+  const response = local.fetch(requestOf({ anchor: LATEST }), memory, call.signal)
   while (partitions[2]!.listenerCount === 0) await nextTurn()
   assert.equal(budget.usedBytes, 0)
   call.abort()
   assert.deepEqual(
-    (await answer).map(({ records }) => records.length),
+    (await response).map(({ records }) => records.length),
     [0, 0, 0],
   )
   assert.deepEqual(
@@ -160,8 +160,8 @@ test('partitions take turns when a response is limited to one record', async () 
   const seen: number[] = []
   for (let i = 0; i < 6; i++) {
     const memory = new FetchAccount(budget).open()
-    const answers = await local.fetch(requestOf({ offset: 0 }, { records: 1 }), memory, new AbortController().signal)
-    seen.push(answers.findIndex(({ records }) => records.length > 0))
+    const responses = await local.fetch(requestOf({ offset: 0 }, { records: 1 }), memory, new AbortController().signal)
+    seen.push(responses.findIndex(({ records }) => records.length > 0))
     assert.ok(budget.usedBytes > 0)
     memory.release()
   }
@@ -183,10 +183,10 @@ test('a forwarded fetch is cancelled when its client disconnects, and the others
   assert.equal(await first, null)
   while (leader.listenerCount > 3) await nextTurn()
   leader.partitions[1]!.write('news')
-  const answers = await second
-  assert.ok(Array.isArray(answers))
+  const responses = await second
+  assert.ok(Array.isArray(responses))
   assert.deepEqual(
-    answers.map(({ nextOffset, records }) => [nextOffset, records.length]),
+    responses.map(({ nextOffset, records }) => [nextOffset, records.length]),
     [
       [0, 0],
       [1, 1],
@@ -226,31 +226,31 @@ class Follower {
 }
 
 test('a client is redirected immediately if the leader runs an older release', async () => {
-  let askedCount = 0
+  let requestCount = 0
   const follower = new Follower(async () => {
-    askedCount++
+    requestCount++
     throw new StratalogError('INVALID_REQUEST', 'this broker knows no request fetch-records')
   })
-  const [answer] = await follower.ask(1).answer
-  assert.equal(answer?.error?.code, 'NOT_LEADER_OR_FOLLOWER')
-  assert.equal(askedCount, 1)
+  const [response] = await follower.ask(1).answer
+  assert.equal(response?.error?.code, 'NOT_LEADER_OR_FOLLOWER')
+  assert.equal(requestCount, 1)
 })
 
 test('a client that disconnects during an election leaks no memory', async () => {
-  let askedCount = 0
+  let requestCount = 0
   const records = stratalog.v1.PartitionRecords.encode({
     records: [{ offset: 0, value: Buffer.from('late') }],
   }).finish()
-  const answerOfLeader = stratalog.v1.PeerFetchedRecords.encode({ partitions: [{ head: { nextOffset: 1 }, records }] })
+  const leaderResponse = stratalog.v1.PeerFetchedRecords.encode({ partitions: [{ head: { nextOffset: 1 }, records }] })
   const follower = new Follower(async () => {
-    if (++askedCount <= 2) throw new StratalogError('BROKER_NOT_AVAILABLE')
-    return Buffer.from(answerOfLeader.finish())
+    if (++requestCount <= 2) throw new StratalogError('BROKER_NOT_AVAILABLE')
+    return Buffer.from(leaderResponse.finish())
   })
-  const { answer, leave } = follower.ask(2)
-  while (askedCount < 2) await nextTurn()
+  const { answer: response, leave } = follower.ask(2)
+  while (requestCount < 2) await nextTurn()
   for (let turn = 0; turn < 10; turn++) await nextTurn()
   leave()
-  await answer
+  await response
   assert.equal(follower.budget.usedBytes, 0)
 })
 
@@ -270,11 +270,11 @@ test('a request is forwarded only after memory was reserved for its response', a
     return leaderResponse(10)
   })
   const other = new FetchAccount(follower.budget).chargeSending(BUDGET_BYTES)
-  const { answer, leave } = follower.ask(1)
+  const { answer: response, leave } = follower.ask(1)
   while (!follower.budget.isContended) await nextTurn()
   assert.equal(reservedBytes.length, 0)
   other.release()
-  assert.equal((await answer)[0]?.records.length, 1)
+  assert.equal((await response)[0]?.records.length, 1)
   assert.ok(reservedBytes[0]! >= 10_000)
   leave()
   assert.equal(follower.budget.usedBytes, 0)
@@ -282,24 +282,24 @@ test('a request is forwarded only after memory was reserved for its response', a
 
 test('a forwarded record that exceeds its reservation is discarded and read again if memory is exhausted', async () => {
   const follower = new Follower(async () => {
-    if (++askedCount === 1) other.add(BUDGET_BYTES)
+    if (++requestCount === 1) other.add(BUDGET_BYTES)
     return leaderResponse(2 * BUDGET_BYTES)
   })
   const other = new FetchAccount(follower.budget).open()
-  let askedCount = 0
-  const { answer } = follower.ask(1)
+  let requestCount = 0
+  const { answer: response } = follower.ask(1)
   while (!follower.budget.isContended) await nextTurn()
   assert.equal(follower.budget.usedBytes, BUDGET_BYTES)
   other.release()
-  assert.deepEqual([(await answer)[0]?.records.length, askedCount], [1, 2])
+  assert.deepEqual([(await response)[0]?.records.length, requestCount], [1, 2])
 })
 
 test('a client that disconnects while it waits for memory is removed from the wait queue', async () => {
   const follower = new Follower(async () => leaderResponse(10))
   new FetchAccount(follower.budget).open().add(BUDGET_BYTES)
-  const { answer, leave } = follower.ask(1)
+  const { answer: response, leave } = follower.ask(1)
   while (!follower.budget.isContended) await nextTurn()
   leave()
-  await answer
+  await response
   assert.deepEqual([follower.budget.isContended, follower.budget.usedBytes], [false, BUDGET_BYTES])
 })

@@ -14,17 +14,17 @@ const REQUEST = { kind: 'test', timeoutMs: 1000, request: EMPTY_BODY, response: 
  */
 function requestsTo(...errors: readonly StratalogError[]) {
   let leaderId = 0
-  const asked: number[] = []
+  const requested: number[] = []
   const locator = { findCoordinator: async () => ({ leaderId: ++leaderId }) }
   const send = async (brokerId: number): Promise<null> => {
-    asked.push(brokerId)
-    const error = errors[asked.length - 1]
+    requested.push(brokerId)
+    const error = errors[requested.length - 1]
     if (error !== undefined) throw error
     return null
   }
   type Locator = ConstructorParameters<typeof CoordinatorRequests>[0]
   const requests = new CoordinatorRequests(locator as unknown as Locator, { send } as unknown as PeerRequests)
-  return { requests, asked }
+  return { requests, asked: requested }
 }
 
 const lost = new ResponseLostError(
@@ -32,12 +32,12 @@ const lost = new ResponseLostError(
   { reason: 'the other side closed it', code: 'BROKER_NOT_AVAILABLE' },
   null,
 )
-const notAsked = new StratalogError('BROKER_NOT_AVAILABLE')
+const notRequested = new StratalogError('BROKER_NOT_AVAILABLE')
 
 test('a request that had no effect is retried at the next coordinator', async () => {
-  const { requests, asked } = requestsTo(notAsked, new StratalogError('NOT_COORDINATOR'))
+  const { requests, asked: requested } = requestsTo(notRequested, new StratalogError('NOT_COORDINATOR'))
   await requests.send('group', REQUEST, null, { isRepeatable: false })
-  assert.deepEqual(asked, [1, 2, 3])
+  assert.deepEqual(requested, [1, 2, 3])
 })
 
 test('a request with an unknown outcome is retried only if it is repeatable', async () => {
@@ -47,7 +47,7 @@ test('a request with an unknown outcome is retried only if it is repeatable', as
     (error) => isStratalogError(error, 'NETWORK_EXCEPTION') && /may have taken effect/.test(error.message),
   )
   assert.deepEqual(once.asked, [1])
-  const { requests, asked } = requestsTo(lost, new StratalogError('NETWORK_EXCEPTION'))
+  const { requests, asked: requested } = requestsTo(lost, new StratalogError('NETWORK_EXCEPTION'))
   await requests.send('group', REQUEST, null)
-  assert.deepEqual(asked, [1, 2, 3])
+  assert.deepEqual(requested, [1, 2, 3])
 })

@@ -36,9 +36,9 @@ test('many jobs are counted on request', async () => {
   count.startEagerCount()
   await new Promise((resolve) => setImmediate(resolve))
   assert.ok(stored.readCount < 2000, `${stored.readCount} were read`)
-  const asked = [count.get(), count.get()]
+  const requested = [count.get(), count.get()]
   count.recordChange('0', false)
-  assert.deepEqual(await Promise.all(asked), [19_999, 19_999])
+  assert.deepEqual(await Promise.all(requested), [19_999, 19_999])
 })
 
 test('an enqueued job is not counted, although the store still has it', async () => {

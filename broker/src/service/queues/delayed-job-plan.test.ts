@@ -54,7 +54,7 @@ test('a changed schedule replaces the stored one without an extra run', () => {
   }
 })
 
-test('a plain put leaves a schedule or a delayed job alone, and is deduplicated all the same', () => {
+test('a plain put does not change a schedule or delayed job, and is still deduplicated', () => {
   for (const stored of [job(40, every(60)), job(40)]) {
     const plan = planWith(stored)
     for (const text of ['first', 'second']) plan.put(job(0, { value: Buffer.from(text) }), PLAIN)

@@ -33,7 +33,7 @@ async function putLater(count: number, delayMs: number): Promise<void> {
 
 function assertPut(count: number, fromMs: number): void {
   const values = new Set(later.enqueued.map(({ value }) => value))
-  assert.deepEqual([later.enqueued.length, values.size], [count, count], 'each is put once')
+  assert.deepEqual([later.enqueued.length, values.size], [count, count], 'each job is enqueued once')
   for (const { value, atMs } of later.enqueued) {
     const lateMs = atMs - startMs - fromMs
     assert.ok(lateMs >= 0 && lateMs <= LATE_MS_MAX, `job ${value} is ${lateMs} ms late`)

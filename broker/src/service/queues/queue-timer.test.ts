@@ -45,7 +45,7 @@ test('a lock outlasts a stall of the broker, and then expires as usual', async (
   assert.equal(lost.length, 1)
 })
 
-test('passTime does not end a lock', async () => {
+test('passTime does not expire a lock', async () => {
   const { manual, clock, lost } = start()
   clock.passTime(3_600_000)
   await manual.advance(LOCK_MS - 1)

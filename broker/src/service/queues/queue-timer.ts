@@ -31,7 +31,7 @@ export class QueueTimer {
     this.#onDue = onDue
     this.#lastActiveMs = this.#time.nowMs()
     this.#unsubscribes = [
-      clock.every(TICK_MS, () => this.nowMs()),
+      clock.every(TICK_MS, () => this.#detectStall(this.#time.nowMs())),
       clock.onTimePassed?.((ms) => this.#onTimePassed(ms)),
     ]
   }
@@ -39,9 +39,7 @@ export class QueueTimer {
   /** The time in ms since 1970, which never decreases. If the broker has stalled, first extends the job locks. */
   nowMs(): number {
     const nowMs = this.#time.nowMs()
-    const lateMs = nowMs - this.#lastActiveMs - TICK_MS
-    this.#lastActiveMs = nowMs
-    if (lateMs >= STALL_MS) this.#dispatch.postponeLockExpiry(lateMs + TICK_MS, nowMs + GRACE_MS)
+    this.#detectStall(nowMs)
     return nowMs
   }
 
@@ -58,6 +56,13 @@ export class QueueTimer {
   close(): void {
     this.#cancelTimer?.()
     for (const stop of this.#unsubscribes) stop?.()
+  }
+
+  /** Extends the job locks if the broker has stalled since the last call. */
+  #detectStall(nowMs: number): void {
+    const lateMs = nowMs - this.#lastActiveMs - TICK_MS
+    this.#lastActiveMs = nowMs
+    if (lateMs >= STALL_MS) this.#dispatch.postponeLockExpiry(lateMs + TICK_MS, nowMs + GRACE_MS)
   }
 
   #fire(): void {

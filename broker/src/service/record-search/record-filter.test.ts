@@ -126,7 +126,7 @@ test('an invalid filter is rejected with a hint', () => {
   assert.equal(matches('"say \\"hi\\""', { value: '{"a": "say \\"hi\\""}' }), true)
 })
 
-test('any text is parsed or refused, and any field of any JSON is found by its name', () => {
+test('any text is parsed or rejected, and any field of any JSON is found by its name', () => {
   fc.assert(
     fc.property(fc.string({ unit: 'binary', maxLength: 40 }), (filter) => {
       try {

@@ -57,9 +57,9 @@ interface Course {
 function search(logs: readonly Log[], { records, bytes, looks, atOnce }: Course): Match[][] {
   let positions = new Map<number, SearchPosition>(logs.map((_, partition) => [partition, 'end']))
   let reachedMs: number | null = null
-  const answers: Match[][] = []
+  const responses: Match[][] = []
   for (let isDone = false; !isDone; ) {
-    assert.ok(answers.length < 10_000, 'it gets on')
+    assert.ok(responses.length < 10_000, 'the search makes progress')
     const progress = new SearchProgress(positions, reachedMs, { records, bytes })
     const tasks: PartitionTask[] = []
     for (let count = 0; count < looks || tasks.length > 0; ) {
@@ -72,12 +72,12 @@ function search(logs: readonly Log[], { records, bytes, looks, atOnce }: Course)
         progress.add(done.partition, look(logs[done.partition]!, done, records))
       } else break
     }
-    answers.push([...progress.matches])
+    responses.push([...progress.matches])
     positions = new Map(progress.positions)
     reachedMs = progress.reachedMs
     isDone = progress.isDone
   }
-  return answers
+  return responses
 }
 
 const namesOf = (matches: readonly Match[]): string[] =>

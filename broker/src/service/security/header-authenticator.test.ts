@@ -31,7 +31,7 @@ test('a header is checked once for a connection, until the user changes', async 
   const { logins, sessionOf } = await start()
   const header = basic('alice', 'a:b')
   const first = sessionOf(header)
-  assert.equal(sessionOf(header), first, 'calls at the same time share the check')
+  assert.equal(sessionOf(header), first, 'concurrent calls share the check')
   assert.equal((await first).principal.name, 'alice')
   assert.equal(sessionOf(header), await first)
   assert.equal(logins.auditEvents.length, 1)

@@ -52,7 +52,11 @@ test('changes over the quota are rejected if the client supports the error, and 
   const knowing = kafka(true)
   assert.equal(await quotas.meterPartitionChange(knowing, 1e6, made), 'made', 'there is no quota')
   quotas.set('controller_mutation_rate', EVERYBODY, 1)
-  assert.equal(await quotas.meterPartitionChange(knowing, 12, made), 'made', 'the change that uses it up is made')
+  assert.equal(
+    await quotas.meterPartitionChange(knowing, 12, made),
+    'made',
+    'the change that exhausts the quota is applied',
+  )
   assert.equal(throttled(), 0)
   await assert.rejects(quotas.meterPartitionChange(knowing, 1, made), { code: 'THROTTLING_QUOTA_EXCEEDED' })
   assert.equal(throttled(), 2_000)

@@ -40,7 +40,7 @@ test('results are in query order, including those of denied topics', async () =>
 test('a permission that is revoked while the response is prepared takes effect', async () => {
   const { acls, ask } = open()
   acls.allow('read', 'a', 'b')
-  const answers = ask('a', 'b')
+  const responses = ask('a', 'b')
   acls.allow('read', 'b')
-  assert.deepEqual(await answers, ['a TOPIC_AUTHORIZATION_FAILED', 'b'])
+  assert.deepEqual(await responses, ['a TOPIC_AUTHORIZATION_FAILED', 'b'])
 })

@@ -108,7 +108,11 @@ test('the history of a broker survives its loss, and is restored from its peers 
   assert.deepEqual(one.history.ofBrokers(2, null).recordsIn, [1, 0])
   assert.deepEqual(one.history.ofBrokers(2, 2).recordsIn, [1, null])
   const [topic] = await one.history.ofTopics([TOPIC], 2)
-  assert.deepEqual(topic!.recordsIn, [null, 0], 'the lost broker had records of some topic')
+  assert.deepEqual(
+    topic!.recordsIn,
+    [null, 0],
+    'the value is unknown because the lost broker had records of some topic',
+  )
   const again = world.start(2)
   await world.minute()
   assert.deepEqual(again.history.ofBrokers(3, null).recordsIn, [1, 0, 0])

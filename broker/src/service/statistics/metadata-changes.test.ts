@@ -55,7 +55,7 @@ test('a topic created before the first record read has its current name and no o
   assert.equal(changes.recent.all.at(-1)!.text, 'orders: retention.ms 7 → 8')
 })
 
-test('records without a time are not reported, and moves of a minute are counted', () => {
+test('records without a timestamp are not reported, and reassignments within a minute are aggregated', () => {
   const changes = new MetadataChanges(EMPTY_IMAGE)
   changes.apply([CREATED], { atMs: null, user: null })
   const move = (partition: number): MetadataRecord => ({
@@ -76,7 +76,7 @@ test('records without a time are not reported, and moves of a minute are counted
   )
 })
 
-test('a password change is reported once, whatever it is stored as, and never shown', () => {
+test('a password change is reported once for all mechanisms, without the credentials', () => {
   const changes = new MetadataChanges(EMPTY_IMAGE)
   const secret = { user: 'alice', salt: 'x', storedKey: 'secret', serverKey: 'secret', iterations: 1 }
   const records = (['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const).map(

@@ -80,7 +80,7 @@ test('beyond the limit only the busiest names have rings, and the history of the
     ['a', 'b', 'c'].map((name) => rings.row(name, 2)[0]),
     [null, 2, 3],
   )
-  assert.deepEqual(rings.row('c', 1), [null], 'it may have been active')
+  assert.deepEqual(rings.row('c', 1), [null], 'the name may have been active')
   rings.put(3, new Map([['a', [1]]]))
   assert.deepEqual(rings.row('a', 3), [1])
   assert.deepEqual(rings.row('d', 2), [null])

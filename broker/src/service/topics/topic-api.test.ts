@@ -7,7 +7,7 @@ import { ManualClock } from '../../testing/manual-clock.ts'
 import { OPEN_ACCESS } from '../../testing/open-access.ts'
 import { TopicApi, type TopicApiOptions } from './topic-api.ts'
 
-test('changes of one turn are reported once, and nothing is followed without a watcher', async () => {
+test('changes in one event loop turn are reported once, and no listener remains without a watcher', async () => {
   const listeners = new Set<() => void>()
   const source = {
     image: EMPTY_IMAGE,

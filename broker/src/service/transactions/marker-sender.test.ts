@@ -12,7 +12,7 @@ class Bench {
   readonly coordinator = new TestCoordinator()
   leaderId: number | null = 2
   isMissing = false
-  isAnswering = true
+  isResponding = true
   /** The brokers that received a request. */
   readonly asked: number[] = []
 
@@ -33,7 +33,7 @@ class Bench {
       requests: {
         send: async (brokerId, _type, request) => {
           this.asked.push(brokerId)
-          if (!this.isAnswering) throw new StratalogError('BROKER_NOT_AVAILABLE')
+          if (!this.isResponding) throw new StratalogError('BROKER_NOT_AVAILABLE')
           return (request as { markers: readonly Marker[] }).markers.map(() => true) as never
         },
       },
@@ -77,12 +77,12 @@ test('a marker for a deleted topic counts as written', async () => {
 
 test('a commit marker is retried at the current leader until it is written', async () => {
   const bench = new Bench()
-  bench.isAnswering = false
+  bench.isResponding = false
   await bench.commit()
   await bench.clock.advance(600_000)
   assert.ok(bench.asked.length > 100)
   bench.leaderId = 1
-  bench.isAnswering = true
+  bench.isResponding = true
   await bench.clock.advance(2_000)
   assert.deepEqual([bench.asked.at(-1), bench.isConfirmed], [1, true])
 })

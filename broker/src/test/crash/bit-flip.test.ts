@@ -23,7 +23,7 @@ for (const clean of [true, false]) {
   })
 }
 
-test('segment verify names the damage', async () => {
+test('segment verify reports the corruption', async () => {
   const { disk } = await buildDiskWithLog(true)
   const logs = disk.paths.filter((path) => path.endsWith('.log'))
   for (const path of logs) {
@@ -38,7 +38,7 @@ test('segment verify names the damage', async () => {
   assert.equal((await verifySegment(DIRECTORY, { fileSystem: disk })).sound, true)
 })
 
-test('missing and cut segments are damage with a name', async () => {
+test('missing and truncated segments fail with LOG_SEGMENT_CORRUPT and their path', async () => {
   const { disk } = await buildDiskWithLog(true)
   for (const path of disk.paths.filter((name) => name.endsWith('.log'))) {
     const { length } = disk.contentOf(path)
@@ -53,14 +53,14 @@ test('missing and cut segments are damage with a name', async () => {
   }
 })
 
-test('missing indexes are rebuilt or done without', async () => {
+test('a log with missing indexes is opened and fully readable', async () => {
   const { disk, model } = await buildDiskWithLog(true)
   for (const path of disk.paths.filter((name) => name.endsWith('index'))) await disk.remove(path)
   const { log } = await openLog(disk)
   assert.ok((await readAll(log)).equals(model.bytesBetween(log.logStartOffset, log.logEndOffset)))
 })
 
-test('a folder with nothing but segment files, as copied from Kafka, is opened whole', async () => {
+test('a directory with only segment files, as copied from Kafka, is opened and fully readable', async () => {
   const { disk, model } = await buildDiskWithLog(true)
   for (const path of disk.paths.filter((name) => !name.endsWith('.log'))) await disk.remove(path)
   const { log } = await openLog(disk)

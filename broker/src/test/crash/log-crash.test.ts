@@ -12,10 +12,10 @@ const SUITE = new URL('./log-crash-suite.ts', import.meta.url)
 
 const run = (task: CrashTask): Promise<string> => runInThread<typeof runCrashTask>(SUITE, 'runCrashTask', task)
 
-test('recovery keeps what was acknowledged, whatever the crash', async (context) => {
+test('recovery keeps all acknowledged data after any crash', async (context) => {
   context.diagnostic(await run({ kind: 'workload', seeds: fixedSeeds(1), allLosses: IS_DEEP }))
 })
 
-test('a crash during recovery is recovered from', async (context) => {
+test('the log recovers from a crash during recovery', async (context) => {
   context.diagnostic(await run({ kind: 'recovery', seeds: [1], allLosses: false }))
 })

@@ -10,7 +10,7 @@ const SEEDS = fixedSeeds(9)
 const CHANGING_SEEDS = fixedSeeds(3)
 const SUITE = new URL('./replication-crash-suite.ts', import.meta.url)
 
-test('under random faults no acknowledged batch is lost, repeated or reordered, and all logs are the same bytes', async (t) => {
+test('under random faults no acknowledged batch is lost, duplicated or reordered, and logs are identical', async (t) => {
   const acknowledged = await runInThread<typeof runFaults>(SUITE, 'runFaults', SEEDS)
   t.diagnostic(`${acknowledged} batches were acknowledged in ${SEEDS.length} runs`)
   assert.ok(acknowledged > SEEDS.length * 5)

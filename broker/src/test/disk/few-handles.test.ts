@@ -10,7 +10,7 @@ import { waitFor } from '../../testing/clients/wire-client.ts'
 import { FaultyFileSystem } from '../../testing/disk/faulty-file-system.ts'
 import { KeptRecords } from '../../testing/kept-records.ts'
 
-test('without file handles a broker waits, reports it, and resumes automatically', async (t) => {
+test('when file handles run out, a broker waits, reports it, and resumes automatically', async (t) => {
   const fileSystem = new FaultyFileSystem(new NodeFileSystem())
   const kept = await KeptRecords.start(t, { dependencies: { fileSystem } })
   const { client } = kept

@@ -26,7 +26,7 @@ test('on a real full disk, writes are rejected, all else continues, and every wa
   assert.equal(status, 0, await said)
 })
 
-test('the same on a disk in memory', async () => {
+test('the same on an in-memory disk', async () => {
   const fileSystem = new FakeFileSystem()
   fileSystem.resizeDisk(DISK_BYTES)
   await using broker = await startTestBroker({ dependencies: { fileSystem } })

@@ -25,13 +25,13 @@ function limitFileSize(bytes: number | 'unlimited'): Promise<unknown> {
 }
 
 async function storeLogBytes(dataDir: string): Promise<number> {
-  const folder = join(dataDir, 'level')
-  const logs = (await readdir(folder)).filter((name) => name.endsWith('.log'))
-  const sizes = await Promise.all(logs.map(async (name) => (await stat(join(folder, name))).size))
+  const directory = join(dataDir, 'level')
+  const logs = (await readdir(directory)).filter((name) => name.endsWith('.log'))
+  const sizes = await Promise.all(logs.map(async (name) => (await stat(join(directory, name))).size))
   return Math.max(...sizes)
 }
 
-test('what is acknowledged after the store had no room is there at the next start', async (t) => {
+test('writes acknowledged after the store ran out of disk space survive a restart', async (t) => {
   try {
     await limitFileSize('unlimited')
   } catch {
@@ -40,7 +40,7 @@ test('what is acknowledged after the store had no room is there at the next star
   }
   const lines: string[] = []
   const logger = pino({ level: 'info' }, { write: (line) => void lines.push(line) })
-  const told = (text: string): Promise<void> => waitFor(() => lines.some((line) => line.includes(text)), text)
+  const notified = (text: string): Promise<void> => waitFor(() => lines.some((line) => line.includes(text)), text)
   const kept = await KeptRecords.start(t, { dependencies: { logger } })
   const { client, broker } = kept
   const configs = { 'retention.ms': '86400000' }
@@ -49,7 +49,7 @@ test('what is acknowledged after the store had no room is there at the next star
   await limitFileSize((await storeLogBytes(broker.dataDir)) + 100)
   const refused = client.call(AdminService.createTopic, { name: 'during' }).catch(() => undefined)
   try {
-    await told('a write to the store has failed')
+    await notified('a write to the store has failed')
     await waitFor(async () => {
       const { problems } = await client.call(MetadataService.describeCluster, {})
       return problems.some((problem) => /writes of votes and metadata are stalled/.test(String(problem)))
@@ -59,7 +59,7 @@ test('what is acknowledged after the store had no room is there at the next star
   } finally {
     await limitFileSize('unlimited')
   }
-  await told('the store accepts writes again')
+  await notified('the store accepts writes again')
   await refused
   for (let i = 0; i < 10; i++) await client.call(AdminService.createTopic, { name: `after-${i}`, configs })
   await kept.assertHealthy()

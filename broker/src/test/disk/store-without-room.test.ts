@@ -41,7 +41,7 @@ test('records are accepted, metadata changes fail immediately, and all resumes o
   await again.core.stop()
 })
 
-test('a broker stops though its store refuses writes, and ends for nothing else', async () => {
+test('a broker whose store rejects writes stops cleanly, without a fatal error', async () => {
   const store = new MemoryStore()
   const { clock, core } = await startOn(store)
   await core.createTopic('t')

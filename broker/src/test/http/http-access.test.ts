@@ -11,17 +11,17 @@ import { startTestBroker, type TestBroker } from '../../testing/test-broker.ts'
 type Json = Readonly<Record<string, unknown>>
 
 let broker: TestBroker
-let folder: string
+let directory: string
 before(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'stratalog-access-'))
-  const file = join(folder, 'password')
+  directory = await mkdtemp(join(tmpdir(), 'stratalog-access-'))
+  const file = join(directory, 'password')
   await writeFile(file, 'secret')
   const settings = { auth: 'optional', rights: 'on', 'super.users': 'User:admin', 'super.password.file': file }
   broker = await startTestBroker({ settings })
 })
 after(async () => {
   await broker[Symbol.asyncDispose]()
-  await rm(folder, { recursive: true })
+  await rm(directory, { recursive: true })
 })
 
 function ask(path: string, request: HttpRequest = {}, user = basicLogin('admin', 'secret')): Promise<HttpAnswer> {
@@ -29,12 +29,12 @@ function ask(path: string, request: HttpRequest = {}, user = basicLogin('admin',
 }
 
 async function ok(path: string, request: HttpRequest = {}): Promise<Json> {
-  const answer = await ask(path, request)
-  assert.ok(answer.status < 300, `${path}: ${answer.text}`)
-  return answer.json ?? {}
+  const response = await ask(path, request)
+  assert.ok(response.status < 300, `${path}: ${response.text}`)
+  return response.json ?? {}
 }
 
-test('a user is made, logs in, gets another password, and is removed', async () => {
+test('a user is created, authenticates, gets a new password, and is removed', async () => {
   const user = 'users/al%20ice'
   const alice = (password: string) => ask('session', {}, basicLogin('al ice', password))
   assert.equal((await ask(`${user}?dryRun=true`, { method: 'PUT', body: { password: 'first' } })).status, 204)
@@ -51,7 +51,7 @@ test('a user is made, logs in, gets another password, and is removed', async () 
   assert.equal((await alice('second')).json?.['user'], null)
 })
 
-test('ACLs are made all or none, explain a decision, and are deleted one by one', async () => {
+test('ACLs are created atomically, explain an access decision, and are deleted individually', async () => {
   const acl = { principal: 'User:bob', host: '*', permission: 'allow', operation: 'write', resourceType: 'topic' }
   const orders = { ...acl, pattern: 'prefixed', resourceName: 'orders' }
   const useless = { ...acl, operation: 'cluster-action', pattern: 'literal', resourceName: 'orders' }
@@ -81,7 +81,7 @@ test('ACLs are made all or none, explain a decision, and are deleted one by one'
   assert.deepEqual(await ok('acls'), { acls: [useless] })
 })
 
-test('quotas are set and removed, and slow down or refuse who is over them', async () => {
+test('quotas are set and removed, and clients that exceed them are throttled or rejected', async () => {
   const change = (quotas: readonly object[]) => ask('quotas', { method: 'PATCH', body: { quotas } })
   const quotas = [
     { user: 'carol', key: 'controller_mutation_rate', value: 0.1 },
@@ -102,9 +102,9 @@ test('quotas are set and removed, and slow down or refuse who is over them', asy
   const create = (name: string) => ask('topics', { method: 'POST', body: { name, partitionCount: 20 } }, carol)
   let refused: HttpAnswer | null = null
   for (let i = 0; refused === null && i < 5; i++) {
-    const answer = await create(`made-${i}`)
-    if (answer.status === 429) refused = answer
-    else assert.equal(answer.status, 201, answer.text)
+    const response = await create(`made-${i}`)
+    if (response.status === 429) refused = response
+    else assert.equal(response.status, 201, response.text)
   }
   assert.equal((refused?.json?.['error'] as Json | undefined)?.['code'], 'THROTTLING_QUOTA_EXCEEDED')
   assert.ok(Number(refused?.headers['retry-after']) > 1)
@@ -115,12 +115,12 @@ test('quotas are set and removed, and slow down or refuse who is over them', asy
   await waitFor(async () => (await write()).status === 200, 'the topic takes records')
   const startMs = performance.now()
   for (let i = 0; i < 3; i++) assert.equal((await write()).status, 200)
-  assert.ok(performance.now() - startMs > 1000, 'who writes much has to wait')
+  assert.ok(performance.now() - startMs > 1000, 'a producer over its quota is throttled')
   assert.equal((await change(quotas.map((quota) => ({ ...quota, value: null })))).status, 204)
   assert.deepEqual(await ok('quotas'), { quotas: [] })
 })
 
-test('a stream ends with the password that has begun it', async () => {
+test("a stream ends when its user's password changes", async () => {
   await ok('topics', { method: 'POST', body: { name: 'watched' } })
   await ok('users/dave', { method: 'PUT', body: { password: 'd' } })
   const acl = { principal: 'User:dave', host: '*', permission: 'allow', operation: 'read', resourceType: 'topic' }

@@ -38,13 +38,13 @@ after(async () => {
 /** @param broker of 0, 1, 2. */
 async function send(method: string, path: string, body?: unknown, broker = 0, status = 200): Promise<unknown> {
   const request: HttpRequest = { method, ...(body === undefined ? {} : { body }) }
-  const answer = await callAndValidate(cluster.brokers[broker]!.bootstrap, path, request)
-  assert.equal(answer.status, status, `${method} ${path}: ${answer.text.slice(0, 500)}`)
-  return answer.json
+  const response = await callAndValidate(cluster.brokers[broker]!.bootstrap, path, request)
+  assert.equal(response.status, status, `${method} ${path}: ${response.text.slice(0, 500)}`)
+  return response.json
 }
 
-async function ask<Answer>(path: string, broker = 0): Promise<Answer> {
-  return (await send('GET', path, undefined, broker)) as Answer
+async function ask<Reply>(path: string, broker = 0): Promise<Reply> {
+  return (await send('GET', path, undefined, broker)) as Reply
 }
 
 async function commit(groupId: string, offset: number, partitions = [0, 1, 2]): Promise<void> {
@@ -185,7 +185,7 @@ test('offsets are reset and deleted through any broker', async () => {
   }
 })
 
-test('a lost broker is one problem at the others, and they send an event', async () => {
+test('the other brokers report a lost broker as one problem, and send an event', async () => {
   const [, second, third] = cluster.brokers
   const events: string[] = []
   const watching = get(`http://${second!.bootstrap}/v1/events`, (response) => {

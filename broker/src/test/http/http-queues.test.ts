@@ -15,15 +15,15 @@ after(async () => {
 
 let turn = 0
 
-async function ask<Answer>(method: string, path: string, body?: string, status = 200): Promise<Answer> {
+async function ask<Reply>(method: string, path: string, body?: string, status = 200): Promise<Reply> {
   const broker = cluster.brokers[turn++ % 3]!
   const request = { method, ...(body === undefined ? {} : { body }) }
-  const answer = await callAndValidate(broker.bootstrap, `/v1/queues/${path}`, request)
-  assert.equal(answer.status, status, `${method} ${path}: ${answer.text.slice(0, 500)}`)
-  return answer.json as Answer
+  const response = await callAndValidate(broker.bootstrap, `/v1/queues/${path}`, request)
+  assert.equal(response.status, status, `${method} ${path}: ${response.text.slice(0, 500)}`)
+  return response.json as Reply
 }
 
-test('a job is put, taken, given back, taken again and done, through any broker', async () => {
+test('a job is put, taken, released, taken again and acknowledged, through any broker', async () => {
   const { id } = await ask<PutAnswer>('POST', 'emails?key=ann', 'hello')
   const [first] = (await ask<JobList>('POST', 'emails/take?waitMs=5000')).jobs
   assert.deepEqual([first?.id, first?.attempt, first?.value, first?.key], [id, 1, 'hello', 'ann'])
@@ -44,7 +44,7 @@ test('a job is put, taken, given back, taken again and done, through any broker'
   assert.deepEqual([state.readyCount, state.takenCount, state.delayedCount], [0, 0, 0])
 })
 
-test('a job that fails is in the queue of dead letters, and what is there can be seen and dropped', async () => {
+test('a failed job goes to the dead-letter queue, which can be listed and purged', async () => {
   await ask('POST', 'pages', '{"n": 1}')
   const [job] = (await ask<JobList>('POST', 'pages/take?waitMs=5000')).jobs
   await ask('POST', `pages/jobs/${job!.job}/fail?reason=no%20printer`, undefined, 204)
@@ -57,7 +57,7 @@ test('a job that fails is in the queue of dead letters, and what is there can be
   assert.deepEqual((await ask<JobList>('GET', 'pages.dead/jobs')).jobs, [])
 })
 
-test('a job can be put later, and taken back until then', async () => {
+test('a job can be delayed, and cancelled until it is due', async () => {
   const { id } = await ask<PutAnswer>('POST', 'later?delayMs=60000', 'x')
   assert.deepEqual(await ask('DELETE', `later/delayed/${id}`), { cancelled: true })
   await ask('POST', 'later?delayMs=100&id=soon', 'soon')
@@ -66,9 +66,9 @@ test('a job can be put later, and taken back until then', async () => {
   assert.deepEqual(await ask('DELETE', 'later/delayed/soon'), { cancelled: false })
 })
 
-test('a request that makes no sense is refused with the field', async () => {
-  const answer = await ask<{ error: { details: object } }>('DELETE', 'emails/jobs/1', undefined, 400)
-  assert.deepEqual(answer.error.details, { field: 'job' })
+test('an invalid request is rejected with the field name', async () => {
+  const response = await ask<{ error: { details: object } }>('DELETE', 'emails/jobs/1', undefined, 400)
+  assert.deepEqual(response.error.details, { field: 'job' })
   await ask('GET', 'nowhere', undefined, 404)
 })
 

@@ -39,7 +39,7 @@ function errorOf({ json }: HttpAnswer): Json {
   return (json?.['error'] ?? {}) as Json
 }
 
-test('records come back as they were sent, with all digits and bytes', async () => {
+test('records are returned as they were sent, with numbers and bytes intact', async () => {
   await createTopic('kept')
   const body = `{"records": [
     {"key": "k", "value": "caf\\u00e9 \\ud83d\\ude00", "timestamp": 1768359999999},
@@ -52,9 +52,9 @@ test('records come back as they were sent, with all digits and bytes', async () 
     recordsOf(written).map(({ partition, offset, durability }) => [partition, offset, durability]),
     [0, 1, 2, 3].map((offset) => [0, offset, 'fsynced']),
   )
-  const answer = await read('kept')
+  const response = await read('kept')
   assert.deepEqual(
-    recordsOf(answer).map(({ timestamp, ...record }) => [Number(timestamp) > 1e12, record]),
+    recordsOf(response).map(({ timestamp, ...record }) => [Number(timestamp) > 1e12, record]),
     [
       [true, { partition: 0, offset: 0, key: 'k', value: 'café 😀' }],
       [
@@ -78,12 +78,12 @@ test('records come back as they were sent, with all digits and bytes', async () 
       [true, { partition: 0, offset: 3, key: null, value: '' }],
     ],
   )
-  assert.equal(recordsOf(answer)[0]?.['timestamp'], 1768359999999)
-  const { nextOffset, endOffset } = answer.json as Json
+  assert.equal(recordsOf(response)[0]?.['timestamp'], 1768359999999)
+  const { nextOffset, endOffset } = response.json as Json
   assert.deepEqual([nextOffset, endOffset], [4, 4])
 })
 
-test('what would be changed or guessed is refused with its field, and nothing is written', async () => {
+test('a lossy or ambiguous record is rejected with its field, and nothing is written', async () => {
   await createTopic('refused')
   const refusals: [string, string, RegExp][] = [
     ['{"value": "\\ud800"}', 'records.1.value', /an unpaired surrogate/],
@@ -100,9 +100,13 @@ test('what would be changed or guessed is refused with its field, and nothing is
     ['"text"', 'records.1', /must be an object/],
   ]
   for (const [record, field, message] of refusals) {
-    const answer = await write('refused', `{"records": [{"value": "good"}, ${record}]}`)
-    const { code, message: text, details } = errorOf(answer)
-    assert.deepEqual([answer.status, code, (details as Json)['field']], [400, 'INVALID_REQUEST', field], answer.text)
+    const response = await write('refused', `{"records": [{"value": "good"}, ${record}]}`)
+    const { code, message: text, details } = errorOf(response)
+    assert.deepEqual(
+      [response.status, code, (details as Json)['field']],
+      [400, 'INVALID_REQUEST', field],
+      response.text,
+    )
     assert.match(String(text), message)
   }
   for (const [body, message] of [
@@ -138,7 +142,7 @@ test('the status is 200 only when all records were written, and each has its out
   assert.equal((await write('nowhere', { records: [{ value: 'a' }] })).status, 404)
 })
 
-test('a partition is read from an offset, an end or a time, and a reader may wait', async () => {
+test('a partition is read from an offset, an end or a timestamp, with optional long polling', async () => {
   await createTopic('times', 2)
   const hours = [1, 2, 3].map((hour) => Date.parse(`2026-01-14T0${hour}:00:00Z`))
   const records = hours.map((timestamp) => ({ partition: 1, value: `at ${timestamp}`, timestamp }))
@@ -162,24 +166,24 @@ test('a partition is read from an offset, an end or a time, and a reader may wai
     ['from=2026-01-14T03:07', 400, /with its zone/],
     ['partition=7', 404, /no partition 7/],
   ] as const) {
-    const answer = await read('times', `?partition=1&${query}`.replace('partition=1&partition', 'partition'))
-    assert.equal(answer.status, status, answer.text)
-    assert.match(String(errorOf(answer)['message']), text)
+    const response = await read('times', `?partition=1&${query}`.replace('partition=1&partition', 'partition'))
+    assert.equal(response.status, status, response.text)
+    assert.match(String(errorOf(response)['message']), text)
   }
 })
 
 async function searchAll(topic: string, query: string): Promise<{ found: readonly Json[]; answers: readonly Json[] }> {
-  const answers: Json[] = []
-  for (let cursor: unknown = ''; cursor !== null; cursor = answers.at(-1)!['cursor']) {
+  const responses: Json[] = []
+  for (let cursor: unknown = ''; cursor !== null; cursor = responses.at(-1)!['cursor']) {
     const next = cursor === '' ? '' : `&cursor=${String(cursor)}`
-    const answer = await requestHttp(broker.bootstrap, `/v1/topics/${topic}/search?${query}${next}`)
-    assert.equal(answer.status, 200, answer.text)
-    answers.push(answer.json as Json)
+    const response = await requestHttp(broker.bootstrap, `/v1/topics/${topic}/search?${query}${next}`)
+    assert.equal(response.status, 200, response.text)
+    responses.push(response.json as Json)
   }
-  return { found: answers.flatMap(({ records }) => records as Json[]), answers }
+  return { found: responses.flatMap(({ records }) => records as Json[]), answers: responses }
 }
 
-test('a search finds each match once, the newest first, over requests and partitions', async () => {
+test('a search finds each match once, newest first, across requests and partitions', async () => {
   await createTopic('searched', 3)
   const startMs = Date.parse('2026-01-14T00:00:00Z')
   for (let first = 0; first < 3000; first += 1000) {
@@ -196,17 +200,17 @@ test('a search finds each match once, the newest first, over requests and partit
   }
   const keys = (found: readonly Json[]) => found.map(({ key }) => key)
   const wanted = Array.from({ length: 3000 }, (_, i) => 2999 - i).filter((n) => n % 7 === 0 && n > 1000)
-  const { found, answers } = await searchAll('searched', 'limit=50&filter=city%3DPorto%20n%3E1000')
+  const { found, answers: responses } = await searchAll('searched', 'limit=50&filter=city%3DPorto%20n%3E1000')
   assert.deepEqual(
     keys(found),
     wanted.map((n) => `C-${n}`),
   )
-  assert.ok(answers.length >= 6)
-  assert.equal(answers.at(-1)?.['searchedBackToMs'], startMs)
-  assert.equal(Number((answers[0] as Json)['searchedBackToMs']) > startMs, true)
+  assert.ok(responses.length >= 6)
+  assert.equal(responses.at(-1)?.['searchedBackToMs'], startMs)
+  assert.equal(Number((responses[0] as Json)['searchedBackToMs']) > startMs, true)
   const before = await searchAll('searched', 'filter=key%3DC-1*9%20p%3D1&before=2026-01-14T00:03:20Z')
   assert.deepEqual(keys(before.found), ['C-199', 'C-169', 'C-139', 'C-109', 'C-19'])
-  const cursor = String(answers[0]?.['cursor'])
+  const cursor = String(responses[0]?.['cursor'])
   for (const query of [`cursor=${cursor}&filter=x`, 'cursor=x', 'filter=a%3D', 'before=now']) {
     assert.equal((await requestHttp(broker.bootstrap, `/v1/topics/searched/search?${query}`)).status, 400, query)
   }
@@ -218,7 +222,7 @@ test('a search finds each match once, the newest first, over requests and partit
   assert.match(String(record?.['value']), /^\{"text": "é+$/)
 })
 
-test('a record is shown with its batch, its neighbours and its readers, and its value is a file', async () => {
+test('a record is shown with its batch, adjacent offsets and groups, and its value can be downloaded', async () => {
   await createTopic('shown')
   const value = Buffer.from([0, 0xff, 0x3c])
   await write('shown', { records: [{ value: 'a' }] })
@@ -230,8 +234,8 @@ test('a record is shown with its batch, its neighbours and its readers, and its 
   const commit = { groupId: 'readers', memberEpoch: -1, offsets: [{ topic: 'shown', partition: 0, offset: 2 }] }
   await waitFor(async () => {
     // The coordinator may still be loading.
-    const answer = await client.call(GroupsService.commitOffsets, commit).catch(() => null)
-    return answer !== null && (answer.offsets[0]?.error ?? null) === null
+    const response = await client.call(GroupsService.commitOffsets, commit).catch(() => null)
+    return response !== null && (response.offsets[0]?.error ?? null) === null
   }, 'a committed offset')
   const path = '/v1/topics/shown/partitions/0/records'
   const details = await requestHttp(broker.bootstrap, `${path}/2`)
@@ -261,7 +265,7 @@ test('a record is shown with its batch, its neighbours and its readers, and its 
   }
 })
 
-test('activity counts the records of each part of the time', async () => {
+test('activity counts the records in each time bucket', async () => {
   await createTopic('active', 2)
   const empty = await requestHttp(broker.bootstrap, '/v1/topics/active/activity')
   assert.deepEqual([empty.json?.['startAtMs'], empty.json?.['counts']], [null, []])
@@ -301,7 +305,7 @@ async function follow(
   return events
 }
 
-test('records are followed from the first moment on, also in partitions that are new', async () => {
+test('a live stream delivers the records written after it opens, also in added partitions', async () => {
   await createTopic('live')
   await write('live', { records: [{ value: 'before' }] })
   const values = (events: readonly Json[]) =>
@@ -322,7 +326,7 @@ test('records are followed from the first moment on, also in partitions that are
   assert.deepEqual(new Set(events.map(({ share }) => share)), new Set([1]))
 })
 
-test('of many records there is a sample, which says so, and a deleted topic ends the stream', async () => {
+test('a busy live stream is sampled and reports the ratio, and deleting the topic ends it', async () => {
   await createTopic('busy')
   const records = Array.from({ length: 5000 }, (_, i) => ({ value: i }))
   let counted = 0

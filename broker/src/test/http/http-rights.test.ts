@@ -26,7 +26,7 @@ const ALICE = basicLogin('alice', 'a')
 
 const rows = httpRows()
 let broker: TestBroker
-let folder: string
+let directory: string
 
 function ask(
   method: string,
@@ -38,9 +38,9 @@ function ask(
 }
 
 async function asAdmin(method: string, path: string, body?: unknown): Promise<HttpAnswer> {
-  const answer = await ask(method, path, body, ADMIN)
-  assert.ok(answer.status < 300, `${method} ${path}: ${answer.text}`)
-  return answer
+  const response = await ask(method, path, body, ADMIN)
+  assert.ok(response.status < 300, `${method} ${path}: ${response.text}`)
+  return response
 }
 
 const target: HttpTarget = {
@@ -78,8 +78,8 @@ async function differences(wanted: readonly HttpRow[], granted: readonly RightNa
 }
 
 before(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'stratalog-rights-'))
-  const file = join(folder, 'password')
+  directory = await mkdtemp(join(tmpdir(), 'stratalog-rights-'))
+  const file = join(directory, 'password')
   await writeFile(file, 'secret')
   const settings = { auth: 'required', rights: 'on', 'super.users': 'User:admin', 'super.password.file': file }
   broker = await startTestBroker({ settings })
@@ -90,16 +90,16 @@ before(async () => {
   const commit = { groupId: GROUP, memberEpoch: -1, offsets: [{ topic: TOPIC, partition: 0, offset: 0 }] }
   await client.call(GroupsService.findCoordinator, { groupId: GROUP }, ADMIN)
   await waitFor(async () => {
-    const answer = await client.call(GroupsService.commitOffsets, commit, ADMIN).catch(() => null)
-    return answer !== null && (answer.offsets[0]?.error ?? null) === null
+    const response = await client.call(GroupsService.commitOffsets, commit, ADMIN).catch(() => null)
+    return response !== null && (response.offsets[0]?.error ?? null) === null
   }, 'a committed offset')
 })
 after(async () => {
   await broker[Symbol.asyncDispose]()
-  await rm(folder, { recursive: true })
+  await rm(directory, { recursive: true })
 })
 
-test('without a login, only what is open to all is answered', async () => {
+test('without authentication, only public operations are served', async () => {
   const found: string[] = []
   for (const row of rows) {
     let status = 0
@@ -115,7 +115,7 @@ test('without a login, only what is open to all is answered', async () => {
   assert.deepEqual(found, [])
 })
 
-test('without any right, all that needs one is refused or left out', async () => {
+test('without permissions, everything that needs one is denied or omitted', async () => {
   assert.deepEqual(await differences(rows, []), [])
 })
 

@@ -65,16 +65,20 @@ test('a session ends everywhere when the password changes or the user is removed
   assert.deepEqual(await usersOf(second), NOBODY, 'a new user of the same name and password has no old sessions')
 })
 
-test('a second login ends the session that it replaces, and is Secure behind chained proxies', LIMITED, async () => {
-  const cookie = await logIn('admin', 'secret')
-  const headers = { cookie, 'x-forwarded-proto': 'HTTPS, http' }
-  const second = await send(1, 'session', { method: 'POST', body: { user: 'admin', password: 'secret' }, headers })
-  assert.match(String(second.headers['set-cookie']), /; Secure$/)
-  await waitForUser(cookie, null)
-  await waitForUser(String(second.headers['set-cookie']).replace(/;.*/, ''), 'admin')
-})
+test(
+  'a second login ends the session that it replaces, and its cookie is Secure behind chained proxies',
+  LIMITED,
+  async () => {
+    const cookie = await logIn('admin', 'secret')
+    const headers = { cookie, 'x-forwarded-proto': 'HTTPS, http' }
+    const second = await send(1, 'session', { method: 'POST', body: { user: 'admin', password: 'secret' }, headers })
+    assert.match(String(second.headers['set-cookie']), /; Secure$/)
+    await waitForUser(cookie, null)
+    await waitForUser(String(second.headers['set-cookie']).replace(/;.*/, ''), 'admin')
+  },
+)
 
-test('an altered cookie is no session', LIMITED, async () => {
+test('a tampered cookie is not a valid session', LIMITED, async () => {
   const [name, payload = '', signature] = (await logIn('admin', 'secret')).split(/[=.]/)
   const claims = JSON.parse(Buffer.from(payload, 'base64url').toString())
   const longer = Buffer.from(JSON.stringify({ ...claims, expiresAtMs: claims.expiresAtMs + 1 })).toString('base64url')

@@ -57,7 +57,7 @@ function connectRaw(): Socket {
   return connect(broker.broker.address.port, '127.0.0.1')
 }
 
-test('a wrong method gets 405 and the methods of the path', LIMITED, async () => {
+test('a wrong method gets 405 and the allowed methods', LIMITED, async () => {
   for (const [method, path, status, allow] of [
     ['PUT', '/v1/topics', 405, 'GET, HEAD, POST, OPTIONS'],
     ['PROPFIND', '/v1/topics/coded?x=1', 405, 'GET, HEAD, DELETE, OPTIONS'],
@@ -147,7 +147,7 @@ test('unknown codings, corrupt data and decompression bombs store nothing', LIMI
   assert.deepEqual(await recordsOf('limits'), [])
 })
 
-test('compressed lines may expand beyond the limit of other bodies', LIMITED, async () => {
+test('a compressed NDJSON body may expand beyond the limit of other bodies', LIMITED, async () => {
   const line = `{"value":"${'x'.repeat(100_000)}"}\n`
   const response = await post('topics/lines/records.ndjson', gzipSync(line.repeat(100)), 'gzip')
   assert.deepEqual(response.json, { writtenCount: 100 })
@@ -166,7 +166,7 @@ test('a client that sends all of an oversized body before it reads still gets th
   }
 })
 
-test('a request that cannot be parsed gets an error of the API', LIMITED, async () => {
+test('a request that cannot be parsed gets an error in the API format', LIMITED, async () => {
   for (const [request, expected] of [
     [`GET /v1/topics?x=${'x'.repeat(MIB)} HTTP/1.1\r\n\r\n`, /^HTTP\/1\.1 431 .*more than 16384 bytes/s],
     ['GET /v1/topics HTTP/1.1\r\nno colon\r\n\r\n', /^HTTP\/1\.1 400 .*INVALID_REQUEST/s],
@@ -220,7 +220,7 @@ test('only an allowed origin passes the preflight, and it can read errors', LIMI
   }
 })
 
-test('the names in the certificate of a broker are its own', LIMITED, async () => {
+test("host names in the broker's certificate are accepted in the Host header", LIMITED, async () => {
   using files = new CertificateFolder()
   const authority = newAuthority()
   const certify = (hosts: string[]): void => {

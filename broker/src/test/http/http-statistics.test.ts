@@ -16,12 +16,12 @@ before(async () => {
 after(() => cluster[Symbol.asyncDispose]())
 
 /** Asks until the answer fits: brokers remember theirs for some seconds. */
-async function eventually<Answer>(ask: () => Promise<Answer>, fits: (answer: Answer) => boolean): Promise<Answer> {
+async function eventually<Reply>(ask: () => Promise<Reply>, fits: (response: Reply) => boolean): Promise<Reply> {
   const deadline = performance.now() + 60_000
   for (;;) {
-    const answer = await ask()
-    if (fits(answer)) return answer
-    assert.ok(performance.now() < deadline, JSON.stringify(answer).slice(0, 2000))
+    const response = await ask()
+    if (fits(response)) return response
+    assert.ok(performance.now() < deadline, JSON.stringify(response).slice(0, 2000))
     await new Promise((resolve) => setTimeout(resolve, 500))
   }
 }
@@ -32,7 +32,7 @@ async function write(topic: string): Promise<void> {
   await clients[2]!.call('writeRecords', { topic }, { records })
 }
 
-test('any broker sums up what all of them write and store', async () => {
+test('any broker reports the total writes and storage of all brokers', async () => {
   const topic = 'spread'
   await clients[0]!.call('createTopic', {}, { name: topic, partitionCount: 6, replicationFactor: 3 })
   const { partitions } = await clients[1]!.call('listPartitions', { topic })
@@ -65,7 +65,7 @@ test('a partition of another broker shows its replicas on disk, and what retenti
   assert.ok(deletedBytes! > 900_000, `${deletedBytes}`)
 })
 
-test('without a broker its partitions have new leaders, and the loss is among the changes', async () => {
+test('the partitions of a lost broker get new leaders, and the loss is listed in the changes', async () => {
   const topic = 'spread'
   await brokers[2]!.stop()
   const { topics } = await eventually(
@@ -84,6 +84,6 @@ test('without a broker its partitions have new leaders, and the loss is among th
   await brokers[2]!.restart()
   await eventually(
     () => clients[0]!.call('listChanges'),
-    (answer) => answer.changes.some(({ text }) => text === 'Broker 3 can be reached again'),
+    (response) => response.changes.some(({ text }) => text === 'Broker 3 can be reached again'),
   )
 })

@@ -35,8 +35,8 @@ function post(path: string, body: unknown, headers: Readonly<Record<string, stri
 }
 
 async function write(topic: string, values: readonly string[], partition = 0): Promise<void> {
-  const answer = await post(`${topic}/records`, { records: values.map((value) => ({ value, partition })) })
-  assert.equal(answer.status, 200, answer.text)
+  const response = await post(`${topic}/records`, { records: values.map((value) => ({ value, partition })) })
+  assert.equal(response.status, 200, response.text)
 }
 
 function numbers(from: number, to: number): string[] {
@@ -102,7 +102,7 @@ test('a reader that was away too long learns which records were deleted', async 
   assert.equal(lines.text.split('\n')[0], '{"gap":{"partition":0,"offset":2,"nextOffset":7}}')
 })
 
-test('a position that makes no sense is refused before anything is sent', async () => {
+test('an invalid position is rejected before anything is sent', async () => {
   await createTopic('positions', 2)
   for (const [query, status, text] of [
     ['from=3', 400, /specify the partition, as in 0@3/],
@@ -113,13 +113,13 @@ test('a position that makes no sense is refused before anything is sent', async 
     ['from=0@9007199254740993', 400, /below 2\^53/],
     ['filter=p=7', 400, /no partition/],
   ] as const) {
-    const answer = await requestHttp(broker.bootstrap, `/v1/topics/positions/tail?${query}`)
-    assert.equal(answer.status, status, `${query}: ${answer.text}`)
-    assert.match(answer.text, text)
+    const response = await requestHttp(broker.bootstrap, `/v1/topics/positions/tail?${query}`)
+    assert.equal(response.status, status, `${query}: ${response.text}`)
+    assert.match(response.text, text)
   }
   const headers = { 'last-event-id': 'x@1' }
-  const answer = await requestHttp(broker.bootstrap, '/v1/topics/positions/tail', { headers })
-  assert.match(answer.text, /"field":"last-event-id"/)
+  const response = await requestHttp(broker.bootstrap, '/v1/topics/positions/tail', { headers })
+  assert.match(response.text, /"field":"last-event-id"/)
 })
 
 /** Messages until there are `count`, or the WebSocket is closed. */
@@ -179,7 +179,7 @@ async function statusOf(path: string, headers: Readonly<Record<string, string>> 
   })
 }
 
-test('a page of another address gets no WebSocket, and other requests are answered as ever', async () => {
+test('a cross-origin WebSocket is rejected, and other upgrade requests get their usual status', async () => {
   await createTopic('origins')
   assert.equal(await statusOf('origins/tail', { origin: `http://${broker.bootstrap}` }), 101)
   assert.equal(await statusOf('origins/tail', { origin: 'https://evil.example' }), 403)
@@ -193,7 +193,7 @@ function login(): Promise<HttpAnswer> {
   return requestHttp(broker.bootstrap, '/v1/cluster/quorum', { headers: basicLogin('a', 'b') })
 }
 
-test('who offers HTTP/2 on a plain connection is answered in HTTP/1.1', async () => {
+test('a client that offers HTTP/2 on a plaintext connection gets an HTTP/1.1 response', async () => {
   await createTopic('offers')
   const [host = '', port = ''] = broker.bootstrap.split(':')
   const socket = connect(Number(port), host)
@@ -211,13 +211,13 @@ test('who offers HTTP/2 on a plain connection is answered in HTTP/1.1', async ()
   assert.match(text, /^HTTP\/1\.1 200 [\s\S]*HTTP\/1\.1 200 /)
 })
 
-test('lines are written in their order, and come back as they were', async () => {
+test('lines are written in order, and read back unchanged', async () => {
   await createTopic('lines', 3, { 'max.message.bytes': '20000' })
   const lines = numbers(0, 5000).map(
     (n) => `{"key":"k${Number(n) % 7}","value":"${n}","headers":[{"key":"a","value":"1"}]}`,
   )
-  const answer = await post('lines/records.ndjson', `${lines.join('\n')}\r\n\n`)
-  assert.deepEqual([answer.status, answer.json], [200, { writtenCount: 5000 }], answer.text)
+  const response = await post('lines/records.ndjson', `${lines.join('\n')}\r\n\n`)
+  assert.deepEqual([response.status, response.json], [200, { writtenCount: 5000 }], response.text)
   const read = await requestHttp(broker.bootstrap, '/v1/topics/lines/records.ndjson')
   const records = read.text
     .trim()
@@ -256,7 +256,7 @@ test('after an error in a line the client knows where to resume', async () => {
   assert.equal((await post('nowhere/records.ndjson', good(1))).status, 404)
 })
 
-test('half a line of a client that is gone is not written', async () => {
+test('a partial line from a disconnected client is not written', async () => {
   await createTopic('half')
   const [host = '', port = ''] = broker.bootstrap.split(':')
   const socket = connect(Number(port), host)
@@ -269,7 +269,7 @@ test('half a line of a client that is gone is not written', async () => {
   assert.deepEqual(json?.['records'], [])
 })
 
-test('a body is the value, with key and headers from the request', async () => {
+test('a raw body is stored as the value, with key and headers from the request', async () => {
   await createTopic('bytes', 2)
   const value = Buffer.from([0, 0xff, 0x0a])
   const headers = { 'content-type': 'image/png', 'X-GitHub-Event': 'push' }
@@ -303,7 +303,7 @@ test('a body is the value, with key and headers from the request', async () => {
   }
 })
 
-test('slow readers hold little memory, and get everything in the end', async () => {
+test('slow readers hold little memory, and eventually receive everything', async () => {
   await createTopic('slow')
   const value = 'x'.repeat(100_000)
   for (let i = 0; i < 10; i++) await write('slow', Array<string>(20).fill(value))

@@ -24,7 +24,7 @@ async function write(topic: string, count: number, partition = 0): Promise<void>
   await api.call('writeRecords', { topic }, { records })
 }
 
-test('topics are found by words, in any order, a page at a time', async () => {
+test('topics are searched by words in any order, sorted and paginated', async () => {
   for (const [name, partitionCount] of [
     ['sales.orders', 3],
     ['sales.returns', 1],
@@ -47,7 +47,7 @@ test('topics are found by words, in any order, a page at a time', async () => {
   assert.equal((await api.callExpectingError('listTopics', { limit: 0 })).status, 400)
 })
 
-test('a topic shows what is written to it and who reads it', async () => {
+test('a topic shows its write traffic and its consumer groups', async () => {
   await api.call('createTopic', {}, { name: 'busy' })
   assert.deepEqual(await api.call('listTopicGroups', { topic: 'busy' }), { groups: [], errors: [] })
   const { groups, retentionMs } = await api.call('describeTopic', { topic: 'busy' })
@@ -65,7 +65,7 @@ test('a topic shows what is written to it and who reads it', async () => {
   assert.ok((brokers[0]?.bytesInPerSecond ?? 0) > 0)
 })
 
-test('a topic names its readers with their lag, and can be found by it', async () => {
+test('a topic lists its consumer groups with their lag, and topics can be sorted by lag', async () => {
   const topic = 'late'
   await api.call('createTopic', {}, { name: topic })
   await write(topic, 10)
@@ -89,7 +89,7 @@ test('a topic names its readers with their lag, and can be found by it', async (
   assert.deepEqual((await api.call('deleteTopic', { topic, dryRun: true })).groups, ['readers'])
 })
 
-test('settings name their type, unit and allowed values; a change says what it would delete', async () => {
+test('settings list their type, unit and allowed values; a change reports what it would delete', async () => {
   const topic = 'set'
   await api.call('createTopic', {}, { name: topic, settings: { 'segment.ms': '1000' } })
   const { settings } = await api.call('describeTopicSettings', { topic })
@@ -131,7 +131,7 @@ test('settings name their type, unit and allowed values; a change says what it w
   assert.deepEqual([refusal.status, refusal.code], [400, 'INVALID_CONFIG'])
 })
 
-test('a partition shows its leaders so far, its segments and what is on disk', async () => {
+test('a partition shows its leader history, its segments and its flushed offsets', async () => {
   const topic = 'parts'
   await api.call('createTopic', {}, { name: topic, partitionCount: 2 })
   await write(topic, 10, 1)
@@ -170,7 +170,7 @@ test('a partition shows its leaders so far, its segments and what is on disk', a
   assert.deepEqual(move, { replicas: [1], targetReplicas: [1] })
 })
 
-test('deletions are described first, and spare a topic that was created again', async () => {
+test('deletions support a dry run, and are rejected if the topic id does not match', async () => {
   const topic = 'gone'
   const { topicId } = await api.call('createTopic', {}, { name: topic })
   await write(topic, 5)
@@ -217,10 +217,10 @@ test('changes are listed with their time, newest first, also after a restart', a
   assert.equal((await api.call('listChanges', { limit: 1 })).changes.length, 1)
 })
 
-test('changes name the user, and topics are hidden from who may not describe them', async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-topics-'))
-  t.after(() => rm(folder, { recursive: true }))
-  const file = join(folder, 'password')
+test('changes name the user, and topics are hidden from users without Describe', async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-topics-'))
+  t.after(() => rm(directory, { recursive: true }))
+  const file = join(directory, 'password')
   await writeFile(file, 'secret')
   const settings = { auth: 'optional', rights: 'on', 'super.users': 'User:admin', 'super.password.file': file }
   await using secured = await startTestBroker({ settings })
@@ -243,7 +243,7 @@ test('changes name the user, and topics are hidden from who may not describe the
   assert.deepEqual((await guest.call('listTrends', { topics: 'hidden' })).topics, {})
 })
 
-test('the history has a value for each minute that is asked for', async () => {
+test('the history has a value for each requested minute', async () => {
   const history = await api.call('readHistory', { minutes: 5 })
   assert.deepEqual([history.recordsInPerSecond.length, history.endAtMs % 60_000], [5, 0])
   assert.equal((await api.call('readHistory', { topic: 'stock', minutes: 1440 })).lagMs.length, 60)

@@ -18,9 +18,9 @@ test('the client port serves HTTP alongside its other protocols', async () => {
   await using broker = await startTestBroker()
   const { bootstrap } = broker
   for (const path of ['/livez', '/readyz']) {
-    const answer = await requestHttp(bootstrap, path)
-    assert.deepEqual([answer.status, answer.json], [200, { status: 'ok' }])
-    assert.equal(answer.headers['x-content-type-options'], 'nosniff')
+    const response = await requestHttp(bootstrap, path)
+    assert.deepEqual([response.status, response.json], [200, { status: 'ok' }])
+    assert.equal(response.headers['x-content-type-options'], 'nosniff')
   }
   const head = await requestHttp(bootstrap, '/livez', { method: 'HEAD' })
   assert.deepEqual([head.status, head.text, head.headers['content-length']], [200, '', '16'])
@@ -30,7 +30,7 @@ test('the client port serves HTTP alongside its other protocols', async () => {
   assert.deepEqual([missing.status, errorOf(missing)['code']], [404, 'RESOURCE_NOT_FOUND'])
 })
 
-test('a bad request is refused with the field and its limit', async () => {
+test('an invalid request is rejected with the field and its limit', async () => {
   await using broker = await startTestBroker()
   const upgrade = (body: unknown, query = '') =>
     requestHttp(broker.bootstrap, `/v1/cluster/upgrade${query}`, { method: 'POST', body })
@@ -44,9 +44,9 @@ test('a bad request is refused with the field and its limit', async () => {
     [await upgrade({}, '?dryRun=yes'), 'dryRun', /Expected "boolean"/],
     [await upgrade({}, '?dryRun=true&dryRun=false'), 'dryRun', /twice/],
   ]
-  for (const [answer, field, message] of refusals) {
-    const { code, details, message: text } = errorOf(answer)
-    assert.deepEqual([answer.status, code], [400, 'INVALID_REQUEST'], answer.text)
+  for (const [response, field, message] of refusals) {
+    const { code, details, message: text } = errorOf(response)
+    assert.deepEqual([response.status, code], [400, 'INVALID_REQUEST'], response.text)
     assert.equal((details as { field: string }).field, field)
     assert.match(String(text), message)
   }
@@ -55,7 +55,7 @@ test('a bad request is refused with the field and its limit', async () => {
   assert.equal((await upgrade({}, '?dryRun=true')).status, 200)
 })
 
-test('web pages of others change nothing', async () => {
+test('cross-origin web pages cannot make changes', async () => {
   await using broker = await startTestBroker({
     settings: { 'http.origins': 'https://console.example,http://localhost:3000' },
   })
@@ -78,10 +78,10 @@ test('web pages of others change nothing', async () => {
   assert.equal((await requestHttp(broker.bootstrap, '/livez', { headers: { host: 'evil.example' } })).status, 421)
 })
 
-test('requests act for who logs in, by header or by the cookie of a session', async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-http-'))
-  t.after(() => rm(folder, { recursive: true }))
-  const file = join(folder, 'password')
+test('requests run as the user authenticated by header or session cookie', async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-http-'))
+  t.after(() => rm(directory, { recursive: true }))
+  const file = join(directory, 'password')
   await writeFile(file, 'secret')
   const settings = { auth: 'required', 'super.users': 'User:admin', 'super.password.file': file }
   await using broker = await startTestBroker({ settings })
@@ -89,10 +89,10 @@ test('requests act for who logs in, by header or by the cookie of a session', as
   const quorum = (headers: Readonly<Record<string, string>> = {}) =>
     requestHttp(bootstrap, '/v1/cluster/quorum', { headers })
   assert.equal((await requestHttp(bootstrap, '/livez')).status, 200)
-  const stranger = await quorum()
+  const outsider = await quorum()
   const bearer = 'Bearer realm="stratalog"'
-  assert.equal(stranger.status, 401)
-  assert.equal(stranger.headers['www-authenticate'], `Basic realm="stratalog", charset="UTF-8", ${bearer}`)
+  assert.equal(outsider.status, 401)
+  assert.equal(outsider.headers['www-authenticate'], `Basic realm="stratalog", charset="UTF-8", ${bearer}`)
   // A browser would answer a Basic challenge with its own password dialog.
   for (const browser of [{ 'sec-fetch-site': 'same-origin' }, { 'x-requested-with': 'stratalog-console' }]) {
     assert.equal((await quorum(browser)).headers['www-authenticate'], bearer)

@@ -38,7 +38,7 @@ async function open(t: TestContext, { broker }: KeptRecords, count: number, loca
   return sockets
 }
 
-test('garbage, truncated requests and sizes of 2 GB end their connection and nothing else', async (t) => {
+test('garbage, truncated requests and sizes of 2 GB close only their own connection', async (t) => {
   const kept = await KeptRecords.start(t)
   using good = await KafkaWireClient.connect(kept.broker.bootstrap)
   const versions = Buffer.concat(encodeRequest(ApiVersions, 0, { correlationId: 1, clientId: 'c' }, {}))
@@ -60,7 +60,7 @@ test('garbage, truncated requests and sizes of 2 GB end their connection and not
   await kept.assertHealthy()
 })
 
-test('large requests that are announced and never come hold no memory', async (t) => {
+test('large requests that are announced but never sent hold no memory', async (t) => {
   const kept = await KeptRecords.start(t)
   const records = Buffer.alloc(1000)
   const request = { acks: 1, topicData: [{ name: 't', partitionData: [{ index: 0, records }] }] }
@@ -75,7 +75,7 @@ test('large requests that are announced and never come hold no memory', async (t
   await kept.assertHealthy()
 })
 
-test('readers that take nothing hold a bounded number of bytes, and are cut off', async (t) => {
+test('clients that never read hold bounded memory, and are disconnected', async (t) => {
   const kept = await KeptRecords.start(t, {
     settings: { 'limits.write.stall.ms': 3000, 'tail.cache.bytes': MIB, 'limits.fetch.outstanding.bytes': 16 * MIB },
   })
@@ -120,7 +120,7 @@ test('readers that take nothing hold a bounded number of bytes, and are cut off'
   await kept.assertHealthy()
 })
 
-test('4,000 idle connections of one address leave room for others', {
+test('4,000 idle connections from one address do not lock out other clients', {
   skip: process.platform !== 'linux' && 'needs Linux',
 }, async (t) => {
   const kept = await KeptRecords.start(t)

@@ -20,7 +20,7 @@ import { startTestCluster } from '../../testing/test-cluster.ts'
 
 const WAIT_MS = 20_000
 
-test('three brokers create, place and move topics for Kafka clients, and outlive one of them', async () => {
+test('three brokers create, assign and reassign topics for Kafka clients, and survive the loss of one', async () => {
   const { brokers } = await startTestCluster()
   const clients = await Promise.all(brokers.map(({ bootstrap }) => KafkaWireClient.connect(bootstrap)))
   const [first, second, third] = clients as [KafkaWireClient, KafkaWireClient, KafkaWireClient]
@@ -110,12 +110,12 @@ async function outlivesTheLeader(
   for (const client of rest) {
     await until(
       async () => {
-        const answer = await client.call(Metadata, 13, { topics: [{ name }], allowAutoTopicCreation: false })
-        const partition = answer.topics[0]!.partitions[0]!
-        assert.ok(partition.leaderEpoch >= leaderEpoch, 'a leader epoch went back')
+        const response = await client.call(Metadata, 13, { topics: [{ name }], allowAutoTopicCreation: false })
+        const partition = response.topics[0]!.partitions[0]!
+        assert.ok(partition.leaderEpoch >= leaderEpoch, 'a leader epoch decreased')
         const isLedByAnother = partition.leaderId !== -1 && partition.leaderId !== leaderId
         if (isLedByAnother) assert.ok(partition.leaderEpoch > leaderEpoch)
-        return isLedByAnother && partition.offlineReplicas[0] === leaderId && answer.brokers.length === 2
+        return isLedByAnother && partition.offlineReplicas[0] === leaderId && response.brokers.length === 2
       },
       'another broker leads',
       WAIT_MS,

@@ -19,13 +19,13 @@ import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
 import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker } from '../../testing/index.ts'
 
-type AskedPartition = Draft<FetchRequest['topics'][number]['partitions'][number]>
+type RequestedPartition = Draft<FetchRequest['topics'][number]['partitions'][number]>
 type FoundPartition = FetchResponse['responses'][number]['partitions'][number]
 
 interface FetchOptions extends Draft<Omit<FetchRequest, 'topics'>> {
   readonly version?: number
   /** Overrides for the partition's fields. */
-  readonly asked?: AskedPartition
+  readonly asked?: RequestedPartition
 }
 
 interface Subject {
@@ -62,9 +62,9 @@ async function start(t: TestContext, configs: Record<string, string> = {}): Prom
       assert.equal(errorCode, 0, kafkaErrorName(errorCode))
       return baseOffset
     },
-    async fetch(fetchOffset, { version = 18, asked = {}, ...request } = {}) {
+    async fetch(fetchOffset, { version = 18, asked: requested = {}, ...request } = {}) {
       const reference = version >= 13 ? { topicId } : { topic: 't' }
-      const partitions = [{ partition: 0, fetchOffset, partitionMaxBytes: 1e6, ...asked }]
+      const partitions = [{ partition: 0, fetchOffset, partitionMaxBytes: 1e6, ...requested }]
       const limits = { maxWaitMs: 0, minBytes: 1, maxBytes: 1e7 }
       const topics = [{ ...reference, partitions }]
       const { errorCode, responses } = await client.call(Fetch, version, { ...limits, topics, ...request })
@@ -73,14 +73,14 @@ async function start(t: TestContext, configs: Record<string, string> = {}): Prom
     },
     async offsetOf(timestamp, version = 11) {
       const topics = [{ name: 't', partitions: [{ partitionIndex: 0, timestamp }] }]
-      const answer = await client.call(ListOffsets, version, { replicaId: -1, topics })
-      const found = answer.topics[0]!.partitions[0]!
+      const response = await client.call(ListOffsets, version, { replicaId: -1, topics })
+      const found = response.topics[0]!.partitions[0]!
       return found.errorCode === 0 ? `${found.offset}@${found.timestamp}` : kafkaErrorName(found.errorCode)
     },
     async epochEnd(leaderEpoch) {
       const topics = [{ topic: 't', partitions: [{ partition: 0, leaderEpoch }] }]
-      const answer = await client.call(OffsetForLeaderEpoch, 4, { replicaId: -1, topics })
-      const found = answer.topics[0]!.partitions[0]!
+      const response = await client.call(OffsetForLeaderEpoch, 4, { replicaId: -1, topics })
+      const found = response.topics[0]!.partitions[0]!
       assert.equal(found.errorCode, 0)
       return [found.leaderEpoch, found.endOffset]
     },
@@ -98,7 +98,7 @@ const offsetsIn = ({ records }: FoundPartition): number[] =>
   )
 const nameOf = ({ errorCode }: FoundPartition): string => kafkaErrorName(errorCode)
 
-test('batches come as they were written, in every version', async (t) => {
+test('batches are returned as they were written, in every version', async (t) => {
   const { fetch, produce } = await start(t)
   const written = [clientBatch('a', { recordCount: 3 }), keyedClientBatch([['k', 'v']], 'zstd')]
   for (const batch of written) await produce(batch)
@@ -106,7 +106,7 @@ test('batches come as they were written, in every version', async (t) => {
     const found = await fetch(1, { version })
     assert.deepEqual([found.errorCode, found.highWatermark, found.lastStableOffset], [0, 4, 4])
     assert.equal(found.abortedTransactions, null)
-    assert.deepEqual(offsetsIn(found), [0, 1, 2, 3], 'the whole batch')
+    assert.deepEqual(offsetsIn(found), [0, 1, 2, 3], 'the whole batch is returned')
     // Offset and leader epoch are outside of what the checksum covers.
     const tail = (batch: Buffer): Buffer => batch.subarray(16)
     assert.ok(tail(found.records!.subarray(0, written[0]!.length)).equals(tail(written[0]!)))
@@ -114,7 +114,7 @@ test('batches come as they were written, in every version', async (t) => {
   assert.deepEqual((await fetch(0, { isolationLevel: 1 })).abortedTransactions, [])
 })
 
-test('a request waits for records, and comes back empty when there are none', async (t) => {
+test('a request waits for records, and returns empty if none arrive', async (t) => {
   const { fetch, produce, broker } = await start(t)
   const waiting = fetch(0, { maxWaitMs: 60_000 })
   using other = await KafkaWireClient.connect(broker.bootstrap)
@@ -128,7 +128,7 @@ test('a request waits for records, and comes back empty when there are none', as
   assert.deepEqual(offsetsIn(await fetch(1, { maxWaitMs: 60_000 })), [1])
 })
 
-test('answers have whole batches within their limits, but the first one whatever its size', async (t) => {
+test('responses hold whole batches within their limits, but the first batch may have any size', async (t) => {
   const { fetch, produce } = await start(t)
   for (let i = 0; i < 4; i++) await produce(clientBatch(`b${i}`, { valueBytes: 1_000 }))
   assert.deepEqual(offsetsIn(await fetch(0, { asked: { partitionMaxBytes: 2_500 } })), [0, 1])
@@ -136,7 +136,7 @@ test('answers have whole batches within their limits, but the first one whatever
   assert.deepEqual(offsetsIn(await fetch(1, { asked: { partitionMaxBytes: 10 } })), [1])
 })
 
-test('what cannot be read has the code that clients know', async (t) => {
+test('a failed fetch gets the standard Kafka error code', async (t) => {
   const { fetch, produce, client, topicId } = await start(t)
   await produce(clientBatch('a'))
   for (const offset of [-1, 2]) {
@@ -190,7 +190,7 @@ test('offsets by position and by time', async (t) => {
   assert.equal(await offsetOf(-1), '4@-1')
 })
 
-test('a log with an election, a compacted stretch and a control batch at its end shows records and nothing else', async (t) => {
+test('a log with an election, a compacted range and a trailing control batch returns only records', async (t) => {
   const compacted = {
     'cleanup.policy': 'compact',
     'segment.bytes': String(1024 * 1024),
@@ -201,7 +201,7 @@ test('a log with an election, a compacted stretch and a control batch at its end
   for (let i = 0; i < 15; i++) await produce(keyedClientBatch([['k', `${i} ${text}`]]))
   await elect()
   const first = await produce(keyedClientBatch([['last', 'after the election']]))
-  assert.equal(first, 16, 'a control batch lies between')
+  assert.equal(first, 16, 'a control batch takes the offset in between')
   await elect()
   const end = first + 1
   assert.equal(await offsetOf(-1), `${end}@-1`)
@@ -212,7 +212,7 @@ test('a log with an election, a compacted stretch and a control batch at its end
   for (let next = 0; next < end; ) {
     const found = await fetch(next)
     const offsets = offsetsIn(found)
-    assert.ok(offsets.length > 0, 'never bytes without records')
+    assert.ok(offsets.length > 0, 'every response has records')
     assert.equal(found.highWatermark, end)
     seen.push(...offsets)
     next = seen.at(-1)! + 1
@@ -232,8 +232,8 @@ test('records are deleted up to an offset, or all', async (t) => {
   for (let i = 0; i < 4; i++) await produce(clientBatch(`b${i}`))
   const deleteTo = async (offset: number) => {
     const topics = [{ name: 't', partitions: [{ partitionIndex: 0, offset }] }]
-    const answer = await client.call(DeleteRecords, 2, { topics, timeoutMs: 10_000 })
-    const { errorCode, lowWatermark } = answer.topics[0]!.partitions[0]!
+    const response = await client.call(DeleteRecords, 2, { topics, timeoutMs: 10_000 })
+    const { errorCode, lowWatermark } = response.topics[0]!.partitions[0]!
     return errorCode === 0 ? lowWatermark : kafkaErrorName(errorCode)
   }
   assert.equal(await deleteTo(2), 2)

@@ -7,7 +7,7 @@ import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
 import { waitFor } from '../../testing/clients/wire-client.ts'
 import { startTestCluster } from '../../testing/test-cluster.ts'
 
-test('a client is redirected to the follower in its rack, and back when that is cut off', {
+test('a client is redirected to the follower in its rack, and back when that follower is isolated', {
   timeout: 120_000,
 }, async (t) => {
   await using cluster = await startTestCluster({ racks: ['1', '2', '3'], topics: [{ name: 't', partitionCount: 1 }] })

@@ -72,7 +72,7 @@ function subscriptionTo(topic: string): Buffer {
   return bytes
 }
 
-test('a member joins, gets its bytes back, commits, is described, and leaves', async (t) => {
+test('a member joins, receives its assignment unchanged, is described, and leaves', async (t) => {
   const { kafka } = await start(t)
   const { memberId, generationId, leader, members, protocolName } = await join(kafka)
   assert.deepEqual([leader, protocolName, members.length], [memberId, 'range', 1])
@@ -113,7 +113,7 @@ test('a member with a rebalance timeout of 0 has its session timeout to synchron
   assert.equal(members[0]?.subscription?.rebalanceTimeoutMs, JOIN.sessionTimeoutMs)
 })
 
-test('every version of every request is answered', async (t) => {
+test('every version of every request gets a response', async (t) => {
   const { kafka } = await start(t)
   for (let version = 0; version <= 9; version++) {
     const { memberId, generationId, errorCode } = await join(kafka, version)
@@ -144,9 +144,9 @@ test('an offset that one client has committed is found by every other', async (t
     const topic = version < 10 ? { name: TOPIC } : { topicId }
     const partitions = [0, 5].map((partitionIndex) => ({ partitionIndex, committedOffset: version }))
     const request = { groupId: GROUP, generationIdOrMemberEpoch: -1, topics: [{ ...topic, partitions }] }
-    const answer = await kafka.call(OffsetCommit, version, request)
+    const response = await kafka.call(OffsetCommit, version, request)
     assert.deepEqual(
-      answer.topics[0]!.partitions.map(({ errorCode }) => errorCode),
+      response.topics[0]!.partitions.map(({ errorCode }) => errorCode),
       [0, KAFKA_ERRORS.UNKNOWN_TOPIC_OR_PARTITION],
       `OffsetCommit ${version}`,
     )
@@ -171,8 +171,8 @@ test('an offset that one client has committed is found by every other', async (t
       version < 8
         ? { groupId: GROUP, topics: wanted.map(({ partitionIndexes }) => ({ name: TOPIC, partitionIndexes })) }
         : { groups: [{ groupId: GROUP, topics: wanted }] }
-    const answer = await kafka.call(OffsetFetch, version, request)
-    const fetched = version < 8 ? answer.topics : answer.groups[0]!.topics
+    const response = await kafka.call(OffsetFetch, version, request)
+    const fetched = version < 8 ? response.topics : response.groups[0]!.topics
     assert.deepEqual(
       fetched[0]!.partitions.map(({ committedOffset, metadata, errorCode }) => [committedOffset, metadata, errorCode]),
       [
@@ -196,7 +196,7 @@ test('an offset that one client has committed is found by every other', async (t
   assert.deepEqual([deleted.errorCode, deleted.topics[0]!.partitions[0]!.errorCode], [0, 0])
 })
 
-test('a restart of the coordinator costs no rebalance', async (t) => {
+test('a restart of the coordinator causes no rebalance', async (t) => {
   const { broker, kafka } = await start(t)
   const { memberId, generationId } = await join(kafka)
   const identity = { groupId: GROUP, generationId, memberId }
@@ -208,7 +208,7 @@ test('a restart of the coordinator costs no rebalance', async (t) => {
   assert.deepEqual((await again.call(SyncGroup, 5, { ...identity, ...CHOSEN })).assignment, assignment)
 })
 
-test('an offset that only control batches separate from the end is answered as the end', async (t) => {
+test('an offset that only control batches separate from the end is returned as the end offset', async (t) => {
   const { broker, grpc } = await start(t)
   const records = [1, 2, 3].map((each) => ({ value: Buffer.from(String(each)) }))
   await grpc.call(ProduceService.produceRecords, { topic: TOPIC, partition: 0, records })
@@ -225,10 +225,10 @@ test('an offset that only control batches separate from the end is answered as t
   }
   await waitFor(async () => (await fetched(4)) === 3, 'the end is answered')
   assert.equal(await fetched(2), 2)
-  assert.equal(await fetched(99), 99, 'one that is out of range stays so')
+  assert.equal(await fetched(99), 99, 'an out-of-range offset is returned unchanged')
 })
 
-test('consumers of KIP-848 share a group with our own, and with classic ones', async (t) => {
+test('KIP-848 consumers share a group with gRPC and classic consumers', async (t) => {
   const { kafka, grpc } = await start(t)
   const join = { groupId: GROUP, memberId: 'k', memberEpoch: 0, subscribedTopicNames: [TOPIC], topicPartitions: [] }
   const joined = await kafka.call(ConsumerGroupHeartbeat, 1, { ...join, rebalanceTimeoutMs: 300_000 })

@@ -84,8 +84,8 @@ test('a client with the right password is served as its user', async (t) => {
   assert.equal((await client.call(ApiVersions, 0, {})).errorCode, 0)
   const handshake = await client.call(SaslHandshake, 1, { mechanism: 'PLAIN' })
   assert.deepEqual(handshake.mechanisms, ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'PLAIN'])
-  const answer = await client.call(SaslAuthenticate, 1, plain('alice', 'secret'))
-  assert.deepEqual([answer.errorCode, answer.errorMessage, answer.sessionLifetimeMs], [0, '', 0])
+  const response = await client.call(SaslAuthenticate, 1, plain('alice', 'secret'))
+  assert.deepEqual([response.errorCode, response.errorMessage, response.sessionLifetimeMs], [0, '', 0])
   await client.call(Metadata, 9, {})
   assert.deepEqual(callers, ['alice'])
   assert.deepEqual(
@@ -98,7 +98,7 @@ test('a client with the right password is served as its user', async (t) => {
   await client.call(Metadata, 9, {})
 })
 
-test('SCRAM, with headers and without', async (t) => {
+test('SCRAM works with SaslAuthenticate requests and with raw tokens', async (t) => {
   const { connect, callers } = await start(t)
   for (const version of [0, 1]) {
     const client = await connect()
@@ -106,11 +106,11 @@ test('SCRAM, with headers and without', async (t) => {
     const send = async (text: string): Promise<string> => {
       const authBytes = Buffer.from(text)
       if (version === 1) return String((await client.call(SaslAuthenticate, 0, { authBytes })).authBytes)
-      const answer = client.nextFrame()
+      const response = client.nextFrame()
       const size = Buffer.alloc(4)
       size.writeInt32BE(authBytes.length)
       client.send([size, authBytes])
-      return String(await answer)
+      return String(await response)
     }
     const first = await send('n,,n=alice,r=client')
     const [, nonce = '', salt = '', iterations = ''] = /^r=(.*),s=(.*),i=(.*)$/.exec(first) ?? []
@@ -126,7 +126,7 @@ test('SCRAM, with headers and without', async (t) => {
   assert.deepEqual(callers, ['alice', 'alice'])
 })
 
-test('a wrong password and an unknown user get the same answer, late, and then the end of the connection', async (t) => {
+test('a wrong password and an unknown user get the same delayed response, then are disconnected', async (t) => {
   const { connect, logins } = await start(t, { failureDelayMs: 150 })
   for (const [user, password] of [
     ['alice', 'wrong'],
@@ -134,13 +134,13 @@ test('a wrong password and an unknown user get the same answer, late, and then t
   ] as const) {
     const client = await connect()
     const startedMs = performance.now()
-    const answer = await logIn(client, user, password)
-    assert.deepEqual([answer.errorCode, answer.errorMessage, answer.authBytes.length], [58, WRONG, 0])
+    const response = await logIn(client, user, password)
+    assert.deepEqual([response.errorCode, response.errorMessage, response.authBytes.length], [58, WRONG, 0])
     assert.ok(performance.now() - startedMs >= 140)
     // Not together with the answer, which some clients would drop then.
-    const answeredMs = performance.now()
+    const respondedAtMs = performance.now()
     await closed(client)
-    assert.ok(performance.now() - answeredMs >= 300)
+    assert.ok(performance.now() - respondedAtMs >= 300)
   }
   assert.deepEqual(
     logins.auditEvents.map(({ event, details }) => [event, details['reason']]),
@@ -160,7 +160,7 @@ test('a wrong password and an unknown user get the same answer, late, and then t
   await closed(bare)
 })
 
-test('what is not in order closes the connection without an answer', async (t) => {
+test('an out-of-order or oversized request closes the connection without a response', async (t) => {
   const { connect, logins, callers } = await start(t)
   const refused = async (client: KafkaWireClient, request: Promise<unknown>) => {
     await assert.rejects(request)
@@ -188,16 +188,16 @@ test('what is not in order closes the connection without an answer', async (t) =
   assert.deepEqual(callers, [])
 })
 
-test('an unknown mechanism is answered with those that there are', async (t) => {
+test('the response to an unknown mechanism lists the supported ones', async (t) => {
   const { connect } = await start(t)
   const client = await connect()
-  const answer = await client.call(SaslHandshake, 1, { mechanism: 'GSSAPI' })
-  assert.equal(answer.errorCode, 33)
-  assert.deepEqual(answer.mechanisms, ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'PLAIN'])
+  const response = await client.call(SaslHandshake, 1, { mechanism: 'GSSAPI' })
+  assert.equal(response.errorCode, 33)
+  assert.deepEqual(response.mechanisms, ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'PLAIN'])
   await closed(client)
 })
 
-test('a request that comes with the last step of a login waits for it', async (t) => {
+test('a request pipelined behind the last authentication step waits for it', async (t) => {
   const { connect, callers } = await start(t)
   const client = await connect()
   await client.call(SaslHandshake, 1, { mechanism: 'PLAIN' })
@@ -205,7 +205,7 @@ test('a request that comes with the last step of a login waits for it', async (t
   assert.deepEqual(callers, ['alice'])
 })
 
-test('a session is renewed by the same user, and ends; so it does with the password', async (t) => {
+test('only the same user can re-authenticate, and a password change ends the session', async (t) => {
   const { connect, callers, logins } = await start(t, { sessionMsMax: 3_000 })
   const client = await connect()
   const { sessionLifetimeMs } = await logIn(client)
@@ -227,7 +227,7 @@ test('a session is renewed by the same user, and ends; so it does with the passw
   assert.deepEqual(callers, ['alice', 'alice'])
 })
 
-test('where a login is optional, others are ANONYMOUS; where it is off, a handshake is refused politely', async (t) => {
+test('with optional authentication others are ANONYMOUS; with it off, a handshake gets an error code', async (t) => {
   const optional = await start(t, { auth: 'optional' })
   const open = await optional.connect()
   await open.call(ApiVersions, 0, {})
@@ -247,7 +247,7 @@ test('where a login is optional, others are ANONYMOUS; where it is off, a handsh
   assert.deepEqual(off.callers, ['ANONYMOUS'])
 })
 
-test('connections that have not logged in cannot crowd out others', async (t) => {
+test('unauthenticated connections cannot crowd out others', async (t) => {
   const { connect, callers } = await start(t, {}, 3)
   const logged = await connect()
   await logIn(logged)

@@ -8,7 +8,7 @@ import { startTestBroker } from '../../testing/index.ts'
 
 const GROUP = { groupId: 'billing' }
 
-test('a classic member asks for its offsets with its id and generation', async () => {
+test('a classic member fetches its offsets with its id and generation', async () => {
   await using broker = await startTestBroker({ settings: { 'group.initial.rebalance.delay.ms': 0 } })
   using kafka = await KafkaWireClient.connect(broker.bootstrap)
   await kafka.call(FindCoordinator, 4, { coordinatorKeys: [GROUP.groupId] })

@@ -144,7 +144,7 @@ test('a classic group gets one tombstone, when it converts to the consumer proto
   assert.deepEqual(await eventsOf(groupId), [classic, { owners: null }])
 })
 
-test("a group's settings take effect, and readers pass the records that they do not receive", async () => {
+test("a group's settings take effect, and readers of the offsets topic skip their records", async () => {
   const resource = { resourceType: GROUP_RESOURCE, resourceName: 'tuned' }
   const name = 'consumer.heartbeat.interval.ms'
   const configs = [{ name, value: ' +7000', configOperation: 0 }]

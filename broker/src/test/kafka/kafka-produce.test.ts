@@ -10,14 +10,14 @@ import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
 import { WireClient } from '../../testing/clients/wire-client.ts'
 import { startTestBroker } from '../../testing/index.ts'
 
-type PartitionAnswer = ProduceResponse['responses'][number]['partitionResponses'][number]
+type PartitionReply = ProduceResponse['responses'][number]['partitionResponses'][number]
 
 interface Subject {
   readonly bootstrap: string
   readonly client: KafkaWireClient
   /** The id of topic `t`. */
   readonly topicId: string
-  produce(records: Buffer | null, options?: ProduceOptions): Promise<PartitionAnswer>
+  produce(records: Buffer | null, options?: ProduceOptions): Promise<PartitionReply>
 }
 
 interface ProduceOptions {
@@ -52,7 +52,7 @@ async function start(t: TestContext): Promise<Subject> {
 
 const nameOf = ({ errorCode }: { readonly errorCode: number }): string => kafkaErrorName(errorCode)
 
-test('batches are taken in every version, compressed as they are, with any acks', async (t) => {
+test('batches are accepted in every version, with every codec, and with acks=1 or acks=all', async (t) => {
   const { produce } = await start(t)
   let expected = 0
   for (let version = 3; version <= 13; version++) {
@@ -66,7 +66,7 @@ test('batches are taken in every version, compressed as they are, with any acks'
   assert.equal((await produce(clientBatch('leader'), { acks: 1 })).baseOffset, expected)
 })
 
-test('what is no single good batch is refused with the code that clients know', async (t) => {
+test('anything but a single valid batch is rejected with the standard Kafka error code', async (t) => {
   const { produce } = await start(t)
   const damaged = clientBatch('damaged')
   damaged[damaged.length - 1]! ^= 1
@@ -85,9 +85,9 @@ test('what is no single good batch is refused with the code that clients know', 
     [clientBatch('id'), 'UNKNOWN_TOPIC_ID', { version: 13, topicId: 'ab'.repeat(16) }],
   ]
   for (const [records, expected, options] of cases) {
-    const answer = await produce(records, options)
-    assert.deepEqual([nameOf(answer), answer.baseOffset], [expected, -1], expected)
-    if ((options?.version ?? 12) >= 8) assert.notEqual(answer.errorMessage, null)
+    const response = await produce(records, options)
+    assert.deepEqual([nameOf(response), response.baseOffset], [expected, -1], expected)
+    if ((options?.version ?? 12) >= 8) assert.notEqual(response.errorMessage, null)
   }
   const builder = new RecordBatchBuilder({})
   builder.append({ key: 'k', value: 'v', timestamp: 1 })
@@ -116,23 +116,27 @@ test('with acks=0 there is no response, and a rejected batch closes the connecti
   await closed
 })
 
-test('a producer repeats, skips and changes epochs as the protocol says', async (t) => {
+test('duplicates, sequence gaps and epoch changes are handled as the protocol specifies', async (t) => {
   const { client, produce } = await start(t)
   const { producerId, producerEpoch } = await client.call(InitProducerId, 5, { transactionalId: null })
   assert.equal(producerEpoch, 0)
   const send = async (baseSequence: number, options: ClientBatchOptions = {}) => {
-    const answer = await produce(clientBatch('x', { producerId, baseSequence, ...options }))
-    return answer.errorCode === 0 ? answer.baseOffset : nameOf(answer)
+    const response = await produce(clientBatch('x', { producerId, baseSequence, ...options }))
+    return response.errorCode === 0 ? response.baseOffset : nameOf(response)
   }
   for (let sequence = 0; sequence < 8; sequence++) assert.equal(await send(sequence), sequence)
-  assert.equal(await send(3), 3, 'one of the last five')
-  assert.equal(await send(2), 'OUT_OF_ORDER_SEQUENCE_NUMBER', 'an older one')
-  assert.equal(await send(9), 'OUT_OF_ORDER_SEQUENCE_NUMBER', 'a gap')
+  assert.equal(await send(3), 3, 'a duplicate of one of the last five batches')
+  assert.equal(await send(2), 'OUT_OF_ORDER_SEQUENCE_NUMBER', 'a duplicate of an older batch')
+  assert.equal(await send(9), 'OUT_OF_ORDER_SEQUENCE_NUMBER', 'a sequence gap')
   assert.equal(await send(8, { producerEpoch: 1 }), 'OUT_OF_ORDER_SEQUENCE_NUMBER')
   assert.equal(await send(0, { producerEpoch: 1 }), 8)
   assert.equal(await send(8), 'INVALID_PRODUCER_EPOCH')
-  assert.equal(await send(2 ** 31 - 1, { producerId: producerId + 1000 }), 9, 'an unknown producer')
-  assert.equal(await send(0, { producerId: producerId + 1000 }), 10, 'sequences begin again')
+  assert.equal(
+    await send(2 ** 31 - 1, { producerId: producerId + 1000 }),
+    9,
+    'an unknown producer may start at any sequence',
+  )
+  assert.equal(await send(0, { producerId: producerId + 1000 }), 10, 'the sequence wraps to 0')
   // Several at once: none overtakes the one before it.
   const burst = Array.from({ length: 20 }, (_, i) => send(i + 1, { producerEpoch: 1 }))
   assert.deepEqual(
@@ -143,6 +147,6 @@ test('a producer repeats, skips and changes epochs as the protocol says', async 
 
 test('a client with a transactional id must find its coordinator first', async (t) => {
   const { client } = await start(t)
-  const answer = await client.call(InitProducerId, 5, { transactionalId: 'tx', transactionTimeoutMs: 1_000 })
-  assert.deepEqual([nameOf(answer), answer.producerId], ['NOT_COORDINATOR', -1])
+  const response = await client.call(InitProducerId, 5, { transactionalId: 'tx', transactionTimeoutMs: 1_000 })
+  assert.deepEqual([nameOf(response), response.producerId], ['NOT_COORDINATOR', -1])
 })

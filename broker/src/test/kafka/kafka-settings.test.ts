@@ -95,7 +95,7 @@ test("dynamic broker settings are read back under Kafka's names", async () => {
   assert.equal(await change(BROKER, '1', 'log.retention.hours', null, DELETE), KAFKA_ERRORS.NONE)
 })
 
-test('broker settings that would promise security are rejected', async () => {
+test('unsupported security-related broker settings are rejected', async () => {
   for (const [name, value] of [
     ['listener.name.plaintext.ssl.client.auth', 'required'],
     ['max.connections.per.ip.overrides', '192.0.2.1:0'],
@@ -133,7 +133,7 @@ test('transaction.max.timeout.ms admits one hour by default, and can be changed'
   assert.equal(await init(3_600_001), KAFKA_ERRORS.NONE)
 })
 
-test('a topic that a request names twice is answered once', async () => {
+test('a topic that a request names twice appears once in the response', async () => {
   await create('twice')
   const topics = [{ name: 'twice' }, { name: 'twice' }]
   const { responses } = await kafka.call(DeleteTopics, 6, { topics, timeoutMs: 30_000 })

@@ -106,7 +106,7 @@ class Session {
   /** @param types by offset: what the member says of records that it has. */
   async fetch(maxRecords: number, types: Readonly<Record<number, number>> = {}, rest: Draft<ShareFetchRequest> = {}) {
     const limits = { maxWaitMs: 5000, minBytes: 1, maxBytes: 1_000_000, maxRecords, batchSize: maxRecords }
-    const answer = await this.client.call(ShareFetch, 2, {
+    const response = await this.client.call(ShareFetch, 2, {
       ...this.#identity,
       shareSessionEpoch: this.#epoch,
       ...limits,
@@ -115,23 +115,23 @@ class Session {
         { topicId: this.#topicId, partitions: [{ partitionIndex: 0, acknowledgementBatches: batchesOf(types) }] },
       ],
     })
-    if (answer.errorCode === 0) this.#epoch++
-    const partition = answer.responses[0]?.partitions[0]
+    if (response.errorCode === 0) this.#epoch++
+    const partition = response.responses[0]?.partitions[0]
     const runs = (partition?.acquiredRecords ?? []).map((run) => [run.firstOffset, run.lastOffset, run.deliveryCount])
-    return { errorCode: answer.errorCode, partition, runs }
+    return { errorCode: response.errorCode, partition, runs }
   }
 
   async acknowledge(types: Readonly<Record<number, number>>, epoch = this.#epoch++): Promise<number> {
     const partitions = [{ partitionIndex: 0, acknowledgementBatches: batchesOf(types) }]
     const topics = [{ topicId: this.#topicId, partitions }]
     const isRenewAck = Object.values(types).includes(RENEW!)
-    const answer = await this.client.call(ShareAcknowledge, 2, {
+    const response = await this.client.call(ShareAcknowledge, 2, {
       ...this.#identity,
       shareSessionEpoch: epoch,
       isRenewAck,
       topics,
     })
-    return answer.errorCode || (answer.responses[0]!.partitions[0]?.errorCode ?? 0)
+    return response.errorCode || (response.responses[0]!.partitions[0]?.errorCode ?? 0)
   }
 }
 
@@ -151,7 +151,7 @@ async function begin(
   return [place, async (member) => new Session(await connect(t, place.leaderId), place, name, member)]
 }
 
-test('a member gets what it has room for, and says what becomes of each record', async (t) => {
+test('a member acquires up to its record limit, and accepts, releases, rejects or renews each record', async (t) => {
   const [, open] = await begin(t, 'outcomes', 5)
   const member = await open('m')
   const first = await member.fetch(3)
@@ -170,15 +170,15 @@ test('a member gets what it has room for, and says what becomes of each record',
   const client = await coordinatorOf(t, 'outcomes')
   const groups = [{ groupId: 'outcomes', topics: null }]
   await waitFor(async () => {
-    const answer = await client.call(DescribeShareGroupOffsets, 1, { groups })
-    const { startOffset, lag } = answer.groups[0]!.topics[0]!.partitions[0]!
+    const response = await client.call(DescribeShareGroupOffsets, 1, { groups })
+    const { startOffset, lag } = response.groups[0]!.topics[0]!.partitions[0]!
     return startOffset === 5 && lag === 0
   }, 'nothing is left, as the rejected record is with the dead letters')
   const { topics } = await client.call(Metadata, 12, { topics: [{ name: 'outcomes.dead' }] })
   assert.equal(topics[0]!.errorCode, 0)
 })
 
-test('when a connection ends, another member gets the records at once', async (t) => {
+test('when a connection closes, another member gets its records immediately', async (t) => {
   assert.equal(await configure(t, 'killed', 'share.record.lock.duration.ms', String(NEVER_MS)), 0)
   const [, open] = await begin(t, 'killed', 4)
   const killed = await open('killed')
@@ -191,7 +191,7 @@ test('when a connection ends, another member gets the records at once', async (t
   assert.deepEqual((await (await open('third')).fetch(10)).runs, [[1, 3, 3]], 'the end of a session releases the rest')
 })
 
-test('what is wrong is refused with its own code', async (t) => {
+test('invalid share requests are rejected with a specific error code', async (t) => {
   const [place, open] = await begin(t, 'refused', 2)
   const member = await open('m')
   assert.equal(await member.acknowledge({ 0: ACCEPT! }, 7), KAFKA_ERRORS.SHARE_SESSION_NOT_FOUND)
@@ -201,7 +201,7 @@ test('what is wrong is refused with its own code', async (t) => {
   assert.equal(await member.acknowledge({ 0: 9 }), KAFKA_ERRORS.INVALID_REQUEST)
   assert.equal(await member.acknowledge({ 0: ACCEPT!, 1: ACCEPT! }), KAFKA_ERRORS.INVALID_RECORD_STATE)
   assert.equal((await member.fetch(1, {}, { isRenewAck: true })).errorCode, KAFKA_ERRORS.INVALID_REQUEST)
-  assert.equal(await member.acknowledge({ 0: ACCEPT! }), 0, 'one wrong offset has undone the others')
+  assert.equal(await member.acknowledge({ 0: ACCEPT! }), 0, 'the request with an invalid offset acknowledged nothing')
   assert.equal(await member.acknowledge({ 0: ACCEPT! }), KAFKA_ERRORS.INVALID_RECORD_STATE)
   const elsewhere = new Session(await connect(t, (place.leaderId % 3) + 1), place, 'refused', 'm')
   const { partition } = await elsewhere.fetch(1)
@@ -237,7 +237,7 @@ test('members join, learn their partitions once, are described, and leave', asyn
     const groups = [{ groupId: 'members', topics: [{ topicName: 'members', partitions: [0] }] }]
     return (await client.call(DescribeShareGroupOffsets, 1, { groups })).groups[0]!.topics[0]!.partitions[0]!.lag
   }
-  assert.equal(await lagOf(), 0, 'a group begins at the end unless its setting says otherwise')
+  assert.equal(await lagOf(), 0, 'a group starts at the latest offset unless configured otherwise')
   assert.equal((await client.call(AlterShareGroupOffsets, 0, { groupId: 'members', topics })).errorCode, 0)
   assert.equal(await lagOf(), 1)
   const deleted = { groupId: 'members', topics: [{ topicName: 'members' }] }
@@ -310,7 +310,7 @@ test('a member that subscribes before its topic exists receives the first record
   assert.deepEqual((await member.fetch(10)).runs, [[0, 1, 1]])
 })
 
-test("a queue's own group starts with the jobs that already wait", async (t) => {
+test("a queue's own group starts with the jobs that are already waiting", async (t) => {
   const place = await createTopic(t, 'waiting', 1)
   const { bootstrap } = cluster.brokers[0]!
   await requestHttp(bootstrap, '/v1/queues/waiting', { method: 'POST', body: 'job' })

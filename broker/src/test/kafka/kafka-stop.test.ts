@@ -9,7 +9,7 @@ import { waitFor } from '../../testing/clients/wire-client.ts'
 import { FakeFileSystem } from '../../testing/disk/fake-file-system.ts'
 import { KeptRecords } from '../../testing/kept-records.ts'
 
-test('a broker that stops answers what it has received, ends waiting fetches, and closes the connections', async (t) => {
+test('a stopping broker responds to received requests, ends waiting fetches, and closes the connections', async (t) => {
   const fileSystem = new FakeFileSystem()
   const kept = await KeptRecords.start(t, { dependencies: { fileSystem } })
   await kept.client.call(AdminService.createTopic, { name: 't' })

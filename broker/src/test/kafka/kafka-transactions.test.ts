@@ -150,7 +150,7 @@ async function committed(kafka: KafkaWireClient, partition: number): Promise<str
   return [...(records?.toString('latin1') ?? '').matchAll(/value-[a-z]+/g)].map(([value]) => value)
 }
 
-test('records and offsets are there together, once the transaction is committed', async (t) => {
+test('records and offsets become visible together when the transaction commits', async (t) => {
   const { client, kafka } = await start(t)
   const { finalizedFeatures } = await kafka.call(ApiVersions, 4, {
     clientSoftwareName: 'test',
@@ -171,24 +171,24 @@ test('records and offsets are there together, once the transaction is committed'
   await waitFor(async () => (await committed(kafka, 0)).length + (await committed(kafka, 1)).length === 2, 'the end')
   const groups = [{ groupId: 'billing', topics: [{ name: TOPIC, partitionIndexes: [0] }] }]
   await waitFor(async () => {
-    const answer = await kafka.call(OffsetFetch, 9, { groups, requireStable: true })
-    return answer.groups[0]?.topics[0]?.partitions[0]?.committedOffset === 7
+    const response = await kafka.call(OffsetFetch, 9, { groups, requireStable: true })
+    return response.groups[0]?.topics[0]?.partitions[0]?.committedOffset === 7
   }, 'the offset is committed')
-  assert.equal(await client.end(true, first), 0, 'a repeat')
+  assert.equal(await client.end(true, first), 0, 'a retried commit succeeds')
   assert.equal(await client.end(false, first), INVALID_TXN_STATE)
 })
 
-test('one transaction after the other, the next begins before readers see the last', async (t) => {
+test('consecutive transactions do not wait for the previous one to become visible', async (t) => {
   const { client, kafka } = await start(t)
   for (const value of ['value-a', 'value-b', 'value-c', 'value-d']) {
     assert.equal(await client.produce(0, value), 0)
     assert.equal(await client.end(value !== 'value-b'), 0)
   }
-  assert.equal(await client.end(true), INVALID_TXN_STATE, 'of nothing')
+  assert.equal(await client.end(true), INVALID_TXN_STATE, 'there is no transaction to commit')
   await waitFor(async () => (await committed(kafka, 0)).length === 4, 'the last one is committed')
 })
 
-test('batches that are sent at once keep their order while the partition joins', async (t) => {
+test('concurrent batches keep their order while the partition is added to the transaction', async (t) => {
   const { client, kafka } = await start(t)
   const sent = ['value-a', 'value-b', 'value-c'].map((value, at) => client.produce(0, value, client.identity, at))
   assert.deepEqual(await Promise.all(sent), [0, 0, 0])
@@ -224,7 +224,7 @@ test('a transaction that times out is aborted, and its client continues', async 
   assert.equal(await client.end(true), 0)
 })
 
-test('a batch of a transaction needs the id in its request', async (t) => {
+test('a transactional batch needs the transactional id in its request', async (t) => {
   const { client, kafka } = await start(t)
   const records = clientBatch('value-a', { ...client.identity, transactional: true })
   const topicData = [{ name: TOPIC, partitionData: [{ index: 0, records }] }]
@@ -232,18 +232,18 @@ test('a batch of a transaction needs the id in its request', async (t) => {
   assert.equal(responses[0]?.partitionResponses[0]?.errorCode, TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
 })
 
-test('a client that keeps one epoch commits and aborts, one transaction after the other', async (t) => {
+test('a client that keeps one epoch commits and aborts consecutive transactions', async (t) => {
   const { kafka } = await start(t)
   const client = new TransactionV1Client(kafka)
   assert.equal(await client.init(), 0)
-  assert.equal(await client.send(0, 'value-x'), INVALID_TXN_STATE, 'the partition has not joined')
+  assert.equal(await client.send(0, 'value-x'), INVALID_TXN_STATE, 'the partition was not added to the transaction')
   for (const value of ['value-a', 'value-b', 'value-c']) {
     assert.deepEqual(await client.add(0, 1), [0, 0])
     // The refused batch has left a gap, which the first batch of a transaction may have.
     assert.deepEqual([await client.send(0, value), await client.send(0, value), await client.send(1, value)], [0, 0, 0])
     assert.equal(await client.finish(value !== 'value-b'), 0)
   }
-  assert.equal(await client.finish(true), 0, 'a repeat')
+  assert.equal(await client.finish(true), 0, 'a retried commit succeeds')
   await waitFor(async () => (await committed(kafka, 0)).length === 6, 'the end')
   assert.deepEqual(await client.add(0, 7), [
     KAFKA_ERRORS.OPERATION_NOT_ATTEMPTED,
@@ -256,12 +256,12 @@ test('a client that keeps one epoch commits and aborts, one transaction after th
   assert.equal(await client.finish(true), 0)
   const groups = [{ groupId: 'billing', topics: [{ name: TOPIC, partitionIndexes: [0] }] }]
   await waitFor(async () => {
-    const answer = await kafka.call(OffsetFetch, 9, { groups, requireStable: true })
-    return answer.groups[0]?.topics[0]?.partitions[0]?.committedOffset === 3
+    const response = await kafka.call(OffsetFetch, 9, { groups, requireStable: true })
+    return response.groups[0]?.topics[0]?.partitions[0]?.committedOffset === 3
   }, 'the offset is committed')
 })
 
-test('a commit over a connection that its client has given up does not end the next transaction', async (t) => {
+test('a commit on an abandoned connection does not end the next transaction', async (t) => {
   const { kafka, connect } = await start(t)
   const client = new TransactionV1Client(kafka)
   await client.init()

@@ -92,7 +92,7 @@ for (const [protocol, start, largeJob] of PROTOCOLS) {
     }
   })
 
-  test(`${protocol}: a job whose response is cut short is given back`, TIMEOUT, async () => {
+  test(`${protocol}: a job whose response is cut short is released`, TIMEOUT, async () => {
     const queue = `${protocol}-sending`
     for (const { bootstrap } of cluster.brokers.slice(1)) {
       await http('POST', queue, largeJob)

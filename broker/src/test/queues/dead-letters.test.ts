@@ -77,7 +77,7 @@ function incompressible(bytes: number): Buffer {
   return createCipheriv('aes-128-ctr', Buffer.alloc(16), Buffer.alloc(16)).update(Buffer.alloc(bytes))
 }
 
-test('a letter records the error, and repeated redrives keep the job as it was', TIMEOUT, async () => {
+test('a dead letter records the error, and repeated redrives keep the job unchanged', TIMEOUT, async () => {
   await http('POST', '/queues/mails?id=order-7&key=ann&priority=low&ttlMs=3600000', 'hello')
   const headerCounts: number[] = []
   for (let round = 0; round < 3; round++) {
@@ -125,7 +125,7 @@ test('a redriven job that is copied to another queue is delivered there', TIMEOU
   assert.equal(text((await take('target')).value), 'copied')
 })
 
-test('a letter is kept while its group does not work on the queue', TIMEOUT, async () => {
+test('a dead letter is kept while its group does not consume the queue', TIMEOUT, async () => {
   await http('POST', '/queues/kept', 'job')
   await failNext('kept', 'leaver')
   await http('DELETE', '/groups/leaver')
@@ -135,44 +135,56 @@ test('a letter is kept while its group does not work on the queue', TIMEOUT, asy
   assert.equal(await redrive('kept'), 1)
 })
 
-test('the largest job is dead-lettered and redriven, whatever the limit of its dead letters', TIMEOUT, async () => {
-  const limit = 2 * MIB
-  await http('POST', '/topics', { name: 'files.dead', partitionCount: 1, settings: { 'max.message.bytes': '1024' } })
-  await http('POST', '/topics', { name: 'files', partitionCount: 1, settings: { 'max.message.bytes': String(limit) } })
-  const value = incompressible(limit - 80)
-  await http('POST', '/queues/files?id=a-long-id-that-the-broker-adds', value)
-  for (let round = 0; round < 2; round++) {
-    assert.ok(value.equals((await failNext('files')).value!))
-    if (round === 0) assert.equal(await redrive('files'), 1)
-  }
-  await http('PATCH', '/topics/files/settings', { set: { 'max.message.bytes': String(MIB) } })
-  for (const { bootstrap } of cluster.brokers) {
-    const settings = async (): Promise<string> => (await requestHttp(bootstrap, '/v1/topics/files/settings')).text
-    await waitFor(async () => !(await settings()).includes(String(limit)), 'the new limit')
-  }
-  await assert.rejects(redrive('files'), /the dead letter 0@\d+ cannot be redriven/)
-  assert.equal((await peek('files.dead')).length, 1)
-})
+test(
+  'the largest job is dead-lettered and redriven, whatever the size limit of the dead-letter topic',
+  TIMEOUT,
+  async () => {
+    const limit = 2 * MIB
+    await http('POST', '/topics', { name: 'files.dead', partitionCount: 1, settings: { 'max.message.bytes': '1024' } })
+    await http('POST', '/topics', {
+      name: 'files',
+      partitionCount: 1,
+      settings: { 'max.message.bytes': String(limit) },
+    })
+    const value = incompressible(limit - 80)
+    await http('POST', '/queues/files?id=a-long-id-that-the-broker-adds', value)
+    for (let round = 0; round < 2; round++) {
+      assert.ok(value.equals((await failNext('files')).value!))
+      if (round === 0) assert.equal(await redrive('files'), 1)
+    }
+    await http('PATCH', '/topics/files/settings', { set: { 'max.message.bytes': String(MIB) } })
+    for (const { bootstrap } of cluster.brokers) {
+      const settings = async (): Promise<string> => (await requestHttp(bootstrap, '/v1/topics/files/settings')).text
+      await waitFor(async () => !(await settings()).includes(String(limit)), 'the new limit')
+    }
+    await assert.rejects(redrive('files'), /the dead letter 0@\d+ cannot be redriven/)
+    assert.equal((await peek('files.dead')).length, 1)
+  },
+)
 
-test('a redrive takes the oldest letters or the named ones, and concurrent ones move each once', TIMEOUT, async () => {
-  await createWithLetters('many', 40)
-  const idOf = ({ delivery }: Job): string => `0@${delivery!.offset}`
-  const letters = await peek('many.dead')
-  assert.equal(await redrive('many', { ids: [idOf(letters[9]!), idOf(letters[9]!), '0@9999', '7@0'] }), 1)
-  assert.equal(await redrive('many', { count: 2 }), 2)
-  const counts = await Promise.all([redrive('many', { count: 20 }), redrive('many'), redrive('many')])
-  assert.equal(counts[0] + counts[1] + counts[2], 37)
-  const rest = [...letters.keys()].filter((n) => n !== 9)
-  assert.deepEqual(
-    (await peek('many')).map(({ value }) => Number(text(value))),
-    [9, ...rest],
-  )
-  await assert.rejects(redrive('many', { ids: ['first'] }), /PARTITION@OFFSET/)
-  await assert.rejects(redrive('many', { count: 1001 }), /count is 1001/)
-  await assert.rejects(http('POST', '/queues/many/redrive', { ids: [] }), /ids is empty/)
-})
+test(
+  'a redrive moves the oldest or the named dead letters, and concurrent redrives move each once',
+  TIMEOUT,
+  async () => {
+    await createWithLetters('many', 40)
+    const idOf = ({ delivery }: Job): string => `0@${delivery!.offset}`
+    const letters = await peek('many.dead')
+    assert.equal(await redrive('many', { ids: [idOf(letters[9]!), idOf(letters[9]!), '0@9999', '7@0'] }), 1)
+    assert.equal(await redrive('many', { count: 2 }), 2)
+    const counts = await Promise.all([redrive('many', { count: 20 }), redrive('many'), redrive('many')])
+    assert.equal(counts[0] + counts[1] + counts[2], 37)
+    const rest = [...letters.keys()].filter((n) => n !== 9)
+    assert.deepEqual(
+      (await peek('many')).map(({ value }) => Number(text(value))),
+      [9, ...rest],
+    )
+    await assert.rejects(redrive('many', { ids: ['first'] }), /PARTITION@OFFSET/)
+    await assert.rejects(redrive('many', { count: 1001 }), /count is 1001/)
+    await assert.rejects(http('POST', '/queues/many/redrive', { ids: [] }), /ids is empty/)
+  },
+)
 
-test('a full queue gets what fits, and the other letters stay untouched', TIMEOUT, async () => {
+test('a redrive into a full queue moves what fits, and leaves the other dead letters untouched', TIMEOUT, async () => {
   await http('POST', '/topics', { name: 'bounded', partitionCount: 1, settings: { 'queue.max.records': '2' } })
   await http('POST', '/topics', { name: 'bounded.dead', partitionCount: 1 })
   await createWithLetters('bounded', 3)

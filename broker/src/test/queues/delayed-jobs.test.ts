@@ -117,7 +117,7 @@ test('a re-created queue has no job, schedule or id of the deleted one', TIMEOUT
   }
 })
 
-test('lists are paged by count and by size, and show nothing of the broker’s own', TIMEOUT, async () => {
+test('lists are paged by count and by size, and omit internal entries', TIMEOUT, async () => {
   await create('listed')
   const ids = ['a', 'b/é', 'c', 'd']
   const value = Buffer.alloc(600_000)
@@ -150,7 +150,7 @@ test('lists are paged by count and by size, and show nothing of the broker’s o
   assert.deepEqual(schedule, { id: 's', ...times, ...content, owner: 'ANONYMOUS' })
 })
 
-test('what the coordinator could not store is refused by name', TIMEOUT, async () => {
+test('invalid delayed jobs and list requests are rejected with a specific error', TIMEOUT, async () => {
   await create('strict')
   await assert.rejects(delay('strict', [{ atMs: -5 }]), /due at -5 ms/)
   await assert.rejects(delay('strict', [{ delayMs: 2 ** 52 }]), /due at/)

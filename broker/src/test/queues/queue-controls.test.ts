@@ -129,7 +129,7 @@ test('a waiting worker is a member of its group, and receives jobs as soon as it
 })
 
 test(
-  'bound groups get their jobs from the start, and jobs are deleted without a worker of the own group',
+  "bound groups get their jobs from the start, and jobs are deleted with no worker in the queue's group",
   TIMEOUT,
   async () => {
     const queue = 'orders'

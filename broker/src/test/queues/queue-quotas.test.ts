@@ -37,7 +37,7 @@ test('a worker over its quota gets jobs at that rate, and other workers get the 
   assert.deepEqual([jobCount(), jobs.length], [3, 7])
 })
 
-test('a take on a stream outlasts its wait while the worker is over its quota', TIMEOUT, async (t) => {
+test('a take on a stream waits beyond waitMs while the worker is over its quota', TIMEOUT, async (t) => {
   const { clock, noisy } = await start(t, 'consumer_byte_rate', 3)
   const stream = noisy.stream(QueuesService.work)
   const taken = (id: number) => stream.next((message) => message.taken.find((each) => each.id === id), `take ${id}`)

@@ -29,7 +29,7 @@ async function start(t: TestContext, key: QuotaKey, value = LIMIT) {
 /** Fails unless the rate is within 10 % of the limit. */
 function assertAtLimit(bytes: number, elapsedMs: number): void {
   const rate = (bytes * 1_000) / elapsedMs
-  assert.ok(rate >= 0.9 * LIMIT && rate <= 1.1 * LIMIT, `${rate} bytes a second`)
+  assert.ok(rate >= 0.9 * LIMIT && rate <= 1.1 * LIMIT, `${rate} bytes per second`)
 }
 
 /**
@@ -48,25 +48,25 @@ async function assertRate(
   await clock.advance(throttleMs)
   const startMs = clock.nowMs()
   let bytes = 0
-  let answer = ask()
+  let response = ask()
   while (clock.nowMs() - startMs < MEASURED_MS) {
-    const found = await answer
+    const found = await response
     bytes += found.bytes
-    let isAnswered = false
-    answer = ask()
-    void answer.then(() => {
-      isAnswered = true
+    let hasResponse = false
+    response = ask()
+    void response.then(() => {
+      hasResponse = true
     })
-    assert.equal((await askOther()).throttleMs, 0, 'others are left alone')
+    assert.equal((await askOther()).throttleMs, 0, 'other clients are not throttled')
     await settled()
-    assert.equal(isAnswered, found.throttleMs === 0, 'nothing is read from the client while it should wait')
+    assert.equal(hasResponse, found.throttleMs === 0, 'nothing is read from the client while it is throttled')
     await clock.advance(found.throttleMs)
   }
   assertAtLimit(bytes, clock.nowMs() - startMs)
-  await clock.advance((await answer).throttleMs)
+  await clock.advance((await response).throttleMs)
 }
 
-test('a Kafka client that writes over its quota waits for it, and others do not', async (t) => {
+test('a Kafka client that writes over its quota is throttled, and others are not', async (t) => {
   const { clock, connectKafka } = await start(t, 'producer_byte_rate')
   const produce = async (client: KafkaWireClient) => {
     const topicData = [{ name: 't', partitionData: [{ index: 0, records: BATCH }] }]
@@ -83,15 +83,15 @@ test('a Kafka client that writes over its quota waits for it, and others do not'
   )
 })
 
-test('a Kafka client that reads over its quota waits, gets nothing over other connections, and others do', async (t) => {
+test('a Kafka client that reads over its quota is throttled on all its connections, and others are not', async (t) => {
   const { clock, core, connectKafka } = await start(t, 'consumer_byte_rate')
   for (let i = 0; i < 150; i++) await core.produce('t', Buffer.from(BATCH))
   const fetch = async (client: KafkaWireClient, fetchOffset: number) => {
     const topics = [{ topic: 't', partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 50_000 }] }]
-    const answer = await client.call(Fetch, 12, { maxWaitMs: 0, minBytes: 1, maxBytes: MIB, topics })
-    const { errorCode, records } = answer.responses[0]!.partitions[0]!
+    const response = await client.call(Fetch, 12, { maxWaitMs: 0, minBytes: 1, maxBytes: MIB, topics })
+    const { errorCode, records } = response.responses[0]!.partitions[0]!
     assert.equal(errorCode, 0)
-    return { records: records ?? Buffer.alloc(0), throttleMs: answer.throttleTimeMs }
+    return { records: records ?? Buffer.alloc(0), throttleMs: response.throttleTimeMs }
   }
   const noisy = await connectKafka('noisy')
   const second = await connectKafka('noisy')
@@ -125,9 +125,9 @@ test('a member of a group on the same connection can heartbeat in time', async (
   })
   assert.equal(produced.throttleTimeMs, 2_000)
   for (const throttleMs of [2_000, 1_000]) {
-    const answer = heartbeat()
+    const response = heartbeat()
     await clock.advance(2_000)
-    assert.ok(Math.abs((await answer).throttleTimeMs - throttleMs) < 100)
+    assert.ok(Math.abs((await response).throttleTimeMs - throttleMs) < 100)
   }
 })
 
@@ -176,13 +176,16 @@ test('a fetch stream over its quota gets its batches at that rate', async (t) =>
   assertAtLimit(bytesOfNoisy() - startBytes, MEASURED_MS)
 })
 
-test('partitions that are created and deleted over the quota are refused, or made before old clients wait', async (t) => {
+test('partition mutations over the quota are rejected, or applied and throttled for old API versions', async (t) => {
   const { clock, connectKafka } = await start(t, 'controller_mutation_rate', 1)
   const client = await connectKafka('noisy')
   const create = async (version: number, names: readonly string[]) => {
     const topics = names.map((name) => ({ name, numPartitions: 6, replicationFactor: 1 }))
-    const { topics: answers, throttleTimeMs } = await client.call(CreateTopics, version, { topics, timeoutMs: 10_000 })
-    return { errors: answers.map(({ errorCode }) => errorCode), throttleTimeMs }
+    const { topics: responses, throttleTimeMs } = await client.call(CreateTopics, version, {
+      topics,
+      timeoutMs: 10_000,
+    })
+    return { errors: responses.map(({ errorCode }) => errorCode), throttleTimeMs }
   }
   const { THROTTLING_QUOTA_EXCEEDED } = KAFKA_ERRORS
   assert.deepEqual(await create(7, ['a', 'b', 'c']), {

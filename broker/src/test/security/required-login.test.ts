@@ -18,9 +18,9 @@ async function codeOfLogin(bootstrap: string, password: string): Promise<number>
 }
 
 test('the first super user gets its password from a file, once', async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-password-'))
-  t.after(() => rm(folder, { recursive: true }))
-  const file = join(folder, 'password')
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-password-'))
+  t.after(() => rm(directory, { recursive: true }))
+  const file = join(directory, 'password')
   await writeFile(file, 'from the file\n')
   const settings = { auth: 'required', 'super.users': 'User:admin', 'super.password.file': file }
   await using broker = await startTestBroker({ settings })

@@ -40,36 +40,36 @@ async function differences(rows: readonly PermissionRow[], granted: readonly Rig
   return found
 }
 
-test('every request that is served has a row', () => {
+test('every served request has a row in the permissions table', () => {
   const served = [...cluster.kafkaHandlers.map(({ api }) => api.name), ...cluster.grpcPaths]
   const listed = new Set(ROWS.map(({ request }) => request))
   assert.deepEqual([...listed].sort(), served.sort())
 })
 
-test('docs/acl-reference.md is made from the table', () => {
+test('docs/acl-reference.md is generated from the table', () => {
   const path = new URL('../../../../docs/acl-reference.md', import.meta.url)
   if (process.env['UPDATE'] === '1') writeFileSync(path, rightsPage())
   assert.equal(readFileSync(path, 'utf8'), rightsPage(), 'run this test with UPDATE=1')
 })
 
 for (const right of RIGHTS) {
-  test(`with the right to ${right} alone, the requests that need no other are answered`, async () => {
+  test(`with only the ${right} permission, the requests that need no other are served`, async () => {
     assert.deepEqual(await differences(ROWS, [right]), [])
   })
 }
 
-test('without any right, all that needs one is refused', async () => {
+test('without permissions, every request that needs one is denied', async () => {
   assert.deepEqual(await differences(ROWS, []), [])
 })
 
 /** All texts of an answer, and its bytes in hexadecimal. */
-function textsIn(answer: unknown): string[] {
-  if (answer instanceof Uint8Array) return [Buffer.from(answer).toString('hex')]
-  if (typeof answer === 'string') return [answer]
-  return typeof answer === 'object' && answer !== null ? Object.values(answer).flatMap(textsIn) : []
+function textsIn(response: unknown): string[] {
+  if (response instanceof Uint8Array) return [Buffer.from(response).toString('hex')]
+  if (typeof response === 'string') return [response]
+  return typeof response === 'object' && response !== null ? Object.values(response).flatMap(textsIn) : []
 }
 
-test('without any right, no answer tells the id of a topic, or the name that belongs to an id', async () => {
+test('without permissions, no response reveals the id of a topic or the name for an id', async () => {
   await cluster.restore()
   await cluster.grant([])
   const found: string[] = []

@@ -21,16 +21,16 @@ const authority = newAuthority()
 const ca = Buffer.from(authority.certificate)
 
 async function start(t: TestContext) {
-  const folder = new CertificateFolder()
-  t.after(() => folder[Symbol.dispose]())
+  const directory = new CertificateFolder()
+  t.after(() => directory[Symbol.dispose]())
   const { certificate: cert, key } = newServerCertificate(authority)
-  folder.write({ cert, key })
-  const { 'tls.ca.file': _, ...files } = folder.settings
+  directory.write({ cert, key })
+  const { 'tls.ca.file': _, ...files } = directory.settings
   const broker = await startTestBroker({ settings: { tls: 'required', ...files } })
   t.after(() => broker.close())
   const client = new WireClient(broker.bootstrap, {}, credentials.createSsl(ca))
   t.after(() => client[Symbol.dispose]())
-  return { broker, folder, client }
+  return { broker, folder: directory, client }
 }
 
 test('gRPC and Kafka clients read and write over TLS', async (t) => {
@@ -68,7 +68,7 @@ test('gRPC and Kafka clients read and write over TLS', async (t) => {
   assert.ok(records!.length > BATCH_COUNT * BATCH_BYTES)
 })
 
-test('gRPC is served over TLS without ALPN, as some proxies have it', async (t) => {
+test('gRPC is served over TLS without ALPN, as used by some proxies', async (t) => {
   const { broker } = await start(t)
   const { host, port } = broker.broker.address
   const socket = connectTls({ host, port, ca })
@@ -86,15 +86,15 @@ test('gRPC is served over TLS without ALPN, as some proxies have it', async (t) 
   assert.equal(headers[':status'], 200)
 })
 
-test('a new certificate that is bad shows in the problems of the cluster', async (t) => {
-  const { broker, folder, client } = await start(t)
+test('an invalid new certificate is reported as a cluster problem', async (t) => {
+  const { broker, folder: directory, client } = await start(t)
   const problems = async () => (await client.call(MetadataService.describeCluster, {})).brokers[0]!.problems!.join()
   assert.equal(await problems(), '')
-  folder.write({ cert: authority.certificate })
+  directory.write({ cert: authority.certificate })
   await broker.broker.reloadCertificates()
   assert.match(await problems(), /it keeps using its old TLS certificate: tls\.key\.file/)
   const soon = newServerCertificate(authority, 'soon', 3)
-  folder.write({ cert: soon.certificate, key: soon.key })
+  directory.write({ cert: soon.certificate, key: soon.key })
   await broker.broker.reloadCertificates()
   assert.match(await problems(), /expires in 2 days/)
 })

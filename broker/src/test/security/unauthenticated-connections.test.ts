@@ -24,11 +24,11 @@ const KIB = 1024
 const BASIC = `Basic ${Buffer.from('alice:secret').toString('base64')}`
 
 async function start(t: TestContext, unauthenticatedMax = 50) {
-  const folder = new CertificateFolder()
-  t.after(() => folder[Symbol.dispose]())
+  const directory = new CertificateFolder()
+  t.after(() => directory[Symbol.dispose]())
   const { certificate: cert, key } = newServerCertificate(authority)
-  folder.write({ cert, key })
-  const { 'tls.cert.file': certPath, 'tls.key.file': keyPath } = folder.settings
+  directory.write({ cert, key })
+  const { 'tls.cert.file': certPath, 'tls.key.file': keyPath } = directory.settings
   const files = await CertificateFiles.open({
     paths: { cert: { setting: 'cert', path: certPath }, key: { setting: 'key', path: keyPath }, ca: null },
     hosts: [],
@@ -79,7 +79,7 @@ function callOf(session: ClientHttp2Session, path: string, headers: Readonly<Rec
   call.on('error', () => {})
   call.resume()
   const status = new Promise<number>((resolve) => {
-    call.on('response', (answer) => 'grpc-status' in answer && resolve(Number(answer['grpc-status'])))
+    call.on('response', (response) => 'grpc-status' in response && resolve(Number(response['grpc-status'])))
     call.on('trailers', (trailers) => resolve(Number(trailers['grpc-status'])))
   })
   return { call, status }
@@ -91,7 +91,7 @@ async function logIn(client: KafkaWireClient): Promise<void> {
   assert.equal(errorCode, 0)
 }
 
-test('who says nothing, half of something or nothing of a login is closed after ten seconds', async (t) => {
+test('idle, incomplete and unauthenticated connections are closed after ten seconds', async (t) => {
   const { clock, port, plain, secure, http2, connectKafka } = await start(t)
   const undecided = await connectKafka('undecided')
   await undecided.call(ApiVersions, 0, {})
@@ -132,7 +132,7 @@ async function secured(socket: Socket): Promise<void> {
   if ((socket as { readonly alpnProtocol?: unknown }).alpnProtocol === null) await once(socket, 'secureConnect')
 }
 
-test('strangers of all protocols share a few places, and a client that logs in finds one', async (t) => {
+test('unauthenticated connections of all protocols share a limit, and a client can still authenticate', async (t) => {
   const { port, plain, http2, connectKafka } = await start(t, 4)
   const first = http2()
   await once(first, 'connect')
@@ -151,7 +151,7 @@ test('strangers of all protocols share a few places, and a client that logs in f
   assert.deepEqual([alice.socket.destroyed, idle.destroyed], [false, false])
 })
 
-test('a large request is not read before its login', async (t) => {
+test('a large request is not read before authentication', async (t) => {
   const { clock, http2 } = await start(t)
   // More than this a client of Node does not keep for one connection.
   const large = Buffer.alloc(6 * KIB * KIB)
@@ -175,13 +175,13 @@ test('a large request is not read before its login', async (t) => {
   }
   const health = callOf(http2(), HealthService.check.path)
   health.call.write(large)
-  assert.equal(await health.status, 8, 'what everybody may ask is short')
+  assert.equal(await health.status, 8, 'unauthenticated requests are limited to a small size')
   const known = callOf(http2(), MetadataService.describeCluster.path, { authorization: BASIC })
   known.call.end(large)
-  assert.equal(await known.status, 3, 'it was read, and is too large for this method')
+  assert.equal(await known.status, 3, 'the request was read, and is too large for this method')
 })
 
-test('sizes and counts that no login has end the connection at once', async (t) => {
+test('oversized lengths and counts before authentication close the connection immediately', async (t) => {
   const { plain, port } = await start(t)
   const requests: Readonly<Record<string, readonly number[]>> = {
     'a request of 100 MiB': [6, 0x40, 0, 0, 0, 17],

@@ -41,7 +41,7 @@ const CASES: Record<string, (fs: FileSystem, directory: string) => Promise<void>
     assert.equal(await fs.exists(path), false)
   },
 
-  'gathered writes land one after another at the position': async (fs, directory) => {
+  'a vectored write stores its buffers contiguously from the position': async (fs, directory) => {
     const file = await fs.open(`${directory}/a`, { create: true })
     await file.write([Buffer.from('abc'), Buffer.from(''), Buffer.from('def')], 0)
     file.writeSync([Buffer.from('XY'), Buffer.from('Z')], 2)
@@ -61,7 +61,7 @@ const CASES: Record<string, (fs: FileSystem, directory: string) => Promise<void>
     assert.deepEqual(await fs.readFile(`${directory}/many`), Buffer.concat([...buffers, ...buffers]))
   },
 
-  'a large write lands whole, however it is split into buffers': async (fs, directory) => {
+  'a large write is stored completely, however it is split into buffers': async (fs, directory) => {
     const file = await fs.open(`${directory}/large`, { create: true })
     const bytes = Buffer.from(Uint32Array.from({ length: 600_000 }, (_, index) => index).buffer)
     const cuts = [0, 1, 1, 700_000, 1_048_576, 1_048_577, 1_572_864, 2_200_000, bytes.length]
@@ -100,7 +100,7 @@ const CASES: Record<string, (fs: FileSystem, directory: string) => Promise<void>
     assert.deepEqual(await fs.readFile(`${directory}/a`), Buffer.from([0x61, 0x62, 0, 0]))
   },
 
-  'opening with create keeps what is there; readonly refuses writes': async (fs, directory) => {
+  'opening with create keeps existing content; readonly rejects writes': async (fs, directory) => {
     await fs.writeFileAtomic(`${directory}/a`, Buffer.from('kept'))
     const again = await fs.open(`${directory}/a`, { create: true })
     assert.equal(await again.size(), 4)
@@ -110,14 +110,14 @@ const CASES: Record<string, (fs: FileSystem, directory: string) => Promise<void>
     await reader.close()
   },
 
-  'writeFileAtomic replaces the file and leaves no temporary': async (fs, directory) => {
+  'writeFileAtomic replaces the file and leaves no temporary file': async (fs, directory) => {
     await fs.writeFileAtomic(`${directory}/a`, Buffer.from('a longer first version'))
     await fs.writeFileAtomic(`${directory}/a`, Buffer.from('second'))
     assert.equal((await fs.readFile(`${directory}/a`)).toString(), 'second')
     assert.equal(await fs.exists(`${directory}/a${TEMPORARY_SUFFIX}`), false)
   },
 
-  'an open file outlives its name': async (fs, directory) => {
+  'an open file stays readable after it is deleted': async (fs, directory) => {
     const file = await fs.open(`${directory}/a`, { create: true })
     await file.write([Buffer.from('still here')], 0)
     await fs.remove(`${directory}/a`)

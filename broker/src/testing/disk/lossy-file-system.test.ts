@@ -9,7 +9,7 @@ import { FaultyFileSystem } from './faulty-file-system.ts'
 import { fileSystemConformance } from './file-system-conformance.ts'
 import { LossyFileSystem } from './lossy-file-system.ts'
 
-async function folders(): Promise<{ directory: string; attic: string; cleanUp: () => Promise<void> }> {
+async function directories(): Promise<{ directory: string; attic: string; cleanUp: () => Promise<void> }> {
   const root = await mkdtemp(join(tmpdir(), 'stratalog-lossy-'))
   await new NodeFileSystem().makeDirectory(join(root, 'data'))
   const cleanUp = () => rm(root, { recursive: true, force: true })
@@ -17,19 +17,19 @@ async function folders(): Promise<{ directory: string; attic: string; cleanUp: (
 }
 
 fileSystemConformance('lossy', async () => {
-  const { directory, attic, cleanUp } = await folders()
+  const { directory, attic, cleanUp } = await directories()
   return { fileSystem: await LossyFileSystem.create(attic), directory, cleanUp }
 })
 
 fileSystemConformance('faulty without faults', async () => {
-  const { directory, cleanUp } = await folders()
+  const { directory, cleanUp } = await directories()
   return { fileSystem: new FaultyFileSystem(new NodeFileSystem()), directory, cleanUp }
 })
 
 /** Runs a body on a fresh lossy file system. */
 function lossy(title: string, body: (fileSystem: LossyFileSystem, directory: string) => Promise<void>): void {
   test(`lossy: ${title}`, async () => {
-    const { directory, attic, cleanUp } = await folders()
+    const { directory, attic, cleanUp } = await directories()
     try {
       await body(await LossyFileSystem.create(attic), directory)
     } finally {
@@ -158,7 +158,7 @@ lossy('after the power cut nothing settles', async (fileSystem, directory) => {
 })
 
 test('faulty: each fault affects only the selected files, until it is healed', async () => {
-  const { directory, cleanUp } = await folders()
+  const { directory, cleanUp } = await directories()
   try {
     const fileSystem = new FaultyFileSystem(new NodeFileSystem())
     const fails = (promise: Promise<unknown>, code: string) =>

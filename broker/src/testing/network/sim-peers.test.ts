@@ -50,7 +50,7 @@ peersConformance('sim', async (): Promise<PeersSubject> => {
     cleanUp: async () => {
       // Messages that are still in flight are discarded.
       await pass(clock, 100)
-      assert.equal(clock.timerCount, 0, 'timers are left')
+      assert.equal(clock.timerCount, 0, 'timers are still pending')
     },
   }
 })
@@ -91,7 +91,7 @@ const ROUTE = { from: 1, to: 2 }
 const numbered = (term: number): Message<Buffer> => heartbeat(groupOf(1, 0), ROUTE, term)
 const termsOf = (listener: RecordingPeerListener) => listener.messages.map(({ term }) => term)
 
-test('a cut loses messages in flight, is detected by silence on both sides, and heals', async () => {
+test('a network cut loses messages in flight, is detected by timeout on both sides, and heals', async () => {
   const { clock, network, ends, listeners } = await pair()
   ends[0].send(numbered(1))
   await settled()
@@ -118,7 +118,7 @@ test('a cut loses messages in flight, is detected by silence on both sides, and 
   assert.deepEqual(listeners[0].events, ['up 2', 'down 2', 'up 2'])
 })
 
-test('a short cut is not noticed; what is announced in it arrives late, in order', async () => {
+test('a short network cut is not detected; announcements sent during it arrive late, in order', async () => {
   const { clock, network, ends, listeners } = await pair()
   network.cutBoth(1, 2)
   for (const text of ['1', '2']) ends[0].broadcast('n', Buffer.from(text))
@@ -147,7 +147,7 @@ test('messages are lost, duplicated and reordered at the configured rates; annou
   const terms = termsOf(listeners[1])
   const distinct = new Set(terms)
   assert.ok(distinct.size > 750 && distinct.size < 850, `${distinct.size} arrived`)
-  assert.ok(terms.length - distinct.size > 50, `${terms.length - distinct.size} came twice`)
+  assert.ok(terms.length - distinct.size > 50, `${terms.length - distinct.size} were duplicated`)
   assert.notDeepEqual(
     terms,
     [...terms].sort((a, b) => a - b),
@@ -176,8 +176,8 @@ test('the same seed gives the same run, and a different seed a different one', a
 test('requests time out when they or their responses are lost', async () => {
   const { clock, network, ends } = await pair()
   network.faults = { ...GOOD_NETWORK, requestLossRate: 1 }
-  const asked = ends[0].request(2, 'echo', Buffer.from('x'), 500)
-  await assert.rejects(passing(clock, asked), (error) => isStratalogError(error, 'REQUEST_TIMED_OUT'))
+  const requested = ends[0].request(2, 'echo', Buffer.from('x'), 500)
+  await assert.rejects(passing(clock, requested), (error) => isStratalogError(error, 'REQUEST_TIMED_OUT'))
 })
 
 test('a crashed broker reports nothing; the others are notified immediately', async () => {
@@ -197,7 +197,7 @@ test('a crashed broker reports nothing; the others are notified immediately', as
   assert.equal(settledCount, 0)
 })
 
-test('every message type gets through, as a copy', async () => {
+test('every message type is delivered, as a copy', async () => {
   const { clock, ends, listeners } = await pair()
   const sample = fc.sample(anyMessage(ROUTE), 300)
   for (const message of sample) ends[0].send(message)

@@ -16,7 +16,7 @@ describe('tasks with keys', () => {
           concurrency,
           async ({ index, key, turns }) => {
             if (key !== null) {
-              assert.ok(!underWay.has(key), 'two of one key at a time')
+              assert.ok(!underWay.has(key), 'two tasks of one key ran concurrently')
               underWay.add(key)
             }
             most = Math.max(most, ++count)

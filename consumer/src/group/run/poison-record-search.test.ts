@@ -4,9 +4,9 @@ import { test } from 'node:test'
 import { GroupPartition } from '../group-partition.ts'
 import { PoisonRecordSearch, type RecordTask } from './poison-record-search.ts'
 
-type Interruption = GroupPartition['inheritedCrashRange']
+type CrashRange = GroupPartition['inheritedCrashRange']
 
-function partitionWith(number: number, visibleEnd: number, interrupted: Interruption): GroupPartition {
+function partitionWith(number: number, visibleEnd: number, interrupted: CrashRange): GroupPartition {
   const partition = new GroupPartition({ topic: 't', topicId: new Uint8Array(16), partition: number })
   partition.state = { bounds: { logStartOffset: 0, highWatermark: visibleEnd, visibleEnd } } as never
   partition.inheritedCrashRange = interrupted
@@ -22,13 +22,16 @@ class Search {
       this.underWay++
       await new Promise((resolve) => setImmediate(resolve))
       this.underWay--
-      this.log.push(`${partition.name.partition}:${record.offset}${endedCount === 0 ? '' : ` ended ${endedCount}`}`)
+      this.log.push(
+        `${partition.topicAndPartition.partition}:${record.offset}${endedCount === 0 ? '' : ` ended ${endedCount}`}`,
+      )
     },
-    release: ({ record, partition }) => this.log.push(`${partition.name.partition}:${record.offset} as usual`),
+    release: ({ record, partition }) =>
+      this.log.push(`${partition.topicAndPartition.partition}:${record.offset} as usual`),
     commitWindowStart: async (partition, offset) => {
       assert.equal(this.underWay, 0, 'one window at a time')
-      const { count, endOffset } = partition.interruption!
-      this.log.push(`note ${partition.name.partition}:${offset}..${endOffset} count ${count}`)
+      const { count, endOffset } = partition.suspectRange!
+      this.log.push(`note ${partition.topicAndPartition.partition}:${offset}..${endOffset} count ${count}`)
     },
     commitProcessed: () => this.log.push('settle'),
   })
@@ -61,7 +64,7 @@ test('a long backlog is handled in windows, up to its original end', async () =>
     'note 0:201..250 count 1',
   ])
   assert.deepEqual(search.log.slice(-3), ['0:250 as usual', '0:251 as usual', 'settle'])
-  assert.deepEqual([partition.inheritedCrashRange, partition.interruption], [null, null])
+  assert.deepEqual([partition.inheritedCrashRange, partition.suspectRange], [null, null])
   assert.deepEqual(search.give(partition, 252, 253), [false])
 })
 

@@ -134,7 +134,7 @@ export class PoisonRecordSearch<Task extends RecordTask> {
 
   #endSuspicion({ partition }: SuspectPartition<Task>): void {
     partition.inheritedCrashRange = null
-    partition.interruption = null
+    partition.suspectRange = null
     this.#suspects.delete(partition)
   }
 
@@ -175,12 +175,12 @@ export class PoisonRecordSearch<Task extends RecordTask> {
     const window = waiting.splice(0, Math.min(windowRecords, firstAfterEnd < 0 ? waiting.length : firstAfterEnd))
     this.#waitingCount -= window.length
     const first = window[0]!.record.offset
-    partition.interruption = { count: crashCount, endOffset: window.at(-1)!.record.offset + 1, underWay: true }
+    partition.suspectRange = { count: crashCount, endOffset: window.at(-1)!.record.offset + 1, underWay: true }
     const previousPartition = this.#windowPartition === partition ? null : this.#windowPartition
     // Set before awaiting, so that records that arrive meanwhile do not overtake the window.
     this.#windowPartition = partition
     await commitWindowStart(partition, first, previousPartition)
     await Promise.all(window.map((task) => work(task, first === soleSuspectOffset ? crashCount : 0)))
-    partition.interruption = { count: crashCount, endOffset: hasCommittedRange ? endOffset : null, underWay: false }
+    partition.suspectRange = { count: crashCount, endOffset: hasCommittedRange ? endOffset : null, underWay: false }
   }
 }

@@ -45,22 +45,22 @@ function processes(pid: number, alive: readonly number[] = []): Processes {
 }
 
 function begun(files: FakeFiles): { folder: OutputDirectory; header: Parameters<OutputDirectory['begin']>[0] } {
-  const folder = new OutputDirectory(files, 'out', processes(1))
+  const directory = new OutputDirectory(files, 'out', processes(1))
   const header = {
     manifest: manifestOf('t'),
     asked: { format: 'csv', request: { from: '7d' } },
     resolved: null,
     startedAtMs: 4,
   }
-  assert.equal(folder.openExisting(false), null)
-  folder.begin(header)
-  return { folder, header }
+  assert.equal(directory.openExisting(false), null)
+  directory.begin(header)
+  return { folder: directory, header }
 }
 
 test('appended entries survive a power loss', () => {
   const files = new FakeFiles()
-  const { folder, header } = begun(files)
-  folder.append(entry(1))
+  const { folder: directory, header } = begun(files)
+  directory.append(entry(1))
   files.losePower()
   const found = new OutputDirectory(files, 'out', processes(2)).openExisting(true)
   assert.deepEqual(JSON.parse(JSON.stringify(found?.entries)), [entry(1)])
@@ -73,10 +73,10 @@ test('appended entries survive a power loss', () => {
 
 test('a line that is torn at any byte is truncated, and the journal continues after the last complete one', () => {
   const files = new FakeFiles()
-  const { folder } = begun(files)
-  folder.append(entry(0))
+  const { folder: directory } = begun(files)
+  directory.append(entry(0))
   const whole = files.read(PATH)
-  folder.append(entry(1))
+  directory.append(entry(1))
   const longer = files.read(PATH)
   for (let end = whole.length; end < longer.length; end++) {
     files.put(PATH, longer.subarray(0, end))
@@ -95,9 +95,9 @@ test('a line that is torn at any byte is truncated, and the journal continues af
 
 test('other corruption, and files that are not checkpoints, fail with CHECKPOINT_DAMAGED', () => {
   const files = new FakeFiles()
-  const { folder } = begun(files)
-  folder.append(entry(0))
-  folder.append(entry(1))
+  const { folder: directory } = begun(files)
+  directory.append(entry(0))
+  directory.append(entry(1))
   const bytes = Buffer.from(files.read(PATH))
   bytes[bytes.indexOf('"splitId"')] = 0
   const wrong: [string | Buffer, RegExp][] = [
@@ -134,13 +134,17 @@ test('a non-empty directory is not written to', () => {
   })
   const unfinished = new FakeFiles()
   unfinished.put(`out/${CHECKPOINT_FILE}.tmp`, '{"for')
-  assert.equal(new OutputDirectory(unfinished, 'out', processes(2)).openExisting(true), null, 'killed before it began')
+  assert.equal(
+    new OutputDirectory(unfinished, 'out', processes(2)).openExisting(true),
+    null,
+    'the writer was killed before its first checkpoint',
+  )
 })
 
 test('a file that the checkpoint lists must exist with its original size', () => {
   const files = new FakeFiles()
-  const { folder } = begun(files)
-  folder.append({ ...entry(0), file: { path: 'topic=t/part=0/a.csv', bytes: 3, sha256: '' } })
+  const { folder: directory } = begun(files)
+  directory.append({ ...entry(0), file: { path: 'topic=t/part=0/a.csv', bytes: 3, sha256: '' } })
   assert.throws(() => new OutputDirectory(files, 'out', processes(2)).openExisting(true), {
     code: 'CHECKPOINT_DAMAGED',
     message: /a.csv: .* missing/,
@@ -164,20 +168,20 @@ test('a file that the checkpoint lists must exist with its original size', () =>
 
 test('an incomplete output has no _SUCCESS, and _INCOMPLETE lists what is missing', () => {
   const files = new FakeFiles()
-  const { folder } = begun(files)
+  const { folder: directory } = begun(files)
   const place = { topic: 't', partition: 0, splitId: '', detail: '' }
   const gaps: ReplayGap[] = [
     { ...place, startOffset: 0, endOffset: 2, missingCount: 2, cause: 'corrupt', detail: 'a.log is missing' },
     { ...place, startOffset: 2, endOffset: 3, missingCount: 1, cause: 'control' },
     { ...place, startOffset: 3, endOffset: 9, missingCount: 4, cause: 'compacted' },
   ]
-  folder.complete(summaryOf(gaps))
-  folder.close()
+  directory.complete(summaryOf(gaps))
+  directory.close()
   assert.ok(!files.paths.includes(`out/${SUCCESS_FILE}`))
   assert.equal(
     files.text(`out/${INCOMPLETE_FILE}`),
     't-0 0 to 2: 2 without a record, corrupt: a.log is missing\n',
-    'what the log itself put there, and what later records replaced, is no loss',
+    'control batches and compacted records are not reported as missing',
   )
 })
 
@@ -202,17 +206,17 @@ test('another topic, plan or form fails with CHECKPOINT_MISMATCH, naming the dif
     [null, { ...same, request: { from: '8d' } }, /request was \{"from":"7d"\}, and is \{"from":"8d"\}/],
     [null, { ...same, filter: { keys: ['a'] } }, /filter was not given/],
   ]
-  for (const [manifest, asked, message] of wrong) {
-    assert.throws(() => checkSameReplay('out', header, manifest, asked), { code: 'CHECKPOINT_MISMATCH', message })
+  for (const [manifest, requested, message] of wrong) {
+    assert.throws(() => checkSameReplay('out', header, manifest, requested), { code: 'CHECKPOINT_MISMATCH', message })
   }
 })
 
 test('a directory stays locked while the process that writes it is alive', () => {
   const files = new FakeFiles()
-  const { folder } = begun(files)
+  const { folder: directory } = begun(files)
   const other = new OutputDirectory(files, 'out', processes(2, [1]))
   assert.throws(() => other.openExisting(true), { code: 'OUTPUT_IN_USE', message: 'out is being written by process 1' })
-  folder.close()
+  directory.close()
   assert.equal(other.openExisting(true)?.entries.length, 0)
   // Killed: its lock stays, and means nothing.
   assert.ok(files.exists('out/_lock'))
@@ -223,8 +227,8 @@ test('a directory stays locked while the process that writes it is alive', () =>
 
 test('a checkpoint with valid JSON of the wrong shape is reported as corrupt', () => {
   const files = new FakeFiles()
-  const { folder } = begun(files)
-  folder.append(entry(0))
+  const { folder: directory } = begun(files)
+  directory.append(entry(0))
   const path = 'out/_checkpoint.ndjson'
   const [first = '', second = ''] = files.text(path).split('\n')
   const { asked: _asked, ...incomplete } = JSON.parse(first)

@@ -30,7 +30,7 @@ test('a rate limit is shared, and allows a burst of at most a tenth of a second'
   let nowNs = 1_000_000_000n
   const limit = createRateLimit(1_000_000)
   const [one, other] = [new RateLimiter(limit, () => nowNs), new RateLimiter(limit, () => nowNs)]
-  assert.equal(one.take(100_000), 0, 'what was saved up')
+  assert.equal(one.take(100_000), 0, 'the initial burst is not delayed')
   assert.equal(other.take(50_000), 50)
   assert.equal(one.take(50_000), 100)
   nowNs += 10_000_000_000n

@@ -12,8 +12,8 @@ const entry = (splitId: string): JournalEntry =>
   ({ splitId, ...COUNTS, gaps: [], file: null, rejects: null }) as unknown as JournalEntry
 
 test('a journal appends nothing after a line torn by a full disk, and stays readable', async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-journal-'))
-  t.after(() => rm(folder, { recursive: true }))
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-journal-'))
+  t.after(() => rm(directory, { recursive: true }))
   let isFull = false
   const files: OutputFiles = {
     ...NODE_OUTPUT_FILES,
@@ -23,21 +23,21 @@ test('a journal appends nothing after a line torn by a full disk, and stays read
       throw Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC' })
     },
   }
-  const journal = Journal.create(files, folder, HEADER)
+  const journal = Journal.create(files, directory, HEADER)
   journal.append(entry('a'))
   isFull = true
   assert.throws(() => journal.append(entry('b')), /is full/)
   isFull = false
   assert.throws(() => journal.append(entry('c')), /is full/)
   journal.close()
-  const loaded = Journal.load(files, folder)!
+  const loaded = Journal.load(files, directory)!
   assert.deepEqual(
     loaded.entries.map(({ splitId }) => splitId),
     ['a'],
   )
   loaded.journal.append(entry('b'))
   loaded.journal.close()
-  const again = Journal.load(files, folder)!
+  const again = Journal.load(files, directory)!
   assert.equal(again.entries.length, 2)
   again.journal.close()
 })

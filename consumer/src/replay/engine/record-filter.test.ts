@@ -9,13 +9,13 @@ function takes(filter: RecordFilter, parts: RecordParts): boolean {
   return resolved?.where?.(record(parts)) ?? true
 }
 
-test('an empty condition set is no filter, and timestamps pass through unchanged', () => {
+test('an empty condition set yields no filter, and timestamps pass through unchanged', () => {
   assert.equal(toReplayFilter(undefined), undefined)
   assert.equal(toReplayFilter({}), undefined)
   assert.deepEqual(toReplayFilter({ fromTimestampMs: 5, toTimestampMs: 9 }), { fromTimestampMs: 5, toTimestampMs: 9 })
 })
 
-test('keys by text and by pattern', () => {
+test('keys are matched by text and by pattern', () => {
   assert.ok(takes({ keys: ['a', 'b'] }, { key: 'b' }))
   assert.ok(!takes({ keys: ['a', 'b'] }, { key: 'c' }))
   assert.ok(!takes({ keys: ['a'] }, { key: null }))
@@ -44,7 +44,7 @@ test('a misspelled or malformed filter is rejected instead of matching everythin
   for (const [filter, code, message] of wrong) assert.throws(() => toReplayFilter(filter), { code, message })
 })
 
-test('headers by name and value, all of them', () => {
+test('headers are matched by name and value, including repeated ones', () => {
   const headers = [
     { key: 'a', value: Buffer.from('1') },
     { key: 'a', value: Buffer.from('2') },
@@ -77,7 +77,7 @@ test('integers beyond 2^53 are compared by all their digits', () => {
   assert.deepEqual(JSON.parse(JSON.stringify(parseWhere('id=653247040368672769'))), parseWhere('id=653247040368672769'))
 })
 
-test('a number is the same however it is written', () => {
+test('numbers match regardless of notation', () => {
   const meets = (condition: string): boolean =>
     takes({ where: [parseWhere(condition)] }, { value: '{"a":1.50,"b":5e0}' })
   assert.ok(['a=1.5', 'a>1', 'b=5', 'b<=5.0'].every(meets))

@@ -95,7 +95,7 @@ test('a stop discards the split in progress', async () => {
   assert.deepEqual(files.paths, [])
 })
 
-test('chunks wait for credit, and resume when earlier ones are taken', async () => {
+test('chunks wait for credit, and resume when credit is granted', async () => {
   const large = 'x'.repeat(1_500_000)
   const source = memorySource('t', [Array.from({ length: 6 }, () => values(large))])
   const { worker, messages } = await opened(setup({ kind: 'records' }), new FakeFiles(), source)
@@ -105,7 +105,7 @@ test('chunks wait for credit, and resume when earlier ones are taken', async () 
   const deadline = performance.now() + 10_000
   while (chunkBytes() <= CHUNK_CREDIT_BYTES && performance.now() < deadline) await new Promise(setImmediate)
   const heldBytes = chunkBytes()
-  assert.ok(heldBytes <= CHUNK_CREDIT_BYTES + 1_500_100, `${heldBytes} bytes are out`)
+  assert.ok(heldBytes <= CHUNK_CREDIT_BYTES + 1_500_100, `${heldBytes} bytes are in flight`)
   let takenBytes = 0
   while (!messages.some(({ type }) => type === 'done') && performance.now() < deadline) {
     worker.receive({ type: 'credit', bytes: chunkBytes() - takenBytes })
@@ -122,7 +122,7 @@ test('chunks wait for credit, and resume when earlier ones are taken', async () 
   )
 })
 
-test('a stream ends with the first record that does not fit', async () => {
+test('a stream fails at the first record that does not fit the schema', async () => {
   const { worker, messages } = await opened(setup({ kind: 'text', form: CSV }))
   await worker.run(splitOf('t', 0, 0, 5), true)
   const last = messages.at(-1)
@@ -132,7 +132,7 @@ test('a stream ends with the first record that does not fit', async () => {
   assert.deepEqual([topic, partition, metadata], ['t', 0, { offset: '2' }])
 })
 
-test('a module takes batches in the worker', async () => {
+test('a module sink receives batches in the worker', async () => {
   const code = `
     export const log = []
     export function openSplit(split, options) {

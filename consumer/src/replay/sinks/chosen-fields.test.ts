@@ -22,7 +22,7 @@ async function encoded(format: FileFormat, schema: OutputSchema, values: readonl
   return encodeAll((target) => make(target, PLACE, false), records).bytes
 }
 
-test('a chosen field is the top-level key of its name, or else a path', () => {
+test('a selected field resolves to the top-level key of that name, or else to a path', () => {
   const shaper = new RowShaper(chosen('a.b:int64'), PLACE)
   const cellOf = (value: string): unknown => [shaper.shape(record({ value })), shaper.row[0]]
   assert.deepEqual(cellOf('{"a":{"b":1}}'), [null, 1])
@@ -63,7 +63,7 @@ test('NDJSON has only the chosen fields, with their JSON types', async () => {
   assert.equal(String(await encoded('ndjson', chosen('user.city'), values.slice(0, 1))), '{"user.city":"Porto"}\n')
 })
 
-test('CSV keeps every digit of a time, however RFC 3339 spells it', async () => {
+test('CSV keeps every digit of a timestamp in any RFC 3339 notation', async () => {
   const times = [
     ['2026-01-31T12:00:00.123456Z', '2026-01-31T12:00:00.123456Z'],
     ['2026-01-31t12:00:00.000000001z', '2026-01-31T12:00:00.000000001Z'],
@@ -137,7 +137,7 @@ test('a time that its column truncates or cannot hold is counted, and kept in _r
   })
 })
 
-test('a sample decides the precision of the timestamp columns that state none', () => {
+test('timestamp columns without an explicit precision infer it from a sample', () => {
   const inference = new TimePrecisionInference(
     parseFields('ms:timestamp,us:timestamp,ns:timestamp,far:timestamp,set:timestamp(3)'),
   )

@@ -31,7 +31,7 @@ test('each field gets the narrowest type that holds its values, in order of firs
   assert.deepEqual(inferred('{"a":1}', '{"a":1.5}', '{"a":null}'), { a: 'double' })
   assert.deepEqual(inferred('{"a":1}', '{"a":"x"}'), { a: 'string' })
   assert.deepEqual(inferred('{"a":1}', '{"a":"x"}', '{"a":[]}'), { a: 'json' })
-  assert.deepEqual(inferred('{"a":5.0}', '{"a":5}'), { a: 'double' }, 'what is written with a point is no integer')
+  assert.deepEqual(inferred('{"a":5.0}', '{"a":5}'), { a: 'double' }, 'a number with a decimal point is not an integer')
   assert.deepEqual(inferred('{"a":null}', '{"a":"x"}'), { a: 'string' })
   assert.deepEqual(inferred('{"a":9007199254740993}'), { a: 'int64' })
   assert.deepEqual(inferred('{"a":9007199254740993}', '{"a":0.5}'), { a: 'string' }, 'a double would lose a digit')
@@ -53,7 +53,7 @@ test('every field gets a column name that is unique, ignoring case', () => {
   assert.deepEqual([row, reason], [fields.map((_, index) => `v${index}`), null])
 })
 
-test('fields can be named in quotes', () => {
+test('field names can be quoted', () => {
   assert.deepEqual(parseFields(' id : int64 ,"a,b: \\"c\\"":double, name'), [
     { name: 'id', type: 'int64' },
     { name: 'a,b: "c"', type: 'double' },
@@ -62,7 +62,7 @@ test('fields can be named in quotes', () => {
   assert.throws(() => parseFields('a,"b'), { code: 'INVALID_CONFIG' })
 })
 
-test('a number is kept as it was written where its column would change it', () => {
+test('a number keeps its source text if its column type would change it', () => {
   const fields = parseFields('s,j:json,d:double,i:int64')
   const { row, reason } = shape(fields, '{"s":1.10,"j":[1.10,-0,1E5,0.1234567890123456789],"d":1.10,"i":5e3}')
   assert.deepEqual([row, reason], [['1.10', '[1.10,-0,1E5,0.1234567890123456789]', 1.1, 5_000], null])
@@ -116,14 +116,18 @@ test('one invalid byte changes the encoding of only that value', () => {
   })
   const encoded = Buffer.from(values[2] ?? '').toString('base64')
   const mark = 'data:application/octet-stream;base64,'
-  assert.deepEqual(cells, ['caf\u00e9', `${mark}Y2Fm6Q==`, `${mark}${encoded}`], 'what begins with the mark is base64')
+  assert.deepEqual(
+    cells,
+    ['caf\u00e9', `${mark}Y2Fm6Q==`, `${mark}${encoded}`],
+    'text that starts with the base64 prefix is itself base64-encoded',
+  )
   assert.deepEqual(
     shaper.misfits.all.map(({ reason, field, count, firstOffset }) => [reason, field, count, firstOffset]),
     [['not-utf8', 'value', 1, 1]],
   )
 })
 
-test('misfits are bounded, and those of several splits are merged', () => {
+test('the list of schema mismatches is bounded, and lists of several splits are merged', () => {
   const log = new MisfitLog(PLACE)
   for (let index = 0; index < 5_000; index++) log.add('no-column', `f${index}`, index, () => '')
   assert.equal(log.all.length, 101)
@@ -175,7 +179,7 @@ test('times with a space, a fraction or a short zone are parsed correctly', () =
   )
 })
 
-test('all values of a name that comes more than once are kept', () => {
+test('all values of a duplicate JSON key are kept', () => {
   const fields = parseFields('a:int64,b:json,c')
   const shaper = new RowShaper({ mode: 'json', fields, place: true, rest: true }, PLACE)
   const rest = (value: string): unknown => {
@@ -186,7 +190,7 @@ test('all values of a name that comes more than once are kept', () => {
   assert.deepEqual(shaper.row.slice(6), [null, '{"x":1}', null])
   assert.equal(rest('{"b":[{"x":1,"x":2}],"a":3,"late":1}'), '{"late":1,"b":[{"x":1,"x":2}]}')
   const looksLike = JSON.stringify({ c: '":":', b: { x: 'a": 1', y: 1 } })
-  assert.equal(rest(looksLike), null, 'what only looks like a name is none')
+  assert.equal(rest(looksLike), null, 'key-like text inside a string is not a key')
   assert.deepEqual(
     shaper.misfits.all.map(({ reason, field, count }) => [reason, field, count]),
     [

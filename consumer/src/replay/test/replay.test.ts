@@ -30,7 +30,7 @@ describe('replay over worker threads', () => {
   let client: Client
   let source: ReplaySource
   let manifest: ReplayManifest
-  const folders: string[] = []
+  const directories: string[] = []
 
   before(async () => {
     broker = await startTestBroker()
@@ -52,7 +52,7 @@ describe('replay over worker threads', () => {
   after(async () => {
     await client?.close()
     await broker?.[Symbol.asyncDispose]()
-    for (const folder of folders) rmSync(folder, { recursive: true, force: true })
+    for (const folder of directories) rmSync(folder, { recursive: true, force: true })
   })
 
   function orders(partition: number, from: number) {
@@ -63,9 +63,9 @@ describe('replay over worker threads', () => {
     }))
   }
 
-  function folder(): string {
+  function directory(): string {
     const path = mkdtempSync(join(tmpdir(), 'stratalog-replay-'))
-    folders.push(path)
+    directories.push(path)
     return join(path, 'out')
   }
 
@@ -93,7 +93,7 @@ describe('replay over worker threads', () => {
     .sort()
 
   it('writes every record once, with checkpoint, summary and _SUCCESS', async () => {
-    const dir = folder()
+    const dir = directory()
     const progress: number[] = []
     const summary = await run({
       sink: { kind: 'files', dir, format: 'ndjson' },
@@ -113,7 +113,7 @@ describe('replay over worker threads', () => {
   })
 
   it('resumes where it was stopped, any number of times', async () => {
-    const dir = folder()
+    const dir = directory()
     let runs = 0
     let summary: ReplaySummary | null = null
     while (summary === null) {
@@ -150,8 +150,8 @@ describe('replay over worker threads', () => {
     )
   })
 
-  it('rejects a checkpoint of another plan or form, and a corrupt one', async () => {
-    const dir = folder()
+  it('rejects a checkpoint of another plan, filter or format, and a corrupt one', async () => {
+    const dir = directory()
     await run({ sink: { kind: 'files', dir, format: 'ndjson' } })
     const other = await planReplay(source, { topics: ['orders'], from: { offset: 5 } })
     const resume = (options: Partial<ReplayOptions>) =>
@@ -191,7 +191,7 @@ describe('replay over worker threads', () => {
   })
 
   it('delivers records in the same order in every run, and resumes after the last finished split', async () => {
-    const dir = folder()
+    const dir = directory()
     const collect = (limit: number, seen: string[]): RecordSink => ({
       kind: 'records',
       records(records, split) {
@@ -241,7 +241,7 @@ describe('replay over worker threads', () => {
   })
 
   it('an empty plan completes immediately', async () => {
-    const dir = folder()
+    const dir = directory()
     const empty = await planReplay(source, { topics: ['orders'], from: 'latest' })
     const summary = await run({ manifest: empty, sink: { kind: 'files', dir, format: 'parquet' } })
     assert.equal(summary.recordCount, 0)
@@ -256,7 +256,7 @@ describe('replay over worker threads', () => {
     const old = await planReplay(source, { topics: [topic] })
     await client.admin.deleteTopic(topic)
     await client.admin.createTopic({ name: topic, partitionCount: 1, replicationFactor: 1 })
-    const dir = folder()
+    const dir = directory()
     const sink = { kind: 'files', dir, format: 'ndjson' } as const
     await assert.rejects(run({ manifest: old, sink }), { code: 'UNKNOWN_TOPIC_ID', topic })
     assert.ok(!existsSync(join(dir, '_SUCCESS')))

@@ -82,7 +82,7 @@ test('a consumer passes its close timeout to its member, and rejects an invalid 
   await completes(Promise.all([consumer.close({ timeoutMs: 200 }), running]), 'close')
 })
 
-test('a consumer that is closed while its next subscription waits for the last one to leave joins no group', async () => {
+test('a consumer closed while a new subscription waits for the previous one to leave joins no group', async () => {
   await using world = await GroupWorld.start(1)
   await using client = createClient({ bootstrap: world.broker.bootstrap })
   const consumer = createConsumer(client)

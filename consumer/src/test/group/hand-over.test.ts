@@ -118,5 +118,5 @@ it('pauses each partition only for its own handover in a rolling restart of all 
   t.diagnostic(`${pauses.length} moves; pauses of ${at(0.5)} ms (median), ${at(0.95)} ms (95 %), ${at(1)} ms (longest)`)
   assert.ok(pauses.length >= MEMBER_COUNT * (PARTITION_COUNT / MEMBER_COUNT), 'partitions have moved')
   // While something moves, intervals are a tenth.
-  assert.ok(at(1) < INTERVAL_MS / 10, `a pause of ${at(1)} ms: it has waited for a heartbeat`)
+  assert.ok(at(1) < INTERVAL_MS / 10, `a pause of ${at(1)} ms: the handover waited for a heartbeat`)
 })

@@ -52,7 +52,7 @@ class Fleet implements AsyncDisposable {
   }
 }
 
-it('become dead letters after maxDeliveries processes, and no other record does', async () => {
+it('records that crash the consumer are dead-lettered after maxDeliveries, and no others are', async () => {
   await using world = await GroupWorld.start(4)
   const counts = [300, 20, 20, 20]
   for (const [partition, count] of counts.entries()) {

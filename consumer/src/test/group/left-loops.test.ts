@@ -154,7 +154,7 @@ describe('a loop that exits early', () => {
     }
   })
 
-  it('while others run: one of them gets the record', async () => {
+  it('while other loops run: one of them receives the record', async () => {
     const subscription = await join()
     const seen: number[] = []
     const left = subscription.records()
@@ -216,7 +216,7 @@ describe('a loop that exits early', () => {
     assert.equal(await committed(subscription.group), 3)
   })
 
-  it('and the partition then goes to another member: that one begins with it', async () => {
+  it('followed by a reassignment: the new owner starts at the unfinished record', async () => {
     const subscription = await join()
     await VIEWS['records']!(subscription, ({ offset }) => offset !== 4, {})
     const other = await world.join({ group: subscription.group })

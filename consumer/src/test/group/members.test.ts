@@ -202,7 +202,7 @@ describe('several members', () => {
     )
   })
 
-  it('take over from one that was killed, from where it had committed', async () => {
+  it('take over from a killed member at its committed offsets', async () => {
     await using world = await GroupWorld.start(2)
     await world.write(0, range(0, 10))
     await world.write(1, range(0, 10))
@@ -263,7 +263,7 @@ describe('several members', () => {
     assert.equal(Number(value?.value), 0)
   })
 
-  it('seek in onAssigned before the first record, and end with what it throws', async () => {
+  it('can seek in onAssigned before the first record, and fail if onAssigned throws', async () => {
     await using world = await GroupWorld.start(1)
     await world.write(0, range(0, 10))
     const seeking = await world.join({

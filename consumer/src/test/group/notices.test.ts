@@ -47,7 +47,7 @@ test('subscribe without a reachable broker names every address and the cause', a
   })
 })
 
-test('a hook that throws when partitions are taken away is reported, and the member continues', async () => {
+test('an onRevoked hook that throws is reported, and the member continues', async () => {
   await using world = await GroupWorld.start(1)
   const { lines, logger } = keptLines()
   await using client = createClient({ bootstrap: world.broker.bootstrap, logger })

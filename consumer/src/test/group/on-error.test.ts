@@ -18,18 +18,18 @@ function fail(record: ConsumerRecord): never {
 }
 
 describe('onError as a function', () => {
-  it('chooses for each failure, also later, and gets error, record and attempt', async () => {
+  it('picks a policy per failure, may be async, and receives error, record and attempt', async () => {
     await using world = await GroupWorld.start(1)
     await world.write(0, [404, 503, 410, 500])
     const member = await world.join()
     const outcomes = outcomesOf(member)
-    const asked: string[] = []
+    const requested: string[] = []
     const running = member.subscription.run({
       handler: fail,
       order: 'partition',
       onError: async (error, record, attempt): Promise<ErrorPolicy<Buffer, Buffer>> => {
         const { status } = error as { status: number }
-        asked.push(`${record.offset} ${status} ${attempt}`)
+        requested.push(`${record.offset} ${status} ${attempt}`)
         await new Promise((resolve) => setImmediate(resolve))
         if (status === 404) return 'skip'
         if (status === 503) return { retry: QUICK, otherwise: 'skip' }
@@ -37,7 +37,7 @@ describe('onError as a function', () => {
       },
     })
     await assert.rejects(running, { code: 'HANDLER_FAILED', metadata: { offset: '3' } })
-    assert.deepEqual(asked, ['0 404 1', '1 503 1', '1 503 2', '1 503 3', '2 410 1', '3 500 1'])
+    assert.deepEqual(requested, ['0 404 1', '1 503 1', '1 503 2', '1 503 3', '2 410 1', '3 500 1'])
     assert.deepEqual(outcomes, ['0 skipped', '1 skipped', '2 dead-lettered'])
     const morgue = await world.join({ group: 'morgue', topics: ['gone'] })
     const { value: letter } = await morgue.subscription.records().next()
@@ -90,7 +90,7 @@ describe('a non-retriable failure', () => {
     await running
   })
 
-  it('is left to the next run when the run was ended, and ends it when a client is closed', async () => {
+  it('is left to the next run if the run was aborted, and ends the run if a client is closed', async () => {
     await using world = await GroupWorld.start(1)
     await world.write(0, ['a'])
     const member = await world.join()
@@ -118,7 +118,7 @@ describe('a non-retriable failure', () => {
 })
 
 describe('a dead-letter topic', () => {
-  it('is created when the run starts, as large as the largest source, and is never compacted', async () => {
+  it('is created at run start with as many partitions as the largest source, and is never compacted', async () => {
     await using world = await GroupWorld.start(3)
     const { admin } = world.client
     const { subscription } = await world.join()
@@ -157,7 +157,7 @@ describe('a dead-letter topic', () => {
     })
   })
 
-  it('that a function names and that cannot be created loses no record', async () => {
+  it('that onError returns and that cannot be created fails the run without losing the record', async () => {
     await using world = await GroupWorld.start(1)
     await world.write(0, ['bad'])
     const { subscription } = await world.join()

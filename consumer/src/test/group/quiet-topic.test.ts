@@ -20,8 +20,8 @@ test('a group resumes at the end of a topic that was emptied while it was away',
   // Its next leader starts with a control batch, which consumers do not receive.
   await world.broker.restart()
   const start = async (): Promise<number> => {
-    const [answer] = await world.client.admin.listOffsets([{ topic: 't', partition: 0, position: 'earliest' }])
-    return answer?.offset ?? -1
+    const [response] = await world.client.admin.listOffsets([{ topic: 't', partition: 0, position: 'earliest' }])
+    return response?.offset ?? -1
   }
   await until(async () => (await start()) >= 0, 'the broker serves again')
   await world.client.admin.alterTopicConfig('t', { set: { 'retention.ms': '1' } })

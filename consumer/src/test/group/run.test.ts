@@ -92,7 +92,7 @@ describe('a run', () => {
     await running
   })
 
-  it('is bounded, and keeps whole partitions in order when asked to', async () => {
+  it('with an in-flight limit keeps each partition in order if configured to', async () => {
     await using world = await GroupWorld.start(2)
     await world.write(0, range(0, 50))
     await world.write(1, range(0, 50))
@@ -157,7 +157,7 @@ describe('a run', () => {
     await running
   })
 
-  it('fails with the record that the handler failed for, and begins there again', async () => {
+  it('fails at the record whose handler threw, and the next run resumes there', async () => {
     await using world = await GroupWorld.start(1)
     await world.write(0, range(0, 10))
     const { subscription } = await world.join()
@@ -184,7 +184,7 @@ describe('a run', () => {
     assert.deepEqual(await world.committed(1), [10])
   })
 
-  it('ends by its signal, and the next run resumes', async () => {
+  it('is stopped by its signal, and the next run resumes', async () => {
     await using world = await GroupWorld.start(1)
     await world.write(0, range(0, 10))
     const { subscription } = await world.join()
@@ -313,18 +313,18 @@ describe('a handler that hangs', () => {
       onLost: (partitions, { code }) => void lost.push(`${partitions.length} ${code}`),
     })
     const gate = new Gate()
-    let wasTold = false
+    let wasNotified = false
     const running = first.subscription.run({
       handler: async (record, { signal }) => {
         signal.addEventListener('abort', () => {
-          wasTold = true
+          wasNotified = true
         })
         if (record.offset === 1) await gate.opened
       },
     })
     await until(() => lost.length === 1, 'it loses the partition')
     assert.deepEqual(lost, ['1 STALLED'])
-    assert.equal(wasTold, true)
+    assert.equal(wasNotified, true)
     const second = await world.join()
     await until(() => second.owned.length === 2, 'others have all')
     const { value } = await second.subscription.records().next()

@@ -40,7 +40,7 @@ for (const streamCountMax of [1, 4]) {
   })
 }
 
-test('the broker that FindCoordinator names never refers a heartbeat to itself', async () => {
+test('the broker that FindCoordinator returns never redirects a heartbeat to itself', async () => {
   await using world = await GroupWorld.start(1, 500, { 'offsets.topic.partitions': 8 })
   const join = async (groupId: string): Promise<string> => {
     await world.client.call(GroupsService.findCoordinator, { groupId })

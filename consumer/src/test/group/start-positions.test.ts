@@ -21,7 +21,7 @@ async function readAll(members: readonly TestMember[], count: number): Promise<s
   return values.toSorted()
 }
 
-it('latest: what is acknowledged after subscribe has resolved is read, whichever member gets the partition', async () => {
+it('latest: records acknowledged after subscribe resolves are read, whichever member gets the partition', async () => {
   await using world = await GroupWorld.start(PARTITION_COUNT)
   const places = range(0, PARTITION_COUNT)
   for (const partition of places) await world.write(partition, ['before'])
@@ -52,7 +52,7 @@ it('latest: a topic that appears later is read from its beginning, and a new lea
   assert.deepEqual(await readAll([member], 2), ['after', 'later'])
 })
 
-it('earliest and a time: records that are deleted before the first fetch are no error', async () => {
+it('earliest and a timestamp: records deleted before the first fetch cause no error', async () => {
   await using world = await GroupWorld.start(1)
   await world.write(0, range(0, 10))
   const { admin } = world.client
@@ -61,9 +61,9 @@ it('earliest and a time: records that are deleted before the first fetch are no 
   let beforeOffset = 0
   // Between the look-up and the first fetch.
   admin.listOffsets = async (...call) => {
-    const answers = await lookUp(...call)
+    const responses = await lookUp(...call)
     await admin.deleteRecords({ topic: 't', partition: 0, beforeOffset })
-    return answers
+    return responses
   }
   const ways = [
     () => consumer.assign({ topics: ['t'], from: 'earliest' }),

@@ -44,7 +44,7 @@ it('reports each attempt with record and headers, and runs the handler in the su
   assert.deepEqual(events, ['start 1', 'error 1', 'asyncEnd 1', 'start 2', 'error 2', 'asyncEnd 2'])
 })
 
-it('reports each batch of a loop, until the next one is asked for or the loop is left', async () => {
+it('reports each batch of a loop, until the next one is requested or the loop exits', async () => {
   await using world = await GroupWorld.start(1)
   for (const value of ['a', 'b']) await world.write(0, [value])
   const channel = tracingChannel<unknown, BatchTrace>('stratalog:consumer:batch')

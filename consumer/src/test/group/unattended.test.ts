@@ -29,21 +29,25 @@ test('after run has failed the member leaves, and joins again when the applicati
   for await (const { offset } of first.subscription) if (offset === 2) break
 })
 
-test('by default it is reported and keeps its partitions, and a paused one is not reported', TIMEOUT, async () => {
-  await using world = await GroupWorld.start(2)
-  const { subscription } = await world.join({ maxProcessingTimeMs: 200 })
-  const stalled: number[] = []
-  subscription.on('handlerStalled', ({ partition }) => stalled.push(partition))
-  await until(() => subscription.assignment.length === 2, 'it has its partitions')
-  subscription.pause({ topic: 't', partition: 0 })
-  await world.write(0, [0])
-  await world.write(1, [0])
-  await until(() => stalled.length > 0, 'the event')
-  assert.equal((await subscription.records().next()).value?.partition, 1)
-  assert.deepEqual(stalled, [1])
-  assert.equal(subscription.assignment.length, 2)
-  await subscription.close({ timeoutMs: 0 })
-})
+test(
+  'by default an unread partition is reported and stays assigned; a paused one is not reported',
+  TIMEOUT,
+  async () => {
+    await using world = await GroupWorld.start(2)
+    const { subscription } = await world.join({ maxProcessingTimeMs: 200 })
+    const stalled: number[] = []
+    subscription.on('handlerStalled', ({ partition }) => stalled.push(partition))
+    await until(() => subscription.assignment.length === 2, 'it has its partitions')
+    subscription.pause({ topic: 't', partition: 0 })
+    await world.write(0, [0])
+    await world.write(1, [0])
+    await until(() => stalled.length > 0, 'the event')
+    assert.equal((await subscription.records().next()).value?.partition, 1)
+    assert.deepEqual(stalled, [1])
+    assert.equal(subscription.assignment.length, 2)
+    await subscription.close({ timeoutMs: 0 })
+  },
+)
 
 test('a loop over partitions() gets a new stream for one that it has abandoned', TIMEOUT, async () => {
   await using world = await GroupWorld.start(1)

@@ -124,13 +124,17 @@ test('redrive keeps the priority and does not expire again', WITH_TIMEOUT, async
   await checkRedrive(queue)
 })
 
-test('so does the redrive in the client, for brokers that lack the call', WITH_TIMEOUT, async () => {
-  await using client = world.newClient()
-  const refusal = new StratalogError('INVALID_REQUEST', 'not offered', { metadata: { unsupported: 'true' } })
-  intercept(client, QueueAdminService.redriveJobs, () => Promise.reject(refusal))
-  await using queue = createQueue<string>(client, 'redriven-here')
-  await checkRedrive(queue)
-})
+test(
+  'the client-side redrive for brokers without the call also keeps the priority and does not expire',
+  WITH_TIMEOUT,
+  async () => {
+    await using client = world.newClient()
+    const refusal = new StratalogError('INVALID_REQUEST', 'not offered', { metadata: { unsupported: 'true' } })
+    intercept(client, QueueAdminService.redriveJobs, () => Promise.reject(refusal))
+    await using queue = createQueue<string>(client, 'redriven-here')
+    await checkRedrive(queue)
+  },
+)
 
 test('features of level 3 fail clearly below it, and work as soon as it is raised', WITH_TIMEOUT, async () => {
   await using client = world.newClient()

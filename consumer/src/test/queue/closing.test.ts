@@ -60,21 +60,25 @@ test('close waits for handlers, which may still put jobs, and for puts in flight
   assert.deepEqual(await takeAndAcknowledge(reader, 4), ['follow-up', 'a', 'b', 'c'])
 })
 
-test('close in a handler or in onError does not wait for its caller, whose result counts', WITH_TIMEOUT, async () => {
-  await using other = createQueue<string>(world.client, 'within')
-  await other.putMany(['done', 'failed', 'left'])
-  const first = createQueue(world.client, 'within', { closeTimeoutMs: NEVER_MS })
-  await first.run({ handler: () => first.close() })
-  const second = createQueue({ bootstrap: world.broker.bootstrap }, 'within', { closeTimeoutMs: NEVER_MS })
-  await second.run({
-    handler: () => Promise.reject(new Error('no')),
-    onError: () => second.close().then(() => 'fail' as const),
-  })
-  await Promise.all([first.close(), second.close()])
-  await until(async () => (await other.dead.count()) === 1, 'the dead letter')
-  const job = await other.take()
-  assert.deepEqual([job.value, job.attempt], ['left', 1])
-})
+test(
+  'close in a handler or in onError does not wait for its caller, whose result is still applied',
+  WITH_TIMEOUT,
+  async () => {
+    await using other = createQueue<string>(world.client, 'within')
+    await other.putMany(['done', 'failed', 'left'])
+    const first = createQueue(world.client, 'within', { closeTimeoutMs: NEVER_MS })
+    await first.run({ handler: () => first.close() })
+    const second = createQueue({ bootstrap: world.broker.bootstrap }, 'within', { closeTimeoutMs: NEVER_MS })
+    await second.run({
+      handler: () => Promise.reject(new Error('no')),
+      onError: () => second.close().then(() => 'fail' as const),
+    })
+    await Promise.all([first.close(), second.close()])
+    await until(async () => (await other.dead.count()) === 1, 'the dead letter')
+    const job = await other.take()
+    assert.deepEqual([job.value, job.attempt], ['left', 1])
+  },
+)
 
 test(
   'after timeoutMs, which a later call shortens, the signal aborts and the job is redelivered',
@@ -92,7 +96,7 @@ test(
   },
 )
 
-test('during an outage, close and the signal of run end by themselves', WITH_TIMEOUT, async () => {
+test('during an outage, close completes and an aborted run returns', WITH_TIMEOUT, async () => {
   const closing = createQueue<string>(world.client, 'outage')
   await using stopping = createQueue<string>(world.client, 'outage')
   await closing.putMany(['a', 'b'])

@@ -37,7 +37,7 @@ async function takeInTurn<T>(queue: Queue<T>, count: number): Promise<T[]> {
   return values
 }
 
-test('an urgent job passes the backlog of other keys, but not that of its own', LIMIT, async () => {
+test('a high-priority job overtakes the backlog of other keys, but not that of its own key', LIMIT, async () => {
   await using queue = createQueue<string>(client, 'urgent', { order: 'key', priorities: true })
   await Promise.all(range(0, 2500).map((n) => queue.put(`normal ${n}`, { key: `k${n}` })))
   await Promise.all([
@@ -72,22 +72,26 @@ test('a key keeps its order in partitions that are added, also across a restart'
   assert.deepEqual(await takeInTurn(queue, 4), [3, 4, 5, 6])
 })
 
-test('a bound group counts, lists and receives only its jobs, however deep they lie', LIMIT, async () => {
-  await using all = createQueue<number>(client, 'orders')
-  await using eu = createQueue<number>(client, 'orders', { group: 'eu' })
-  await Promise.all(range(0, 4500).map((n) => all.put(n, { key: n % 1500 === 1499 ? 'orders.eu' : 'orders.us' })))
-  await eu.setBindings([{ key: '*.eu' }])
-  assert.deepEqual([(await eu.stats()).ready, (await all.stats()).ready], [3, 4500])
-  const listed: number[] = []
-  for await (const { value } of eu.jobs()) listed.push(value as number)
-  assert.deepEqual(listed, [1499, 2999, 4499])
-  for (const value of listed) {
-    const job = await eu.take()
-    assert.equal(job.value, value)
-    await job.done()
-  }
-  assert.equal((await eu.stats()).ready, 0)
-})
+test(
+  'a group with bindings counts, lists and receives only matching jobs, even deep in the backlog',
+  LIMIT,
+  async () => {
+    await using all = createQueue<number>(client, 'orders')
+    await using eu = createQueue<number>(client, 'orders', { group: 'eu' })
+    await Promise.all(range(0, 4500).map((n) => all.put(n, { key: n % 1500 === 1499 ? 'orders.eu' : 'orders.us' })))
+    await eu.setBindings([{ key: '*.eu' }])
+    assert.deepEqual([(await eu.stats()).ready, (await all.stats()).ready], [3, 4500])
+    const listed: number[] = []
+    for await (const { value } of eu.jobs()) listed.push(value as number)
+    assert.deepEqual(listed, [1499, 2999, 4499])
+    for (const value of listed) {
+      const job = await eu.take()
+      assert.equal(job.value, value)
+      await job.done()
+    }
+    assert.equal((await eu.stats()).ready, 0)
+  },
+)
 
 test('a job that is removed deep in the backlog stays removed after a restart', LIMIT, async () => {
   await using queue = createQueue<number>(client, 'long')
@@ -131,7 +135,7 @@ test("a job's own attempts and backoff apply, and its dead letter has the last e
   await running
 })
 
-test('jobs expire without a worker: during their backoff, and behind a job that does not', LIMIT, async () => {
+test('jobs expire without a worker: during their backoff, and behind a job without a TTL', LIMIT, async () => {
   await using queue = createQueue<string>(client, 'prices')
   await queue.put('retried', { ttlMs: HOUR_MS })
   await (await queue.take()).retry({ delayMs: 5 * HOUR_MS })

@@ -37,7 +37,7 @@ test('a dead letter records what the handler threw, with and without transaction
 })
 
 test(
-  'onError may return nothing or a wrong value, or end the job itself; what it throws ends the run',
+  'onError may return nothing or an invalid value, or settle the job; if it throws, the run fails',
   WITH_TIMEOUT,
   async () => {
     await using queue = createQueue<number>(world.client, 'hooks')
@@ -93,7 +93,7 @@ test('the shortest lock is renewed while its handler waits', WITH_TIMEOUT, async
   assert.equal(count, 1)
 })
 
-test('handlers that never wait leave the event loop time to renew locks', WITH_TIMEOUT, async () => {
+test('blocking handlers leave the event loop time to renew locks', WITH_TIMEOUT, async () => {
   await using queue = createQueue<number>(world.client, 'busy')
   await queue.putMany(range(0, 6))
   let inThisTurn = 0
@@ -105,7 +105,7 @@ test('handlers that never wait leave the event loop time to renew locks', WITH_T
   }
   void queue.run({ concurrency: 6, handler })
   await queue.join()
-  assert.ok(inOneTurnMax <= 2, `${inOneTurnMax} handlers in one turn`)
+  assert.ok(inOneTurnMax <= 2, `${inOneTurnMax} handlers ran in one event loop turn`)
 })
 
 test('a trace continues from every kind of put to the handler', WITH_TIMEOUT, async (t) => {

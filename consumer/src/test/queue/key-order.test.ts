@@ -58,7 +58,7 @@ test('several workers keep the order of each key, also when jobs fail', async ()
   for (const worker of workers) await worker.close()
 })
 
-test('a key whose job takes long holds up only its own', async () => {
+test('a slow job blocks only its own key', async () => {
   await using queue = createQueue<string>(client, 'slow', { order: 'key' })
   await queue.put('slow', { key: 'a' })
   await queue.putMany(

@@ -28,10 +28,10 @@ async function kill(child: ChildProcess): Promise<void> {
 }
 
 test('each job has its output exactly once, whichever process is killed with -9', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-killed-jobs-'))
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-killed-jobs-'))
   let bootstrap = '127.0.0.1:0'
   const startBroker = async (): Promise<ChildProcess> => {
-    const child = start('broker', folder, bootstrap.split(':')[1]!)
+    const child = start('broker', directory, bootstrap.split(':')[1]!)
     bootstrap = String((await once(child, 'message'))[0])
     return child
   }
@@ -62,5 +62,5 @@ test('each job has its output exactly once, whichever process is killed with -9'
   await jobs.close()
   await client.close()
   await kill(broker)
-  await rm(folder, { recursive: true, force: true })
+  await rm(directory, { recursive: true, force: true })
 })

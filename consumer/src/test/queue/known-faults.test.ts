@@ -27,7 +27,7 @@ after(async () => {
 const numbers = (count: number): number[] => Array.from({ length: count }, (_, n) => n)
 
 // kafka#16711, kafka#18696
-test('many takers of one partition, then a restart with every other job done', async () => {
+test('after concurrent takes from one partition and a restart, only unacknowledged jobs are redelivered', async () => {
   await using queue = createQueue<number>(client, 'ranges')
   const taking = numbers(20).map(() => queue.take({ count: 50 }))
   await queue.putMany(numbers(400))
@@ -39,7 +39,7 @@ test('many takers of one partition, then a restart with every other job done', a
   const again = new Set<number>()
   while (again.size < 200) {
     for (const job of await queue.take({ count: 200 })) {
-      assert.equal(job.value % 2, 1, `job ${job.value} was done`)
+      assert.equal(job.value % 2, 1, `acknowledged job ${job.value} was redelivered`)
       again.add(job.value)
       await job.done()
     }
@@ -48,7 +48,7 @@ test('many takers of one partition, then a restart with every other job done', a
 })
 
 // rabbitmq-server#17317
-test('all workers exceed their locks once, and then wait again', async () => {
+test('an expired lock redelivers the job and rejects the late result, and the queue stays usable', async () => {
   await using queue = createQueue<string>(client, 'lapsed')
   await queue.put('a')
   // Over a single call only time holds the lock.
@@ -86,7 +86,7 @@ test('five taken jobs are redelivered in the same order after the connection dro
 })
 
 // bullmq#3183
-test('the job of a blocked worker goes to another worker, whose result counts', async () => {
+test('the job of a blocked worker is redelivered to another worker, whose result is applied', async () => {
   await using queue = createQueue<string>(client, 'blocked')
   await queue.put('a')
   const gate = new Int32Array(new SharedArrayBuffer(4))
@@ -143,7 +143,7 @@ test('a job acknowledged just before a failover stays done, and a second acknowl
 })
 
 // redis#13314
-test('jobs that a worker holds are purged, and others continue', async () => {
+test('purge removes jobs that a worker holds, and later jobs are delivered', async () => {
   await using queue = createQueue<number>(client, 'purged')
   await queue.putMany(numbers(20))
   const taken = await queue.take({ count: 3 })

@@ -36,7 +36,7 @@ function everyCall(queue: Queue<string>, options: QueueCallOptions): Promise<unk
   ]
 }
 
-test('every call rides out a restart, also the first of its object', WITH_TIMEOUT, async () => {
+test('every call survives a broker restart, including the first call of a queue object', WITH_TIMEOUT, async () => {
   await using client = world.newClient()
   await using used = createQueue<string>(client, 'used')
   await using fresh = createQueue<string>(client, 'fresh')
@@ -61,7 +61,7 @@ test('every call rides out a restart, also the first of its object', WITH_TIMEOU
   ])
 })
 
-test('during an outage a signal ends every call, and so does requestTimeoutMs', WITH_TIMEOUT, async () => {
+test('during an outage every call is aborted by its signal or by requestTimeoutMs', WITH_TIMEOUT, async () => {
   await using impatient = world.newClient({ requestTimeoutMs: 200 })
   await using client = world.newClient()
   await using used = createQueue<string>(client, 'aborted', { closeTimeoutMs: 0 })

@@ -19,7 +19,7 @@ after(async () => {
   await broker?.[Symbol.asyncDispose]()
 })
 
-test('a quick worker that gets stuck keeps the job that it has begun, and others do the rest', async () => {
+test('a fast worker that stalls keeps only its current job, and other workers process the rest', async () => {
   await using queue = createQueue<number>(client, 'stuck')
   const count = 2000
   await queue.putMany(Array.from({ length: count }, (_, n) => n))
@@ -34,17 +34,17 @@ test('a quick worker that gets stuck keeps the job that it has begun, and others
         stuck.resolve()
         await release.promise
       }
-      assert.ok(!done.has(value), `job ${value} is done twice`)
+      assert.ok(!done.has(value), `job ${value} was processed twice`)
       done.add(value)
     },
   })
   await stuck.promise
-  assert.equal(done.size, 1000, 'one job after the other, in order')
+  assert.equal(done.size, 1000, 'jobs are processed sequentially, in order')
   const others = new AbortController()
   const second = queue.run({
     signal: others.signal,
     handler: ({ value }) => {
-      assert.ok(!done.has(value), `job ${value} is done twice`)
+      assert.ok(!done.has(value), `job ${value} was processed twice`)
       done.add(value)
       if (done.size === count - 1) others.abort()
     },

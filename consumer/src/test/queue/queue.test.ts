@@ -23,7 +23,7 @@ after(async () => {
   await broker?.[Symbol.asyncDispose]()
 })
 
-test('a job is put, taken and done; then there is none', async () => {
+test('a job is put, taken and acknowledged, which leaves the queue empty', async () => {
   await using emails = createQueue<{ readonly to: string }>(client, 'emails')
   const id = await emails.put({ to: 'ann' }, { headers: { kind: 'welcome' } })
   const job = await emails.take()
@@ -101,7 +101,7 @@ test('the jobs of a disconnected worker are redelivered immediately', async () =
   await job.done()
 })
 
-test('another group gets all jobs, a group that reads topics gets none, and purge drops what is there', async () => {
+test('another queue group gets all jobs, purge drops them, and the group rejects offset commits', async () => {
   await using jobs = createQueue<number>(client, 'fan')
   await using audit = createQueue<number>(client, 'fan', { group: 'audit' })
   await jobs.putMany([1, 2, 3])
@@ -121,7 +121,7 @@ test('another group gets all jobs, a group that reads topics gets none, and purg
   })
 })
 
-test('jobs survive a restart: done ones stay done, others are redelivered', async () => {
+test('jobs survive a restart: only unacknowledged ones are redelivered', async () => {
   await using jobs = createQueue<number>(client, 'restarted')
   await jobs.putMany([1, 2, 3, 4])
   const taken = await jobs.take({ count: 3 })
@@ -132,7 +132,7 @@ test('jobs survive a restart: done ones stay done, others are redelivered', asyn
   assert.equal(await jobs.take({ waitMs: 20 }), null)
 })
 
-test('a bounded queue blocks its producers until jobs are done and deleted', async () => {
+test('a bounded queue blocks its producers until jobs are acknowledged and deleted', async () => {
   await using jobs = createQueue<number>(client, 'short')
   await jobs.put(0)
   await (await jobs.take()).done()
@@ -146,7 +146,7 @@ test('a bounded queue blocks its producers until jobs are done and deleted', asy
   assert.equal((await jobs.take()).value, 11)
 })
 
-test('an expired job goes to the dead letters', async () => {
+test('an expired job is dead-lettered', async () => {
   await using jobs = createQueue<string>(client, 'late')
   await jobs.put('old', { ttlMs: 1 })
   await sleep(20)

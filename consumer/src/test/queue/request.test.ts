@@ -34,9 +34,9 @@ test('a request resolves with the result of the handler, and each caller gets it
   await using squares = createQueue<number>(client, 'squares')
   const stop = work<number>('squares', { concurrency: 8, handler: ({ value }) => ({ square: value * value }) })
   const numbers = Array.from({ length: 100 }, (_, i) => i)
-  const answers = await Promise.all(numbers.map((n) => squares.request<{ readonly square: number }>(n)))
+  const responses = await Promise.all(numbers.map((n) => squares.request<{ readonly square: number }>(n)))
   assert.deepEqual(
-    answers.map(({ square }) => square),
+    responses.map(({ square }) => square),
     numbers.map((n) => n * n),
   )
   await squares.put(3)
@@ -47,8 +47,8 @@ test('a request resolves with the result of the handler, and each caller gets it
 
 test('undefined, null and non-JSON results also produce responses', async () => {
   await using queue = createQueue<string>(client, 'odd')
-  const answers: Record<string, unknown> = { nothing: undefined, null: null, big: 1n, long: 'x'.repeat(2 ** 20) }
-  const stop = work<string>('odd', { handler: ({ value }) => answers[value] })
+  const responses: Record<string, unknown> = { nothing: undefined, null: null, big: 1n, long: 'x'.repeat(2 ** 20) }
+  const stop = work<string>('odd', { handler: ({ value }) => responses[value] })
   assert.equal(await queue.request('nothing'), undefined)
   assert.equal(await queue.request('null'), null)
   await assert.rejects(queue.request('big'), { code: 'JOB_FAILED', message: /its response is not JSON/ })
@@ -69,7 +69,7 @@ test('a handler that fails permanently rejects the caller with the reason, and t
   await stop()
 })
 
-test('without a worker in time the request times out, and the job is done later', async () => {
+test('a request times out if no worker takes it in time, and the job is processed later', async () => {
   await using queue = createQueue<string>(client, 'late')
   await assert.rejects(queue.request('x', { timeoutMs: 200 }), { code: 'REQUEST_TIMED_OUT', message: /within 200 ms/ })
   const job = await queue.take()

@@ -6,7 +6,7 @@ import { createClient } from '@stratalog/client'
 import { createProducer } from '@stratalog/producer'
 import { createQueue } from '../../index.ts'
 
-test('the first take of a queue gets a job that is there, although it does not wait', async () => {
+test('the first take of a queue returns an available job, even without waiting', async () => {
   await using cluster = await startTestCluster()
   await using client = createClient({ bootstrap: cluster.bootstrap })
   await using producer = createProducer(client)

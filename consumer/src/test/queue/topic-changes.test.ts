@@ -84,7 +84,7 @@ test('a worker waits for its deleted queue, and its old jobs cannot acknowledge 
   await until(() => seen.includes('new'), 'the new job')
 })
 
-test('puts follow a queue that was replaced by one with or without priorities', WITH_TIMEOUT, async () => {
+test('puts adapt to a queue that was re-created with or without priorities', WITH_TIMEOUT, async () => {
   await using client = world.newClient()
   await using queue = createQueue<string>(world.client, 'layout')
   await queue.put('first')

@@ -39,7 +39,7 @@ async function isEmpty(queue: Queue<number>): Promise<boolean> {
   return ready + taken + delayed === 0
 }
 
-test('a job is done with the transaction, and stays with its worker if that fails', async () => {
+test('a job is acknowledged with the transaction, and stays with its worker if the transaction fails', async () => {
   await createOutputs('paid')
   await using bills = createQueue<number>(client, 'bills')
   await bills.putMany([1, 2])
@@ -137,7 +137,7 @@ test('a job whose output the cluster rejects fails alone, and a caller gets its 
 })
 
 // Keep this test last. After its restarts, leadership returns to the preferred leaders, which redelivers jobs.
-test('what a handler sends counts once, although handlers throw and brokers fail', async () => {
+test('handler outputs are committed exactly once, although handlers throw and brokers fail', async () => {
   await createOutputs('doubled')
   await using numbers = createQueue<number>(client, 'numbers', { partitionCount: 2 })
   const stop = new AbortController()

@@ -65,12 +65,14 @@ describe('a replay of a broker', () => {
 
   it('reads the same from the cluster and from the data directory of the running broker', async () => {
     const cluster = clusterSource(client)
-    const folder = folderSource(broker.dataDir)
+    const directory = folderSource(broker.dataDir)
     await until(async () => {
-      const [a, b] = await Promise.all([cluster, folder].map((source) => planReplay(source, { topics: ['numbers'] })))
+      const [a, b] = await Promise.all(
+        [cluster, directory].map((source) => planReplay(source, { topics: ['numbers'] })),
+      )
       return compareManifests(a!, b!).every(({ kind }) => kind === 'splits')
     }, 'the folder has all that the cluster has')
-    for (const source of [cluster, folder]) {
+    for (const source of [cluster, directory]) {
       const manifest = await planReplay(source, { topics: ['numbers'], splits: 12 })
       assert.ok(manifest.splits.length >= 9 && manifest.splits.length <= 15, `${manifest.splits.length} splits`)
       assert.equal(manifest.clusterId, (await client.admin.describeCluster()).clusterId)
@@ -103,16 +105,16 @@ describe('a replay of a broker', () => {
     }
   })
 
-  it('begins and ends at times, offsets and what a group has committed, from both sources alike', async () => {
+  it('starts and ends at timestamps, offsets and committed group offsets, from either source', async () => {
     await client.admin.commitOffsets('readers', [{ topic: 'numbers', partition: 0, offset: 777 }])
     const cluster = clusterSource(client)
-    const folder = folderSource(broker.dataDir)
+    const directory = folderSource(broker.dataDir)
     const count = async (source: ReplaySource, from: object, to?: object): Promise<number> => {
       const options = { topics: ['numbers'], partitions: [0], from, ...(to === undefined ? {} : { to }) }
       return (await readAll(source, await planReplay(source, options as never))).records.length
     }
-    await until(async () => (await noted(folder, 'numbers'))?.visibleEnd === TOTAL, 'the note of the last records')
-    for (const source of [cluster, folder]) {
+    await until(async () => (await noted(directory, 'numbers'))?.visibleEnd === TOTAL, 'the note of the last records')
+    for (const source of [cluster, directory]) {
       assert.equal(await count(source, { timestamp: 1_000_000 }, { timestamp: 1_500_500 }), 501)
       assert.equal(await count(source, { timestamp: 0 }, { timestamp: 0 }), 0)
       assert.equal(await count(source, { timestamp: 9e12 }), 0)
@@ -121,26 +123,26 @@ describe('a replay of a broker', () => {
       await assert.rejects(count(source, { offset: 9_999_999 }), { code: 'OFFSET_OUT_OF_RANGE' })
     }
     assert.equal(await count(cluster, { group: 'readers' }), TOTAL - 777)
-    await assert.rejects(count(folder, { group: 'readers' }), { code: 'INVALID_REQUEST', message: /a directory/ })
+    await assert.rejects(count(directory, { group: 'readers' }), { code: 'INVALID_REQUEST', message: /a directory/ })
   })
 })
 
 describe('a topic that changes after the plan', () => {
-  it('is an error when it is created again, from either source, and when it is gone', async () => {
+  it('is an error when it is re-created, from either source, and when it is deleted', async () => {
     await using broker = await startTestBroker()
     await using client = createClient({ bootstrap: broker.bootstrap })
     await client.admin.createTopic({ name: 't' })
     await produceRaw(client, { topic: 't', batches: [numberedRecords(0, 10)] })
     const cluster = clusterSource(client)
-    const folder = folderSource(broker.dataDir)
-    await until(async () => (await noted(folder, 't'))?.visibleEnd === 10, 'the note of the records')
+    const directory = folderSource(broker.dataDir)
+    await until(async () => (await noted(directory, 't'))?.visibleEnd === 10, 'the note of the records')
     const { splits } = await planReplay(cluster, { topics: ['t'] })
     await client.admin.deleteTopic('t')
     await assert.rejects(read(cluster, splits[0]!), { code: 'UNKNOWN_TOPIC_OR_PARTITION' })
     await client.admin.createTopic({ name: 't' })
     await client.metadata.refresh(['t'])
     await produceRaw(client, { topic: 't', batches: [numberedRecords(100, 20)] })
-    for (const source of [cluster, folder]) {
+    for (const source of [cluster, directory]) {
       await assert.rejects(read(source, splits[0]!), { code: 'UNKNOWN_TOPIC_ID' }, source.kind)
     }
   })
@@ -151,11 +153,11 @@ describe('a topic that changes after the plan', () => {
     await client.admin.createTopic({ name: 't' })
     await produceRaw(client, { topic: 't', batches: [numberedRecords(0, 10), numberedRecords(10, 10)] })
     const cluster = clusterSource(client)
-    const folder = folderSource(broker.dataDir)
+    const directory = folderSource(broker.dataDir)
     const { splits } = await planReplay(cluster, { topics: ['t'] })
     await client.admin.deleteRecords({ topic: 't', partition: 0, beforeOffset: 13 })
-    await until(async () => (await noted(folder, 't'))?.logStartOffset === 13, 'the note')
-    for (const source of [cluster, folder]) {
+    await until(async () => (await noted(directory, 't'))?.logStartOffset === 13, 'the note')
+    for (const source of [cluster, directory]) {
       const gone = { reason: 'deleted', deletedFrom: '0', deletedEnd: '13', logStartOffset: '13' }
       await assert.rejects(read(source, splits[0]!), { code: 'OFFSET_OUT_OF_RANGE', metadata: gone }, source.kind)
       const { records, gaps } = await read(source, splits[0]!, { onDeleted: 'skip' })
@@ -177,7 +179,7 @@ describe('the data directory of a running broker', () => {
     await using client = createClient({ bootstrap: broker.bootstrap })
     const configs = { 'segment.bytes': '1048576', 'retention.bytes': '2097152' }
     await client.admin.createTopic({ name: 't', configs })
-    const folder = folderSource(broker.dataDir)
+    const directory = folderSource(broker.dataDir)
     let written = 0
     let isWriting = true
     const writing = (async () => {
@@ -192,11 +194,11 @@ describe('the data directory of a running broker', () => {
     let last = 0
     const deadlineMs = performance.now() + 60_000
     while ((replays < 20 || last < 8_000) && performance.now() < deadlineMs) {
-      if ((await noted(folder, 't')) === null) continue
-      const manifest = await planReplay(folder, { topics: ['t'], splits: 3 })
+      if ((await noted(directory, 't')) === null) continue
+      const manifest = await planReplay(directory, { topics: ['t'], splits: 3 })
       for (const split of manifest.splits) {
         try {
-          const { records } = await read(folder, split)
+          const { records } = await read(directory, split)
           assert.equal(records.length, split.endOffset - split.startOffset)
           for (const { offset, value } of records) assert.equal(value, String(offset))
           last = split.endOffset
@@ -210,6 +212,6 @@ describe('the data directory of a running broker', () => {
     }
     isWriting = false
     await writing
-    assert.ok(replays >= 20 && last > 1_000, `${replays} replays, ${deletions} overtaken, up to ${last}`)
+    assert.ok(replays >= 20 && last > 1_000, `${replays} replays, ${deletions} overtaken by deletion, up to ${last}`)
   })
 })

@@ -66,10 +66,10 @@ describe('a split of a cluster', () => {
         assert.equal(stats.position, stop)
       }
     }
-    assert.equal(world.broker.starts.at(-1)?.readClass, 2, 'the class of replays')
+    assert.equal(world.broker.starts.at(-1)?.readClass, 2, 'replays use the replay read class')
   })
 
-  it('leaves no stream behind, also when it is left in the middle', async () => {
+  it('closes its stream when the loop exits early', async () => {
     for await (const batch of readSplit(world.source(), splitOf(0, 10))) {
       assert.ok(batch.sizeBytes > 0)
       break
@@ -101,7 +101,7 @@ describe('a reader of a split', () => {
     assert.deepEqual([world.broker.starts[0]?.lastEpoch, world.broker.starts.at(-1)?.lastEpoch], [-1, 1])
   })
 
-  it('follows the leader that an error names, and waits for one', async () => {
+  it('follows the leader hint in an error, and waits if there is no leader', async () => {
     await using world = await World.start([])
     await using other = await ScriptedBroker.start([LONG])
     let refusals = 0
@@ -116,7 +116,7 @@ describe('a reader of a split', () => {
     assert.equal(refusals, 3)
   })
 
-  it('leaves a broker that has fallen silent', async () => {
+  it('reopens its stream when the broker stalls', async () => {
     await using world = await World.start(LONG)
     const offsets: number[] = []
     for await (const batch of readSplit(world.source({ stallTimeoutMs: 200 }), splitOf(0, 200), SMALL)) {
@@ -145,8 +145,8 @@ describe('a reader of a split', () => {
   })
 })
 
-describe('a topic that is not what was planned', () => {
-  it('is an error when it was created again or is gone', async () => {
+describe('a topic that no longer matches the plan', () => {
+  it('is an error when it was re-created or deleted', async () => {
     await using world = await World.start(LONG)
     await world.client.metadata.topic('t')
     world.broker.topicId = Buffer.alloc(16, 2)
@@ -231,7 +231,7 @@ describe('a batch that is corrupted in transit', () => {
 async function until(condition: () => boolean): Promise<void> {
   const deadlineMs = performance.now() + 60_000
   while (!condition()) {
-    assert.ok(performance.now() < deadlineMs, 'the condition did not come to hold')
+    assert.ok(performance.now() < deadlineMs, 'timed out waiting for the condition')
     await new Promise((resolve) => setImmediate(resolve))
   }
 }

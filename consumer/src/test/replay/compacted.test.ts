@@ -11,7 +11,7 @@ const KEYS = 50
 const UPDATES = 6_000
 const PER_BATCH = 40
 
-test('a compacted topic is read with its offsets, whole and cut into splits, from the cluster and from the folder', async () => {
+test('a compacted topic is read with its offsets, whole and in splits, from cluster and data directory', async () => {
   await using broker = await startTestBroker({ settings: { 'log.cleaner.backoff.ms': 200 } })
   await using client = createClient({ bootstrap: broker.bootstrap })
   const configs = { 'cleanup.policy': 'compact', 'segment.bytes': '1048576', 'min.cleanable.dirty.ratio': '0' }
@@ -26,10 +26,10 @@ test('a compacted topic is read with its offsets, whole and cut into splits, fro
   await produceRaw(client, { topic: 't', batches })
   const planBefore = await planReplay(clusterSource(client), { topics: ['t'], splits: 7 })
   const sources: readonly ReplaySource[] = [clusterSource(client), folderSource(broker.dataDir)]
-  const [, folder] = sources
+  const [, directory] = sources
   const deadlineMs = performance.now() + 60_000
   for (;;) {
-    const left = await readAll(folder!, planBefore).then(
+    const left = await readAll(directory!, planBefore).then(
       ({ records }) => records.length,
       (error: unknown) => {
         // The broker has not noted the last records yet.
@@ -56,7 +56,7 @@ test('a compacted topic is read with its offsets, whole and cut into splits, fro
       }
       assert.ok(records.length < UPDATES && gaps.some(({ cause }) => cause === 'compacted'))
     }
-    const question = { topic: 't', partition: 0, timestampMs: UPDATES - 1 }
-    assert.deepEqual(await source.offsetsForTime([question]), [UPDATES - 1])
+    const query = { topic: 't', partition: 0, timestampMs: UPDATES - 1 }
+    assert.deepEqual(await source.offsetsForTime([query]), [UPDATES - 1])
   }
 })

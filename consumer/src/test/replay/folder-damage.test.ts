@@ -13,13 +13,13 @@ import { checkpoint, simpleFolder, TOPICS, withoutLeaderEpoch } from './simple-f
 describe('corruption in a data directory', () => {
   it('stops with offset, file and position, or is skipped and reported; all valid records are read', async () => {
     const property = fc.asyncProperty(fc.nat(), fc.integer({ min: 1, max: 255 }), async (seed, mask) => {
-      await using folder = await simpleFolder()
-      const batch = folder.batches[seed % folder.batches.length]!
+      await using directory = await simpleFolder()
+      const batch = directory.batches[seed % directory.batches.length]!
       const bytes = await readFile(batch.path)
       const at = batch.position + (seed % batch.sizeBytes)
       bytes[at] = bytes[at]! ^ mask
       await writeFile(batch.path, bytes)
-      const source = folderSource(folder.dataDir)
+      const source = folderSource(directory.dataDir)
       const manifest = await planReplay(source, { ...TOPICS, to: { offset: 303 }, splits: 1 })
       const reported = await readAll(source, manifest).then(
         () => null,
@@ -29,7 +29,7 @@ describe('corruption in a data directory', () => {
       const place = at - batch.position
       const isEpoch = place >= 12 && place < 16 && bytes[batch.position + 12]! < 128
       if (reported === null) {
-        assert.ok(isEpoch && batch === folder.batches.at(-1), `byte ${place} of ${batch.baseOffset}`)
+        assert.ok(isEpoch && batch === directory.batches.at(-1), `byte ${place} of ${batch.baseOffset}`)
         return
       }
       if (isEpoch) {
@@ -38,14 +38,14 @@ describe('corruption in a data directory', () => {
           { ...manifest, splits: manifest.splits.map(withoutLeaderEpoch) },
           { skipCorrupt: true },
         )
-        assert.deepEqual(records, folder.records)
+        assert.deepEqual(records, directory.records)
         return
       }
       assert.deepEqual([reported.code, reported.partition], ['CORRUPT_MESSAGE', 0], reported.message)
       const { offset, file, position } = reported.metadata
       assert.deepEqual([offset, file, position], [String(batch.baseOffset), batch.path, String(batch.position)])
       const { records, gaps } = await readAll(source, manifest, { skipCorrupt: true })
-      const sound = folder.records.filter(
+      const sound = directory.records.filter(
         (record) => record.offset < batch.baseOffset || record.offset >= batch.endOffset,
       )
       assert.deepEqual(records, sound)
@@ -60,10 +60,10 @@ describe('corruption in a data directory', () => {
   })
 
   it('includes a missing or truncated file', async () => {
-    await using folder = await simpleFolder()
-    const source = folderSource(folder.dataDir)
+    await using directory = await simpleFolder()
+    const source = folderSource(directory.dataDir)
     const manifest = await planReplay(source, { ...TOPICS, splits: 1 })
-    const [, second, third] = [...new Set(folder.batches.map(({ path }) => path))]
+    const [, second, third] = [...new Set(directory.batches.map(({ path }) => path))]
     const bytes = await readFile(third!)
     await writeFile(third!, bytes.subarray(0, bytes.length - 20))
     await assert.rejects(readAll(source, manifest), {
@@ -87,8 +87,8 @@ describe('corruption in a data directory', () => {
   })
 
   it('is detected before reading if the checkpoints list missing files', async () => {
-    await using folder = await simpleFolder()
-    const paths = [...new Set(folder.batches.map(({ path }) => path))]
+    await using directory = await simpleFolder()
+    const paths = [...new Set(directory.batches.map(({ path }) => path))]
     const facts = {
       flushedEndOffset: 202,
       sealed: [
@@ -97,13 +97,13 @@ describe('corruption in a data directory', () => {
       ],
       scan: { segmentBaseOffset: 202, offset: 202 },
     }
-    const source = folderSource(folder.dataDir)
+    const source = folderSource(directory.dataDir)
     const ranges = ['0 to 101', '101 to 202', '202 to 303']
     for (const [index, path] of paths.entries()) {
       // The checkpoint is not needed for the first: what the broker noted as committed begins before it.
       for (const hasCheckpoint of index === 0 ? [false, true] : [true]) {
-        await folder.finish()
-        const checkpointPath = join(folder.directory, 'log-checkpoint')
+        await directory.finish()
+        const checkpointPath = join(directory.directory, 'log-checkpoint')
         if (hasCheckpoint) await writeFile(checkpointPath, checkpoint(facts))
         else await rm(checkpointPath, { force: true })
         await unlink(path)
@@ -127,18 +127,18 @@ describe('corruption in a data directory', () => {
     const present = await planReplay(source, { ...TOPICS, to: { offset: 202 } })
     assert.equal((await readAll(source, present)).records.length, 200)
     // A record of that time may have been in the file.
-    const question = { topic: 't', partition: 0, timestampMs: 250_000 }
-    assert.deepEqual(await source.offsetsForTime([question]), [202])
+    const query = { topic: 't', partition: 0, timestampMs: 250_000 }
+    assert.deepEqual(await source.offsetsForTime([query]), [202])
   })
 
   it('includes the missing directory of a partition that the broker has recorded', async () => {
-    await using folder = await simpleFolder()
-    const { topic, topicId } = folder
+    await using directory = await simpleFolder()
+    const { topic, topicId } = directory
     const notes = [0, 1].map((partition) =>
       encodeCommittedOffsetsLine({ topic, topicId, partition, logStartOffset: 5, committedEnd: 300 }),
     )
-    await writeFile(join(folder.dataDir, 'committed-offset-checkpoint'), encodeCommittedOffsets(notes))
-    const source = folderSource(folder.dataDir)
+    await writeFile(join(directory.dataDir, 'committed-offset-checkpoint'), encodeCommittedOffsets(notes))
+    const source = folderSource(directory.dataDir)
     await assert.rejects(planReplay(source, TOPICS), { code: 'CORRUPT_MESSAGE', message: /t-1 5 to 300$/ })
     const manifest = await planReplay(source, { ...TOPICS, skipCorrupt: true })
     const { gaps } = await readAll(source, manifest, { skipCorrupt: true })
@@ -152,16 +152,16 @@ describe('corruption in a data directory', () => {
   })
 
   it('includes records that do not decode despite a valid CRC', async () => {
-    await using folder = await LogDirectoryBuilder.create()
-    folder.appendNumbers(10)
-    folder.append({ records: [{ delta: 0, timestamp: 1, value: 'a'.repeat(50) }], offsetCount: 5 })
-    await folder.finish()
-    const { path, position } = folder.batches[1]!
+    await using directory = await LogDirectoryBuilder.create()
+    directory.appendNumbers(10)
+    directory.append({ records: [{ delta: 0, timestamp: 1, value: 'a'.repeat(50) }], offsetCount: 5 })
+    await directory.finish()
+    const { path, position } = directory.batches[1]!
     const bytes = await readFile(path)
     bytes.writeInt32BE(2, position + 57)
     bytes.writeUInt32BE(crc32c(bytes, position + 21), position + 17)
     await writeFile(path, bytes)
-    const source = folderSource(folder.dataDir)
+    const source = folderSource(directory.dataDir)
     const manifest = await planReplay(source, TOPICS)
     await assert.rejects(readAll(source, manifest), { code: 'CORRUPT_MESSAGE' })
     const { records, gaps } = await readAll(source, manifest, { skipCorrupt: true })
@@ -176,17 +176,17 @@ describe('corruption in a data directory', () => {
   })
 
   it('is ignored when it lies outside of the range that is read', async () => {
-    await using folder = await simpleFolder()
-    await appendFile(folder.batches.at(-1)!.path, Buffer.alloc(1_000, 9))
-    const first = folder.batches[1]!
+    await using directory = await simpleFolder()
+    await appendFile(directory.batches.at(-1)!.path, Buffer.alloc(1_000, 9))
+    const first = directory.batches[1]!
     const bytes = await readFile(first.path)
     bytes[first.position + 70] = bytes[first.position + 70]! ^ 1
     await writeFile(first.path, bytes)
-    const source = folderSource(folder.dataDir)
+    const source = folderSource(directory.dataDir)
     const { records } = await readAll(source, await planReplay(source, { ...TOPICS, from: { offset: 40 } }))
     assert.deepEqual(
       records,
-      folder.records.filter(({ offset }) => offset >= 40),
+      directory.records.filter(({ offset }) => offset >= 40),
     )
   })
 })

@@ -15,10 +15,10 @@ async function withEachFlip(
   committedEnd: number | null,
   check: (dataDir: string, where: string) => Promise<void>,
 ): Promise<void> {
-  await using folder = await LogDirectoryBuilder.create()
-  for (let index = 0; index < 4; index++) folder.appendNumbers(10)
-  await folder.finish(committedEnd)
-  const { path, position } = folder.batches[1]!
+  await using directory = await LogDirectoryBuilder.create()
+  for (let index = 0; index < 4; index++) directory.appendNumbers(10)
+  await directory.finish(committedEnd)
+  const { path, position } = directory.batches[1]!
   const original = await readFile(path)
   for (let byte = 0; byte < RECORD_BATCH_OVERHEAD_BYTES; byte++) {
     // A wrong epoch costs no records: see folder-damage.test.ts.
@@ -26,7 +26,7 @@ async function withEachFlip(
     const bytes = Buffer.from(original)
     bytes[position + byte]! ^= 4
     await writeFile(path, bytes)
-    await check(folder.dataDir, `byte ${byte}`)
+    await check(directory.dataDir, `byte ${byte}`)
   }
 }
 
@@ -40,7 +40,7 @@ test('reading to the end of the log reports a corrupt header, or skips only its 
   })
 })
 
-test('a search by time passes a corrupt header, and ends within its batch if that may hold the time', async () => {
+test('a search by time skips a corrupt header, or stops in its batch if that may contain the timestamp', async () => {
   await withEachFlip(40, async (dataDir, where) => {
     const queries = [5, 15, 25, 50].map((seconds) => ({ topic: 't', partition: 0, timestampMs: seconds * 1000 }))
     assert.deepEqual(await folderSource(dataDir).offsetsForTime(queries), [5, 11, 25, null], where)

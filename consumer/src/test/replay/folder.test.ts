@@ -33,23 +33,23 @@ describe('a data directory', () => {
       fc.nat(),
       fc.nat(),
       async (steps, codec, splitBytes, fromSeed, toSeed) => {
-        await using folder = await LogDirectoryBuilder.create({ indexIntervalBytes: 300, startOffset: 1_000 })
+        await using directory = await LogDirectoryBuilder.create({ indexIntervalBytes: 300, startOffset: 1_000 })
         for (const each of steps) {
-          if (each.kind === 'full') folder.appendNumbers(each.count, codec)
-          else if (each.kind === 'control') folder.appendControl()
-          else if (each.kind === 'roll') folder.roll()
+          if (each.kind === 'full') directory.appendNumbers(each.count, codec)
+          else if (each.kind === 'control') directory.appendControl()
+          else if (each.kind === 'roll') directory.roll()
           else {
-            const base = folder.endOffset
+            const base = directory.endOffset
             const records = each.kept.flatMap((isKept, delta) =>
               isKept ? [{ delta, timestamp: (base + delta) * 1_000, value: 'v', key: `k${delta}` }] : [],
             )
-            folder.append({ records, offsetCount: each.kept.length, codec })
+            directory.append({ records, offsetCount: each.kept.length, codec })
           }
         }
-        await folder.finish()
-        const source = folderSource(folder.dataDir)
+        await directory.finish()
+        const source = folderSource(directory.dataDir)
         const [bounds] = await source.bounds([{ topic: 't', partition: 0 }])
-        const lastData = folder.batches.findLast(({ control }) => !control)
+        const lastData = directory.batches.findLast(({ control }) => !control)
         assert.equal(bounds!.visibleEnd, lastData?.endOffset ?? 1_000)
         const span = bounds!.visibleEnd - bounds!.logStartOffset
         const first = bounds!.logStartOffset + (span === 0 ? 0 : fromSeed % (span + 1))
@@ -57,7 +57,7 @@ describe('a data directory', () => {
         const from = { offset: first }
         const manifest = await planReplay(source, { ...TOPICS, from, to: { offset: end }, splitBytes })
         const { records, gaps } = await readAll(source, manifest)
-        const expected = folder.records.filter(({ offset }) => offset >= first && offset < end)
+        const expected = directory.records.filter(({ offset }) => offset >= first && offset < end)
         assert.deepEqual(records, expected)
         assert.ok(gaps.every(({ cause }) => cause === 'control' || cause === 'compacted'))
       },
@@ -66,56 +66,56 @@ describe('a data directory', () => {
   })
 
   it('is divided deterministically into splits of about equal size at batch boundaries', async () => {
-    await using folder = await simpleFolder(60)
-    const source = folderSource(folder.dataDir)
+    await using directory = await simpleFolder(60)
+    const source = folderSource(directory.dataDir)
     const manifest = await planReplay(source, { ...TOPICS, splits: 6 })
     assert.ok(Math.abs(manifest.splits.length - 6) <= 1, `${manifest.splits.length} splits`)
-    const starts = new Set(folder.batches.map(({ baseOffset }) => baseOffset))
+    const starts = new Set(directory.batches.map(({ baseOffset }) => baseOffset))
     for (const { startOffset } of manifest.splits) assert.ok(starts.has(startOffset), `${startOffset}`)
     const sizes = manifest.splits.map(({ bytes }) => bytes)
     assert.ok(Math.max(...sizes) < 2.5 * Math.min(...sizes), `sizes ${sizes}`)
     const [topic] = manifest.topics
-    const total = folder.batches.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
+    const total = directory.batches.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
     assert.equal(topic!.partitions[0]!.bytes, total)
-    assert.deepEqual([manifest.clusterId, topic!.topicId], ['test-cluster', folder.topicId])
+    assert.deepEqual([manifest.clusterId, topic!.topicId], ['test-cluster', directory.topicId])
     const again = await planReplay(source, { ...TOPICS, splits: 6 })
     assert.equal(again.id, manifest.id)
     const { records } = await readAll(openReplaySource(source.spec), manifest)
-    assert.deepEqual(records, folder.records)
+    assert.deepEqual(records, directory.records)
   })
 
   it('finds records by time, with indexes and without', async () => {
-    await using folder = await simpleFolder()
-    const source = folderSource(folder.dataDir)
+    await using directory = await simpleFolder()
+    const source = folderSource(directory.dataDir)
     const place = { topic: 't', partition: 0 }
-    const asked = [0, 1_000, 5_500, 99_000, 150_250, 301_000, 302_000, 1e12]
-    const expected = asked.map((ms) => folder.records.find(({ timestamp }) => timestamp >= ms)?.offset ?? null)
-    const questions = asked.map((timestampMs) => ({ ...place, timestampMs }))
-    assert.deepEqual(await source.offsetsForTime(questions), expected)
-    for (const name of await readdir(folder.directory)) {
+    const requested = [0, 1_000, 5_500, 99_000, 150_250, 301_000, 302_000, 1e12]
+    const expected = requested.map((ms) => directory.records.find(({ timestamp }) => timestamp >= ms)?.offset ?? null)
+    const queries = requested.map((timestampMs) => ({ ...place, timestampMs }))
+    assert.deepEqual(await source.offsetsForTime(queries), expected)
+    for (const name of await readdir(directory.directory)) {
       // Entries that point anywhere are hints that are found wrong.
-      const path = join(folder.directory, name)
+      const path = join(directory.directory, name)
       if (name.endsWith('index')) await writeFile(path, Buffer.alloc((await stat(path)).size, 1))
     }
-    assert.deepEqual(await source.offsetsForTime(questions), expected)
-    for (const name of await readdir(folder.directory)) {
-      if (name.endsWith('index')) await unlink(join(folder.directory, name))
+    assert.deepEqual(await source.offsetsForTime(queries), expected)
+    for (const name of await readdir(directory.directory)) {
+      if (name.endsWith('index')) await unlink(join(directory.directory, name))
     }
-    assert.deepEqual(await source.offsetsForTime(questions), expected)
+    assert.deepEqual(await source.offsetsForTime(queries), expected)
     const manifest = await planReplay(source, { ...TOPICS, splitBytes: 500 })
     assert.ok(manifest.splits.length > 3)
-    assert.deepEqual((await readAll(source, manifest)).records, folder.records)
+    assert.deepEqual((await readAll(source, manifest)).records, directory.records)
   })
 
-  it('reads a range again from where it was left, with a filter', async () => {
-    await using folder = await simpleFolder()
-    const source = folderSource(folder.dataDir)
+  it('resumes a split from a given offset, and applies a filter', async () => {
+    await using directory = await simpleFolder()
+    const source = folderSource(directory.dataDir)
     const manifest = await planReplay(source, { ...TOPICS, splits: 1 })
     const [split] = manifest.splits
     const { records } = await read(source, split!, { fromOffset: 137 })
     assert.deepEqual(
       records,
-      folder.records.filter(({ offset }) => offset >= 137),
+      directory.records.filter(({ offset }) => offset >= 137),
     )
     const filter = {
       fromTimestampMs: 50_000,
@@ -123,7 +123,7 @@ describe('a data directory', () => {
       where: ({ offset }: { offset: number }) => offset % 2 === 0,
     }
     const filtered = await readAll(source, manifest, { filter })
-    const wanted = folder.records.filter(({ offset }) => offset >= 50 && offset < 260 && offset % 2 === 0)
+    const wanted = directory.records.filter(({ offset }) => offset >= 50 && offset < 260 && offset % 2 === 0)
     assert.deepEqual(filtered.records, wanted)
     assert.throws(() => readSplit(source, split!, { fromOffset: split!.endOffset + 1 }), { code: 'INVALID_REQUEST' })
     assert.throws(() => readSplit(source, split!, { prefetchBytes: 1 }), { code: 'INVALID_REQUEST' })
@@ -131,20 +131,20 @@ describe('a data directory', () => {
 })
 
 describe('a filter by time', () => {
-  it('leaves out batches that cannot hold any wanted record, without looking into them', async () => {
-    await using folder = await LogDirectoryBuilder.create()
+  it('skips batches that cannot contain a matching record, without decoding them', async () => {
+    await using directory = await LogDirectoryBuilder.create()
     const records = [{ delta: 0, timestamp: 5, value: 'a' }]
-    folder.append({ records, offsetCount: 1, appendTime: 1_000 })
-    folder.append({ records, offsetCount: 1, appendTime: 2_000 })
-    folder.append({ records, offsetCount: 1, appendTime: 3_000 })
+    directory.append({ records, offsetCount: 1, appendTime: 1_000 })
+    directory.append({ records, offsetCount: 1, appendTime: 2_000 })
+    directory.append({ records, offsetCount: 1, appendTime: 3_000 })
     // Timestamps of producers may go back within a batch: what it begins with says nothing.
     const mixed = [
       { delta: 0, timestamp: 9_000, value: 'late' },
       { delta: 1, timestamp: 2_500, value: 'early' },
     ]
-    folder.append({ records: mixed, offsetCount: 2 })
-    await folder.finish()
-    const source = folderSource(folder.dataDir)
+    directory.append({ records: mixed, offsetCount: 2 })
+    await directory.finish()
+    const source = folderSource(directory.dataDir)
     const manifest = await planReplay(source, TOPICS)
     const filter = { fromTimestampMs: 2_000, toTimestampMs: 3_000 }
     const { records: found } = await readAll(source, manifest, { filter })
@@ -162,59 +162,59 @@ describe('a filter by time', () => {
 
 describe('data that is not known to be committed', () => {
   it('is not read beyond the committed end, whether partly or fully written', async () => {
-    await using folder = await simpleFolder()
-    const committedEnd = folder.endOffset
-    folder.appendNumbers(5)
-    folder.appendGarbage(Buffer.alloc(40, 7))
-    await folder.finish(committedEnd)
-    const source = folderSource(folder.dataDir)
+    await using directory = await simpleFolder()
+    const committedEnd = directory.endOffset
+    directory.appendNumbers(5)
+    directory.appendGarbage(Buffer.alloc(40, 7))
+    await directory.finish(committedEnd)
+    const source = folderSource(directory.dataDir)
     const manifest = await planReplay(source, TOPICS)
     assert.equal(manifest.topics[0]!.partitions[0]!.endOffset, committedEnd)
     const { records } = await readAll(source, manifest)
     assert.deepEqual(
       records,
-      folder.records.filter(({ offset }) => offset < committedEnd),
+      directory.records.filter(({ offset }) => offset < committedEnd),
     )
   })
 
   it('is rejected without a committed offsets file, and read to the last valid batch only on request', async () => {
-    await using folder = await simpleFolder()
+    await using directory = await simpleFolder()
     const half = Buffer.alloc(61)
     half.writeInt32BE(500, 8)
     half.writeInt8(2, 16)
-    folder.appendGarbage(half)
-    await folder.finish(null)
-    await assert.rejects(planReplay(folderSource(folder.dataDir), TOPICS), {
+    directory.appendGarbage(half)
+    await directory.finish(null)
+    await assert.rejects(planReplay(folderSource(directory.dataDir), TOPICS), {
       code: 'OFFSET_NOT_AVAILABLE',
       message: /does not record how far t-0 is committed/,
       hint: /unsafeToLogEnd/,
     })
-    const source = folderSource(folder.dataDir, { unsafeToLogEnd: true })
+    const source = folderSource(directory.dataDir, { unsafeToLogEnd: true })
     const { records } = await readAll(source, await planReplay(source, TOPICS))
-    assert.deepEqual(records, folder.records)
+    assert.deepEqual(records, directory.records)
   })
 
-  it('is an error if the plan extends beyond the copy', async () => {
-    await using folder = await simpleFolder()
-    const manifest = await planReplay(folderSource(folder.dataDir), TOPICS)
-    const { topic, topicId } = folder
+  it("is an error if the plan extends beyond the replica's committed end", async () => {
+    await using directory = await simpleFolder()
+    const manifest = await planReplay(folderSource(directory.dataDir), TOPICS)
+    const { topic, topicId } = directory
     const mark = { topic, topicId, partition: 0, logStartOffset: 0, committedEnd: 100 }
-    await writeFile(join(folder.dataDir, 'committed-offset-checkpoint'), committedOffsetsFile(mark))
-    await assert.rejects(readAll(folderSource(folder.dataDir), manifest), {
+    await writeFile(join(directory.dataDir, 'committed-offset-checkpoint'), committedOffsetsFile(mark))
+    await assert.rejects(readAll(folderSource(directory.dataDir), manifest), {
       code: 'OFFSET_OUT_OF_RANGE',
       message: /requested up to offset 303, but its known committed end is 100/,
     })
-    await writeFile(join(folder.dataDir, 'committed-offset-checkpoint'), '0\n1\nt x 0')
-    await assert.rejects(readAll(folderSource(folder.dataDir), manifest), { code: 'STORAGE_ERROR' })
+    await writeFile(join(directory.dataDir, 'committed-offset-checkpoint'), '0\n1\nt x 0')
+    await assert.rejects(readAll(folderSource(directory.dataDir), manifest), { code: 'STORAGE_ERROR' })
   })
 })
 
 describe('a replica that is newer than the committed offsets of its predecessor', () => {
   it('ends at its last complete batch, unless it is known to have been longer', async () => {
-    await using folder = await simpleFolder()
-    const source = folderSource(folder.dataDir)
+    await using directory = await simpleFolder()
+    const source = folderSource(directory.dataDir)
     const manifest = await planReplay(source, TOPICS)
-    const last = folder.batches.at(-1)!
+    const last = directory.batches.at(-1)!
     const bytes = await readFile(last.path)
     await writeFile(last.path, bytes.subarray(0, last.position))
     const shorter = await planReplay(source, TOPICS)
@@ -224,13 +224,13 @@ describe('a replica that is newer than the committed offsets of its predecessor'
       code: 'OFFSET_OUT_OF_RANGE',
       message: /known committed end is 293/,
     })
-    await writeFile(join(folder.directory, 'log-checkpoint'), checkpoint({ flushedEndOffset: folder.endOffset }))
+    await writeFile(join(directory.directory, 'log-checkpoint'), checkpoint({ flushedEndOffset: directory.endOffset }))
     await assert.rejects(readAll(source, manifest), { code: 'CORRUPT_MESSAGE', message: /the file ends before it/ })
   })
 
-  it('is known by its checkpoint: epochs, log start, largest timestamps', async () => {
-    await using folder = await simpleFolder()
-    const source = folderSource(folder.dataDir)
+  it('is read according to its checkpoint: epochs, log start, largest timestamps', async () => {
+    await using directory = await simpleFolder()
+    const source = folderSource(directory.dataDir)
     const manifest = await planReplay(source, TOPICS)
     const facts = {
       logStartOffset: 0,
@@ -238,40 +238,44 @@ describe('a replica that is newer than the committed offsets of its predecessor'
       scan: { segmentBaseOffset: 202, offset: 303 },
       sealed: [{ baseOffset: 0, maxTimestamp: 1 }],
     }
-    await writeFile(join(folder.directory, 'log-checkpoint'), checkpoint(facts))
+    await writeFile(join(directory.directory, 'log-checkpoint'), checkpoint(facts))
     // It is said that all of it is of epoch 2; from the second segment on the batches say otherwise.
     await assert.rejects(readAll(source, manifest), {
       code: 'CORRUPT_MESSAGE',
       message: /offset 101.*leader epoch is 3, not 2/,
     })
-    const question = { topic: 't', partition: 0, timestampMs: 50_000 }
-    assert.deepEqual(await source.offsetsForTime([question]), [102], 'the first segment is said to be older')
-    await writeFile(join(folder.directory, 'log-checkpoint'), checkpoint({ logStartOffset: 55 }))
-    assert.deepEqual(await source.bounds([question]), [{ logStartOffset: 55, visibleEnd: 303 }])
+    const query = { topic: 't', partition: 0, timestampMs: 50_000 }
+    assert.deepEqual(
+      await source.offsetsForTime([query]),
+      [102],
+      'the checkpoint gives the first segment an older max timestamp',
+    )
+    await writeFile(join(directory.directory, 'log-checkpoint'), checkpoint({ logStartOffset: 55 }))
+    assert.deepEqual(await source.bounds([query]), [{ logStartOffset: 55, visibleEnd: 303 }])
     const damaged = checkpoint({ logStartOffset: 55 })
     damaged[20]! ^= 1
-    await writeFile(join(folder.directory, 'log-checkpoint'), damaged)
-    assert.deepEqual(await source.bounds([question]), [{ logStartOffset: 0, visibleEnd: 303 }])
+    await writeFile(join(directory.directory, 'log-checkpoint'), damaged)
+    assert.deepEqual(await source.bounds([query]), [{ logStartOffset: 0, visibleEnd: 303 }])
   })
 })
 
-describe('a topic that is not the one planned', () => {
-  it('is an error: created again, gone, or written by other leaders', async () => {
-    await using folder = await simpleFolder()
-    const source = folderSource(folder.dataDir)
+describe('a topic that no longer matches the plan', () => {
+  it('is an error if re-created, deleted, or written in another leader epoch', async () => {
+    await using directory = await simpleFolder()
+    const source = folderSource(directory.dataDir)
     const manifest = await planReplay(source, TOPICS)
     const [split] = manifest.splits
     const other = { ...split!, topicId: 'f'.repeat(32) }
     await assert.rejects(read(source, other), {
       code: 'UNKNOWN_TOPIC_ID',
       message: /deleted and created again/,
-      metadata: { plannedTopicId: other.topicId, foundTopicId: folder.topicId },
+      metadata: { plannedTopicId: other.topicId, foundTopicId: directory.topicId },
     })
     await assert.rejects(read(source, { ...split!, leaderEpoch: 7 }), {
       code: 'OFFSET_OUT_OF_RANGE',
       message: /written by the leader of epoch 2; the plan expects epoch 7/,
     })
-    await rm(folder.directory, { recursive: true })
+    await rm(directory.directory, { recursive: true })
     await assert.rejects(read(source, split!), { code: 'UNKNOWN_TOPIC_OR_PARTITION' })
     await assert.rejects(planReplay(source, TOPICS), { code: 'UNKNOWN_TOPIC_OR_PARTITION' })
     await assert.rejects(planReplay(folderSource('/nowhere'), TOPICS), {
@@ -283,11 +287,11 @@ describe('a topic that is not the one planned', () => {
 
 describe('retention that overtakes a reader', () => {
   it('is an error with the remaining range, or a gap on request', async () => {
-    await using folder = await simpleFolder()
-    const source = folderSource(folder.dataDir)
+    await using directory = await simpleFolder()
+    const source = folderSource(directory.dataDir)
     const manifest = await planReplay(source, { ...TOPICS, splits: 1 })
     const [split] = manifest.splits
-    await folder.finish(folder.endOffset, 200)
+    await directory.finish(directory.endOffset, 200)
     await assert.rejects(read(source, split!), (error: Error & { metadata: Record<string, string> }) => {
       assert.match(error.message, /offsets 0 to 200 of t-0 were deleted .* 200 to 303 are left/)
       assert.deepEqual(error.metadata, {
@@ -301,17 +305,17 @@ describe('retention that overtakes a reader', () => {
     const { records, gaps } = await readAll(source, manifest, { onDeleted: 'skip' })
     assert.deepEqual(
       records,
-      folder.records.filter(({ offset }) => offset >= 200),
+      directory.records.filter(({ offset }) => offset >= 200),
     )
     assert.deepEqual([gaps[0]!.cause, gaps[0]!.startOffset, gaps[0]!.endOffset], ['deleted', 0, 200])
-    await folder.finish(folder.endOffset, folder.endOffset)
+    await directory.finish(directory.endOffset, directory.endOffset)
     const none = await readAll(source, manifest, { onDeleted: 'skip' })
     assert.deepEqual([none.records, none.gaps.map(({ missingCount }) => missingCount)], [[], [303]])
   })
 
   it('does not affect an open file, and is detected at the next one', async () => {
-    await using folder = await simpleFolder()
-    const source = folderSource(folder.dataDir)
+    await using directory = await simpleFolder()
+    const source = folderSource(directory.dataDir)
     const [split] = (await planReplay(source, { ...TOPICS, splits: 1 })).splits
     const offsets: number[] = []
     const run = async (): Promise<void> => {
@@ -319,15 +323,15 @@ describe('retention that overtakes a reader', () => {
         for (const { offset } of batch) offsets.push(offset)
         if (offsets.length > 10) continue
         // As brokers do: the log start is moved first.
-        await writeFile(join(folder.directory, 'log-checkpoint'), checkpoint({ logStartOffset: 202 }))
-        for (const name of (await readdir(folder.directory)).sort().slice(0, 6))
-          await unlink(join(folder.directory, name))
+        await writeFile(join(directory.directory, 'log-checkpoint'), checkpoint({ logStartOffset: 202 }))
+        for (const name of (await readdir(directory.directory)).sort().slice(0, 6))
+          await unlink(join(directory.directory, name))
       }
     }
     await assert.rejects(run, { code: 'OFFSET_OUT_OF_RANGE', message: /the log begins at 202/ })
     assert.deepEqual(
       offsets,
-      folder.records.flatMap(({ offset }) => (offset < 101 ? [offset] : [])),
+      directory.records.flatMap(({ offset }) => (offset < 101 ? [offset] : [])),
     )
   })
 })

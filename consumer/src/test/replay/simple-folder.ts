@@ -8,16 +8,16 @@ export const TOPICS: { readonly topics: string[] } = { topics: ['t'] }
 
 /** Creates a log of `batchCount` batches of ten records. A segment holds a control batch and then ten data batches. */
 export async function simpleFolder(batchCount = 30): Promise<LogDirectoryBuilder> {
-  const folder = await LogDirectoryBuilder.create()
+  const directory = await LogDirectoryBuilder.create()
   for (let index = 0; index < batchCount; index++) {
     if (index % 10 === 0) {
-      folder.roll()
-      folder.appendControl()
+      directory.roll()
+      directory.appendControl()
     }
-    folder.appendNumbers(10, CODECS[index % CODECS.length])
+    directory.appendNumbers(10, CODECS[index % CODECS.length])
   }
-  await folder.finish()
-  return folder
+  await directory.finish()
+  return directory
 }
 
 /** Returns the split without its leader epoch, so that reading accepts any epoch. */

@@ -7,10 +7,10 @@ import type { FromWorker, SplitResult, WorkerSetup } from '../../replay/engine/t
 import { LogDirectoryBuilder } from './log-directory-builder.ts'
 
 test('a split is read the same in a worker thread and in the main thread', async () => {
-  await using folder = await LogDirectoryBuilder.create()
-  for (let index = 0; index < 20; index++) folder.appendNumbers(10)
-  await folder.finish()
-  const source = folderSource(folder.dataDir)
+  await using directory = await LogDirectoryBuilder.create()
+  for (let index = 0; index < 20; index++) directory.appendNumbers(10)
+  await directory.finish()
+  const source = folderSource(directory.dataDir)
   const { splits } = await planReplay(source, { topics: ['t'] })
   const setup: WorkerSetup = {
     source: source.spec,

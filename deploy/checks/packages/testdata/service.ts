@@ -45,6 +45,6 @@ const reflection = new Client(bootstrap, credentials.createInsecure())
 const same = (bytes: Buffer): Buffer => bytes
 const call = reflection.makeBidiStreamRequest('/grpc.reflection.v1.ServerReflection/ServerReflectionInfo', same, same)
 call.end(Buffer.from([0x3a, 0]))
-for await (const answer of call) assert.match(String(answer), /stratalog\.v1\.Produce/)
+for await (const response of call) assert.match(String(response), /stratalog\.v1\.Produce/)
 reflection.close()
 console.log('the service ran')

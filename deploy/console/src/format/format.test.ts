@@ -49,7 +49,7 @@ test('durations have two units at most', () => {
   ])
 })
 
-test('times have their day if it is not today', () => {
+test('times include the date unless it is today', () => {
   assert.equal(millisecondText(NOW, 'UTC'), '03:19:08.214')
   assert.equal(shortTime(NOW - 3_600_000, NOW, 'UTC'), '02:19')
   assert.equal(shortTime(NOW - 12 * 3_600_000, NOW, 'UTC'), '13 Jan 15:19')

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { inPreviousOrder } from './steady-order.ts'
 
-test('rows stay where they were, new ones come last, and those that are gone leave no gap', () => {
+test('rows keep their order, new ones come last, and removed ones leave no gap', () => {
   const order = ['c', 'a', 'b']
   assert.deepEqual(
     inPreviousOrder(['a', 'b', 'd', 'e', 'c'], (item) => item, order),

@@ -11,7 +11,7 @@ test('grid lines are at round values', () => {
   assert.deepEqual(gridValues(0, 2, 'count'), [0])
 })
 
-test('times of the axis are round, and as many as fit', () => {
+test('time axis ticks are round times, as many as fit', () => {
   const end = Date.UTC(2027, 0, 14, 3, 19)
   const times = axisTimes(end - 6 * 3_600_000, end, 8, 'UTC').map((ms) => new Date(ms).toISOString().slice(11, 16))
   assert.deepEqual(times, ['22:00', '23:00', '00:00', '01:00', '02:00', '03:00'])

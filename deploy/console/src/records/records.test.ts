@@ -22,14 +22,14 @@ test('fields keep all digits, and arrays are one value', () => {
   )
 })
 
-test('the beginning of a long value is read as far as it goes', () => {
+test('a truncated JSON value is parsed up to the truncation', () => {
   const cut = PAYMENT.slice(0, 60)
   assert.ok(isObjectText(cut))
   assert.deepEqual([...fieldsOf(cut).keys()].slice(0, 2), ['id', 'order'])
   assert.ok(!isObjectText('[1]') && !isObjectText('{broken'))
 })
 
-test('JSON is printed one field a line, and empty brackets stay together', () => {
+test('JSON is printed one field per line, and empty brackets stay together', () => {
   const print = (text: string): string[] =>
     linesOf(text).map(({ depth, tokens }) => ' '.repeat(depth) + tokens.map((token) => token.text).join(''))
   assert.deepEqual(print('{"a":{"b":[1,2],"c":{}},"d":[]}'), [
@@ -59,7 +59,7 @@ test('fields that vary become columns, ids last', () => {
     { path: 'method', kind: 'string' },
     { path: 'id', kind: 'string' },
   ])
-  assert.deepEqual(columnsOf([null, null, records[0]!]), [], 'mostly text')
+  assert.deepEqual(columnsOf([null, null, records[0]!]), [], 'no columns if most records are plain text')
   assert.deepEqual(columnsOf([]), [])
 })
 
@@ -70,7 +70,7 @@ test('a field whose type differs from that of all neighbours is flagged', () => 
   ])
 })
 
-test('bytes are shown sixteen a row', () => {
+test('bytes are shown sixteen per row', () => {
   assert.equal(hexRows(bytesOfBase64(btoa('{"a"\n'))), `0000  7b 22 61 22 0a${' '.repeat(35)}{"a"·`)
 })
 
@@ -83,14 +83,14 @@ test('record positions are parsed in the formats that logs use', () => {
   assert.equal(parseTopicPosition('payments'), null)
 })
 
-test('the partition is a term of the filter', () => {
+test('the partition is read from and written to the p= term of the filter', () => {
   assert.equal(partitionOf('key=a p=7'), 7)
   assert.equal(partitionOf('sp=7'), null)
   assert.equal(withPartition('key=a p=7 b', 3), 'p=3 key=a b')
   assert.equal(withPartition('p=7', null), '')
 })
 
-test('a key is quoted if the filter would take it for something else', () => {
+test('a key is quoted if the filter would otherwise misparse it', () => {
   assert.equal(keyTerm('C-20@x'), 'key=C-20@x')
   assert.equal(keyTerm('say "a*"'), 'key="say \\"a*\\""')
 })

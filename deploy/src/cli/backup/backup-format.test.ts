@@ -150,7 +150,7 @@ test('property: after a kill at any point the manifest references only complete 
   )
 })
 
-test('records that the cluster deleted before a run are a gap between files; those of the backup stay', async () => {
+test('records deleted before a run leave a gap between files; records already backed up are kept', async () => {
   using place = new TemporaryDirectory()
   const path = place.join('backup')
   const log = new FakeLog()

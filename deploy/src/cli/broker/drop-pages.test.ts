@@ -16,13 +16,13 @@ function cachedBytes(path: string): number | null {
   return status === 0 ? Number(stdout) : null
 }
 
-test('the bytes leave the page cache, the others stay, and the file is the same', async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-pages-'))
-  t.after(() => rm(folder, { recursive: true }))
-  const [path, content] = [join(folder, 'file'), Buffer.alloc(12 * MIB, 'pages')]
+test('only the given range is evicted from the page cache, and the file is unchanged', async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-pages-'))
+  t.after(() => rm(directory, { recursive: true }))
+  const [path, content] = [join(directory, 'file'), Buffer.alloc(12 * MIB, 'pages')]
   await writeFile(path, content, { flush: true })
   if (cachedBytes(path) === null) return t.skip(missingTool('fincore'))
-  const isCounted = DISK_TYPES.includes((await statfs(folder)).type) && cachedBytes(path) === content.length
+  const isCounted = DISK_TYPES.includes((await statfs(directory)).type) && cachedBytes(path) === content.length
   if (!isCounted) return t.skip('needs the page cache of ext4 or XFS')
   await dropPages(path, 4 * MIB, 8 * MIB)
   const leftBytes = cachedBytes(path)!

@@ -27,7 +27,7 @@ test('an idle process drops its caches and their memory goes back to the kernel'
   })
   const deadlineMs = performance.now() + DEADLINE_MS
   while (process.memoryUsage.rss() > fullBytes - 80 * MIB) {
-    assert.ok(performance.now() < deadlineMs, `${Math.round(process.memoryUsage.rss() / MIB)} MiB are left`)
+    assert.ok(performance.now() < deadlineMs, `RSS is still ${Math.round(process.memoryUsage.rss() / MIB)} MiB`)
     await sleep(100)
   }
   assert.equal(cache.length, 0)

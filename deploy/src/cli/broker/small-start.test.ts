@@ -24,7 +24,7 @@ const PROGRAM = `
   console.log(%ActiveTierIsIgnition(size) ? 'interpreted' : 'compiled')
 `
 
-test('a function that was called during the start is compiled soon after it', async () => {
+test('a function that ran during startup is JIT-compiled soon afterwards', async () => {
   const args = ['--conditions=typescript-source', '--allow-natives-syntax', '--input-type=module', '--eval', PROGRAM]
   const { stdout } = await promisify(execFile)(process.execPath, args)
   assert.equal(stdout.trim(), 'compiled')

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { partitionForKey } from '@stratalog/proto'
 import { FLIGHT_COUNT, missingFlights, readFlights } from './flights.ts'
 
-test('the dataset is there and every flight has a key', async () => {
+test('the dataset exists and every flight has a key', async () => {
   const flights = await readFlights()
   assert.equal(flights.length, FLIGHT_COUNT)
   assert.ok(flights.every(({ key, value }) => /^[A-Z0-9]{3}$/.test(key) && JSON.parse(value).origin === key))

@@ -78,7 +78,7 @@ function hostFindings(hosts: readonly BrokerHost[], clockAheadMs = 0): Finding[]
 
 const statesOf = (findings: readonly Finding[]) => findings.map(({ state, area }) => `${area} ${state}`)
 
-test('clocks that differ are a problem of the brokers, or of this host', () => {
+test('clock skew is reported between brokers, and between this host and the brokers', () => {
   assert.deepEqual(statesOf(hostFindings([hostOf(1), hostOf(2, { clockAheadMs: 400 })])), [
     'clocks ok',
     'limits ok',
@@ -88,7 +88,7 @@ test('clocks that differ are a problem of the brokers, or of this host', () => {
   assert.deepEqual([apart!.state, apart!.command], ['problem', 'timedatectl set-ntp true'])
   assert.match(apart!.text, /^the clock of broker 2 is 12\.3 s ahead of broker 1/)
   const [slow] = hostFindings([hostOf(1), hostOf(2, { clockAheadMs: 1500, roundTripMs: 1900 })])
-  assert.equal(slow!.state, 'ok', 'the answer took as long')
+  assert.equal(slow!.state, 'ok', 'the skew is within the round-trip time')
   const [here] = hostFindings([hostOf(1)], 5000)
   assert.match(here!.text, /^the clock of this host is 5\.0 s behind/)
 })
@@ -108,7 +108,7 @@ test('checks that an older broker does not support are unknown, and name its rel
   assert.deepEqual(statesOf(checkHosts(null, clusterOf(['0.1.0']), NOW_MS)), ['limits unknown'])
 })
 
-test('releases and the feature level: mixed, to be raised, or fine', () => {
+test('mixed releases and a feature level that can be raised are reported', () => {
   const versionsOf = (cluster: ClusterDescription) => checkCluster(cluster).find(({ area }) => area === 'versions')!
   assert.equal(versionsOf(clusterOf(['0.2.0', '0.2.0'])).state, 'ok')
   assert.match(versionsOf(clusterOf(['0.2.0', '0.1.0'])).text, /0\.2\.0 on 1; 0\.1\.0 on 2/)
@@ -117,9 +117,9 @@ test('releases and the feature level: mixed, to be raised, or fine', () => {
 })
 
 test('a broker is checked, and its support archive has no secrets and no records', async () => {
-  using folder = new TemporaryDirectory()
+  using directory = new TemporaryDirectory()
   const secrets = { admin: 'correct-horse', user: 'battery-staple', record: 'in-a-record', header: 'in-a-header' }
-  const passwordFile = folder.join('password')
+  const passwordFile = directory.join('password')
   writeFileSync(passwordFile, secrets.admin)
   const settings = { auth: 'required', 'super.users': 'User:admin', 'super.password.file': passwordFile }
   await using broker = await startTestBroker({ settings })
@@ -129,7 +129,7 @@ test('a broker is checked, and its support archive has no secrets and no records
   assert.equal((await run(['user', 'add', 'alice'], secrets.user)).status, 0)
   assert.equal((await run(['topic', 'create', 'letters'])).status, 0)
   assert.equal((await run(['produce', 'letters'], `${secrets.record}\n`)).status, 0)
-  const bundle = folder.join('support.tar.gz')
+  const bundle = directory.join('support.tar.gz')
   const checked = await run(['doctor', '--output', 'json', '--bundle', bundle])
   const findings = JSON.parse(String(checked.stdout)) as Finding[]
   const areas = new Set(findings.map(({ area }) => area))
@@ -140,8 +140,8 @@ test('a broker is checked, and its support archive has no secrets and no records
   const text = gunzipSync(readFileSync(bundle)).toString('latin1')
   assert.match(text, /"super\.users": "User:admin"/)
   for (const secret of Object.values(secrets)) {
-    assert.ok(!text.includes(secret), `the archive has ${secret}`)
-    assert.ok(!text.includes(Buffer.from(secret).toString('base64')), `the archive has ${secret} as base64`)
+    assert.ok(!text.includes(secret), `the archive contains ${secret}`)
+    assert.ok(!text.includes(Buffer.from(secret).toString('base64')), `the archive contains ${secret} as base64`)
   }
   const names = execFileSync('tar', ['-tzf', bundle]).toString().trim().split('\n')
   assert.deepEqual(

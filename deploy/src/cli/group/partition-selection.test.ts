@@ -10,7 +10,7 @@ test('partitions are named by topic, number and range', () => {
     )
   assert.deepEqual(chosen('a'), [0, 2, 3, 4, 7])
   assert.equal(chosen('b').length, 9)
-  assert.equal(chosen('c').length, 9, 'all of it, though a part was named as well')
+  assert.equal(chosen('c').length, 9, 'the whole topic is selected, although some of its partitions were also listed')
   assert.deepEqual(chosen('d'), [])
   for (const text of ['', ':1', 'a:', 'a:x', 'a:1-', 'a:3-1', 'a:1:2', 'a:-1', 'a:0-99999']) {
     assert.throws(() => parseTopicSelections([text]), { code: 'USAGE' }, text)

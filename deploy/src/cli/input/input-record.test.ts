@@ -7,7 +7,7 @@ const JSONL: InputRules = { ...LINES, format: 'jsonl' }
 
 function read(line: Buffer | string, shape: InputRules, lineNumber = 1): InputRecord {
   const record = readInputRecord(Buffer.from(line), { source: null, lineNumber }, shape)
-  assert.ok(record !== null, 'it is a record')
+  assert.ok(record !== null, 'expected a record')
   return record
 }
 

@@ -50,7 +50,7 @@ test('any chunking gives the same lines as splitting the whole', () => {
   )
 })
 
-test('characters of two bytes are never cut, though a newline may seem to lie across them', () => {
+test('UTF-16 characters are never split, even if adjacent bytes look like a newline', () => {
   const text = fc.array(fc.constantFrom('a', '\n', '\u0a00', '\u000a\u0a0a', 'ਊ'), { maxLength: 40 })
   fc.assert(
     fc.property(text, cuts, (characters, cutAt) => {

@@ -129,7 +129,7 @@ test('failures name code, message and hint, and become JSON for scripts', () => 
   assert.match(renderFailure(unexpected, 'table'), /TypeError: oops\n[\s\S]*error: UNEXPECTED: oops/)
 })
 
-test('a message that quotes a file of input is cut, and says so', () => {
+test('an error message that quotes a huge input is truncated, with a note', () => {
   const failure = describeFailure(usageError(`the name "${'a'.repeat(100_000)}" is too long`, 'choose another'))
   for (const format of ['table', 'json'] as const) {
     const text = renderFailure(failure, format)

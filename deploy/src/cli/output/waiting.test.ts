@@ -27,7 +27,7 @@ test('a wait prints its reason once until the reason changes', async () => {
   assert.deepEqual(said, ['waiting: 2 partitions to be moved'])
 })
 
-test('a lasting obstacle that needs an operator fails the wait', async () => {
+test('a persistent blocker that needs an operator fails the wait', async () => {
   const obstacle = { reason: 'broker 3 has the only replica of t-0', hint: 'start it' }
   const wait = waitUntilDone(
     after(Number.POSITIVE_INFINITY, async () => obstacle),
@@ -66,7 +66,7 @@ test('a wait tolerates briefly unresponsive brokers, but fails if that persists'
   )
 })
 
-test('long lists are cut', () => {
+test('long lists are truncated', () => {
   assert.equal(formatNameList(['a', 'b']), 'a, b')
   assert.equal(formatNameList(['a', 'b', 'c', 'd', 'e', 'f', 'g']), 'a, b, c, d, e and 2 more')
 })

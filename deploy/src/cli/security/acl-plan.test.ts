@@ -50,7 +50,7 @@ test('--producer with --consumer grants the permissions of both, without duplica
   ])
 })
 
-test('filters name only what the options name', () => {
+test('ACL filters contain only the fields that the options specify', () => {
   assert.deepEqual(aclFilters({}, 'match'), [{}])
   assert.deepEqual(aclFilters({ user: ['a'], operation: ['read'] }, 'match'), [
     { principal: 'User:a', operation: 'read' },

@@ -25,7 +25,7 @@ test('each line has the brokers, the busiest topics, and the groups by their lag
     .split('\n')
     .map((line) => JSON.parse(line) as Snapshot)
   assert.equal(pages.length, 4)
-  assert.equal(pages[0]!.recordsPerSecond, null, 'one look tells no rate')
+  assert.equal(pages[0]!.recordsPerSecond, null, 'the first sample has no rate')
   const busy = pages.find(({ recordsPerSecond }) => Number(recordsPerSecond) > 0)
   assert.ok(busy, String(stdout))
   assert.equal(busy.topics[0]!.topic, 'busy')

@@ -91,7 +91,7 @@ test('a topic that became a queue keeps its unfinished jobs beyond its retention
   assert.deepEqual(await waiting(later, 'adopted'), ['2'])
 })
 
-test('the schedule of the backup replaces one that the deleted queue has left', async () => {
+test('the backed-up schedule replaces one left behind by the deleted queue', async () => {
   using directory = new TemporaryDirectory()
   const schedule = (text: string): Promise<void> =>
     delay('cron', [{ id: 'c', cron: '17 3 29 2 *', value: Buffer.from(text) }])
@@ -202,7 +202,7 @@ test('no job is lost from a backup that is taken while workers finish, fail and 
   })
 })
 
-test('a user sees the state of groups that it may describe, across pages, and is warned of the settings that it may not', async () => {
+test('a user gets the groups it may describe, across pages, and a warning for settings it may not', async () => {
   using directory = new TemporaryDirectory()
   const password = 'a long enough password'
   writeFileSync(directory.join('password'), password)

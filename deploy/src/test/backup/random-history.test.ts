@@ -4,5 +4,5 @@ import { testSeedRange } from '@stratalog/test-support'
 import { runRandomHistory } from './random-history.ts'
 
 for (const seed of testSeedRange(4)) {
-  test(`seed ${seed}: clients observe the same in the restored cluster`, () => runRandomHistory(seed))
+  test(`seed ${seed}: clients observe the same state in the restored cluster`, () => runRandomHistory(seed))
 }

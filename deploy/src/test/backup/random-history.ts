@@ -76,7 +76,7 @@ async function endTransaction(history: History): Promise<void> {
 
 /** Runs a backup that is killed at file operation number `operation`. It completes if it needs fewer operations. */
 async function runKilledBackup({ cluster }: History, path: string, operation: number): Promise<void> {
-  using folder = new BackupDirectory(path, filesKilledAtOperation(operation))
+  using directory = new BackupDirectory(path, filesKilledAtOperation(operation))
   const options = {
     topics: [],
     withAccess: true,
@@ -91,7 +91,7 @@ async function runKilledBackup({ cluster }: History, path: string, operation: nu
     onMissed: () => undefined,
     onLostFile: () => undefined,
   }
-  await takeBackup(cluster.client, folder, options).catch((error: unknown) => assert.match(String(error), /killed/))
+  await takeBackup(cluster.client, directory, options).catch((error: unknown) => assert.match(String(error), /killed/))
 }
 
 /**

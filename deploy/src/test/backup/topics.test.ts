@@ -44,7 +44,7 @@ async function configOf({ client }: BackupTestCluster, topic: string, key: strin
   return (await client.admin.describeTopicConfig(topic)).find((entry) => entry.key === key)?.value
 }
 
-test('a deleted key comes back only with --with-deleted, and not after --prune', async () => {
+test('a deleted key is restored only with --with-deleted, and not after --prune', async () => {
   using directory = new TemporaryDirectory()
   await source.client.admin.createTopic({ name: 'people', partitionCount: 1, configs: COMPACTED_TOPIC_CONFIGS })
   await put('people', 'ann', 'secret address')
@@ -126,7 +126,7 @@ test('a restore can be repeated when a partition ends with a transaction', async
   assert.deepEqual(await contents(target, topic), ['a=1'])
 })
 
-test('a topic that was created before the restore gets the saved settings, except those that it has itself', async () => {
+test('a topic that exists before the restore gets the saved settings, but keeps its own overrides', async () => {
   using directory = new TemporaryDirectory()
   const configs = { 'segment.ms': '60000', 'max.message.bytes': '2000' }
   await source.client.admin.createTopic({ name: 'early', partitionCount: 1, configs })
@@ -177,7 +177,7 @@ test('a restore that conflicts with one partition writes to none, and creates no
   assert.ok((await target.topics()).every(({ name }) => name !== 'a-free'))
 })
 
-test('deleted records are restored under another name and kept, and not reported as restored in place', async () => {
+test('restoring deleted records fails in place, and succeeds under another name with retention lifted', async () => {
   using directory = new TemporaryDirectory()
   const { admin } = source.client
   const { name: topic } = await admin.createTopic({ name: 'trimmed', partitionCount: 1 })
@@ -246,7 +246,7 @@ test('a replay of a data directory warns of records beyond the checkpoint of com
   assert.match(String((await replay('--unsafe-to-log-end')).stdout), /just before a crash/)
 })
 
-test('a restore into the original topic brings back deleted groups, and leaves the others where they are', async () => {
+test('a restore into the original topic re-creates deleted groups, and leaves other offsets unchanged', async () => {
   using directory = new TemporaryDirectory()
   const { admin } = source.client
   const { name: topic } = await admin.createTopic({ name: 'original', partitionCount: 1 })
@@ -277,7 +277,7 @@ test('topics that cannot be created fail a dry run, and a restore before it crea
   assert.ok((await target.topics()).every(({ name }) => name !== 'first'))
 })
 
-test('a first run accepts what a failed run of release 0.2.0 has left, and lost+found', async () => {
+test('a first run accepts leftovers of a failed 0.2.0 run, and lost+found', async () => {
   using directory = new TemporaryDirectory()
   writeFileSync(directory.join('users-0123456789abcdef.json'), '[]\n')
   mkdirSync(directory.join('lost+found'))
@@ -290,7 +290,7 @@ test('a first run accepts what a failed run of release 0.2.0 has left, and lost+
   )
 })
 
-test('a cluster that was founded again with the same id does not continue the backup', async () => {
+test('a cluster that was re-created with the same id does not continue the backup', async () => {
   using directory = new TemporaryDirectory()
   await using first = await BackupTestCluster.start(1, { 'cluster.id': 'production' })
   await using second = await BackupTestCluster.start(1, { 'cluster.id': 'production' })

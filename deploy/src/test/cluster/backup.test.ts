@@ -26,11 +26,11 @@ const PASSWORD = 'the word of alice'
 
 let source: TestCluster
 let target: TestCluster
-let folder: string
+let directory: string
 
 before(async () => {
   ;[source, target] = await Promise.all([TestCluster.start(3, SETTINGS), TestCluster.start(3, SETTINGS)])
-  folder = `${source.path}/backup`
+  directory = `${source.path}/backup`
   await fillTopics(source.client)
   await fillOthers(source.client)
 })
@@ -104,8 +104,8 @@ async function recordsOf(client: Client, topic: string): Promise<string[]> {
 
 async function boundsOf({ admin }: Client, topic: string, partitionCount: number): Promise<unknown[]> {
   const partitions = Array.from({ length: partitionCount }, (_, partition) => partition)
-  const answers = await admin.listOffsets(partitions.map((partition) => ({ topic, partition, position: 'latest' })))
-  return answers.map(({ logStartOffset, visibleEnd, error }) => [logStartOffset, visibleEnd, error])
+  const responses = await admin.listOffsets(partitions.map((partition) => ({ topic, partition, position: 'latest' })))
+  return responses.map(({ logStartOffset, visibleEnd, error }) => [logStartOffset, visibleEnd, error])
 }
 
 async function run(cluster: TestCluster, ...args: string[]): Promise<CommandResult> {
@@ -116,22 +116,22 @@ async function run(cluster: TestCluster, ...args: string[]): Promise<CommandResu
 
 it('a backup that was killed under load is completed by the next runs, and restored record by record', async () => {
   await source.whileSending('live', async () => {
-    const first = startCommand(['backup', folder, '--rate-limit', '20KiB'], { bootstrap: source.brokers.bootstrap })
+    const first = startCommand(['backup', directory, '--rate-limit', '20KiB'], { bootstrap: source.brokers.bootstrap })
     await source.until(
-      async () => existsSync(`${folder}/topics`),
+      async () => existsSync(`${directory}/topics`),
       () => 'the backup has begun no file',
     )
     first.kill('SIGKILL')
     await new Promise((resolve) => first.once('close', resolve))
-    await run(source, 'backup', folder)
-    await run(source, 'backup', 'verify', folder)
+    await run(source, 'backup', directory)
+    await run(source, 'backup', 'verify', directory)
   })
-  await run(source, 'backup', folder)
-  const again = JSON.parse((await run(source, 'backup', folder, '--output', 'json')).stdout.toString())
+  await run(source, 'backup', directory)
+  const again = JSON.parse((await run(source, 'backup', directory, '--output', 'json')).stdout.toString())
   assert.equal(again.added.recordCount, 0)
-  await run(source, 'backup', 'verify', folder)
+  await run(source, 'backup', 'verify', directory)
 
-  await run(target, 'restore', folder)
+  await run(target, 'restore', directory)
   for (const [topic, partitionCount] of [
     ['mixed', 2],
     ['stamped', 1],
@@ -160,7 +160,7 @@ function lastByKey(records: readonly string[]): [string, string][] {
   return [...last].sort()
 }
 
-it('groups continue where they were, and users, ACLs and quotas are there', async () => {
+it('groups resume at their offsets, and users, ACLs and quotas are restored', async () => {
   const state = async ({ admin }: Client) => {
     const offsets = (await admin.fetchOffsets('readers')).map(({ topic, partition, offset, metadata }) => [
       topic,
@@ -180,15 +180,25 @@ it('groups continue where they were, and users, ACLs and quotas are there', asyn
 })
 
 it('a repeated restore changes nothing, and a restore over other records is rejected', async () => {
-  await run(target, 'restore', folder, '--topic', 'mixed', '--topic', 'live')
+  await run(target, 'restore', directory, '--topic', 'mixed', '--topic', 'live')
   await using producer = createProducer(target.client)
   await producer.send({ topic: 'live', partition: 1, value: 'new' })
   const before = await recordsOf(target.client, 'live')
-  const refused = await runCommand(['restore', folder, '--topic', 'live'], { bootstrap: target.brokers.bootstrap })
+  const refused = await runCommand(['restore', directory, '--topic', 'live'], { bootstrap: target.brokers.bootstrap })
   assert.equal(refused.status, 4, refused.stderr)
   assert.match(refused.stderr, /TOPIC_ALREADY_EXISTS.*live-1/)
   assert.deepEqual(await recordsOf(target.client, 'live'), before)
-  await run(target, 'restore', folder, '--topic', 'live', '--rename', 'live=live-before', '--replication-factor', '1')
+  await run(
+    target,
+    'restore',
+    directory,
+    '--topic',
+    'live',
+    '--rename',
+    'live=live-before',
+    '--replication-factor',
+    '1',
+  )
   assert.deepEqual(await recordsOf(target.client, 'live-before'), await recordsOf(source.client, 'live'))
 })
 
@@ -196,12 +206,12 @@ it('a topic whose leader changes during the restore is restored from the start',
   await using producer = createProducer(source.client)
   await source.client.admin.createTopic({ name: 'large', partitionCount: 1 })
   for (let index = 0; index < 40; index++) await producer.send({ topic: 'large', value: random.bytes(100_000) })
-  await run(source, 'backup', folder, '--topic', 'large')
+  await run(source, 'backup', directory, '--topic', 'large')
   const { admin } = target.client
-  const restoring = run(target, 'restore', folder, '--topic', 'large', '--rate-limit', '1MiB')
+  const restoring = run(target, 'restore', directory, '--topic', 'large', '--rate-limit', '1MiB')
   const isBegun = async (): Promise<boolean> => {
-    const [answer] = await admin.listOffsets([{ topic: 'large', partition: 0, position: 'latest' }])
-    return answer!.visibleEnd > 0
+    const [response] = await admin.listOffsets([{ topic: 'large', partition: 0, position: 'latest' }])
+    return response!.visibleEnd > 0
   }
   await target.until(isBegun, () => 'nothing is restored')
   const [topic] = await admin.describeTopics(['large'])
@@ -216,23 +226,25 @@ it('a re-created topic is saved in addition to the old one, until that is pruned
   await source.client.admin.createTopic({ name: 'stamped', partitionCount: 1 })
   await using producer = createProducer(source.client)
   await producer.send({ topic: 'stamped', value: 'another' })
-  await run(source, 'backup', folder)
-  const { topics } = JSON.parse((await run(source, 'backup', 'verify', folder, '--output', 'json')).stdout.toString())
+  await run(source, 'backup', directory)
+  const { topics } = JSON.parse(
+    (await run(source, 'backup', 'verify', directory, '--output', 'json')).stdout.toString(),
+  )
   const entries = (topics as { topic: string; topicId: string; missingSince: string | null }[]).filter(
     ({ topic }) => topic === 'stamped',
   )
   const gone = entries.find(({ missingSince }) => missingSince !== null)
   assert.equal(entries.length, 2)
-  await run(target, 'restore', folder, '--topic', gone!.topicId, '--rename', 'stamped=stamped-before')
+  await run(target, 'restore', directory, '--topic', gone!.topicId, '--rename', 'stamped=stamped-before')
   assert.deepEqual(await recordsOf(target.client, 'stamped-before'), old)
-  await run(source, 'backup', folder, '--prune')
-  const pruned = await run(source, 'restore', folder, '--dry-run', '--output', 'json')
+  await run(source, 'backup', directory, '--prune')
+  const pruned = await run(source, 'restore', directory, '--dry-run', '--output', 'json')
   assert.doesNotMatch(pruned.stdout.toString(), new RegExp(gone!.topicId))
-  assert.equal(existsSync(`${folder}/topics/stamped/${gone!.topicId}`), false)
+  assert.equal(existsSync(`${directory}/topics/stamped/${gone!.topicId}`), false)
 })
 
 /** Copies the data directories while the brokers are paused, like an atomic disk snapshot. */
-function copyFolders(to: string): void {
+function copyDirectories(to: string): void {
   const pids = source.brokers.brokers.map(({ pid }) => pid)
   for (const pid of pids) process.kill(pid, 'SIGSTOP')
   for (const brokerId of [1, 2, 3])
@@ -245,7 +257,7 @@ it('snapshots of data directories taken under load form a cluster with every ack
   let acknowledged: string[] = []
   await source.whileSending('live', async () => {
     acknowledged = await recordsOf(source.client, 'live')
-    copyFolders(copies)
+    copyDirectories(copies)
   })
   await run(source, 'backup', 'verify', join(copies, 'broker-1'))
   // Its segments are of an earlier moment than its other files, as when a tool copies file by file.

@@ -49,8 +49,8 @@ test('a new broker receives its share of replicas under load, and operators cont
     )
     assert.ok(plan !== null && plan.stepCount >= 16 && plan.stepCount <= 24, JSON.stringify(plan))
     assert.ok(plan.bytes >= 8 * MIB, `${plan.bytes} bytes`)
-    const answer = await fetch(`http://${cluster.brokers.bootstrap.split(',')[0]}/v1/balance?withPlan=true`)
-    const described = (await answer.json()) as BalanceDescription
+    const response = await fetch(`http://${cluster.brokers.bootstrap.split(',')[0]}/v1/balance?withPlan=true`)
+    const described = (await response.json()) as BalanceDescription
     assert.deepEqual([described.state, described.plan?.stepCount], ['paused', plan.stepCount])
     await cluster.whileSending(TOPIC, async () => {
       assert.notEqual((await balance('--resume')).state, 'paused')

@@ -20,7 +20,7 @@ async function readAll(cluster: TestCluster, count: number): Promise<void> {
   await using consumer = createConsumer(cluster.client)
   let left = count
   for await (const { partition, value } of await consumer.assign({ topics: [TOPIC], from: 'earliest' })) {
-    assert.ok(valueAt(next[partition]!).equals(value!), `record ${next[partition]} is as it was sent`)
+    assert.ok(valueAt(next[partition]!).equals(value!), `record ${next[partition]} differs from what was sent`)
     next[partition]! += PARTITION_COUNT
     if (--left === 0) return
   }

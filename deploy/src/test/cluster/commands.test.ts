@@ -15,8 +15,9 @@ test('the CLI shows a three-broker cluster, moves leaders, and reports a broker 
     return JSON.parse(String(stdout))
   }
   const created = await json('topic', 'create', TOPIC, '--partitions', '3')
-  assert.equal(created.replicationFactor, 3, 'three copies where there are three brokers')
-  for (const { leaderId } of created.partitions) assert.ok(leaderId, 'a new topic has its leaders when it is answered')
+  assert.equal(created.replicationFactor, 3, 'the default replication factor is 3 with three brokers')
+  for (const { leaderId } of created.partitions)
+    assert.ok(leaderId, 'the create response has a leader for every partition')
 
   const brokers = await json('broker', 'list')
   assert.deepEqual(

@@ -26,7 +26,7 @@ function awaitOtherLeader(cluster: TestCluster, partition: number, formerLeaderI
 }
 
 /** Directory of a partition's segments on a broker. */
-function folderOf(cluster: TestCluster, brokerId: number, partition: number): string {
+function directoryOf(cluster: TestCluster, brokerId: number, partition: number): string {
   return join(cluster.dataDir(brokerId), 'topics', `${TOPIC}-${partition}`)
 }
 
@@ -71,7 +71,7 @@ describe('brokers that restart with their data', () => {
     await cluster.assertNoRecordLost(TOPIC)
   })
 
-  it('all brokers are killed at once, and come back with everything', async () => {
+  it('all brokers are killed simultaneously, and restart with all data', async () => {
     await cluster.send(TOPIC, 1000)
     await Promise.all([1, 2, 3].map((id) => broker(cluster, id).kill()))
     await Promise.all([1, 2, 3].map((id) => cluster.brokers.restart(id)))
@@ -154,7 +154,7 @@ test('a replica with corruption at any position is rebuilt while the others serv
     (segment) => truncateSync(segment, Math.floor(readFileSync(segment).length / 2)),
     (segment) => rmSync(join(segment, '..'), { recursive: true }),
   ]
-  for (const [partition, damage] of damages.entries()) damage(segmentOf(folderOf(cluster, victim, partition)))
+  for (const [partition, damage] of damages.entries()) damage(segmentOf(directoryOf(cluster, victim, partition)))
   await cluster.send(TOPIC, 100)
   await cluster.brokers.restart(victim)
   await cluster.assertNoRecordLost(TOPIC)
@@ -183,7 +183,7 @@ test('the broker detects a flipped bit in an unread replica, and rebuilds the re
   await cluster.waitUntilHealthy()
   const leader = await leaderOf(cluster, 0)
   const victim = [1, 2, 3].find((id) => id !== leader)!
-  flipBit(segmentOf(folderOf(cluster, victim, 0)), 0.5)
+  flipBit(segmentOf(directoryOf(cluster, victim, 0)), 0.5)
   await cluster.until(
     async () => (await generations(cluster, victim))[0] === 1,
     () => `the copy on broker ${victim} was not replaced`,
@@ -191,7 +191,7 @@ test('the broker detects a flipped bit in an unread replica, and rebuilds the re
   await cluster.waitUntilHealthy()
   await cluster.until(
     async () => {
-      const logs = [1, 2, 3].map((id) => readFileSync(segmentOf(folderOf(cluster, id, 0))))
+      const logs = [1, 2, 3].map((id) => readFileSync(segmentOf(directoryOf(cluster, id, 0))))
       return logs.every((log) => log.equals(logs[0]!))
     },
     () => 'the replicas differ',
@@ -200,10 +200,10 @@ test('the broker detects a flipped bit in an unread replica, and rebuilds the re
   await cluster.assertNoRecordLost(TOPIC)
 })
 
-function segmentOf(folder: string): string {
-  const name = readdirSync(folder).find((each) => each.endsWith('.log'))
+function segmentOf(directory: string): string {
+  const name = readdirSync(directory).find((each) => each.endsWith('.log'))
   assert.ok(name)
-  return join(folder, name)
+  return join(directory, name)
 }
 
 function flipBit(file: string, part: number): void {

@@ -20,9 +20,9 @@ function join(groups: GroupsClient, groupId: string, memberId = 'm1'): Promise<B
 
 async function commit(groups: GroupsClient, groupId: string, offset: number, memberEpoch: number): Promise<void> {
   const offsets = Array.from({ length: PARTITION_COUNT }, (_, partition) => ({ topic: TOPIC, partition, offset }))
-  const answer = await groups.call(GroupsService.commitOffsets, { groupId, memberId: 'm1', memberEpoch, offsets })
+  const response = await groups.call(GroupsService.commitOffsets, { groupId, memberId: 'm1', memberEpoch, offsets })
   assert.deepEqual(
-    answer.offsets.map(({ error }) => error?.reason),
+    response.offsets.map(({ error }) => error?.reason),
     offsets.map(() => undefined),
   )
 }
@@ -41,7 +41,7 @@ describe('groups of one cluster', () => {
   after(() => cluster[Symbol.asyncDispose]())
   beforeEach(() => cluster.waitUntilHealthy())
 
-  it('all brokers are killed and come back: groups, members and offsets are there', async () => {
+  it('all brokers are killed and restarted: groups, members and offsets are preserved', async () => {
     using groups = clientOf(cluster)
     const names = Array.from({ length: 20 }, (_, i) => `group-${i}`)
     const epochs = new Map<string, number>()
@@ -103,14 +103,14 @@ describe('groups of one cluster', () => {
       async () => {
         const describe = (address: string) =>
           groups.connection(address).call(GroupsService.describeGroup, { groupId: 'described' })
-        const answers = await Promise.all(cluster.brokers.brokers.map(({ address }) => describe(address)))
-        named = answers.map(({ coordinator }) => coordinator?.leaderId)
+        const responses = await Promise.all(cluster.brokers.brokers.map(({ address }) => describe(address)))
+        named = responses.map(({ coordinator }) => coordinator?.leaderId)
         return new Set(named).size === 1
       },
       () => `the brokers name different coordinators: ${named}`,
     )
     const brokerId = named[0]!
-    for (const { address, brokerId: asked } of cluster.brokers.brokers) {
+    for (const { address, brokerId: requested } of cluster.brokers.brokers) {
       const client = groups.connection(address)
       let described = await client.call(GroupsService.describeGroup, { groupId: 'described' })
       // Brokers also learn the partitions' end offsets with a delay.
@@ -119,7 +119,7 @@ describe('groups of one cluster', () => {
           described = await client.call(GroupsService.describeGroup, { groupId: 'described' })
           return described.partitions.every(({ lagRecords }) => lagRecords !== -1)
         },
-        () => `broker ${asked} does not know the lag of all partitions`,
+        () => `broker ${requested} does not know the lag of all partitions`,
       )
       assert.equal(described.coordinator?.leaderId, brokerId)
       assert.deepEqual(
@@ -131,7 +131,7 @@ describe('groups of one cluster', () => {
         ],
       )
       assert.deepEqual(described.reasons, [])
-      if (asked === brokerId) continue
+      if (requested === brokerId) continue
       const error = await client.failure(GroupsService.fetchOffsets, { groupId: 'described' })
       assert.equal(error.code, 'NOT_COORDINATOR')
       assert.equal(error.leader?.leaderId, brokerId)
@@ -139,7 +139,7 @@ describe('groups of one cluster', () => {
     }
   })
 
-  it('a topic is deleted: its offsets go, and its partitions leave the members', async () => {
+  it('deleting a topic removes its offsets and revokes its partitions from the members', async () => {
     using groups = clientOf(cluster)
     const { memberEpoch, assignment } = await join(groups, 'leaving')
     await commit(groups, 'leaving', 10, memberEpoch)
@@ -148,8 +148,8 @@ describe('groups of one cluster', () => {
       async () => (await committed(groups, 'leaving')).length === 0,
       () => 'the offsets of a topic that is gone are still there',
     )
-    const told = await groups.heartbeat({ groupId: 'leaving', memberId: 'm1', memberEpoch, owned: assignment! })
-    assert.deepEqual(told.assignment?.partitions ?? [], [])
+    const notified = await groups.heartbeat({ groupId: 'leaving', memberId: 'm1', memberEpoch, owned: assignment! })
+    assert.deepEqual(notified.assignment?.partitions ?? [], [])
   })
 })
 
@@ -162,7 +162,7 @@ test('a pending heartbeat moves to the next coordinator when its own is stopped 
     const groupId = `billing-${end}`
     const joined = await join(groups, groupId)
     const { memberEpoch } = joined
-    let told: Beat | null = null
+    let notified: Beat | null = null
     const waiting = groups.heartbeat({
       groupId,
       memberId: 'm1',
@@ -170,18 +170,18 @@ test('a pending heartbeat moves to the next coordinator when its own is stopped 
       owned: joined.assignment!,
       maxWaitMs: 60_000,
     })
-    const noted = waiting.then((answer) => {
-      told = answer
+    const noted = waiting.then((response) => {
+      notified = response
     })
     const { brokerId } = await others.coordinatorOf(groupId)
     await others.call(GroupsService.fetchOffsets, { groupId })
     await cluster.brokers.brokers[brokerId - 1]![end]()
     await committed(others, groupId)
-    assert.equal(told, null, 'it waits, wherever')
+    assert.equal(notified, null, 'the heartbeat is still pending')
     await join(others, groupId, 'm2')
     await noted
-    const kept = told!.assignment!.partitions!.flatMap(({ partitions }) => partitions!)
-    assert.ok(kept.length < PARTITION_COUNT, 'it is to give up some')
+    const kept = notified!.assignment!.partitions!.flatMap(({ partitions }) => partitions!)
+    assert.ok(kept.length < PARTITION_COUNT, 'some partitions are revoked from the member')
     await cluster.brokers.restart(brokerId)
     await cluster.waitUntilHealthy()
   }

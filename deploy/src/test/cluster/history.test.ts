@@ -73,9 +73,9 @@ describe('replicas of one cluster', () => {
         async () => ![null, brokerId].includes((await status()).leaderId),
         () => 'no replica takes over',
       )
-      assert.equal((await status()).logStartOffset, deleted, 'the next leader begins there, too')
-      const [answer] = await admin.listOffsets([{ topic: TOPIC, partition: 0, position: 'earliest' }])
-      assert.equal(answer?.offset, deleted)
+      assert.equal((await status()).logStartOffset, deleted, 'the next leader has the same log start offset')
+      const [response] = await admin.listOffsets([{ topic: TOPIC, partition: 0, position: 'earliest' }])
+      assert.equal(response?.offset, deleted)
       await assert.rejects(
         admin
           .planSplits([{ topic: TOPIC, partition: 0, startOffset: 0 }])
@@ -91,7 +91,7 @@ describe('replicas of one cluster', () => {
           () => `the copy at ${copy} still serves what was deleted`,
         )
         const read = await readCopy(copy, deleted, visibleEnd!)
-        assert.equal(read[0], deleted, `the copy at ${copy}: ${String(read).slice(0, 100)}`)
+        assert.equal(read[0], deleted, `the replica at ${copy}: ${String(read).slice(0, 100)}`)
         assert.equal(read.at(-1), visibleEnd! - 1)
       }
     }

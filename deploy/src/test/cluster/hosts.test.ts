@@ -75,30 +75,30 @@ test('a broker that has joined restarts with the same settings, and a dead host 
   }
 })
 
-test('a broker with an unmounted disk stays out while it has the only replica; otherwise it is rebuilt, and all brokers report that', async () => {
+test('a broker with an unmounted disk is refused if it has the only replica, else rebuilt and reported', async () => {
   await using cluster = await TestCluster.start()
   const { admin } = cluster.client
   await cluster.createTopic(TOPIC)
   await admin.createTopic({ name: 'only', partitionCount: 3, replicationFactor: 1 })
   await cluster.send('only', 300)
-  const folder = cluster.dataDir(2)
+  const directory = cluster.dataDir(2)
   await cluster.brokers.brokers[1]!.stop()
-  await rename(folder, `${folder}.unmounted`)
+  await rename(directory, `${directory}.unmounted`)
   await assert.rejects(cluster.brokers.restart(2), (error) => {
     assert.ok(error instanceof BrokerStartError, String(error))
     assert.equal(error.code, 'REGISTRATION_REFUSED')
     assert.match(error.message, /new data directory.* only-\d: mount the disk/)
     return true
   })
-  await rm(folder, { recursive: true })
-  await rename(`${folder}.unmounted`, folder)
+  await rm(directory, { recursive: true })
+  await rename(`${directory}.unmounted`, directory)
   await cluster.brokers.restart(2)
   await cluster.waitUntilHealthy()
   await cluster.assertNoRecordLost('only')
 
   await admin.deleteTopic('only')
   await cluster.brokers.brokers[1]!.stop()
-  await rm(folder, { recursive: true })
+  await rm(directory, { recursive: true })
   await cluster.brokers.restart(2)
   await cluster.waitUntilHealthy()
   const logs = await Promise.all(cluster.brokers.brokers.map(logOf))
@@ -106,10 +106,10 @@ test('a broker with an unmounted disk stays out while it has the only replica; o
   const leaders = [logs[0]!, logs[2]!].filter((log) =>
     log.some(({ msg }) => /a broker has started without its previous data directory/.test(String(msg))),
   )
-  assert.equal(leaders.length, 1, 'the leader of the controllers says so')
+  assert.equal(leaders.length, 1, 'only the active controller logs the lost data directory')
 })
 
-test("two brokers that come back at each other's address are found; the settings still have the old ones", async () => {
+test('two brokers that swap addresses are discovered, although the settings have the old addresses', async () => {
   await using cluster = await TestCluster.start()
   await cluster.createTopic(TOPIC)
   await cluster.send(TOPIC, 300)

@@ -19,7 +19,7 @@ test('each record is delivered once and in order, whichever broker is killed', a
   const readUntil = async (count: number): Promise<void> => {
     const untilMs = performance.now() + 60_000
     while (seen.size < count) {
-      assert.ok(performance.now() < untilMs, `${seen.size} of ${count} records have come`)
+      assert.ok(performance.now() < untilMs, `only ${seen.size} of ${count} records arrived`)
       try {
         for await (const event of serverEvents(brokers[place]!.address, `${PATH}/tail?from=earliest`, {
           'last-event-id': id,
@@ -28,7 +28,7 @@ test('each record is delivered once and in order, whichever broker is killed', a
           if (event.data === null) continue
           assert.equal(event.event, 'message', event.data)
           const { partition, offset, value } = JSON.parse(event.data) as Record<string, unknown>
-          assert.equal(seen.has(String(value)), false, `${value} came twice`)
+          assert.equal(seen.has(String(value)), false, `${value} was delivered twice`)
           assert.ok((lastOffsets.get(partition) ?? -1) < Number(offset))
           lastOffsets.set(partition, Number(offset))
           seen.set(String(value), `${partition}@${offset}`)

@@ -188,7 +188,7 @@ describe('groups of Kafka clients', () => {
       () => 'the member is not notified that another has joined',
     )
     const kept = await member.join()
-    assert.ok(kept.length > 0 && kept.length < PARTITIONS.length, `it keeps ${kept.join()}`)
+    assert.ok(kept.length > 0 && kept.length < PARTITIONS.length, `the member keeps partitions ${kept.join()}`)
     await cluster.until(
       async () => read.size === PARTITIONS.length - kept.length,
       () => `our consumer has read of ${[...read].join()}`,

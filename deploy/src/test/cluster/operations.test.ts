@@ -36,7 +36,11 @@ test('under load, a broker joins by address and takes over a partition, and anot
       await admin.movePartition({ topic: TOPIC, partition: 0, replicas: [4, 2, 3] })
       await cluster.waitUntilHealthy()
       assert.deepEqual((await replicasOf(cluster, 0)).sort(), [2, 3, 4])
-      assert.equal(existsSync(join(cluster.dataDir(1), 'topics', `${TOPIC}-0`)), false, 'what moved away is removed')
+      assert.equal(
+        existsSync(join(cluster.dataDir(1), 'topics', `${TOPIC}-0`)),
+        false,
+        'the directory of the moved replica is removed',
+      )
       await admin.decommissionBroker(2)
       await cluster.until(
         async () => (await admin.describeCluster()).brokers.every(({ brokerId }) => brokerId !== 2),
@@ -59,7 +63,7 @@ describe('brokers that stay in the cluster', () => {
   after(() => cluster[Symbol.asyncDispose]())
   beforeEach(() => cluster.waitUntilHealthy())
 
-  it('a broker that is drained leads nothing until that is undone; two of three cannot be', async () => {
+  it('a drained broker leads no partition until the drain is undone; draining two of three is rejected', async () => {
     const { admin } = cluster.client
     const leaders = async (): Promise<(number | null)[]> => {
       const [topic] = await admin.describeTopics([TOPIC])

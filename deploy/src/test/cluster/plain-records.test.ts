@@ -53,9 +53,9 @@ describe('one cluster', () => {
     await cluster.waitUntilHealthy()
     for (const [turn, { address }] of cluster.brokers.brokers.entries()) {
       const ask = async (path: string, init: RequestInit = {}): Promise<Json> => {
-        const answer = await fetch(`http://${address}/v1/topics/${topic}/${path}`, init)
-        const body = (await answer.json()) as Json
-        assert.ok(answer.ok || init.method === 'POST', JSON.stringify(body))
+        const response = await fetch(`http://${address}/v1/topics/${topic}/${path}`, init)
+        const body = (await response.json()) as Json
+        assert.ok(response.ok || init.method === 'POST', JSON.stringify(body))
         return body
       }
       const values = PARTITIONS.map((partition) => ({ partition, value: { turn, partition } }))

@@ -16,9 +16,9 @@ test('callers receive their own replies from workers on other brokers, also afte
   const working = queues.map((queue) => queue.run({ concurrency: 4, signal: stop.signal, handler }))
   const ask = async (places: readonly number[], count: number): Promise<void> => {
     const numbers = Array.from({ length: count }, (_, i) => i)
-    const answers = numbers.map((n) => queues[places[n % places.length]!]!.request(n, { timeoutMs: 60_000 }))
+    const responses = numbers.map((n) => queues[places[n % places.length]!]!.request(n, { timeoutMs: 60_000 }))
     assert.deepEqual(
-      await Promise.all(answers),
+      await Promise.all(responses),
       numbers.map((n) => 2 * n),
     )
   }

@@ -61,7 +61,7 @@ describe('a queue whose brokers are killed', () => {
     stop.abort()
     await working
     assert.deepEqual(early, [])
-    assert.deepEqual(again, [], 'what is done does not come again')
+    assert.deepEqual(again, [], 'acknowledged jobs are not redelivered')
     assert.equal(places.size, COUNT)
     const doubled = [...places].filter(([, ids]) => ids.size > 1)
     assert.deepEqual(doubled, [], 'each job was put once')

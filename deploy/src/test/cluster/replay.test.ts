@@ -62,7 +62,7 @@ describe('one topic', () => {
   after(() => cluster[Symbol.asyncDispose]())
   beforeEach(() => cluster.waitUntilHealthy())
 
-  it('a replay reads what was planned, once each, while every broker is killed in turn', async () => {
+  it('a replay reads each planned record once while every broker is killed in turn', async () => {
     await using client = createClient({ bootstrap: cluster.brokers.bootstrap, connectTimeoutMs: 1_000 })
     for (const readFrom of ['leader', 'any'] as const) {
       const source = clusterSource(client, { readFrom, stallTimeoutMs: 2_000 })
@@ -91,10 +91,10 @@ describe('one topic', () => {
     const places = manifest.topics[0]!.partitions.map(({ partition }) => ({ topic: TOPIC, partition }))
     const ends = manifest.topics[0]!.partitions.map(({ endOffset }) => endOffset)
     for (const brokerId of [1, 2, 3]) {
-      const folder = folderSource(cluster.dataDir(brokerId))
+      const directory = folderSource(cluster.dataDir(brokerId))
       await cluster.until(
         async () => {
-          const bounds = await folder.bounds(places).catch(() => [])
+          const bounds = await directory.bounds(places).catch(() => [])
           return bounds.length > 0 && bounds.every(({ visibleEnd }, index) => visibleEnd >= ends[index]!)
         },
         () => `broker ${brokerId} has not noted all that is committed`,
@@ -102,9 +102,9 @@ describe('one topic', () => {
     }
     for (const process of cluster.brokers.brokers) await process.kill()
     for (const brokerId of [1, 2, 3]) {
-      const folder = folderSource(cluster.dataDir(brokerId))
+      const directory = folderSource(cluster.dataDir(brokerId))
       const seen: string[] = []
-      for (const split of manifest.splits) seen.push(...(await readOne(folder, split)))
+      for (const split of manifest.splits) seen.push(...(await readOne(directory, split)))
       assert.deepEqual(seen, expected, `broker ${brokerId}`)
     }
   })

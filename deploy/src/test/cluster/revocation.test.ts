@@ -13,8 +13,8 @@ import { runCommand } from '../run-command.ts'
 import { TemporaryDirectory } from '../temporary-directory.ts'
 
 const LIMIT = { timeout: 120_000 }
-const folder = new TemporaryDirectory()
-const dir = folder.join('security')
+const directory = new TemporaryDirectory()
+const dir = directory.join('security')
 const brokers = new Map<number, Broker>()
 
 async function run(...args: string[]) {
@@ -39,7 +39,7 @@ const issue = (...args: string[]) => succeeds('security', 'issue', '--dir', dir,
 const addressOf = (brokerId: number): string => `127.0.0.1:${brokers.get(brokerId)!.address.port}`
 
 async function start(brokerId: number): Promise<void> {
-  const flags = { 'data.dir': folder.join(`data-${brokerId}`), 'log.level': 'silent', 'shutdown.grace.ms': 500 }
+  const flags = { 'data.dir': directory.join(`data-${brokerId}`), 'log.level': 'silent', 'shutdown.grace.ms': 500 }
   brokers.set(brokerId, await Broker.start(loadConfig({ file: `${dir}/broker-${brokerId}/broker.toml`, flags })))
 }
 
@@ -99,7 +99,7 @@ before(async () => {
 
 after(async () => {
   await Promise.all(Array.from(brokers.values(), (broker) => broker.stop()))
-  folder[Symbol.dispose]()
+  directory[Symbol.dispose]()
 })
 
 test('a revoked client is refused on open, new and resumed connections, until that is undone', LIMIT, async (t) => {
@@ -140,10 +140,10 @@ test('a revoked client is refused on open, new and resumed connections, until th
 
 test('--client revokes the replaced certificates too, but not a later one', LIMIT, async () => {
   await issue('--client', 'carol')
-  cpSync(`${dir}/carol`, folder.join('carol-old'), { recursive: true })
+  cpSync(`${dir}/carol`, directory.join('carol-old'), { recursive: true })
   await issue('--client', 'carol')
   await succeeds(...revoke('--client', 'carol', '--bootstrap', addressOf(1)))
-  assert.equal(await isServed(1, folder.join('carol-old')), false)
+  assert.equal(await isServed(1, directory.join('carol-old')), false)
   assert.equal(await isServed(1, `${dir}/carol`), false)
   await nextSecond()
   await issue('--client', 'carol')
@@ -154,26 +154,26 @@ test('concurrent revocations are all kept, and a restore adds those of a backup'
   await issue('--client', 'dave')
   const { serialNumber } = new X509Certificate(readFileSync(`${dir}/dave/client.pem`))
   await Promise.all([serialNumber, '0A:01', '0x0a02'].map((serial) => succeeds(...revoke('--serial', serial))))
-  await succeeds('backup', folder.join('backup'))
+  await succeeds('backup', directory.join('backup'))
   await succeeds('security', 'unrevoke', 'serial:a01', '--serial', serialNumber)
   await succeeds(...revoke('--serial', 'a03'))
-  await succeeds('restore', folder.join('backup'), '--bootstrap', addressOf(1))
+  await succeeds('restore', directory.join('backup'), '--bootstrap', addressOf(1))
   const listing = await succeeds('security', 'revocations', '--bootstrap', addressOf(1))
   for (const serial of ['a01', 'a02', 'a03']) assert.match(listing, new RegExp(`serial:${serial} `))
   assert.equal(await isServed(1, `${dir}/dave`), false)
 })
 
 test('restored revocations of another CA do not affect the same names and serial numbers', LIMIT, async () => {
-  const otherDir = folder.join('other-security')
+  const otherDir = directory.join('other-security')
   await issue('--client', 'erin')
   assert.equal((await runCommand(['security', 'init', '--dir', otherDir, '--broker', '3=127.0.0.1:9092'])).status, 0)
   await succeeds('security', 'issue', '--dir', otherDir, '--client', 'erin')
   const { serialNumber } = new X509Certificate(readFileSync(`${dir}/erin/client.pem`))
   const selection = ['--broker', '3', '--client', 'erin', '--serial', serialNumber]
   await succeeds('security', 'revoke', '--yes', '--dir', otherDir, ...selection, '--issuer', `${otherDir}/ca.pem`)
-  await succeeds('backup', folder.join('other-backup'))
+  await succeeds('backup', directory.join('other-backup'))
   await succeeds('security', 'unrevoke', ...selection)
-  await succeeds('restore', folder.join('other-backup'), '--bootstrap', addressOf(3))
+  await succeeds('restore', directory.join('other-backup'), '--bootstrap', addressOf(3))
   assert.match(await succeeds('security', 'revocations', '--bootstrap', addressOf(3)), /name:broker-3@[\da-f]{24}:/)
   assert.equal(await isServed(3, `${dir}/erin`), true)
   assert.doesNotMatch(await succeeds('cluster', 'health', '--bootstrap', addressOf(3)), /revoked/)
@@ -182,7 +182,7 @@ test('restored revocations of another CA do not affect the same names and serial
   assert.equal(await isServed(3, `${dir}/erin`), false)
 })
 
-test('bad input, a lockout and the loss of a quorum are refused', LIMIT, async () => {
+test('invalid input, and revocations that would cause a lockout or quorum loss, are rejected', LIMIT, async () => {
   const listing = await succeeds('security', 'revocations')
   await fails(/no certificate given/, ...revoke())
   await fails(/add --yes/, 'security', 'revoke', '--serial', 'ff')

@@ -10,8 +10,8 @@ import { startCommand, waitForOutput } from '../command-process.ts'
 import { runCommand } from '../run-command.ts'
 import { TemporaryDirectory } from '../temporary-directory.ts'
 
-const folder = new TemporaryDirectory()
-const dir = folder.join('security')
+const directory = new TemporaryDirectory()
+const dir = directory.join('security')
 const brokers: ChildProcess[] = []
 
 async function run(args: readonly string[], input = '', profile = `${dir}/admin/client.env`) {
@@ -31,7 +31,7 @@ before(async () => {
   await succeeds(['security', 'init', '--dir', dir, ...addresses], '', '')
   const start = async (brokerId: number): Promise<void> => {
     const config = `${dir}/broker-${brokerId}/broker.toml`
-    const broker = startCommand(['broker', '--config', config, '--data', folder.join(`data-${brokerId}`)])
+    const broker = startCommand(['broker', '--config', config, '--data', directory.join(`data-${brokerId}`)])
     brokers.push(broker)
     await waitForOutput(broker, /serves at/)
   }
@@ -44,7 +44,7 @@ after(async () => {
   const ended = brokers.filter(({ exitCode }) => exitCode === null).map((broker) => once(broker, 'close'))
   for (const broker of brokers) broker.kill('SIGTERM')
   await Promise.all(ended)
-  folder[Symbol.dispose]()
+  directory[Symbol.dispose]()
 })
 
 test('the administrator creates, writes and reads, also with the threads of a replay', async () => {
@@ -63,8 +63,8 @@ test('every broker is secured', async () => {
 })
 
 test('a rejected client receives the reason immediately', async () => {
-  writeFileSync(folder.join('wrong'), 'wrong\n')
-  const login = ['--login', 'admin', '--password-file', folder.join('wrong')]
+  writeFileSync(directory.join('wrong'), 'wrong\n')
+  const login = ['--login', 'admin', '--password-file', directory.join('wrong')]
   for (const command of [
     ['topic', 'list'],
     ['produce', 'orders'],
@@ -82,7 +82,7 @@ test('a rejected client receives the reason immediately', async () => {
   assert.equal((await run(['topic', 'list', ...bootstrap, '--timeout', '2000'], '', '')).status, 5)
 })
 
-test('a client with a certificate may do what its ACLs allow', async () => {
+test('a client with a certificate is authorized by its ACLs', async () => {
   await succeeds(['security', 'issue', '--dir', dir, '--client', 'shop'])
   const shop = `${dir}/shop/client.env`
   const refused = await run(['produce', 'orders'], 'x\n', shop)

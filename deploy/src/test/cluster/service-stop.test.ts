@@ -40,20 +40,23 @@ test('a service that receives SIGTERM under load, with one broker of three down,
   await cluster.createTopic('out')
   const args = ['--conditions=typescript-source', SERVICE, cluster.brokers.bootstrap, 'in', 'out']
   const service = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] })
-  const told = new Told(service)
+  const notified = new Told(service)
   const exited = once(service, 'exit')
   await cluster.whileSending('in', async () => {
     await cluster.until(
-      async () => told.of('acknowledged').size > 100,
+      async () => notified.of('acknowledged').size > 100,
       () => 'the service does not work',
     )
     await cluster.brokers.brokers[2]!.kill()
     service.kill('SIGTERM')
     await completes(exited, 'the shutdown of the service').finally(() => service.kill('SIGKILL'))
   })
-  assert.ok(told.of('closed').size === 1 && told.of('ended').size === 1, [...told.kinds.keys()].join())
-  for (const value of told.of('taken')) {
-    assert.ok(told.of('acknowledged').has(value) || told.of('failed').has(value), `${value} was dropped without a word`)
+  assert.ok(notified.of('closed').size === 1 && notified.of('ended').size === 1, [...notified.kinds.keys()].join())
+  for (const value of notified.of('taken')) {
+    assert.ok(
+      notified.of('acknowledged').has(value) || notified.of('failed').has(value),
+      `${value} was dropped silently`,
+    )
   }
   const read = async (topic: string): Promise<Map<string, { partition: number; offset: number }>> => {
     const found = new Map<string, { partition: number; offset: number }>()
@@ -63,7 +66,8 @@ test('a service that receives SIGTERM under load, with one broker of three down,
     return found
   }
   const written = await read('out')
-  for (const value of told.of('acknowledged')) assert.ok(written.has(value), `${value} was acknowledged`)
+  for (const value of notified.of('acknowledged'))
+    assert.ok(written.has(value), `${value} was acknowledged but is missing`)
   const committed = await cluster.client.admin.fetchOffsets('service')
   const ends = new Map(committed.map(({ partition, offset }) => [partition, offset ?? 0]))
   for (const [value, { partition, offset }] of await read('in')) {

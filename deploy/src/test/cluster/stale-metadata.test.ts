@@ -14,9 +14,9 @@ const ADMIN = basicLogin('admin', PASSWORD)
 const NOT_SERVING = 2
 
 test('a stale broker serves only diagnostics until it has caught up', { timeout: 120_000 }, async (t) => {
-  using folder = new TemporaryDirectory()
-  writeFileSync(folder.join('password'), PASSWORD)
-  const settings = { auth: 'required', 'super.users': 'User:admin', 'super.password.file': folder.join('password') }
+  using directory = new TemporaryDirectory()
+  writeFileSync(directory.join('password'), PASSWORD)
+  const settings = { auth: 'required', 'super.users': 'User:admin', 'super.password.file': directory.join('password') }
   await using cluster = await startTestCluster({ settings, topics: ['orders'] })
   await using open = await startTestCluster({ brokerCount: 2, settings: { 'metadata.max.staleness.ms': 5000 } })
   const [first, , cutOff] = cluster.brokers.map(({ bootstrap }) => bootstrap) as [string, string, string]

@@ -112,7 +112,7 @@ it('an operator finds and aborts the transaction that blocks consumers, and a re
   }
 })
 
-it('a transaction that does not exist is refused by name', async () => {
+it('aborting an unknown transaction fails with UNKNOWN_PRODUCER_ID', async () => {
   const { status, stderr } = await runCommand(['transaction', 'abort', '999999:3', '--yes'], {
     bootstrap: cluster.brokers.bootstrap,
   })

@@ -8,11 +8,11 @@ import { runCommand } from '../run-command.ts'
 import { TemporaryDirectory } from '../temporary-directory.ts'
 
 test('a cluster starts at level 1 while its third controller is unknown, and can be upgraded once it joins', async () => {
-  using folder = new TemporaryDirectory()
+  using directory = new TemporaryDirectory()
   const plan = await planDevCluster({ brokerCount: 3, basePort: 0, host: '127.0.0.1' })
   const start = (index: number): Promise<BrokerProcess> => {
     const { brokerId, port, settings } = plan[index]!
-    const dataDir = join(folder.path, `broker-${brokerId}`)
+    const dataDir = join(directory.path, `broker-${brokerId}`)
     return BrokerProcess.start({ brokerId, dataDir, host: '127.0.0.1', port, logPath: `${dataDir}.log`, settings })
   }
   let brokers: readonly BrokerProcess[] = await Promise.all([start(0), start(1)])

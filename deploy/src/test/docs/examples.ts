@@ -31,8 +31,8 @@ export function examplesOf(page: string, language: string): Example[] {
 /** The packages that have exports, by name. If two have the same name, the later one in `PACKAGES` is used. */
 function packages(): Map<string, Package> {
   const found = PACKAGES.map((path): Package => {
-    const folder = join(ROOT, path)
-    return { ...(JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Package), folder }
+    const directory = join(ROOT, path)
+    return { ...(JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8')) as Package), folder: directory }
   })
   return new Map(found.filter(({ exports }) => exports !== undefined).map((each) => [each.name, each]))
 }
@@ -40,20 +40,20 @@ function packages(): Map<string, Package> {
 /** Maps every public import to its built type declarations. */
 export function typePaths(): Record<string, string[]> {
   const paths: Record<string, string[]> = {}
-  for (const { name, folder, exports = {} } of packages().values()) {
+  for (const { name, folder: directory, exports = {} } of packages().values()) {
     for (const [entry, target] of Object.entries(exports)) {
       if (typeof target !== 'string' && target.types !== undefined)
-        paths[name + entry.slice(1)] = [join(folder, target.types)]
+        paths[name + entry.slice(1)] = [join(directory, target.types)]
     }
   }
   return paths
 }
 
 /** Sets up the directory as a project with the packages installed. */
-export function installInto(folder: string): void {
-  writeFileSync(join(folder, 'package.json'), '{ "type": "module" }\n')
+export function installInto(directory: string): void {
+  writeFileSync(join(directory, 'package.json'), '{ "type": "module" }\n')
   for (const { name, folder: target } of packages().values()) {
-    const link = join(folder, 'node_modules', name)
+    const link = join(directory, 'node_modules', name)
     mkdirSync(dirname(link), { recursive: true })
     symlinkSync(target, link)
   }

@@ -24,14 +24,14 @@ function run(command: string, args: readonly string[], cwd = '.'): Promise<strin
 }
 
 test('each command of the page succeeds, and the program prints the record', async () => {
-  using folder = new TemporaryDirectory()
-  const password = folder.join('password')
+  using directory = new TemporaryDirectory()
+  const password = directory.join('password')
   writeFileSync(password, 'secret')
   const settings = { auth: 'optional', 'super.users': 'User:admin', 'super.password.file': password }
   await using broker = await startTestBroker({ settings })
   const outputs: string[] = []
   for (const { text } of examplesOf(PAGE, 'sh')) {
-    outputs.push(await run('bash', ['-ec', text.replaceAll('127.0.0.1:9400', broker.bootstrap)], folder.path))
+    outputs.push(await run('bash', ['-ec', text.replaceAll('127.0.0.1:9400', broker.bootstrap)], directory.path))
   }
   const [first, lines, search, follow, queues, topics, session] = outputs
   for (const output of [first, search]) assert.match(output!, /"key":"C-20","value":"\{\\"amount\\": 500\}"/)

@@ -52,20 +52,20 @@ async function prepared<T>(t: TestContext, prepare: () => Promise<T>): Promise<T
 /** @returns the environment in which `python3` finds gRPC and the compiler of the .proto files. */
 async function installPython(): Promise<NodeJS.ProcessEnv> {
   const version = await run('python3', ['-c', 'import sys; print(sys.implementation.cache_tag)'])
-  const folder = join(CACHE, `grpcio-tools-${GRPC_VERSION}-${version}`)
-  if (!existsSync(folder)) {
+  const directory = join(CACHE, `grpcio-tools-${GRPC_VERSION}-${version}`)
+  if (!existsSync(directory)) {
     mkdirSync(CACHE, { recursive: true })
-    const fresh = mkdtempSync(`${folder}-`)
+    const fresh = mkdtempSync(`${directory}-`)
     try {
       const options = ['--quiet', '--no-compile', '--disable-pip-version-check', '--target', fresh]
       await run('python3', ['-m', 'pip', 'install', ...options, `grpcio-tools==${GRPC_VERSION}`])
       // Another checkout may have been quicker.
-      if (!existsSync(folder)) renameSync(fresh, folder)
+      if (!existsSync(directory)) renameSync(fresh, directory)
     } finally {
       rmSync(fresh, { recursive: true, force: true })
     }
   }
-  return { ...process.env, PYTHONPATH: folder }
+  return { ...process.env, PYTHONPATH: directory }
 }
 
 /** @returns the environment in which the compiler of the .proto files writes Go. */
@@ -149,29 +149,29 @@ async function check(start: (addresses: readonly string[]) => Worker): Promise<v
 }
 
 test('the Python program writes, reads in a group and commits', async (t) => {
-  using folder = new TemporaryDirectory()
+  using directory = new TemporaryDirectory()
   const env = await prepared(t, async () => {
     const environment = await installPython()
-    const out = [`--python_out=${folder.path}`, `--grpc_python_out=${folder.path}`]
+    const out = [`--python_out=${directory.path}`, `--grpc_python_out=${directory.path}`]
     await run('python3', ['-m', 'grpc_tools.protoc', '-I', SCHEMA, ...out, ...SCHEMA_FILES], { env: environment })
     return environment
   })
   if (env === null) return
-  copyFileSync(join(EXAMPLES, 'python/worker.py'), folder.join('worker.py'))
-  const options = { cwd: folder.path, env }
+  copyFileSync(join(EXAMPLES, 'python/worker.py'), directory.join('worker.py'))
+  const options = { cwd: directory.path, env }
   await check((addresses) => new Worker('python3', ['worker.py', `ipv4:${addresses.join(',')}`], options))
 })
 
 const skipGo = !IS_DEEP && 'compiling its packages takes minutes: npm run test:long -- languages'
 
 test('the Go program writes, reads in a group and commits', { skip: skipGo }, async (t) => {
-  using folder = new TemporaryDirectory()
-  const options = { cwd: folder.path }
+  using directory = new TemporaryDirectory()
+  const options = { cwd: directory.path }
   const isReady = await prepared(t, async () => {
     const env = await installGo()
-    const out = [`--go_out=${folder.path}`, `--go-grpc_out=${folder.path}`]
+    const out = [`--go_out=${directory.path}`, `--go-grpc_out=${directory.path}`]
     await run('python3', ['-m', 'grpc_tools.protoc', '-I', SCHEMA, ...out, ...SCHEMA_FILES], { env })
-    copyFileSync(join(EXAMPLES, 'go/main.go'), folder.join('main.go'))
+    copyFileSync(join(EXAMPLES, 'go/main.go'), directory.join('main.go'))
     await run('go', ['mod', 'init', 'worker'], options)
     const modules = [`google.golang.org/grpc@v${GRPC_VERSION}`, `google.golang.org/protobuf@v${PROTOBUF_VERSION}`]
     await run('go', ['get', ...modules], options)
@@ -181,5 +181,5 @@ test('the Go program writes, reads in a group and commits', { skip: skipGo }, as
   })
   if (isReady === null) return
   await run('go', ['build', '-o', 'worker', '.'], options)
-  await check((addresses) => new Worker(folder.join('worker'), [addresses.join(',')], options))
+  await check((addresses) => new Worker(directory.join('worker'), [addresses.join(',')], options))
 })

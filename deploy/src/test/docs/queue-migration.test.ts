@@ -50,19 +50,19 @@ function programOf(place: number): string {
 
 test('they compile under strict', async () => {
   assert.deepEqual(headings, Object.keys(PRINTED))
-  using folder = new TemporaryDirectory()
-  writeFileSync(folder.join('package.json'), '{ "type": "module" }\n')
-  writeFileSync(folder.join('given.d.ts'), GIVEN_TYPES)
+  using directory = new TemporaryDirectory()
+  writeFileSync(directory.join('package.json'), '{ "type": "module" }\n')
+  writeFileSync(directory.join('given.d.ts'), GIVEN_TYPES)
   const files = examples.map((_, place) => `example-${place}.ts`)
-  for (const [place, name] of files.entries()) writeFileSync(folder.join(name), programOf(place))
-  assert.equal(await typeErrorsIn(folder.path, ['given.d.ts', ...files]), '')
+  for (const [place, name] of files.entries()) writeFileSync(directory.join(name), programOf(place))
+  assert.equal(await typeErrorsIn(directory.path, ['given.d.ts', ...files]), '')
 })
 
 for (const [place, [heading, printed]] of Object.entries(PRINTED).entries()) {
-  test(`${heading}: the example does what it says`, async () => {
-    using folder = new TemporaryDirectory()
-    installInto(folder.path)
-    const program = new ExampleProgram(folder.path, programOf(place), broker.bootstrap, GIVEN)
+  test(`${heading}: the example behaves as documented`, async () => {
+    using directory = new TemporaryDirectory()
+    installInto(directory.path)
+    const program = new ExampleProgram(directory.path, programOf(place), broker.bootstrap, GIVEN)
     try {
       await program.waitForOutput(printed)
     } finally {
@@ -77,10 +77,10 @@ async function run(command: string, args: readonly string[], cwd: string): Promi
 }
 
 test('the commands and the Python program receive the jobs that they put', async () => {
-  using folder = new TemporaryDirectory()
+  using directory = new TemporaryDirectory()
   const [commands] = examplesOf(PAGE, 'sh')
   const [program] = examplesOf(PAGE, 'python')
   const local = (text: string): string => text.replaceAll('127.0.0.1:9400', broker.bootstrap)
-  assert.match(await run('bash', ['-ec', local(commands!.text)], folder.path), /"value":"hello"/)
-  assert.equal(await run('python3', ['-c', local(program!.text)], folder.path), '1\nhello\n')
+  assert.match(await run('bash', ['-ec', local(commands!.text)], directory.path), /"value":"hello"/)
+  assert.equal(await run('python3', ['-c', local(program!.text)], directory.path), '1\nhello\n')
 })

@@ -48,18 +48,18 @@ globalThis.charge = async ({ id, cents }) => console.log('charged', id, cents)
 `
 
 test('they compile under strict', async () => {
-  using folder = new TemporaryDirectory()
+  using directory = new TemporaryDirectory()
   const files = ['given.d.ts']
-  writeFileSync(folder.join('given.d.ts'), GIVEN_TYPES)
-  writeFileSync(folder.join('package.json'), '{ "type": "module" }\n')
+  writeFileSync(directory.join('given.d.ts'), GIVEN_TYPES)
+  writeFileSync(directory.join('package.json'), '{ "type": "module" }\n')
   const examples = PAGES.flatMap((page) => examplesOf(page, 'ts'))
   assert.ok(examples.length > 0)
   for (const [i, { page, text }] of examples.entries()) {
     const name = `${page.replaceAll('/', '-')}-${i}.ts`
-    writeFileSync(folder.join(name), `${text}\nexport {}\n`)
+    writeFileSync(directory.join(name), `${text}\nexport {}\n`)
     files.push(name)
   }
-  assert.equal(await typeErrorsIn(folder.path, files), '')
+  assert.equal(await typeErrorsIn(directory.path, files), '')
 })
 
 test('they run against a broker', async () => {
@@ -87,10 +87,10 @@ test('they run against a broker', async () => {
     ['broker/README.md', 0, '127.0.0.1'],
   ]
   for (const [page, place, says] of runs) {
-    using folder = new TemporaryDirectory()
-    installInto(folder.path)
+    using directory = new TemporaryDirectory()
+    installInto(directory.path)
     if (page === 'proto/client/README.md') await client.admin.deleteTopic('flights')
-    const program = new ExampleProgram(folder.path, examplesOf(page, 'ts')[place]!.text, broker.bootstrap, GIVEN)
+    const program = new ExampleProgram(directory.path, examplesOf(page, 'ts')[place]!.text, broker.bootstrap, GIVEN)
     await program.waitForOutput(says)
     if (page === 'consumer/README.md' && place === 0) program.stop()
     await program.waitForSuccess()

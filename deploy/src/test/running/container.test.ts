@@ -6,7 +6,7 @@ import { readDockerfile } from './read-dockerfile.ts'
 import { readYaml } from './read-yaml.ts'
 import { BASE_ENVIRONMENT, Sandbox, sandboxSkipReason } from './sandbox.ts'
 
-const FOLDER = new URL('../../../container/', import.meta.url)
+const DIRECTORY = new URL('../../../container/', import.meta.url)
 const START_MS = 120_000
 
 /** A service in the compose file. */
@@ -17,16 +17,16 @@ interface Service {
   readonly read_only: boolean
 }
 
-const recipe = readDockerfile(new URL('Dockerfile', FOLDER), BASE_ENVIRONMENT)
+const recipe = readDockerfile(new URL('Dockerfile', DIRECTORY), BASE_ENVIRONMENT)
 
-test('the recipe takes its base image as an argument, and its last stage runs as another user than root', () => {
+test('the container recipe takes its base image as an argument, and its last stage runs as non-root', () => {
   const stages = recipe.instructions.filter(([name]) => name === 'FROM')
   for (const [, base] of stages) assert.match(base, /^\$\{BASE\}/)
   assert.equal(recipe.instructions[0]?.[0], 'ARG')
   assert.match(recipe.user, /^[1-9]\d+:[1-9]\d+$/)
 })
 
-test('the broker of the recipe serves from a read-only file system, is healthy, and stops in time', async (t) => {
+test('the container broker serves from a read-only file system, is healthy, and stops in time', async (t) => {
   const obstacle = sandboxSkipReason()
   if (obstacle !== null) return t.skip(obstacle)
   const { user, volume, environment, command, healthCheck, stopSignal } = recipe
@@ -48,8 +48,8 @@ test('the broker of the recipe serves from a read-only file system, is healthy, 
   assert.equal(status, 0, container.output)
 })
 
-test('the brokers of the compose file name each other, and have a port of the host each', () => {
-  const [{ services }] = readYaml(new URL('compose.yaml', FOLDER)) as [{ services: Record<string, Service> }]
+test('the brokers of the compose file list each other as controllers, and each has its own host port', () => {
+  const [{ services }] = readYaml(new URL('compose.yaml', DIRECTORY)) as [{ services: Record<string, Service> }]
   const names = Object.keys(services)
   const controllers = names.map((name, i) => `${i + 1}@${name}:9500`).join(',')
   for (const [i, name] of names.entries()) {

@@ -36,7 +36,7 @@ const [container] = brokers.spec.template.spec.containers
 
 const folder = fileURLToPath(KUBERNETES_DIRECTORY)
 
-test('the manifests are valid for Kubernetes, as they are and as kustomize joins them', (t) => {
+test('the manifests are valid for Kubernetes, both as written and as built by kustomize', (t) => {
   if (spawnSync('kubernetes-validate', ['--version']).status !== 0) return t.skip(missingTool('kubernetes-validate'))
   const work = mkdtempSync(join(tmpdir(), 'stratalog-kustomize-'))
   const files = ['services', 'disruption-budget', 'statefulset'].map((name) => join(folder, 'brokers', `${name}.yaml`))
@@ -55,7 +55,7 @@ test('the manifests are valid for Kubernetes, as they are and as kustomize joins
   }
 })
 
-test('services, budget and pods belong together, and pods have few privileges', () => {
+test('services, disruption budget and pods match each other, and pods have few privileges', () => {
   const { serviceName, template, podManagementPolicy } = brokers.spec
   const services = readYaml(new URL('brokers/services.yaml', KUBERNETES_DIRECTORY)) as {
     metadata: { name: string }
@@ -187,7 +187,7 @@ async function mountedFiles(dir: string, index: number): Promise<Record<string, 
   const files = containers[0].volumeMounts.map(({ name, mountPath, subPathExpr }) => {
     assert.equal(volumes.find((volume) => volume.name === name)?.secret?.secretName, metadata.name)
     const key = subPathExpr?.replace('$(STRATALOG_BROKER__ID)', String(index)) ?? ''
-    assert.ok(key.startsWith(`broker-${index}.`) && key in data, `${mountPath} is a file of this broker`)
+    assert.ok(key.startsWith(`broker-${index}.`) && key in data, `${mountPath} must be one of this broker's own files`)
     return [mountPath, Buffer.from(data[key], 'base64')]
   })
   return Object.fromEntries(files)

@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url'
 import { missingTool } from '@stratalog/test-support'
 import { readDockerfile } from './read-dockerfile.ts'
 
-const FOLDER = new URL('../../../systemd/', import.meta.url)
+const DIRECTORY = new URL('../../../systemd/', import.meta.url)
 const COMMAND = fileURLToPath(new URL('../../../bin/stratalog.mjs', import.meta.url))
 /** On a scale to 10; a service without hardening options scores 9. */
 const EXPOSURE_MAX = 2
@@ -21,10 +21,10 @@ function analyze(...args: string[]): { readonly status: number | null; readonly 
 
 test('the unit is valid, and gives the broker few privileges', (t) => {
   if (analyze('--version').status !== 0) return t.skip(missingTool('systemd-analyze'))
-  const folder = mkdtempSync(join(tmpdir(), 'stratalog-unit-'))
+  const directory = mkdtempSync(join(tmpdir(), 'stratalog-unit-'))
   try {
-    const unit = join(folder, 'stratalog.service')
-    const text = readFileSync(new URL('stratalog.service', FOLDER), 'utf8')
+    const unit = join(directory, 'stratalog.service')
+    const text = readFileSync(new URL('stratalog.service', DIRECTORY), 'utf8')
     writeFileSync(unit, text.replace('/opt/stratalog/node_modules/.bin/stratalog', COMMAND))
     const { status, text: problems } = analyze('verify', unit)
     assert.deepEqual([status, problems], [0, ''])
@@ -32,13 +32,13 @@ test('the unit is valid, and gives the broker few privileges', (t) => {
       /exposure level for \S+ (\d+\.\d+)/.exec(analyze('security', '--offline=true', unit).text) ?? []
     assert.ok(Number(exposure) > 0 && Number(exposure) <= EXPOSURE_MAX, `exposure is ${exposure}`)
   } finally {
-    rmSync(folder, { recursive: true, force: true })
+    rmSync(directory, { recursive: true, force: true })
   }
 })
 
 test('the unit starts what the container recipe starts', () => {
-  const unit = readFileSync(new URL('stratalog.service', FOLDER), 'utf8')
-  const recipe = readDockerfile(new URL('../container/Dockerfile', FOLDER), {})
+  const unit = readFileSync(new URL('stratalog.service', DIRECTORY), 'utf8')
+  const recipe = readDockerfile(new URL('../container/Dockerfile', DIRECTORY), {})
   const [, program = ''] = /^ExecStart=(\S+) broker /m.exec(unit) ?? []
   assert.equal(program, `${recipe.environment['PATH']?.split(':')[0]}/${recipe.command[0]}`)
 })

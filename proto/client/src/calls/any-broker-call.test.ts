@@ -10,11 +10,11 @@ const never = new AbortController().signal
 type Behaviour = 'answers' | 'silent' | 'connects-slowly' | { readonly fails: ErrorName; readonly sent: boolean }
 
 function attempts(behaviours: readonly Behaviour[]) {
-  const asked: number[] = []
+  const requested: number[] = []
   const begun: number[] = []
   const attempt: Attempt<number> = async ({ brokerId }, signal, mayBegin) => {
     const id = brokerId ?? 0
-    asked.push(id)
+    requested.push(id)
     const behaviour = behaviours[id - 1]!
     if (behaviour === 'connects-slowly') {
       await new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }))
@@ -36,16 +36,16 @@ function attempts(behaviours: readonly Behaviour[]) {
         error.code === 'NOT_CONTROLLER' || (error.code === 'BROKER_NOT_AVAILABLE' && !sent),
       signal,
     })
-  return { call, asked, begun }
+  return { call, asked: requested, begun }
 }
 
 test('only the first broker is called if it responds', async () => {
-  const { call, asked } = attempts(['answers', 'answers', 'answers'])
+  const { call, asked: requested } = attempts(['answers', 'answers', 'answers'])
   assert.deepEqual(await call(true), { response: 1, broker: brokers[0] })
-  assert.deepEqual(asked, [1])
+  assert.deepEqual(requested, [1])
 })
 
-test('a silent broker does not delay an idempotent call', async () => {
+test('an unresponsive broker does not delay an idempotent call', async () => {
   const { call, begun } = attempts(['silent', 'answers', 'answers'])
   const outcome = await call(true)
   assert.ok('response' in outcome && outcome.response === 2)
@@ -65,7 +65,7 @@ test('a mutating call waits for the broker that received it, and skips unreachab
   assert.ok('response' in (await elsewhere.call(false)))
 })
 
-test('when no broker can be reached the last one is named; a signal ends the call', async () => {
+test('when no broker is reachable the error names the last one; a signal aborts the call', async () => {
   const down = { fails: 'BROKER_NOT_AVAILABLE', sent: false } as const
   const outcome = await attempts([down, down, down]).call(true)
   assert.ok('error' in outcome && outcome.error.code === 'BROKER_NOT_AVAILABLE')

@@ -7,18 +7,18 @@ test('the broker list is refreshed soon, again after a failure, then rarely, and
   mock,
 }) => {
   mock.timers.enable({ apis: ['setTimeout'] })
-  let askedCount = 0
+  let requestCount = 0
   const refresh = async (): Promise<void> => {
-    askedCount++
-    if (askedCount === 1) throw new StratalogError('NETWORK_EXCEPTION')
+    requestCount++
+    if (requestCount === 1) throw new StratalogError('NETWORK_EXCEPTION')
   }
   const list = new BrokerListRefresher({ refresh, brokers: [] })
   const after = async (ms: number): Promise<number> => {
     mock.timers.tick(ms)
     await new Promise((resolve) => setImmediate(resolve))
-    return askedCount
+    return requestCount
   }
-  assert.equal(await after(1000), 0, 'they are not needed')
+  assert.equal(await after(1000), 0, 'no refresh is needed yet')
   list.startRefreshing('t')
   list.startRefreshing('t')
   assert.equal(await after(1000), 1)
@@ -31,9 +31,9 @@ test('the broker list is refreshed soon, again after a failure, then rarely, and
 
 test('a client that has fetched topic metadata needs no initial refresh', async ({ mock }) => {
   mock.timers.enable({ apis: ['setTimeout'] })
-  let askedCount = 0
+  let requestCount = 0
   const refresh = async (): Promise<void> => {
-    askedCount++
+    requestCount++
   }
   const list = new BrokerListRefresher({ refresh, brokers: [{ host: 'h', port: 1, brokerId: 1 }] })
   list.startRefreshing('t')
@@ -43,7 +43,7 @@ test('a client that has fetched topic metadata needs no initial refresh', async 
   ] as const) {
     mock.timers.tick(ms)
     await new Promise((resolve) => setImmediate(resolve))
-    assert.equal(askedCount, count)
+    assert.equal(requestCount, count)
   }
   list.close()
 })

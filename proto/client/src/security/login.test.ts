@@ -37,24 +37,24 @@ test('incomplete credentials are rejected, and never appear in errors', () => {
 })
 
 test('a token is renewed before it expires, and the old one is used while renewal fails', async () => {
-  let answer: () => Promise<Credentials> = async () => ({ token: tokenFor(600, 'long') })
-  let askedCount = 0
+  let response: () => Promise<Credentials> = async () => ({ token: tokenFor(600, 'long') })
+  let requestCount = 0
   const login = new ClientLogin(() => {
-    askedCount++
-    return answer()
+    requestCount++
+    return response()
   })
   const first = await headerOf(login)
   assert.equal(await headerOf(login), first)
-  assert.equal(askedCount, 1)
+  assert.equal(requestCount, 1)
 
   // Its time is over, but for the shortest that a token is used.
-  answer = async () => ({ token: tokenFor(-5, 'short') })
-  const hasty = new ClientLogin(() => answer())
+  response = async () => ({ token: tokenFor(-5, 'short') })
+  const hasty = new ClientLogin(() => response())
   const short = await headerOf(hasty)
   const deadlineMs = performance.now() + 5_000
-  answer = async () => ({ token: 'next' })
+  response = async () => ({ token: 'next' })
   while ((await headerOf(hasty)) === short) {
-    assert.ok(performance.now() < deadlineMs, 'no other token is asked for')
+    assert.ok(performance.now() < deadlineMs, 'timed out waiting for the token to be renewed')
     await new Promise((resolve) => setTimeout(resolve, 20))
   }
   assert.equal(await headerOf(hasty), 'Bearer next')

@@ -8,7 +8,7 @@ import { startWireServer } from './wire-server.ts'
 
 type Commit = stratalog.v1.CommitOffsetsRequest
 type Call<Request> = { readonly request: Request }
-type Answer = stratalog.v1.GroupCommitResult.$Properties
+type Reply = stratalog.v1.GroupCommitResult.$Properties
 
 interface Coordinator {
   readonly client: Client
@@ -17,13 +17,13 @@ interface Coordinator {
   readonly calls: string[][]
 }
 
-/** @param answer of the first release: it knows no call for several groups. */
+/** With `isOld`, the broker behaves like release 0.1.0, which has no call for several groups. */
 async function start(
   t: TestContext,
   {
     isOld = false,
-    answer = committed,
-  }: { isOld?: boolean; answer?: (commit: Commit) => Answer | Promise<Answer> } = {},
+    answer: response = committed,
+  }: { isOld?: boolean; answer?: (commit: Commit) => Reply | Promise<Reply> } = {},
 ): Promise<Coordinator> {
   const calls: string[][] = []
   const find = (_: unknown, reply: sendUnaryData<object>): void => {
@@ -32,11 +32,11 @@ async function start(
   }
   const one = ({ request }: Call<Commit>, reply: sendUnaryData<object>): void => {
     calls.push([request.groupId])
-    void Promise.resolve(answer(request)).then((result) => reply(null, result))
+    void Promise.resolve(response(request)).then((result) => reply(null, result))
   }
   const several = ({ request }: Call<{ commits: Commit[] }>, reply: sendUnaryData<object>): void => {
     calls.push(request.commits.map(({ groupId }) => groupId))
-    void Promise.all(request.commits.map(answer)).then((results) => reply(null, { results }))
+    void Promise.all(request.commits.map(response)).then((results) => reply(null, { results }))
   }
   const server = await startWireServer([
     { method: GroupsService.findCoordinator, handler: find },
@@ -51,7 +51,7 @@ async function start(
   return { client, bootstrap: server.bootstrap, calls }
 }
 
-function committed({ offsets }: Commit): Answer {
+function committed({ offsets }: Commit): Reply {
   return { offsets }
 }
 
@@ -62,8 +62,8 @@ async function commit(
   timeoutMs = 30_000,
 ): Promise<number | null> {
   const offsets = [{ topic: 'orders', partition: 0, offset }]
-  const [answer] = await client.admin.commitOffsets(groupId, offsets, { timeoutMs })
-  return answer!.offset
+  const [response] = await client.admin.commitOffsets(groupId, offsets, { timeoutMs })
+  return response!.offset
 }
 
 test('concurrent commits share a call, and those that arrive meanwhile share the next', async (t) => {
@@ -120,7 +120,7 @@ test('a call without a response does not block later commits, and ends at its de
   await stuck
 })
 
-test('a broker of the first release gets the commits one by one', async (t) => {
+test('commits are sent one by one to a broker of the first release', async (t) => {
   const coordinator = await start(t, { isOld: true })
   const groupIds = ['a', 'b', 'c']
   for (let round = 0; round < 2; round++) {
@@ -129,7 +129,7 @@ test('a broker of the first release gets the commits one by one', async (t) => {
   }
 })
 
-test('clients with the same options share calls, those with another name or login do not', async (t) => {
+test('clients with the same options share calls; those with another name or other credentials do not', async (t) => {
   const coordinator = await start(t)
   const { bootstrap, calls } = coordinator
   const options = [

@@ -54,10 +54,10 @@ test('an applied change whose response was lost succeeds when it is retried', as
     isMade: () => Promise<boolean>,
   ) => {
     line.isMute = true
-    const answer = change(client.admin)
+    const response = change(client.admin)
     await until(isMade)
     line.cut()
-    return await answer
+    return await response
   }
   const partitionCount = async (): Promise<number> => (await watcher.admin.listTopics())[0]?.partitions.length ?? 0
   const created = await losing(

@@ -11,9 +11,9 @@ test('a response that has arrived wins over a deadline that passed during a proc
   await using client = createClient({ bootstrap: broker.bootstrap })
   await client.admin.describeCluster()
   for (const standstillMs of [120, 600]) {
-    const answer = client.call(MetadataService.describeCluster, {}, { timeoutMs: 100 })
+    const response = client.call(MetadataService.describeCluster, {}, { timeoutMs: 100 })
     await standStill(standstillMs)
-    assert.equal((await answer).brokers?.length, 1)
+    assert.equal((await response).brokers?.length, 1)
   }
 })
 

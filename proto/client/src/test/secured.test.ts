@@ -132,8 +132,8 @@ test('an expired token is replaced, and the call or stream restarts; an invalid 
       },
     },
   )
-  let askedCount = 0
-  const auth = async (): Promise<Credentials> => ({ token: String(++askedCount) })
+  let requestCount = 0
+  const auth = async (): Promise<Credentials> => ({ token: String(++requestCount) })
   try {
     await using client = createClient({ bootstrap: server.bootstrap, tls: { ca }, auth })
     const enter = async () => (await client.call(describeCluster, {})).clusterId
@@ -144,20 +144,20 @@ test('an expired token is replaced, and the call or stream restarts; an invalid 
       })
     }
     assert.deepEqual(await Promise.all([enter(), enter()]), ['in', 'in'])
-    assert.equal(askedCount, 1)
+    assert.equal(requestCount, 1)
     good.clear()
     good.add('Bearer 2')
     assert.equal(await enter(), 'in')
     assert.equal((await streamEnd())?.code, 'SESSION_ENDED')
     good.add('Bearer 3')
     assert.equal(await enter(), 'in')
-    assert.equal(askedCount, 3)
+    assert.equal(requestCount, 3)
     good.clear()
     // It was good before, so the owner of the stream may open another; the next token never was.
     assert.equal((await streamEnd())?.retriable, true)
     assert.equal((await streamEnd())?.code, 'SASL_AUTHENTICATION_FAILED')
     await assert.rejects(enter(), { code: 'SASL_AUTHENTICATION_FAILED' })
-    assert.equal(askedCount, 5)
+    assert.equal(requestCount, 5)
   } finally {
     server.stop()
   }

@@ -13,7 +13,7 @@ const PINGS = 4
 async function idleFor(line: SlowLine, count: number): Promise<void> {
   const deadlineMs = performance.now() + 30_000
   for (let seen = line.carriedBytes.down, pieces = 0; pieces < count; ) {
-    assert.ok(performance.now() < deadlineMs, 'the connection hears nothing')
+    assert.ok(performance.now() < deadlineMs, 'timed out waiting for data on the connection')
     await new Promise((resolve) => setTimeout(resolve, 50))
     if (line.carriedBytes.down > seen) pieces++
     seen = line.carriedBytes.down

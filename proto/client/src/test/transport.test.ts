@@ -25,7 +25,7 @@ const { produceStream } = ProduceService
 type Reply = sendUnaryData<object>
 type ProduceCall = ServerDuplexStream<stratalog.v1.ProduceRequest, stratalog.v1.ProduceResponse.$Properties>
 
-const answers = { method: describeCluster, handler: (_: unknown, reply: Reply) => reply(null, { clusterId: 'one' }) }
+const responses = { method: describeCluster, handler: (_: unknown, reply: Reply) => reply(null, { clusterId: 'one' }) }
 
 function acknowledge(call: ProduceCall): void {
   call.on('data', (request: stratalog.v1.ProduceRequest) => {
@@ -45,7 +45,7 @@ test('a call returns its response, and an error in a trailer becomes the error o
   const metadata = new Metadata()
   metadata.set(STATUS_DETAILS_KEY, encodeStatusDetails(error))
   const server = await startWireServer([
-    answers,
+    responses,
     {
       method: MetadataService.describeTopics,
       handler: (_: unknown, reply: Reply) => reply({ code: 5, details: 'x', metadata }),
@@ -63,7 +63,7 @@ test('a call returns its response, and an error in a trailer becomes the error o
   }
 })
 
-test('a call ends at its deadline, at its signal, and when the client is closed', async () => {
+test('a call is aborted by its deadline, by its signal, and when the client is closed', async () => {
   const server = await startWireServer([{ method: describeCluster, handler: () => {} }])
   const client = createClient({ bootstrap: server.bootstrap })
   try {
@@ -81,7 +81,7 @@ test('a call ends at its deadline, at its signal, and when the client is closed'
 })
 
 test('a broker that is down is named in the error; the next one in the list is tried instead', async () => {
-  const server = await startWireServer([answers])
+  const server = await startWireServer([responses])
   const port = await closedPort()
   await using lonely = createClient({ bootstrap: `127.0.0.1:${port}` })
   await assert.rejects(lonely.call(describeCluster, {}), (error) => {
@@ -152,16 +152,16 @@ test('each frame is reported once and can be freed when the broker has responded
   })
   for (const bytes of [100_000, 300_000, 10]) {
     const written = withResolvers<void>()
-    const answer = withResolvers<void>()
-    answered = answer.resolve
+    const response = withResolvers<void>()
+    answered = response.resolve
     const recordBatch = Buffer.alloc(bytes)
     const listeners = { onWritten: written.resolve, onFramed: (frame: Uint8Array) => void frames.push(frame) }
     stream.write({ batches: [{ correlationId: 1, topic: 't', recordBatch }] }, bytes, listeners)
-    await Promise.all([written.promise, answer.promise])
+    await Promise.all([written.promise, response.promise])
     const frame = frames.at(-1)!
     assert.ok(frame.length > bytes && frame.length < bytes + 100)
     freeFrame(frame)
-    assert.equal(frame.length === 0, bytes > 64 * 1024, 'small frames share their memory and are left alone')
+    assert.equal(frame.length === 0, bytes > 64 * 1024, 'small frames share their memory and are not freed')
   }
   assert.deepEqual(received, [100_000, 300_000, 10])
   assert.equal(frames.length, 3)
@@ -170,7 +170,7 @@ test('each frame is reported once and can be freed when the broker has responded
 })
 
 test('a broken stream reports its end once, and the same client reconnects when the broker is back', async () => {
-  let server = await startWireServer([answers, { method: produceStream, handler: acknowledge }])
+  let server = await startWireServer([responses, { method: produceStream, handler: acknowledge }])
   await using client = createClient({ bootstrap: server.bootstrap })
   assert.equal((await client.call(describeCluster, {})).clusterId, 'one')
   const ends: (StratalogError | null)[] = []
@@ -188,17 +188,17 @@ test('a broken stream reports its end once, and the same client reconnects when 
   server.stop()
   await ended.promise
   assert.equal(ends[0]?.code, 'NETWORK_EXCEPTION')
-  server = await startWireServer([answers], server.port)
+  server = await startWireServer([responses], server.port)
   await waitFor(async () => {
-    const answer = await client.call(describeCluster, {}).catch(() => null)
-    return answer?.clusterId === 'one'
+    const response = await client.call(describeCluster, {}).catch(() => null)
+    return response?.clusterId === 'one'
   })
   assert.equal(ends.length, 1)
   server.stop()
 })
 
 test('close ends streams with CLIENT_CLOSED and the process exits by itself', async (t) => {
-  const server = await startWireServer([answers, { method: produceStream, handler: acknowledge }])
+  const server = await startWireServer([responses, { method: produceStream, handler: acknowledge }])
   t.after(server.stop)
   const program = `
     const { createClient } = await import(${JSON.stringify(new URL('../index.ts', import.meta.url).href)})
@@ -237,7 +237,7 @@ async function closedPort(): Promise<number> {
 async function waitFor(condition: () => Promise<boolean>): Promise<void> {
   const deadlineMs = Date.now() + 10_000
   while (!(await condition())) {
-    assert.ok(Date.now() < deadlineMs, 'condition not met in time')
+    assert.ok(Date.now() < deadlineMs, 'timed out waiting for the condition')
     await new Promise((resolve) => setImmediate(resolve))
   }
 }

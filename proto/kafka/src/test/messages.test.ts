@@ -50,7 +50,7 @@ function read(type: MessageType<unknown>, version: number, bytes: Buffer): unkno
 function forEachSample(use: (schema: Schema, type: MessageType<unknown>, version: number, random: Random) => void) {
   for (const [index, schema] of schemas.entries()) {
     const type = types.get(schema.name)
-    assert.ok(type, `${schema.name} is exported`)
+    assert.ok(type, `${schema.name} is not exported`)
     for (let version = schema.versions[0]; version <= schema.versions[1]; version++) {
       for (let sample = 0; sample < SAMPLE_COUNT; sample++) {
         const random = randomOf(index * 10_000 + version * 100 + sample)
@@ -64,7 +64,7 @@ function forEachSample(use: (schema: Schema, type: MessageType<unknown>, version
   }
 }
 
-test('every message is written and read as the schema says', () => {
+test('every message is encoded and decoded according to its schema', () => {
   forEachSample((schema, type, version, random) => {
     const message = randomMessage(schema.fields, version, random)
     const bytes = encodeMessage(schema, version, message)
@@ -81,7 +81,7 @@ test('tagged fields that this release does not know are skipped', () => {
   })
 })
 
-test('a message that is cut off is refused', () => {
+test('a truncated message is rejected', () => {
   forEachSample((schema, type, version, random) => {
     const bytes = encodeMessage(schema, version, randomMessage(schema.fields, version, random))
     const step = Math.ceil(bytes.length / CUT_COUNT_MAX)

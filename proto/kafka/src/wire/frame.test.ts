@@ -28,7 +28,7 @@ test('a request is read with its header, and trailing bytes are rejected unless 
   assert.equal(readRequest(Metadata, 12, all, { ignoresRest: true }).topics, null)
 })
 
-test('responses of ApiVersions have the first header in every version', () => {
+test('ApiVersions responses use header version 0 in every version', () => {
   const old = contentOf(encodeResponse(ApiVersions, 0, 1, { errorCode: 35 }))
   const flexible = contentOf(encodeResponse(ApiVersions, 3, 1, { errorCode: 35 }))
   assert.equal(old.subarray(0, 6).toString('hex'), flexible.subarray(0, 6).toString('hex'))

@@ -48,7 +48,7 @@ test('strings are valid UTF-8 of at most 32,767 bytes', () => {
   refuses(() => reader.string(), /a string of 32768 bytes/)
 })
 
-test('null is refused where it is not allowed, and lengths below it everywhere', () => {
+test('null is rejected for non-nullable fields, and lengths below -1 for all fields', () => {
   assert.equal(readerOf('ffff').nullableString(), null)
   assert.equal(
     readerOf('00', true).nullableArray((reader) => reader.int8(), 0),
@@ -60,7 +60,7 @@ test('null is refused where it is not allowed, and lengths below it everywhere',
   refuses(() => readerOf('80000000').nullableArray((reader) => reader.int8(), 0), /invalid length -2147483648/)
 })
 
-test('numbers of 64 bits are exact or refused', () => {
+test('int64 values are read exactly or rejected, and the minimum and maximum become infinities', () => {
   assert.equal(readerOf('001fffffffffffff').int64(), Number.MAX_SAFE_INTEGER)
   assert.equal(readerOf('ffe0000000000001').int64(), Number.MIN_SAFE_INTEGER)
   assert.equal(readerOf('7fffffffffffffff').int64(), Number.POSITIVE_INFINITY)
@@ -68,7 +68,7 @@ test('numbers of 64 bits are exact or refused', () => {
   refuses(() => readerOf('0020000000000000').int64(), /9007199254740992 is outside the safe integer range/)
 })
 
-test('numbers of variable length end within 32 bits', () => {
+test('varints of more than 32 bits are rejected', () => {
   assert.equal(readerOf('ffffffff0f').uvarint(), 2 ** 32 - 1)
   refuses(() => readerOf('ffffffff10').uvarint(), /more than 32 bits/)
   refuses(() => readerOf('808080808000').uvarint(), /more than 32 bits/)

@@ -39,7 +39,7 @@ test('a string that Kafka would refuse is not written', () => {
   assert.throws(() => written((writer) => writer.uuid('x'.repeat(32))), /32 hexadecimal digits/)
 })
 
-test('large bytes are passed on as they are, in order', () => {
+test('large buffers are passed on without copying, in order', () => {
   const large = Buffer.alloc(100_000, 7)
   const writer = new KafkaWriter()
   writer.int32(1)

@@ -90,7 +90,7 @@ test('patterns of every length, repeated to every length', () => {
   }
 })
 
-test('the largest block fits, also where it hardly shrinks, and its output is not changed by the next', () => {
+test('the largest block fits, even if barely compressible, and the next does not overwrite its output', () => {
   const content = Buffer.concat([random.bytes(LZ4_BLOCK_BYTES_MAX - 30_000), Buffer.alloc(30_000)])
   const outputs = [content, Buffer.alloc(LZ4_BLOCK_BYTES_MAX)].map((one) => {
     const input = lz4Codec.compressSync(one, undefined)
@@ -105,7 +105,7 @@ test('a frame larger than the memory falls back to other decoders', () => {
   assert.equal(wasm.decompress(input, parseLz4Frame(input), 9_000_000), null)
 })
 
-test('without WebAssembly lz4 is read all the same', () => {
+test('lz4 is still decoded without WebAssembly', () => {
   const program = `
     const { lz4Codec } = await import('${new URL('./lz4-codec.ts', import.meta.url)}')
     delete globalThis.WebAssembly

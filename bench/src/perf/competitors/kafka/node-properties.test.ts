@@ -9,7 +9,7 @@ const node = (id: number): KafkaNode => ({
   dataDirectory: `/data/${id}`,
 })
 
-test('every node knows the others, and a majority must have a record', () => {
+test('all nodes are quorum voters, and min.insync.replicas is a majority', () => {
   const nodes = [node(1), node(2), node(3)]
   const properties = nodeProperties(node(2), nodes)
   equal(properties['controller.quorum.voters'], '1@127.0.0.1:19091,2@127.0.0.1:19092,3@127.0.0.1:19093')
@@ -18,13 +18,13 @@ test('every node knows the others, and a majority must have a record', () => {
   equal(properties['min.insync.replicas'], 2)
 })
 
-test('a node alone keeps the only copy', () => {
+test('a single node uses replication factor 1', () => {
   const properties = nodeProperties(node(1), [node(1)])
   equal(properties['offsets.topic.replication.factor'], 1)
   equal(properties['min.insync.replicas'], majorityOf(1))
 })
 
-test('with TLS no node listens without it', () => {
+test('with TLS no listener is plaintext', () => {
   const files = { ca: '/ca.pem', certificate: '/certificate.pem', key: '/key.pem', keyStore: '/key-store.pem' }
   const properties = nodeProperties(node(1), [node(1)], files)
   equal(properties['listener.security.protocol.map'], 'SSL:SSL,CONTROLLER:SSL')
@@ -32,6 +32,6 @@ test('with TLS no node listens without it', () => {
   equal(properties['ssl.keystore.location'], '/key-store.pem')
 })
 
-test('properties are a line each', () => {
+test('properties are rendered one per line', () => {
   equal(renderProperties({ 'node.id': 1, 'log.dirs': '/data' }), 'node.id=1\nlog.dirs=/data\n')
 })

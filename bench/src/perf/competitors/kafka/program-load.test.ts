@@ -4,7 +4,7 @@ import { producerSettings } from './program-load.ts'
 
 const BATCHING = { batchBytesMax: 65_536, lingerMs: 5, inFlightMax: 3, compression: 'lz4' } as const
 
-test("every producer gets the workload's batching and waits for all copies", () => {
+test("every producer gets the workload's batching and waits for all replicas", () => {
   for (const program of ['java', 'librdkafka'] as const) {
     const settings = producerSettings(program, BATCHING)
     equal(settings['client.acks'], 'all')

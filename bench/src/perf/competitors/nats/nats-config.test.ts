@@ -6,7 +6,7 @@ function node(id: number): NatsNode {
   return { name: `n${id}`, port: id, clusterPort: 10 + id, dataDirectory: `/d/${id}` }
 }
 
-test('a server alone has no cluster, and syncs only where the class asks for it', () => {
+test('a single server has no cluster config, and syncs only if the durability class requires it', () => {
   const own = { server_name: 'n1', listen: '127.0.0.1:1' }
   deepEqual(JSON.parse(renderNatsConfig(node(1), [node(1)], false)), { ...own, jetstream: { store_dir: '/d/1' } })
   deepEqual(JSON.parse(renderNatsConfig(node(1), [node(1)], true)), {
@@ -15,7 +15,7 @@ test('a server alone has no cluster, and syncs only where the class asks for it'
   })
 })
 
-test('servers of a cluster know each other', () => {
+test('a clustered server has routes to all servers', () => {
   const { cluster } = JSON.parse(renderNatsConfig(node(2), [node(1), node(2)], true))
   deepEqual(cluster, { name: 'bench', listen: '127.0.0.1:12', routes: ['nats://127.0.0.1:11', 'nats://127.0.0.1:12'] })
 })

@@ -8,7 +8,7 @@ function membersOf(config: string): string[] {
   return config.split('\n').flatMap((line) => /classic_config\.nodes\.\d = (.*)/.exec(line)?.[1] ?? [])
 }
 
-test('the first node waits for no other, the others know it', () => {
+test('the first node lists only itself as a member, and later nodes also list the first', () => {
   deepEqual(membersOf(renderRabbitmqConfig(NODES[0]!, NODES)), ['rabbit1@localhost'])
   deepEqual(membersOf(renderRabbitmqConfig(NODES[1]!, NODES)), ['rabbit1@localhost', 'rabbit2@localhost'])
 })

@@ -1,6 +1,6 @@
 /** Writes the input records of a consumer group fault-injection run at a steady rate, to the partitions in turn. */
 import { createProducer } from '@stratalog/producer'
-import type { FeedJob, RunningClient } from '../workload/job.ts'
+import type { FeedWorkload, RunningClient } from '../workload/job.ts'
 import { type GroupHistory, openGroupHistory } from './group-history.ts'
 import { loadRealisticValues } from './real-records.ts'
 
@@ -9,7 +9,7 @@ const OUTSTANDING_MAX = 20_000
 const DELIVERY_TIMEOUT_MS = 120_000
 
 /** Starts writing. The result's `ended` resolves when all records are acknowledged, and rejects if a write fails. */
-export async function startFeed(job: FeedJob): Promise<RunningClient> {
+export async function startGroupProducer(job: FeedWorkload): Promise<RunningClient> {
   const { bootstrap, historyPath, topic, partitionCount, recordCount, rate, input } = job
   const values = await loadRealisticValues(input)
   const history = openGroupHistory(historyPath)

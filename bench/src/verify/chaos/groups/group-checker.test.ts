@@ -116,7 +116,7 @@ describe('valid histories', () => {
     assert.deepEqual(kindsOf(...lines), [])
   })
 
-  it('records that were written while no member could have processed them for long', () => {
+  it('unprocessed records that were written too recently for any member to process', () => {
     const lines = [assigned('a.1', 10, 1), written(1, 9000), done('a.1', 100, 'paused'), done('a.1', 8000, 'resumed')]
     assert.deepEqual(kindsOf(...lines, ...processed('a.1', 9001, 0)), [])
   })
@@ -151,7 +151,7 @@ describe('violations', () => {
     assert.deepEqual(kindsOf(assigned('a.1', 10, 1), ...short), ['two-owners'])
   })
 
-  it('two owners according to the coordinator', () => {
+  it('a record of a partition that the member has released, or never owned', () => {
     const owned: [string, number[]][] = [
       ['x', [0, 1]],
       ['y', [1]],

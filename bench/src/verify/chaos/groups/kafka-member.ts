@@ -8,11 +8,11 @@ import { closeSync, mkdirSync, openSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { type ClientProgram, programCommand } from '../../../perf/competitors/kafka/client-programs.ts'
 import { killedWithParent } from '../../../perf/competitors/killed-with-parent.ts'
-import type { GroupMemberJob, RunningClient } from '../workload/job.ts'
+import type { GroupMemberWorkload, RunningClient } from '../workload/job.ts'
 
 const HEARTBEATS_PER_SESSION = 6
 
-export async function kafkaMember(job: GroupMemberJob, program: ClientProgram): Promise<RunningClient> {
+export async function kafkaMember(job: GroupMemberWorkload, program: ClientProgram): Promise<RunningClient> {
   const { bootstrap, historyPath, name, group, topic, instanceId, sessionTimeoutMs, autoCommitIntervalMs } = job
   const settings = {
     'bootstrap.servers': bootstrap,

@@ -13,7 +13,7 @@ import {
   isStratalogError,
   type TopicPartition,
 } from '@stratalog/consumer'
-import type { GroupMemberJob, RunningClient } from '../workload/job.ts'
+import type { GroupMemberWorkload, RunningClient } from '../workload/job.ts'
 import { type GroupHistory, openGroupHistory } from './group-history.ts'
 
 const RETRY_MS = 200
@@ -24,7 +24,7 @@ const SLOW_MS_MAX = 5
 const STALL_TIMEOUT_MS = 3000
 const FENCING_ERROR_CODES: ReadonlySet<string> = new Set(['UNKNOWN_MEMBER_ID', 'FENCED_MEMBER_EPOCH'])
 
-export function startGroupMember(job: GroupMemberJob): RunningClient {
+export function startGroupMember(job: GroupMemberWorkload): RunningClient {
   const member = new Member(job)
   const running = member.run()
   // The member finishes by itself only if it fails.
@@ -40,12 +40,12 @@ export function startGroupMember(job: GroupMemberJob): RunningClient {
 
 class Member {
   readonly counts = { processed: 0, subscriptions: 0, commitFailures: 0 }
-  readonly #job: GroupMemberJob
+  readonly #job: GroupMemberWorkload
   readonly #history: GroupHistory
   readonly #stopping = new AbortController()
   #subscription: GroupSubscription | null = null
 
-  constructor(job: GroupMemberJob) {
+  constructor(job: GroupMemberWorkload) {
     this.#job = job
     this.#history = openGroupHistory(job.historyPath)
   }

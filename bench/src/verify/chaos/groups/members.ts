@@ -6,11 +6,11 @@ import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { ClientProcess } from '../workload/client-process.ts'
 import type {
-  CopyRecordsJob,
-  GroupMemberJob,
-  QueueWorkerJob,
-  SendTransactionsJob,
-  ServeOrdersJob,
+  CopyRecordsWorkload,
+  GroupMemberWorkload,
+  QueueWorkerWorkload,
+  SendTransactionsWorkload,
+  ServeOrdersWorkload,
 } from '../workload/job.ts'
 import type { ProcessChange } from './group-event.ts'
 
@@ -20,11 +20,11 @@ export interface GroupMemberOptions {
   /** Directory for the member's files: one history per process start, and one shared log. */
   readonly directory: string
   readonly job:
-    | Omit<GroupMemberJob, PerProcessFields>
-    | Omit<QueueWorkerJob, PerProcessFields>
-    | Omit<SendTransactionsJob, PerProcessFields>
-    | Omit<CopyRecordsJob, PerProcessFields>
-    | Omit<ServeOrdersJob, PerProcessFields>
+    | Omit<GroupMemberWorkload, PerProcessFields>
+    | Omit<QueueWorkerWorkload, PerProcessFields>
+    | Omit<SendTransactionsWorkload, PerProcessFields>
+    | Omit<CopyRecordsWorkload, PerProcessFields>
+    | Omit<ServeOrdersWorkload, PerProcessFields>
   readonly history: {
     append(event: { readonly kind: 'process'; readonly source: string; readonly what: ProcessChange }): unknown
   }
@@ -64,7 +64,7 @@ export class GroupMember {
     })
   }
 
-  /** Resolves when the process has received its first record. Only `ServeOrdersJob` processes report this. */
+  /** Resolves when the process has received its first record. Only `ServeOrdersWorkload` processes report this. */
   async waitForFirstRecord(): Promise<void> {
     await this.#process?.firstRecordReceived
   }

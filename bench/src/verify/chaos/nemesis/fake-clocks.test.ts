@@ -7,14 +7,14 @@ import { after, test } from 'node:test'
 import { missingTool } from '@stratalog/test-support'
 import { FakeClocks } from './fake-clocks.ts'
 
-const FOLDER = mkdtempSync(join(tmpdir(), 'stratalog-clocks-'))
-const CLOCKS = FakeClocks.find(FOLDER)
+const DIRECTORY = mkdtempSync(join(tmpdir(), 'stratalog-clocks-'))
+const CLOCKS = FakeClocks.find(DIRECTORY)
 const skip = CLOCKS === null && missingTool('libfaketime')
 const HOUR_MS = 3_600_000
 
-after(() => rmSync(FOLDER, { recursive: true }))
+after(() => rmSync(DIRECTORY, { recursive: true }))
 
-test('a process has the clock that it is given, and the same monotonic one', { skip }, () => {
+test('a process gets the configured wall clock offset, and an unchanged monotonic clock', { skip }, () => {
   const env = { ...process.env, ...CLOCKS!.environmentFor('some') }
   const clocksOf = (): number[] => {
     const program = 'console.log(Date.now(), Number(process.hrtime.bigint() / 1_000_000n))'
@@ -28,7 +28,7 @@ test('a process has the clock that it is given, and the same monotonic one', { s
   }
 })
 
-test('a clock that never goes back keeps its offset', { skip }, () => {
+test('with neverGoesBack, the clock offset never decreases', { skip }, () => {
   const { FAKETIME_TIMESTAMP_FILE: path } = CLOCKS!.environmentFor('ahead', { neverGoesBack: true })
   const offsets = [-3600, 3600, 0].map((seconds) => {
     CLOCKS!.set('ahead', seconds)

@@ -33,9 +33,9 @@ test('a fixed order is kept', () => {
   )
 })
 
-test('faults that a cluster of that size does not recover from are left out; unknown ones are refused', () => {
+test('faults that the cluster size cannot tolerate are omitted, and unknown ones are rejected', () => {
   const alone = chooseFaults(null, 1)
   assert.ok(alone.includes('kill') && !alone.includes('cut') && !alone.includes('wipe'))
   assert.throws(() => chooseFaults(['flood'], 3), /unknown fault flood/)
-  assert.throws(() => chooseFaults(['cut'], 1), /none of the faults suits 1 brokers/)
+  assert.throws(() => chooseFaults(['cut'], 1), /none of the faults applies to a cluster of 1 brokers/)
 })

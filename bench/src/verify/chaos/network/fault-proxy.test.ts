@@ -83,7 +83,7 @@ test('a cut link holds bytes back until it heals; the other direction keeps work
   await until(() => one.heard().endsWith('HELD'))
 })
 
-test('the end of a connection does not pass a cut link', async () => {
+test('a connection close does not propagate over a cut link until it heals', async () => {
   const { socket, heard } = await peer(1)
   await until(() => heard() !== '')
   const connections = () => new Promise<number>((resolve) => echo.getConnections((_, count) => resolve(count)))
@@ -134,6 +134,10 @@ test('shapes: isolation, one way, rings of majorities', () => {
   const ring = pairs(majoritiesRing([1, 2, 3, 4, 5], {}))
   assert.equal(ring.length, 10)
   for (const from of [1, 2, 3, 4, 5]) {
-    assert.equal(ring.filter((pair) => pair.startsWith(`${from}>`)).length, 2, 'each hears itself and two others')
+    assert.equal(
+      ring.filter((pair) => pair.startsWith(`${from}>`)).length,
+      2,
+      'each broker is cut off from exactly two others',
+    )
   }
 })

@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createQueue } from '@stratalog/consumer'
 import { isStratalogError } from '@stratalog/proto'
-import type { PutJobsJob, RunningClient } from '../workload/job.ts'
+import type { PutJobsWorkload, RunningClient } from '../workload/job.ts'
 import { openQueueHistory } from './job-event.ts'
 import { delayMsOf, type PlannedJob } from './job-plan.ts'
 
@@ -13,7 +13,7 @@ const TICK_MS = 20
 /** Limit on unacknowledged puts, so that a slow cluster is not flooded. */
 const IN_FLIGHT_MAX = 2000
 
-export function putJobs({ bootstrap, historyPath, queue: name, rate, first, step }: PutJobsJob): RunningClient {
+export function putJobs({ bootstrap, historyPath, queue: name, rate, first, step }: PutJobsWorkload): RunningClient {
   const history = openQueueHistory(historyPath)
   const queue = createQueue<PlannedJob>({ bootstrap, clientId: 'queue-put', requestTimeoutMs: 15_000 }, name)
   const counts = { put: 0, unknown: 0 }

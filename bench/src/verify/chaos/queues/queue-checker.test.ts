@@ -27,14 +27,14 @@ const done = (source: string, at: number, job = 1, delivery = DELIVERY): Line[] 
 ]
 const fault = (at: number): Line => ['run', { kind: 'fault', phase: 'begin', id: 0, fault: 'kill', detail: '', at }]
 
-test('a job that is put and done is valid, and one that no worker did is reported', () => {
+test('a job that is enqueued and completed is valid, and one that is never completed is reported', () => {
   assert.deepEqual(kindsOf(...put(0), begun('a', 5), ...done('a', 10)), [])
   assert.deepEqual(kindsOf(...put(0), begun('a', 5)), ['not-done'])
   assert.deepEqual(kindsOf(...put(0), ['run', { kind: 'dead', at: 50, job: 1, attempt: 5 }]), [])
   assert.deepEqual(kindsOf(...put(0), ['run', { kind: 'dead', at: 50, job: 1, attempt: 2 }]), ['dead-early'])
 })
 
-test('a done job must not be redelivered, unless its worker received it before it was paused', () => {
+test('a completed job must not be redelivered, unless its worker received it before it was paused', () => {
   const again = [...put(0), begun('a', 5), ...done('a', 10), begun('b', 20)]
   assert.deepEqual(kindsOf(...again), ['done-again'])
   const paused: Line = ['run', { kind: 'process', source: 'b', what: 'paused', at: 4 }]
@@ -48,7 +48,7 @@ test('two workers have a job at the same time only after a fault', () => {
   assert.deepEqual(kindsOf(fault(1), ['run', { kind: 'calm', at: 4 }], ...both), ['two-holders'])
 })
 
-test('jobs are delivered on time, once, and not too often', () => {
+test('jobs that are delivered early or late, enqueued twice, or attempted too often are reported', () => {
   assert.deepEqual(kindsOf(...put(0, 1, 100), begun('a', 50), ...done('a', 60)), ['too-early'])
   const job = FIRST_PROBE_JOB
   assert.deepEqual(kindsOf(...put(0, job), begun('a', 2000, job), ...done('a', 2001, job)), ['late'])

@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createQueue, type Job, type Queue } from '@stratalog/consumer'
 import { isStratalogError } from '@stratalog/proto'
-import type { QueueWorkerJob, RunningClient } from '../workload/job.ts'
+import type { QueueWorkerWorkload, RunningClient } from '../workload/job.ts'
 import { type JobOutcome, openQueueHistory, type QueueHistory, type SeenDelivery } from './job-event.ts'
 import { type PlannedJob, plannedWork } from './job-plan.ts'
 
@@ -16,7 +16,7 @@ const ABANDON_CHANCE = 0.1
 const ABANDON_MS_MAX = 400
 const TAKE_TIMEOUT_MS = 30_000
 
-export function workOnJobs(workerConfig: QueueWorkerJob): RunningClient {
+export function workOnJobs(workerConfig: QueueWorkerWorkload): RunningClient {
   const { bootstrap, historyPath, name, queue: queueName, lockMs, usesManualTake } = workerConfig
   const history = openQueueHistory(historyPath)
   const options = { bootstrap, clientId: name, requestTimeoutMs: 15_000 }

@@ -10,7 +10,7 @@ function violationsOf(orderCount: number, ...results: readonly Partial<Result>[]
   return violations
 }
 
-test('each order has its result once, in order', () => {
+test('each order must have exactly one result, in sequence', () => {
   assert.deepEqual(violationsOf(3, { order: 0 }, { order: 2 }, { order: 1, key: 'other' }), [])
   assert.deepEqual(violationsOf(2, { order: 1 }), ['out: order 0 has no result'])
   assert.deepEqual(violationsOf(1, {}, { by: 'b' }), ['out: the result of order 0 by b is there twice, first by a'])

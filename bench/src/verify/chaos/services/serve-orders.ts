@@ -8,7 +8,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createConsumer, isStratalogError } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
-import type { ClientMessage, RunningClient, ServeOrdersJob } from '../workload/job.ts'
+import type { ClientMessage, RunningClient, ServeOrdersWorkload } from '../workload/job.ts'
 
 const RETRY_MS = 200
 const CONCURRENCY = 8
@@ -26,7 +26,7 @@ export interface ResultValue {
   readonly isDropped: boolean
 }
 
-export function serveOrders(job: ServeOrdersJob): RunningClient {
+export function serveOrders(job: ServeOrdersWorkload): RunningClient {
   const stopping = new AbortController()
   const ended = serve(job, stopping.signal)
   return {
@@ -39,7 +39,7 @@ export function serveOrders(job: ServeOrdersJob): RunningClient {
   }
 }
 
-async function serve(job: ServeOrdersJob, stopping: AbortSignal): Promise<void> {
+async function serve(job: ServeOrdersWorkload, stopping: AbortSignal): Promise<void> {
   const { bootstrap, name } = job
   const producer = createProducer({ bootstrap, clientId: name })
   while (!stopping.aborted) {
@@ -61,7 +61,7 @@ async function serve(job: ServeOrdersJob, stopping: AbortSignal): Promise<void> 
 }
 
 async function run(
-  { name, startCount, group, orders, results, sessionTimeoutMs }: ServeOrdersJob,
+  { name, startCount, group, orders, results, sessionTimeoutMs }: ServeOrdersWorkload,
   consumer: ReturnType<typeof createConsumer>,
   transactions: ReturnType<typeof createProducer>,
 ): Promise<void> {

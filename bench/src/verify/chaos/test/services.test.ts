@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import { runServices } from '../services/run-services.ts'
 import { renderServiceReport } from '../services/services-report.ts'
 
-test('services killed as soon as they work: each order has its results once', async () => {
+test('services killed as soon as they start processing: each order gets its results exactly once', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'stratalog-services-'))
   try {
     const report = await runServices({

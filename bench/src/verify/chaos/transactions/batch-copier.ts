@@ -4,7 +4,7 @@
  */
 import type { ReadBatch, TopicPartition } from '../libraries/client-library.ts'
 import type { HistoryFile } from '../workload/history-file.ts'
-import type { CopyRecordsJob, RunPartition } from '../workload/job.ts'
+import type { CopyRecordsWorkload, RunPartition } from '../workload/job.ts'
 import { appendBatch } from '../workload/value-runs.ts'
 import type { SendingTransaction, TransactionLane } from './transaction-lane.ts'
 
@@ -12,7 +12,7 @@ const VALUE_BYTES = 64
 const FAIL_CHANCE = 0.02
 
 export interface BatchCopierOptions<Tx extends SendingTransaction> {
-  readonly job: CopyRecordsJob
+  readonly job: CopyRecordsWorkload
   /** The copier's consumer number in the history. */
   readonly number: number
   readonly history: HistoryFile

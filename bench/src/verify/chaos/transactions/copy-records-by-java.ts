@@ -4,7 +4,7 @@
  * transactions that run one after another; this client has one.
  */
 import { HistoryFile } from '../workload/history-file.ts'
-import type { CopyRecordsJob, RunningClient } from '../workload/job.ts'
+import type { CopyRecordsWorkload, RunningClient } from '../workload/job.ts'
 import { BatchCopier } from './batch-copier.ts'
 import { CommitPause } from './commit-pause.ts'
 import { type ProgramTransaction, ProgramTransactions } from './program-transactions.ts'
@@ -12,7 +12,7 @@ import { laneNumber, TRANSACTION_TIMEOUT_MS, TransactionLane } from './transacti
 
 const DELIVERY_TIMEOUT_MS = 120_000
 
-export async function copyRecordsByJava(job: CopyRecordsJob): Promise<RunningClient> {
+export async function copyRecordsWithJavaClient(job: CopyRecordsWorkload): Promise<RunningClient> {
   const { bootstrap, name, group, from: sourceTopic, sessionTimeoutMs, historyPath } = job
   const laneId = laneNumber(job.client, job.startCount, 0)
   const history = new HistoryFile(historyPath, 0)

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { createConsumer, type GroupSubscription, isStratalogError } from '@stratalog/consumer'
 import { createProducer, type Producer, type Transaction } from '@stratalog/producer'
 import { HistoryFile } from '../workload/history-file.ts'
-import type { CopyRecordsJob, RunningClient } from '../workload/job.ts'
+import type { CopyRecordsWorkload, RunningClient } from '../workload/job.ts'
 import { BatchCopier } from './batch-copier.ts'
 import { CommitPause } from './commit-pause.ts'
 import { laneNumber, TransactionLane } from './transaction-lane.ts'
@@ -18,7 +18,7 @@ const RETRY_MS = 200
 const STALL_TIMEOUT_MS = 3000
 const REQUEST_TIMEOUT_MS = 10_000
 
-export function copyRecords(job: CopyRecordsJob): RunningClient {
+export function copyRecords(job: CopyRecordsWorkload): RunningClient {
   const member = new StratalogCopier(job)
   const ended = member.run()
   return {
@@ -35,13 +35,13 @@ export function copyRecords(job: CopyRecordsJob): RunningClient {
 class StratalogCopier {
   readonly copier: BatchCopier<Transaction>
   readonly commitPause = new CommitPause()
-  readonly #job: CopyRecordsJob
+  readonly #job: CopyRecordsWorkload
   readonly #history: HistoryFile
   readonly #producer: Producer
   readonly #stopping = new AbortController()
   #subscription: GroupSubscription | null = null
 
-  constructor(job: CopyRecordsJob) {
+  constructor(job: CopyRecordsWorkload) {
     const { bootstrap, historyPath, name, client, startCount } = job
     this.#job = job
     // This number identifies the member in the history, both as a producer and as a consumer.

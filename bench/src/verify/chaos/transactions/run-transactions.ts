@@ -29,7 +29,7 @@ import { checkFaultNames } from '../nemesis/faults.ts'
 import { checkHistories } from '../verify/check-histories.ts'
 import type { ClientProcess } from '../workload/client-process.ts'
 import { HistoryFile } from '../workload/history-file.ts'
-import type { CopyRecordsJob, RunPartition, SendTransactionsJob } from '../workload/job.ts'
+import type { CopyRecordsWorkload, RunPartition, SendTransactionsWorkload } from '../workload/job.ts'
 import { awaitCommitted } from './committed-count.ts'
 import { type TransactionFaultContext, transactionFaults } from './transaction-faults.ts'
 import { TRANSACTION_TIMEOUT_MS, TransactionLane } from './transaction-lane.ts'
@@ -55,7 +55,7 @@ export interface TransactionReport extends FaultRunReport {
 }
 
 type GeneratedFields = 'bootstrap' | 'historyPath' | 'startCount' | 'name' | 'client' | 'partitions'
-type ClientSpec = Omit<SendTransactionsJob, GeneratedFields> | Omit<CopyRecordsJob, GeneratedFields>
+type ClientSpec = Omit<SendTransactionsWorkload, GeneratedFields> | Omit<CopyRecordsWorkload, GeneratedFields>
 
 const TOPICS = ['alpha', 'beta'] as const
 const PARTITION_COUNT = 3

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { createProducer } from '@stratalog/producer'
 import type { ClientProgram } from '../../../perf/competitors/kafka/client-programs.ts'
 import { HistoryFile } from '../workload/history-file.ts'
-import type { RunningClient, SendTransactionsJob } from '../workload/job.ts'
+import type { RunningClient, SendTransactionsWorkload } from '../workload/job.ts'
 import { CommitPause } from './commit-pause.ts'
 import { ProgramTransactions } from './program-transactions.ts'
 import {
@@ -29,7 +29,7 @@ const REQUEST_TIMEOUT_MS = 10_000
 /** Transactions that exceed BUFFER_BYTES. */
 const LARGE_TRANSACTIONS = { chance: 0.01, failChance: 0.5, valueCount: 40, valueBytes: 32 * 1024 }
 
-export async function sendTransactions(job: SendTransactionsJob): Promise<RunningClient> {
+export async function sendTransactions(job: SendTransactionsWorkload): Promise<RunningClient> {
   const { historyPath, client, startCount, laneCount } = job
   const history = new HistoryFile(historyPath, 0)
   const transactions = job.library === 'stratalog' ? stratalogClient(job) : await programClient(job, job.library)
@@ -65,7 +65,11 @@ interface TransactionsClient {
 }
 
 /** Creates a Stratalog client. All lanes share its producer. */
-function stratalogClient({ bootstrap, name: clientId, deliveryTimeoutMs }: SendTransactionsJob): TransactionsClient {
+function stratalogClient({
+  bootstrap,
+  name: clientId,
+  deliveryTimeoutMs,
+}: SendTransactionsWorkload): TransactionsClient {
   const requestTimeoutMs = Math.min(REQUEST_TIMEOUT_MS, deliveryTimeoutMs)
   const producer = createProducer(
     { bootstrap, clientId },
@@ -76,7 +80,7 @@ function stratalogClient({ bootstrap, name: clientId, deliveryTimeoutMs }: SendT
 
 /** Starts an external program that runs the transactions with a Kafka client library. */
 function programClient(
-  { bootstrap, name, deliveryTimeoutMs }: SendTransactionsJob,
+  { bootstrap, name, deliveryTimeoutMs }: SendTransactionsWorkload,
   program: ClientProgram,
 ): Promise<TransactionsClient> {
   const transactionTimeoutMs = TRANSACTION_TIMEOUT_MS
@@ -85,7 +89,7 @@ function programClient(
 
 async function fillTransaction(
   transaction: LaneTransaction<SendingTransaction>,
-  { partitions }: SendTransactionsJob,
+  { partitions }: SendTransactionsWorkload,
 ): Promise<void> {
   if (Math.random() < EMPTY_CHANCE) return
   const isLarge = Math.random() < LARGE_TRANSACTIONS.chance

@@ -38,14 +38,14 @@ async function eventsOf(ends: readonly (() => void)[]): Promise<unknown[]> {
     })
     history.close()
     const events: unknown[] = []
-    for await (const event of readHistory(path)) events.push(told(event))
+    for await (const event of readHistory(path)) events.push(notified(event))
     return events
   } finally {
     await rm(directory, { recursive: true })
   }
 }
 
-function told(event: HistoryEvent): unknown {
+function notified(event: HistoryEvent): unknown {
   if (event.kind === 'invoke') return ['invoke', event.transaction, event.first, event.count]
   if (event.kind === 'ended') return ['ended', event.transaction, event.outcome]
   return [event.kind, event.kind === 'commit' && event.transaction]

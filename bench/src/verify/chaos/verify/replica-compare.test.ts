@@ -17,20 +17,20 @@ async function batch(baseOffset: number, values: readonly string[]): Promise<Buf
 /** Replicas with these segments each, by base offset. */
 async function replicas(
   contents: readonly Record<number, readonly Buffer[]>[],
-  body: (folders: ReplicaDirectory[]) => Promise<void>,
+  body: (directories: ReplicaDirectory[]) => Promise<void>,
 ): Promise<void> {
   const root = await mkdtemp(join(tmpdir(), 'stratalog-compare-'))
   try {
-    const folders: ReplicaDirectory[] = []
+    const directories: ReplicaDirectory[] = []
     for (const [index, segments] of contents.entries()) {
       const directory = join(root, String(index + 1))
       await mkdir(directory)
       for (const [base, batches] of Object.entries(segments)) {
         await writeFile(join(directory, `${base.padStart(20, '0')}.log`), Buffer.concat(batches))
       }
-      folders.push({ brokerId: index + 1, directory })
+      directories.push({ brokerId: index + 1, directory })
     }
-    await body(folders)
+    await body(directories)
   } finally {
     await rm(root, { recursive: true })
   }
@@ -41,22 +41,22 @@ const B = await batch(2, ['c'])
 const C = await batch(3, ['d', 'e', 'f'])
 
 test('replicas with equal batches match despite different segment boundaries', async () => {
-  await replicas([{ 0: [A, B, C] }, { 0: [A], 2: [B, C] }, { 0: [A, B], 3: [C] }], async (folders) => {
-    const found = await compareReplicas(folders, 6)
+  await replicas([{ 0: [A, B, C] }, { 0: [A], 2: [B, C] }, { 0: [A, B], 3: [C] }], async (directories) => {
+    const found = await compareReplicas(directories, 6)
     assert.deepEqual(found, { comparedBatches: 3, comparedBytes: A.length + B.length + C.length, problems: [] })
   })
 })
 
 test('batches above the high watermark may differ', async () => {
-  await replicas([{ 0: [A, B, C] }, { 0: [A, B, await batch(3, ['x'])] }, { 0: [A, B] }], async (folders) => {
-    assert.deepEqual((await compareReplicas(folders, 3)).problems, [])
+  await replicas([{ 0: [A, B, C] }, { 0: [A, B, await batch(3, ['x'])] }, { 0: [A, B] }], async (directories) => {
+    assert.deepEqual((await compareReplicas(directories, 3)).problems, [])
   })
 })
 
-test('a replica that differs, is short, or is gone is reported', async () => {
-  await replicas([{ 0: [A, B, C] }, { 0: [A, await batch(2, ['x']), C] }, { 0: [A] }], async (folders) => {
+test('a replica that differs, is too short, or is missing is reported', async () => {
+  await replicas([{ 0: [A, B, C] }, { 0: [A, await batch(2, ['x']), C] }, { 0: [A] }], async (directories) => {
     const { problems } = await compareReplicas(
-      [...folders, { brokerId: 4, directory: `${folders[0]!.directory}-gone` }],
+      [...directories, { brokerId: 4, directory: `${directories[0]!.directory}-gone` }],
       6,
     )
     assert.equal(problems.filter((problem) => problem.includes('differs')).length, 3)
@@ -66,8 +66,8 @@ test('a replica that differs, is short, or is gone is reported', async () => {
 })
 
 test('the first replica is checked too', async () => {
-  await replicas([{ 0: [A] }, { 0: [A, B, C] }], async (folders) => {
-    const { problems } = await compareReplicas(folders, 6)
+  await replicas([{ 0: [A] }, { 0: [A, B, C] }], async (directories) => {
+    const { problems } = await compareReplicas(directories, 6)
     assert.equal(problems.length, 1)
     assert.match(problems[0]!, /no batch at offset 2 \(high watermark 6\): the log ends/)
   })

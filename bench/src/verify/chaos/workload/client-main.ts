@@ -1,8 +1,8 @@
 /**
- * Entry point of a client process. It runs the job that is passed as its only argument, until the job finishes or the
+ * Entry point of a client process. It runs the workload that is passed as its only argument, until that finishes or the
  * parent sends `stop`. It also exits when the parent process exits.
  */
-import { startFeed } from '../groups/feed.ts'
+import { startGroupProducer } from '../groups/feed.ts'
 import { kafkaMember } from '../groups/kafka-member.ts'
 import { startGroupMember } from '../groups/member.ts'
 import { loadLibrary } from '../libraries/load-library.ts'
@@ -10,20 +10,20 @@ import { putJobs } from '../queues/put-jobs.ts'
 import { workOnJobs } from '../queues/work-on-jobs.ts'
 import { serveOrders } from '../services/serve-orders.ts'
 import { copyRecords } from '../transactions/copy-records.ts'
-import { copyRecordsByJava } from '../transactions/copy-records-by-java.ts'
+import { copyRecordsWithJavaClient } from '../transactions/copy-records-by-java.ts'
 import { sendTransactions } from '../transactions/send-transactions.ts'
 import { consume } from './consume-client.ts'
 import { finalRead } from './final-reader.ts'
-import type { ClientCommand, ClientJob, ClientMessage, RunningClient } from './job.ts'
+import type { ClientCommand, ClientMessage, ClientWorkload, RunningClient } from './job.ts'
 import { produce } from './produce-client.ts'
 
 process.once('disconnect', () => process.exit(0))
 process.on('uncaughtException', fail)
 process.on('unhandledRejection', fail)
-run(JSON.parse(process.argv[2] ?? '{}') as ClientJob).catch(fail)
+run(JSON.parse(process.argv[2] ?? '{}') as ClientWorkload).catch(fail)
 
-async function run(job: ClientJob): Promise<void> {
-  const client = await start(job)
+async function run(workload: ClientWorkload): Promise<void> {
+  const client = await start(workload)
   const stopped = new Promise<void>((resolve) => {
     process.on('message', (command: ClientCommand) => {
       if (command === 'stop') resolve()
@@ -36,28 +36,30 @@ async function run(job: ClientJob): Promise<void> {
   process.send?.({ kind: 'done', counters } satisfies ClientMessage, () => process.exit(0))
 }
 
-async function start(job: ClientJob): Promise<RunningClient> {
-  switch (job.kind) {
+async function start(workload: ClientWorkload): Promise<RunningClient> {
+  switch (workload.kind) {
     case 'produce':
-      return produce(job, await loadLibrary(job.library))
+      return produce(workload, await loadLibrary(workload.library))
     case 'consume':
-      return consume(job, await loadLibrary(job.library))
+      return consume(workload, await loadLibrary(workload.library))
     case 'final-read':
-      return finalRead(job)
+      return finalRead(workload)
     case 'feed':
-      return startFeed(job)
+      return startGroupProducer(workload)
     case 'group-member':
-      return job.library === 'stratalog' ? startGroupMember(job) : await kafkaMember(job, job.library)
+      return workload.library === 'stratalog'
+        ? startGroupMember(workload)
+        : await kafkaMember(workload, workload.library)
     case 'put-jobs':
-      return putJobs(job)
+      return putJobs(workload)
     case 'queue-worker':
-      return workOnJobs(job)
+      return workOnJobs(workload)
     case 'send-transactions':
-      return sendTransactions(job)
+      return sendTransactions(workload)
     case 'copy-records':
-      return job.library === 'stratalog' ? copyRecords(job) : await copyRecordsByJava(job)
+      return workload.library === 'stratalog' ? copyRecords(workload) : await copyRecordsWithJavaClient(workload)
     case 'serve-orders':
-      return serveOrders(job)
+      return serveOrders(workload)
   }
 }
 

@@ -8,7 +8,7 @@ import { closeSync, mkdirSync, openSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isProcessStopped } from '../../../perf/host-usage/process-stats.ts'
-import type { ClientCommand, ClientJob, ClientMessage } from './job.ts'
+import type { ClientCommand, ClientMessage, ClientWorkload } from './job.ts'
 
 const MODULE_FILE_EXTENSION = import.meta.filename.slice(-3)
 /** Maximum time for a transactional client to commit a transaction, whatever has happened to the brokers. */
@@ -45,7 +45,7 @@ export class ClientProcess {
   /** @param environment additional environment variables */
   static async start(
     name: string,
-    job: ClientJob,
+    job: ClientWorkload,
     logPath: string,
     environment: Readonly<Record<string, string>> = {},
   ): Promise<ClientProcess> {

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { createClient, isStratalogError } from '@stratalog/client'
 import type { ClientLibrary, ReadBatch, Reader } from '../libraries/client-library.ts'
 import { HistoryFile } from './history-file.ts'
-import type { ConsumeJob, RunningClient, RunPartition } from './job.ts'
+import type { ConsumeWorkload, RunningClient, RunPartition } from './job.ts'
 import { appendBatch } from './value-runs.ts'
 
 const RETRY_MS = 200
@@ -19,7 +19,7 @@ const SEEK_EVERY_MS = 4000
 const SUBSCRIBE_EVERY_MS = 15_000
 const SEEK_DISTANCE_MAX = 3000
 
-export function consume(job: ConsumeJob, library: ClientLibrary): RunningClient {
+export function consume(job: ConsumeWorkload, library: ClientLibrary): RunningClient {
   const history = new HistoryFile(job.historyPath)
   const stopping = new AbortController()
   const counts = { batches: 0, records: 0, seeks: 0, subscriptions: 0, interruptions: 0, answers: 0 }
@@ -45,7 +45,7 @@ export function consume(job: ConsumeJob, library: ClientLibrary): RunningClient 
 type Counts = { -readonly [Name in 'batches' | 'records' | 'seeks' | 'subscriptions' | 'interruptions']: number }
 
 class ConsumerLoad {
-  readonly #job: ConsumeJob
+  readonly #job: ConsumeWorkload
   readonly #library: ClientLibrary
   readonly #consumer: number
   readonly #history: HistoryFile
@@ -55,7 +55,7 @@ class ConsumerLoad {
   readonly #positions = new Map<number, number>()
 
   constructor(
-    job: ConsumeJob,
+    job: ConsumeWorkload,
     library: ClientLibrary,
     consumer: number,
     history: HistoryFile,
@@ -152,7 +152,7 @@ class ConsumerLoad {
 
 /** Queries the end offsets of the partitions in turn. Failed calls are not recorded. */
 async function pollEndOffsets(
-  job: ConsumeJob,
+  job: ConsumeWorkload,
   history: HistoryFile,
   stopping: AbortSignal,
   counts: { answers: number },

@@ -7,11 +7,11 @@
  */
 import { createConsumer, StratalogError } from '@stratalog/consumer'
 import { HistoryFile } from './history-file.ts'
-import type { FinalReadJob, RunningClient } from './job.ts'
+import type { FinalReadWorkload, RunningClient } from './job.ts'
 import { appendBatch } from './value-runs.ts'
 
 /** Starts the final read. The returned client's `ended` promise resolves when everything is read. */
-export function finalRead(job: FinalReadJob): RunningClient {
+export function finalRead(job: FinalReadWorkload): RunningClient {
   const history = new HistoryFile(job.historyPath)
   const counts = { records: 0 }
   const ended = readAll(job, history, counts)
@@ -25,7 +25,7 @@ export function finalRead(job: FinalReadJob): RunningClient {
   }
 }
 
-async function readAll(job: FinalReadJob, history: HistoryFile, counts: { records: number }): Promise<void> {
+async function readAll(job: FinalReadWorkload, history: HistoryFile, counts: { records: number }): Promise<void> {
   const { bootstrap, consumer: consumerId, timeoutMs, partitions } = job
   const signal = AbortSignal.timeout(timeoutMs)
   await using consumer = createConsumer({ bootstrap, clientId: 'chaos-final' }, { stallTimeoutMs: 5000 })

@@ -1,5 +1,5 @@
 /**
- * The jobs (workload descriptions) that the client processes of a fault-injection run execute, and the messages that
+ * The workloads that the client processes of a fault-injection run execute, and the messages that
  * they exchange with the parent process. Partitions are numbered across all topics of the run.
  */
 import type { LibraryName } from '../libraries/client-library.ts'
@@ -11,14 +11,14 @@ export interface RunPartition {
   readonly partition: number
 }
 
-interface Job {
+interface PartitionWorkload {
   readonly bootstrap: string
   readonly historyPath: string
   readonly partitions: readonly RunPartition[]
 }
 
 /** Runs several producers in one process. Each sends its own distinct values. */
-export interface ProduceJob extends Job {
+export interface ProduceWorkload extends PartitionWorkload {
   readonly kind: 'produce'
   readonly library: LibraryName
   readonly producers: readonly {
@@ -35,21 +35,21 @@ export interface ProduceJob extends Job {
 }
 
 /** Runs several consumers in one process. Each reads all partitions, seeks occasionally, and queries end offsets. */
-export interface ConsumeJob extends Job {
+export interface ConsumeWorkload extends PartitionWorkload {
   readonly kind: 'consume'
   readonly library: LibraryName
   readonly consumers: readonly number[]
 }
 
 /** Reads all partitions from the beginning to their current end, and then exits. */
-export interface FinalReadJob extends Job {
+export interface FinalReadWorkload extends PartitionWorkload {
   readonly kind: 'final-read'
   readonly consumer: number
   readonly timeoutMs: number
 }
 
 /** Writes realistic records (see `input`) to the partitions of a topic in turn. */
-export interface FeedJob {
+export interface FeedWorkload {
   readonly kind: 'feed'
   readonly bootstrap: string
   readonly historyPath: string
@@ -62,7 +62,7 @@ export interface FeedJob {
   readonly input: string | null
 }
 
-export interface GroupMemberJob {
+export interface GroupMemberWorkload {
   readonly kind: 'group-member'
   readonly library: LibraryName
   readonly bootstrap: string
@@ -77,7 +77,7 @@ export interface GroupMemberJob {
 }
 
 /** Enqueues numbered queue jobs. */
-export interface PutJobsJob {
+export interface PutJobsWorkload {
   readonly kind: 'put-jobs'
   readonly bootstrap: string
   readonly historyPath: string
@@ -89,7 +89,7 @@ export interface PutJobsJob {
   readonly step: number
 }
 
-export interface QueueWorkerJob {
+export interface QueueWorkerWorkload {
   readonly kind: 'queue-worker'
   readonly bootstrap: string
   readonly historyPath: string
@@ -100,7 +100,7 @@ export interface QueueWorkerJob {
   readonly usesManualTake: boolean
 }
 
-interface TransactionJob extends Job {
+interface TransactionWorkload extends PartitionWorkload {
   readonly name: string
   /** Identifies the client within the run. */
   readonly client: number
@@ -109,7 +109,7 @@ interface TransactionJob extends Job {
 }
 
 /** Runs transactions that write to several partitions. */
-export interface SendTransactionsJob extends TransactionJob {
+export interface SendTransactionsWorkload extends TransactionWorkload {
   readonly kind: 'send-transactions'
   readonly library: LibraryName
   /** Number of lanes: concurrent loops that each run one transaction after another. */
@@ -120,7 +120,7 @@ export interface SendTransactionsJob extends TransactionJob {
 }
 
 /** Reads a topic as a member of a group, and writes to another in the same transactions. */
-export interface CopyRecordsJob extends TransactionJob {
+export interface CopyRecordsWorkload extends TransactionWorkload {
   readonly kind: 'copy-records'
   readonly library: 'stratalog' | 'java'
   readonly group: string
@@ -134,7 +134,7 @@ export interface CopyRecordsJob extends TransactionJob {
 }
 
 /** Reads order records and, for each order, writes a result to several topics, in transactions. */
-export interface ServeOrdersJob {
+export interface ServeOrdersWorkload {
   readonly kind: 'serve-orders'
   readonly bootstrap: string
   readonly historyPath: string
@@ -149,17 +149,17 @@ export interface ServeOrdersJob {
   readonly sessionTimeoutMs: number
 }
 
-export type ClientJob =
-  | ProduceJob
-  | ConsumeJob
-  | FinalReadJob
-  | FeedJob
-  | GroupMemberJob
-  | PutJobsJob
-  | QueueWorkerJob
-  | SendTransactionsJob
-  | CopyRecordsJob
-  | ServeOrdersJob
+export type ClientWorkload =
+  | ProduceWorkload
+  | ConsumeWorkload
+  | FinalReadWorkload
+  | FeedWorkload
+  | GroupMemberWorkload
+  | PutJobsWorkload
+  | QueueWorkerWorkload
+  | SendTransactionsWorkload
+  | CopyRecordsWorkload
+  | ServeOrdersWorkload
 
 /** A command to a client. */
 export type ClientCommand = 'stop' | 'pause-at-commit'

@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { encodeValue } from '../../history/index.ts'
 import type { ClientLibrary, Sender, SentRecord } from '../libraries/client-library.ts'
 import { HistoryFile } from './history-file.ts'
-import type { ProduceJob, RunningClient } from './job.ts'
+import type { ProduceWorkload, RunningClient } from './job.ts'
 import { OutcomeRuns } from './outcome-runs.ts'
 
 const TICK_MS = 5
@@ -30,9 +30,9 @@ const DELIVERY_TIMEOUT_MS_MIN = 120_000
  */
 const PRODUCER_NUMBER_RANGE = 1000
 
-type ProducerSpec = ProduceJob['producers'][number]
+type ProducerSpec = ProduceWorkload['producers'][number]
 
-export function produce(job: ProduceJob, library: ClientLibrary): RunningClient {
+export function produce(job: ProduceWorkload, library: ClientLibrary): RunningClient {
   const history = new HistoryFile(job.historyPath)
   const outcomes = new OutcomeRuns(history)
   const loads = job.producers.map((spec) => new ProducerLoad(job, spec, library, history, outcomes))
@@ -50,7 +50,7 @@ export function produce(job: ProduceJob, library: ClientLibrary): RunningClient 
 }
 
 class ProducerLoad {
-  readonly #job: ProduceJob
+  readonly #job: ProduceWorkload
   readonly #spec: ProducerSpec
   readonly #library: ClientLibrary
   readonly #history: HistoryFile
@@ -65,7 +65,7 @@ class ProducerLoad {
   #scheduledCount = 0
 
   constructor(
-    job: ProduceJob,
+    job: ProduceWorkload,
     spec: ProducerSpec,
     library: ClientLibrary,
     history: HistoryFile,

@@ -6,10 +6,10 @@ import { MUTANTS, QUICK_MUTANTS } from './catalogue.ts'
 import { RAFT_MUTATION_TEST } from './mutant-hunt.ts'
 
 test('there are mutants for every part of the core', () => {
-  assert.ok(MUTANTS.length >= 40, `${MUTANTS.length} planted bugs`)
+  assert.ok(MUTANTS.length >= 40, `${MUTANTS.length} mutants`)
 })
 
-test('an edit that does not fit any more fails loudly', () => {
+test('an edit that does not match exactly once throws', () => {
   const edit = { file: 'x.ts', find: 'a', replace: 'b' }
   assert.equal(applyEdit('-a-', edit, 'm'), '-b-')
   assert.throws(() => applyEdit('-c-', edit, 'm'), /m: found 0 times/)

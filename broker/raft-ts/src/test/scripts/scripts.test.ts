@@ -6,11 +6,11 @@ import { fileURLToPath } from 'node:url'
 import { parseScript } from '../conformance/datadriven.ts'
 import { ScriptRunner } from './script-runner.ts'
 
-const FOLDER = fileURLToPath(new URL('.', import.meta.url))
+const DIRECTORY = fileURLToPath(new URL('.', import.meta.url))
 
-for (const file of readdirSync(FOLDER).filter((name) => name.endsWith('.txt'))) {
+for (const file of readdirSync(DIRECTORY).filter((name) => name.endsWith('.txt'))) {
   test(`script ${file}`, () => {
-    const text = readFileSync(FOLDER + file, 'utf8')
+    const text = readFileSync(DIRECTORY + file, 'utf8')
     const runner = new ScriptRunner()
     const results = parseScript(text).map((directive) => ({ directive, actual: runner.run(directive) }))
     if (process.env['UPDATE'] === '1') {
@@ -20,7 +20,7 @@ for (const file of readdirSync(FOLDER).filter((name) => name.endsWith('.txt'))) 
         const count = directive.expected === '' ? 0 : directive.expected.split('\n').length
         lines.splice(from, count, ...actual.split('\n'))
       }
-      writeFileSync(FOLDER + file, lines.join('\n'))
+      writeFileSync(DIRECTORY + file, lines.join('\n'))
       return
     }
     for (const { directive, actual } of results) {

@@ -73,7 +73,7 @@ test('votes are requested only once the log is durable', () => {
   assert.equal(requests(node.ready()), 2)
 })
 
-test('a node that waits for entries to be loaded has nothing to do', () => {
+test('hasReady() is false while a node waits for entries to be loaded', () => {
   const storage = new MemoryStorage<string>({ confState: confStateOf([1]) })
   storage.append([entry(0, 1)])
   storage.hardState = { term: 1, vote: 1, commit: 1 }
@@ -94,7 +94,7 @@ test('a node that waits for entries to be loaded has nothing to do', () => {
   assert.deepEqual(node.ready().committed?.entries, [entry(0, 1)])
 })
 
-test('an unwilling node with the only complete log does not let others go first indefinitely', () => {
+test('a low-priority node with the only complete log eventually campaigns', () => {
   const storage = new MemoryStorage<string>({ confState: confStateOf([1, 2, 3]) })
   storage.append([entry(0, 1)])
   storage.hardState = { term: 1, vote: null, commit: 0 }

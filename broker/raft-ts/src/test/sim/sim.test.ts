@@ -20,10 +20,10 @@ async function runAll(seeds: readonly number[]): Promise<SimTotals> {
   return totals
 }
 
-test('a fixed set of seeds violates nothing, and is worth running', async () => {
+test('fixed seeds violate no invariant, and cover enough proposals, reads, elections and recoveries', async () => {
   const totals = await runAll(Array.from({ length: FIXED_COUNT }, (_, i) => i + 1))
   assert.ok(totals.acknowledged > 4_000, `${totals.acknowledged} proposals acknowledged`)
-  assert.ok(totals.read > 400, `${totals.read} reads answered`)
+  assert.ok(totals.read > 400, `${totals.read} reads served`)
   assert.ok(totals.elections > FIXED_COUNT, `${totals.elections} elections`)
   assert.ok(totals.recoveries > FIXED_COUNT / 2, `${totals.recoveries} recoveries`)
 })
@@ -32,11 +32,11 @@ test('regression seeds violate no invariant', async () => {
   await runAll(raftSimulator.regressionSeeds)
 })
 
-test('new seeds violate nothing', async () => {
+test('new seeds violate no invariant', async () => {
   await runAll(testSeedRange(RANDOM_COUNT))
 })
 
-test('the same seed gives the same hash, another seed another', () => {
+test('the same seed gives the same hash, and a different seed a different one', () => {
   const seeds = [3, 14, 159, 2653]
   const hashes = seeds.map((seed) => simulate(seed).hash)
   assert.deepEqual(

@@ -125,7 +125,7 @@ export class Cluster {
     const storage = new SimStorage({
       log,
       snapshot: () => this.#makeSnapshot(node, log),
-      mustLoad: () => this.#maybeDelayRead(node),
+      isReadDelayed: () => this.#maybeDelayRead(node),
       coarse: this.options.coarseBoundaries,
     })
     node.storage = storage
@@ -138,8 +138,10 @@ export class Cluster {
         heartbeatTicks: this.options.heartbeatTicks,
         priority: node.priority,
         random: () => this.#faultRandom.next(),
+        // Whether the node may campaign. `heldBack` is the probability that it defers an election.
         mayStand: () => !this.#electionRandom.chance(this.options.heldBack),
         applied: node.app.position,
+        // `mayForget` reports whether a crash could lose entries that the node has acknowledged.
         // The huge `recoveryTicks` means that recovery never times out, so that no committed entry may ever be lost.
         ...(this.options.memoryAcks
           ? { mayForget: () => node.disk.hasAcknowledgedUnsyncedEntries, recoveryTicks: 1e9 }
@@ -220,7 +222,7 @@ export class Cluster {
     assertInvariant(
       !isQuiescent || !raw.hasReady(),
       'quiescent-silence',
-      () => `${node.id} is quiescent, but a tick makes it work`,
+      () => `${node.id} is quiescent, but a tick produced a Ready`,
     )
     if (isQuiescent) this.observer.onQuiescentTick(node)
   }
@@ -417,7 +419,7 @@ export class Cluster {
     node.isApplyScheduled = false
     node.proposals = []
     node.disk = diskAfterCrash.call(node.disk, this.#faultRandom, this.options.survival)
-    this.logEvent(node.id, () => `has ${node.writtenEnd} left`)
+    this.logEvent(node.id, () => `log ends at ${node.writtenEnd} after the crash`)
   }
 
   /** Resumes a paused node and runs all events that were deferred. */

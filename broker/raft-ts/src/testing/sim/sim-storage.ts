@@ -14,7 +14,7 @@ export interface SimStorageSource {
   /** The newest state of the application as a snapshot, if one can be made now. */
   snapshot(): Snapshot | 'unavailable'
   /** Decides whether the current read misses the cache and returns `pending`. If so, `markLoaded` is called later. */
-  mustLoad(): boolean
+  isReadDelayed(): boolean
   /** Whether the storage knows only some of the boundaries between entries. */
   readonly coarse: boolean
 }
@@ -48,7 +48,7 @@ export class SimStorage implements RaftStorage<number> {
     const { log } = this.#source
     if (from < log.startPosition()) return 'compacted'
     if (this.#isLoading) return 'pending'
-    if (!this.#readsAreCached && this.#source.mustLoad()) {
+    if (!this.#readsAreCached && this.#source.isReadDelayed()) {
       this.#isLoading = true
       return 'pending'
     }

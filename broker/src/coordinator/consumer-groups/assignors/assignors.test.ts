@@ -168,7 +168,7 @@ test('property, uniform: a join or leave moves no more partitions than balance r
           rest.map((each) => each.memberId),
         ),
         0,
-        'others keep all they had',
+        'the other members keep all their partitions',
       )
       assert.ok(spread(loads(afterLeave)) <= 1)
     }),

@@ -81,7 +81,7 @@ function hasEnd({ messages }: State, epoch: number): boolean {
   return [...messages.values()].some((each) => each.type === 'end' && each.epoch === epoch)
 }
 
-function hasAnswer({ messages }: State, epoch: number): boolean {
+function hasResponse({ messages }: State, epoch: number): boolean {
   return [...messages.values()].some((each) => each.type === 'answer' && each.epoch === epoch)
 }
 
@@ -118,7 +118,7 @@ function messageOf({ producerEpoch, outcome, participant }: Marker): Message {
 /** The client's possible steps. Several of its transactions may be active, because old messages are still in flight. */
 function* clientSteps(state: State): Generator<Step> {
   for (let epoch = 0; epoch < TRANSACTION_COUNT; epoch++) {
-    if ((epoch > 0 && !hasAnswer(state, epoch - 1)) || hasEnd(state, epoch)) continue
+    if ((epoch > 0 && !hasResponse(state, epoch - 1)) || hasEnd(state, epoch)) continue
     const written = [0, 1].filter((partition) => has(state, { type: 'data', epoch, partition }))
     for (const partition of [0, 1]) {
       if (written.includes(partition)) continue
@@ -152,7 +152,7 @@ function arrive(state: State, message: Message): State {
       assert.equal(
         partition.ended[epoch],
         null,
-        `partition ${message.partition} takes data of ${epoch} behind its marker`,
+        `partition ${message.partition} accepts data of epoch ${epoch} after its marker`,
       )
       return withPartition(state, message.partition, { ...partition, epoch, open: epoch })
     }
@@ -170,7 +170,7 @@ function arrive(state: State, message: Message): State {
         if (result.code === 'CONCURRENT_TRANSACTIONS') return state
         assert.equal(result.code, 'PRODUCER_FENCED')
         // Long after the first response, the coordinator no longer knows the outcome.
-        return hasAnswer(state, epoch) ? state : sent(state, [{ type: 'answer', epoch, outcome: 'abort' }])
+        return hasResponse(state, epoch) ? state : sent(state, [{ type: 'answer', epoch, outcome: 'abort' }])
       }
       const outcome = result.response.error === null ? message.outcome : 'abort'
       return sent(decided(state, result.records, result.markers), [{ type: 'answer', epoch, outcome }])
@@ -180,8 +180,8 @@ function arrive(state: State, message: Message): State {
 
 /** A partition reports an open transaction as abandoned. */
 function ask(state: State, participant: Participant, producerEpoch: number): State {
-  const question = { transaction: { producerId: 0, producerEpoch }, participant, ageMs: 0, isAbandoned: true }
-  const { records, response, markers } = shardOf(state).queryOutcome(question, 0)
+  const query = { transaction: { producerId: 0, producerEpoch }, participant, ageMs: 0, isAbandoned: true }
+  const { records, response, markers } = shardOf(state).queryOutcome(query, 0)
   assert.ok(response.kind === 'ended')
   return decided(state, records, [...markers, response.marker])
 }

@@ -64,7 +64,7 @@ test('every version of DescribeConfigs lists the settings that Kafka has, with t
   await core.stop()
 })
 
-test('DescribeConfigs gives the settings that are asked for, and each resource its own error', async () => {
+test('DescribeConfigs returns the requested settings, and a separate error for each resource', async () => {
   const { core, call } = await started()
   await core.createTopic('orders')
   const { results } = await call(DescribeConfigs, 4, {
@@ -91,7 +91,7 @@ test('DescribeConfigs gives the settings that are asked for, and each resource i
   await core.stop()
 })
 
-test('settings are changed one by one, and lists by their items', async () => {
+test('IncrementalAlterConfigs sets and deletes single settings, and appends and subtracts list items', async () => {
   const { core, call } = await started()
   await core.createTopic('orders', 1, { 'retention.ms': '1000' })
   const change = async (name: string, configOperation: number, value: string | null, version = 1) => {
@@ -137,7 +137,7 @@ test('settings are changed one by one, and lists by their items', async () => {
   await core.stop()
 })
 
-test('AlterConfigs replaces what was set; a check alone changes nothing', async () => {
+test('AlterConfigs replaces all overrides; a validate-only request changes nothing', async () => {
   const { core, call } = await started()
   await core.createTopic('orders', 1, { 'retention.ms': '1000', 'segment.ms': '5000' })
   const configs = [{ name: 'segment.ms', value: '6000' }]
@@ -151,7 +151,7 @@ test('AlterConfigs replaces what was set; a check alone changes nothing', async 
   await core.stop()
 })
 
-test('unknown broker settings are rejected, and the cleanup of admin tools is accepted', async () => {
+test('setting an unknown broker setting is rejected, and deleting it is accepted', async () => {
   const { core, call } = await started()
   const change = async (configOperation: number, value: string | null): Promise<number> => {
     const configs = [{ name: 'ssl.keystore.location', configOperation, value }]

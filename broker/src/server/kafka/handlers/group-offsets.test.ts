@@ -16,12 +16,12 @@ async function refused(code: 'NOT_COORDINATOR' | 'UNKNOWN_MEMBER_ID', version: n
   const fetchOffsets = () => Promise.reject(new StratalogError(code))
   const call = kafkaCalls(groupOffsetHandlers({ classic: { fetchOffsets } } as unknown as GroupApi))
   const topics = [{ name: 'orders', partitionIndexes: [0] }]
-  const answer = await call(
+  const response = await call(
     OffsetFetch,
     version,
     version < 8 ? { groupId: 'g', topics } : { groups: [{ groupId: 'g', topics }] },
   )
-  const group = version < 8 ? answer : answer.groups[0]!
+  const group = version < 8 ? response : response.groups[0]!
   return [group.errorCode, group.topics[0]?.partitions[0]?.errorCode ?? null]
 }
 
@@ -36,14 +36,14 @@ test('other group errors are not repeated per partition', async () => {
   deepEqual(await refused('UNKNOWN_MEMBER_ID', 7), [UNKNOWN_MEMBER_ID, null])
 })
 
-test('an offset that a transaction may still change is refused to clients that ask for stable ones', async () => {
-  const asked: boolean[] = []
+test('an offset that a transaction may still change is withheld from clients that require stable offsets', async () => {
+  const requested: boolean[] = []
   const results = [
     { partition: 0, offset: 5, error: null },
     { partition: 1, offset: -1, error: new StratalogError('UNSTABLE_OFFSET_COMMIT') },
   ].map((each) => ({ topic: 'orders', topicId: new Uint8Array(16), leaderEpoch: -1, metadata: '', ...each }))
   const fetchOffsets = (...[, , , , isStable]: readonly unknown[]) => {
-    asked.push(isStable as boolean)
+    requested.push(isStable as boolean)
     return Promise.resolve(results)
   }
   const call = kafkaCalls(groupOffsetHandlers({ classic: { fetchOffsets } } as unknown as GroupApi))
@@ -57,5 +57,5 @@ test('an offset that a transaction may still change is refused to clients that a
   const { groups } = await call(OffsetFetch, 9, { groups: [{ groupId: 'g', topics }], requireStable: true })
   deepEqual([groups[0]?.errorCode, groups[0]?.topics[0]?.partitions.map(({ errorCode }) => errorCode)], [0, codes])
   await call(OffsetFetch, 6, { groupId: 'g', topics })
-  deepEqual(asked, [true, true, false])
+  deepEqual(requested, [true, true, false])
 })

@@ -90,10 +90,10 @@ test('a response waits two seconds for a new topic while creation continues; a s
   }
   const core = await BrokerCore.start({ fileSystem, store: new MemoryStore(), clock })
   const call = kafkaCalls(metadataHandlers(core.clients))
-  const answer = call(Metadata, 13, { topics: [{ name: 'slow' }], allowAutoTopicCreation: true })
+  const response = call(Metadata, 13, { topics: [{ name: 'slow' }], allowAutoTopicCreation: true })
   await settled()
   await clock.advance(2000)
-  const { topics } = await answer
+  const { topics } = await response
   assert.equal(topics[0]!.name, 'slow')
   const stopped = core.stop()
   await settled()
@@ -130,16 +130,16 @@ test('topics are found by their ids', async () => {
   await core.stop()
 })
 
-test('DescribeCluster names the brokers, and what the client may do if it asks', async () => {
+test('DescribeCluster lists the brokers and, on request, the authorized operations', async () => {
   const { core, call } = await started()
   for (let version = 0; version <= 2; version++) {
-    const answer = await call(DescribeCluster, version, { includeClusterAuthorizedOperations: version > 0 })
-    assert.deepEqual([answer.clusterId, answer.controllerId], ['test', 1])
+    const response = await call(DescribeCluster, version, { includeClusterAuthorizedOperations: version > 0 })
+    assert.deepEqual([response.clusterId, response.controllerId], ['test', 1])
     assert.deepEqual(
-      answer.brokers.map(({ brokerId, port, isFenced }) => [brokerId, port, isFenced]),
+      response.brokers.map(({ brokerId, port, isFenced }) => [brokerId, port, isFenced]),
       [[1, 9400, false]],
     )
-    assert.equal(answer.clusterAuthorizedOperations > 0, version > 0)
+    assert.equal(response.clusterAuthorizedOperations > 0, version > 0)
   }
   assert.equal((await call(DescribeCluster, 1, { endpointType: 2 })).errorCode, KAFKA_ERRORS.MISMATCHED_ENDPOINT_TYPE)
   await core.stop()
@@ -153,12 +153,12 @@ test('DescribeTopicPartitions gives pages that begin where the last one ended', 
   let cursor: { topicName: string; partitionIndex: number } | null = null
   do {
     const named = [{ name: 'b' }, { name: 'a' }, { name: 'c' }]
-    const answer: DescribeTopicPartitionsResponse = await call(DescribeTopicPartitions, 0, {
+    const response: DescribeTopicPartitionsResponse = await call(DescribeTopicPartitions, 0, {
       topics: named,
       responsePartitionLimit: 2,
       cursor,
     })
-    const { topics, nextCursor } = answer
+    const { topics, nextCursor } = response
     for (const { name, topicId, errorCode, partitions } of topics) {
       seen.push(`${name}:${partitions.map(({ partitionIndex, isrNodes }) => `${partitionIndex}@${isrNodes}`)}`)
       assert.equal(errorCode, name === 'c' ? KAFKA_ERRORS.UNKNOWN_TOPIC_OR_PARTITION : KAFKA_ERRORS.NONE)

@@ -19,7 +19,7 @@ async function started(): Promise<{ core: BrokerCore; call: KafkaCall }> {
 
 const DEFAULTS = { numPartitions: -1, replicationFactor: -1 }
 
-test('every version creates topics that can be used at once, and deletes them', async () => {
+test('every version creates topics that are usable immediately, and deletes them', async () => {
   const { core, call } = await started()
   for (let version = 2; version <= 7; version++) {
     const name = `v${version}`
@@ -97,7 +97,7 @@ test('a validate-only request creates nothing but returns the same response', as
   await core.stop()
 })
 
-test('replicas go where the client assigns them', async () => {
+test('replicas are placed as the client assigns them', async () => {
   const { core, call } = await started()
   const create = async (
     name: string,
@@ -122,7 +122,7 @@ test('replicas go where the client assigns them', async () => {
   await core.stop()
 })
 
-test('partitions are added, and a count that adds none is refused', async () => {
+test('partitions are added, and a count that adds none is rejected', async () => {
   const { core, call } = await started()
   await core.createTopic('orders')
   for (let version = 0; version <= 3; version++) {
@@ -142,7 +142,7 @@ test('partitions are added, and a count that adds none is refused', async () => 
   await core.stop()
 })
 
-test('topics are deleted by their ids, so that one created again under the name stays', async () => {
+test('topics are deleted by id, so a re-created topic of the same name is kept', async () => {
   const { core, call } = await started()
   await core.createTopic('orders')
   const { topicId } = core.controller.image.topicsByName.get('orders')!

@@ -60,7 +60,7 @@ async function openQueue(options: Partial<QueueOptions> = {}): Promise<OpenQueue
     active: activeCoordinatorOf(replica.partition),
     rules: RULES,
     random: () => 0.5,
-    writeDeadLetter: async () => assert.fail('no job is dead'),
+    writeDeadLetter: async () => assert.fail('no job should be dead-lettered'),
     warn: (error) => assert.fail(String(error)),
     ...options,
   })
@@ -80,15 +80,15 @@ test('a repeated `done` is acknowledged only when the original is stored', async
   const { cluster, queue, worker } = await openQueue()
   const [delivery] = await queue.take(worker, 1, 1000, new AbortController().signal)
   cluster.commitsManually = true
-  const answers: string[] = []
+  const responses: string[] = []
   const done = [{ delivery: delivery!, outcome: { kind: 'done' } }] as const
-  for (const name of ['first', 'again']) void queue.applyResults(done).then(() => answers.push(name))
+  for (const name of ['first', 'again']) void queue.applyResults(done).then(() => responses.push(name))
   await settled()
-  assert.deepEqual(answers, [])
+  assert.deepEqual(responses, [])
   cluster.commitsManually = false
   cluster.commit()
   await settled()
-  assert.deepEqual(answers, ['first', 'again'])
+  assert.deepEqual(responses, ['first', 'again'])
 })
 
 test('a batch that a long poll returns only in part is delivered whole', async () => {
