@@ -19,8 +19,8 @@ import type { SubscriptionState } from './subscription-state.ts'
 import { UnreadReporter } from './unread-watch.ts'
 
 /**
- * How long one record may be processed before a warning reports that partitions are not being read. Only group
- * subscriptions can configure this time.
+ * How long one record may be processed before a warning reports that partitions are not being read. It is fixed for
+ * manual assignment; groups set `maxProcessingTimeMs`.
  */
 const MAX_PROCESSING_TIME_MS = 300_000
 const READABLE_RECORDS_MAX = 256
@@ -32,7 +32,7 @@ export interface SubscriptionPartition extends PlannedPartition {
 export class Subscription<K = Buffer, V = Buffer> extends BaseSubscription<K, V, SubscriptionEvents> {
   readonly #onClosed: () => void
   readonly #stopListening: () => void
-  readonly #unreadNotice: UnreadReporter
+  readonly #unreadReporter: UnreadReporter
   /**
    * Whether any loop has used `onLeave: 'again'`. From then on the deliveries of all loops are tracked, because any
    * later loop may receive the redelivered record.
@@ -53,7 +53,7 @@ export class Subscription<K = Buffer, V = Buffer> extends BaseSubscription<K, V,
     this.#onClosed = onClosed
     for (const planned of partitions) this.core.add(planned)
     this.fetcher.start()
-    this.#unreadNotice = new UnreadReporter({
+    this.#unreadReporter = new UnreadReporter({
       client,
       group: null,
       partitions: () => this.assignment,
@@ -98,13 +98,14 @@ export class Subscription<K = Buffer, V = Buffer> extends BaseSubscription<K, V,
     return this.core.ended || (wasRead && readerCount === 0)
   }
 
-  /** Called by the consumer when a later subscription replaces this one. Later loops throw INVALID_REQUEST. */
+  /** Ends this subscription because a later one replaces it. Later loops throw INVALID_REQUEST. */
   giveWay(): void {
     const text = 'this subscription was replaced by a later one of the same consumer'
     this.end(new StratalogError('INVALID_REQUEST', text, { hint: 'Create another consumer to read both.' }))
   }
 
   async close(options: CloseOptions = {}): Promise<void> {
+    // Only validates the options. There is nothing to wait for, so the timeout is not needed.
     closeTimeoutOf(options)
     this.end(null)
   }
@@ -113,7 +114,7 @@ export class Subscription<K = Buffer, V = Buffer> extends BaseSubscription<K, V,
     if (this.closed) return
     super.end(error)
     this.#stopListening?.()
-    this.#unreadNotice.stop()
+    this.#unreadReporter.stop()
     this.#onClosed()
   }
 

@@ -22,19 +22,14 @@ function setUp(responses: (ProducerIdentity | StratalogError)[]) {
     onRejected: (error) => refused.push(error),
     logger: SILENT_LOGGER,
   })
-  return { idempotence, asked: requested, timers, refused, identityCount: () => identityCount }
+  return { idempotence, requested, timers, refused, identityCount: () => identityCount }
 }
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
 test('one request is in flight at a time, and failures are retried with a backoff', async () => {
   const first = { producerId: 7, producerEpoch: 0 }
-  const {
-    idempotence,
-    asked: requested,
-    timers,
-    identityCount,
-  } = setUp([new StratalogError('NETWORK_EXCEPTION'), first])
+  const { idempotence, requested, timers, identityCount } = setUp([new StratalogError('NETWORK_EXCEPTION'), first])
   idempotence.request()
   idempotence.request()
   await turn()
@@ -50,11 +45,7 @@ test('a renewal requests the next epoch once for all partitions; an expired prod
   const first = { producerId: 7, producerEpoch: 0 }
   const second = { producerId: 7, producerEpoch: 1 }
   const other = { producerId: 8, producerEpoch: 0 }
-  const {
-    idempotence,
-    asked: requested,
-    timers,
-  } = setUp([first, second, new StratalogError('UNKNOWN_PRODUCER_ID'), other])
+  const { idempotence, requested, timers } = setUp([first, second, new StratalogError('UNKNOWN_PRODUCER_ID'), other])
   idempotence.request()
   await turn()
   idempotence.renew(first)

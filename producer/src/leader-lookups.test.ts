@@ -20,11 +20,11 @@ function lookupsOf(partitionCount: number) {
     },
   }
   const queues = Array.from({ length: partitionCount }, (_, partition) => ({ topic: 't', partition }) as PartitionQueue)
-  return { lookups: new LeaderLookups(port as SenderEnvironment, () => {}), queues, asked: requested }
+  return { lookups: new LeaderLookups(port as SenderEnvironment, () => {}), queues, requested }
 }
 
 test('a lookup includes only the partitions that need one, not those whose leader is now known', async () => {
-  const { lookups, queues, asked: requested } = lookupsOf(4)
+  const { lookups, queues, requested } = lookupsOf(4)
   for (const queue of queues) lookups.request(queue)
   await turn()
   for (const partition of [1, 2]) {

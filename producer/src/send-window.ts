@@ -53,8 +53,8 @@ export class SendWindow implements BatchSizeLimit {
    * @param pendingBytes size of the message that is not written yet.
    */
   hasCapacity(pendingBytes: number): boolean {
-    const { underWayBytes: inFlightBytes, boundBytes } = this.#linkRate
-    return inFlightBytes + pendingBytes < boundBytes
+    const { underWayBytes, boundBytes } = this.#linkRate
+    return underWayBytes + pendingBytes < boundBytes
   }
 
   onSent(message: object, bytes: number, nowMs: number): void {

@@ -12,12 +12,12 @@ const TOPIC_ID = '00112233445566778899aabbccddeeff'
 const PARTITION = { topicId: TOPIC_ID, partition: 3 }
 
 /** Sets up broker 1 in a cluster where `leaderId` leads every partition and responds with `response`. */
-function asking(leaderId: number | null, response: () => unknown) {
+function asking(leaderId: number | null, respond: () => unknown) {
   const requested: [brokerId: number, kind: string, body: unknown][] = []
   const requests = new PeerRequests(() => rawIdentity(1), {
     request: async (brokerId, kind, body) => {
       requested.push([brokerId, kind, JSON.parse(body.toString())])
-      return Buffer.from(JSON.stringify(response()))
+      return Buffer.from(JSON.stringify(respond()))
     },
     requestAt: () => assert.fail('the leader is known'),
   })
@@ -26,12 +26,12 @@ function asking(leaderId: number | null, response: () => unknown) {
     { brokerId: 1, clock: new ManualClock(), image: () => EMPTY_IMAGE, registry, requests },
     { leaderOf: () => ({ leaderId, leaderEpoch: 1 }), onChange: () => () => undefined },
   )
-  return { leaders, asked: requested }
+  return { leaders, requested }
 }
 
 test('the query for the log start of a leader is compatible with release 0.1.0', async () => {
   const response = { logStartOffset: 42, visibleEnd: 50, recordTimestampMs: null, offsetForTimestamp: null }
-  const { leaders, asked: requested } = asking(2, () => [response])
+  const { leaders, requested } = asking(2, () => [response])
   assert.equal(await leaders.leaderLogStart(PARTITION), 42)
   assert.deepEqual(requested, [[2, 'log-positions', [{ ...PARTITION, offset: null, timestampMs: null }]]])
 })
@@ -45,7 +45,7 @@ test('the log start is unknown without a response, and the leader does not query
   assert.equal(await gone.leaders.leaderLogStart(PARTITION), 0)
   assert.equal(await gone.leaders.replicatedEnd(PARTITION), 0)
   for (const leaderId of [1, null]) {
-    const { leaders, asked: requested } = asking(leaderId, () => [{ logStartOffset: 42 }])
+    const { leaders, requested } = asking(leaderId, () => [{ logStartOffset: 42 }])
     assert.equal(await leaders.leaderLogStart(PARTITION), 0)
     assert.equal(await leaders.replicatedEnd(PARTITION), 0)
     assert.deepEqual(requested, [])

@@ -77,6 +77,7 @@ export function decideManualMove(
   const topicId = image.topicsByName.get(command.topic)?.topicId
   if (topicId === undefined || !image.balance.isUnderWay) return decision
   const partitionRef = { topicId, partition: command.partition }
+  // `kept` holds the partitions that are already excluded from the round.
   if (image.balance.kept.has(partitionKey(partitionRef))) return decision
   const exclusionRecord = { type: 'balancing-excluded', ...partitionRef } as const
   if (!isStratalogError(decision, 'REASSIGNMENT_IN_PROGRESS')) {

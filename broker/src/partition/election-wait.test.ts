@@ -22,11 +22,11 @@ async function orphaned(...others: readonly number[]) {
       responses.push(outcome.kind === 'ok' ? outcome.baseOffset : outcome.error.code)
     })
   }
-  return { set, answers: responses, send }
+  return { set, responses, send }
 }
 
 test('batches that trigger an election are written after it, in order', async () => {
-  const { set, answers: responses, send } = await orphaned()
+  const { set, responses, send } = await orphaned()
   assert.equal(set.at(2).inspection.isDormant, true)
   for (let i = 0; i < 3; i++) send(WAITING)
   await set.until(() => responses.length === 3, 'answers', ELECTION_WAIT_MS)
@@ -47,7 +47,7 @@ function watchAppends(set: ReplicaSet): string[] {
 }
 
 test('waiting batches are replicated together with the first entry of the new leader', async () => {
-  const { set, answers: responses, send } = await orphaned()
+  const { set, responses, send } = await orphaned()
   const appends = watchAppends(set)
   send(WAITING, { ...PRODUCER, baseSequence: 1 })
   send(WAITING, { ...PRODUCER, baseSequence: 2 })
@@ -63,7 +63,7 @@ test('duplicates, sequence gaps, batches without acks=all and all later batches 
     { options: { ...WAITING, acks: 'leader' }, batch: {}, expected: [2, 3] },
   ] as const
   for (const { options, batch, expected } of cases) {
-    const { set, answers: responses, send } = await orphaned()
+    const { set, responses, send } = await orphaned()
     const appends = watchAppends(set)
     send(options, batch)
     send(WAITING)
@@ -74,7 +74,7 @@ test('duplicates, sequence gaps, batches without acks=all and all later batches 
 })
 
 test('a batch sent with the first entry is rejected if the leader cannot reach a majority', async () => {
-  const { set, answers: responses, send } = await orphaned()
+  const { set, responses, send } = await orphaned()
   set.onDeliver = ({ type }) => type.includes('vote')
   send(WAITING)
   await set.until(() => set.at(2).inspection.leaderId === 2, 'the election', ELECTION_WAIT_MS)
@@ -85,7 +85,7 @@ test('a batch sent with the first entry is rejected if the leader cannot reach a
 })
 
 test('without a majority, waiting batches are rejected when the wait times out', async () => {
-  const { set, answers: responses, send } = await orphaned(3)
+  const { set, responses, send } = await orphaned(3)
   send(WAITING)
   await set.run(ELECTION_WAIT_MS / 2)
   assert.equal(responses.length, 0)
@@ -95,7 +95,7 @@ test('without a majority, waiting batches are rejected when the wait times out',
 })
 
 test('a batch that may not wait, or whose timeout is shorter than the wait, is rejected immediately', async () => {
-  const { set, answers: responses, send } = await orphaned()
+  const { set, responses, send } = await orphaned()
   send({ ...WAITING, awaitsElection: false })
   send({ ...WAITING, timeoutMs: ELECTION_WAIT_MS })
   assert.deepEqual(
@@ -106,7 +106,7 @@ test('a batch that may not wait, or whose timeout is shorter than the wait, is r
 })
 
 test('a replica that stops ends the wait', async () => {
-  const { set, answers: responses, send } = await orphaned(3)
+  const { set, responses, send } = await orphaned(3)
   send(WAITING)
   await set.stop(2)
   assert.deepEqual(responses, ['SHUTTING_DOWN'])

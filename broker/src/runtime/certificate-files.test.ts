@@ -25,11 +25,11 @@ async function open(t: TestContext, contents: { cert?: string; key?: string; ca?
   ) as unknown as Parameters<typeof CertificateFiles.open>[0]['paths']
   const files = await CertificateFiles.open({ paths, hosts, clock, logger: { info: write, warn: write, error: write } })
   t.after(() => files.close())
-  return { folder: directory, clock, lines, files }
+  return { directory, clock, lines, files }
 }
 
 test('files that were replaced are used within ten seconds', async (t) => {
-  const { files, folder: directory, clock } = await open(t)
+  const { files, directory, clock } = await open(t)
   let changes = 0
   files.onChange(() => changes++)
   await clock.advance(30_000)
@@ -44,7 +44,7 @@ test('files that were replaced are used within ten seconds', async (t) => {
 })
 
 test('invalid files are ignored and reported until they are fixed', async (t) => {
-  const { files, folder: directory, lines } = await open(t)
+  const { files, directory, lines } = await open(t)
   const before = files.current
   const expired = newServerCertificate(authority, 'late', -1)
   const bad: ReadonlyArray<readonly [object, RegExp]> = [
@@ -89,7 +89,7 @@ test('a certificate without the advertised hosts is reported as a problem', asyn
 
 test('a broker starts with an expired certificate and reports it', async (t) => {
   const expired = newServerCertificate(authority, 'late', -1)
-  const { lines, files, folder: directory } = await open(t, { cert: expired.certificate, key: expired.key })
+  const { lines, files, directory } = await open(t, { cert: expired.certificate, key: expired.key })
   assert.match(lines.join(), /expired on .* clients refuse it/)
   directory.write({ cert, key })
   await files.reload()

@@ -24,11 +24,11 @@ async function serve(t: TestContext, answer: RequestListener) {
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
   t.after(() => server.close())
-  return { asked: requested, address: `https://127.0.0.1:${(server.address() as AddressInfo).port}` }
+  return { requested, address: `https://127.0.0.1:${(server.address() as AddressInfo).port}` }
 }
 
 test('keys come from a server whose certificate is trusted', async (t) => {
-  const { address, asked: requested } = await serve(t, (_, response) => response.end(KEYS))
+  const { address, requested } = await serve(t, (_, response) => response.end(KEYS))
   assert.equal(await readTokenKeySource(`${address}/keys?x=1`, authority.certificate), KEYS)
   await assert.rejects(readTokenKeySource(address), /certificate/)
   await assert.rejects(readTokenKeySource(address, newAuthority('Another').certificate), /certificate/)
@@ -38,13 +38,13 @@ test('keys come from a server whose certificate is trusted', async (t) => {
 test('redirects are not followed', async (t) => {
   const elsewhere = await serve(t, (_, response) => response.end(KEYS))
   for (const status of [301, 302, 303, 307, 308]) {
-    const { address, asked: requested } = await serve(t, (_, response) => {
+    const { address, requested } = await serve(t, (_, response) => {
       response.writeHead(status, { location: `${elsewhere.address}/stolen` }).end(KEYS)
     })
     await assert.rejects(readTokenKeySource(address, authority.certificate), /redirects are not followed/)
     assert.equal(requested.length, 1)
   }
-  assert.deepEqual(elsewhere.asked, [])
+  assert.deepEqual(elsewhere.requested, [])
 })
 
 test('an unusable response fails quickly', async (t) => {

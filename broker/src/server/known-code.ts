@@ -3,7 +3,7 @@ import { nameOfCode } from '@stratalog/proto'
 import { invalidField } from '../service/invalid-field.ts'
 
 /** Returns the name of a code. Errors: INVALID_REQUEST for an unknown code. */
-export function knownCode<Name extends string>(
+export function requireCodeName<Name extends string>(
   field: string,
   codes: { readonly [Each in Name]: number },
   code: number,
@@ -13,14 +13,14 @@ export function knownCode<Name extends string>(
   return name
 }
 
-/** Like {@link knownCode}, but returns null for `wildcardCode`. */
-export function knownCodeOrWildcard<Name extends string>(
+/** Like {@link requireCodeName}, but returns null for `wildcardCode`. */
+export function requireCodeNameOrWildcard<Name extends string>(
   wildcardCode: number,
   field: string,
   codes: { readonly [Each in Name]: number },
   code: number,
 ): Name | null {
-  return code === wildcardCode ? null : knownCode(field, codes, code)
+  return code === wildcardCode ? null : requireCodeName(field, codes, code)
 }
 
 function describeCodes(codes: Readonly<Record<string, number>>): string {

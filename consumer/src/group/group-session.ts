@@ -152,8 +152,8 @@ export class GroupSession<K, V> {
   #onStalled(stalled: readonly StalledEntry[]): void {
     const { client, options, emit } = this.#context
     const { group, memberId } = this.member
-    for (const [{ topicAndPartition: name }, entry] of stalled) {
-      const event = { ...name, offset: entry.offset, forMs: Math.round(this.stalledHandlers.ageMs(entry)) }
+    for (const [{ topicAndPartition }, entry] of stalled) {
+      const event = { ...topicAndPartition, offset: entry.offset, forMs: Math.round(this.stalledHandlers.ageMs(entry)) }
       client.options.logger.warn({ group, memberId, ...event }, 'a handler hangs')
       emit('handlerStalled', event)
     }
@@ -206,10 +206,10 @@ export class GroupSession<K, V> {
     if (first === undefined || this.endSignal.aborted) return
     const partitions = [...new Set(hanging.map(([partition]) => partition))]
     for (const { tracker } of partitions) if (tracker !== null) this.#stalledTrackers.add(tracker)
-    const [{ topicAndPartition: name }, { offset }] = first
-    const text = `a handler has been at offset ${offset} of ${name.topic}-${name.partition} for ${maxProcessingTimeMs} ms`
+    const [{ topicAndPartition }, { offset }] = first
+    const text = `a handler has been at offset ${offset} of ${topicAndPartition.topic}-${topicAndPartition.partition} for ${maxProcessingTimeMs} ms`
     const hint = 'Find out what the handler waits for, or raise maxProcessingTimeMs.'
-    const reason = new StratalogError('STALLED', text, { ...name, hint })
+    const reason = new StratalogError('STALLED', text, { ...topicAndPartition, hint })
     const topicPartitions = partitions.map(({ topicPartition }) => topicPartition)
     this.member.dispatch((membership, nowMs) => membership.leaveWhileStalled(topicPartitions, reason, nowMs))
   }

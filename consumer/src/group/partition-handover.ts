@@ -153,7 +153,7 @@ export class PartitionHandover {
     const partitions = this.#ownedAmong(topicPartitions)
     const names = partitions
       .filter(({ wasOnAssignedCalled }) => wasOnAssignedCalled)
-      .map(({ topicAndPartition: name }) => name)
+      .map(({ topicAndPartition }) => topicAndPartition)
     if (names.length > 0) await this.#runHookReportingErrors('onRevoked', async () => options.hooks.onRevoked?.(names))
     // Exclude partitions that were lost while the hook ran.
     const released = partitions.filter((partition) => this.#partitions.get(partition.key) === partition)
@@ -178,12 +178,12 @@ export class PartitionHandover {
     }
     const { group, memberId } = this.#member
     client.options.logger.warn(
-      { group, memberId, partitions: partitions.map(({ topicAndPartition: name }) => name) },
+      { group, memberId, partitions: partitions.map(({ topicAndPartition }) => topicAndPartition) },
       reason.message,
     )
     const names = partitions
       .filter(({ wasOnAssignedCalled }) => wasOnAssignedCalled)
-      .map(({ topicAndPartition: name }) => name)
+      .map(({ topicAndPartition }) => topicAndPartition)
     if (names.length === 0) return
     const onLostCall = this.#runHookReportingErrors('onLost', async () => options.hooks.onLost?.(names, reason))
     void onLostCall.then(() => emit('lost', { partitions: names, reason }))
@@ -252,7 +252,7 @@ export class PartitionHandover {
         const partitions = started.filter(({ revocationSignal }) => !revocationSignal.aborted)
         if (partitions.length === 0) return
         for (const partition of partitions) partition.wasOnAssignedCalled = true
-        const names = partitions.map(({ topicAndPartition: name }) => name)
+        const names = partitions.map(({ topicAndPartition }) => topicAndPartition)
         await options.hooks.onAssigned?.(names, control)
         if (!options.autoCommit && options.from?.kind === 'latest') this.commits.commitStartOffsets(partitions)
         for (const partition of partitions) {

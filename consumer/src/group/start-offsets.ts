@@ -224,14 +224,14 @@ export class StartOffsets {
   ): Promise<readonly (PlannedPartition | StratalogError)[]> {
     const start = this.#from
     if (start === null) {
-      return partitions.map(({ topicAndPartition: name }) => {
-        const text = `group ${this.#member.group} has no committed offset for ${name.topic}-${name.partition}`
-        return new StratalogError('NO_COMMITTED_OFFSET', text, name)
+      return partitions.map(({ topicAndPartition }) => {
+        const text = `group ${this.#member.group} has no committed offset for ${topicAndPartition.topic}-${topicAndPartition.partition}`
+        return new StratalogError('NO_COMMITTED_OFFSET', text, topicAndPartition)
       })
     }
-    const requests = partitions.map(({ topicPartition, topicAndPartition: name }) => {
+    const requests = partitions.map(({ topicPartition, topicAndPartition }) => {
       const latestOffset = this.#ends?.endOf(topicPartition) ?? undefined
-      return { ...name, start, latestOffset, end: null }
+      return { ...topicAndPartition, start, latestOffset, end: null }
     })
     try {
       return await planStartSettled(this.#member.client.admin, requests, this.#policy, signal)

@@ -25,7 +25,7 @@ export async function confirm(confirmation: Confirmation, yes: boolean): Promise
   const { warning, name, declinedMessage } = confirmation
   if (!process.stdin.isTTY) throw usageError(declinedMessage, 'add --yes to skip the confirmation')
   const terminal = createInterface({ input: process.stdin, output: process.stderr })
-  const response = await terminal.question(escapeControls(`${warning} Type ${name} to confirm: `))
+  const answer = await terminal.question(escapeControls(`${warning} Type ${name} to confirm: `))
   terminal.close()
-  if (response.trim() !== name) throw usageError(declinedMessage, `the input does not match ${name}`)
+  if (answer.trim() !== name) throw usageError(declinedMessage, `the input does not match ${name}`)
 }

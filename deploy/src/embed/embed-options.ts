@@ -55,11 +55,11 @@ const MEMORY_CACHE_BYTES = 4 * MIB
 /** Validates the options and applies defaults. Errors: INVALID_CONFIG for an option; ConfigError for a setting. */
 export function resolveEmbedOptions(options: EmbedOptions): ResolvedEmbedOptions {
   checkOptions('embed', options, OPTIONS, UNKNOWN_OPTION_HINTS)
-  const { folder: directory, port, settings = {} } = options
-  if (directory !== undefined && (typeof directory !== 'string' || directory === '')) {
-    throw invalidOption('folder', directory, 'the path of a directory')
+  const { folder, port, settings = {} } = options
+  if (folder !== undefined && (typeof folder !== 'string' || folder === '')) {
+    throw invalidOption('folder', folder, 'the path of a directory')
   }
-  if (directory !== undefined && options.memoryBytesMax !== undefined) {
+  if (folder !== undefined && options.memoryBytesMax !== undefined) {
     throw invalidOption(
       'memoryBytesMax',
       options.memoryBytesMax,
@@ -73,7 +73,7 @@ export function resolveEmbedOptions(options: EmbedOptions): ResolvedEmbedOptions
   const flags = {
     'log.level': 'silent',
     'reflection.enabled': false,
-    ...(directory === undefined ? memorySettings(memoryBytesMax) : diskSettings(directory)),
+    ...(folder === undefined ? memorySettings(memoryBytesMax) : diskSettings(folder)),
     ...(port === undefined ? {} : { listen: `127.0.0.1:${checkedInteger('port', port, PORT)}` }),
     ...settings,
   }
@@ -81,7 +81,7 @@ export function resolveEmbedOptions(options: EmbedOptions): ResolvedEmbedOptions
     config: loadConfig({ flags }),
     embedding: {
       isListening: port !== undefined || settings['listen'] !== undefined,
-      memoryBytesMax: directory === undefined ? memoryBytesMax : null,
+      memoryBytesMax: folder === undefined ? memoryBytesMax : null,
     },
     topics: checkInitialTopics(options.topics ?? []),
   }
@@ -91,8 +91,8 @@ export function resolveEmbedOptions(options: EmbedOptions): ResolvedEmbedOptions
  * The settings for storage on disk. Delivery counts are stored durably, because a job that crashes its worker takes the
  * embedded broker down too, and the attempt must still count after the restart.
  */
-function diskSettings(directory: string): Readonly<Record<string, string | boolean>> {
-  return { 'data.dir': directory, 'queue.deliveries.durable': true }
+function diskSettings(folder: string): Readonly<Record<string, string | boolean>> {
+  return { 'data.dir': folder, 'queue.deliveries.durable': true }
 }
 
 function memorySettings(bytesMax: number): Readonly<Record<string, string | number>> {

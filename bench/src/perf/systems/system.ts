@@ -78,7 +78,7 @@ export interface RunningSystem extends AsyncDisposable {
   pids(): Readonly<Record<string, number>>
   createTopic(topic: SystemTopic): Promise<void>
   /** Runs a load in a separate process. Returns null if the client does not support the load. */
-  runLoad(runLoad: SystemLoad, signal?: AbortSignal): Promise<LoadResult | null>
+  runLoad(load: SystemLoad, signal?: AbortSignal): Promise<LoadResult | null>
 }
 
 /** A system whose servers can be killed. */

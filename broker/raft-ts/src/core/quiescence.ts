@@ -51,10 +51,10 @@ function becomeQuiescent<D>(raft: Raft<D>): void {
  * Sends `quiesce`. Normally a follower responds only if its log differs, which wakes the leader. If `answer` is set,
  * the follower always responds.
  */
-function sendQuiesce<D>(raft: Raft<D>, to: NodeId, response?: true): void {
+function sendQuiesce<D>(raft: Raft<D>, to: NodeId, answer?: true): void {
   const { log, group, id: from, term } = raft
   const message = { type: 'quiesce', group, from, to, term, end: log.lastEnd(), endTerm: log.lastTerm() } as const
-  raft.send(response === undefined ? message : { ...message, answer: response })
+  raft.send(answer === undefined ? message : { ...message, answer })
 }
 
 /**

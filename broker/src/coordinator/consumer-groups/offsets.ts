@@ -248,7 +248,7 @@ export function shouldWriteCommit(
 ): boolean {
   const { offset, leaderEpoch, metadata } = commit
   if (offset < former.offset) return leaderEpoch > former.leaderEpoch && former.leaderEpoch >= 0
-  if (member === null || offset > former.offset || !sameInterruption(former.interruption, commit.interruption))
+  if (member === null || offset > former.offset || !sameCrashRange(former.interruption, commit.interruption))
     return true
   return leaderEpoch !== former.leaderEpoch || metadata !== former.metadata
 }
@@ -258,10 +258,10 @@ function isSameCommit(
   { offset, leaderEpoch, metadata, interruption, isClamped }: OffsetCommit,
 ): boolean {
   const isSamePosition = offset === former.offset && leaderEpoch === former.leaderEpoch && metadata === former.metadata
-  return isSamePosition && isClamped === former.isClamped && sameInterruption(former.interruption, interruption)
+  return isSamePosition && isClamped === former.isClamped && sameCrashRange(former.interruption, interruption)
 }
 
-function sameInterruption(left: CrashRange | undefined, right: CrashRange | undefined): boolean {
+function sameCrashRange(left: CrashRange | undefined, right: CrashRange | undefined): boolean {
   if (left === undefined || right === undefined) return left === right
   return left.count === right.count && left.endOffset === right.endOffset && left.underWay === right.underWay
 }

@@ -53,6 +53,7 @@ export class JobOutcomes {
       this.#completedCount++
       this.#transitions.finish(taken)
     } else if (outcome.kind === 'fail') this.#transitions.markForDeadLetter(taken, outcome.reason, outcome.error)
+    // A job that is given back was never started, so its delivery does not count as an attempt.
     else if (outcome.kind === 'give-back') this.#transitions.giveBack(taken)
     else if (outcome.kind === 'lost') this.#transitions.interrupt(taken, DISCONNECTED)
     else if (outcome.kind === 'retry') {
@@ -68,10 +69,9 @@ export class JobOutcomes {
   /**
    * Applies a transaction marker to the staged jobs, which are the jobs acknowledged in that transaction. A commit
    * finishes them; an abort discards the acknowledgements. See {@link StagedJobs.end}.
-   * @param raisedEpoch the producer epoch in the marker.
    */
-  endStaged(producerId: number, raisedEpoch: number, outcome: Marker['outcome']): void {
-    for (const { tracked, isDone, postponedAction } of this.#staged.end(producerId, raisedEpoch, outcome)) {
+  endStaged(producerId: number, markerEpoch: number, outcome: Marker['outcome']): void {
+    for (const { tracked, isDone, postponedAction } of this.#staged.end(producerId, markerEpoch, outcome)) {
       if (isDone) this.#completedCount++
       if (isDone) this.#transitions.finish(tracked)
       else if (postponedAction !== null) postponedAction()
@@ -97,7 +97,7 @@ export class JobOutcomes {
     return true
   }
 
-  /** Drops jobs below `offset`: all new jobs, and the open (dispatched but unfinished) jobs that `mayDrop` selects. */
+  /** Drops jobs below `offset`: all that are not dispatched yet, and the unfinished ones that `mayDrop` selects. */
   dropBelow(partition: number, offset: number, mayDrop: (tracked: TrackedJob) => boolean): void {
     for (const tracked of this.#open.tracked[partition]!.values()) {
       if (tracked.job.offset < offset && mayDrop(tracked)) this.#transitions.finish(tracked)

@@ -72,7 +72,7 @@ function open(
       }),
     )
   const responses = () => call.flush().flatMap((message) => message.acks ?? [])
-  return { call, session, produced, send, answers: responses, budget, clock, quotas }
+  return { call, session, produced, send, responses, budget, clock, quotas }
 }
 
 test('batches are appended with their options, and acknowledgements of one turn share a message', async () => {
@@ -103,7 +103,7 @@ test('batches are appended with their options, and acknowledgements of one turn 
 })
 
 test('a bad batch is rejected by its number and the stream continues', async () => {
-  const { call, send, answers: responses, produced } = open()
+  const { call, send, responses, produced } = open()
   send(1, {}, 'unknown')
   send(2, {}, '')
   send(3, {}, 'known', 0)
@@ -124,11 +124,7 @@ test('a bad batch is rejected by its number and the stream continues', async () 
 
 test('a delayed error holds back later responses for its partition', async () => {
   const delayed: (() => void)[] = []
-  const {
-    produced,
-    send,
-    answers: responses,
-  } = open({
+  const { produced, send, responses } = open({
     report: (error, done) => {
       if (error.code === 'LEADER_NOT_AVAILABLE') delayed.push(() => done(error))
       else done(error)
@@ -155,7 +151,7 @@ test('a delayed error holds back later responses for its partition', async () =>
 })
 
 test('with acks none, only a rejected batch gets a response', async () => {
-  const { send, answers: responses, produced } = open()
+  const { send, responses, produced } = open()
   send(1, { acks: stratalog.v1.Acks.ACKS_NONE })
   send(2, { acks: stratalog.v1.Acks.ACKS_NONE })
   produced[0]?.done(OK)
@@ -240,7 +236,7 @@ test('draining acknowledges in-flight batches, then ends with SHUTTING_DOWN', as
 })
 
 test('a client over its quota gets a throttle time and its stream is paused; acknowledgements continue', async () => {
-  const { call, produced, send, answers: responses, clock, quotas } = open()
+  const { call, produced, send, responses, clock, quotas } = open()
   quotas.set('producer_byte_rate', { user: 'ANONYMOUS' }, 1_000)
   send(1, {}, 'known', 10_000)
   assert.equal(call.isPaused, false, 'the burst is ten seconds of quota')

@@ -16,7 +16,7 @@ import type { NewAcl } from '../../service/security/new-acl.ts'
 import type { QuotaApi, QuotaEntity } from '../../service/security/quota-api.ts'
 import type { SecurityApi } from '../../service/security/security-api.ts'
 import type { Credential, UserApi, UserChange } from '../../service/security/user-api.ts'
-import { knownCode, knownCodeOrWildcard } from '../known-code.ts'
+import { requireCodeName, requireCodeNameOrWildcard } from '../known-code.ts'
 import type { GrpcServer } from './grpc-server.ts'
 
 const UNSPECIFIED = 0
@@ -100,7 +100,7 @@ function bindQuotas(server: GrpcServer, quotas: QuotaApi): void {
 function passwordChange({ user, verifiers }: stratalog.v1.SetPasswordRequest): UserChange {
   if (verifiers.length === 0) throw invalidField('verifiers', 'verifiers is empty; a password needs at least one')
   const credentials = verifiers.map(({ mechanism, iterations, salt, storedKey, serverKey }) => ({
-    mechanism: knownCode('mechanism', SCRAM_MECHANISMS, mechanism ?? UNSPECIFIED),
+    mechanism: requireCodeName('mechanism', SCRAM_MECHANISMS, mechanism ?? UNSPECIFIED),
     verifier: {
       iterations: iterations ?? 0,
       salt: Buffer.from(salt ?? []),
@@ -124,30 +124,30 @@ function verifierMessage(credential: Credential): stratalog.v1.PasswordVerifier.
 
 function newAclOf(acl: stratalog.v1.Acl.$Properties): NewAcl {
   const pattern =
-    knownCodeOrWildcard(UNSPECIFIED, 'pattern_type', PATTERN_TYPES, acl.patternType ?? UNSPECIFIED) ?? 'literal'
+    requireCodeNameOrWildcard(UNSPECIFIED, 'pattern_type', PATTERN_TYPES, acl.patternType ?? UNSPECIFIED) ?? 'literal'
   if (pattern === 'match') throw invalidField('pattern_type', 'an ACL is literal or prefixed; match is for filters')
   return {
-    resourceType: knownCode('resource_type', RESOURCE_TYPES, acl.resourceType ?? UNSPECIFIED),
+    resourceType: requireCodeName('resource_type', RESOURCE_TYPES, acl.resourceType ?? UNSPECIFIED),
     pattern,
     name: acl.resourceName ?? '',
     principal: acl.principal ?? '',
     host: acl.host || '*',
-    operation: knownCode('operation', ACL_OPERATIONS, acl.operation ?? UNSPECIFIED),
+    operation: requireCodeName('operation', ACL_OPERATIONS, acl.operation ?? UNSPECIFIED),
     permission:
-      knownCodeOrWildcard(UNSPECIFIED, 'permission', ACL_PERMISSIONS, acl.permission ?? UNSPECIFIED) ?? 'allow',
+      requireCodeNameOrWildcard(UNSPECIFIED, 'permission', ACL_PERMISSIONS, acl.permission ?? UNSPECIFIED) ?? 'allow',
   }
 }
 
 function filterOf(filter: stratalog.v1.AclFilter.$Properties): AclFilter {
   const { resourceType, patternType, operation, permission } = filter
   return {
-    resourceType: knownCodeOrWildcard(UNSPECIFIED, 'resource_type', RESOURCE_TYPES, resourceType ?? UNSPECIFIED),
-    pattern: knownCodeOrWildcard(UNSPECIFIED, 'pattern_type', PATTERN_TYPES, patternType ?? UNSPECIFIED),
+    resourceType: requireCodeNameOrWildcard(UNSPECIFIED, 'resource_type', RESOURCE_TYPES, resourceType ?? UNSPECIFIED),
+    pattern: requireCodeNameOrWildcard(UNSPECIFIED, 'pattern_type', PATTERN_TYPES, patternType ?? UNSPECIFIED),
     name: filter.resourceName ?? null,
     principal: filter.principal ?? null,
     host: filter.host ?? null,
-    operation: knownCodeOrWildcard(UNSPECIFIED, 'operation', ACL_OPERATIONS, operation ?? UNSPECIFIED),
-    permission: knownCodeOrWildcard(UNSPECIFIED, 'permission', ACL_PERMISSIONS, permission ?? UNSPECIFIED),
+    operation: requireCodeNameOrWildcard(UNSPECIFIED, 'operation', ACL_OPERATIONS, operation ?? UNSPECIFIED),
+    permission: requireCodeNameOrWildcard(UNSPECIFIED, 'permission', ACL_PERMISSIONS, permission ?? UNSPECIFIED),
   }
 }
 

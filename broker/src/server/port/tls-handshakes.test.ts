@@ -89,7 +89,7 @@ async function start(
     accepted,
     warnings,
     files,
-    folder: directory,
+    directory,
     plain: () => follow(connectTcp(address)),
     secure: (more: ConnectionOptions = {}) =>
       follow(connectTls({ ...address, ca: authority.certificate, servername: 'localhost', ...more })),
@@ -253,7 +253,7 @@ test('clients that offer other protocols, or an old version, get an alert', asyn
 })
 
 test('a new certificate applies to new connections; open ones continue, old TLS sessions do not resume', async (t) => {
-  const { secure, files, folder: directory } = await start(t)
+  const { secure, files, directory } = await start(t)
   const first = secure({ maxVersion: 'TLSv1.2' })
   const session = once(first, 'session')
   await echoOf(first, KAFKA)
@@ -273,7 +273,7 @@ test('a new certificate applies to new connections; open ones continue, old TLS 
 })
 
 test('removing a CA closes the connections of its certificates, and no others', async (t) => {
-  const { secure, files, folder: directory } = await start(t, { clientCertificates: 'requested' })
+  const { secure, files, directory } = await start(t, { clientCertificates: 'requested' })
   directory.write({ ca: authority.certificate + strangers.certificate })
   await files.reload()
   const [kept, removed] = [authority, strangers].map((by) => {

@@ -217,11 +217,11 @@ class Follower {
   }
 
   /** A client asks, and may leave. */
-  ask(partitionCount: number): { readonly answer: Promise<readonly PartitionRecords[]>; readonly leave: () => void } {
+  ask(partitionCount: number): { readonly response: Promise<readonly PartitionRecords[]>; readonly leave: () => void } {
     const queries = Array.from({ length: partitionCount }, (_, partition) => queryOf(partition, { offset: 0 }))
     const call = new AbortController()
     const context = memoryContext(memoryConnection(BUDGET_BYTES, null, this.budget), call.signal)
-    return { answer: this.#records.fetch(context, { ...requestOf({}), queries }), leave: () => call.abort() }
+    return { response: this.#records.fetch(context, { ...requestOf({}), queries }), leave: () => call.abort() }
   }
 }
 
@@ -231,7 +231,7 @@ test('a client is redirected immediately if the leader runs an older release', a
     requestCount++
     throw new StratalogError('INVALID_REQUEST', 'this broker knows no request fetch-records')
   })
-  const [response] = await follower.ask(1).answer
+  const [response] = await follower.ask(1).response
   assert.equal(response?.error?.code, 'NOT_LEADER_OR_FOLLOWER')
   assert.equal(requestCount, 1)
 })
@@ -246,7 +246,7 @@ test('a client that disconnects during an election leaks no memory', async () =>
     if (++requestCount <= 2) throw new StratalogError('BROKER_NOT_AVAILABLE')
     return Buffer.from(leaderResponse.finish())
   })
-  const { answer: response, leave } = follower.ask(2)
+  const { response, leave } = follower.ask(2)
   while (requestCount < 2) await nextTurn()
   for (let turn = 0; turn < 10; turn++) await nextTurn()
   leave()
@@ -270,7 +270,7 @@ test('a request is forwarded only after memory was reserved for its response', a
     return leaderResponse(10)
   })
   const other = new FetchAccount(follower.budget).chargeSending(BUDGET_BYTES)
-  const { answer: response, leave } = follower.ask(1)
+  const { response, leave } = follower.ask(1)
   while (!follower.budget.isContended) await nextTurn()
   assert.equal(reservedBytes.length, 0)
   other.release()
@@ -287,7 +287,7 @@ test('a forwarded record that exceeds its reservation is discarded and read agai
   })
   const other = new FetchAccount(follower.budget).open()
   let requestCount = 0
-  const { answer: response } = follower.ask(1)
+  const { response } = follower.ask(1)
   while (!follower.budget.isContended) await nextTurn()
   assert.equal(follower.budget.usedBytes, BUDGET_BYTES)
   other.release()
@@ -297,7 +297,7 @@ test('a forwarded record that exceeds its reservation is discarded and read agai
 test('a client that disconnects while it waits for memory is removed from the wait queue', async () => {
   const follower = new Follower(async () => leaderResponse(10))
   new FetchAccount(follower.budget).open().add(BUDGET_BYTES)
-  const { answer: response, leave } = follower.ask(1)
+  const { response, leave } = follower.ask(1)
   while (!follower.budget.isContended) await nextTurn()
   leave()
   await response

@@ -24,7 +24,7 @@ function requestsTo(...errors: readonly StratalogError[]) {
   }
   type Locator = ConstructorParameters<typeof CoordinatorRequests>[0]
   const requests = new CoordinatorRequests(locator as unknown as Locator, { send } as unknown as PeerRequests)
-  return { requests, asked: requested }
+  return { requests, requested }
 }
 
 const lost = new ResponseLostError(
@@ -35,7 +35,7 @@ const lost = new ResponseLostError(
 const notRequested = new StratalogError('BROKER_NOT_AVAILABLE')
 
 test('a request that had no effect is retried at the next coordinator', async () => {
-  const { requests, asked: requested } = requestsTo(notRequested, new StratalogError('NOT_COORDINATOR'))
+  const { requests, requested } = requestsTo(notRequested, new StratalogError('NOT_COORDINATOR'))
   await requests.send('group', REQUEST, null, { isRepeatable: false })
   assert.deepEqual(requested, [1, 2, 3])
 })
@@ -46,8 +46,8 @@ test('a request with an unknown outcome is retried only if it is repeatable', as
     once.requests.send('group', REQUEST, null, { isRepeatable: false }),
     (error) => isStratalogError(error, 'NETWORK_EXCEPTION') && /may have taken effect/.test(error.message),
   )
-  assert.deepEqual(once.asked, [1])
-  const { requests, asked: requested } = requestsTo(lost, new StratalogError('NETWORK_EXCEPTION'))
+  assert.deepEqual(once.requested, [1])
+  const { requests, requested } = requestsTo(lost, new StratalogError('NETWORK_EXCEPTION'))
   await requests.send('group', REQUEST, null)
   assert.deepEqual(requested, [1, 2, 3])
 })

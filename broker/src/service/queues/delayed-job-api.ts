@@ -89,7 +89,7 @@ export class DelayedJobApi {
     const isDeduplicatedByRequestId =
       requestId !== '' && featureGate(() => image().featureLevel).allows('job-sequences')
     const isSafeToRetry = isDeduplicatedByRequestId || jobs.every(({ jobId, unlessPut }) => jobId !== null && unlessPut)
-    return await delayJobs(coordinators, { queue, jobs: checkedJobs, requestId }, isSafeToRetry)
+    return await delayJobs(coordinators, { queue, jobs: checkedJobs, requestId }, { isRepeatable: isSafeToRetry })
   }
 
   /** @returns whether the job was still waiting. Errors: TOPIC_AUTHORIZATION_FAILED, INVALID_REQUEST. */

@@ -126,7 +126,7 @@ export function serveDelayedJobs(requests: Pick<PeerRequests, 'serve'>, delayed:
 export async function delayJobs(
   coordinators: Coordinators,
   request: DelayRequest,
-  isRepeatable: boolean,
+  { isRepeatable }: { readonly isRepeatable: boolean },
 ): Promise<AddedJobs> {
   const added = await coordinators.send(request.queue, DELAY_JOBS, { ...request, readsPending: true }, { isRepeatable })
   return 'ids' in added ? added : { ids: added, isPending: false }

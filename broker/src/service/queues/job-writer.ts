@@ -57,7 +57,7 @@ export class JobWriter {
     // With `unlessPut`, the coordinator drops a job whose id was enqueued recently.
     const dueNow = { everyMs: 0, cron: '', timeZone: '', dueMs: clock.nowMs(), delayMs: 0, unlessPut: true }
     const request = { queue: name, jobs: jobs.map((job) => ({ ...job, ...dueNow })), requestId: '' }
-    await delayJobs(coordinators, request, true)
+    await delayJobs(coordinators, request, { isRepeatable: true })
   }
 
   /**

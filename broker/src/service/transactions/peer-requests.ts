@@ -55,10 +55,10 @@ function toJson(failure: StratalogError): { readonly code: string; readonly mess
 /** A result or an error for each item, in request order. */
 export type Results<Result> = readonly (Result | StratalogError)[]
 
-function resultsCodec<Result>(response: v.Type<Result>): PeerRequestType<never, Results<Result>>['response'] {
+function resultsCodec<Result>(answer: v.Type<Result>): PeerRequestType<never, Results<Result>>['response'] {
   const either = v.union(
     v.object({ error }).map((failed) => failed.error),
-    v.object({ answer: response }).map((done) => done.answer),
+    v.object({ answer }).map((done) => done.answer),
   )
   const codec = jsonBody(v.array(either) as v.Type<Results<Result>>)
   return {

@@ -172,7 +172,10 @@ test('a partition is read from an offset, an end or a timestamp, with optional l
   }
 })
 
-async function searchAll(topic: string, query: string): Promise<{ found: readonly Json[]; answers: readonly Json[] }> {
+async function searchAll(
+  topic: string,
+  query: string,
+): Promise<{ found: readonly Json[]; responses: readonly Json[] }> {
   const responses: Json[] = []
   for (let cursor: unknown = ''; cursor !== null; cursor = responses.at(-1)!['cursor']) {
     const next = cursor === '' ? '' : `&cursor=${String(cursor)}`
@@ -180,7 +183,7 @@ async function searchAll(topic: string, query: string): Promise<{ found: readonl
     assert.equal(response.status, 200, response.text)
     responses.push(response.json as Json)
   }
-  return { found: responses.flatMap(({ records }) => records as Json[]), answers: responses }
+  return { found: responses.flatMap(({ records }) => records as Json[]), responses: responses }
 }
 
 test('a search finds each match once, newest first, across requests and partitions', async () => {
@@ -200,7 +203,7 @@ test('a search finds each match once, newest first, across requests and partitio
   }
   const keys = (found: readonly Json[]) => found.map(({ key }) => key)
   const wanted = Array.from({ length: 3000 }, (_, i) => 2999 - i).filter((n) => n % 7 === 0 && n > 1000)
-  const { found, answers: responses } = await searchAll('searched', 'limit=50&filter=city%3DPorto%20n%3E1000')
+  const { found, responses } = await searchAll('searched', 'limit=50&filter=city%3DPorto%20n%3E1000')
   assert.deepEqual(
     keys(found),
     wanted.map((n) => `C-${n}`),

@@ -25,7 +25,7 @@ type FoundPartition = FetchResponse['responses'][number]['partitions'][number]
 interface FetchOptions extends Draft<Omit<FetchRequest, 'topics'>> {
   readonly version?: number
   /** Overrides for the partition's fields. */
-  readonly asked?: RequestedPartition
+  readonly requested?: RequestedPartition
 }
 
 interface Subject {
@@ -62,7 +62,7 @@ async function start(t: TestContext, configs: Record<string, string> = {}): Prom
       assert.equal(errorCode, 0, kafkaErrorName(errorCode))
       return baseOffset
     },
-    async fetch(fetchOffset, { version = 18, asked: requested = {}, ...request } = {}) {
+    async fetch(fetchOffset, { version = 18, requested = {}, ...request } = {}) {
       const reference = version >= 13 ? { topicId } : { topic: 't' }
       const partitions = [{ partition: 0, fetchOffset, partitionMaxBytes: 1e6, ...requested }]
       const limits = { maxWaitMs: 0, minBytes: 1, maxBytes: 1e7 }
@@ -131,9 +131,9 @@ test('a request waits for records, and returns empty if none arrive', async (t) 
 test('responses hold whole batches within their limits, but the first batch may have any size', async (t) => {
   const { fetch, produce } = await start(t)
   for (let i = 0; i < 4; i++) await produce(clientBatch(`b${i}`, { valueBytes: 1_000 }))
-  assert.deepEqual(offsetsIn(await fetch(0, { asked: { partitionMaxBytes: 2_500 } })), [0, 1])
+  assert.deepEqual(offsetsIn(await fetch(0, { requested: { partitionMaxBytes: 2_500 } })), [0, 1])
   assert.deepEqual(offsetsIn(await fetch(1, { maxBytes: 10 })), [1])
-  assert.deepEqual(offsetsIn(await fetch(1, { asked: { partitionMaxBytes: 10 } })), [1])
+  assert.deepEqual(offsetsIn(await fetch(1, { requested: { partitionMaxBytes: 10 } })), [1])
 })
 
 test('a failed fetch gets the standard Kafka error code', async (t) => {
@@ -144,9 +144,9 @@ test('a failed fetch gets the standard Kafka error code', async (t) => {
     assert.equal(nameOf(found), 'OFFSET_OUT_OF_RANGE')
     assert.deepEqual([found.highWatermark, found.lastStableOffset, found.logStartOffset], [-1, -1, -1])
   }
-  assert.equal(nameOf(await fetch(0, { asked: { partition: 3 } })), 'UNKNOWN_TOPIC_OR_PARTITION')
-  assert.equal(nameOf(await fetch(0, { asked: { currentLeaderEpoch: 1_000 } })), 'UNKNOWN_LEADER_EPOCH')
-  assert.equal(nameOf(await fetch(0, { asked: { currentLeaderEpoch: 0 } })), 'FENCED_LEADER_EPOCH')
+  assert.equal(nameOf(await fetch(0, { requested: { partition: 3 } })), 'UNKNOWN_TOPIC_OR_PARTITION')
+  assert.equal(nameOf(await fetch(0, { requested: { currentLeaderEpoch: 1_000 } })), 'UNKNOWN_LEADER_EPOCH')
+  assert.equal(nameOf(await fetch(0, { requested: { currentLeaderEpoch: 0 } })), 'FENCED_LEADER_EPOCH')
   const limits = { maxWaitMs: 60_000, minBytes: 1, maxBytes: 1e6 }
   const partitions = [{ partition: 0, partitionMaxBytes: 1e6 }]
   const topics = [
@@ -206,7 +206,7 @@ test('a log with an election, a compacted range and a trailing control batch ret
   const end = first + 1
   assert.equal(await offsetOf(-1), `${end}@-1`)
   const firstOf = async (): Promise<number | undefined> =>
-    offsetsIn(await fetch(0, { asked: { partitionMaxBytes: 10 } }))[0]
+    offsetsIn(await fetch(0, { requested: { partitionMaxBytes: 10 } }))[0]
   await waitFor(async () => ((await firstOf()) ?? 0) > 0, 'a compaction')
   const seen: number[] = []
   for (let next = 0; next < end; ) {

@@ -30,7 +30,7 @@ async function start(t: TestContext) {
   t.after(() => broker.close())
   const client = new WireClient(broker.bootstrap, {}, credentials.createSsl(ca))
   t.after(() => client[Symbol.dispose]())
-  return { broker, folder: directory, client }
+  return { broker, directory, client }
 }
 
 test('gRPC and Kafka clients read and write over TLS', async (t) => {
@@ -87,7 +87,7 @@ test('gRPC is served over TLS without ALPN, as used by some proxies', async (t) 
 })
 
 test('an invalid new certificate is reported as a cluster problem', async (t) => {
-  const { broker, folder: directory, client } = await start(t)
+  const { broker, directory, client } = await start(t)
   const problems = async () => (await client.call(MetadataService.describeCluster, {})).brokers[0]!.problems!.join()
   assert.equal(await problems(), '')
   directory.write({ cert: authority.certificate })

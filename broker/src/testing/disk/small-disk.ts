@@ -32,12 +32,12 @@ export function spawnWithSmallDisks(
  * below {@link rootSeenBy}.
  */
 export function spawnOnSmallDisk(
-  { folder: directory, bytes }: { readonly folder: string; readonly bytes: number },
+  { folder, bytes }: { readonly folder: string; readonly bytes: number },
   args: readonly string[],
   options: SpawnOptions,
 ): ChildProcess {
   const script = 'mount -t tmpfs -o "size=$1" tmpfs "$2" && shift 2 && exec "$@"'
-  const command = ['sh', '-c', script, 'sh', String(bytes), directory, process.execPath, ...args]
+  const command = ['sh', '-c', script, 'sh', String(bytes), folder, process.execPath, ...args]
   return spawn('unshare', [...PRIVATE_MOUNT_FLAGS, ...command], options)
 }
 

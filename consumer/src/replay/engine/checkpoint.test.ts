@@ -44,7 +44,7 @@ function processes(pid: number, alive: readonly number[] = []): Processes {
   return { self: { pid, host: 'h', startedAt: null }, isAlive: (owner) => alive.includes(owner.pid) }
 }
 
-function begun(files: FakeFiles): { folder: OutputDirectory; header: Parameters<OutputDirectory['begin']>[0] } {
+function begun(files: FakeFiles): { directory: OutputDirectory; header: Parameters<OutputDirectory['begin']>[0] } {
   const directory = new OutputDirectory(files, 'out', processes(1))
   const header = {
     manifest: manifestOf('t'),
@@ -54,12 +54,12 @@ function begun(files: FakeFiles): { folder: OutputDirectory; header: Parameters<
   }
   assert.equal(directory.openExisting(false), null)
   directory.begin(header)
-  return { folder: directory, header }
+  return { directory, header }
 }
 
 test('appended entries survive a power loss', () => {
   const files = new FakeFiles()
-  const { folder: directory, header } = begun(files)
+  const { directory, header } = begun(files)
   directory.append(entry(1))
   files.losePower()
   const found = new OutputDirectory(files, 'out', processes(2)).openExisting(true)
@@ -73,7 +73,7 @@ test('appended entries survive a power loss', () => {
 
 test('a line that is torn at any byte is truncated, and the journal continues after the last complete one', () => {
   const files = new FakeFiles()
-  const { folder: directory } = begun(files)
+  const { directory } = begun(files)
   directory.append(entry(0))
   const whole = files.read(PATH)
   directory.append(entry(1))
@@ -95,7 +95,7 @@ test('a line that is torn at any byte is truncated, and the journal continues af
 
 test('other corruption, and files that are not checkpoints, fail with CHECKPOINT_DAMAGED', () => {
   const files = new FakeFiles()
-  const { folder: directory } = begun(files)
+  const { directory } = begun(files)
   directory.append(entry(0))
   directory.append(entry(1))
   const bytes = Buffer.from(files.read(PATH))
@@ -143,7 +143,7 @@ test('a non-empty directory is not written to', () => {
 
 test('a file that the checkpoint lists must exist with its original size', () => {
   const files = new FakeFiles()
-  const { folder: directory } = begun(files)
+  const { directory } = begun(files)
   directory.append({ ...entry(0), file: { path: 'topic=t/part=0/a.csv', bytes: 3, sha256: '' } })
   assert.throws(() => new OutputDirectory(files, 'out', processes(2)).openExisting(true), {
     code: 'CHECKPOINT_DAMAGED',
@@ -168,7 +168,7 @@ test('a file that the checkpoint lists must exist with its original size', () =>
 
 test('an incomplete output has no _SUCCESS, and _INCOMPLETE lists what is missing', () => {
   const files = new FakeFiles()
-  const { folder: directory } = begun(files)
+  const { directory } = begun(files)
   const place = { topic: 't', partition: 0, splitId: '', detail: '' }
   const gaps: ReplayGap[] = [
     { ...place, startOffset: 0, endOffset: 2, missingCount: 2, cause: 'corrupt', detail: 'a.log is missing' },
@@ -213,7 +213,7 @@ test('another topic, plan or form fails with CHECKPOINT_MISMATCH, naming the dif
 
 test('a directory stays locked while the process that writes it is alive', () => {
   const files = new FakeFiles()
-  const { folder: directory } = begun(files)
+  const { directory } = begun(files)
   const other = new OutputDirectory(files, 'out', processes(2, [1]))
   assert.throws(() => other.openExisting(true), { code: 'OUTPUT_IN_USE', message: 'out is being written by process 1' })
   directory.close()
@@ -227,7 +227,7 @@ test('a directory stays locked while the process that writes it is alive', () =>
 
 test('a checkpoint with valid JSON of the wrong shape is reported as corrupt', () => {
   const files = new FakeFiles()
-  const { folder: directory } = begun(files)
+  const { directory } = begun(files)
   directory.append(entry(0))
   const path = 'out/_checkpoint.ndjson'
   const [first = '', second = ''] = files.text(path).split('\n')

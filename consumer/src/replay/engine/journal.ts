@@ -143,13 +143,10 @@ function checkedHeader(path: string, line: unknown): JournalHeader {
   if (header?.format !== FORMAT) throw corruptCheckpoint(path, 'it is not a replay checkpoint')
   if (header.version !== VERSION)
     throw corruptCheckpoint(path, `it has version ${header.version}; this release reads ${VERSION}`)
-  const { manifest, asked: requested, startedAtMs } = header
+  const { manifest, asked, startedAtMs } = header
   // Applications may build a plan themselves, so its id and ranges are not validated as in parseManifest.
   const isComplete =
-    isJsonObject(manifest) &&
-    Array.isArray(manifest.splits) &&
-    isJsonObject(requested) &&
-    Number.isSafeInteger(startedAtMs)
+    isJsonObject(manifest) && Array.isArray(manifest.splits) && isJsonObject(asked) && Number.isSafeInteger(startedAtMs)
   if (!isComplete) throw corruptCheckpoint(path, 'its first line is incomplete')
   return header
 }

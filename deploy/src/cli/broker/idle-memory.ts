@@ -3,7 +3,7 @@
  * glibc return free pages to the kernel.
  *
  * By default glibc only trims the end of its heap, where some small block always remains, so 150 MB can stay
- * resident after a load. V8's optimizing compiler takes up 6 MB of Node's binary and stays resident once it has
+ * resident after a busy period. V8's optimizing compiler takes up 6 MB of Node's binary and stays resident once it has
  * been used, so it is disabled until there is load.
  *
  * Releasing memory pauses the main thread for 1 to 2 ms per MiB of live heap, once per idle period: 0.1 s with 2,000
@@ -14,7 +14,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { cFunction } from './c-library.ts'
-import { setOptimizingCompilerEnabled } from './small-start.ts'
+import { setOptimizingCompilerEnabled } from './v8-flags.ts'
 
 const CHECK_INTERVAL_MS = 1000
 /** The highest event loop utilization that counts as idle. An idle broker has 0.005 to 0.03, depending on the host. */
@@ -30,7 +30,7 @@ const GROWTH_BYTES_MIN = 32 * 1024 * 1024
  * with 10,000 partitions is close to this limit.
  */
 const HEAP_BYTES_MAX = 320 * 1024 * 1024
-/** If a pause exceeds this, as on an overloaded machine, half the current heap size replaces `HEAP_BYTES_MAX`. */
+/** After a longer pause, the heap size limit is lowered to half the current heap, to keep later pauses short. */
 const PAUSE_MS_MAX = 500
 /** Pause duration announced to other brokers. It has a margin because the machine may be busy by then. */
 const ANNOUNCED_PAUSE_MS = 3 * PAUSE_MS_MAX
@@ -59,7 +59,8 @@ export function releaseMemoryWhenIdle(prepare: (pauseMsMax: number) => void): vo
     await collectGarbage({ type: 'major', flavor: heapBytes > SMALL_HEAP_BYTES_MAX ? 'regular' : 'last-resort' })
     if (performance.now() - startMs > PAUSE_MS_MAX) heapBytesMax = heapBytes / 2
     await sleep(BUFFER_RELEASE_WAIT_MS, undefined, { ref: false })
-    // After a load the young generation has 134 MB. V8 shrinks it only in a collection that follows little allocation.
+    // After a busy period the young generation has 134 MB. V8 shrinks it only in a collection that follows little
+    // allocation.
     await collectGarbage({ type: 'minor' })
     await sleep(BUFFER_RELEASE_WAIT_MS, undefined, { ref: false })
     await returnFreePages()

@@ -18,8 +18,8 @@ import { ShutdownSignal } from '../shutdown-signal.ts'
 import { dropPages } from './drop-pages.ts'
 import { tuneHeapForBroker } from './heap-tuning.ts'
 import { releaseMemoryWhenIdle } from './idle-memory.ts'
-import { applyServingFlags, setOptimizingCompilerEnabled } from './small-start.ts'
 import { syncFileSystem } from './sync-file-system.ts'
+import { applyServingFlags, setOptimizingCompilerEnabled } from './v8-flags.ts'
 
 /** Command-line options. Other settings come from the environment, the configuration file and the defaults. */
 interface BrokerOptions {
@@ -65,7 +65,7 @@ async function serve(options: BrokerOptions): Promise<void> {
   }
   ignoreOutputErrors()
   tuneHeapForBroker()
-  // A broker starts with V8's JIT compilers off (small-start.ts). Turn them on now if there is data to recover.
+  // A broker starts with V8's JIT compilers off (v8-flags.ts). Turn them on now if there is data to recover.
   if (existsSync(join(config.settings['data.dir'], 'topics'))) {
     applyServingFlags()
     setOptimizingCompilerEnabled(true)

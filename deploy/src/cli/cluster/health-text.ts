@@ -1,4 +1,4 @@
-/** Formats cluster problems, most urgent first, each with its impact and a command to inspect or fix it. */
+/** Formats cluster problems in the given order, each with its impact and a command to inspect or fix it. */
 
 import type { ClusterProblem } from '@stratalog/client'
 import { escapeLine } from '@stratalog/proto/terminal-text'

@@ -12,7 +12,7 @@ import {
 } from './shared-options.ts'
 
 const BACKUP_HELP = `
-The first run creates the directory, and later runs are incremental. The next run resumes an interrupted one. Records and topics
+The first run creates the directory, and later runs are incremental. If a run is interrupted, the next resumes it. Records and topics
 that the cluster has deleted stay in the backup, unless --prune is given.
 
 The directory holds records and password verifiers, so only its owner can read it.
@@ -29,9 +29,9 @@ export function backupCommand(): Command {
     .description(
       'back up topics, groups, queues, users, ACLs, quotas and settings to a directory, while the cluster is online',
     )
-    .argument('<folder>', 'a new directory, or an existing backup to update')
+    .argument('<directory>', 'a new directory, or an existing backup to update')
     .option('--topic <name>', 'only this topic with its groups and delayed jobs (repeatable)', listArgument)
-    .option('--no-access', 'skip users, ACLs and quotas, which require Alter on the cluster')
+    .option('--no-access', 'skip users, ACLs and quotas; backing them up requires Alter on the cluster')
     .option('--no-settings', 'skip dynamic broker settings')
     .addOption(
       new Option('--transaction-wait <duration>', 'maximum time to wait for open transactions')
@@ -47,7 +47,7 @@ export function backupCommand(): Command {
   withClusterOptions(backup).action(run('runBackup'))
   withOutputOption(
     backup
-      .command('verify <folder>')
+      .command('verify <directory>')
       .description("verify a backup, or a copy of a broker's data directory; exit status 6 if corrupt"),
   )
     .option('--quiet', 'no progress')
@@ -75,7 +75,7 @@ function renameArgument(text: string, previous: Record<string, string> = {}): Re
 export function restoreCommand(): Command {
   const restore = new Command('restore')
     .description('restore the topics, groups, queues, users, ACLs, quotas and settings of a backup')
-    .argument('<folder>', 'a directory written by `stratalog backup`')
+    .argument('<directory>', 'a directory written by `stratalog backup`')
     .option('--topic <name>', 'only this topic with its groups and delayed jobs (repeatable)', listArgument)
     .option('--rename <old=new>', 'restore the topic under another name (repeatable)', renameArgument)
     .option('--with-deleted', 'include records that the cluster had deleted but the backup still has')

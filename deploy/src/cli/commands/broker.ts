@@ -14,7 +14,7 @@ const brokerAction = lazyActions(() => import('../cluster/broker-actions.ts'))
 const settingsAction = lazyActions(() => import('../cluster/broker-settings.ts'))
 /** Applies the V8 flags that keep the heap small, and only then loads the broker's modules, which would grow it. */
 const runBroker = lazyActions(async () => {
-  const { applyStartupFlags } = await import('../broker/small-start.ts')
+  const { applyStartupFlags } = await import('../broker/v8-flags.ts')
   applyStartupFlags()
   return await import('../broker/run-broker.ts')
 })('runBroker')

@@ -11,7 +11,7 @@ const LINES_MAX = Number.MAX_SAFE_INTEGER
  */
 export function withInputOptions(command: Command, noun: string, fields: string): Command {
   return command
-    .option('--file <path>', 'read this file instead of standard input (-) (repeatable)', listArgument)
+    .option('--file <path>', 'input file, or - for standard input, which is the default (repeatable)', listArgument)
     .option('--skip-lines <number>', 'skip this many lines of the first input', integerArgument(1, LINES_MAX))
     .option('--encoding <name>', 'input encoding: auto, binary, or a name such as utf-16le or windows-1252', 'auto')
     .addOption(choice('--format <format>', `lines: the line is the value; jsonl: ${fields}`, ['lines', 'jsonl']))

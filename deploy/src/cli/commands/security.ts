@@ -13,7 +13,7 @@ export function securityCommand(): Command {
     security.command('init').description('generate the CA, broker and administrator files for a new secured cluster'),
   )
     .requiredOption('--broker <id=host:port[,name...]>', BROKER_HELP, listArgument)
-    .option('--dir <folder>', 'output directory', 'security')
+    .option('--dir <directory>', 'output directory', 'security')
     .option('--cluster-id <name>', 'cluster id; for an existing cluster, its current id (default: a new one)')
     .option('--days <count>', 'certificate validity in days', integerArgument(1, DAYS_MAX), 365)
     .action(run('initSecurity'))
@@ -23,7 +23,7 @@ export function securityCommand(): Command {
     .option('--renew', 'renew the certificates of all brokers and clients, including the administrator')
     .option('--broker <id=host:port[,name...]>', BROKER_HELP, listArgument)
     .option('--client <name>', 'client that authenticates with a certificate (repeatable)', listArgument)
-    .option('--dir <folder>', 'the directory of `security init`', 'security')
+    .option('--dir <directory>', 'the directory of `security init`', 'security')
     .option('--days <count>', 'certificate validity in days', integerArgument(1, DAYS_MAX), 365)
     .action(run('issueCertificates'))
   security

@@ -36,11 +36,11 @@ function attempts(behaviours: readonly Behaviour[]) {
         error.code === 'NOT_CONTROLLER' || (error.code === 'BROKER_NOT_AVAILABLE' && !sent),
       signal,
     })
-  return { call, asked: requested, begun }
+  return { call, requested, begun }
 }
 
 test('only the first broker is called if it responds', async () => {
-  const { call, asked: requested } = attempts(['answers', 'answers', 'answers'])
+  const { call, requested } = attempts(['answers', 'answers', 'answers'])
   assert.deepEqual(await call(true), { response: 1, broker: brokers[0] })
   assert.deepEqual(requested, [1])
 })

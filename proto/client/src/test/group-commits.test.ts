@@ -22,8 +22,8 @@ async function start(
   t: TestContext,
   {
     isOld = false,
-    answer: response = committed,
-  }: { isOld?: boolean; answer?: (commit: Commit) => Reply | Promise<Reply> } = {},
+    respond = committed,
+  }: { isOld?: boolean; respond?: (commit: Commit) => Reply | Promise<Reply> } = {},
 ): Promise<Coordinator> {
   const calls: string[][] = []
   const find = (_: unknown, reply: sendUnaryData<object>): void => {
@@ -32,11 +32,11 @@ async function start(
   }
   const one = ({ request }: Call<Commit>, reply: sendUnaryData<object>): void => {
     calls.push([request.groupId])
-    void Promise.resolve(response(request)).then((result) => reply(null, result))
+    void Promise.resolve(respond(request)).then((result) => reply(null, result))
   }
   const several = ({ request }: Call<{ commits: Commit[] }>, reply: sendUnaryData<object>): void => {
     calls.push(request.commits.map(({ groupId }) => groupId))
-    void Promise.all(request.commits.map(response)).then((results) => reply(null, { results }))
+    void Promise.all(request.commits.map(respond)).then((results) => reply(null, { results }))
   }
   const server = await startWireServer([
     { method: GroupsService.findCoordinator, handler: find },
@@ -70,7 +70,7 @@ test('concurrent commits share a call, and those that arrive meanwhile share the
   const held: (() => void)[] = []
   let isHeld = false
   const coordinator = await start(t, {
-    answer: async (request) => {
+    respond: async (request) => {
       if (isHeld) await new Promise<void>((resolve) => held.push(resolve))
       return committed(request)
     },
@@ -98,7 +98,7 @@ test('concurrent commits share a call, and those that arrive meanwhile share the
 
 test('a rejected or cancelled commit does not affect the results of the others', async (t) => {
   const coordinator = await start(t, {
-    answer: ({ groupId, offsets }) => {
+    respond: ({ groupId, offsets }) => {
       if (groupId !== 'b') return { offsets }
       return { error: toErrorDetail(new StratalogError('GROUP_NOT_EMPTY', 'group b has 1 member')) }
     },
@@ -112,7 +112,7 @@ test('a rejected or cancelled commit does not affect the results of the others',
 
 test('a call without a response does not block later commits, and ends at its deadline', async (t) => {
   const coordinator = await start(t, {
-    answer: (request) => (request.groupId === 'stuck' ? new Promise<never>(() => {}) : committed(request)),
+    respond: (request) => (request.groupId === 'stuck' ? new Promise<never>(() => {}) : committed(request)),
   })
   const stuck = assert.rejects(commit(coordinator, 'stuck', 1, 1_000), { code: 'REQUEST_TIMED_OUT' })
   while (coordinator.calls.length === 0) await new Promise((resolve) => setImmediate(resolve))
@@ -152,7 +152,7 @@ test('clients with the same options share calls; those with another name or othe
 test('when a client is closed, only its own commits fail', async (t) => {
   let isHeld = false
   const coordinator = await start(t, {
-    answer: async (request) => {
+    respond: async (request) => {
       if (isHeld) await new Promise<never>(() => {})
       return committed(request)
     },

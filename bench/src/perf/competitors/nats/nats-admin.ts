@@ -55,7 +55,7 @@ export class NatsAdmin {
       const liveCount = replicas.filter(({ current, offline }) => current && offline !== true).length
       // The leader is not in `replicas`.
       if (liveCount < this.#replicaCount - 1)
-        throw new Error(`${topic} has ${1 + liveCount} of ${this.#replicaCount} copies`)
+        throw new Error(`partition 0 of ${topic} has ${1 + liveCount} of ${this.#replicaCount} replicas in sync`)
     })
   }
 

@@ -2,7 +2,7 @@
  * Trials (random request sequences that are sent to both Kafka and Stratalog) that create a topic, add partitions,
  * delete records and delete the topic. The topic is described after each step.
  *
- * `choices.usuallyOr(usual, unusual)` returns `usual` four times out of five, and otherwise one of the `unusual`
+ * `choices.usualOrOneOf(usual, unusual)` returns `usual` four times out of five, and otherwise one of the `unusual`
  * values.
  */
 import { CreatePartitions, CreateTopics, DeleteRecords, DeleteTopics, ListOffsets, Metadata } from '@stratalog/kafka'
@@ -17,7 +17,7 @@ const NAME_LENGTH_MAX = 249
 
 export const adminTrial: Trial = (choices) => {
   const { name: baseName } = choices
-  const name = choices.usuallyOr(baseName, [
+  const name = choices.usualOrOneOf(baseName, [
     ...['_', '__', '.', '-', '__strimzi_'].map((prefix) => prefix + baseName),
     ...['.', ' ', '/', 'ü', '_A.b'].map((suffix) => baseName + suffix),
     `__${baseName.replaceAll('-', '_')}`,
@@ -30,19 +30,19 @@ export const adminTrial: Trial = (choices) => {
 
 function createTopic(choices: Choices, name: string): Step {
   const counts = {
-    numPartitions: choices.usuallyOr(choices.between(1, 3), [-1, -1, 0, -2]),
-    replicationFactor: choices.usuallyOr(1, [-1, -1, 0, 2, -2]),
+    numPartitions: choices.usualOrOneOf(choices.between(1, 3), [-1, -1, 0, -2]),
+    replicationFactor: choices.usualOrOneOf(1, [-1, -1, 0, 2, -2]),
   }
-  const assignments = choices.arrayOf(1, 2, () => choices.usuallyOr([1], [[], [1, 1], [7], [-1]]))
-  const firstIndex = choices.usuallyOr(0, [1, -1])
+  const assignments = choices.arrayOf(1, 2, () => choices.usualOrOneOf([1], [[], [1, 1], [7], [-1]]))
+  const firstIndex = choices.usualOrOneOf(0, [1, -1])
   const assigned = {
-    ...choices.usuallyOr({ numPartitions: -1, replicationFactor: -1 }, [counts]),
+    ...choices.usualOrOneOf({ numPartitions: -1, replicationFactor: -1 }, [counts]),
     assignments: assignments.map((brokerIds, index) => ({ partitionIndex: firstIndex + index, brokerIds })),
   }
-  const topic = { name, ...choices.usuallyOr<object>(counts, [assigned]) }
+  const topic = { name, ...choices.usualOrOneOf<object>(counts, [assigned]) }
   const request = {
-    topics: choices.usuallyOr([topic], [[topic], [topic, topic]]),
-    validateOnly: choices.usuallyOr(false, [true]),
+    topics: choices.usualOrOneOf([topic], [[topic], [topic, topic]]),
+    validateOnly: choices.usualOrOneOf(false, [true]),
   }
   const version = choices.between(4, 7)
   return {
@@ -60,11 +60,11 @@ function createTopic(choices: Choices, name: string): Step {
 }
 
 function createPartitions(choices: Choices, name: string): Step {
-  const assigned = choices.arrayOf(0, 2, () => ({ brokerIds: choices.usuallyOr([1], [[], [1, 1], [7]]) }))
-  const topic = { name, count: choices.between(-1, 5), assignments: choices.usuallyOr(null, [assigned]) }
+  const assigned = choices.arrayOf(0, 2, () => ({ brokerIds: choices.usualOrOneOf([1], [[], [1, 1], [7]]) }))
+  const topic = { name, count: choices.between(-1, 5), assignments: choices.usualOrOneOf(null, [assigned]) }
   const request = {
-    topics: choices.usuallyOr([topic], [[topic], [topic, topic]]),
-    validateOnly: choices.usuallyOr(false, [true]),
+    topics: choices.usualOrOneOf([topic], [[topic], [topic, topic]]),
+    validateOnly: choices.usualOrOneOf(false, [true]),
   }
   return {
     api: 'CreatePartitions',
@@ -89,7 +89,7 @@ function append(choices: Choices, name: string): Step {
 }
 
 function deleteRecords(choices: Choices, name: string): Step {
-  const partitions = [{ partitionIndex: choices.usuallyOr(0, [1, 9, -1]), offset: choices.between(-3, 6) }]
+  const partitions = [{ partitionIndex: choices.usualOrOneOf(0, [1, 9, -1]), offset: choices.between(-3, 6) }]
   return {
     api: 'DeleteRecords',
     input: { name, partitions },
@@ -101,7 +101,7 @@ function deleteRecords(choices: Choices, name: string): Step {
 
 function listOffsets(choices: Choices, name: string): Step {
   const timestamp = choices.oneOf([choices.between(-7, 0), 1_700_000_000_000 + choices.between(0, 5)])
-  const partitions = [{ partitionIndex: choices.usuallyOr(0, [1, 9, -1]), timestamp }]
+  const partitions = [{ partitionIndex: choices.usualOrOneOf(0, [1, 9, -1]), timestamp }]
   const version = choices.between(2, 11)
   const request = {
     replicaId: -1,
@@ -120,7 +120,7 @@ function listOffsets(choices: Choices, name: string): Step {
 }
 
 function deleteTopic(choices: Choices, name: string): Step {
-  const topicNames = choices.usuallyOr([name], [[name, name]])
+  const topicNames = choices.usualOrOneOf([name], [[name, name]])
   return {
     api: 'DeleteTopics',
     input: { topicNames },

@@ -32,12 +32,12 @@ export async function createCommitTopics(target: RequestTarget): Promise<void> {
 }
 
 export const commitTrial: Trial = (choices) => {
-  const suffix = choices.usuallyOr('', [' with spaces', '/ü:€', '\t', 'x'.repeat(300), 'x'.repeat(20_000)])
+  const suffix = choices.usualOrOneOf('', [' with spaces', '/ü:€', '\t', 'x'.repeat(300), 'x'.repeat(20_000)])
   const groupId = choices.name + suffix
   const members: Members = new Map()
   const step = (): Step => {
     const commitStep = (): Step => commit(choices, groupId, members)
-    return choices.usuallyOr(commitStep, [() => deleteOffset(choices, groupId), () => deleteGroup(groupId)])()
+    return choices.usualOrOneOf(commitStep, [() => deleteOffset(choices, groupId), () => deleteGroup(groupId)])()
   }
   const start = prepare(groupId, choices.oneOf([false, false, true]), members)
   return [start, ...choices.arrayOf(3, 6, () => [step(), fetch(choices, groupId)]).flat(), describe(groupId)]
@@ -75,24 +75,24 @@ function awaitCoordinator({ connection }: RequestTarget, groupId: string): Promi
 function commit(choices: Choices, groupId: string, members: Members): Step {
   const version = choices.between(2, 9)
   const partition = {
-    partitionIndex: choices.usuallyOr(choices.between(0, 1), [2, -1]),
+    partitionIndex: choices.usualOrOneOf(choices.between(0, 1), [2, -1]),
     committedOffset: choices.oneOf([choices.between(0, 100), choices.oneOf(EDGE_CASE_OFFSETS)]),
-    committedLeaderEpoch: version < 6 ? -1 : choices.usuallyOr(-1, [0, 7, -2, 2 ** 31 - 1]),
-    committedMetadata: choices.usuallyOr<string | null>('', EDGE_CASE_METADATA),
+    committedLeaderEpoch: version < 6 ? -1 : choices.usualOrOneOf(-1, [0, 7, -2, 2 ** 31 - 1]),
+    committedMetadata: choices.usualOrOneOf<string | null>('', EDGE_CASE_METADATA),
   }
   const topics = [
     {
-      name: choices.usuallyOr(SUBSCRIBED_TOPIC, [OTHER_TOPIC, OTHER_TOPIC, 'no-such-topic', 'a/b']),
+      name: choices.usualOrOneOf(SUBSCRIBED_TOPIC, [OTHER_TOPIC, OTHER_TOPIC, 'no-such-topic', 'a/b']),
       partitions: [partition],
     },
   ]
   const identity = {
-    ...choices.usuallyOr<object>({}, [{ memberId: '' }, { memberId: 'unknown' }]),
-    ...choices.usuallyOr<object>(
+    ...choices.usualOrOneOf<object>({}, [{ memberId: '' }, { memberId: 'unknown' }]),
+    ...choices.usualOrOneOf<object>(
       {},
       [-2, -1, 0, 5].map((generationIdOrMemberEpoch) => ({ generationIdOrMemberEpoch })),
     ),
-    ...(version >= 7 && choices.usuallyOr<object>({}, [{ groupInstanceId: 'instance' }])),
+    ...(version >= 7 && choices.usualOrOneOf<object>({}, [{ groupInstanceId: 'instance' }])),
   }
   return {
     api: 'OffsetCommit',

@@ -49,10 +49,10 @@ export function brokerConfigTrial(knownSettings: readonly KnownSetting[]): Trial
 
 function randomChangeSteps(choices: Choices, knownSettings: readonly KnownSetting[], resource: Resource): Step[] {
   const change = (): Step => {
-    const settings = choices.arrayOf(1, choices.usuallyOr(1, [3]), () => randomSetting(choices, knownSettings))
-    const validateOnly = choices.usuallyOr(false, [false, true])
-    if (choices.usuallyOr(false, [true])) return alter(resource, settings, validateOnly)
-    const operation = (): number => choices.usuallyOr<number>(OPERATIONS.set, Object.values(OPERATIONS))
+    const settings = choices.arrayOf(1, choices.usualOrOneOf(1, [3]), () => randomSetting(choices, knownSettings))
+    const validateOnly = choices.usualOrOneOf(false, [false, true])
+    if (choices.usualOrOneOf(false, [true])) return alter(resource, settings, validateOnly)
+    const operation = (): number => choices.usualOrOneOf<number>(OPERATIONS.set, Object.values(OPERATIONS))
     const configs = settings.map((setting) => ({ ...setting, configOperation: operation() }))
     return alterIncrementally(resource, configs, validateOnly)
   }

@@ -75,5 +75,5 @@ export function randomSetting(choices: Choices, known: readonly KnownSetting[]):
     { name, value: choices.oneOf(UNTYPED_VALUES) },
     { name: choices.oneOf(['no.such.setting', name.toUpperCase(), '']), value: valueOfType },
   ]
-  return choices.usuallyOr({ name, value: valueOfType }, unusual)
+  return choices.usualOrOneOf({ name, value: valueOfType }, unusual)
 }

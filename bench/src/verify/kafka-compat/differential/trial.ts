@@ -33,7 +33,7 @@ export class Choices {
   }
 
   /** Returns `usual` four times out of five, so that most requests have at most one unusual field. */
-  usuallyOr<Item>(usual: Item, unusual: readonly Item[]): Item {
+  usualOrOneOf<Item>(usual: Item, unusual: readonly Item[]): Item {
     return this.#random() < 0.8 ? usual : this.oneOf(unusual)
   }
 

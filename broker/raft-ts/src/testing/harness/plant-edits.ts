@@ -8,7 +8,7 @@ import { applyEdit, type PlantedBug } from './planted-bug.ts'
 /** Environment variable with the mutant and the URL of its source directory, as JSON. */
 const PLANTED_BUG = 'PLANTED_BUG'
 
-const { folder: directory, bug } = JSON.parse(process.env[PLANTED_BUG] ?? '{}') as {
+const { folder, bug } = JSON.parse(process.env[PLANTED_BUG] ?? '{}') as {
   readonly folder: string
   readonly bug: PlantedBug<unknown>
 }
@@ -16,7 +16,7 @@ const { folder: directory, bug } = JSON.parse(process.env[PLANTED_BUG] ?? '{}') 
 registerHooks({
   load(url, context, nextLoad) {
     const loaded = nextLoad(url, context)
-    const edits = bug.edits.filter(({ file }) => url === directory + file)
+    const edits = bug.edits.filter(({ file }) => url === folder + file)
     if (edits.length === 0) return loaded
     return { ...loaded, source: edits.reduce((text, edit) => applyEdit(text, edit, bug.name), String(loaded.source)) }
   },

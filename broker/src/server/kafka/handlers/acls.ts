@@ -16,7 +16,7 @@ import { invalidField } from '../../../service/invalid-field.ts'
 import type { AclApi } from '../../../service/security/acl-api.ts'
 import type { AclFilter } from '../../../service/security/acl-filter.ts'
 import type { NewAcl } from '../../../service/security/new-acl.ts'
-import { knownCode, knownCodeOrWildcard } from '../../known-code.ts'
+import { requireCodeName, requireCodeNameOrWildcard } from '../../known-code.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { errorFields, NO_ERROR, resultsOrError } from '../item-results.ts'
 
@@ -83,29 +83,29 @@ type AclMessage = Omit<
 
 function newAclOf(creation: CreateAclsRequest['creations'][number]): NewAcl {
   const { resourceType, resourceName: name, resourcePatternType, principal, host, operation, permissionType } = creation
-  const pattern = knownCode('resource_pattern_type', PATTERN_TYPES, resourcePatternType)
+  const pattern = requireCodeName('resource_pattern_type', PATTERN_TYPES, resourcePatternType)
   if (pattern === 'match') throw invalidField('resource_pattern_type', 'an ACL is literal or prefixed')
   return {
-    resourceType: knownCode('resource_type', RESOURCE_TYPES, resourceType),
+    resourceType: requireCodeName('resource_type', RESOURCE_TYPES, resourceType),
     pattern,
     name,
     principal,
     host,
-    operation: knownCode('operation', ACL_OPERATIONS, operation),
-    permission: knownCode('permission_type', ACL_PERMISSIONS, permissionType),
+    operation: requireCodeName('operation', ACL_OPERATIONS, operation),
+    permission: requireCodeName('permission_type', ACL_PERMISSIONS, permissionType),
   }
 }
 
 function filterOf(filter: DescribeAclsRequest | DeleteAclsRequest['filters'][number]): AclFilter {
   const { resourceTypeFilter, patternTypeFilter, operation, permissionType } = filter
   return {
-    resourceType: knownCodeOrWildcard(ANY, 'resource_type_filter', RESOURCE_TYPES, resourceTypeFilter),
-    pattern: knownCodeOrWildcard(ANY, 'pattern_type_filter', PATTERN_TYPES, patternTypeFilter),
+    resourceType: requireCodeNameOrWildcard(ANY, 'resource_type_filter', RESOURCE_TYPES, resourceTypeFilter),
+    pattern: requireCodeNameOrWildcard(ANY, 'pattern_type_filter', PATTERN_TYPES, patternTypeFilter),
     name: filter.resourceNameFilter,
     principal: filter.principalFilter,
     host: filter.hostFilter,
-    operation: knownCodeOrWildcard(ANY, 'operation', ACL_OPERATIONS, operation),
-    permission: knownCodeOrWildcard(ANY, 'permission_type', ACL_PERMISSIONS, permissionType),
+    operation: requireCodeNameOrWildcard(ANY, 'operation', ACL_OPERATIONS, operation),
+    permission: requireCodeNameOrWildcard(ANY, 'permission_type', ACL_PERMISSIONS, permissionType),
   }
 }
 

@@ -5,7 +5,7 @@ import { promisify } from 'node:util'
 
 /** Prints whether a function that also ran during startup is compiled after V8's usual number of calls. */
 const PROGRAM = `
-  import { applyServingFlags, applyStartupFlags } from ${JSON.stringify(new URL('small-start.ts', import.meta.url).href)}
+  import { applyServingFlags, applyStartupFlags } from ${JSON.stringify(new URL('v8-flags.ts', import.meta.url).href)}
   function size(record) {
     return record.key.length + record.value.length + 8
   }
