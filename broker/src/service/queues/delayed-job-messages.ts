@@ -126,9 +126,9 @@ export function serveDelayedJobs(requests: Pick<PeerRequests, 'serve'>, delayed:
 export async function delayJobs(
   coordinators: Coordinators,
   request: DelayRequest,
-  { isRepeatable }: { readonly isRepeatable: boolean },
+  options: { readonly isRepeatable: boolean },
 ): Promise<AddedJobs> {
-  const added = await coordinators.send(request.queue, DELAY_JOBS, { ...request, readsPending: true }, { isRepeatable })
+  const added = await coordinators.send(request.queue, DELAY_JOBS, { ...request, readsPending: true }, options)
   return 'ids' in added ? added : { ids: added, isPending: false }
 }
 
