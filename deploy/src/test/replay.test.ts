@@ -10,6 +10,7 @@ import { after, before, describe, it } from 'node:test'
 import type { ReplayGap } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
 import { iterateBatches } from '@stratalog/proto/records'
+import { until } from '@stratalog/test-support'
 import { BrokerProcess } from '../cli/cluster/broker-process.ts'
 import { startCommand } from './command-process.ts'
 import { type CommandResult, runCommand } from './run-command.ts'
@@ -182,7 +183,7 @@ describe('stratalog replay', () => {
       const child = startCommand(slow, { bootstrap: broker.address })
       const closed = once(child, 'close')
       // At a split further on, wherever the others are then.
-      await waitUntil(() => doneSplits(dir) > done || child.exitCode !== null)
+      await until(() => doneSplits(dir) > done || child.exitCode !== null)
       assert.equal(child.exitCode, null, 'the replay finished before it could be killed')
       child.kill('SIGKILL')
       await closed
@@ -217,7 +218,7 @@ describe('stratalog replay', () => {
       const done = doneSplits(state)
       const child = startCommand(slow, { bootstrap: broker.address })
       const closed = once(child, 'close')
-      await waitUntil(() => doneSplits(state) > done || child.exitCode !== null)
+      await until(() => doneSplits(state) > done || child.exitCode !== null)
       assert.equal(child.exitCode, null)
       child.kill('SIGKILL')
       await closed
@@ -333,7 +334,7 @@ describe('stratalog replay', () => {
     child.stderr?.on('data', (chunk: Buffer) => {
       stderr += chunk.toString()
     })
-    await waitUntil(() => doneSplits(dir) > 0 || child.exitCode !== null)
+    await until(() => doneSplits(dir) > 0 || child.exitCode !== null)
     await fails([...args, '--resume'], 75, /OUTPUT_IN_USE: .* is being written by process \d+/)
     child.kill('SIGINT')
     assert.equal((await closed)[0], 130)
@@ -389,12 +390,4 @@ function damage(dataDir: string, topic: string): string {
 function doneSplits(dir: string): number {
   const path = join(dir, '_checkpoint.ndjson')
   return existsSync(path) ? readFileSync(path, 'utf8').split('\n').length - 2 : 0
-}
-
-async function waitUntil(condition: () => boolean): Promise<void> {
-  const deadlineMs = performance.now() + 60_000
-  while (!condition()) {
-    assert.ok(performance.now() < deadlineMs, 'timed out waiting for the condition')
-    await new Promise((resolve) => setTimeout(resolve, 10))
-  }
 }
