@@ -81,10 +81,10 @@ test('without a leader a command waits for one, up to its deadline', async () =>
 
 test('a command in flight during a leader change takes effect once or not at all', async () => {
   for (const uncommitted of ['kept', 'lost'] as const) {
-    for (const requested of [1, 2, 3]) {
+    for (const contactedBrokerId of [1, 2, 3]) {
       const cluster = await ControllerCluster.bootstrapped([1, 2, 3])
       cluster.log.commitsManually = true
-      const waiting = cluster.controller(requested).createTopic(topic('a', 2))
+      const waiting = cluster.controller(contactedBrokerId).createTopic(topic('a', 2))
       await settled()
       cluster.log.elect(2, uncommitted)
       cluster.log.commitsManually = false

@@ -364,10 +364,10 @@ test('a heartbeat waits up to maxWaitMs for a new assignment, and returns it imm
   const waiting = beat(client, { memberEpoch, owned: joined.assignment!, maxWaitMs: 60_000 })
   const second = await beat(other, { memberId: 'm2', memberEpoch: 0, subscription, owned: {} })
   assert.deepEqual(partitionsOf(second), [])
-  const notified = await waiting
-  assert.deepEqual(partitionsOf(notified), ['orders-0'])
+  const notification = await waiting
+  assert.deepEqual(partitionsOf(notification), ['orders-0'])
   const free = beat(other, { memberId: 'm2', memberEpoch: second.memberEpoch, owned: {}, maxWaitMs: 60_000 })
-  await beat(client, { memberEpoch: notified.memberEpoch, owned: notified.assignment! })
+  await beat(client, { memberEpoch: notification.memberEpoch, owned: notification.assignment! })
   assert.deepEqual(partitionsOf(await free), ['orders-1'])
 })
 

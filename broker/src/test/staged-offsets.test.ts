@@ -33,15 +33,15 @@ test('a client that resumes at a staged offset waits, or gets a retriable error'
   })
   assert.deepEqual([results[0]?.error, results[0]?.offsets?.[0]?.offset], [null, 10])
   const groups = [{ groupId, topics: [{ name: 'orders', partitionIndexes: [0] }] }]
-  const requested = async (requireStable: boolean) => {
+  const fetchOffset = async (requireStable: boolean) => {
     const response = await kafka.call(OffsetFetch, 9, { groups, requireStable })
     const { errorCode, committedOffset } = response.groups[0]!.topics[0]!.partitions[0]!
     return [errorCode, committedOffset]
   }
-  assert.deepEqual(await requested(true), [KAFKA_ERRORS.UNSTABLE_OFFSET_COMMIT, -1])
-  assert.deepEqual(await requested(false), [0, 5])
+  assert.deepEqual(await fetchOffset(true), [KAFKA_ERRORS.UNSTABLE_OFFSET_COMMIT, -1])
+  assert.deepEqual(await fetchOffset(false), [0, 5])
   const waiting = fetch()
-  const hasResponse = await Promise.race([waiting.then(() => true), requested(false).then(() => false)])
+  const hasResponse = await Promise.race([waiting.then(() => true), fetchOffset(false).then(() => false)])
   assert.equal(hasResponse, false)
   await client.call(GroupsService.resetOffsets, { groupId, earliest: true })
   assert.equal(await waiting, 0, 'a reset replaces the staged offset')

@@ -308,10 +308,10 @@ test('after a crash the next member names the owner of the partitions, and waits
   next.stderr?.on('data', (chunk: Buffer) => {
     stderr += chunk.toString()
   })
-  const notified =
+  const waitingMessage =
     /^waiting: member \S+ of \S+ has sent no heartbeat for \d.* holds crashed:0; the group reassigns them in \d/m
   await until(
-    () => notified.test(stderr),
+    () => waitingMessage.test(stderr),
     () => stderr,
   )
   next.kill('SIGINT')

@@ -26,13 +26,13 @@ function topicOf(name: string, leaderId: number | null, leaderEpoch = 1, id = 1)
   return { name, topicId, partitions: [partition], configs: {}, replicationFactor: 1, internal: false }
 }
 
-function setUp(response: (topics: readonly string[], call: number) => Map<string, TopicMetadata | StratalogError>) {
+function setUp(respond: (topics: readonly string[], call: number) => Map<string, TopicMetadata | StratalogError>) {
   const calls: string[][] = []
   const describe = async (topics: readonly string[]): Promise<MetadataResponse> => {
     calls.push([...topics])
     const number = calls.length
     await new Promise((resolve) => setImmediate(resolve))
-    return { topics: response(topics, number), brokers: [broker(1)] }
+    return { topics: respond(topics, number), brokers: [broker(1)] }
   }
   return { cache: new MetadataCache(describe, () => 0), calls }
 }

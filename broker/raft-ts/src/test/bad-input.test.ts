@@ -115,14 +115,14 @@ test('an append that begins within an entry is refused', () => {
   assert.equal(node.status().progress.find((peer) => peer.id === 3)!.match, 0)
 })
 
-for (const notified of ['append', 'heartbeat'] as const) {
-  test(`a commit position within an entry commits only the entries before it (${notified})`, () => {
+for (const commitCarrier of ['append', 'heartbeat'] as const) {
+  test(`a commit position within an entry commits only the entries before it (${commitCarrier})`, () => {
     const group = new MemoryGroup({ voters: [1, 2] })
     const { node } = group.at(2)
     const [first] = logOf([1])
     const entries = [first!, { ...first!, base: 1, end: 5 }]
-    node.step({ ...FROM_1, entries, commit: notified === 'append' ? 3 : 0 })
-    if (notified === 'heartbeat') node.step({ ...FROM_1, type: 'heartbeat', commit: 3, readRound: 0 })
+    node.step({ ...FROM_1, entries, commit: commitCarrier === 'append' ? 3 : 0 })
+    if (commitCarrier === 'heartbeat') node.step({ ...FROM_1, type: 'heartbeat', commit: 3, readRound: 0 })
     group.pump(2)
     assert.equal(node.commit, 1)
   })

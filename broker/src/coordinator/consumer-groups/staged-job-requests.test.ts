@@ -59,14 +59,14 @@ test('old transactions are listed for a query, and abandoned ones immediately', 
   const fixture = new QueueFixture()
   fixture.save(1, 0, 5)
   fixture.nowMs += 300
-  const requested = () =>
+  const outcomeQueries = () =>
     fixture.shard.offsets.staged(fixture.nowMs).map(({ ageMs, isAbandoned }) => [ageMs, isAbandoned])
-  assert.deepEqual(requested(), [[300, false]])
+  assert.deepEqual(outcomeQueries(), [[300, false]])
   fixture.shard.queues.staged.abandon('g', FIRST)
-  assert.deepEqual(requested(), [[300, true]])
+  assert.deepEqual(outcomeQueries(), [[300, true]])
   fixture.endTransaction(0, 'abort')
   fixture.save(1, 0, 5)
-  assert.deepEqual(requested(), [[0, false]])
+  assert.deepEqual(outcomeQueries(), [[0, false]])
 })
 
 test('jobs of a deleted topic, and of a queue that the group restarts, are not staged any more', () => {

@@ -106,7 +106,7 @@ test('property: after any log truncation, acknowledged results hold and all othe
         const records = ledger.takeChanges()
         for (const record of records.slice(0, count)) log.apply(record)
         if (count < records.length) return
-        for (const response of unanswered) response()
+        for (const respond of unanswered) respond()
         unanswered = []
       }
       for (const { kind, pick, gap } of steps) {

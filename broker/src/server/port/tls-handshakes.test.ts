@@ -140,7 +140,7 @@ test('large payloads arrive intact, and a fragmented TLS hello is accepted', asy
 
   const line = plain()
   await once(line, 'connect')
-  const { hello, answer: response } = await helloTo(line)
+  const { hello, response } = await helloTo(line)
   for (let at = 0; at < hello.length; at += 7) {
     line.write(hello.subarray(at, at + 7))
     await new Promise((resolve) => setImmediate(resolve))
@@ -160,7 +160,7 @@ async function helloTo(line: Socket) {
   const [hello] = (await once(caught, 'data')) as [Buffer]
   client.destroy()
   catcher.close()
-  return { hello, answer: once(line, 'data').then(([chunk]) => chunk as Buffer) }
+  return { hello, response: once(line, 'data').then(([chunk]) => chunk as Buffer) }
 }
 
 test('tls = required rejects plaintext and logs the missing client setting once', async (t) => {

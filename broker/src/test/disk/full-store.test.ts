@@ -40,7 +40,7 @@ test('writes acknowledged after the store ran out of disk space survive a restar
   }
   const lines: string[] = []
   const logger = pino({ level: 'info' }, { write: (line) => void lines.push(line) })
-  const notified = (text: string): Promise<void> => waitFor(() => lines.some((line) => line.includes(text)), text)
+  const waitForLogLine = (text: string): Promise<void> => waitFor(() => lines.some((line) => line.includes(text)), text)
   const kept = await KeptRecords.start(t, { dependencies: { logger } })
   const { client, broker } = kept
   const configs = { 'retention.ms': '86400000' }
@@ -49,7 +49,7 @@ test('writes acknowledged after the store ran out of disk space survive a restar
   await limitFileSize((await storeLogBytes(broker.dataDir)) + 100)
   const refused = client.call(AdminService.createTopic, { name: 'during' }).catch(() => undefined)
   try {
-    await notified('a write to the store has failed')
+    await waitForLogLine('a write to the store has failed')
     await waitFor(async () => {
       const { problems } = await client.call(MetadataService.describeCluster, {})
       return problems.some((problem) => /writes of votes and metadata are stalled/.test(String(problem)))
@@ -59,7 +59,7 @@ test('writes acknowledged after the store ran out of disk space survive a restar
   } finally {
     await limitFileSize('unlimited')
   }
-  await notified('the store accepts writes again')
+  await waitForLogLine('the store accepts writes again')
   await refused
   for (let i = 0; i < 10; i++) await client.call(AdminService.createTopic, { name: `after-${i}`, configs })
   await kept.assertHealthy()

@@ -183,7 +183,7 @@ async function searchAll(
     assert.equal(response.status, 200, response.text)
     responses.push(response.json as Json)
   }
-  return { found: responses.flatMap(({ records }) => records as Json[]), responses: responses }
+  return { found: responses.flatMap(({ records }) => records as Json[]), responses }
 }
 
 test('a search finds each match once, newest first, across requests and partitions', async () => {

@@ -8,14 +8,14 @@ function request(from: RecordPosition, until: RecordPosition | null, follow = fa
   return { topic: 't', from, until, follow }
 }
 
-function response(offset: number | null): OffsetAnswer {
+function offsetResponse(offset: number | null): OffsetAnswer {
   const bounds = { logStartOffset: 10, visibleEnd: 100, highWatermark: 101, leaderEpoch: 1, timestamp: null }
   return { topic: 't', partition: 0, error: null, offset, ...bounds }
 }
 
 function range(from: RecordPosition, until: RecordPosition | null, follow = false, responses = [10, 100]): unknown {
   const [start = 0, end = 0] = responses
-  const [only] = planRanges(request(from, until, follow), [response(start), response(end)])
+  const [only] = planRanges(request(from, until, follow), [offsetResponse(start), offsetResponse(end)])
   return [only?.start, only?.end]
 }
 
@@ -42,7 +42,7 @@ test('with --follow there is no end offset, or one that need not exist yet', () 
 })
 
 test('a time later than every record is the end', () => {
-  const [only] = planRanges(request(TIME, null), [response(null), response(100)])
+  const [only] = planRanges(request(TIME, null), [offsetResponse(null), offsetResponse(100)])
   assert.deepEqual(only, { partition: 0, start: 100, end: 100 })
 })
 

@@ -110,7 +110,7 @@ describe('groups of one cluster', () => {
       () => `the brokers name different coordinators: ${named}`,
     )
     const brokerId = named[0]!
-    for (const { address, brokerId: requested } of cluster.brokers.brokers) {
+    for (const { address, brokerId: contactedBrokerId } of cluster.brokers.brokers) {
       const client = groups.connection(address)
       let described = await client.call(GroupsService.describeGroup, { groupId: 'described' })
       // Brokers also learn the partitions' end offsets with a delay.
@@ -119,7 +119,7 @@ describe('groups of one cluster', () => {
           described = await client.call(GroupsService.describeGroup, { groupId: 'described' })
           return described.partitions.every(({ lagRecords }) => lagRecords !== -1)
         },
-        () => `broker ${requested} does not know the lag of all partitions`,
+        () => `broker ${contactedBrokerId} does not know the lag of all partitions`,
       )
       assert.equal(described.coordinator?.leaderId, brokerId)
       assert.deepEqual(
@@ -131,7 +131,7 @@ describe('groups of one cluster', () => {
         ],
       )
       assert.deepEqual(described.reasons, [])
-      if (requested === brokerId) continue
+      if (contactedBrokerId === brokerId) continue
       const error = await client.failure(GroupsService.fetchOffsets, { groupId: 'described' })
       assert.equal(error.code, 'NOT_COORDINATOR')
       assert.equal(error.leader?.leaderId, brokerId)
@@ -148,8 +148,8 @@ describe('groups of one cluster', () => {
       async () => (await committed(groups, 'leaving')).length === 0,
       () => 'the offsets of a topic that is gone are still there',
     )
-    const notified = await groups.heartbeat({ groupId: 'leaving', memberId: 'm1', memberEpoch, owned: assignment! })
-    assert.deepEqual(notified.assignment?.partitions ?? [], [])
+    const notification = await groups.heartbeat({ groupId: 'leaving', memberId: 'm1', memberEpoch, owned: assignment! })
+    assert.deepEqual(notification.assignment?.partitions ?? [], [])
   })
 })
 
@@ -162,7 +162,7 @@ test('a pending heartbeat moves to the next coordinator when its own is stopped 
     const groupId = `billing-${end}`
     const joined = await join(groups, groupId)
     const { memberEpoch } = joined
-    let notified: Beat | null = null
+    let notification: Beat | null = null
     const waiting = groups.heartbeat({
       groupId,
       memberId: 'm1',
@@ -171,16 +171,16 @@ test('a pending heartbeat moves to the next coordinator when its own is stopped 
       maxWaitMs: 60_000,
     })
     const noted = waiting.then((response) => {
-      notified = response
+      notification = response
     })
     const { brokerId } = await others.coordinatorOf(groupId)
     await others.call(GroupsService.fetchOffsets, { groupId })
     await cluster.brokers.brokers[brokerId - 1]![end]()
     await committed(others, groupId)
-    assert.equal(notified, null, 'the heartbeat is still pending')
+    assert.equal(notification, null, 'the heartbeat is still pending')
     await join(others, groupId, 'm2')
     await noted
-    const kept = notified!.assignment!.partitions!.flatMap(({ partitions }) => partitions!)
+    const kept = notification!.assignment!.partitions!.flatMap(({ partitions }) => partitions!)
     assert.ok(kept.length < PARTITION_COUNT, 'some partitions are revoked from the member')
     await cluster.brokers.restart(brokerId)
     await cluster.waitUntilHealthy()

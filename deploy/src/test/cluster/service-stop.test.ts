@@ -10,7 +10,7 @@ import { TestCluster } from './test-cluster.ts'
 const SERVICE = fileURLToPath(new URL('./service-process.ts', import.meta.url))
 
 /** The records that the service has reported, by kind. */
-class Told {
+class ServiceReports {
   readonly kinds = new Map<string, Set<string>>()
   #rest = ''
 
@@ -40,23 +40,20 @@ test('a service that receives SIGTERM under load, with one broker of three down,
   await cluster.createTopic('out')
   const args = ['--conditions=typescript-source', SERVICE, cluster.brokers.bootstrap, 'in', 'out']
   const service = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] })
-  const notified = new Told(service)
+  const reports = new ServiceReports(service)
   const exited = once(service, 'exit')
   await cluster.whileSending('in', async () => {
     await cluster.until(
-      async () => notified.of('acknowledged').size > 100,
+      async () => reports.of('acknowledged').size > 100,
       () => 'the service does not work',
     )
     await cluster.brokers.brokers[2]!.kill()
     service.kill('SIGTERM')
     await completes(exited, 'the shutdown of the service').finally(() => service.kill('SIGKILL'))
   })
-  assert.ok(notified.of('closed').size === 1 && notified.of('ended').size === 1, [...notified.kinds.keys()].join())
-  for (const value of notified.of('taken')) {
-    assert.ok(
-      notified.of('acknowledged').has(value) || notified.of('failed').has(value),
-      `${value} was dropped silently`,
-    )
+  assert.ok(reports.of('closed').size === 1 && reports.of('ended').size === 1, [...reports.kinds.keys()].join())
+  for (const value of reports.of('taken')) {
+    assert.ok(reports.of('acknowledged').has(value) || reports.of('failed').has(value), `${value} was dropped silently`)
   }
   const read = async (topic: string): Promise<Map<string, { partition: number; offset: number }>> => {
     const found = new Map<string, { partition: number; offset: number }>()
@@ -66,7 +63,7 @@ test('a service that receives SIGTERM under load, with one broker of three down,
     return found
   }
   const written = await read('out')
-  for (const value of notified.of('acknowledged'))
+  for (const value of reports.of('acknowledged'))
     assert.ok(written.has(value), `${value} was acknowledged but is missing`)
   const committed = await cluster.client.admin.fetchOffsets('service')
   const ends = new Map(committed.map(({ partition, offset }) => [partition, offset ?? 0]))

@@ -37,22 +37,22 @@ test('incomplete credentials are rejected, and never appear in errors', () => {
 })
 
 test('a token is renewed before it expires, and the old one is used while renewal fails', async () => {
-  let response: () => Promise<Credentials> = async () => ({ token: tokenFor(600, 'long') })
+  let provide: () => Promise<Credentials> = async () => ({ token: tokenFor(600, 'long') })
   let requestCount = 0
   const login = new ClientLogin(() => {
     requestCount++
-    return response()
+    return provide()
   })
   const first = await headerOf(login)
   assert.equal(await headerOf(login), first)
   assert.equal(requestCount, 1)
 
   // Its time is over, but for the shortest that a token is used.
-  response = async () => ({ token: tokenFor(-5, 'short') })
-  const hasty = new ClientLogin(() => response())
+  provide = async () => ({ token: tokenFor(-5, 'short') })
+  const hasty = new ClientLogin(() => provide())
   const short = await headerOf(hasty)
   const deadlineMs = performance.now() + 5_000
-  response = async () => ({ token: 'next' })
+  provide = async () => ({ token: 'next' })
   while ((await headerOf(hasty)) === short) {
     assert.ok(performance.now() < deadlineMs, 'timed out waiting for the token to be renewed')
     await new Promise((resolve) => setTimeout(resolve, 20))

@@ -40,7 +40,7 @@ class Coordinators implements AsyncDisposable {
   }
 
   async #serve(index: number): ReturnType<typeof startWireServer> {
-    const response = (name: string) => (_: unknown, reply: Reply) => {
+    const handlerFor = (name: string) => (_: unknown, reply: Reply) => {
       this.trace.push(`${name} at ${index}`)
       const code = this.refusals.shift()
       if (code !== undefined) reply(refusal(code))
@@ -64,8 +64,8 @@ class Coordinators implements AsyncDisposable {
           reply(null, { groups: ['g', 'h', 'i'].map((groupId) => ({ groupId, coordinatorId })) })
         },
       },
-      { method: GroupsService.deleteGroup, handler: response('delete') },
-      { method: GroupsService.deleteOffsets, handler: response('offsets') },
+      { method: GroupsService.deleteGroup, handler: handlerFor('delete') },
+      { method: GroupsService.deleteOffsets, handler: handlerFor('offsets') },
     ])
   }
 

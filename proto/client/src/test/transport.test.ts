@@ -25,7 +25,10 @@ const { produceStream } = ProduceService
 type Reply = sendUnaryData<object>
 type ProduceCall = ServerDuplexStream<stratalog.v1.ProduceRequest, stratalog.v1.ProduceResponse.$Properties>
 
-const responses = { method: describeCluster, handler: (_: unknown, reply: Reply) => reply(null, { clusterId: 'one' }) }
+const describeClusterBinding = {
+  method: describeCluster,
+  handler: (_: unknown, reply: Reply) => reply(null, { clusterId: 'one' }),
+}
 
 function acknowledge(call: ProduceCall): void {
   call.on('data', (request: stratalog.v1.ProduceRequest) => {
@@ -45,7 +48,7 @@ test('a call returns its response, and an error in a trailer becomes the error o
   const metadata = new Metadata()
   metadata.set(STATUS_DETAILS_KEY, encodeStatusDetails(error))
   const server = await startWireServer([
-    responses,
+    describeClusterBinding,
     {
       method: MetadataService.describeTopics,
       handler: (_: unknown, reply: Reply) => reply({ code: 5, details: 'x', metadata }),
@@ -81,7 +84,7 @@ test('a call is aborted by its deadline, by its signal, and when the client is c
 })
 
 test('a broker that is down is named in the error; the next one in the list is tried instead', async () => {
-  const server = await startWireServer([responses])
+  const server = await startWireServer([describeClusterBinding])
   const port = await closedPort()
   await using lonely = createClient({ bootstrap: `127.0.0.1:${port}` })
   await assert.rejects(lonely.call(describeCluster, {}), (error) => {
@@ -170,7 +173,7 @@ test('each frame is reported once and can be freed when the broker has responded
 })
 
 test('a broken stream reports its end once, and the same client reconnects when the broker is back', async () => {
-  let server = await startWireServer([responses, { method: produceStream, handler: acknowledge }])
+  let server = await startWireServer([describeClusterBinding, { method: produceStream, handler: acknowledge }])
   await using client = createClient({ bootstrap: server.bootstrap })
   assert.equal((await client.call(describeCluster, {})).clusterId, 'one')
   const ends: (StratalogError | null)[] = []
@@ -188,7 +191,7 @@ test('a broken stream reports its end once, and the same client reconnects when 
   server.stop()
   await ended.promise
   assert.equal(ends[0]?.code, 'NETWORK_EXCEPTION')
-  server = await startWireServer([responses], server.port)
+  server = await startWireServer([describeClusterBinding], server.port)
   await waitFor(async () => {
     const response = await client.call(describeCluster, {}).catch(() => null)
     return response?.clusterId === 'one'
@@ -198,7 +201,7 @@ test('a broken stream reports its end once, and the same client reconnects when 
 })
 
 test('close ends streams with CLIENT_CLOSED and the process exits by itself', async (t) => {
-  const server = await startWireServer([responses, { method: produceStream, handler: acknowledge }])
+  const server = await startWireServer([describeClusterBinding, { method: produceStream, handler: acknowledge }])
   t.after(server.stop)
   const program = `
     const { createClient } = await import(${JSON.stringify(new URL('../index.ts', import.meta.url).href)})

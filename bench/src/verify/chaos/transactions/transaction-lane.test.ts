@@ -38,14 +38,14 @@ async function eventsOf(ends: readonly (() => void)[]): Promise<unknown[]> {
     })
     history.close()
     const events: unknown[] = []
-    for await (const event of readHistory(path)) events.push(notified(event))
+    for await (const event of readHistory(path)) events.push(summaryOf(event))
     return events
   } finally {
     await rm(directory, { recursive: true })
   }
 }
 
-function notified(event: HistoryEvent): unknown {
+function summaryOf(event: HistoryEvent): unknown {
   if (event.kind === 'invoke') return ['invoke', event.transaction, event.first, event.count]
   if (event.kind === 'ended') return ['ended', event.transaction, event.outcome]
   return [event.kind, event.kind === 'commit' && event.transaction]

@@ -49,12 +49,12 @@ test('consecutive outcomes of the same kind become one event', async () => {
     outcomes.add(1, 0, 7, ok(-1))
     outcomes.flush()
   })
-  const notified = events.map((event) => {
+  const summaries = events.map((event) => {
     if (event.kind === 'ok') return [event.producer, event.first, event.count, event.offset]
     return event.kind === 'info' && [event.producer, event.first, event.count, event.error]
   })
   assert.deepEqual(
-    notified.sort((a, b) => `${a}`.localeCompare(`${b}`)),
+    summaries.sort((a, b) => `${a}`.localeCompare(`${b}`)),
     [
       [1, 0, 2, 10],
       [1, 2, 1, 13],
