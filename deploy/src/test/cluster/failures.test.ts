@@ -56,7 +56,7 @@ describe('brokers that restart with their data', () => {
     await cluster.createTopic(TOPIC)
   })
   after(() => cluster[Symbol.asyncDispose]())
-  beforeEach(() => cluster.waitUntilHealthy())
+  beforeEach(() => cluster.waitForPreferredLeaders())
 
   it('each broker in turn is killed under load; nothing is lost, and it catches up when it is back', async () => {
     for (const brokerId of [1, 2, 3]) {
@@ -180,7 +180,7 @@ test('the broker detects a flipped bit in an unread replica, and rebuilds the re
   })
   await cluster.createTopic(TOPIC)
   await cluster.send(TOPIC, 2000)
-  await cluster.waitUntilHealthy()
+  await cluster.waitForPreferredLeaders()
   const leader = await leaderOf(cluster, 0)
   const victim = [1, 2, 3].find((id) => id !== leader)!
   flipBit(segmentOf(directoryOf(cluster, victim, 0)), 0.5)

@@ -95,9 +95,10 @@ describe('groups of one cluster', () => {
   it('any broker describes a group and names its coordinator', async () => {
     using groups = clientOf(cluster)
     await cluster.send(TOPIC, 30)
-    const { memberEpoch } = await join(groups, 'described')
+    const { memberEpoch, assignment } = await join(groups, 'described')
     await commit(groups, 'described', 4, memberEpoch)
-    // A busy machine may have caused an election, which not every broker knows of at once.
+    await cluster.waitForPreferredLeaders()
+    // Each broker learns of a new coordinator with a delay.
     let named: (number | null | undefined)[] = []
     await cluster.until(
       async () => {
@@ -116,6 +117,8 @@ describe('groups of one cluster', () => {
       // Brokers also learn the partitions' end offsets with a delay.
       await cluster.until(
         async () => {
+          // Without a recent heartbeat, `reasons` would report the member as silent.
+          await groups.heartbeat({ groupId: 'described', memberId: 'm1', memberEpoch, owned: assignment! })
           described = await client.call(GroupsService.describeGroup, { groupId: 'described' })
           return described.partitions.every(({ lagRecords }) => lagRecords !== -1)
         },
@@ -183,7 +186,7 @@ test('a pending heartbeat moves to the next coordinator when its own is stopped 
     const kept = notification!.assignment!.partitions!.flatMap(({ partitions }) => partitions!)
     assert.ok(kept.length < PARTITION_COUNT, 'some partitions are revoked from the member')
     await cluster.brokers.restart(brokerId)
-    await cluster.waitUntilHealthy()
+    await cluster.waitForPreferredLeaders()
   }
 })
 

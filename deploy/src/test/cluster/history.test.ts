@@ -37,21 +37,7 @@ describe('replicas of one cluster', () => {
     await cluster.createTopic(TOPIC)
   })
   after(() => cluster[Symbol.asyncDispose]())
-  beforeEach(async () => {
-    await cluster.waitUntilHealthy()
-    await preferredLeads()
-  })
-
-  /** A restarted broker takes its leaderships back, which leaves those partitions leaderless for a moment. */
-  const preferredLeads = (): Promise<void> =>
-    cluster.until(
-      async () => {
-        const [topic] = await cluster.client.admin.describeTopics([TOPIC])
-        const { leaderId, replicas } = topic!.partitions[0]!
-        return leaderId === replicas[0]
-      },
-      () => 'the preferred replica does not lead',
-    )
+  beforeEach(() => cluster.waitForPreferredLeaders())
 
   it('records deleted through any broker are removed from every replica, across kills and leader changes', async () => {
     const { admin } = cluster.client
@@ -60,7 +46,7 @@ describe('replicas of one cluster', () => {
     const status = async () => (await admin.describePartitions({ topics: [TOPIC] }))[0]!
     let deleted = 0
     for (const [round, address] of addresses.entries()) {
-      await preferredLeads()
+      await cluster.waitForPreferredLeaders()
       const { leaderId, visibleEnd } = await status()
       deleted = 20 + round * 30
       // Sent through each broker in turn; the leader executes it.

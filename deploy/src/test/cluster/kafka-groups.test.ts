@@ -167,7 +167,7 @@ describe('groups of Kafka clients', () => {
     assert.equal(await member.committed(), 7)
     assert.equal(await member.commit(8), 0)
     await cluster.brokers.restart(killed)
-    await cluster.waitUntilHealthy()
+    await cluster.waitForPreferredLeaders()
   })
 
   it('a service migrates from Kafka clients to native clients one process at a time', async () => {
@@ -181,7 +181,6 @@ describe('groups of Kafka clients', () => {
     })()
     await cluster.until(
       async () => {
-        // Leaderships move back to the broker that was killed, and with them the group's coordinator.
         await member.connect()
         return (await member.beat()) === KAFKA_ERRORS.REBALANCE_IN_PROGRESS
       },

@@ -61,7 +61,7 @@ describe('brokers that stay in the cluster', () => {
     await cluster.createTopic(TOPIC, 6)
   })
   after(() => cluster[Symbol.asyncDispose]())
-  beforeEach(() => cluster.waitUntilHealthy())
+  beforeEach(() => cluster.waitForPreferredLeaders())
 
   it('a drained broker leads no partition until the drain is undone; draining two of three is rejected', async () => {
     const { admin } = cluster.client

@@ -90,7 +90,7 @@ describe('one cluster', () => {
   it('one broker accepts records for all partitions, and returns the position of each', async () => {
     const topic = 'placed'
     await cluster.createTopic(topic)
-    await cluster.waitUntilHealthy()
+    await cluster.waitForPreferredLeaders()
     for (const { address } of cluster.brokers.brokers) {
       using client = new WireClient(address)
       const records = Array.from({ length: 30 }, (_, i) => ({

@@ -120,6 +120,26 @@ export class TestCluster implements AsyncDisposable {
     )
   }
 
+  /**
+   * Resolves when the cluster is healthy and every partition, internal ones included, is led by its preferred replica.
+   * A restarted broker takes its leaderships back up to 5 s after the cluster is healthy, so a test that relies on the
+   * identity of a leader or coordinator must wait for this. Do not call it while a broker is drained.
+   */
+  async waitForPreferredLeaders(): Promise<void> {
+    await this.waitUntilHealthy()
+    let pending: string[] = []
+    await this.until(
+      async () => {
+        const partitions = await this.client.admin.describePartitions({ includeInternal: true })
+        pending = partitions
+          .filter(({ leaderId, replicas }) => leaderId !== replicas[0]?.brokerId)
+          .map(({ topic, partition }) => `${topic}-${partition}`)
+        return pending.length === 0
+      },
+      () => `these partitions are not led by their preferred replica: ${pending.join(', ')}`,
+    )
+  }
+
   /** Resolves when `condition` holds; a condition that throws is retried. */
   async until(condition: () => Promise<boolean>, failureMessage: () => string): Promise<void> {
     const deadlineMs = performance.now() + DEADLINE_MS
