@@ -108,9 +108,9 @@ export function createBrokerServer(options: ClientServerOptions): BrokerServer {
   const { calls } = metrics
   port.limitRate((address) => services.quotas.connectionWaitMs(address))
   if (requiresAuthentication(config))
-    port.requireLogins(new PreAuthConnections(clock, () => Math.ceil(settings['limits.connections.max'] / 4)))
-  const commonOptions = { port, logins: services.login, clock, logger, onInvariantBroken }
-  const server = new GrpcServer({ ...commonOptions, limits, calls })
+    port.requireAuthentication(new PreAuthConnections(clock, () => Math.ceil(settings['limits.connections.max'] / 4)))
+  const commonOptions = { port, authentication: services.login, clock, logger, onInvariantBroken }
+  const server = new GrpcServer({ ...commonOptions, logins: services.login, limits, calls })
   const dataConnections = new DataConnections(port, clock)
   const grpc = new GrpcProtocol({ services, dataConnections, config, server, logger, nowMs: () => clock.monotonicMs() })
   const identity = { clusterId, brokerId: settings['broker.id'] }
@@ -155,7 +155,7 @@ function brokerMetrics({ config, port, core, clients: budgets, certificates, clo
     image: () => core.image,
     freshness: core.freshness,
     budgets: { produce: budgets.produceBudget, fetch: budgets.fetchMemory },
-    connections: () => port.figures,
+    connections: () => port.statistics,
     certificates: () => certificates.map(({ expiry }) => expiry),
   })
 }

@@ -66,6 +66,7 @@ export type { QueueOptions, TakeOptions } from './queue/queue-options.ts'
 export type { RequestOptions } from './queue/request.ts'
 export type { FailureDecision, TransactionalWorkOptions, WorkOptions } from './queue/work-options.ts'
 export { type ClusterSourceOptions, clusterSource } from './replay/cluster/cluster-source.ts'
+export { type DirectorySourceOptions, directorySource } from './replay/directory/directory-source.ts'
 export { type ReplayCheckpoint, readCheckpoint } from './replay/engine/journal.ts'
 export type { ReplayProgress } from './replay/engine/progress.ts'
 export {
@@ -81,7 +82,6 @@ export type { SplitHandler } from './replay/engine/split-output.ts'
 export type { SplitModule } from './replay/engine/split-worker.ts'
 export type { FileSummary, PartitionSummary, ReplaySummary } from './replay/engine/summary.ts'
 export type { SplitCounts } from './replay/engine/thread-messages.ts'
-export { type FolderSourceOptions, folderSource } from './replay/folder/folder-source.ts'
 export type { GapCause, ReplayGap } from './replay/gap.ts'
 export {
   offsetText,
@@ -126,7 +126,7 @@ export type {
 export type { WrittenFile } from './replay/sinks/split-file.ts'
 export { type CopiedRecord, type CopyProducer, type TopicCopyOptions, topicCopy } from './replay/sinks/topic-copy.ts'
 export type {
-  RangeOfPartition,
+  PartitionOffsetRange,
   ReplaySource,
   ReplaySourceSpec,
   SourceBounds,
@@ -150,3 +150,16 @@ export type {
   StalledEvent,
   SubscriptionEvents,
 } from './subscription-events.ts'
+
+// Names from earlier releases, kept for compatibility.
+
+export {
+  /** @deprecated Use DirectorySourceOptions. */
+  type DirectorySourceOptions as FolderSourceOptions,
+  /** @deprecated Use directorySource. */
+  directorySource as folderSource,
+} from './replay/directory/directory-source.ts'
+export type {
+  /** @deprecated Use PartitionOffsetRange. */
+  PartitionOffsetRange as RangeOfPartition,
+} from './replay/source.ts'

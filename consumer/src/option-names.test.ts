@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { createConsumer, folderSource, planReplay, replay } from './index.ts'
+import { createConsumer, directorySource, planReplay, replay } from './index.ts'
 
 test('misspelled read options are rejected before any request is sent', async () => {
   await using consumer = createConsumer({ bootstrap: '127.0.0.1:1' })
@@ -15,7 +15,7 @@ test('misspelled read options are rejected before any request is sent', async ()
     },
   )
   const sink = { kind: 'files', dir: '/nowhere', format: 'csv', feilds: [] } as never
-  await assert.rejects(replay({ source: folderSource('/nowhere'), plan: { topics: ['t'] }, sink }), refused)
+  await assert.rejects(replay({ source: directorySource('/nowhere'), plan: { topics: ['t'] }, sink }), refused)
 })
 
 test('a topic string in place of a list is rejected, not split into characters', async () => {
@@ -25,5 +25,5 @@ test('a topic string in place of a list is rejected, not split into characters',
   await assert.rejects(consumer.assign({ topics, from: 'earliest' }), refused)
   await assert.rejects(consumer.subscribe({ group: 'g', topics, from: 'earliest' }), refused)
   await assert.rejects(consumer.client.admin.describePartitions({ topics }), refused)
-  await assert.rejects(planReplay(folderSource('/nowhere'), { topics }), refused)
+  await assert.rejects(planReplay(directorySource('/nowhere'), { topics }), refused)
 })

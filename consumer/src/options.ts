@@ -7,7 +7,7 @@ import {
   invalidOption,
   type NumberRange,
 } from '@stratalog/client'
-import { type Advice, checkOptions, type OptionNames } from '@stratalog/proto'
+import { checkOptions, type OptionHints, type OptionNames } from '@stratalog/proto'
 import { ISOLATIONS, type Isolation } from './isolation.ts'
 
 export type OutOfRangePolicy = 'fail' | 'earliest' | 'latest'
@@ -81,7 +81,7 @@ const OPTIONS: OptionNames<ConsumerOptions> = {
 }
 
 /** Error hints for options that belong to `subscribe` or `assign` instead. */
-const ADVICE: Advice = {
+const ADVICE: OptionHints = {
   group: 'a group is joined with consumer.subscribe({ group, topics, from })',
   groupId: 'a group is joined with consumer.subscribe({ group, topics, from })',
   topics: 'topics are given to consumer.subscribe or consumer.assign',
@@ -89,7 +89,7 @@ const ADVICE: Advice = {
 }
 
 /** Error hints for consumer options that were mistakenly passed as client options. */
-export const CONSUMER_OPTIONS_ADVICE: Advice = {
+export const CONSUMER_OPTIONS_ADVICE: OptionHints = {
   ...ADVICE,
   ...Object.fromEntries(
     Object.keys(OPTIONS).map((name) => [name, `it is a consumer option: createConsumer(clientOrOptions, { ${name} })`]),

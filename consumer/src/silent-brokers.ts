@@ -3,7 +3,7 @@
  * Much earlier, after a second or two of silence, the client checks whether the session's partitions have a new leader.
  * A session is the fetch stream to one broker, and a partition is attached to the session that fetches it.
  */
-import { afterReading, type Client, DOUBT_SILENCE_MS, formatAddress } from '@stratalog/client'
+import { afterPendingIo, type Client, formatAddress, UNRESPONSIVE_AFTER_MS } from '@stratalog/client'
 import { FetchSession } from './fetch-session.ts'
 import type { PartitionState } from './partition-state.ts'
 import { StreamProgress } from './stream-progress.ts'
@@ -43,7 +43,7 @@ export class SilentBrokers {
 
   start(): void {
     this.#timers = [
-      setInterval(() => afterReading(() => this.#tick()), this.#watchdog.tickMs),
+      setInterval(() => afterPendingIo(() => this.#tick()), this.#watchdog.tickMs),
       setInterval(() => this.#checkSilentSessions(), LEADER_CHECK_INTERVAL_MS),
     ]
   }
@@ -107,7 +107,7 @@ export class SilentBrokers {
   }
 
   #isSilent(session: FetchSession): boolean {
-    if (session.hasResponded) return this.#options.client.silentMs(session.address) >= DOUBT_SILENCE_MS
+    if (session.hasResponded) return this.#options.client.silentMs(session.address) >= UNRESPONSIVE_AFTER_MS
     return performance.now() - session.openedMs >= FIRST_RESPONSE_MS
   }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import type { OffsetAnswer, OffsetQuery } from '@stratalog/client'
+import type { OffsetQuery, OffsetResult } from '@stratalog/client'
 import { StratalogError } from '@stratalog/proto'
 import { resolveEnd, resolvePosition, resolveStart } from './positions.ts'
 import { type OffsetLookup, planStart } from './start-plan.ts'
@@ -12,7 +12,7 @@ const PLACE = { topic: 't', partition: 0 }
  * batch.
  */
 function leaderOf(error: StratalogError | null = null): OffsetLookup {
-  const response = ({ position, ...place }: OffsetQuery): OffsetAnswer => {
+  const response = ({ position, ...place }: OffsetQuery): OffsetResult => {
     const time = typeof position === 'object' ? Math.max(10, Math.ceil(position.timestamp / 1_000)) : null
     const offset = time === null ? 100 : time < 100 ? time : null
     const timestamp = time === null ? null : time * 1_000

@@ -1,5 +1,5 @@
 /** Resolves the application's start and end positions to offsets for each partition. */
-import type { AdminClient, OffsetAnswer, OffsetQuery } from '@stratalog/client'
+import type { AdminClient, OffsetQuery, OffsetResult } from '@stratalog/client'
 import { invariant, StratalogError, type TopicPartition } from '@stratalog/proto'
 import type { OutOfRangePolicy } from './options.ts'
 import { isInRange, outOfRangeError } from './out-of-range.ts'
@@ -76,9 +76,9 @@ export async function planStartSettled(
  */
 function planOne(
   { topic, partition, start, end, latestOffset }: PartitionRequest,
-  latest: OffsetAnswer,
-  startTimeResult: OffsetAnswer | null,
-  endTimeResult: OffsetAnswer | null,
+  latest: OffsetResult,
+  startTimeResult: OffsetResult | null,
+  endTimeResult: OffsetResult | null,
   policy: OutOfRangePolicy,
 ): PlannedPartition | StratalogError {
   const { logStartOffset, highWatermark, visibleEnd } = latest
@@ -98,7 +98,7 @@ function planOne(
   return { ...planned, offset, isResolvedStart: false, reset: { from: requestedOffset, error } }
 }
 
-function offsetAt(position: ResolvedPosition, bounds: PartitionBounds, timeResult: OffsetAnswer | null): number {
+function offsetAt(position: ResolvedPosition, bounds: PartitionBounds, timeResult: OffsetResult | null): number {
   switch (position.kind) {
     case 'earliest':
       return bounds.logStartOffset

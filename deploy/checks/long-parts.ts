@@ -54,7 +54,7 @@ const PARTS: readonly LongPart[] = [
 export const LONG_ONLY = /\.long\.test\.ts$/
 /** Matches the source of a test file that scales with `TEST_DEPTH`. */
 const USES_DEPTH =
-  /test-support\/fast-check|\b(scaled|fixedSeeds|testSeedRange|testSeeds|testPlantedBugs)\(|\b(IS_DEEP|TEST_DEPTH)\b/
+  /test-support\/fast-check|\b(scaled|fixedSeeds|testSeedRange|testSeeds|testMutantCatalogue)\(|\b(IS_DEEP|TEST_DEPTH)\b/
 /** The depth for test files that no part lists. */
 const REMAINDER_DEPTH = 4
 

@@ -45,7 +45,7 @@ export class BatchCompleter {
   onFailed(batch: ProducerBatch, error: StratalogError): void {
     this.counters.countFailed(batch)
     const { topic, partition, enqueuedCount } = batch
-    if (enqueuedCount > 0) this.#enqueued.markLost(batch.firstEnqueuedNumber)
+    if (enqueuedCount > 0) this.#enqueued.markLost(batch.firstEnqueueIndex)
     this.#drainRate.recordFailed(batch)
     batch.fail(error)
     this.#memory.release(batch.reservedBytes)
@@ -53,9 +53,9 @@ export class BatchCompleter {
   }
 
   /** With `acks: 'none'`: called when the broker rejects or never confirms records that count as acknowledged. */
-  onUndelivered({ firstEnqueuedNumber, ...failure }: LostRecords): void {
+  onUndelivered({ firstEnqueueIndex, ...failure }: LostRecords): void {
     this.counters.recordsUnconfirmed += failure.recordCount
-    this.#enqueued.markLost(firstEnqueuedNumber)
+    this.#enqueued.markLost(firstEnqueueIndex)
     this.#onError(failure)
   }
 }

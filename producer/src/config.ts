@@ -8,7 +8,7 @@ import {
   invalidOption,
   type Serialize,
 } from '@stratalog/client'
-import { type Advice, checkOptions, type OptionNames } from '@stratalog/proto'
+import { checkOptions, type OptionHints, type OptionNames } from '@stratalog/proto'
 import { Compression, type CompressionName, checkCodec } from '@stratalog/proto/records'
 import type { ProducerRecord } from './record.ts'
 import type { DeliveryFailure } from './record-ack.ts'
@@ -87,7 +87,7 @@ const OPTION_NAMES: OptionNames<ProducerOptions<unknown, unknown>> = {
 }
 
 /** Error hints for producer options that were mistakenly passed as client options. */
-export const PRODUCER_OPTIONS_ADVICE: Advice = Object.fromEntries(
+export const PRODUCER_OPTIONS_ADVICE: OptionHints = Object.fromEntries(
   Object.keys(OPTION_NAMES).map((name) => [
     name,
     `it is a producer option: createProducer(clientOrOptions, { ${name} })`,

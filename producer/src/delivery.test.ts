@@ -24,9 +24,9 @@ test('each record of a mixed batch gets its own offset and timestamp', async () 
   const batch = batchOf([
     (one) => one.registerCallbacks(10, push, assert.fail),
     (one) => one.registerCallbacks(11, push, assert.fail),
-    (one) => one.registerInBulk(12, bulk, 1),
+    (one) => one.registerSendBatchRecord(12, bulk, 1),
     (one) => one.registerEnqueued(0),
-    (one) => one.registerInBulk(14, bulk, 0),
+    (one) => one.registerSendBatchRecord(14, bulk, 0),
     (one) => one.registerCallbacks(15, push, assert.fail),
   ])
   assert.equal(batch.enqueuedCount, 1)
@@ -75,7 +75,7 @@ test('a failed batch rejects all its callers, and is settled once', async () => 
         () => assert.fail('the success callback of a failed batch was called'),
         (error) => errors.push(error),
       ),
-    (one) => one.registerInBulk(12, bulk, 0),
+    (one) => one.registerSendBatchRecord(12, bulk, 0),
   ])
   const error = new StratalogError('MESSAGE_TOO_LARGE')
   batch.fail(error)

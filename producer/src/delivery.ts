@@ -64,14 +64,14 @@ export class SendRun implements DeliveryRun {
 
 /** Records of one `sendBatch` call. */
 export class SendBatchRun implements DeliveryRun {
-  readonly bulk: SendBatchCall
+  readonly call: SendBatchCall
   readonly #firstOffsetDelta: number
   readonly #indexes: number[] = []
   readonly #timestamps: number[] = []
 
-  constructor(firstOffsetDelta: number, bulk: SendBatchCall) {
+  constructor(firstOffsetDelta: number, call: SendBatchCall) {
     this.#firstOffsetDelta = firstOffsetDelta
-    this.bulk = bulk
+    this.call = call
   }
 
   get recordCount(): number {
@@ -85,7 +85,7 @@ export class SendBatchRun implements DeliveryRun {
   }
 
   slice(start: number, end: number, firstOffsetDelta: number): SendBatchRun {
-    const run = new SendBatchRun(firstOffsetDelta, this.bulk)
+    const run = new SendBatchRun(firstOffsetDelta, this.call)
     for (let at = start; at < end; at++) run.add(this.#timestamps[at]!, this.#indexes[at]!)
     return run
   }
@@ -93,31 +93,31 @@ export class SendBatchRun implements DeliveryRun {
   acknowledge(topic: string, partition: number, ack: BatchAck): void {
     for (let at = 0; at < this.#indexes.length; at++) {
       const timestamp = this.#timestamps[at]!
-      this.bulk.setResult(this.#indexes[at]!, recordAck(topic, partition, ack, this.#firstOffsetDelta + at, timestamp))
+      this.call.setResult(this.#indexes[at]!, recordAck(topic, partition, ack, this.#firstOffsetDelta + at, timestamp))
     }
   }
 
   fail(error: StratalogError): void {
-    for (const index of this.#indexes) this.bulk.setResult(index, error)
+    for (const index of this.#indexes) this.call.setResult(index, error)
   }
 }
 
-/** Records sent with `enqueue`, which no caller awaits. Only their serial numbers are kept (see EnqueuedRecords). */
+/** Records sent with `enqueue`, which no caller awaits. Only their indexes are kept (see EnqueuedRecords). */
 export class EnqueueRun implements DeliveryRun {
   recordCount = 0
-  /** The ranges of consecutive record numbers, as a flat array: first number, count, first number, count, ... */
+  /** The ranges of consecutive record indexes, as a flat array: first index, count, first index, count, ... */
   readonly #ranges: number[] = []
 
-  get firstNumber(): number {
+  get firstEnqueueIndex(): number {
     return this.#ranges[0] ?? Number.POSITIVE_INFINITY
   }
 
-  /** Adds `count` records, numbered from `number` on. */
-  add(number: number, count = 1): void {
+  /** Adds `count` records, with consecutive indexes from `index` on. */
+  add(index: number, count = 1): void {
     const ranges = this.#ranges
     const last = ranges.length - 2
-    if (last >= 0 && ranges[last]! + ranges[last + 1]! === number) ranges[last + 1]! += count
-    else ranges.push(number, count)
+    if (last >= 0 && ranges[last]! + ranges[last + 1]! === index) ranges[last + 1]! += count
+    else ranges.push(index, count)
     this.recordCount += count
   }
 

@@ -2,7 +2,7 @@
  * Limits a producer's buffered bytes according to the rate at which they are acknowledged. Otherwise the records in a
  * full 64 MiB buffer would time out on a slow link.
  */
-import { LineRate } from '@stratalog/proto'
+import { LinkRate } from '@stratalog/proto'
 import type { ProducerBatch } from './producer-batch.ts'
 
 /**
@@ -17,7 +17,7 @@ const INITIAL_BYTES = 1024 * 1024
 const BUFFERED_BYTES_MIN = 256 * 1024
 
 export class DrainRate {
-  readonly #rate = new LineRate()
+  readonly #rate = new LinkRate()
   readonly #queueTimeMs: number
 
   constructor(deliveryTimeoutMs: number) {

@@ -5,8 +5,8 @@ import { EnqueuedRecords } from './enqueued-records.ts'
 test('the acknowledged end is the first unacknowledged record, whether pending or lost', () => {
   const records = new EnqueuedRecords()
   assert.equal(records.acknowledgedEnd(Infinity), 0)
-  const waiting = records.assignUnbatchedNumber()
-  for (let count = 0; count < 9; count++) records.assignNumber()
+  const waiting = records.assignUnbatchedIndex()
+  for (let count = 0; count < 9; count++) records.assignIndex()
   assert.equal(records.acknowledgedEnd(Infinity), 0)
   records.untrack(waiting)
   assert.equal(records.acknowledgedEnd(4), 4)

@@ -5,7 +5,7 @@ import {
   type ClientOptions,
   checkClientOptions,
   createClient,
-  warnThrough,
+  warningReporter,
 } from '@stratalog/client'
 import { PRODUCER_OPTIONS_ADVICE, type ProducerOptions } from './config.ts'
 import { Producer } from './producer.ts'
@@ -53,6 +53,6 @@ export function createProducer<K = Bytes, V = Bytes>(
   const isSharedClient = clientOrOptions instanceof Client
   if (!isSharedClient) checkClientOptions('createProducer', clientOrOptions, PRODUCER_OPTIONS_ADVICE)
   const client = isSharedClient ? clientOrOptions : createClient(clientOrOptions)
-  const onWarning = options.onWarning ?? warnThrough(client.notices)
+  const onWarning = options.onWarning ?? warningReporter(client.notices)
   return new Producer(client, { ...options, onWarning }, !isSharedClient)
 }

@@ -178,7 +178,7 @@ export class LeaderStream {
    * EnqueuedRecords assigns these numbers.
    */
   get oldestUnconfirmed(): number {
-    return this.#unconfirmed.oldestEnqueuedNumber
+    return this.#unconfirmed.oldestEnqueueIndex
   }
 
   /** The batch size limit for this broker, which follows the rate of the link. */

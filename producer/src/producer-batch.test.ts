@@ -27,7 +27,7 @@ test('a split batch has every record, waiter and reserved byte in one of its par
         },
         assert.fail,
       )
-    } else if (value < 7) batch.registerInBulk(100 + value, bulk, value - 4)
+    } else if (value < 7) batch.registerSendBatchRecord(100 + value, bulk, value - 4)
     else batch.registerEnqueued(value)
   }
   batch.finish(pool)
@@ -51,7 +51,7 @@ test('a split batch has every record, waiter and reserved byte in one of its par
     [0, 0, 0, 2],
   )
   assert.deepEqual(
-    parts.map(({ firstEnqueuedNumber }) => firstEnqueuedNumber),
+    parts.map(({ firstEnqueueIndex }) => firstEnqueueIndex),
     [Infinity, Infinity, Infinity, 7],
   )
   let baseOffset = 50

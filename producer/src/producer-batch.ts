@@ -5,7 +5,7 @@
  * Invariant: once a batch is stamped with a producer identity and sequence number, it keeps them for every attempt. It
  * may be stamped again only if it is certain that no attempt has written it.
  */
-import { invariant, type StratalogError, type UnderWay } from '@stratalog/proto'
+import { type InFlightMessage, invariant, type StratalogError } from '@stratalog/proto'
 import {
   addSequence,
   decodeBatchSync,
@@ -57,7 +57,7 @@ export class ProducerBatch {
   lastError: StratalogError | null = null
   sentAtMs = 0
   /** The batch's entry in DrainRate, which measures the acknowledgement rate; null while it is not in flight. */
-  transfer: UnderWay | null = null
+  transfer: InFlightMessage | null = null
   /** Whether the batch is settled; later responses are ignored. */
   done = false
   /** Whether the bytes are still needed elsewhere after the acknowledgement. */
@@ -112,11 +112,11 @@ export class ProducerBatch {
   }
 
   /**
-   * The number of the batch's first record that was sent with `enqueue`; Infinity if there is none. EnqueuedRecords
-   * assigns these numbers.
+   * The lowest enqueue index in the batch; Infinity if no record was sent with `enqueue`. A record's enqueue index is
+   * its position among all `enqueue` calls of the producer.
    */
-  get firstEnqueuedNumber(): number {
-    for (const run of this.#runs) if (run instanceof EnqueueRun) return run.firstNumber
+  get firstEnqueueIndex(): number {
+    for (const run of this.#runs) if (run instanceof EnqueueRun) return run.firstEnqueueIndex
     return Number.POSITIVE_INFINITY
   }
 
@@ -128,21 +128,18 @@ export class ProducerBatch {
   }
 
   /** Registers the last appended record as the one at `index` of a `sendBatch` call. */
-  registerInBulk(timestamp: number, bulk: SendBatchCall, index: number): void {
+  registerSendBatchRecord(timestamp: number, call: SendBatchCall, index: number): void {
     const last = this.#runs.at(-1)
-    const isSameBulk = last instanceof SendBatchRun && last.bulk === bulk
-    const run = isSameBulk ? last : this.#addRun(new SendBatchRun(this.recordCount - 1, bulk))
+    const isSameCall = last instanceof SendBatchRun && last.call === call
+    const run = isSameCall ? last : this.#addRun(new SendBatchRun(this.recordCount - 1, call))
     run.add(timestamp, index)
   }
 
-  /**
-   * Registers the last appended record as having no callback.
-   * @param number its number among the records of `enqueue`.
-   */
-  registerEnqueued(number: number): void {
+  /** Registers the last appended record as sent with `enqueue`, so it has no callback. */
+  registerEnqueued(enqueueIndex: number): void {
     const last = this.#runs.at(-1)
     const run = last instanceof EnqueueRun ? last : this.#addRun(new EnqueueRun())
-    run.add(number)
+    run.add(enqueueIndex)
   }
 
   /** Returns the bytes to send, stamped with the identity and sequence. Encodes the batch first if necessary. */

@@ -70,7 +70,7 @@ export class ProducerEnvironment implements SenderEnvironment {
   }
 
   markSuspect(broker: BrokerAddress): void {
-    this.#client.doubt(broker)
+    this.#client.markUnresponsive(broker)
   }
 
   applyLeader({ leader, topic, partition }: StratalogError): boolean {

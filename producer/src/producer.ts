@@ -10,7 +10,7 @@ import {
   type Bytes,
   type Client,
   type CloseOptions,
-  ClosingTime,
+  CloseTimer,
   closeTimeoutOf,
   type Logger,
   throwIfAborted,
@@ -72,7 +72,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   #rejectedBytes = 0
   #activeFlushCount = 0
   #closing: Promise<void> | null = null
-  #closingTime: ClosingTime | null = null
+  #closingTime: CloseTimer | null = null
   readonly #lostRecords: LostRecordReporter
   readonly #unregisterFromClient: () => void
   /** The error with which all further records fail. It is set once `close` has stopped waiting for acknowledgements. */
@@ -209,7 +209,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     }
     const topic = this.#topicBufferOrThrow(record.topic, prepared)
     if (traced === null && topic.partitionCount > 0)
-      this.#append(topic, prepared).registerEnqueued(this.#enqueued.assignNumber())
+      this.#append(topic, prepared).registerEnqueued(this.#enqueued.assignIndex())
     else this.#enqueueSlowPath(topic, prepared, traced)
     return true
   }
@@ -218,20 +218,20 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   #enqueueSlowPath(topic: TopicBuffer, prepared: PreparedRecord, traced: TracedRecord<K, V> | null): void {
     const { timestamp } = prepared
     const batch = topic.partitionCount > 0 ? this.#append(topic, prepared) : null
-    const number = this.#enqueued.assignUnbatchedNumber()
+    const index = this.#enqueued.assignUnbatchedIndex()
     const failed = (error: StratalogError): void => {
-      this.#enqueued.markLost(number)
+      this.#enqueued.markLost(index)
       traced?.failed(error)
       this.#onError({ topic: topic.name, partition: error.partition, recordCount: 1, error })
     }
     const appended = (targetBatch: ProducerBatch): void => {
       if (traced === null) {
-        this.#enqueued.untrack(number)
-        targetBatch.registerEnqueued(number)
+        this.#enqueued.untrack(index)
+        targetBatch.registerEnqueued(index)
         return
       }
       const acknowledged = (ack: RecordAck): void => {
-        this.#enqueued.untrack(number)
+        this.#enqueued.untrack(index)
         traced.settled(ack)
       }
       targetBatch.registerCallbacks(timestamp, acknowledged, failed)
@@ -321,7 +321,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   }
 
   stats(): ProducerStats {
-    const oldestOutstanding = Math.min(this.#accumulator.oldestEnqueuedNumber, this.#sender.oldestUnconfirmed)
+    const oldestOutstanding = Math.min(this.#accumulator.oldestEnqueueIndex, this.#sender.oldestUnconfirmed)
     return {
       ...this.#completer.counters,
       retryCount: this.#sender.retryCount,
@@ -382,10 +382,10 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   #addToBulk(topicName: string, prepared: PreparedRecord, bulk: SendBatchCall, index: number): void {
     const topic = this.#topicBufferOrThrow(topicName, prepared)
     const { timestamp } = prepared
-    if (topic.partitionCount > 0) this.#append(topic, prepared).registerInBulk(timestamp, bulk, index)
+    if (topic.partitionCount > 0) this.#append(topic, prepared).registerSendBatchRecord(timestamp, bulk, index)
     else {
       this.#topics.bufferUntilMetadata(topic, prepared, {
-        onAppended: (batch) => batch.registerInBulk(timestamp, bulk, index),
+        onAppended: (batch) => batch.registerSendBatchRecord(timestamp, bulk, index),
         onFailed: (error) => bulk.setResult(index, error),
       })
     }
@@ -457,7 +457,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   async #close(timeoutMs: number | undefined): Promise<void> {
     if (timeoutMs !== 0) {
       const timedOut = new Promise<void>((resolve) => {
-        this.#closingTime = new ClosingTime(timeoutMs, { silentMs: () => this.#unresponsiveMs(), onOver: resolve })
+        this.#closingTime = new CloseTimer(timeoutMs, { silentMs: () => this.#unresponsiveMs(), onOver: resolve })
       })
       const finished = Promise.all([this.#flushAll(), this.#transactions?.waitUntilIdle()])
       await Promise.race([finished, timedOut])

@@ -60,12 +60,12 @@ export class RecordAccumulator implements SenderQueues {
   }
 
   /**
-   * The number of the oldest unsettled record that was passed to `enqueue`; Infinity if there is none. For the
-   * numbering, see EnqueuedRecords.
+   * The index of the oldest unsettled record that was passed to `enqueue`; Infinity if there is none. EnqueuedRecords
+   * assigns these indexes.
    */
-  get oldestEnqueuedNumber(): number {
+  get oldestEnqueueIndex(): number {
     let oldest = Number.POSITIVE_INFINITY
-    for (const batch of this.#outstanding) oldest = Math.min(oldest, batch.firstEnqueuedNumber)
+    for (const batch of this.#outstanding) oldest = Math.min(oldest, batch.firstEnqueueIndex)
     return oldest
   }
 

@@ -2,7 +2,7 @@
  * Serializes and measures records. One result object is reused for all records, so a caller that does not encode the
  * record immediately must copy the result.
  */
-import { type ClientWarning, isUsualTimestamp, type Serialize, unitHint, unitWarning } from '@stratalog/client'
+import { type ClientWarning, isPlausibleTimestamp, type Serialize, unitHint, unitWarning } from '@stratalog/client'
 import { messageOf, StratalogError } from '@stratalog/proto'
 import { estimateMeasuredBytes, fieldLength, type RecordBytes } from '@stratalog/proto/records'
 import { type Partitioner, type ProducerConfig, type ProducerOptions, resolveSerializers } from './config.ts'
@@ -79,7 +79,7 @@ export class RecordPreparer<K, V> {
         ...(hint === null ? {} : { hint }),
       })
     }
-    if (this.#onWarning !== null && !isUsualTimestamp(timestamp)) this.#warnAboutTimestampUnit(topic, timestamp)
+    if (this.#onWarning !== null && !isPlausibleTimestamp(timestamp)) this.#warnAboutTimestampUnit(topic, timestamp)
     scratch.timestamp = timestamp
     scratch.acceptedMs = nowMs
     scratch.partition = partition

@@ -4,9 +4,9 @@
  *
  * A *message* is one request on the produce stream, and contains one or more batches. A response for any of its batches
  * shows that the whole message has arrived. The measured rate is kept when the stream is replaced, because the network
- * link is the same. `LineRate` measures that link; its `UnderWay` values stand for messages in flight.
+ * link is the same. `LinkRate` measures that link.
  */
-import { LineRate, UNKNOWN_LINE_BYTES, type UnderWay } from '@stratalog/proto'
+import { INITIAL_IN_FLIGHT_BYTES, type InFlightMessage, LinkRate } from '@stratalog/proto'
 
 /** A message is written once it reaches this size. Its last batch may make it larger. */
 const MESSAGE_BYTES = 1024 * 1024
@@ -26,12 +26,12 @@ export interface BatchSizeLimit {
   readonly batchBytesMax: number
 }
 
-export const INITIAL_BATCH_SIZE_LIMIT: BatchSizeLimit = { batchBytesMax: UNKNOWN_LINE_BYTES }
+export const INITIAL_BATCH_SIZE_LIMIT: BatchSizeLimit = { batchBytesMax: INITIAL_IN_FLIGHT_BYTES }
 
 export class SendWindow implements BatchSizeLimit {
-  batchBytesMax: number = UNKNOWN_LINE_BYTES
-  readonly #linkRate = new LineRate()
-  readonly #inFlight = new Map<object, UnderWay>()
+  batchBytesMax: number = INITIAL_IN_FLIGHT_BYTES
+  readonly #linkRate = new LinkRate()
+  readonly #inFlight = new Map<object, InFlightMessage>()
 
   /** Whether the broker has enough messages pending that batches should grow instead of being sent immediately. */
   get isBusy(): boolean {
@@ -53,8 +53,8 @@ export class SendWindow implements BatchSizeLimit {
    * @param pendingBytes size of the message that is not written yet.
    */
   hasCapacity(pendingBytes: number): boolean {
-    const { underWayBytes, boundBytes } = this.#linkRate
-    return underWayBytes + pendingBytes < boundBytes
+    const { inFlightBytes, boundBytes } = this.#linkRate
+    return inFlightBytes + pendingBytes < boundBytes
   }
 
   onSent(message: object, bytes: number, nowMs: number): void {

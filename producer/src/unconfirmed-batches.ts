@@ -10,31 +10,31 @@ import type { DeliveryFailure } from './record-ack.ts'
 export interface LostRecords extends DeliveryFailure {
   readonly partition: number
   /**
-   * The lowest number among the lost records that were sent with `Producer.enqueue`; Infinity if none was. Such records
-   * are numbered from 0 in call order (see EnqueuedRecords).
+   * The lowest index among the lost records that were sent with `Producer.enqueue`; Infinity if none was. Such records
+   * are indexed from 0 in call order (see EnqueuedRecords).
    */
-  readonly firstEnqueuedNumber: number
+  readonly firstEnqueueIndex: number
 }
 
-type WrittenBatch = Pick<ProducerBatch, 'topic' | 'partition' | 'recordCount' | 'firstEnqueuedNumber'>
+type WrittenBatch = Pick<ProducerBatch, 'topic' | 'partition' | 'recordCount' | 'firstEnqueueIndex'>
 
 export class UnconfirmedBatches {
   /** The batches by correlation id. Only a summary of each is kept, so that its buffer can be released. */
   readonly #batches = new Map<number, WrittenBatch>()
-  #oldestEnqueuedNumber = Infinity
+  #oldestEnqueueIndex = Infinity
 
   get size(): number {
     return this.#batches.size
   }
 
-  /** The lowest record number of the `enqueue` records added since the last `clear`; Infinity if there is none. */
-  get oldestEnqueuedNumber(): number {
-    return this.#oldestEnqueuedNumber
+  /** The lowest index among the `enqueue` records added since the last `clear`; Infinity if there is none. */
+  get oldestEnqueueIndex(): number {
+    return this.#oldestEnqueueIndex
   }
 
-  add(correlationId: number, { topic, partition, recordCount, firstEnqueuedNumber }: WrittenBatch): void {
-    this.#batches.set(correlationId, { topic, partition, recordCount, firstEnqueuedNumber })
-    this.#oldestEnqueuedNumber = Math.min(this.#oldestEnqueuedNumber, firstEnqueuedNumber)
+  add(correlationId: number, { topic, partition, recordCount, firstEnqueueIndex }: WrittenBatch): void {
+    this.#batches.set(correlationId, { topic, partition, recordCount, firstEnqueueIndex })
+    this.#oldestEnqueueIndex = Math.min(this.#oldestEnqueueIndex, firstEnqueueIndex)
   }
 
   /** Removes and returns one batch; undefined if it is unknown. */
@@ -55,7 +55,7 @@ export class UnconfirmedBatches {
         topic,
         partition,
         recordCount: batch.recordCount + (before?.recordCount ?? 0),
-        firstEnqueuedNumber: Math.min(batch.firstEnqueuedNumber, before?.firstEnqueuedNumber ?? Infinity),
+        firstEnqueueIndex: Math.min(batch.firstEnqueueIndex, before?.firstEnqueueIndex ?? Infinity),
       })
     }
     return Array.from(byPartition.values(), (sum) => ({ ...sum, error: errorOf(sum.topic, sum.partition) }))
@@ -63,6 +63,6 @@ export class UnconfirmedBatches {
 
   clear(): void {
     this.#batches.clear()
-    this.#oldestEnqueuedNumber = Infinity
+    this.#oldestEnqueueIndex = Infinity
   }
 }

@@ -12,7 +12,7 @@ export interface BalanceStep {
 }
 
 /** The resource that a problem affects. Only the fields that apply are set. */
-export interface ProblemPlace {
+export interface ProblemResource {
   readonly brokerId?: number
   readonly topic?: string
   readonly partition?: number
@@ -31,7 +31,7 @@ export interface ClusterProblem {
   readonly text: string
   /** When the problem began, in ms since 1970; `null` if unknown. */
   readonly sinceAtMs: number | null
-  readonly place: ProblemPlace
+  readonly place: ProblemResource
   /** A CLI command that diagnoses or fixes the problem. */
   readonly command: string | null
 }

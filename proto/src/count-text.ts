@@ -6,6 +6,6 @@ export function formatCount(count: number): string {
 }
 
 /** Formats a count with its noun: `1 record`, `1,234 records`. */
-export function counted(count: number, noun: string): string {
+export function pluralize(count: number, noun: string): string {
   return `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`
 }

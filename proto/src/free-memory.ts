@@ -9,12 +9,12 @@ interface TransferableBuffer extends ArrayBuffer {
  * Frees the memory now, after which all views of it are empty. On Node 20 this does nothing, and the garbage collector
  * frees the memory later.
  */
-export function freeMemory(buffer: ArrayBufferLike): void {
+export function releaseArrayBuffer(buffer: ArrayBufferLike): void {
   if (buffer instanceof ArrayBuffer) (buffer as TransferableBuffer).transfer?.(0)
 }
 
 /**
- * The size of the block that {@link keepFreedMemory} allocates and frees. It has the desired effect only if it is at
+ * The size of the block that {@link raiseMallocTrimThreshold} allocates and frees. It has the desired effect only if it is at
  * most 32 MiB, including the malloc header.
  */
 const FREED_BLOCK_BYTES = 32 * 1024 * 1024 - 64 * 1024
@@ -27,6 +27,6 @@ const FREED_BLOCK_BYTES = 32 * 1024 * 1024 - 64 * 1024
  * so this function allocates and frees one large block. The block is never written to and uses no memory. Other
  * allocators are not affected.
  */
-export function keepFreedMemory(): void {
-  freeMemory(new ArrayBuffer(FREED_BLOCK_BYTES))
+export function raiseMallocTrimThreshold(): void {
+  releaseArrayBuffer(new ArrayBuffer(FREED_BLOCK_BYTES))
 }

@@ -5,7 +5,7 @@ export { google, grpc, stratalog } from '../generated/messages.js'
 export * from './access-codes.ts'
 export { bufferOf } from './buffer-of.ts'
 export { bytesAsJson, hasBinaryPrefix, isText } from './bytes-as-text.ts'
-export type { BalanceStep, ClusterProblem, ProblemPlace } from './cluster-types.ts'
+export type { BalanceStep, ClusterProblem, ProblemResource } from './cluster-types.ts'
 export {
   COMMITTED_OFFSETS_FILE,
   type CommittedOffsets,
@@ -14,7 +14,7 @@ export {
   encodeCommittedOffsetsLine,
 } from './committed-offsets.ts'
 export { compareDecimals, isDecimal } from './compare-decimals.ts'
-export { counted, formatCount } from './count-text.ts'
+export { formatCount, pluralize } from './count-text.ts'
 export {
   DEAD_LETTER_HEADER_PREFIX,
   DEAD_LETTER_HEADERS,
@@ -24,16 +24,16 @@ export {
 export { decodeText } from './decode-text.ts'
 export { parseDuration } from './duration.ts'
 export { ERRORS, type ErrorEntry, type ErrorName, type GrpcStatusName } from './error-codes.ts'
-export { freeMemory, keepFreedMemory } from './free-memory.ts'
+export { raiseMallocTrimThreshold, releaseArrayBuffer } from './free-memory.ts'
 export * from './ids.ts'
 export { InvariantError, invariant } from './invariant.ts'
 export { JOB_HEADERS, jobPlacement } from './job-headers.ts'
 export { type JsonMember, jsonItems, jsonMembers } from './json-members.ts'
-export { LineRate, UNKNOWN_LINE_BYTES, type UnderWay } from './link-rate.ts'
+export { INITIAL_IN_FLIGHT_BYTES, type InFlightMessage, LinkRate } from './link-rate.ts'
 export { isLoopbackHost } from './loopback.ts'
 export { murmur2, partitionForKey } from './murmur2.ts'
 export { nearestName } from './nearest-name.ts'
-export { type Advice, checkOptions, type OptionNames, unknownOption } from './option-names.ts'
+export { checkOptions, type OptionHints, type OptionNames, unknownOption } from './option-names.ts'
 export {
   creditFrame,
   DATA_CONNECTION_START,
@@ -71,3 +71,24 @@ export {
 } from './stratalog-error.ts'
 export { VERSION } from './version.ts'
 export { type Resolvers, withResolvers } from './with-resolvers.ts'
+
+// Names from earlier releases, kept for compatibility.
+
+export {
+  /** @deprecated Use raiseMallocTrimThreshold. */
+  raiseMallocTrimThreshold as keepFreedMemory,
+  /** @deprecated Use releaseArrayBuffer. */
+  releaseArrayBuffer as freeMemory,
+} from './free-memory.ts'
+export {
+  /** @deprecated Use INITIAL_IN_FLIGHT_BYTES. */
+  INITIAL_IN_FLIGHT_BYTES as UNKNOWN_LINE_BYTES,
+  /** @deprecated Use InFlightMessage. */
+  type InFlightMessage as UnderWay,
+  /** @deprecated Use LinkRate. */
+  LinkRate as LineRate,
+} from './link-rate.ts'
+export type {
+  /** @deprecated Use OptionHints. */
+  OptionHints as Advice,
+} from './option-names.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { LineRate, type UnderWay } from './link-rate.ts'
+import { type InFlightMessage, LinkRate } from './link-rate.ts'
 
 interface Line {
   readonly bytesPerMs: number
@@ -9,12 +9,12 @@ interface Line {
 
 /** A sender that always has more to say, on a line that takes one message after the other. */
 class Sender {
-  readonly rate = new LineRate()
+  readonly rate = new LinkRate()
   readonly waitsMs: number[] = []
   sentBytes = 0
   #freeAtMs = 0
   #nowMs = 0
-  readonly #inFlight: { readonly message: UnderWay; readonly respondedAtMs: number }[] = []
+  readonly #inFlight: { readonly message: InFlightMessage; readonly respondedAtMs: number }[] = []
 
   run(line: Line, ms: number, messageBytes: number): void {
     const endMs = this.#nowMs + ms
@@ -24,7 +24,7 @@ class Sender {
         this.rate.delivered(message, this.#nowMs)
         this.waitsMs.push(this.#nowMs - message.sentMs)
       }
-      while (this.rate.hasRoom) {
+      while (this.rate.canSend) {
         const bytes = Math.min(messageBytes, Math.ceil(this.rate.boundBytes / 4))
         this.#freeAtMs = Math.max(this.#nowMs, this.#freeAtMs) + bytes / line.bytesPerMs
         this.#inFlight.push({
@@ -71,7 +71,7 @@ test('the estimate follows a link that slows down and then speeds up', () => {
 })
 
 test('a mostly idle sender does not mistake the link for a slow one', () => {
-  const rate = new LineRate()
+  const rate = new LinkRate()
   for (let nowMs = 0; nowMs < 100; nowMs += 10) rate.delivered(rate.sent(1_000_000, nowMs), nowMs + 5)
   const bound = rate.boundBytes
   for (let nowMs = 100; nowMs < 100_000; nowMs += 1_000) rate.delivered(rate.sent(100, nowMs), nowMs + 5)

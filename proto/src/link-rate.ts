@@ -15,7 +15,7 @@
  */
 
 /** A message in flight. */
-export interface UnderWay {
+export interface InFlightMessage {
   readonly bytes: number
   readonly sentMs: number
   /** The total bytes acknowledged before this message was sent. */
@@ -29,7 +29,7 @@ export interface UnderWay {
 /** How long a message may queue for the link. */
 const QUEUE_MS = 1_000
 /** The limit for bytes in flight, and per message, until the link has proved slow: two seconds at 1 Mbit/s. */
-export const UNKNOWN_LINE_BYTES: number = 256 * 1024
+export const INITIAL_IN_FLIGHT_BYTES: number = 256 * 1024
 /** Lowest bound on the bytes in flight. */
 const BOUND_BYTES_MIN = 32 * 1024
 /** Message size as a fraction of the bound. With several messages in flight, the link stays busy between responses. */
@@ -45,7 +45,7 @@ const DELAY_MS_MAX = 2_000
 const ASSUMED_BYTES_PER_MS = 32
 
 /** Estimates the rate of one link from its acknowledgements, and derives the limit on bytes in flight. */
-export class LineRate {
+export class LinkRate {
   #inFlightBytes = 0
   #deliveredBytes = 0
   #deliveredMs = 0
@@ -71,25 +71,35 @@ export class LineRate {
   }
 
   /** Bytes that were sent and are not acknowledged yet. */
-  get underWayBytes(): number {
+  get inFlightBytes(): number {
     return this.#inFlightBytes
+  }
+
+  /** @deprecated Use {@link inFlightBytes}. */
+  get underWayBytes(): number {
+    return this.inFlightBytes
   }
 
   /** Bytes that may be in flight. A single message may be larger. */
   get boundBytes(): number {
-    const minBytes = this.#isMeasured ? BOUND_BYTES_MIN : UNKNOWN_LINE_BYTES
+    const minBytes = this.#isMeasured ? BOUND_BYTES_MIN : INITIAL_IN_FLIGHT_BYTES
     return Math.max(minBytes, (this.bytesPerMs ?? 0) * (this.#minDelayMs + QUEUE_MS))
   }
 
   /** The recommended maximum size of one message. */
   get messageBytes(): number {
     const bytes = this.boundBytes * MESSAGE_FRACTION
-    return this.#isMeasured ? bytes : Math.max(bytes, UNKNOWN_LINE_BYTES)
+    return this.#isMeasured ? bytes : Math.max(bytes, INITIAL_IN_FLIGHT_BYTES)
   }
 
   /** Whether more may be sent. */
-  get hasRoom(): boolean {
+  get canSend(): boolean {
     return this.#inFlightBytes < this.boundBytes
+  }
+
+  /** @deprecated Use {@link canSend}. */
+  get hasRoom(): boolean {
+    return this.canSend
   }
 
   /** The expected time to deliver the bytes in flight, in ms. */
@@ -98,7 +108,7 @@ export class LineRate {
   }
 
   /** Records a sent message. Pass the result to `delivered` or `lost`. */
-  sent(bytes: number, nowMs: number): UnderWay {
+  sent(bytes: number, nowMs: number): InFlightMessage {
     if (this.#inFlightBytes === 0) this.#deliveredMs = nowMs
     this.#inFlightBytes += bytes
     return {
@@ -106,12 +116,12 @@ export class LineRate {
       sentMs: nowMs,
       deliveredBytes: this.#deliveredBytes,
       deliveredMs: this.#deliveredMs,
-      isFull: !this.hasRoom,
+      isFull: !this.canSend,
     }
   }
 
   /** Records the acknowledgement of a message, and updates the rate estimate. */
-  delivered(message: UnderWay, nowMs: number): void {
+  delivered(message: InFlightMessage, nowMs: number): void {
     this.#inFlightBytes -= message.bytes
     this.#deliveredBytes += message.bytes
     this.#deliveredMs = nowMs
@@ -129,7 +139,7 @@ export class LineRate {
   }
 
   /** Records that no response to the message is expected. */
-  lost(message: UnderWay): void {
+  lost(message: InFlightMessage): void {
     this.#inFlightBytes -= message.bytes
   }
 }

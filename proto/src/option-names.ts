@@ -23,7 +23,7 @@ type IsList<Value> = [NonNullable<Value>] extends [never]
     : false
 
 /** Maps nonexistent option names that users often try to a hint about what to use instead. */
-export type Advice = Readonly<Record<string, string>>
+export type OptionHints = Readonly<Record<string, string>>
 
 /**
  * Validates option names. An option whose value is `undefined` counts as omitted.
@@ -36,7 +36,7 @@ export function checkOptions(
   functionName: string,
   given: object,
   names: Readonly<Record<string, true | 'list'>>,
-  advice?: Advice,
+  advice?: OptionHints,
 ): void {
   if (typeof given !== 'object' || given === null || Array.isArray(given)) throw notObjectError(functionName, given)
   for (const [name, value] of Object.entries(given)) {
@@ -68,7 +68,7 @@ export function unknownOption(
   functionName: string,
   name: string,
   names: readonly string[],
-  advice: Advice = {},
+  advice: OptionHints = {},
 ): StratalogError {
   const nearest =
     nearestName(name, names) ?? names.find((validNamesText) => isPrefixMatch(validNamesText, name)) ?? null

@@ -10,7 +10,7 @@ export { PRIORITY_MAX, type RaftOptions, RaftOptionsError } from './core/options
 export type { Proposal } from './core/proposals.ts'
 export type * from './core/ready.ts'
 export type {
-  ProposeRefusal,
+  ProposalRejection,
   ProposeResult,
   ReadIndexResult,
   ReportResult,
@@ -23,3 +23,10 @@ export type * from './core/storage.ts'
 export type * from './core/trace.ts'
 export { MemoryStorage, type MemoryStorageOptions } from './memory-storage.ts'
 export { RawNode } from './raw-node.ts'
+
+// Names from earlier releases, kept for compatibility.
+
+export type {
+  /** @deprecated Use ProposalRejection. */
+  ProposalRejection as ProposeRefusal,
+} from './core/results.ts'

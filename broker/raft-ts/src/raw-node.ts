@@ -35,7 +35,7 @@ import type { ProposeResult, ReadIndexResult, ReportResult, StepResult, Transfer
 import { startRaft } from './core/start.ts'
 import { type ProgressStatus, persistedPosition, progressOfMembers, type Status, statusOf } from './core/status.ts'
 import { step } from './core/step.ts'
-import { standAfterWait, tick } from './core/tick.ts'
+import { startDeferredCampaign, tick } from './core/tick.ts'
 import { validateMessage } from './core/validate.ts'
 
 export class RawNode<D> {
@@ -104,8 +104,13 @@ export class RawNode<D> {
    * Whether the leader is about to become quiescent, and is waiting for some followers to acknowledge its `quiesce`
    * message. Meanwhile it sends no heartbeats.
    */
-  get hushing(): boolean {
+  get quiescing(): boolean {
     return this.#raft.quiesceWaitTicks > 0
+  }
+
+  /** @deprecated Use {@link quiescing}. */
+  get hushing(): boolean {
+    return this.quiescing
   }
 
   /** Advances time by one tick. */
@@ -120,7 +125,7 @@ export class RawNode<D> {
   }
 
   /** Starts an election as if the election timeout had expired, unless a reachable leader is known. */
-  standNow(): void {
+  campaignIfLeaderless(): void {
     const raft = this.#raft
     if (raft.leaderId !== NO_NODE && !raft.tracker.isLost(raft.leaderId)) return
     raft.wake()
@@ -128,12 +133,22 @@ export class RawNode<D> {
     tick(raft)
   }
 
+  /** @deprecated Use {@link campaignIfLeaderless}. */
+  standNow(): void {
+    this.campaignIfLeaderless()
+  }
+
   /**
-   * Starts the election that was deferred because the `mayStand` option returned false.
+   * Starts the election that was deferred because the `canCampaign` option returned false.
    * @returns false if it is no longer needed.
    */
+  startDeferredCampaign(): boolean {
+    return startDeferredCampaign(this.#raft)
+  }
+
+  /** @deprecated Use {@link startDeferredCampaign}. */
   standAfterWait(): boolean {
-    return standAfterWait(this.#raft)
+    return this.startDeferredCampaign()
   }
 
   /** Appends data if this node leads. Nothing is durable or committed yet when it returns. */
@@ -208,12 +223,17 @@ export class RawNode<D> {
     reportUnreachable(this.#raft, id)
   }
 
-  /** Pauses sending entries to `id` if `isHeldOff` is true, and resumes otherwise. Entries in flight count as lost. */
-  holdOff(id: NodeId, isHeldOff: boolean): void {
+  /** Pauses sending entries to `id` if `isPaused` is true, and resumes otherwise. Entries in flight count as lost. */
+  setReplicationPaused(id: NodeId, isPaused: boolean): void {
     const peer = this.#raft.tracker.get(id)
-    if (peer === undefined || peer.entriesPaused === isHeldOff) return
+    if (peer === undefined || peer.entriesPaused === isPaused) return
     reportUnreachable(this.#raft, id)
-    peer.entriesPaused = isHeldOff
+    peer.entriesPaused = isPaused
+  }
+
+  /** @deprecated Use {@link setReplicationPaused}. */
+  holdOff(id: NodeId, isPaused: boolean): void {
+    this.setReplicationPaused(id, isPaused)
   }
 
   /**

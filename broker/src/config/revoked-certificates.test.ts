@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
 import { identityOf } from '../runtime/certificate-identity.ts'
 import { authorityIdOf } from '../runtime/certificate-issuer.ts'
-import { newAuthority, newClientCertificate } from '../testing/certificates.ts'
+import { newCertificateAuthority, newClientCertificate } from '../testing/certificates.ts'
 import {
   applyRevocationText,
   formatRevocation,
@@ -29,7 +29,11 @@ test('an entry matches by key, by serial number, or by name up to a time', () =>
 })
 
 test('an entry with an issuer does not match under another CA, even one of the same name', () => {
-  const authorities = [newAuthority('ours'), newAuthority('ours'), newAuthority('theirs')]
+  const authorities = [
+    newCertificateAuthority('ours'),
+    newCertificateAuthority('ours'),
+    newCertificateAuthority('theirs'),
+  ]
   const certificates = authorities.map((authority) => {
     return { ...identityOf(new X509Certificate(newClientCertificate(authority, 'alice').certificate)), serial: '1' }
   })

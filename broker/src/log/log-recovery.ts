@@ -15,11 +15,11 @@ import { dirname } from 'node:path'
 import { invariant, type Offset, toLeaderEpoch, toOffset } from '@stratalog/proto'
 import { lastOffsetOf } from '@stratalog/proto/records'
 import {
-  batchFault,
   decodeEpochCheckpoint,
   digestEpochs,
   type EpochEntry,
   encodeEpochCheckpoint,
+  findBatchFault,
   type LogCheckpoint,
   type SealedSegment,
 } from '@stratalog/proto/segment-files'
@@ -294,7 +294,7 @@ class Recovery {
     const core = this.#core
     const baseOffset = segment.endOffset
     if (core.options.dropUnflushed === true && baseOffset >= this.#inputs.flushedEndOffset) return 'its sync has failed'
-    const fault = batchFault(buffer, at, sizeBytes, baseOffset, core.epochs.latestEpoch)
+    const fault = findBatchFault(buffer, at, sizeBytes, baseOffset, core.epochs.latestEpoch)
     if (fault !== null) return fault
     core.trackBatch(buffer, at, baseOffset, toOffset(lastOffsetOf(buffer, at) + 1))
     if (baseOffset >= this.#inputs.flushedEndOffset && !this.#unsyncedFrom.has(segment.baseOffset)) {

@@ -20,7 +20,7 @@ import {
   readBatchHeader,
   sizeOf,
 } from '@stratalog/proto/records'
-import { batchFault, placeFault, reasonOf } from '@stratalog/proto/segment-files'
+import { findBatchFault, findHeaderFault, reasonOf } from '@stratalog/proto/segment-files'
 import { type FileHandle, fileErrorCode } from '../storage/file-system.ts'
 import type { LogCore } from './log-core.ts'
 import { LogSegmentCorruptError } from './log-errors.ts'
@@ -137,7 +137,7 @@ class SegmentScrub {
       if (filledBytes - at < RECORD_BATCH_OVERHEAD_BYTES) break
       const sizeBytes = this.#sizeAt(at)
       if (sizeBytes > filledBytes - at) break
-      const fault = batchFault(this.#buffer, at, sizeBytes, this.#offset, this.#expectedEpoch())
+      const fault = findBatchFault(this.#buffer, at, sizeBytes, this.#offset, this.#expectedEpoch())
       if (fault !== null) throw this.#corruption(fault)
       this.#advance(at, sizeBytes)
       at += sizeBytes
@@ -162,7 +162,7 @@ class SegmentScrub {
       throw this.#corruption(`${filledBytes} bytes are too few for a batch header`)
     const buffer = this.#buffer
     const sizeBytes = this.#sizeAt(0)
-    const headerFault = placeFault(buffer, 0, this.#offset, this.#expectedEpoch())
+    const headerFault = findHeaderFault(buffer, 0, this.#offset, this.#expectedEpoch())
     if (headerFault !== null) throw this.#corruption(headerFault)
     const header = Buffer.from(buffer.subarray(0, RECORD_BATCH_OVERHEAD_BYTES))
     let crc = crc32c(buffer, ATTRIBUTES_POSITION, filledBytes)

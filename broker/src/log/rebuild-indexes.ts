@@ -1,5 +1,5 @@
 /** Rebuilds the indexes of a sealed (no longer written) segment from its log file. */
-import { batchFault } from '@stratalog/proto/segment-files'
+import { findBatchFault } from '@stratalog/proto/segment-files'
 import { scanBatches } from './batch-scan.ts'
 import type { LogCore } from './log-core.ts'
 import { LogSegmentCorruptError } from './log-errors.ts'
@@ -11,7 +11,7 @@ export async function rebuildIndexes(segment: Segment, core: LogCore): Promise<v
   const rebuilt = Segment.empty(directory, segment.baseOffset, openFiles)
   const { position, reason } = await openFiles.withFile(segment.logPath, (file) =>
     scanBatches(file, 0, segment.sizeBytes, (buffer, at, sizeBytes) => {
-      const fault = batchFault(buffer, at, sizeBytes, rebuilt.endOffset, 0)
+      const fault = findBatchFault(buffer, at, sizeBytes, rebuilt.endOffset, 0)
       if (fault === null) rebuilt.addBatch(buffer, at, config.indexIntervalBytes, null)
       return fault
     }),

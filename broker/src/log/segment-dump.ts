@@ -18,10 +18,10 @@ import {
   ABORTED_INDEX_ENTRY_BYTES,
   type EpochEntry,
   findCorruption,
+  findHeaderFault,
   isFollowedByNextBatch,
   OFFSET_INDEX_ENTRY_BYTES,
   parseSegmentFileName,
-  placeFault,
   readAbortedIndexEntry,
   readOffsetIndexEntry,
   readTimeIndexEntry,
@@ -215,7 +215,7 @@ class LogDump {
     const crcMatches = verifyBatchCrc(buffer, at, sizeBytes)
     const epochBefore = this.#epochs.at(-1)?.epoch
     const headerFault =
-      placeFault(buffer, at, this.#expectedOffset, epochBefore ?? 0) ??
+      findHeaderFault(buffer, at, this.#expectedOffset, epochBefore ?? 0) ??
       this.#options.synced.checkEpoch(baseOffset, leaderEpoch)
     if (!crcMatches || headerFault !== null) this.#isIntact = false
     else if (leaderEpoch !== epochBefore) {

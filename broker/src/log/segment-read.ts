@@ -13,7 +13,7 @@ import {
   RECORD_BATCH_OVERHEAD_BYTES,
   sizeOf,
 } from '@stratalog/proto/records'
-import { batchFault, placeFault } from '@stratalog/proto/segment-files'
+import { findBatchFault, findHeaderFault } from '@stratalog/proto/segment-files'
 import type { ReadAdmission } from '../runtime/read-charge.ts'
 import type { FileHandle } from '../storage/file-system.ts'
 import type { LogCore } from './log-core.ts'
@@ -183,8 +183,8 @@ export class SegmentRead {
     const baseOffset = this.#expectedBaseOffset!
     const epoch = this.#core.epochs.epochAt(baseOffset)
     const fault = this.#query.skipsCrc
-      ? placeFault(buffer, at, baseOffset, epoch)
-      : batchFault(buffer, at, sizeBytes, baseOffset, epoch)
+      ? findHeaderFault(buffer, at, baseOffset, epoch)
+      : findBatchFault(buffer, at, sizeBytes, baseOffset, epoch)
     if (fault !== null) throw this.#corruptionError(position + at, fault)
     const stampedEpoch = leaderEpochOf(buffer, at)
     if (stampedEpoch !== epoch)

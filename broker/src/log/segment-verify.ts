@@ -10,8 +10,8 @@ import { basename, dirname, join } from 'node:path'
 import { toLeaderEpoch, toOffset } from '@stratalog/proto'
 import { lastOffsetOf, leaderEpochOf, maxTimestampOf, recordCountOf } from '@stratalog/proto/records'
 import {
-  batchFault,
   decodeEpochCheckpoint,
+  findBatchFault,
   findCorruption,
   LEADER_EPOCH_CHECKPOINT_FILE,
   OFFSET_INDEX_ENTRY_BYTES,
@@ -207,7 +207,7 @@ class SegmentCheck {
     let isCompleteButInvalid = false
     const { position, reason } = await scanBatches(file, 0, sizeBytes, (buffer, at, batchBytes, filePosition) => {
       const fault =
-        batchFault(buffer, at, batchBytes, this.#endOffset, this.#epoch) ??
+        findBatchFault(buffer, at, batchBytes, this.#endOffset, this.#epoch) ??
         this.#synced.checkEpoch(this.#endOffset, leaderEpochOf(buffer, at))
       isCompleteButInvalid = fault !== null
       if (fault === null) this.#acceptBatch(buffer, at, filePosition)

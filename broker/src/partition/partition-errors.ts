@@ -1,6 +1,6 @@
 /** Converts log and store failures into errors for clients. The cause appears in the broker's log. */
 import { type BrokerId, InvariantError, invariant, messageOf, StratalogError } from '@stratalog/proto'
-import { type ProposeRefusal, RaftInvariantError } from 'raft-ts'
+import { type ProposalRejection, RaftInvariantError } from 'raft-ts'
 import {
   LogClosedError,
   LogDiskFullError,
@@ -62,7 +62,7 @@ export function outOfRange(name: PartitionName, offset: number, logStartOffset: 
 
 /** Converts a rejected proposal to OVERLOADED or NOT_LEADER_OR_FOLLOWER. Other rejections violate an invariant. */
 export function proposalError(
-  rejection: ProposeRefusal | { readonly kind: 'forwarded' },
+  rejection: ProposalRejection | { readonly kind: 'forwarded' },
   { topic, partition, group }: PartitionName & { readonly group: RaftGroup },
 ): StratalogError {
   switch (rejection.kind) {

@@ -65,7 +65,7 @@ export class CampaignPolicy {
    * @returns whether it started.
    */
   startDeferred(): boolean {
-    return this.#members.hasReachableMajority(this.#context.groups) && this.#node.standAfterWait()
+    return this.#members.hasReachableMajority(this.#context.groups) && this.#node.startDeferredCampaign()
   }
 
   /**

@@ -97,7 +97,7 @@ export class DiskSpaceGate {
       return
     }
     if (!this.#pausedFollowers.includes(message.to)) this.#pausedFollowers = [...this.#pausedFollowers, message.to]
-    this.#node.holdOff(message.to, true)
+    this.#node.setReplicationPaused(message.to, true)
   }
 
   /** Whether a received message is accepted; if so, its bytes are counted. */
@@ -115,7 +115,7 @@ export class DiskSpaceGate {
     for (const node of this.#pausedFollowers) {
       if (!this.#diskSpace.acceptsReplicatedRecords(brokerOfNode(node))) continue
       this.#pausedFollowers = this.#pausedFollowers.filter((other) => other !== node)
-      this.#node.holdOff(node, false)
+      this.#node.setReplicationPaused(node, false)
     }
   }
 }

@@ -114,8 +114,8 @@ export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candid
       group: state.key,
       storage: this.#storage,
       ...raftSettings({ random, uncommittedBytesMax, commitNews }),
-      mayStand: () => this.#campaignPolicy.tryAcquireSlot(),
-      mayForget: () => log.flushedEndOffset < log.writtenEndOffset,
+      canCampaign: () => this.#campaignPolicy.tryAcquireSlot(),
+      hasUnsyncedEntries: () => log.flushedEndOffset < log.writtenEndOffset,
       applied: commit,
     })
     this.#softState = { role: 'follower', leaderId: null, term: this.#node.term }
@@ -205,7 +205,7 @@ export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candid
   }
 
   wakeUp(): void {
-    this.#node.standNow()
+    this.#node.campaignIfLeaderless()
     this.#scheduleDrain()
   }
 
@@ -338,8 +338,8 @@ export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candid
     this.#node.tick()
     this.#storage.tick()
     this.#diskSpaceGate.tick()
-    // A node that is quiescent or about to be (`hushing`) sends no heartbeats, so its peers' silence means nothing.
-    if (!this.#node.hushing && !this.#node.quiescent) this.#liveness.tick(this.#node.endPosition)
+    // A node that is quiescent or about to be sends no heartbeats, so its peers' silence means nothing.
+    if (!this.#node.quiescing && !this.#node.quiescent) this.#liveness.tick(this.#node.endPosition)
     this.#campaignPolicy.tick()
     this.#drain()
     this.#isTicking = !this.#node.quiescent

@@ -2,19 +2,19 @@ import assert from 'node:assert/strict'
 import { createPrivateKey } from 'node:crypto'
 import { rmSync } from 'node:fs'
 import { type TestContext, test } from 'node:test'
-import { CertificateFolder, newAuthority, newServerCertificate } from '../testing/certificates.ts'
+import { CertificateDirectory, newCertificateAuthority, newServerCertificate } from '../testing/certificates.ts'
 import { waitFor } from '../testing/clients/wire-client.ts'
 import { ManualClock } from '../testing/manual-clock.ts'
 import { CertificateFiles } from './certificate-files.ts'
 
 const DAY_MS = 86_400_000
-const authority = newAuthority()
+const authority = newCertificateAuthority()
 const { certificate: cert, key } = newServerCertificate(authority)
 const other = newServerCertificate(authority, 'other')
 const ca = authority.certificate
 
 async function open(t: TestContext, contents: { cert?: string; key?: string; ca?: string } = {}, hosts: string[] = []) {
-  const directory = new CertificateFolder()
+  const directory = new CertificateDirectory()
   t.after(() => directory[Symbol.dispose]())
   directory.write({ cert, key, ca, ...contents })
   const clock = new ManualClock(Date.now())
@@ -51,7 +51,7 @@ test('invalid files are ignored and reported until they are fixed', async (t) =>
     [{ cert: other.certificate }, /tls\.key\.file .* is not the key of the first certificate in tls\.cert\.file/],
     [{ cert: expired.certificate, key: expired.key }, /tls\.cert\.file .* expired on/],
     [{ cert: '', key }, /tls\.cert\.file .* has no certificate/],
-    [{ cert: cert + newAuthority('x').certificate }, /without the issuer of its first certificate/],
+    [{ cert: cert + newCertificateAuthority('x').certificate }, /without the issuer of its first certificate/],
     [{ cert, ca: 'nothing' }, /tls\.ca\.file .* has no certificate/],
   ]
   for (const [contents, problem] of bad) {

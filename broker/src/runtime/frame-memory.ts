@@ -16,7 +16,7 @@
  * or dropped batches are garbage collected as usual. An extra release frees memory that is still in use, and all views
  * of that memory become empty.
  */
-import { freeMemory } from '@stratalog/proto'
+import { releaseArrayBuffer } from '@stratalog/proto'
 
 /**
  * Smaller frames are not counted. They may share their memory with other buffers, and freeing them early gains little.
@@ -56,5 +56,5 @@ export function releaseMemory({ buffer, length }: Buffer): void {
   const bytes = heldBytes.get(buffer)
   if (bytes === undefined) return
   if (bytes > length) heldBytes.set(buffer, bytes - length)
-  else if (heldBytes.delete(buffer)) freeMemory(buffer)
+  else if (heldBytes.delete(buffer)) releaseArrayBuffer(buffer)
 }

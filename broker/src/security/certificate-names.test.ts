@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { X509Certificate } from 'node:crypto'
 import { test } from 'node:test'
 import { element, explicit, objectId, sequence, TAG } from '../runtime/der.ts'
-import { newAuthority, newClientCertificate } from '../testing/certificates.ts'
+import { newCertificateAuthority, newClientCertificate } from '../testing/certificates.ts'
 import { CertificateNames, subjectName } from './certificate-names.ts'
 
 const CN = '2.5.4.3'
@@ -69,7 +69,7 @@ test('a comma within a component cannot impersonate another name', () => {
 })
 
 test('the subject of a real certificate', () => {
-  const { certificate } = newClientCertificate(newAuthority('CN=other'), 'alice')
+  const { certificate } = newClientCertificate(newCertificateAuthority('CN=other'), 'alice')
   const principal = new CertificateNames('DEFAULT').principalOf(new X509Certificate(certificate).raw)
   assert.deepEqual(principal, { kind: 'User', name: 'CN=alice,O=test' })
 })

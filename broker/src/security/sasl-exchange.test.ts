@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { TestLogins } from '../testing/logins.ts'
+import { TestAuthentication } from '../testing/authentication.ts'
 import { TokenIssuer } from '../testing/token-issuer.ts'
 import type { Mechanism } from './sasl-exchange.ts'
 import { AuthenticationError } from './scram.ts'
@@ -9,14 +9,14 @@ const SAME_USER_ONLY = /authorization id that is different from username/
 
 async function start(t: { after(task: () => void): void }) {
   const issuer = new TokenIssuer()
-  const { api, setPassword } = await loginsWith(issuer)
+  const { api, setPassword } = await authenticationWith(issuer)
   t.after(() => api.close())
   const first = async (mechanism: Mechanism, text: string) => await api.beginSasl(mechanism).next(Buffer.from(text))
   return { issuer, api, setPassword, first }
 }
 
-async function loginsWith(issuer: TokenIssuer) {
-  const logins = new TestLogins({
+async function authenticationWith(issuer: TokenIssuer) {
+  const authentication = new TestAuthentication({
     auth: 'required',
     tokens: {
       issuer: 'https://issuer.example',
@@ -27,8 +27,8 @@ async function loginsWith(issuer: TokenIssuer) {
       readKeys: async () => issuer.keys,
     },
   })
-  await logins.setPassword('alice', 'secret')
-  return { api: logins.api, setPassword: logins.setPassword.bind(logins) }
+  await authentication.setPassword('alice', 'secret')
+  return { api: authentication.api, setPassword: authentication.setPassword.bind(authentication) }
 }
 
 test('no mechanism lets a user act as another', async (t) => {

@@ -8,10 +8,10 @@ import type { AddressInfo } from 'node:net'
 import { basename, dirname, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { loadConfig } from '../config/load-config.ts'
-import { CertificateFolder, newAuthority, newServerCertificate } from '../testing/certificates.ts'
+import { CertificateDirectory, newCertificateAuthority, newServerCertificate } from '../testing/certificates.ts'
 import { readTokenKeySource } from './token-key-source.ts'
 
-const authority = newAuthority()
+const authority = newCertificateAuthority()
 const { certificate: cert, key } = newServerCertificate(authority)
 const KEYS = '{"keys":[]}'
 
@@ -31,7 +31,7 @@ test('keys come from a server whose certificate is trusted', async (t) => {
   const { address, requested } = await serve(t, (_, response) => response.end(KEYS))
   assert.equal(await readTokenKeySource(`${address}/keys?x=1`, authority.certificate), KEYS)
   await assert.rejects(readTokenKeySource(address), /certificate/)
-  await assert.rejects(readTokenKeySource(address, newAuthority('Another').certificate), /certificate/)
+  await assert.rejects(readTokenKeySource(address, newCertificateAuthority('Another').certificate), /certificate/)
   assert.deepEqual(requested, ['/keys?x=1'])
 })
 
@@ -69,7 +69,7 @@ test('the JWKS endpoint must be an https URL or a file, and keys are loaded from
   ]) {
     assert.throws(() => settingOf(wrong), /an https URL, or a file path/, wrong)
   }
-  using directory = new CertificateFolder()
+  using directory = new CertificateDirectory()
   directory.write({ ca: KEYS })
   const path = directory.settings['tls.ca.file']
   const file = join(dirname(path), 'broker.toml')

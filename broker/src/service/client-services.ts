@@ -55,8 +55,8 @@ import { QueueTopics } from './queues/queue-topics.ts'
 import { RedriveApi } from './queues/redrive-api.ts'
 import { RedriveHost } from './queues/redrive-host.ts'
 import { ScheduleOwners } from './queues/schedule-owners.ts'
+import { AuthenticationApi, type AuthenticationRules } from './security/authentication-api.ts'
 import { ConsoleSessions } from './security/console-sessions.ts'
-import { LoginApi, type LoginRules } from './security/login-api.ts'
 import { Quotas } from './security/quotas.ts'
 import { RevocationGuard } from './security/revocation-guard.ts'
 import { SecurityApi } from './security/security-api.ts'
@@ -101,7 +101,7 @@ export interface ClientSettings {
   /** Whether the delivery of a job is saved before its worker receives it. */
   readonly persistsDeliveryState: boolean
   /** Authentication settings. */
-  readonly login: LoginRules
+  readonly login: AuthenticationRules
   /** Authorization settings. */
   readonly rights: AuthorizerSettings
   /** All broker settings, as they are described to clients. */
@@ -142,7 +142,7 @@ export interface ClientServicesOptions {
 
 export class ClientServices {
   /** Authentication. */
-  readonly login: LoginApi
+  readonly login: AuthenticationApi
   readonly consoleSessions: ConsoleSessions
   /** Authorization. */
   readonly access: AccessControl
@@ -194,7 +194,7 @@ export class ClientServices {
     const toClientError = createErrorConverter(logger, onInvariantBroken)
     const isServing = (topic: string, partition: number): boolean => servesPartition(registry, topic, partition)
     const audit = new AuditLog(clock, logger)
-    this.login = new LoginApi({ ...options, rules: settings.login, audit })
+    this.login = new AuthenticationApi({ ...options, rules: settings.login, audit })
     this.consoleSessions = new ConsoleSessions({ ...options, login: this.login })
     this.access = new AccessControl({ rights: settings.rights, image: options.image, audit })
     this.quotas = new Quotas(options)

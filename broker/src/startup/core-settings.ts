@@ -11,8 +11,8 @@ import { FetchMemory } from '../runtime/fetch-memory.ts'
 import { IN_PROCESS_PRINCIPAL, principalText } from '../security/principal.ts'
 import type { ClientSettings } from '../service/client-services.ts'
 import { openFilesLimit } from '../storage/open-files-limit.ts'
+import { authenticationRules } from './authentication-rules.ts'
 import type { BrokerCoreLimits, BrokerCoreOptions, GroupCoordinatorSettings } from './broker-core-options.ts'
-import { loginRules } from './login-rules.ts'
 
 export function coreSettings(
   settings: DynamicSettings,
@@ -114,7 +114,7 @@ export function clientSettings(dynamic: DynamicSettings): ClientSettings {
     topicDefaults,
     autoCreatesTopics: () => settings['auto.create.topics.enable'],
     persistsDeliveryState: settings['queue.deliveries.durable'],
-    login: loginRules(settings),
+    login: authenticationRules(settings),
     rights: {
       mode: settings.rights,
       superUsers: new Set([

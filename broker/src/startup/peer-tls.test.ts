@@ -6,14 +6,14 @@ import { RevokedCertificates } from '../config/revoked-certificates.ts'
 import { SYSTEM_CLOCK } from '../runtime/clock.ts'
 import { createLogger } from '../runtime/logger.ts'
 import { createClusterAuthority, issueBrokerCertificate } from '../security/certificates/identities.ts'
-import { CertificateFolder } from '../testing/certificates.ts'
+import { CertificateDirectory } from '../testing/certificates.ts'
 import { openPeerTls, type PeerTls } from './peer-tls.ts'
 
 const logger = createLogger({ level: 'silent', brokerId: 1 })
 const authority = createClusterAuthority('c')
 
-function filesOf(t: TestContext, brokerId: number): CertificateFolder {
-  const directory = new CertificateFolder()
+function filesOf(t: TestContext, brokerId: number): CertificateDirectory {
+  const directory = new CertificateDirectory()
   t.after(() => directory[Symbol.dispose]())
   const { certificate: cert, key } = issueBrokerCertificate(authority, {
     brokerId,

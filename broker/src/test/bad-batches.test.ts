@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { AdminService, ERRORS, type ErrorName, FetchService, isStratalogError, ProduceService } from '@stratalog/proto'
 import { crc32c, encodeLeaderChange, RecordBatchBuilder } from '@stratalog/proto/records'
-import { KeptRecords } from '../testing/kept-records.ts'
+import { DurabilityFixture } from '../testing/kept-records.ts'
 
 const CRC_POSITION = 17
 const ATTRIBUTES_POSITION = 21
@@ -76,7 +76,7 @@ const BAD_BATCHES: readonly BadBatch[] = [
 ]
 
 test('every invalid batch gets its error, and the valid batches between them are written', async (t) => {
-  const kept = await KeptRecords.start(t)
+  const kept = await DurabilityFixture.start(t)
   await kept.client.call(AdminService.alterTopicConfig, { name: 'kept', set: { 'max.message.bytes': '2048' } })
   await kept.client.call(AdminService.createTopic, { name: 'beside' })
   const stream = kept.client.stream(ProduceService.produceStream)
@@ -109,7 +109,7 @@ test('every invalid batch gets its error, and the valid batches between them are
 })
 
 test('invalid topic names and counts are rejected with a reason', async (t) => {
-  const kept = await KeptRecords.start(t)
+  const kept = await DurabilityFixture.start(t)
   const { client } = kept
   for (const name of ['', '.', '..', 'a/b', 'ü', 'a b', 'a\0b', 'x'.repeat(250), '../../etc', '__stratalog_internal']) {
     assert.equal((await client.failure(AdminService.createTopic, { name })).code, 'INVALID_TOPIC', name)
@@ -128,7 +128,7 @@ test('invalid topic names and counts are rejected with a reason', async (t) => {
 })
 
 test('an out-of-range offset gets an error with the valid range, and the stream stays open', async (t) => {
-  const kept = await KeptRecords.start(t)
+  const kept = await DurabilityFixture.start(t)
   const stream = kept.client.stream(FetchService.fetchStream)
   const offsets = [4, -1, Number.MAX_SAFE_INTEGER]
   stream.send({ starts: offsets.map((offset, handle) => ({ handle, topic: 'kept', offset, creditBytes: 1000 })) })
@@ -147,7 +147,7 @@ test('an out-of-range offset gets an error with the valid range, and the stream 
 })
 
 test('a transaction without a coordinator blocks readers only briefly', async (t) => {
-  const kept = await KeptRecords.start(t)
+  const kept = await DurabilityFixture.start(t)
   const recordBatch = changed((b) => {
     b.writeInt16BE(0x10, 21)
     b.fill(0, 43, 57)

@@ -17,7 +17,7 @@ import { STREAM_WINDOW_BYTES } from '../server/grpc/http2-options.ts'
 import { BufferMeter } from '../testing/buffer-meter.ts'
 import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
 import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
-import { KeptRecords } from '../testing/kept-records.ts'
+import { DurabilityFixture } from '../testing/kept-records.ts'
 
 const MIB = 1024 * 1024
 const CONNECTION_COUNT = 1000
@@ -29,7 +29,7 @@ function batchOfBytes(bytes: number): Buffer {
 }
 
 test('streams that send garbage end with INVALID_REQUEST; other streams continue', async (t) => {
-  const kept = await KeptRecords.start(t)
+  const kept = await DurabilityFixture.start(t)
   const good = kept.client.stream(FetchService.fetchStream)
   good.send({ starts: [{ handle: 1, topic: 'kept', offset: 3, creditBytes: MIB }] })
   await good.next((message) => message.data[0], 'the first answer')
@@ -58,7 +58,7 @@ test('streams that send garbage end with INVALID_REQUEST; other streams continue
 })
 
 test('bytes that are not HTTP/2, and HTTP/2 that is not gRPC', async (t) => {
-  const kept = await KeptRecords.start(t)
+  const kept = await DurabilityFixture.start(t)
   const { host, port } = kept.broker.broker.address
   const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')
   const settings = Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0])
@@ -87,7 +87,7 @@ test('bytes that are not HTTP/2, and HTTP/2 that is not gRPC', async (t) => {
 })
 
 test('1,000 connections opened and dropped, in every state', async (t) => {
-  const kept = await KeptRecords.start(t)
+  const kept = await DurabilityFixture.start(t)
   const { host, port } = kept.broker.broker.address
   const before = kept.broker.broker.connectionCount
   for (const speak of [
@@ -110,7 +110,7 @@ test('1,000 connections opened and dropped, in every state', async (t) => {
 })
 
 test('1,000 gRPC clients with a stream each, dropped mid-stream', async (t) => {
-  const kept = await KeptRecords.start(t)
+  const kept = await DurabilityFixture.start(t)
   const { host, port } = kept.broker.broker.address
   const before = kept.broker.broker.connectionCount
   const sessions = Array.from({ length: CONNECTION_COUNT }, () => connectHttp2(`http://${host}:${port}`))
@@ -136,7 +136,7 @@ test('1,000 gRPC clients with a stream each, dropped mid-stream', async (t) => {
 })
 
 test('connections over the limit are refused while the others are served', async (t) => {
-  const kept = await KeptRecords.start(t, { settings: { 'limits.connections.max': 20 } })
+  const kept = await DurabilityFixture.start(t, { settings: { 'limits.connections.max': 20 } })
   const { host, port } = kept.broker.broker.address
   const sockets = Array.from({ length: 100 }, () => connectTcp(port, host))
   for (const socket of sockets) {
@@ -149,7 +149,7 @@ test('connections over the limit are refused while the others are served', async
 })
 
 test('a consumer that grants credit and stops reading holds bounded memory, and is disconnected', async (t) => {
-  const kept = await KeptRecords.start(t, {
+  const kept = await DurabilityFixture.start(t, {
     settings: { 'limits.write.stall.ms': 1500, 'fetch.heartbeat.ms': 300, 'tail.cache.bytes': MIB },
   })
   await kept.client.call(AdminService.createTopic, { name: 'big' })
@@ -174,7 +174,7 @@ test('a consumer that grants credit and stops reading holds bounded memory, and 
 
 test('a producer that floods a slow disk gets backpressure; all is acknowledged once the disk recovers', async (t) => {
   const fileSystem = new FakeFileSystem()
-  const kept = await KeptRecords.start(t, {
+  const kept = await DurabilityFixture.start(t, {
     dependencies: { fileSystem },
     settings: { 'limits.produce.connection.unanswered.bytes': 4 * MIB, 'tail.cache.bytes': MIB },
   })

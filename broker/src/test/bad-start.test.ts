@@ -8,7 +8,7 @@ import { AdminService, MetadataService, ProduceService } from '@stratalog/proto'
 import { StartupError, type StartupErrorCode } from '../runtime/startup-error.ts'
 import { waitFor } from '../testing/clients/wire-client.ts'
 import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
-import { KeptRecords, readUpTo } from '../testing/kept-records.ts'
+import { DurabilityFixture, readUpTo } from '../testing/kept-records.ts'
 import { startTestBroker, type TestBrokerOptions } from '../testing/test-broker.ts'
 
 /** A user id that is unprivileged on every system. */
@@ -61,13 +61,13 @@ test('a path that is not a directory is rejected', async (t) => {
 })
 
 test('a data directory in use is rejected, and the broker that owns it keeps running', async (t) => {
-  const kept = await KeptRecords.start(t)
+  const kept = await DurabilityFixture.start(t)
   await assertRefused({ dataDir: kept.broker.dataDir }, 'DATA_DIRECTORY_IN_USE', new RegExp(`process ${process.pid}`))
   await kept.assertHealthy()
 })
 
 test('a port in use fails startup, and the data directory is released', async (t) => {
-  const kept = await KeptRecords.start(t)
+  const kept = await DurabilityFixture.start(t)
   const { port } = kept.broker.broker.address
   const dataDir = join(await temporaryDirectory(t), 'data')
   const settings = { listen: `127.0.0.1:${port}` }
@@ -79,7 +79,7 @@ test('a port in use fails startup, and the data directory is released', async (t
 
 test('on a full disk produce fails with DISK_FULL, reads continue, and writes resume automatically', async (t) => {
   const fileSystem = new FakeFileSystem()
-  const kept = await KeptRecords.start(t, { dependencies: { fileSystem } })
+  const kept = await DurabilityFixture.start(t, { dependencies: { fileSystem } })
   fileSystem.diskFullAfterBytes(200)
   const produce = () =>
     kept.client.call(ProduceService.produceRecords, {
@@ -111,7 +111,10 @@ test('on a full disk produce fails with DISK_FULL, reads continue, and writes re
 
 test('a failed sync stops its partition and notifies watchers; other partitions continue', async (t) => {
   const fileSystem = new FakeFileSystem()
-  const kept = await KeptRecords.start(t, { dependencies: { fileSystem }, settings: { 'fetch.heartbeat.ms': 100 } })
+  const kept = await DurabilityFixture.start(t, {
+    dependencies: { fileSystem },
+    settings: { 'fetch.heartbeat.ms': 100 },
+  })
   await kept.client.call(AdminService.createTopic, { name: 'doomed' })
   const watch = kept.client.watch(MetadataService.watchTopics, { topics: ['doomed'] })
   await watch.next((message) => message.topics[0]?.partitions?.[0] !== undefined, 'the first answer')
@@ -128,7 +131,7 @@ test('a failed sync stops its partition and notifies watchers; other partitions 
 })
 
 test('a corrupt partition is reported and not served; the others are served, also after a restart', async (t) => {
-  const kept = await KeptRecords.start(t)
+  const kept = await DurabilityFixture.start(t)
   await kept.client.call(AdminService.createTopic, { name: 'hurt' })
   const records = [{ value: Buffer.from('to be damaged') }]
   await kept.client.call(ProduceService.produceRecords, { topic: 'hurt', records })

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { AdminService, FetchService, ProduceService } from '@stratalog/proto'
 import { type CompressionName, compressSync, crc32c, RecordBatchBuilder } from '@stratalog/proto/records'
-import { KeptRecords, readUpTo } from '../testing/kept-records.ts'
+import { DurabilityFixture, readUpTo } from '../testing/kept-records.ts'
 
 const HEADER_BYTES = 61
 const MIB = 1024 * 1024
@@ -87,7 +87,7 @@ const UNREADABLE: readonly { readonly what: string; readonly batch: Buffer; read
 ]
 
 test('unreadable records are rejected with the reason, and the other batches are written in order', async (t) => {
-  const kept = await KeptRecords.start(t)
+  const kept = await DurabilityFixture.start(t)
   await kept.client.call(AdminService.createTopic, { name: 'foreign' })
   const stream = kept.client.stream(ProduceService.produceStream)
   const place = { topic: 'foreign', partition: 0 }
@@ -125,7 +125,7 @@ test('unreadable records are rejected with the reason, and the other batches are
 })
 
 test('a max timestamp that the encoder omitted is filled in, so the record is found by timestamp', async (t) => {
-  const kept = await KeptRecords.start(t)
+  const kept = await DurabilityFixture.start(t)
   await kept.client.call(AdminService.createTopic, { name: 'times' })
   const batch = batchOf(['a'])
   batch.fill(0xff, 35, 43)
@@ -139,7 +139,7 @@ test('a max timestamp that the encoder omitted is filled in, so the record is fo
 })
 
 test('plain records with an unreadable timestamp are rejected', async (t) => {
-  const kept = await KeptRecords.start(t)
+  const kept = await DurabilityFixture.start(t)
   const records = [{ value: Buffer.from('a') }, { value: Buffer.from('b'), timestampMs: -5 }]
   const error = await kept.client.failure(ProduceService.produceRecords, { topic: 'kept', records })
   assert.equal(error.code, 'INVALID_TIMESTAMP')

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { IncrementalAlterConfigs } from '@stratalog/kafka'
 import { GroupsService, type stratalog } from '@stratalog/proto'
-import { AclCluster } from '../testing/rights/acl-cluster.ts'
-import { GROUP } from '../testing/rights/permission-rows.ts'
+import { AclCluster } from '../testing/permissions/acl-cluster.ts'
+import { GROUP } from '../testing/permissions/permission-rows.ts'
 
 const GROUP_RESOURCE = 32
 

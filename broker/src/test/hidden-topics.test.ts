@@ -6,8 +6,8 @@ import { GroupsService, type stratalog } from '@stratalog/proto'
 import { testRandom } from '@stratalog/test-support'
 import type { Operation, ResourceType } from '../metadata/security-image.ts'
 import { waitFor } from '../testing/clients/wire-client.ts'
-import { AclCluster } from '../testing/rights/acl-cluster.ts'
-import { GROUP, NEW_TOPIC as HIDDEN, TOPIC } from '../testing/rights/permission-rows.ts'
+import { AclCluster } from '../testing/permissions/acl-cluster.ts'
+import { GROUP, NEW_TOPIC as HIDDEN, TOPIC } from '../testing/permissions/permission-rows.ts'
 
 const random = testRandom('hidden-topics')
 

@@ -15,7 +15,7 @@ import {
   type RpcMethod,
   type StratalogError,
 } from '@stratalog/proto'
-import { KeptRecords } from '../testing/kept-records.ts'
+import { DurabilityFixture } from '../testing/kept-records.ts'
 
 const HEADER_LIST_BYTES_MAX = 8 * 1024
 /** The HTTP/2 overhead per header, in addition to its name and value (RFC 9113, 6.5.2). */
@@ -100,7 +100,7 @@ const CASES = [
 ] as unknown as readonly Case[]
 
 test('errors that quote long input fit the trailers of every client, and do not affect other calls', async (t) => {
-  const kept = await KeptRecords.start(t)
+  const kept = await DurabilityFixture.start(t)
   const session = plainClient(t, kept.broker.bootstrap)
   for (const { what, method, request, code } of CASES) {
     const sent = method.requestSerialize(request as never) as Uint8Array
@@ -118,7 +118,7 @@ test('errors that quote long input fit the trailers of every client, and do not 
 })
 
 test('errors in a response body are truncated as well', async (t) => {
-  const kept = await KeptRecords.start(t)
+  const kept = await DurabilityFixture.start(t)
   const { answers: responses } = await kept.client.call(FetchService.listOffsets, {
     queries: [{ topic: LONG, timestampMs: 1 }],
   })

@@ -8,7 +8,7 @@ import { test } from 'node:test'
 import { AdminService, GroupsService } from '@stratalog/proto'
 import { missingTool } from '@stratalog/test-support'
 import { ALL_METRICS } from '../service/metrics/metric-table.ts'
-import { basicLogin, requestHttp } from '../testing/clients/http-request.ts'
+import { basicAuthHeader, requestHttp } from '../testing/clients/http-request.ts'
 import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
 import { startTestBroker } from '../testing/test-broker.ts'
 
@@ -82,7 +82,7 @@ test('metrics require authentication unless metrics.open is set', async (t) => {
   await writeFile(file, 'secret')
   const settings = { auth: 'required', rights: 'on', 'super.users': 'User:admin', 'super.password.file': file }
   await using closed = await startTestBroker({ settings })
-  const headers = basicLogin('admin', 'secret')
+  const headers = basicAuthHeader('admin', 'secret')
   assert.equal((await requestHttp(closed.bootstrap, '/metrics')).status, 401)
   assert.equal((await requestHttp(closed.bootstrap, '/metrics', { headers })).status, 200)
   await using open = await startTestBroker({ settings: { ...settings, 'metrics.open': true } })

@@ -33,7 +33,7 @@ export async function startBrokerThread(): Promise<BrokerThread> {
 }
 
 /** Lets pending output leave the process, then blocks the event loop. */
-export async function standStill(ms: number): Promise<void> {
+export async function blockEventLoop(ms: number): Promise<void> {
   for (let turn = 0; turn < 4; turn++) await new Promise((resolve) => setImmediate(resolve))
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
 }

@@ -7,7 +7,7 @@ import { createCa, issueCertificate, type KeyedCertificate } from '../security/c
 const DAY_MS = 86_400_000
 
 /** Creates a certificate authority (CA) that is valid for a year. */
-export function newAuthority(name = 'Test authority'): KeyedCertificate {
+export function newCertificateAuthority(name = 'Test authority'): KeyedCertificate {
   return createCa({ commonName: name }, { notAfter: new Date(Date.now() + 365 * DAY_MS) })
 }
 
@@ -32,7 +32,7 @@ export function newClientCertificate(ca: KeyedCertificate, name: string): KeyedC
 }
 
 /** A temporary directory for the certificate, key and CA files (`tls.*.file`). It is removed on disposal. */
-export class CertificateFolder implements Disposable {
+export class CertificateDirectory implements Disposable {
   readonly path: string = mkdtempSync(join(tmpdir(), 'stratalog-tls-'))
 
   /** Writes or replaces the files whose content is given. */

@@ -4,7 +4,7 @@ import { ByteBudget } from '../runtime/byte-budget.ts'
 import { FetchMemory } from '../runtime/fetch-memory.ts'
 import type { ClientSettings } from '../service/client-services.ts'
 import type { GroupCoordinatorSettings } from '../startup/broker-core-options.ts'
-import { AUTH_OFF_RULES } from './logins.ts'
+import { AUTH_OFF_RULES } from './authentication.ts'
 
 /** Group settings with small limits, so that tests reach events that are rare in production, such as checkpoints. */
 export const TEST_GROUP_SETTINGS: GroupCoordinatorSettings = {

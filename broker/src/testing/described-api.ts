@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { type Schema, validate } from '@cfworker/json-schema'
-import { type HttpAnswer, type HttpRequest, requestHttp } from './clients/http-request.ts'
+import { type HttpRequest, requestHttp, type TestHttpResponse } from './clients/http-request.ts'
 
 interface Response {
   readonly $ref?: string
@@ -51,14 +51,18 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map(
  * Sends a request and checks the response's status and body against the description.
  * @param path The request path, including its query string.
  */
-export async function callAndValidate(bootstrap: string, path: string, request: HttpRequest = {}): Promise<HttpAnswer> {
+export async function callAndValidate(
+  bootstrap: string,
+  path: string,
+  request: HttpRequest = {},
+): Promise<TestHttpResponse> {
   const received = await requestHttp(bootstrap, path, request)
   checkDescribed(request.method ?? 'GET', path, received)
   return received
 }
 
 /** Throws an AssertionError if the response differs from the description. The error names the operation and field. */
-export function checkDescribed(method: string, path: string, { status, text, json }: HttpAnswer): void {
+export function checkDescribed(method: string, path: string, { status, text, json }: TestHttpResponse): void {
   const operation = operationOf(method, path)
   const described = operation.responses[status] ?? (status < 400 ? undefined : operation.responses['default'])
   assert.ok(

@@ -37,7 +37,7 @@ export async function readUpTo(client: WireClient, topic: string, endOffset: num
 }
 
 /** A test broker with a topic named `kept`, whose acknowledged records must never be lost. */
-export class KeptRecords {
+export class DurabilityFixture {
   readonly broker: TestBroker
   readonly client: WireClient
   readonly #acknowledged: string[] = []
@@ -53,14 +53,14 @@ export class KeptRecords {
   }
 
   /** Starts the broker, and stops it when the test ends. */
-  static async start(t: TestContext, options: TestBrokerOptions = {}): Promise<KeptRecords> {
+  static async start(t: TestContext, options: TestBrokerOptions = {}): Promise<DurabilityFixture> {
     const broker = await startTestBroker(options)
     const client = new WireClient(broker.bootstrap)
     t.after(async () => {
       client[Symbol.dispose]()
       await broker[Symbol.asyncDispose]()
     })
-    const kept = new KeptRecords(broker, client)
+    const kept = new DurabilityFixture(broker, client)
     await client.call(AdminService.createTopic, { name: 'kept' })
     for (let i = 0; i < 3; i++) await kept.add()
     return kept

@@ -52,13 +52,17 @@ export async function startServedCore(
   const logger = createLogger({ level: 'silent', brokerId: 1 })
   const budgets = { produceUnansweredBytes: 16 * MIB, fetchOutstandingBytes: 16 * MIB }
   const port = new ClientPort({ connectionsMax: 100, ...budgets }, logger, tls)
-  if (unauthenticatedMax !== null) port.requireLogins(new PreAuthConnections(clock, unauthenticatedMax))
+  if (unauthenticatedMax !== null) port.requireAuthentication(new PreAuthConnections(clock, unauthenticatedMax))
   const services = core.clients
   const onInvariantBroken = (error: Error): never => {
     throw error
   }
-  const shared = { port, logins: services.login, clock, logger, onInvariantBroken }
-  const server = new GrpcServer({ ...shared, limits: { streamsPerConnectionMax: 100, messageBytesMax: 64 * MIB } })
+  const shared = { port, authentication: services.login, clock, logger, onInvariantBroken }
+  const server = new GrpcServer({
+    ...shared,
+    logins: services.login,
+    limits: { streamsPerConnectionMax: 100, messageBytesMax: 64 * MIB },
+  })
   const config = loadConfig({ flags: { 'data.dir': '/data', 'reflection.enabled': false } })
   const dataConnections = new DataConnections(port, clock)
   const grpc = new GrpcProtocol({ services, dataConnections, config, server, logger, nowMs: () => clock.nowMs() })

@@ -3,8 +3,8 @@ import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { FuzzTarget } from '@stratalog/proto/fuzzing'
+import { directorySource } from '../replay/directory/directory-source.ts'
 import { readCheckpoint } from '../replay/engine/journal.ts'
-import { folderSource } from '../replay/folder/folder-source.ts'
 import { REPLAY_MANIFEST_FORMAT, REPLAY_MANIFEST_VERSION, type ReplayManifest } from '../replay/manifest.ts'
 import { manifestId } from '../replay/manifest-id.ts'
 import { parseManifest } from '../replay/manifest-json.ts'
@@ -74,14 +74,14 @@ const exactJson: FuzzTarget = {
   isRefusal: (error) => error instanceof SyntaxError,
 }
 
-interface SampleFolder {
+interface SampleDirectory {
   readonly folder: LogDirectoryBuilder
   readonly files: readonly (readonly [path: string, content: Buffer])[]
 }
 
-let sample: SampleFolder | null = null
+let sample: SampleDirectory | null = null
 
-async function sampleFolder(): Promise<SampleFolder> {
+async function sampleDirectory(): Promise<SampleDirectory> {
   if (sample !== null) return sample
   const directory = await LogDirectoryBuilder.create({ indexIntervalBytes: 100 })
   for (const codec of ['none', 'zstd', 'lz4', 'gzip'] as const) {
@@ -98,11 +98,11 @@ async function sampleFolder(): Promise<SampleFolder> {
 }
 
 async function readWithReplacedFile(input: Buffer): Promise<void> {
-  const { folder: directory, files } = await sampleFolder()
+  const { folder: directory, files } = await sampleDirectory()
   const [path, content] = files[(input[0] ?? 0) % files.length]!
   await writeFile(path, input.subarray(1))
   try {
-    const source = folderSource(directory.dataDir)
+    const source = directorySource(directory.dataDir)
     const manifest = await planReplay(source, { topics: [directory.topic], splitBytes: 200 })
     for (const split of manifest.splits) {
       for await (const batch of readSplit(source, split, { skipCorrupt: (input.length & 1) === 0 })) {
@@ -119,10 +119,10 @@ async function readWithReplacedFile(input: Buffer): Promise<void> {
  * of a fuzz input selects the file, and the rest is the file's new content. The directory is on the real file system,
  * because replays have no file system abstraction for their input.
  */
-const replayFolder: FuzzTarget = {
+const replayDirectory: FuzzTarget = {
   name: 'files/replay-folder',
   samples: async () =>
-    (await sampleFolder()).files.map(([, content], index) => Buffer.concat([Buffer.of(index), content])),
+    (await sampleDirectory()).files.map(([, content], index) => Buffer.concat([Buffer.of(index), content])),
   parse: readWithReplacedFile,
   isRefusal: (error) => error instanceof StratalogError && error.code !== 'UNKNOWN_SERVER_ERROR',
   weight: 1_000,
@@ -133,4 +133,4 @@ const replayFolder: FuzzTarget = {
 }
 
 /** The fuzz targets for this package's parsers. */
-export const consumerFuzzTargets: readonly FuzzTarget[] = [manifests, checkpoints, exactJson, replayFolder]
+export const consumerFuzzTargets: readonly FuzzTarget[] = [manifests, checkpoints, exactJson, replayDirectory]

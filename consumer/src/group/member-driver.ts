@@ -6,7 +6,7 @@
  * as a long poll.
  */
 import { randomUUID } from 'node:crypto'
-import { afterReading, type Client, ClosingTime, isStratalogError, StratalogError } from '@stratalog/client'
+import { afterPendingIo, type Client, CloseTimer, isStratalogError, StratalogError } from '@stratalog/client'
 import { fromErrorDetail, GroupsService, type stratalog } from '@stratalog/proto'
 import type { Heartbeat, HeartbeatResponse, MemberEffect, MemberPartition } from './member-effects.ts'
 import { Membership } from './membership.ts'
@@ -37,7 +37,7 @@ export class MemberDriver {
   /** The error of the last heartbeat; null after a successful one. */
   lastError: StratalogError | null = null
   #failingSinceMs: number | null = null
-  #closing: ClosingTime | null = null
+  #closing: CloseTimer | null = null
 
   /**
    * @param onEffect receives every effect except `send`, which is handled here.
@@ -104,7 +104,7 @@ export class MemberDriver {
       return
     }
     const joinInFlight = this.#membership.isMember ? null : this.#inFlight
-    this.#closing = new ClosingTime(timeoutMs, {
+    this.#closing = new CloseTimer(timeoutMs, {
       silentMs: () => this.#unresponsiveMs(),
       onOver: () => this.#onCloseTimeout(),
     })
@@ -152,7 +152,7 @@ export class MemberDriver {
     const waitMs = Math.max(0, Math.ceil(deadlineMs - performance.now()))
     // After a process pause, handle responses that have arrived before deadlines that have passed.
     this.#timer = setTimeout(
-      () => afterReading(() => this.dispatch((membership, nowMs) => membership.tick(nowMs))),
+      () => afterPendingIo(() => this.dispatch((membership, nowMs) => membership.tick(nowMs))),
       waitMs,
     )
   }

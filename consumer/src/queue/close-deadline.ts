@@ -1,10 +1,10 @@
 /**
- * Limits how long closing a queue or a worker may take. {@link ClosingTime} decides when the time is up.
+ * Limits how long closing a queue or a worker may take. {@link CloseTimer} decides when the time is up.
  *
  * A closing queue waits for handlers, streams, calls and a producer. Instead of monitoring each of them, a single
  * periodic probe checks whether the cluster still responds.
  */
-import { ClosingTime } from '@stratalog/client'
+import { CloseTimer } from '@stratalog/client'
 import { Latch } from '../change-signal.ts'
 
 /** Resolves if the cluster responds. */
@@ -16,7 +16,7 @@ export class CloseDeadline {
   readonly #probe: Probe
   readonly #expired = new Latch()
   readonly #abortController = new AbortController()
-  readonly #time: ClosingTime
+  readonly #time: CloseTimer
   readonly #timer: NodeJS.Timeout | undefined
   #isProbing = false
   /**
@@ -28,7 +28,7 @@ export class CloseDeadline {
   /** @param timeoutMs the time limit. If undefined, it is 30 s while the cluster responds and 3 s while it does not. */
   constructor(timeoutMs: number | undefined, probe: Probe) {
     this.#probe = probe
-    this.#time = new ClosingTime(timeoutMs, {
+    this.#time = new CloseTimer(timeoutMs, {
       silentMs: () => this.#silentTicks * PROBE_INTERVAL_MS,
       onOver: this.#expired.finish,
     })

@@ -44,7 +44,7 @@ export class PendingResults {
   }
 
   /** Returns the results for the next request, and marks them as sent. */
-  takeNextRequest(): ResultMessage[] {
+  drainNextRequest(): ResultMessage[] {
     const messages: ResultMessage[] = []
     let bytes = 0
     for (const result of this.#unsent) {

@@ -6,10 +6,10 @@ import {
   type BrokerAddress,
   type BrokerStream,
   type Client,
-  DOUBT_SILENCE_MS,
   delay,
   formatAddress,
   leaderBackoffDelayMs,
+  UNRESPONSIVE_AFTER_MS,
 } from '@stratalog/client'
 import { asStratalogError, QueuesService, StratalogError, type stratalog } from '@stratalog/proto'
 import { isQueueMissing } from './queue-calls.ts'
@@ -148,7 +148,7 @@ export class WorkConnection {
   async #checkCoordinator(broker: BrokerAddress): Promise<void> {
     const { client, group } = this.#options
     const stream = this.#stream
-    if (client.silentMs(broker) < DOUBT_SILENCE_MS) {
+    if (client.silentMs(broker) < UNRESPONSIVE_AFTER_MS) {
       // Treat a live connection as recovered, because an idle worker may receive no response for a long time.
       this.#resetFailures()
       return
@@ -159,7 +159,7 @@ export class WorkConnection {
       !hasCoordinatorMoved ||
       stream === null ||
       this.#stream !== stream ||
-      client.silentMs(broker) < DOUBT_SILENCE_MS
+      client.silentMs(broker) < UNRESPONSIVE_AFTER_MS
     )
       return
     stream.close()

@@ -2,10 +2,10 @@
  * A worker's side of the Work protocol: requests jobs, reports their results and renews their locks.
  *
  * ```
- *  want, take, report ─► batched for one turn of the event loop ─► connection ─► jobs, confirmations
- *                              ▲                                        │
- *                              └───── all that is unconfirmed ◄── lost ─┘
+ *  want, take, settle ─► batched for one turn of the event loop ─► connection ─► jobs, confirmations
  * ```
+ * If the connection is lost, unconfirmed requests are sent again.
+ *
  * `want` asks the broker to push jobs as they become available. A *take* is a single request for jobs with a timeout.
  * When a stream ends, the broker redelivers its jobs, so the worker treats their locks as lost.
  */
@@ -179,7 +179,7 @@ export class WorkStream {
   #send(start: stratalog.v1.WorkStart.$Properties | null): void {
     const { now: want, ahead: wantAhead } = this.#unsentWanted
     Object.assign(this.#unsentWanted, ZERO_COUNTS)
-    const results = this.#results.takeNextRequest()
+    const results = this.#results.drainNextRequest()
     const { takes, cancelledTakes } = this.#takes.drainUnsent()
     const request = { start, want, wantAhead, results, takes, cancelledTakes }
     this.#connection.write(request, ITEM_BYTES * (1 + results.length + takes.length))

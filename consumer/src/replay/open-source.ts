@@ -4,7 +4,7 @@
  */
 import { type ClientOptions, createClient } from '@stratalog/client'
 import { clusterSourceOwningClient } from './cluster/cluster-source.ts'
-import { folderSource } from './folder/folder-source.ts'
+import { directorySource } from './directory/directory-source.ts'
 import type { ReplaySource, ReplaySourceSpec } from './source.ts'
 
 /**
@@ -17,7 +17,7 @@ export function openReplaySource(
   spec: ReplaySourceSpec,
   access: Pick<ClientOptions, 'transport' | 'tls' | 'auth'> = {},
 ): ReplaySource {
-  if (spec.kind === 'folder') return folderSource(spec.dir, { unsafeToLogEnd: spec.unsafeToLogEnd })
+  if (spec.kind === 'folder') return directorySource(spec.dir, { unsafeToLogEnd: spec.unsafeToLogEnd })
   const { kind: _, readFrom, isolation, retryTimeoutMs, stallTimeoutMs, bootstrap, ...options } = spec
   const address = access.transport === undefined ? { bootstrap } : {}
   return clusterSourceOwningClient(createClient({ ...options, ...address, ...access }), {

@@ -19,7 +19,7 @@ import {
 import { manifestId } from './manifest-id.ts'
 import { boundText, checkBound, checkBoundOrder, checkedOffsetInLog, resolveBound } from './plan-bounds.ts'
 import { PLAN_OPTIONS, type PlanReplayOptions } from './plan-options.ts'
-import type { RangeOfPartition, ReplaySource, SourceBounds, SourceTopic } from './source.ts'
+import type { PartitionOffsetRange, ReplaySource, SourceBounds, SourceTopic } from './source.ts'
 import { divideIntoSplits, type SplitRange } from './split-cuts.ts'
 
 const DEFAULT_SPLIT_BYTES = 64 * 1024 * 1024
@@ -129,7 +129,7 @@ function rangeOf(
   end: number | null,
   bounds: SourceBounds,
   { onOutOfRange = 'fail' }: PlanReplayOptions,
-): RangeOfPartition {
+): PartitionOffsetRange {
   if (end === null) {
     const name = `${topicPartition.topic}-${topicPartition.partition}`
     throw invalidField('to', `to refers to a group that has no committed offset in ${name}`)
@@ -140,7 +140,7 @@ function rangeOf(
 }
 
 interface PlannedRange {
-  readonly range: RangeOfPartition
+  readonly range: PartitionOffsetRange
   readonly partition: ReplayPartition
   readonly splits: readonly ReplaySplit[]
   readonly missing: readonly OffsetRange[]
@@ -148,7 +148,7 @@ interface PlannedRange {
 
 async function planRanges(
   source: ReplaySource,
-  ranges: readonly RangeOfPartition[],
+  ranges: readonly PartitionOffsetRange[],
   { splits, splitBytes = DEFAULT_SPLIT_BYTES, signal }: PlanReplayOptions,
 ): Promise<PlannedRange[]> {
   let targetBytes = splitBytes

@@ -61,7 +61,7 @@ export interface SourceRange {
   readonly missing?: readonly OffsetRange[] | undefined
 }
 
-export interface RangeOfPartition extends TopicPartition {
+export interface PartitionOffsetRange extends TopicPartition {
   readonly topicId: string
   readonly startOffset: number
   /** Exclusive. */
@@ -123,7 +123,7 @@ export interface ReplaySource extends AsyncDisposable {
    * Returns the points at which a range can be split, about every `targetBytes`. Errors: UNKNOWN_TOPIC_ID if the topic
    * was re-created.
    */
-  range(range: RangeOfPartition, targetBytes: number, options?: SourceCallOptions): Promise<SourceRange>
+  range(range: PartitionOffsetRange, targetBytes: number, options?: SourceCallOptions): Promise<SourceRange>
   /**
    * Yields the batches of `[fromOffset, split.endOffset)` in order. They are complete and have valid CRCs. Reading
    * continues across leader changes.

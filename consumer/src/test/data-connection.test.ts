@@ -3,10 +3,10 @@ import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import {
-  CertificateFolder,
-  newAuthority,
+  CertificateDirectory,
+  newCertificateAuthority,
   newServerCertificate,
-  startBrokerBehindHost,
+  startBrokerBehindProxy,
   startTestBroker,
 } from '@stratalog/broker/testing'
 import { type ClientOptions, createClient } from '@stratalog/client'
@@ -40,7 +40,7 @@ async function writeAndRead(options: ClientOptions): Promise<void> {
 describe('bulk data', () => {
   for (const treatment of ['pass', 'refuse', 'cut', 'cut at once'] as const) {
     it(`arrives intact when data connections are: ${treatment}`, async () => {
-      await using host = await startBrokerBehindHost(treatment)
+      await using host = await startBrokerBehindProxy(treatment)
       await writeAndRead({ bootstrap: host.bootstrap })
       const count = host.connectionCount()
       assert.ok(treatment.startsWith('cut') ? count > 1 : count === 1, `${count} data connections`)
@@ -48,7 +48,7 @@ describe('bulk data', () => {
   }
 
   it('continues after seeks, pauses and resumes in quick succession', async () => {
-    await using host = await startBrokerBehindHost('pass')
+    await using host = await startBrokerBehindProxy('pass')
     await using client = createClient({ bootstrap: host.bootstrap })
     await client.admin.createTopic({ name: 'bulk', partitionCount: 1, replicationFactor: 1 })
     const place = { topic: 'bulk', partition: 0 }
@@ -72,8 +72,8 @@ describe('bulk data', () => {
   })
 
   it('arrives intact over TLS', async () => {
-    using directory = new CertificateFolder()
-    const authority = newAuthority()
+    using directory = new CertificateDirectory()
+    const authority = newCertificateAuthority()
     const { certificate: cert, key } = newServerCertificate(authority)
     directory.write({ cert, key, ca: authority.certificate })
     await using broker = await startTestBroker({ settings: { tls: 'required', ...directory.settings } })

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { freePorts } from '@stratalog/broker/free-ports'
-import { rootSeenBy, spawnOnSmallDisk } from '@stratalog/broker/testing'
+import { rootPathOf, spawnOnSmallDisk } from '@stratalog/broker/testing'
 
 const MAIN = join(import.meta.dirname, '..', '..', 'src', 'main.ts')
 const HOST = '127.0.0.1'
@@ -69,7 +69,7 @@ export class BrokerProcesses implements AsyncDisposable {
    */
   fillDisk(brokerId: number): () => void {
     const { child } = this.#brokers[brokerId - 1]!
-    const disk = join(rootSeenBy(child), this.#directory, String(brokerId))
+    const disk = join(rootPathOf(child), this.#directory, String(brokerId))
     const { bavail, bsize } = statfsSync(disk)
     const filler = join(disk, 'filler')
     writeFileSync(filler, Buffer.alloc(Math.floor(bavail * bsize - DISK_BYTES * FREE_FRACTION_WHEN_FILLED)))

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { freePorts } from '@stratalog/broker/free-ports'
-import { basicLogin, requestHttp, startTestBroker } from '@stratalog/broker/testing'
+import { basicAuthHeader, requestHttp, startTestBroker } from '@stratalog/broker/testing'
 import { missingTool } from '@stratalog/test-support'
 import type { Browser, Page } from 'playwright-core'
 import { BrokerProcesses } from './broker-processes.ts'
@@ -18,7 +18,7 @@ import { hasNginx, startNginx } from './nginx.ts'
 import { launchBrowser } from './page-visitor.ts'
 
 const CONSOLE = join(import.meta.dirname, '..')
-const ADMIN = basicLogin('admin', 'secret')
+const ADMIN = basicAuthHeader('admin', 'secret')
 const RECORDS = '{"records":[{"value":"from the page"}]}'
 const TOPICS = [{ name: 'orders', partitionCount: 1 }]
 

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { setTimeout } from 'node:timers/promises'
-import { whyNoSmallDisks } from '@stratalog/broker/testing'
+import { smallDiskSkipReason } from '@stratalog/broker/testing'
 import { type Consumer, createConsumer } from '@stratalog/consumer'
 import type { Cluster, PartitionList, WriteAnswer } from '@stratalog/proto/http-api'
 import { BrokerProcesses } from './broker-processes.ts'
@@ -19,7 +19,7 @@ const SETTLED_WITHIN_MS = 60_000
 
 const executable = findBrowser()
 const skip = executable === null && NO_BROWSER
-const noDisk = executable === null ? NO_BROWSER : whyNoSmallDisks()
+const noDisk = executable === null ? NO_BROWSER : smallDiskSkipReason()
 let brokers: BrokerProcesses
 let visitor: PageVisitor
 let consumer: Consumer | null = null

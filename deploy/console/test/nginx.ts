@@ -5,7 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { CertificateFolder, newAuthority, newServerCertificate } from '@stratalog/broker/testing'
+import { CertificateDirectory, newCertificateAuthority, newServerCertificate } from '@stratalog/broker/testing'
 
 const CONSOLE_DOC_PATH = join(import.meta.dirname, '..', '..', '..', 'docs', 'console.md')
 const TEMPORARY_PATHS = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
@@ -16,8 +16,8 @@ export function hasNginx(): boolean {
 
 /** @param brokers `HOST:PORT` of three brokers. */
 export async function startNginx(port: number, brokers: readonly string[]): Promise<AsyncDisposable> {
-  const files = new CertificateFolder()
-  const { certificate: cert, key } = newServerCertificate(newAuthority())
+  const files = new CertificateDirectory()
+  const { certificate: cert, key } = newServerCertificate(newCertificateAuthority())
   files.write({ cert, key })
   const [, documentedConfig = ''] = /^```nginx\n(.*?)^```/ms.exec(readFileSync(CONSOLE_DOC_PATH, 'utf8')) ?? []
   const configuration = [

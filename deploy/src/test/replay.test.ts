@@ -155,17 +155,17 @@ describe('stratalog replay', () => {
   })
 
   it('writes the same files from the cluster and from a data directory, and never overwrites files', async () => {
-    const [cluster, fromFolder, plan] = [out(), out(), directory.join('both.json')]
+    const [cluster, fromDirectory, plan] = [out(), out(), directory.join('both.json')]
     await ok(['replay', 'orders', '--splits', '8', '--dry-run', '--save-plan', plan])
     for (const [dir, args] of [
       [cluster, []],
-      [fromFolder, ['--data', directory.join('data')]],
+      [fromDirectory, ['--data', directory.join('data')]],
     ] as const) {
       const summary = JSON.parse(await ok(['replay', '--plan', plan, '--out', dir, '--output', 'json', ...args]))
       assert.equal(summary.recordCount, COUNT)
       assert.ok(existsSync(join(dir, '_SUCCESS')))
     }
-    assert.deepEqual(filesOf(cluster), filesOf(fromFolder))
+    assert.deepEqual(filesOf(cluster), filesOf(fromDirectory))
     assert.deepEqual(numbersIn([...filesOf(cluster).values()].join('')), EVERY)
     const before = filesOf(cluster)
     await fails(['replay', '--plan', plan, '--out', cluster], 4, /OUTPUT_EXISTS: .* is not empty[\s\S]*resume it/)

@@ -11,11 +11,11 @@ import { after, before, test } from 'node:test'
 import { connect as connectTls } from 'node:tls'
 import { dumpSegment, renderEffectiveConfig } from '@stratalog/broker'
 import {
-  CertificateFolder,
+  CertificateDirectory,
   clientBatch,
   createLogger,
   KafkaWireClient,
-  newAuthority,
+  newCertificateAuthority,
   newClientCertificate,
   newServerCertificate,
   startTestBroker,
@@ -32,13 +32,13 @@ const ADMIN = { user: 'admin', password: 'the word of the admin' }
 const ALICE = { user: 'alice', password: 'the word of alice' }
 const WRONG = { user: 'alice', password: 'what alice never said' }
 
-const authority = newAuthority()
-const nextAuthority = newAuthority('Next authority')
+const authority = newCertificateAuthority()
+const nextAuthority = newCertificateAuthority('Next authority')
 const ca = authority.certificate + nextAuthority.certificate
 const keys = [newServerCertificate(authority)]
 const issuer = new TokenIssuer()
 const token = issuer.tokenFor('service')
-const directory = new CertificateFolder()
+const directory = new CertificateDirectory()
 const logFile = join(directory.path, 'log')
 /** Everything that a client or an operator was shown. */
 const shown: string[] = []
@@ -187,7 +187,7 @@ test('certificates and CAs are rotated under load without disrupting any connect
     load(async () => assert.equal(await streams.produce('payments'), null)),
     load(() => kafka.call(Metadata, 9, {})),
   ])
-  const reload = async (files: Parameters<CertificateFolder['write']>[0]): Promise<void> => {
+  const reload = async (files: Parameters<CertificateDirectory['write']>[0]): Promise<void> => {
     directory.write(files)
     const countBefore = sentCount
     await broker.broker.reloadCertificates()

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import {
-  CertificateFolder,
-  newAuthority,
+  CertificateDirectory,
+  newCertificateAuthority,
   newServerCertificate,
-  startBrokerBehindHost,
+  startBrokerBehindProxy,
   startTestBroker,
 } from '@stratalog/broker/testing'
 import { type ClientOptions, createClient } from '@stratalog/client'
@@ -40,25 +40,25 @@ async function writeUntil(options: ClientOptions, isEnough: (writtenBytes: numbe
 
 describe('bulk data', () => {
   it('moves to a data connection', async () => {
-    await using host = await startBrokerBehindHost('pass')
+    await using host = await startBrokerBehindProxy('pass')
     await writeUntil({ bootstrap: host.bootstrap }, () => host.dataBytes() > 16 * MIB)
     assert.equal(host.connectionCount(), 1)
   })
 
   it('stays on the stream where data connections are refused', async () => {
-    await using host = await startBrokerBehindHost('refuse')
+    await using host = await startBrokerBehindProxy('refuse')
     await writeUntil({ bootstrap: host.bootstrap }, (bytes) => host.connectionCount() > 0 && bytes > 16 * MIB)
     assert.equal(host.connectionCount(), 1)
   })
 
   it('is written once and in order where data connections are cut', async () => {
-    await using host = await startBrokerBehindHost('cut')
+    await using host = await startBrokerBehindProxy('cut')
     await writeUntil({ bootstrap: host.bootstrap }, () => host.connectionCount() > 2)
   })
 
   it('arrives intact over TLS', async () => {
-    using directory = new CertificateFolder()
-    const authority = newAuthority()
+    using directory = new CertificateDirectory()
+    const authority = newCertificateAuthority()
     const { certificate: cert, key } = newServerCertificate(authority)
     directory.write({ cert, key, ca: authority.certificate })
     await using broker = await startTestBroker({ settings: { tls: 'required', ...directory.settings } })

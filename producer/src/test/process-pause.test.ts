@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { standStill, startBrokerThread } from '@stratalog/broker/testing'
+import { blockEventLoop, startBrokerThread } from '@stratalog/broker/testing'
 import { createClient } from '@stratalog/client'
 import { createProducer } from '../index.ts'
 
@@ -13,7 +13,7 @@ test('an acknowledgement that arrives during a process pause counts, although th
   for (const offset of [1, 2]) {
     const sent = producer.send({ topic: 'still', value: `${offset}` })
     // A busy broker answers in the meantime.
-    await standStill(5_000)
+    await blockEventLoop(5_000)
     assert.equal((await sent).offset, offset)
   }
 })

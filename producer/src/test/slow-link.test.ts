@@ -1,7 +1,7 @@
 /** Producers on slow links: records arrive once and on time, with bounded memory. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { startDistantBroker } from '@stratalog/broker/testing'
+import { startSlowLinkBroker } from '@stratalog/broker/testing'
 import { createClient } from '@stratalog/client'
 import { testRandom } from '@stratalog/test-support'
 import { createProducer } from '../index.ts'
@@ -15,7 +15,7 @@ const KIB = 1024
 
 // link-rate.test.ts checks utilization and latency on a manual clock.
 test('a slow link carries each byte once, without a retry', async () => {
-  await using broker = await startDistantBroker({ bytesPerSecond: BYTES_PER_SECOND, delayMs: 50 })
+  await using broker = await startSlowLinkBroker({ bytesPerSecond: BYTES_PER_SECOND, delayMs: 50 })
   await using client = createClient({ bootstrap: broker.bootstrap })
   await client.admin.createTopic({ name: 'far', partitionCount: 3 })
   await using producer = createProducer(client)
@@ -29,7 +29,7 @@ test('a slow link carries each byte once, without a retry', async () => {
 })
 
 test('a producer buffers no more than the link can carry in time', async () => {
-  await using broker = await startDistantBroker({ bytesPerSecond: BYTES_PER_SECOND, delayMs: 20 })
+  await using broker = await startSlowLinkBroker({ bytesPerSecond: BYTES_PER_SECOND, delayMs: 20 })
   await using client = createClient({ bootstrap: broker.bootstrap })
   await client.admin.createTopic({ name: 'far', partitionCount: 1 })
   const failures: string[] = []

@@ -33,7 +33,7 @@ import { type CallFailure, callOnce } from './calls/unary-call.ts'
 import { type CloseOptions, closeTimeoutOf } from './closing-time.ts'
 import { type BrokerAddress, formatAddress, fromEndpoint } from './connection/address.ts'
 import { BrokerListRefresher } from './connection/broker-list.ts'
-import type { Purpose } from './connection/connection.ts'
+import type { ChannelKind } from './connection/connection.ts'
 import { ConnectionPool } from './connection/connection-pool.ts'
 import { connectData, DataConnection, type DataHandlers } from './connection/data-connection.ts'
 import { OutageReporter } from './connection/outage-reporter.ts'
@@ -191,7 +191,7 @@ export class Client implements AsyncDisposable, RpcCaller {
   openStream<RequestIn, RequestOut, ResponseIn, ResponseOut>(
     method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
     broker: BrokerAddress,
-    purpose: Exclude<Purpose, 'call'>,
+    purpose: Exclude<ChannelKind, 'call'>,
     handlers: StreamHandlers<ResponseOut>,
     options: { readonly writeBufferBytesMax?: number } = {},
   ): BrokerStream<RequestIn, ResponseOut> {
@@ -229,13 +229,18 @@ export class Client implements AsyncDisposable, RpcCaller {
   }
 
   /** Connects to a broker that will probably be needed soon; a failure is ignored. */
-  prepare(broker: BrokerAddress, purpose: Purpose): void {
+  prepare(broker: BrokerAddress, purpose: ChannelKind): void {
     if (!this.closed) this.#pool.connect(broker, purpose)
   }
 
   /** Marks a broker with overdue responses. Other brokers are tried first until it responds again. */
-  doubt(broker: BrokerAddress): void {
+  markUnresponsive(broker: BrokerAddress): void {
     this.#silentBrokers.add(formatAddress(broker))
+  }
+
+  /** @deprecated Use {@link markUnresponsive}. */
+  doubt(broker: BrokerAddress): void {
+    this.markUnresponsive(broker)
   }
 
   /** Returns how long ago the broker last sent anything to this client, in ms; 0 if there is no connection to it. */

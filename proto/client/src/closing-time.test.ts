@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { NEVER_MS } from '@stratalog/test-support'
-import { ClosingTime, checkCloseTimeout, closeTimeoutOf } from './closing-time.ts'
-import { afterReading } from './deadline.ts'
+import { CloseTimer, checkCloseTimeout, closeTimeoutOf } from './closing-time.ts'
+import { afterPendingIo } from './deadline.ts'
 
 const STEP_MS = 100
 
@@ -11,13 +11,13 @@ async function lengthMs(
   t: TestContext,
   timeoutMs: number | undefined,
   silentMs: number,
-  shorten?: (time: ClosingTime) => void,
+  shorten?: (time: CloseTimer) => void,
 ): Promise<number> {
   let nowMs = 0
   let overMs = Infinity
   const clock = t.mock.method(performance, 'now', () => nowMs)
   t.mock.timers.enable({ apis: ['setInterval'] })
-  const closing = new ClosingTime(timeoutMs, {
+  const closing = new CloseTimer(timeoutMs, {
     silentMs: () => silentMs,
     onOver: () => {
       overMs = nowMs
@@ -25,7 +25,7 @@ async function lengthMs(
   })
   shorten?.(closing)
   while (nowMs <= NEVER_MS) {
-    await new Promise<void>((resolve) => afterReading(resolve))
+    await new Promise<void>((resolve) => afterPendingIo(resolve))
     if (overMs < Infinity) break
     nowMs += STEP_MS
     t.mock.timers.tick(STEP_MS)

@@ -6,7 +6,7 @@
  * a process that is being stopped. Closing never ends early within its first second.
  */
 import { checkOptions, type OptionNames } from '@stratalog/proto'
-import { afterReading } from './deadline.ts'
+import { afterPendingIo } from './deadline.ts'
 import { invalidOption } from './option-check.ts'
 
 export interface CloseOptions {
@@ -51,7 +51,7 @@ export function closeTimeoutOf(options: CloseOptions): number | undefined {
 }
 
 /** The timer of one `close` call. It calls `onOver` when the time limit expires. */
-export class ClosingTime {
+export class CloseTimer {
   readonly #callbacks: ClosingTimeCallbacks
   readonly #startedMs = performance.now()
   readonly #endsEarlyOnOutage: boolean
@@ -63,7 +63,7 @@ export class ClosingTime {
     this.#callbacks = callbacks
     this.#endsEarlyOnOutage = timeoutMs === undefined
     this.#endMs = this.#startedMs + (timeoutMs ?? DEFAULT_CLOSE_TIMEOUT_MS)
-    this.#timer = setInterval(() => afterReading(() => this.#check()), CHECK_INTERVAL_MS)
+    this.#timer = setInterval(() => afterPendingIo(() => this.#check()), CHECK_INTERVAL_MS)
     if (timeoutMs === 0) queueMicrotask(() => this.#check())
   }
 

@@ -14,7 +14,7 @@ const PAUSE_THRESHOLD_MS = 100
 const GRACE_MS_MAX = 1_000
 
 /** Calls back after the data waiting in sockets has been read and processed. Returns a function that cancels it. */
-export function afterReading(callback: () => void): () => void {
+export function afterPendingIo(callback: () => void): () => void {
   let turns = 0
   const turn = (): void => {
     turns++
@@ -32,7 +32,7 @@ export function afterReading(callback: () => void): () => void {
 export function startDeadline(ms: number, onExpired: () => void): () => void {
   let cancelReading = (): void => {}
   const expireAfterReading = (): void => {
-    cancelReading = afterReading(onExpired)
+    cancelReading = afterPendingIo(onExpired)
   }
   const dueMs = performance.now() + ms
   let timer = setTimeout(

@@ -9,7 +9,7 @@
  *   would otherwise take a seventh of a consumer's CPU time.
  */
 
-import { keepFreedMemory } from '@stratalog/proto'
+import { raiseMallocTrimThreshold } from '@stratalog/proto'
 import { setV8Flags } from '@stratalog/proto/v8-flags'
 
 const YOUNG_GENERATION_MIB = 8
@@ -23,5 +23,5 @@ export function tuneHeapForPayloads(): void {
     'external-memory-accounted-in-global-limit': true,
     'heap-growing-percent': HEAP_GROWING_PERCENT,
   })
-  keepFreedMemory()
+  raiseMallocTrimThreshold()
 }

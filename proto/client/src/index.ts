@@ -3,7 +3,7 @@
  * tools.
  */
 
-export type { BalanceStep, ClusterProblem, ProblemPlace } from '@stratalog/proto'
+export type { BalanceStep, ClusterProblem, ProblemResource } from '@stratalog/proto'
 export { isStratalogError, StratalogError } from '@stratalog/proto'
 export { abortError, delay, onAbort, throwIfAborted, withAbort } from './abort.ts'
 export { AdminClient } from './admin/admin-client.ts'
@@ -22,9 +22,9 @@ export type {
   FeatureLevelChange,
   LeaderDescription,
   NewTopic,
-  OffsetAnswer,
   OffsetPosition,
   OffsetQuery,
+  OffsetResult,
   PartitionCounts,
   PartitionDescription,
   PartitionMove,
@@ -39,8 +39,8 @@ export type {
   RecordDeletion,
   RecordDeletionResult,
   ReplicaDescription,
-  SplitAnswer,
   SplitQuery,
+  SplitResult,
   TopicConfigChange,
   UpgradeOptions,
 } from './admin/admin-types.ts'
@@ -75,17 +75,17 @@ export {
   type WriteListeners,
 } from './calls/broker-stream.ts'
 export { type CommitCallOptions, GroupCaller, type GroupCallOptions } from './calls/group-call.ts'
-export { DOUBT_SILENCE_MS } from './calls/role-call.ts'
+export { UNRESPONSIVE_AFTER_MS } from './calls/role-call.ts'
 export type { ClientCallOptions } from './calls/rpc-caller.ts'
 export { Client, createClient } from './client.ts'
-export { type CloseOptions, ClosingTime, checkCloseTimeout, closeTimeoutOf } from './closing-time.ts'
+export { type CloseOptions, CloseTimer, checkCloseTimeout, closeTimeoutOf } from './closing-time.ts'
 export { type BrokerAddress, DEFAULT_PORT, formatAddress, parseAddress, parseAddresses } from './connection/address.ts'
 export type { BrokerHost, HostsDescription } from './connection/broker-host.ts'
-export type { Purpose } from './connection/connection.ts'
+export type { ChannelKind } from './connection/connection.ts'
 export type { DataConnection } from './connection/data-connection.ts'
 export { freeFrame } from './connection/frame-memory.ts'
 export type { CallChannel, LocalTransport } from './connection/local-transport.ts'
-export { afterReading, startDeadline } from './deadline.ts'
+export { afterPendingIo, startDeadline } from './deadline.ts'
 export { accessFromEnvironment, type ClusterAccess } from './environment.ts'
 export type {
   CommittedOffset,
@@ -112,10 +112,10 @@ export { tuneHeapForPayloads } from './heap-tuning.ts'
 export { isTraced } from './is-traced.ts'
 export { type Logger, type LogMethod, SILENT_LOGGER } from './logger.ts'
 export { type LeaderNews, type LeaderUpdate, MetadataCache } from './metadata-cache.ts'
-export { type ClientWarning, type Notice, type NoticeCode, Notices, warnThrough } from './notices.ts'
+export { type ClientWarning, type Notice, type NoticeCode, Notices, warningReporter } from './notices.ts'
 export { checkedChoice, checkedInteger, checkedIntegers, invalidOption, type NumberRange } from './option-check.ts'
 export { type ClientOptions, checkClientOptions, type ResolvedClientOptions } from './options.ts'
-export type { Credentials, CredentialsProvider, PasswordLogin, TokenLogin } from './security/login.ts'
+export type { Credentials, CredentialsProvider, PasswordCredentials, TokenCredentials } from './security/login.ts'
 export type { Pem, TlsOptions } from './security/tls.ts'
 export {
   BYTES_SERDE,
@@ -126,5 +126,48 @@ export {
   type Serialize,
   STRING_SERDE,
 } from './serde.ts'
-export { isUsualTimestamp, unitHint, unitWarning } from './timestamp-unit.ts'
+export { isPlausibleTimestamp, unitHint, unitWarning } from './timestamp-unit.ts'
 export { missingPartition, type PartitionMetadata, type TopicMetadata } from './topic-metadata.ts'
+
+// Names from earlier releases, kept for compatibility.
+
+export type {
+  /** @deprecated Use ProblemResource. */
+  ProblemResource as ProblemPlace,
+} from '@stratalog/proto'
+export type {
+  /** @deprecated Use OffsetResult. */
+  OffsetResult as OffsetAnswer,
+  /** @deprecated Use SplitResult. */
+  SplitResult as SplitAnswer,
+} from './admin/admin-types.ts'
+export {
+  /** @deprecated Use UNRESPONSIVE_AFTER_MS. */
+  UNRESPONSIVE_AFTER_MS as DOUBT_SILENCE_MS,
+} from './calls/role-call.ts'
+export {
+  /** @deprecated Use CloseTimer. */
+  CloseTimer as ClosingTime,
+} from './closing-time.ts'
+export type {
+  /** @deprecated Use ChannelKind. */
+  ChannelKind as Purpose,
+} from './connection/connection.ts'
+export {
+  /** @deprecated Use afterPendingIo. */
+  afterPendingIo as afterReading,
+} from './deadline.ts'
+export {
+  /** @deprecated Use warningReporter. */
+  warningReporter as warnThrough,
+} from './notices.ts'
+export type {
+  /** @deprecated Use PasswordCredentials. */
+  PasswordCredentials as PasswordLogin,
+  /** @deprecated Use TokenCredentials. */
+  TokenCredentials as TokenLogin,
+} from './security/login.ts'
+export {
+  /** @deprecated Use isPlausibleTimestamp. */
+  isPlausibleTimestamp as isUsualTimestamp,
+} from './timestamp-unit.ts'

@@ -85,6 +85,6 @@ export interface ClientWarning {
 }
 
 /** Returns a function that reports warnings as notices. */
-export function warnThrough(notices: Notices): (warning: ClientWarning) => void {
+export function warningReporter(notices: Notices): (warning: ClientWarning) => void {
   return ({ topic, ...warning }) => notices.report({ ...warning, details: { topic } })
 }

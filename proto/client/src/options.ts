@@ -1,12 +1,12 @@
 /** Client options: defaults, ranges and precedence (option, then environment, then default). */
-import { type Advice, checkOptions, type OptionNames, StratalogError, VERSION } from '@stratalog/proto'
+import { checkOptions, type OptionHints, type OptionNames, StratalogError, VERSION } from '@stratalog/proto'
 import { checkCloseTimeout } from './closing-time.ts'
 import { type BrokerAddress, DEFAULT_PORT, parseAddresses } from './connection/address.ts'
 import { checkLocalTransport, type LocalTransport } from './connection/local-transport.ts'
 import { accessFromEnvironment } from './environment.ts'
 import { guardLogger, type Logger, SILENT_LOGGER } from './logger.ts'
 import { checkedIntegers } from './option-check.ts'
-import { ClientLogin, type Credentials, type CredentialsProvider } from './security/login.ts'
+import { ClientAuthenticator, type Credentials, type CredentialsProvider } from './security/login.ts'
 import { type ClientTls, resolveTls, type TlsOptions } from './security/tls.ts'
 
 export interface ClientOptions {
@@ -74,7 +74,7 @@ const SYNONYMS = {
   tls: ['ssl', 'ca', 'cert', 'key'],
   auth: ['sasl', 'credentials', 'username', 'user', 'password', 'token'],
 }
-const SYNONYM_HINTS: Advice = Object.fromEntries(
+const SYNONYM_HINTS: OptionHints = Object.fromEntries(
   Object.entries(SYNONYMS).flatMap(([option, names]) => names.map((name) => [name, `did you mean ${option}?`])),
 )
 
@@ -83,7 +83,7 @@ const SYNONYM_HINTS: Advice = Object.fromEntries(
  * @param advice hints for options that belong elsewhere.
  * Errors: INVALID_CONFIG.
  */
-export function checkClientOptions(functionName: string, options: ClientOptions, advice: Advice = {}): void {
+export function checkClientOptions(functionName: string, options: ClientOptions, advice: OptionHints = {}): void {
   if (typeof (options as { readonly openStream?: unknown } | null)?.openStream === 'function') {
     const { version = 'an older release' } = options as { readonly version?: string }
     throw new StratalogError(
@@ -104,7 +104,7 @@ export interface ResolvedClientOptions {
   readonly closeTimeoutMs: number | undefined
   readonly receiveMessageBytesMax: number
   readonly tls: ClientTls | null
-  readonly login: ClientLogin | null
+  readonly login: ClientAuthenticator | null
   readonly logger: Logger
   /** Null: brokers are reached over the network. */
   readonly transport: LocalTransport | null
@@ -136,7 +136,7 @@ export function resolveClientOptions(
     ...checkedIntegers(options, RANGES),
     closeTimeoutMs: checkCloseTimeout(closeTimeoutMs, 'closeTimeoutMs'),
     tls: resolveTls(tls ?? fromEnvironment.tls),
-    login: login === undefined ? null : new ClientLogin(login),
+    login: login === undefined ? null : new ClientAuthenticator(login),
     logger: logger === undefined ? SILENT_LOGGER : guardLogger(logger),
     transport: transport ?? null,
   }

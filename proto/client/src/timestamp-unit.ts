@@ -19,13 +19,13 @@ const OTHER_UNITS: readonly Unit[] = [
 ]
 
 /** Whether the timestamp is between 2001 and 2099. Called for every record, so it must be cheap. */
-export function isUsualTimestamp(timestamp: number): boolean {
+export function isPlausibleTimestamp(timestamp: number): boolean {
   return timestamp >= USUAL_START_MS && timestamp < USUAL_END_MS
 }
 
 /** Returns a hint for a timestamp that is plausible only in a unit other than milliseconds; otherwise null. */
 export function unitHint(timestamp: number): string | null {
-  if (isUsualTimestamp(timestamp)) return null
+  if (isPlausibleTimestamp(timestamp)) return null
   const unit = OTHER_UNITS.find(({ msPerUnit }) => {
     return timestamp * msPerUnit >= GUESSED_START_MS && timestamp * msPerUnit < USUAL_END_MS
   })

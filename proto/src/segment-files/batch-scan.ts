@@ -33,23 +33,23 @@ export function nextBatch(buffer: Buffer, at: number, remainingFileBytes: number
  * The CRC does not cover base offset, size or leader epoch. The base offset must therefore continue the previous batch,
  * and the epoch must not decrease. A wrong size is detected indirectly, because the CRC check then fails.
  */
-export function batchFault(
+export function findBatchFault(
   buffer: Buffer,
   at: number,
   sizeBytes: number,
   expectedBaseOffset: number,
   minLeaderEpoch: number,
 ): string | null {
-  const fault = placeFault(buffer, at, expectedBaseOffset, minLeaderEpoch)
+  const fault = findHeaderFault(buffer, at, expectedBaseOffset, minLeaderEpoch)
   if (fault !== null) return fault
   return verifyBatchCrc(buffer, at, sizeBytes) ? null : 'CRC-32C does not match'
 }
 
 /**
  * Returns the reason why the header at `at` does not continue the log; null if it does. It checks the magic byte,
- * offsets and leader epoch. Unlike {@link batchFault} it skips the CRC, so only the header must be in the buffer.
+ * offsets and leader epoch. Unlike {@link findBatchFault} it skips the CRC, so only the header must be in the buffer.
  */
-export function placeFault(
+export function findHeaderFault(
   buffer: Buffer,
   at: number,
   expectedBaseOffset: number,

@@ -2,7 +2,7 @@
  * `@stratalog/proto/segment-files`: the files of a partition's directory. Their format is described in
  * docs/log-format.md.
  */
-export { batchFault, nextBatch, placeFault, reasonOf } from './batch-scan.ts'
+export { findBatchFault, findHeaderFault, nextBatch, reasonOf } from './batch-scan.ts'
 export {
   LEADER_EPOCH_CHECKPOINT_FILE,
   LOG_CHECKPOINT_FILE,
@@ -60,3 +60,12 @@ export {
   type RecoveryPoint,
   type SegmentTimes,
 } from './recovery-point.ts'
+
+// Names from earlier releases, kept for compatibility.
+
+export {
+  /** @deprecated Use findBatchFault. */
+  findBatchFault as batchFault,
+  /** @deprecated Use findHeaderFault. */
+  findHeaderFault as placeFault,
+} from './batch-scan.ts'

@@ -4,7 +4,6 @@ import { toLeaderEpoch, toOffset } from '../ids.ts'
 import { RecordBatchBuilder } from '../record-batch/record-batch-builder.ts'
 import { stampBatch } from '../record-batch/stamp.ts'
 import {
-  batchFault,
   decodeEpochCheckpoint,
   decodeLogCheckpoint,
   decodePartitionMetadata,
@@ -14,6 +13,7 @@ import {
   encodeLogCheckpoint,
   encodePartitionMetadata,
   encodeRecoveryPoint,
+  findBatchFault,
   type LogCheckpoint,
   nextBatch,
   parseSegmentFileName,
@@ -141,9 +141,9 @@ test('a batch is found if complete, needs more bytes if partial, and is reported
   assert.equal(nextBatch(batch, 0, 30), '30 bytes are too few for a batch header')
   assert.match(String(nextBatch(batch, 0, batch.length - 1)), /runs past the end/)
   assert.match(String(nextBatch(Buffer.alloc(100), 0, 100)), /\w/)
-  assert.equal(batchFault(batch, 0, batch.length, 10, 2), null)
-  assert.equal(batchFault(batch, 0, batch.length, 11, 2), 'base offset is 10, not 11')
-  assert.equal(batchFault(batch, 0, batch.length, 10, 3), 'leader epoch is 2 after 3')
+  assert.equal(findBatchFault(batch, 0, batch.length, 10, 2), null)
+  assert.equal(findBatchFault(batch, 0, batch.length, 11, 2), 'base offset is 10, not 11')
+  assert.equal(findBatchFault(batch, 0, batch.length, 10, 3), 'leader epoch is 2 after 3')
   batch[batch.length - 1]! ^= 1
-  assert.equal(batchFault(batch, 0, batch.length, 10, 2), 'CRC-32C does not match')
+  assert.equal(findBatchFault(batch, 0, batch.length, 10, 2), 'CRC-32C does not match')
 })

@@ -6,7 +6,7 @@
  * batch is read, to assign offsets.
  */
 import { createHash } from 'node:crypto'
-import { ClientPort, createLogger, GrpcServer, openLogins } from '@stratalog/broker/testing'
+import { ClientPort, createLogger, disabledAuthentication, GrpcServer } from '@stratalog/broker/testing'
 import { MetadataService, ProduceService, stratalog } from '@stratalog/proto'
 import { recordCountOf } from '@stratalog/proto/records'
 
@@ -33,7 +33,7 @@ export async function serveNullBroker(partitionCount: number): Promise<string> {
   const clientPort = new ClientPort(LIMITS, logger)
   const server = new GrpcServer({
     port: clientPort,
-    logins: openLogins(),
+    logins: disabledAuthentication(),
     clock: { monotonicMs: () => performance.now() },
     limits: LIMITS,
     logger,

@@ -8,7 +8,7 @@ import { promisify } from 'node:util'
 import { createClient } from '@stratalog/client'
 import {
   clusterSource,
-  folderSource,
+  directorySource,
   planReplay,
   type ReplayManifest,
   type ReplaySink,
@@ -53,7 +53,7 @@ export class ReplayedTopic {
    */
   async waitUntilVisibleOnDisk(): Promise<void> {
     const { dataDir, topic, partitionCount, recordCount } = this.#options
-    await using source = folderSource(dataDir)
+    await using source = directorySource(dataDir)
     const partitions = Array.from({ length: partitionCount }, (_, partition) => ({ topic, partition }))
     const deadlineMs = performance.now() + VISIBILITY_TIMEOUT_MS
     for (;;) {
@@ -94,7 +94,7 @@ export class ReplayedTopic {
   ): Promise<Result> {
     const { bootstrap, dataDir, topic } = this.#options
     await using client = createClient({ bootstrap })
-    await using source = from === 'files' ? folderSource(dataDir) : clusterSource(client)
+    await using source = from === 'files' ? directorySource(dataDir) : clusterSource(client)
     return await use(source, await planReplay(source, { topics: [topic], splits: SPLIT_COUNT }))
   }
 }

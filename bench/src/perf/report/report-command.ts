@@ -42,7 +42,7 @@ export function reportCommand(): Command {
     })
 }
 
-/** Replaces all published results, so that none of an earlier release remains. */
+/** Replaces all published results, so that no results from an earlier release remain. */
 async function publishRuns(measured: readonly StoredRun[]): Promise<void> {
   // Round the samples as they will be stored, so that tables and plots are rendered from the stored values.
   const runs = measured.map((run) => JSON.parse(serializeForPublishing(run)) as StoredRun)

@@ -1,6 +1,6 @@
 /** Measures a client on a slow link to its broker: link utilization for writes and reads, and record latency. */
 import { randomBytes } from 'node:crypto'
-import { startDistantBroker } from '@stratalog/broker/testing'
+import { startSlowLinkBroker } from '@stratalog/broker/testing'
 import { type Client, createClient } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
@@ -33,7 +33,7 @@ const VALUES: readonly Buffer[] = Array.from({ length: 64 }, () => randomBytes(V
 
 export async function measureClientLink(link: LinkProperties, seconds: number): Promise<ClientLinkResult> {
   const bytesPerSecond = (link.megabitsPerSecond * 1e6) / 8
-  await using broker = await startDistantBroker({ bytesPerSecond, delayMs: link.roundTripMs / 2 })
+  await using broker = await startSlowLinkBroker({ bytesPerSecond, delayMs: link.roundTripMs / 2 })
   await using client = createClient({ bootstrap: broker.bootstrap })
   await client.admin.createTopic({ name: TOPIC, partitionCount: PARTITION_COUNT })
   const written = await write(client, WARM_UP_MS + WARM_UP_ROUND_TRIPS * link.roundTripMs, seconds)

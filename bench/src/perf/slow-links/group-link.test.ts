@@ -1,7 +1,7 @@
 /** Several clients far from their broker, on one link: a group reads what a producer writes, and keeps its members. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { startDistantBroker } from '@stratalog/broker/testing'
+import { startSlowLinkBroker } from '@stratalog/broker/testing'
 import { createClient } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
@@ -14,7 +14,7 @@ const LINE = { bytesPerSecond: 300_000, delayMs: 50 }
 const RECORD_COUNT = 1_000
 
 test('a group on a busy slow link reads every record once and loses no member', async () => {
-  await using broker = await startDistantBroker(LINE)
+  await using broker = await startSlowLinkBroker(LINE)
   const { bootstrap } = broker
   await using writing = createClient({ bootstrap })
   await writing.admin.createTopic({ name: 'far', partitionCount: 4 })

@@ -63,7 +63,7 @@ export interface FaultPlan<Context> {
   /** Receives an event at the beginning and at the end of each fault. */
   readonly history: { append(event: Untimed<FaultEvent>): number; flush(): void }
   /** Minimum duration of the last fault, ms. */
-  readonly lastFaultDurationMsMin?: number
+  readonly minLastFaultDurationMs?: number
 }
 
 type NewJob<Job = ClientWorkload> = Job extends ClientWorkload ? Omit<Job, 'bootstrap' | 'historyPath'> : never
@@ -130,7 +130,7 @@ export class FaultRun implements AsyncDisposable {
       await this.#inject(
         plan,
         id++,
-        isLast ? Math.max(fault.holdMs, plan.lastFaultDurationMsMin ?? 0) : fault.holdMs,
+        isLast ? Math.max(fault.holdMs, plan.minLastFaultDurationMs ?? 0) : fault.holdMs,
         fault,
       )
       if (isLast || this.problems.length > 0) return
@@ -153,7 +153,7 @@ export class FaultRun implements AsyncDisposable {
   }
 
   /** Runs `action`. If it throws, the error is logged and added to `problems` instead of being rethrown. */
-  async runRecordingFailure(description: string, action: () => Promise<unknown>): Promise<void> {
+  async runAndRecordFailure(description: string, action: () => Promise<unknown>): Promise<void> {
     try {
       await action()
     } catch (error) {
@@ -165,7 +165,7 @@ export class FaultRun implements AsyncDisposable {
 
   /** Stops the brokers gracefully. Earlier unexpected exits are reported as problems. */
   async stopCluster(): Promise<void> {
-    await this.runRecordingFailure('stopping', () => this.cluster.stop())
+    await this.runAndRecordFailure('stopping', () => this.cluster.stop())
     this.problems.push(...this.cluster.unexpectedExits)
   }
 
@@ -192,11 +192,11 @@ export class FaultRun implements AsyncDisposable {
     await mkdir(scratch, { recursive: true })
     const context = { cluster, partitions: this.#partitions, random: seededRandom(seed), scratchDirectory: scratch }
     const beganMs = plan.history.append({ kind: 'fault', phase: 'begin', id, fault: name, detail: '' })
-    await this.runRecordingFailure(name, async () => {
+    await this.runAndRecordFailure(name, async () => {
       const { detail, end } = await plan.kinds[name]!.begin(plan.contextOf(context))
       this.log(`fault ${id + 1}: ${name}, ${detail}, for ${holdMs} ms`)
       await sleep(holdMs)
-      await this.runRecordingFailure(`end of ${name}`, end)
+      await this.runAndRecordFailure(`end of ${name}`, end)
       const endedMs = plan.history.append({ kind: 'fault', phase: 'end', id, fault: name, detail })
       this.log(`  ended after ${Math.round(endedMs - beganMs)} ms`)
     })

@@ -5,7 +5,7 @@ import { randomInt } from 'node:crypto'
 import { once } from 'node:events'
 import { rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { spawnWithSmallDisks, whyNoSmallDisks } from '@stratalog/broker/testing'
+import { smallDiskSkipReason, spawnWithSmallDisks } from '@stratalog/broker/testing'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { runFailover } from './failover.ts'
 import type { FaultRunOptions, FaultRunReport } from './fault-run.ts'
@@ -143,7 +143,7 @@ async function main(): Promise<number> {
   const log = (line: string): void => console.log(line)
   if (scenario === 'failover') return runFailover({ rounds: rounds ?? FAILOVER_ROUNDS, brokerCount, directory, log })
   if (scenario === 'full-disk' && !hasMountNamespace()) {
-    const reason = whyNoSmallDisks()
+    const reason = smallDiskSkipReason()
     if (reason === null) return await rerunInMountNamespace()
     log(`NO REAL DISKS: none can be mounted here (${reason}). The brokers' disks only simulate being full.`)
   }

@@ -98,12 +98,12 @@ class ChaosRun {
     await this.#stopClients(writers)
     const idleReport = idle === null ? null : await this.#finishIdle(idle)
     run.log('final reads')
-    await run.runRecordingFailure('final reads', async () => {
+    await run.runAndRecordFailure('final reads', async () => {
       const job = { kind: 'final-read', partitions: PARTITIONS, consumer: 9, timeoutMs: healthTimeoutMs } as const
       await (await run.startClient('final', job)).done
     })
     const replicas = new Map<number, readonly number[]>()
-    await run.runRecordingFailure('describing the partitions', () => this.#collectReplicas(replicas))
+    await run.runAndRecordFailure('describing the partitions', () => this.#collectReplicas(replicas))
     await this.#stopClients(readers)
     await run.stopCluster()
     this.#history.close()
@@ -134,7 +134,7 @@ class ChaosRun {
   async #finishIdle(idle: IdlePartitions): Promise<IdleReport | null> {
     this.#run.log('a record for each idle partition')
     let report: IdleReport | null = null
-    await this.#run.runRecordingFailure('idle partitions', async () => {
+    await this.#run.runAndRecordFailure('idle partitions', async () => {
       report = await idle.finish()
     })
     return report
@@ -192,7 +192,7 @@ class ChaosRun {
 
   async #stopClients(clients: readonly ClientProcess[]): Promise<void> {
     for (const client of clients) {
-      await this.#run.runRecordingFailure(`stopping ${client.name}`, async () => {
+      await this.#run.runAndRecordFailure(`stopping ${client.name}`, async () => {
         for (const [name, count] of Object.entries(await client.stop())) {
           this.#clientCounters[name] = (this.#clientCounters[name] ?? 0) + count
         }

@@ -44,7 +44,7 @@ function campaign<D>(raft: Raft<D>, kind: CampaignKind): void {
   const request = kind === 'pre-vote' ? 'pre-vote-request' : 'vote-request'
   // Hold the vote requests until the log is durable. Otherwise this node could crash, lose entries, and then be
   // elected by votes that were cast for its longer log.
-  const mustWaitForPersist = kind !== 'pre-vote' && (!raft.log.unstable.empty || raft.mayForget())
+  const mustWaitForPersist = kind !== 'pre-vote' && (!raft.log.unstable.empty || raft.hasUnsyncedEntries())
   for (const id of raft.tracker.ids) {
     if (!isVoter(raft.confState, id)) continue
     if (id === raft.id) {

@@ -103,19 +103,23 @@ export interface RaftOptions<D> {
    */
   quiesceAfterTicks?: number
   /**
-   * Returns whether this node may stand for election (campaign) when its election timeout expires. Returning false
+   * Returns whether this node may campaign when its election timeout expires. Returning false
    * delays the election by a tick or two. A host with thousands of groups can use it to limit concurrent elections,
    * which would otherwise take longer than the election timeout and repeat forever. Default: always true.
    */
+  canCampaign?: () => boolean
+  /** @deprecated Use {@link canCampaign}, which takes precedence. */
   mayStand?: () => boolean
   /**
    * For hosts that report entries as persisted before they are fsynced: returns whether a power loss now would lose
    * such entries. Only data entries may be reported early, never a hard state, a truncation, a snapshot or a membership
    * change. Default: always false.
    */
+  hasUnsyncedEntries?: () => boolean
+  /** @deprecated Use {@link hasUnsyncedEntries}, which takes precedence. */
   mayForget?: () => boolean
   /**
-   * A node that may have lost entries (see `mayForget`) is recovering, and its vote does not count. After this many
+   * A node that may have lost entries (see `hasUnsyncedEntries`) is recovering, and its vote does not count. After this many
    * ticks without a leader, it ends its recovery and votes normally, based on its remaining log. 1..1e9. Default: 30
    * times `electionTicks`.
    */
@@ -126,10 +130,12 @@ export interface RaftOptions<D> {
 }
 
 /** Options that differ between the groups of a host. */
-type NodeOption = 'id' | 'group' | 'storage' | 'priority' | 'mayStand' | 'mayForget' | 'applied' | 'onTrace'
+type NodeOption = 'id' | 'group' | 'storage' | 'priority' | 'canCampaign' | 'hasUnsyncedEntries' | 'applied' | 'onTrace'
+
+type DeprecatedOption = 'mayStand' | 'mayForget'
 
 /** Options that groups share, with every default filled in. */
-export type Settings = Readonly<Required<Omit<RaftOptions<never>, NodeOption>>>
+export type Settings = Readonly<Required<Omit<RaftOptions<never>, NodeOption | DeprecatedOption>>>
 
 /** Options with every default filled in. */
 export type ResolvedOptions<D> = Required<Pick<RaftOptions<D>, Exclude<NodeOption, 'onTrace' | 'applied'>>> & {
@@ -187,8 +193,8 @@ export function resolveOptions<D>(options: RaftOptions<D>): ResolvedOptions<D> {
     group: options.group ?? 0,
     storage: options.storage,
     priority: options.priority ?? PRIORITY_MAX,
-    mayStand: options.mayStand ?? ((): boolean => true),
-    mayForget: options.mayForget ?? ((): boolean => false),
+    canCampaign: options.canCampaign ?? options.mayStand ?? ((): boolean => true),
+    hasUnsyncedEntries: options.hasUnsyncedEntries ?? options.mayForget ?? ((): boolean => false),
     applied: options.applied ?? null,
     onTrace: options.onTrace ?? null,
     settings: internSettings(settings),

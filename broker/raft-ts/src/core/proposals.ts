@@ -11,7 +11,7 @@ import type { ForwardProposalMessage } from './messages.ts'
 import { majorityOf } from './quorum.ts'
 import type { Raft } from './raft.ts'
 import { appendAsLeader, broadcastAppend } from './replication.ts'
-import type { ProposeRefusal, ProposeResult } from './results.ts'
+import type { ProposalRejection, ProposeResult } from './results.ts'
 
 /** Data to append. */
 export interface Proposal<D> {
@@ -87,7 +87,7 @@ function forwardOrRefuse<D>(
   return { kind: 'forwarded', to }
 }
 
-function checkLeaderCanPropose<D>(raft: Raft<D>): ProposeRefusal | null {
+function checkLeaderCanPropose<D>(raft: Raft<D>): ProposalRejection | null {
   if (raft.tracker.get(raft.id) === undefined) return { kind: 'removed' }
   if (raft.transferTarget !== NO_NODE) {
     if (raft.tracing) raft.trace({ kind: 'proposal-dropped', why: 'transferring' })
@@ -96,7 +96,7 @@ function checkLeaderCanPropose<D>(raft: Raft<D>): ProposeRefusal | null {
   return null
 }
 
-function checkProposalSize<D>(raft: Raft<D>, length: number, bytes: number): ProposeRefusal | null {
+function checkProposalSize<D>(raft: Raft<D>, length: number, bytes: number): ProposalRejection | null {
   const { maxProposalBytes, maxUncommittedBytes } = raft.options
   if (bytes > maxProposalBytes) return { kind: 'too-large', limitBytes: maxProposalBytes }
   if (!Number.isSafeInteger(raft.log.lastEnd() + length)) {
@@ -110,7 +110,7 @@ function checkProposalSize<D>(raft: Raft<D>, length: number, bytes: number): Pro
   return null
 }
 
-function checkConfChange<D>(raft: Raft<D>, change: ConfChange): ProposeRefusal | null {
+function checkConfChange<D>(raft: Raft<D>, change: ConfChange): ProposalRejection | null {
   if (!raft.options.validateConfChanges) return null
   const detail = changeConflict(raft, change)
   if (detail === null) return null

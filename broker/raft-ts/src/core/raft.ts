@@ -51,10 +51,10 @@ export class Raft<D> {
   readonly id: NodeId
   readonly group: GroupId
   readonly options: Settings
-  /** Whether this node may campaign now; see `RaftOptions.mayStand`. */
-  readonly mayStand: () => boolean
-  /** Whether a power loss now would lose entries that were reported as persisted; see `RaftOptions.mayForget`. */
-  readonly mayForget: () => boolean
+  /** Whether this node may campaign now; see `RaftOptions.canCampaign`. */
+  readonly canCampaign: () => boolean
+  /** Whether a power loss now would lose entries that were reported as persisted; see `RaftOptions.hasUnsyncedEntries`. */
+  readonly hasUnsyncedEntries: () => boolean
   readonly log: RaftLog<D>
   readonly tracker: Tracker
 
@@ -130,8 +130,8 @@ export class Raft<D> {
     this.id = options.id
     this.group = options.group
     this.options = options.settings
-    this.mayStand = options.mayStand
-    this.mayForget = options.mayForget
+    this.canCampaign = options.canCampaign
+    this.hasUnsyncedEntries = options.hasUnsyncedEntries
     this.priority = options.priority
     this.#trace = options.onTrace
     this.log = new RaftLog(options.storage, initial, options.settings.maxApplyingBytes)

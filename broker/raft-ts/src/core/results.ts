@@ -2,7 +2,7 @@
 import type { NodeId, Position, Term } from './ids.ts'
 
 /** The reason why a proposal was refused. */
-export type ProposeRefusal =
+export type ProposalRejection =
   | { readonly kind: 'not-leader'; readonly leaderId: NodeId | null }
   /** The uncommitted part of the log is full: wait for commits. */
   | { readonly kind: 'overloaded'; readonly limitBytes: number; readonly uncommittedBytes: number }
@@ -22,7 +22,7 @@ export type ProposeResult =
   | { readonly kind: 'accepted'; readonly base: Position; readonly end: Position; readonly term: Term }
   /** Forwarded to the leader, without a delivery guarantee (only with `forwardProposals`). */
   | { readonly kind: 'forwarded'; readonly to: NodeId }
-  | ProposeRefusal
+  | ProposalRejection
 
 /** Result of `step`, which handles a message from another node. */
 export type StepResult =

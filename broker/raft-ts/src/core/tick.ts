@@ -25,7 +25,7 @@ export function tick<D>(raft: Raft<D>): void {
 
 function tickElection<D>(raft: Raft<D>): void {
   if (raft.electionElapsed < raft.electionTimeout || raft.priority === 0 || !raft.promotable()) return
-  if (!raft.mayStand()) {
+  if (!raft.canCampaign()) {
     // The host does not allow a campaign now. Try again after a tick or two, with the same timeout.
     const elapsedBeforeRetry = raft.electionTimeout - 1 - Math.floor(raft.options.random() * 2)
     raft.electionElapsed = Math.max(elapsedBeforeRetry, raft.options.electionTicks)
@@ -35,10 +35,10 @@ function tickElection<D>(raft: Raft<D>): void {
 }
 
 /**
- * Starts an election that was deferred because `mayStand`, the host's permission to campaign, returned false.
+ * Starts an election that was deferred because `canCampaign`, the host's permission to campaign, returned false.
  * @returns false if the election is no longer needed, for example because a leader is known.
  */
-export function standAfterWait<D>(raft: Raft<D>): boolean {
+export function startDeferredCampaign<D>(raft: Raft<D>): boolean {
   if (raft.quiescent || raft.role === 'leader' || raft.priority === 0 || !raft.promotable()) return false
   if (raft.electionElapsed < raft.options.electionTicks) return false
   campaignOnTimeout(raft)

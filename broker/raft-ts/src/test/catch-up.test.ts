@@ -199,12 +199,12 @@ test('a follower that campaigns before others have detected the loss repeats its
 
 test('a follower whose election is deferred retries within two ticks, without delaying later elections', () => {
   let requestCount = 0
-  let mayStand = false
-  const ask = (): boolean => {
+  let canCampaign = false
+  const onElectionDue = (): boolean => {
     requestCount++
-    return mayStand
+    return canCampaign
   }
-  const group = new MemoryGroup({ voters: [1, 2, 3], raft: { mayStand: ask } })
+  const group = new MemoryGroup({ voters: [1, 2, 3], raft: { canCampaign: onElectionDue } })
   group.elect(1)
   group.isolate(1)
   group.tick(2, 400)
@@ -213,7 +213,7 @@ test('a follower whose election is deferred retries within two ticks, without de
   group.tickAll(5)
   assert.equal(group.leader(), 1)
   group.isolate(1)
-  mayStand = true
+  canCampaign = true
   for (let ticks = 0; ticks < 40; ticks++) {
     for (const id of [2, 3]) group.tick(id)
     group.settle()
@@ -326,12 +326,12 @@ test('a late quiesce message from a lost leader does not make a follower quiesce
 })
 
 test('an election waits until the shell allows it', () => {
-  let mayStand = false
-  const group = new MemoryGroup({ voters: [1, 2, 3], raft: { mayStand: () => mayStand } })
+  let canCampaign = false
+  const group = new MemoryGroup({ voters: [1, 2, 3], raft: { canCampaign: () => canCampaign } })
   group.tickAll(100)
   assert.equal(group.leader(), null)
   assert.equal(group.at(1).node.term, 0)
-  mayStand = true
+  canCampaign = true
   group.tickAll(40)
   assert.notEqual(group.leader(), null)
 })
@@ -343,7 +343,7 @@ test('two voters that campaign simultaneously without the third do not wait for 
   group.isolate(1)
   for (const id of [2, 3]) {
     group.at(id).node.peerLost(1)
-    group.at(id).node.standNow()
+    group.at(id).node.campaignIfLeaderless()
   }
   group.settle()
   const leaders = () => [2, 3].filter((id) => group.at(id).node.isLeader)

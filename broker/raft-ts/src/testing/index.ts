@@ -2,10 +2,18 @@
  * Tools for testing code built on raft-ts: the storage conformance suite, an in-memory group, simulation and mutation
  * testing.
  */
-export { type BugHunt, checkBug, type HuntResult, huntBug, huntSeeds, huntThrown } from './harness/bug-hunt.ts'
-export { type BugTests, testPlantedBugs } from './harness/bug-tests.ts'
-export { type HuntCommand, runHuntCommand } from './harness/hunt-command.ts'
-export { applyEdit, type Edit, type PlantedBug, plant } from './harness/planted-bug.ts'
+
+export { type MutantCommandOptions, runMutantCommand } from './harness/mutant-command.ts'
+export { applyEdit, defineMutant, type Edit, type MutantDefinition } from './harness/mutant-definition.ts'
+export { type MutantTestOptions, testMutantCatalogue } from './harness/mutant-tests.ts'
+export {
+  checkMutant,
+  type MutantCatalogue,
+  type MutantResult,
+  runMutant,
+  runSeedsUntilThrown,
+  runSeedsUntilViolation,
+} from './harness/run-mutant.ts'
 export {
   explainViolation,
   parseSeedArguments,
@@ -41,3 +49,38 @@ export {
   type StorageHarness,
   storageConformance,
 } from './storage-conformance.ts'
+
+// Names from earlier releases, kept for compatibility.
+
+export {
+  /** @deprecated Use MutantCommandOptions. */
+  type MutantCommandOptions as HuntCommand,
+  /** @deprecated Use runMutantCommand. */
+  runMutantCommand as runHuntCommand,
+} from './harness/mutant-command.ts'
+export {
+  /** @deprecated Use defineMutant. */
+  defineMutant as plant,
+  /** @deprecated Use MutantDefinition. */
+  type MutantDefinition as PlantedBug,
+} from './harness/mutant-definition.ts'
+export {
+  /** @deprecated Use MutantTestOptions. */
+  type MutantTestOptions as BugTests,
+  /** @deprecated Use testMutantCatalogue. */
+  testMutantCatalogue as testPlantedBugs,
+} from './harness/mutant-tests.ts'
+export {
+  /** @deprecated Use checkMutant. */
+  checkMutant as checkBug,
+  /** @deprecated Use MutantCatalogue. */
+  type MutantCatalogue as BugHunt,
+  /** @deprecated Use MutantResult. */
+  type MutantResult as HuntResult,
+  /** @deprecated Use runMutant. */
+  runMutant as huntBug,
+  /** @deprecated Use runSeedsUntilThrown. */
+  runSeedsUntilThrown as huntThrown,
+  /** @deprecated Use runSeedsUntilViolation. */
+  runSeedsUntilViolation as huntSeeds,
+} from './harness/run-mutant.ts'

@@ -23,7 +23,7 @@ import {
   recordCountOf,
   sizeOf,
 } from '@stratalog/proto/records'
-import { batchFault } from '@stratalog/proto/segment-files'
+import { findBatchFault } from '@stratalog/proto/segment-files'
 import { KeyMap, MEMORY_BYTES_PER_KEY } from './compaction-key-map.ts'
 import { BatchMerger, type MergedRun } from './compaction-merge.ts'
 
@@ -211,7 +211,7 @@ function* checkedBatches({ bytes, baseOffset, minEpoch }: CompactionChunk): Gene
   let expectedOffset = baseOffset
   let epoch = minEpoch
   for (let at = 0; at < bytes.length; at += sizeOf(bytes, at)) {
-    const fault = batchFault(bytes, at, sizeOf(bytes, at), expectedOffset, epoch)
+    const fault = findBatchFault(bytes, at, sizeOf(bytes, at), expectedOffset, epoch)
     if (fault !== null) throw new ChunkFault(expectedOffset, at, fault)
     yield at
     expectedOffset = lastOffsetOf(bytes, at) + 1

@@ -2,7 +2,7 @@
  * A connection that this broker opens: it dials, performs the handshake, then carries frames. It is not reused after it
  * closes.
  */
-import { LineRate, type UnderWay } from '@stratalog/proto'
+import { type InFlightMessage, LinkRate } from '@stratalog/proto'
 import type { ChannelKind, EncodedFrame, Hello, PeerFrame } from '../frame-codec.ts'
 import { asLocalRejection, type Rejection, rejectionOf, rejectionOfDialled, revocationRejection } from '../handshake.ts'
 import type { PeerCertificate } from '../peer-certificate.ts'
@@ -43,8 +43,8 @@ export class OutgoingConnection {
   /** Whether the ping was skipped in the last interval. */
   #hasSkippedPing = false
   /** Estimates the link rate. A pong acknowledges everything sent before its ping. */
-  readonly #linkRate = new LineRate()
-  readonly #outstandingPings: UnderWay[] = []
+  readonly #linkRate = new LinkRate()
+  readonly #outstandingPings: InFlightMessage[] = []
   readonly #pingTimeout: AdaptivePingTimeout
   #bytesSincePing = 0
 

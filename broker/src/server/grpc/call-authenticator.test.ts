@@ -11,20 +11,20 @@ import {
 } from '@stratalog/proto'
 import { SYSTEM_CLOCK } from '../../runtime/clock.ts'
 import { createLogger } from '../../runtime/logger.ts'
-import type { LoginRules } from '../../service/security/login-api.ts'
-import { TestLogins } from '../../testing/logins.ts'
+import type { AuthenticationRules } from '../../service/security/authentication-api.ts'
+import { TestAuthentication } from '../../testing/authentication.ts'
 import { ClientPort } from '../port/client-port.ts'
 import { GrpcServer } from './grpc-server.ts'
 
-async function start(t: TestContext, rules: Partial<LoginRules> = {}) {
+async function start(t: TestContext, rules: Partial<AuthenticationRules> = {}) {
   const logger = createLogger({ level: 'silent', brokerId: 1 })
   const budgets = { produceUnansweredBytes: 1 << 20, fetchOutstandingBytes: 1 << 20 }
   const port = new ClientPort({ connectionsMax: 100, ...budgets }, logger)
-  const logins = new TestLogins({ auth: 'required', ...rules })
-  await logins.setPassword('alice', 'secret')
+  const authentication = new TestAuthentication({ auth: 'required', ...rules })
+  await authentication.setPassword('alice', 'secret')
   const server = new GrpcServer({
     port,
-    logins: logins.api,
+    logins: authentication.api,
     clock: SYSTEM_CLOCK,
     logger,
     limits: { streamsPerConnectionMax: 100, messageBytesMax: 1 << 20 },
@@ -50,7 +50,7 @@ async function start(t: TestContext, rules: Partial<LoginRules> = {}) {
     client.close()
     await port.stop(0)
   })
-  return { client, logins, callers }
+  return { client, authentication, callers }
 }
 
 function headerOf(user: string, password: string): Metadata {
@@ -110,7 +110,7 @@ test('only authentication determines the principal of a call', async (t) => {
 })
 
 test('a stream keeps its user, receives its session lifetime, and ends with its session', async (t) => {
-  const { client, callers, logins } = await start(t, { sessionMsMax: 60_000 })
+  const { client, callers, authentication } = await start(t, { sessionMsMax: 60_000 })
   const { path, requestSerialize, responseDeserialize } = ProduceService.produceStream
   const open = (metadata: Metadata) =>
     client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, metadata)
@@ -122,7 +122,7 @@ test('a stream keeps its user, receives its session lifetime, and ends with its 
   const answered = new Promise((resolve) => stream.on('data', resolve))
   stream.write({})
   await answered
-  logins.removeUser('alice')
+  authentication.removeUser('alice')
   const error = await ended
   assert.deepEqual([error.code, codeOf(error)], [status.UNAUTHENTICATED, 'SESSION_ENDED'])
   const refused = open(headerOf('alice', 'secret'))

@@ -6,8 +6,8 @@ import { Metadata } from '@grpc/grpc-js'
 import { asStratalogError, REAUTHENTICATE_HEADER, SESSION_HEADER } from '@stratalog/proto'
 import type { Clock } from '../../runtime/clock.ts'
 import { assertAuthorized, type CallAuthorization } from '../../service/request-context.ts'
+import type { AuthenticationApi } from '../../service/security/authentication-api.ts'
 import { HeaderAuthenticator } from '../../service/security/header-authenticator.ts'
-import type { LoginApi } from '../../service/security/login-api.ts'
 import type { Session } from '../../service/security/session.ts'
 import type { OutboundStream } from '../stream-call.ts'
 import type { CallContext } from './call-context.ts'
@@ -33,12 +33,12 @@ export function isPublicMethod(path: string): boolean {
 }
 
 export class CallAuthenticator {
-  readonly #loginApi: LoginApi
+  readonly #authentication: AuthenticationApi
   readonly #headerAuthenticator: HeaderAuthenticator
 
-  constructor(logins: LoginApi, clock: Pick<Clock, 'monotonicMs'>) {
-    this.#loginApi = logins
-    this.#headerAuthenticator = new HeaderAuthenticator(logins, clock)
+  constructor(authentication: AuthenticationApi, clock: Pick<Clock, 'monotonicMs'>) {
+    this.#authentication = authentication
+    this.#headerAuthenticator = new HeaderAuthenticator(authentication, clock)
   }
 
   /**
@@ -106,7 +106,7 @@ export class CallAuthenticator {
    * @returns null if there is nothing to do.
    */
   #reauthenticate(path: string, context: CallContext, metadata: Metadata): Promise<void> | null {
-    const { reauthorizer } = this.#loginApi
+    const { reauthorizer } = this.#authentication
     if (metadata.get(REAUTHENTICATE_HEADER).length === 0 || !reauthorizer.hasRenewableCalls(context.connection))
       return null
     return Promise.resolve(this.#sessionUnlessStale(path, context, metadata)).then((session) => {
@@ -125,12 +125,12 @@ export class CallAuthenticator {
   }
 
   #sessionUnlessStale(path: string, context: CallContext, metadata: Metadata): Session | Promise<Session> {
-    const staleError = this.#loginApi.staleGate.admit(context, path)
+    const staleError = this.#authentication.staleGate.admit(context, path)
     return staleError === null ? this.#sessionOf(context, metadata) : Promise.reject(staleError)
   }
 
   #sessionOf(context: CallContext, metadata: Metadata): Session | Promise<Session> {
-    const header = this.#loginApi.isOff ? undefined : metadata.get(AUTHORIZATION_HEADER)[0]
+    const header = this.#authentication.isOff ? undefined : metadata.get(AUTHORIZATION_HEADER)[0]
     return this.#headerAuthenticator.sessionOf(context, header === undefined ? null : String(header))
   }
 
@@ -141,7 +141,7 @@ export class CallAuthenticator {
 
   #watchAuthorization(context: CallContext, session: Session, metadata: Metadata): CallAuthorization {
     context.principal = session.principal
-    context.authorization = this.#loginApi.reauthorizer.watch(context, session, renewalKeyOf(session, metadata))
+    context.authorization = this.#authentication.reauthorizer.watch(context, session, renewalKeyOf(session, metadata))
     return context.authorization
   }
 }

@@ -18,7 +18,7 @@ import { until } from '@stratalog/test-support'
 import { SYSTEM_CLOCK } from '../../runtime/clock.ts'
 import { createLogger } from '../../runtime/logger.ts'
 import { StartupError } from '../../runtime/startup-error.ts'
-import { openLogins } from '../../testing/logins.ts'
+import { disabledAuthentication } from '../../testing/authentication.ts'
 import { ClientPort } from '../port/client-port.ts'
 import { GrpcServer } from './grpc-server.ts'
 import { CONNECTION_WINDOW_BYTES, STREAM_WINDOW_BYTES } from './http2-options.ts'
@@ -37,7 +37,13 @@ function create({ messageBytesMax = 64 << 20, onInvariantBroken = () => {}, ...l
   const budgets = { produceUnansweredBytes: 1 << 20, fetchOutstandingBytes: 1 << 20 }
   const clientPort = new ClientPort({ connectionsMax: 2000, ...budgets, ...limits }, logger)
   const callLimits = { streamsPerConnectionMax: 100, messageBytesMax }
-  const shared = { port: clientPort, logins: openLogins(), clock: SYSTEM_CLOCK, logger, onInvariantBroken }
+  const shared = {
+    port: clientPort,
+    logins: disabledAuthentication(),
+    clock: SYSTEM_CLOCK,
+    logger,
+    onInvariantBroken,
+  }
   return { clientPort, server: new GrpcServer({ ...shared, limits: callLimits }) }
 }
 

@@ -25,7 +25,7 @@ import { createErrorConverter, type ErrorConverter } from '../../runtime/client-
 import type { Clock } from '../../runtime/clock.ts'
 import type { Logger } from '../../runtime/logger.ts'
 import type { ClientConnection, RequestContext } from '../../service/request-context.ts'
-import type { LoginApi } from '../../service/security/login-api.ts'
+import type { AuthenticationApi } from '../../service/security/authentication-api.ts'
 import type { ClientPort } from '../port/client-port.ts'
 import type { ConnectionEnds } from '../port/port-connection.ts'
 import type { EncodedStreamCall, OutboundStream } from '../stream-call.ts'
@@ -43,7 +43,8 @@ import { checkRequestLimits, DEFAULT_REQUEST_LIMITS, type RequestLimits } from '
 export interface GrpcServerOptions {
   /** The source of connections. */
   readonly port: ClientPort
-  readonly logins: LoginApi
+  /** Authenticates clients. */
+  readonly logins: AuthenticationApi
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly limits: { readonly streamsPerConnectionMax: number; readonly messageBytesMax: number }
   /** Meters shared by all protocols. Default: a private set. */
@@ -79,19 +80,19 @@ export class GrpcServer {
   readonly #methods = new Map<string, LocalMethod>()
   readonly #localChannels = new Set<LocalChannel>()
 
-  constructor({ port, logins, clock, limits, logger, onInvariantBroken, calls }: GrpcServerOptions) {
+  constructor({ port, logins: authentication, clock, limits, logger, onInvariantBroken, calls }: GrpcServerOptions) {
     this.#port = port
     this.#messageBytesMax = limits.messageBytesMax
     this.#clock = clock
     this.#callMeters = calls ?? new CallMeters()
-    this.#authenticator = new CallAuthenticator(logins, clock)
+    this.#authenticator = new CallAuthenticator(authentication, clock)
     this.toClientError = createErrorConverter(logger, onInvariantBroken)
     const connectionOf = (ends: ConnectionEnds): ClientConnection => port.find(ends)
     const interceptors = [
       preAuthInterceptor({ authenticator: this.#authenticator, connectionOf, toClientError: this.toClientError }),
     ]
     this.server = new Server({
-      ...(logins.isOff ? {} : { interceptors }),
+      ...(authentication.isOff ? {} : { interceptors }),
       'grpc.max_receive_message_length': limits.messageBytesMax,
       'grpc.max_send_message_length': -1,
       'grpc.max_concurrent_streams': limits.streamsPerConnectionMax,
@@ -99,7 +100,7 @@ export class GrpcServer {
       'grpc.keepalive_time_ms': PING_INTERVAL_MS,
       'grpc.keepalive_timeout_ms': NEVER_MS,
     })
-    if (!logins.isRequired) enlargeStreamWindows(this.server)
+    if (!authentication.isRequired) enlargeStreamWindows(this.server)
     const injector = this.server.createConnectionInjector(ServerCredentials.createInsecure())
     const whenAuthenticated = (ends: ConnectionEnds, onAuthenticated: () => void): void => {
       // `unauthenticated` tracks a connection that has not authenticated yet.
@@ -107,7 +108,7 @@ export class GrpcServer {
       if (unauthenticated === null) onAuthenticated()
       else unauthenticated.onLogin(onAuthenticated)
     }
-    configureConnections(this.server, logins.isRequired ? whenAuthenticated : null)
+    configureConnections(this.server, authentication.isRequired ? whenAuthenticated : null)
     port.serve('grpc', {
       hasPings: true,
       accept: (socket) => {

@@ -7,9 +7,9 @@
 import { hostOf } from '../../config/host-port.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { ClientServices } from '../../service/client-services.ts'
+import type { AuthenticationApi } from '../../service/security/authentication-api.ts'
 import type { ConsoleSessions } from '../../service/security/console-sessions.ts'
 import { HeaderAuthenticator } from '../../service/security/header-authenticator.ts'
-import type { LoginApi } from '../../service/security/login-api.ts'
 import type { Session } from '../../service/security/session.ts'
 import { isOnThisHost } from './browser-guard.ts'
 import type { HttpCall } from './http-call.ts'
@@ -19,12 +19,12 @@ export const SESSION_COOKIE = 'stratalog-session'
 const SESSION_TOKEN = new RegExp(`(?:^|; *)${SESSION_COOKIE}=([\\w.-]+)`)
 
 export class HttpAuthenticator {
-  readonly #loginApi: LoginApi
+  readonly #authentication: AuthenticationApi
   readonly #headerAuthenticator: HeaderAuthenticator
   readonly #sessions: ConsoleSessions
 
   constructor(services: Pick<ClientServices, 'login' | 'consoleSessions'>, clock: Pick<Clock, 'monotonicMs'>) {
-    this.#loginApi = services.login
+    this.#authentication = services.login
     this.#headerAuthenticator = new HeaderAuthenticator(services.login, clock)
     this.#sessions = services.consoleSessions
   }
@@ -36,7 +36,7 @@ export class HttpAuthenticator {
       (await this.#sessionOfCookie(call)) ?? (await this.#headerAuthenticator.sessionOf(call, authorization ?? null))
     call.session = session
     call.connection.unauthenticated?.markAuthenticated()
-    watchAuthorization(this.#loginApi.reauthorizer, call, session)
+    watchAuthorization(this.#authentication.reauthorizer, call, session)
   }
 
   /**
@@ -44,9 +44,10 @@ export class HttpAuthenticator {
    */
   async authenticateIfPresent(call: HttpCall): Promise<void> {
     call.connection.unauthenticated?.allowToStayOpen()
-    call.session = (await this.#sessionOfCookie(call)) ?? this.#loginApi.sessionWithoutCredentials(call.connection)
+    call.session =
+      (await this.#sessionOfCookie(call)) ?? this.#authentication.sessionWithoutCredentials(call.connection)
     const { authorization } = call.request.headers
-    if (authorization === undefined || this.#loginApi.isOff) return
+    if (authorization === undefined || this.#authentication.isOff) return
     call.session = await Promise.resolve(this.#headerAuthenticator.sessionOf(call, authorization)).catch(() => null)
   }
 

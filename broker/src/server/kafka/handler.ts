@@ -9,7 +9,7 @@ import type { ShareSessions } from './share-sessions.ts'
 
 export interface KafkaContext extends RequestContext {
   /** The connection's SASL authenticator. */
-  readonly login: Pick<KafkaAuthenticator, 'handshake' | 'authenticate'>
+  readonly authenticator: Pick<KafkaAuthenticator, 'handshake' | 'authenticate'>
   /** The connection's share sessions. */
   readonly shareSessions: ShareSessions
   readonly apiVersion: number

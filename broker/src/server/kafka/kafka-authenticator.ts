@@ -1,5 +1,5 @@
 /**
- * Handles the SASL authentication of one Kafka connection. LoginApi verifies the credentials, and this class sends the
+ * Handles the SASL authentication of one Kafka connection. AuthenticationApi verifies the credentials, and this class sends the
  * same responses as Kafka.
  *
  * If authentication fails, the response is delayed, nothing more is read, and the connection closes. After a version 0
@@ -23,19 +23,19 @@ import {
   type Principal,
 } from '../../service/request-context.ts'
 import {
+  type AuthenticationApi,
   AuthenticationError,
   type Login,
-  type LoginApi,
   type Mechanism,
   type SaslExchange,
-} from '../../service/security/login-api.ts'
+} from '../../service/security/authentication-api.ts'
 import type { Identity } from '../../service/security/reauthorizer.ts'
 import type { Session } from '../../service/security/session.ts'
 import type { RequestOutcome } from './request-outcome.ts'
 import { NOT_AUTHENTICATED, SaslState } from './sasl-state.ts'
 
 export interface KafkaAuthenticatorOptions {
-  readonly logins: LoginApi
+  readonly authentication: AuthenticationApi
   readonly clock: Pick<Clock, 'nowMs'>
   readonly connection: ClientConnection
 }
@@ -69,12 +69,12 @@ export class KafkaAuthenticator {
   #endReason: string | null = null
 
   constructor(options: KafkaAuthenticatorOptions) {
-    const { logins, connection } = options
+    const { authentication, connection } = options
     this.#options = options
-    this.#session = logins.sessionWithoutCredentials(connection)
-    this.#state = new SaslState(this.#session, logins.isOff)
+    this.#session = authentication.sessionWithoutCredentials(connection)
+    this.#state = new SaslState(this.#session, authentication.isOff)
     const isRevoked = (): boolean => this.#session?.isRevoked === true
-    this.authorization = logins.reauthorizer.watch(this, {
+    this.authorization = authentication.reauthorizer.watch(this, {
       endsAtMs: null,
       get isOver() {
         return isRevoked()
@@ -89,7 +89,7 @@ export class KafkaAuthenticator {
   /** Watches a long-polling request for revocation of the current session. */
   watchRequest(request: Identity): CallAuthorization {
     invariant(this.#session !== null, 'a long-polling request requires a session')
-    return this.#options.logins.reauthorizer.watch(request, this.#session)
+    return this.#options.authentication.reauthorizer.watch(request, this.#session)
   }
 
   /** The principal of the connection's requests. */
@@ -128,10 +128,10 @@ export class KafkaAuthenticator {
    */
   closeReasonFor(apiKey: number, clientId: string): string | null {
     const rejectionReason = this.authorization.revocation?.message ?? this.#state.closeReasonFor(apiKey)
-    const { logins, connection } = this.#options
+    const { authentication, connection } = this.#options
     connection.hasNoLogin = this.#state.isServing && this.#state.session?.mechanism === null
     if (rejectionReason === NOT_AUTHENTICATED) {
-      logins.recordRejection({ connection, clientId }, { protocol: 'Kafka', reason: MISSING_SASL_REASON })
+      authentication.recordRejection({ connection, clientId }, { protocol: 'Kafka', reason: MISSING_SASL_REASON })
     }
     return rejectionReason
   }
@@ -140,13 +140,13 @@ export class KafkaAuthenticator {
     { apiVersion, clientId }: Caller,
     { mechanism }: SaslHandshakeRequest,
   ): Promise<Draft<SaslHandshakeResponse>> {
-    const { logins, clock, connection } = this.#options
-    const offered = logins.mechanismsFor(connection)
+    const { authentication, clock, connection } = this.#options
+    const offered = authentication.mechanismsFor(connection)
     const { error, startsAuthentication } = this.#state.handshake(mechanism, offered, clock.nowMs())
     this.#clientId = clientId
     if (startsAuthentication) {
       this.#mechanism = mechanism as Mechanism
-      this.#exchange = logins.beginSasl(this.#mechanism)
+      this.#exchange = authentication.beginSasl(this.#mechanism)
       this.#expectsRawSaslToken = apiVersion === 0
     } else if (error === 'UNSUPPORTED_SASL_MECHANISM') {
       const text = `this SASL mechanism is not available here; use one of ${offered.join(', ')}`
@@ -196,8 +196,8 @@ export class KafkaAuthenticator {
 
   /** Opens the session of an authenticated client. Returns the session lifetime in ms; 0 for no limit. */
   #startSession(login: Login): number {
-    const { logins, connection } = this.#options
-    const session = logins.openSession({ connection, clientId: this.#clientId }, login)
+    const { authentication, connection } = this.#options
+    const session = authentication.openSession({ connection, clientId: this.#clientId }, login)
     const rejectionReason = this.#state.onAuthenticated(session)
     if (rejectionReason !== null) throw new AuthenticationError(rejectionReason)
     this.#session = session
@@ -208,10 +208,10 @@ export class KafkaAuthenticator {
 
   /** Records a failed authentication and marks the connection for closing. Resolves after the failure delay. */
   async #fail(mechanism: string, error: AuthenticationError): Promise<void> {
-    const { logins, connection } = this.#options
+    const { authentication, connection } = this.#options
     this.#isBusy = true
     this.#state.onAuthenticationFailed()
-    await logins.recordFailure({ connection, clientId: this.#clientId }, mechanism, error)
+    await authentication.recordFailure({ connection, clientId: this.#clientId }, mechanism, error)
     this.#isBusy = false
     this.#endReason = error.message
   }

@@ -5,9 +5,9 @@ import { ApiVersions, encodeRequest, Fetch, Heartbeat, Metadata, Produce, SIZE_B
 import { StratalogError } from '@stratalog/proto'
 import { SYSTEM_CLOCK } from '../../runtime/clock.ts'
 import { createLogger } from '../../runtime/logger.ts'
+import { disabledAuthentication } from '../../testing/authentication.ts'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
 import { waitFor } from '../../testing/clients/wire-client.ts'
-import { openLogins } from '../../testing/logins.ts'
 import { ClientPort } from '../port/client-port.ts'
 import { type KafkaHandler, kafkaHandler } from './handler.ts'
 import { apiVersionsHandler } from './handlers/api-versions.ts'
@@ -39,7 +39,7 @@ async function start(
       stallMs: 60_000,
       ...limits,
     },
-    logins: openLogins(),
+    authentication: disabledAuthentication(),
     clock: SYSTEM_CLOCK,
     logger,
     onInvariantBroken: (error) => {

@@ -11,7 +11,7 @@ import type { Clock } from '../../runtime/clock.ts'
 import type { Live } from '../../runtime/live.ts'
 import type { Logger } from '../../runtime/logger.ts'
 import type { ClientConnection } from '../../service/request-context.ts'
-import type { LoginApi } from '../../service/security/login-api.ts'
+import type { AuthenticationApi } from '../../service/security/authentication-api.ts'
 import type { ProtocolServer } from '../broker-server.ts'
 import type { ClientPort, ConnectionServer } from '../port/client-port.ts'
 import { ApiTable } from './api-table.ts'
@@ -23,7 +23,7 @@ export interface KafkaProtocolOptions {
   /** The source of connections. */
   readonly port: ClientPort
   readonly handlers: readonly KafkaHandler[]
-  readonly logins: LoginApi
+  readonly authentication: AuthenticationApi
   readonly limits: KafkaLimits & { readonly arrivingBytesMax: Live<number> }
   readonly clock: Clock
   readonly logger: Logger
@@ -38,7 +38,7 @@ export class KafkaProtocol implements ProtocolServer, ConnectionServer {
   #rejectedRequestCount = 0
   #isDraining = false
 
-  constructor({ port, handlers, logins, limits, clock, logger, onInvariantBroken }: KafkaProtocolOptions) {
+  constructor({ port, handlers, authentication, limits, clock, logger, onInvariantBroken }: KafkaProtocolOptions) {
     this.#requestMemory = new RequestMemory(limits.arrivingBytesMax, clock)
     const toClientError = createErrorConverter(logger, onInvariantBroken)
     const onRefused: KafkaConnectionOptions['onRefused'] = (details) => {
@@ -49,7 +49,7 @@ export class KafkaProtocol implements ProtocolServer, ConnectionServer {
     }
     this.#options = {
       apis: new ApiTable(handlers),
-      logins,
+      authentication,
       clock,
       limits,
       logger,

@@ -16,7 +16,7 @@ export interface UndecodedRequest {
 
 export class KafkaRequest implements KafkaContext {
   readonly connection: ClientConnection
-  readonly login: KafkaAuthenticator
+  readonly authenticator: KafkaAuthenticator
   readonly shareSessions: ShareSessions
   readonly clientId: string
   readonly apiVersion: number
@@ -40,12 +40,12 @@ export class KafkaRequest implements KafkaContext {
 
   constructor(
     connection: ClientConnection,
-    login: KafkaAuthenticator,
+    authenticator: KafkaAuthenticator,
     shareSessions: ShareSessions,
     { clientId, apiVersion, correlationId }: Pick<RequestHeader, 'clientId' | 'apiVersion' | 'correlationId'>,
   ) {
     this.connection = connection
-    this.login = login
+    this.authenticator = authenticator
     this.shareSessions = shareSessions
     this.clientId = clientId ?? ''
     this.apiVersion = apiVersion
@@ -53,7 +53,7 @@ export class KafkaRequest implements KafkaContext {
   }
 
   get principal(): Principal {
-    return this.login.principal
+    return this.authenticator.principal
   }
 
   get signal(): AbortSignal {

@@ -105,7 +105,7 @@ export class RequestQueue {
       request.outcome = { closeReason, isExpected: true }
       return
     }
-    if (handler.mayWait) request.authorization = request.login.watchRequest(request)
+    if (handler.mayWait) request.authorization = request.authenticator.watchRequest(request)
     try {
       const message = readRequest(handler.api, request.apiVersion, reader, { ignoresRest: true })
       const response = handler.handle(request, message)

@@ -110,13 +110,18 @@ export class ClientPort {
   }
 
   /** Connection counts for the metrics. */
-  get figures(): ConnectionStatistics {
+  get statistics(): ConnectionStatistics {
     const counts = new Map(Array.from(this.#servers.keys(), (protocol) => [protocol as string, 0]))
     for (const { protocol } of this.#connections.values()) {
       if (protocol !== null) counts.set(protocol, (counts.get(protocol) ?? 0) + 1)
     }
     const { openedCount, refusedCount } = this.#counts
     return { counts, openedCount, refusedCount }
+  }
+
+  /** @deprecated Use {@link statistics}. */
+  get figures(): ConnectionStatistics {
+    return this.statistics
   }
 
   /** Registers a protocol's server. Call it before {@link admit}. */
@@ -149,8 +154,13 @@ export class ClientPort {
   }
 
   /** Requires every connection to authenticate. Call it before {@link admit}. */
-  requireLogins(preAuthConnections: PreAuthConnections): void {
+  requireAuthentication(preAuthConnections: PreAuthConnections): void {
     this.#preAuthConnections = preAuthConnections
+  }
+
+  /** @deprecated Use {@link requireAuthentication}. */
+  requireLogins(preAuthConnections: PreAuthConnections): void {
+    this.requireAuthentication(preAuthConnections)
   }
 
   /** Serves all connections from now on. */

@@ -8,8 +8,8 @@ import { createLogger } from '../../runtime/logger.ts'
 import { CertificateNames } from '../../security/certificate-names.ts'
 import type { ClientConnection } from '../../service/request-context.ts'
 import {
-  CertificateFolder,
-  newAuthority,
+  CertificateDirectory,
+  newCertificateAuthority,
   newClientCertificate,
   newServerCertificate,
 } from '../../testing/certificates.ts'
@@ -18,8 +18,8 @@ import { ManualClock } from '../../testing/manual-clock.ts'
 import { ClientPort } from './client-port.ts'
 import type { ClientTls } from './tls-handshakes.ts'
 
-const authority = newAuthority()
-const strangers = newAuthority('Another authority')
+const authority = newCertificateAuthority()
+const strangers = newCertificateAuthority('Another authority')
 const server = newServerCertificate(authority)
 /** Begins as a Kafka request does. */
 const KAFKA = Buffer.from([0, 0, 0, 4, 1, 2, 3, 4])
@@ -35,7 +35,7 @@ async function start(
   options: Partial<ClientTls> & { readonly silenceMs?: number; hasPings?: boolean } = {},
 ) {
   const { silenceMs = 90_000, hasPings = false, ...tls } = options
-  const directory = new CertificateFolder()
+  const directory = new CertificateDirectory()
   directory.write({ cert: server.certificate, key: server.key, ca: authority.certificate })
   const { 'tls.cert.file': cert, 'tls.key.file': key, 'tls.ca.file': ca } = directory.settings
   const warnings: Array<{ readonly message: string; readonly reason?: string }> = []

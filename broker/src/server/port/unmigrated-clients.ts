@@ -21,7 +21,8 @@ export function unmigratedClientNotices(
   connections: readonly ClientConnection[],
 ): string[] {
   const plaintext = tls === 'optional' ? connections.filter(({ isEncrypted }) => !isEncrypted) : []
-  const unauthenticated = auth === 'optional' ? connections.filter(({ hasNoLogin }) => hasNoLogin) : []
+  const unauthenticated =
+    auth === 'optional' ? connections.filter(({ hasNoLogin: skippedAuthentication }) => skippedAuthentication) : []
   return [
     ...(plaintext.length === 0 ? [] : [`tls = optional: clients connected without TLS: ${addressesOf(plaintext)}`]),
     ...(unauthenticated.length === 0

@@ -2,7 +2,7 @@
  * Finds problems with brokers and their partitions: unreachable brokers, failed replicas, and problems that brokers
  * report themselves.
  */
-import { counted } from '@stratalog/proto'
+import { pluralize } from '@stratalog/proto'
 import { isCorrupt } from '../../cluster/broker-report.ts'
 import type { BrokerStatus, UnservedReplica } from '../../cluster/cluster-types.ts'
 import { capitalize, formatBrokerIds, joinNames } from '../format-text.ts'
@@ -42,7 +42,7 @@ function outageProblem(outage: Outage, times: ReadonlyMap<number, number>): Prob
   const isSingular = brokerIds.length === 1
   const cause = `${subject} ${isSingular ? 'is' : 'are'} unreachable`
   const recoveryText = isSingular ? 'it is back' : 'enough of them are back'
-  const underReplicatedText = `${leaderless > 0 ? 'A further ' : ''}${counted(lacking, 'partition')}`
+  const underReplicatedText = `${leaderless > 0 ? 'A further ' : ''}${pluralize(lacking, 'partition')}`
   const common = {
     // The problem started when the last of these brokers was lost.
     sinceAtMs: knownLossTimes.length === brokerIds.length ? Math.max(...knownLossTimes) : null,
@@ -59,7 +59,7 @@ function outageProblem(outage: Outage, times: ReadonlyMap<number, number>): Prob
   if (sentences.length === 0) sentences.push('All partitions are fully replicated.')
   const text = sentences.join(' ')
   if (leaderless > 0) {
-    const title = `${counted(leaderless, 'partition')} ${leaderless === 1 ? 'has' : 'have'} no leader, as ${cause}`
+    const title = `${pluralize(leaderless, 'partition')} ${leaderless === 1 ? 'has' : 'have'} no leader, as ${cause}`
     return { kind: 'leaderless-partitions', severity: 'urgent', title, text, ...common }
   }
   if (stopsController) {
@@ -80,9 +80,9 @@ function replicaProblems({ brokerId, report }: BrokerStatus, impact: Impact | un
     const title =
       damagedCount === 1 && first !== undefined
         ? `The replica of ${first.topic}-${first.partition} on broker ${brokerId} is not served${corruptionText(damaged, 1)}`
-        : `${counted(damagedCount, 'replica')} on broker ${brokerId} are not served${corruptionText(damaged, damagedCount)}`
+        : `${pluralize(damagedCount, 'replica')} on broker ${brokerId} are not served${corruptionText(damaged, damagedCount)}`
     const impactText = hasLeaderlessPartitions
-      ? `${counted(leaderless, 'partition')} cannot be written or read as a result.`
+      ? `${pluralize(leaderless, 'partition')} cannot be written or read as a result.`
       : 'Other brokers serve these partitions.'
     problems.push({
       kind: 'damaged-replicas',
@@ -96,7 +96,7 @@ function replicaProblems({ brokerId, report }: BrokerStatus, impact: Impact | un
   }
   if (rebuild !== null) {
     const title = `Broker ${brokerId} is rebuilding its replicas`
-    const impactText = `Until it is done, ${counted(lacking, 'partition')} ${lacking === 1 ? 'has' : 'have'} fewer replicas.`
+    const impactText = `Until it is done, ${pluralize(lacking, 'partition')} ${lacking === 1 ? 'has' : 'have'} fewer replicas.`
     const text = `${sentenceOf(rebuild)} ${impactText}`
     problems.push({
       kind: 'broker',
@@ -161,7 +161,7 @@ function unexplainedProblems({
     const isSingular = unexplainedLeaderless.length === 1
     const title = isSingular
       ? `Partition ${topic}-${partition} has no leader`
-      : `${counted(unexplainedLeaderless.length, 'partition')} have no leader`
+      : `${pluralize(unexplainedLeaderless.length, 'partition')} have no leader`
     const text = `${isSingular ? 'It is' : 'They are'} unavailable for reads and writes. The brokers are up, so an election is in progress. If this persists, check the broker logs.`
     const place = isSingular ? { topic, partition } : {}
     problems.push({ kind: 'leaderless-partitions', severity: 'urgent', title, text, place, ...common })
@@ -173,7 +173,7 @@ function unexplainedProblems({
     problems.push({ kind: 'no-controller', severity: 'urgent', title, text, place: {}, ...common, command })
   }
   for (const [brokerId, count] of unexplainedLagging) {
-    const title = `${counted(count, 'replica')} on broker ${brokerId} ${count === 1 ? 'is' : 'are'} behind`
+    const title = `${pluralize(count, 'replica')} on broker ${brokerId} ${count === 1 ? 'is' : 'are'} behind`
     const text = 'They are catching up. Their partitions can be written and read.'
     const place = { brokerId }
     problems.push({ kind: 'under-replicated-partitions', severity: 'warning', title, text, place, ...common })

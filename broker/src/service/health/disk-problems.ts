@@ -1,5 +1,5 @@
 /** Finds disks that are full or filling up. Brokers that share a disk on one host are reported as one problem. */
-import { counted } from '@stratalog/proto'
+import { pluralize } from '@stratalog/proto'
 import type { BrokerStatus, DiskSpaceForecast } from '../../cluster/cluster-types.ts'
 import { formatBrokerIds, formatRoughDuration, formatSize } from '../format-text.ts'
 import { hasFullDisk, type Impact } from './partition-causes.ts'
@@ -73,10 +73,10 @@ function problemsOfDisk(
     const writesText =
       blockedPartitionCount === 0
         ? 'Writes still succeed because all partitions are led by brokers with free disk space.'
-        : `${counted(blockedPartitionCount, 'partition')} ${blockedPartitionCount === 1 ? 'rejects' : 'reject'} writes but can still be read.`
+        : `${pluralize(blockedPartitionCount, 'partition')} ${blockedPartitionCount === 1 ? 'rejects' : 'reject'} writes but can still be read.`
     const behindText =
       laggingReplicaCount > 0
-        ? ` ${counted(laggingReplicaCount, 'replica')} there ${laggingReplicaCount === 1 ? 'is' : 'are'} behind.`
+        ? ` ${pluralize(laggingReplicaCount, 'replica')} there ${laggingReplicaCount === 1 ? 'is' : 'are'} behind.`
         : ''
     const text = `${freeText}${writesText}${behindText} Delete records or topics, lower their retention, or add disk space.`
     return [{ kind: 'disk-full', severity: 'urgent', title: `${disk} is full`, text, ...common }]

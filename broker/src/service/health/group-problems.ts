@@ -1,5 +1,5 @@
 /** Finds problems with consumer groups: stuck records, partitions without progress, and groups without members. */
-import { counted, formatCount } from '@stratalog/proto'
+import { formatCount, pluralize } from '@stratalog/proto'
 import { shellQuote } from '@stratalog/proto/terminal-text'
 import { formatRoughDuration, joinNames } from '../format-text.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
@@ -46,7 +46,7 @@ function stuckRecordProblems(progress: GroupProgress, nowMs: number): Problem[] 
   const { memberId, topic, partition, offset, sinceAtMs } = longest
   const otherPartitionCount = new Set(stalls.map((stall) => `${stall.topic}-${stall.partition}`)).size - 1
   const partitionName = `${topic}-${partition}`
-  const othersText = otherPartitionCount === 0 ? '' : ` and ${counted(otherPartitionCount, 'other partition')}`
+  const othersText = otherPartitionCount === 0 ? '' : ` and ${pluralize(otherPartitionCount, 'other partition')}`
   const duration = formatRoughDuration(nowMs - sinceAtMs)
   const lagText =
     lagRecords === null || lagRecords <= 1 ? '' : ` The group's lag is ${formatCount(lagRecords)} records.`
@@ -74,7 +74,7 @@ function noProgressProblems(progress: GroupProgress, nowMs: number): Problem[] {
       kind: 'lagging-group',
       severity: 'warning',
       title: `Consumer group ${group} makes no progress on ${topic}-${partition}`,
-      text: `It has ${counted(memberCount, 'member')}, but its committed offset has stayed at ${offset} for ${formatRoughDuration(nowMs - sinceAtMs)}. Its total lag is ${formatCount(lagRecords ?? 0)}.`,
+      text: `It has ${pluralize(memberCount, 'member')}, but its committed offset has stayed at ${offset} for ${formatRoughDuration(nowMs - sinceAtMs)}. Its total lag is ${formatCount(lagRecords ?? 0)}.`,
       sinceAtMs,
       place: { group, topic, partition, offset },
       command: commandFor(group),
@@ -92,7 +92,7 @@ function emptyGroupProblems(
       kind: 'group-without-members',
       severity: 'warning',
       title: `Consumer group ${group} has no members`,
-      text: `Its lag is ${counted(lagRecords, 'record')}. Start its consumers, or delete the group if it is no longer needed.`,
+      text: `Its lag is ${pluralize(lagRecords, 'record')}. Start its consumers, or delete the group if it is no longer needed.`,
       sinceAtMs: emptySinceMs,
       place: { group },
       command: commandFor(group),
@@ -115,7 +115,7 @@ function summarizeIfMany(problems: readonly Problem[], titleSuffix: string): rea
   return [
     {
       ...first,
-      title: `${counted(problems.length, 'consumer group')} ${titleSuffix}`,
+      title: `${pluralize(problems.length, 'consumer group')} ${titleSuffix}`,
       text: `${joinNames(problems.map(({ place }) => place.group ?? ''))}.`,
       sinceAtMs: times.length === 0 ? null : Math.min(...times),
       place: {},

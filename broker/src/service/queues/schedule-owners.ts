@@ -12,13 +12,13 @@ import type { AccessCaller, AccessControl } from '../../security/access-control.
 import type { AuditLog } from '../../security/audit-log.ts'
 import { principalText } from '../../security/principal.ts'
 import { recordBytes } from '../record-bytes.ts'
-import type { LoginApi } from '../security/login-api.ts'
+import type { AuthenticationApi } from '../security/authentication-api.ts'
 import type { Quotas } from '../security/quotas.ts'
 import { isSchedule, type Recurrence } from './job-times.ts'
 
 export interface ScheduleOwnersOptions {
   readonly access: Pick<AccessControl, 'authorizationError' | 'isEnforced'>
-  readonly login: Pick<LoginApi, 'isOff' | 'hasUser'>
+  readonly login: Pick<AuthenticationApi, 'isOff' | 'hasUser'>
   readonly audit: Pick<AuditLog, 'write'>
   readonly quotas: Pick<Quotas, 'writeMeters'>
   readonly image: () => Pick<MetadataImage, 'featureLevel'>

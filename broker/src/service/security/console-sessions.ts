@@ -10,8 +10,8 @@ import * as v from '@badrap/valita'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { type Credential, credentialKey } from '../../metadata/security-image.ts'
 import type { Clock } from '../../runtime/clock.ts'
+import type { AuthenticationApi } from './authentication-api.ts'
 import { ConsoleLogouts, type ConsoleLogoutsOptions } from './console-logouts.ts'
-import type { LoginApi } from './login-api.ts'
 import type { Session } from './session.ts'
 
 const SESSION_MS_MAX = 12 * 3_600_000
@@ -26,7 +26,7 @@ const CLAIMS = v.object({
 type Claims = v.Infer<typeof CLAIMS>
 
 export interface ConsoleSessionsOptions extends ConsoleLogoutsOptions {
-  readonly login: Pick<LoginApi, 'resume' | 'isOff' | 'reauthorizer'>
+  readonly login: Pick<AuthenticationApi, 'resume' | 'isOff' | 'reauthorizer'>
   readonly image: () => Pick<MetadataImage, 'security' | 'brokers' | 'featureLevel'>
   readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs'>
 }

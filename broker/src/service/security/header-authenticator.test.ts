@@ -2,23 +2,23 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isStratalogError } from '@stratalog/proto'
 import { SYSTEM_CLOCK } from '../../runtime/clock.ts'
+import { TestAuthentication } from '../../testing/authentication.ts'
 import { waitFor } from '../../testing/clients/wire-client.ts'
-import { TestLogins } from '../../testing/logins.ts'
 import { memoryConnection } from '../../testing/memory-stream-call.ts'
 import { TokenIssuer } from '../../testing/token-issuer.ts'
 import type { ClientConnection } from '../request-context.ts'
+import type { AuthenticationRules } from './authentication-api.ts'
 import { HeaderAuthenticator } from './header-authenticator.ts'
-import type { LoginRules } from './login-api.ts'
 
 const basic = (user: string, password: string): string =>
   `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`
 
-async function start(rules: Partial<LoginRules> = {}, connection: Partial<ClientConnection> = {}) {
-  const logins = new TestLogins({ auth: 'required', ...rules })
-  await logins.setPassword('alice', 'a:b')
-  const headers = new HeaderAuthenticator(logins.api, SYSTEM_CLOCK)
+async function start(rules: Partial<AuthenticationRules> = {}, connection: Partial<ClientConnection> = {}) {
+  const authentication = new TestAuthentication({ auth: 'required', ...rules })
+  await authentication.setPassword('alice', 'a:b')
+  const headers = new HeaderAuthenticator(authentication.api, SYSTEM_CLOCK)
   const caller = { connection: { ...memoryConnection(1), ...connection }, clientId: '' }
-  return { logins, sessionOf: (header: string | null) => headers.sessionOf(caller, header) }
+  return { authentication, sessionOf: (header: string | null) => headers.sessionOf(caller, header) }
 }
 
 const refused = (reason: RegExp) => (error: unknown) => {
@@ -28,16 +28,16 @@ const refused = (reason: RegExp) => (error: unknown) => {
 }
 
 test('a header is checked once for a connection, until the user changes', async () => {
-  const { logins, sessionOf } = await start()
+  const { authentication, sessionOf } = await start()
   const header = basic('alice', 'a:b')
   const first = sessionOf(header)
   assert.equal(sessionOf(header), first, 'concurrent calls share the check')
   assert.equal((await first).principal.name, 'alice')
   assert.equal(sessionOf(header), await first)
-  assert.equal(logins.auditEvents.length, 1)
-  await logins.setPassword('bob', 'secret')
+  assert.equal(authentication.auditEvents.length, 1)
+  await authentication.setPassword('bob', 'secret')
   assert.equal(sessionOf(header), await first)
-  logins.removeUser('alice')
+  authentication.removeUser('alice')
   await assert.rejects(async () => await sessionOf(header), refused(/Invalid username or password/))
 })
 
@@ -81,12 +81,12 @@ test('a cached token is rejected once its key is revoked', async (t) => {
   let issuer = new TokenIssuer()
   const rules = { issuer: 'https://issuer.example', audiences: ['stratalog'], userClaim: 'sub', clockSkewMs: 1000 }
   const tokens = { ...rules, refreshMs: 20, readKeys: async () => issuer.keys }
-  const { logins, sessionOf } = await start({ tokens, mechanisms: ['OAUTHBEARER'] })
-  t.after(() => logins.api.close())
+  const { authentication, sessionOf } = await start({ tokens, mechanisms: ['OAUTHBEARER'] })
+  t.after(() => authentication.api.close())
   const header = `Bearer ${issuer.tokenFor('service')}`
   for (const _ of ['verified', 'remembered']) assert.equal((await sessionOf(header)).principal.name, 'service')
-  const { tokenKeysVersion } = logins.api
+  const { tokenKeysVersion } = authentication.api
   issuer = new TokenIssuer('second')
-  await waitFor(() => logins.api.tokenKeysVersion !== tokenKeysVersion, 'the refresh of the keys')
+  await waitFor(() => authentication.api.tokenKeysVersion !== tokenKeysVersion, 'the refresh of the keys')
   await assert.rejects(async () => await sessionOf(header), refused(/unknown key/))
 })

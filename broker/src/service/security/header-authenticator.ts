@@ -10,13 +10,13 @@ import { StratalogError } from '@stratalog/proto'
 import type { Clock } from '../../runtime/clock.ts'
 import type { ClientConnection } from '../request-context.ts'
 import {
+  type AuthenticatingClient,
+  type AuthenticationApi,
   AuthenticationError,
   isEncryptedOrLocal,
   type Login,
-  type LoginApi,
-  type LoginCaller,
   type Mechanism,
-} from './login-api.ts'
+} from './authentication-api.ts'
 import type { Session } from './session.ts'
 
 const CACHE_TTL_MS = 5 * 60_000
@@ -35,13 +35,13 @@ interface CachedSession {
 }
 
 export class HeaderAuthenticator {
-  readonly #logins: LoginApi
+  readonly #authentication: AuthenticationApi
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #secret: Buffer = randomBytes(32)
   readonly #cacheByConnection = new WeakMap<ClientConnection, Map<string, CachedSession>>()
 
-  constructor(logins: LoginApi, clock: Pick<Clock, 'monotonicMs'>) {
-    this.#logins = logins
+  constructor(authentication: AuthenticationApi, clock: Pick<Clock, 'monotonicMs'>) {
+    this.#authentication = authentication
     this.#clock = clock
   }
 
@@ -52,9 +52,9 @@ export class HeaderAuthenticator {
    * Errors: SASL_AUTHENTICATION_FAILED, after the delay for a failed authentication.
    * @param header the value of the `authorization` header; null if the call has none.
    */
-  sessionOf(caller: LoginCaller, header: string | null): Session | Promise<Session> {
-    if (header === null || this.#logins.isOff) {
-      const session = this.#logins.sessionWithoutCredentials(caller.connection)
+  sessionOf(caller: AuthenticatingClient, header: string | null): Session | Promise<Session> {
+    if (header === null || this.#authentication.isOff) {
+      const session = this.#authentication.sessionWithoutCredentials(caller.connection)
       if (session !== null && !session.isOver) {
         caller.connection.hasNoLogin = session.mechanism === null
         return session
@@ -74,7 +74,7 @@ export class HeaderAuthenticator {
       )
     }
     const session = this.#authenticate(caller, header)
-    const { tokenKeysVersion } = this.#logins
+    const { tokenKeysVersion } = this.#authentication
     const entry: CachedSession = { session, cachedUntilMs: this.#clock.monotonicMs() + CACHE_TTL_MS, tokenKeysVersion }
     cache.set(key, entry)
     session.then(
@@ -96,7 +96,7 @@ export class HeaderAuthenticator {
   }
 
   #isValid({ session, cachedUntilMs, tokenKeysVersion }: CachedSession): boolean {
-    if (tokenKeysVersion !== this.#logins.tokenKeysVersion) return false
+    if (tokenKeysVersion !== this.#authentication.tokenKeysVersion) return false
     return !(session instanceof Promise) && !session.isOver && this.#clock.monotonicMs() < cachedUntilMs
   }
 
@@ -109,17 +109,17 @@ export class HeaderAuthenticator {
     return false
   }
 
-  async #authenticate(caller: LoginCaller, header: string): Promise<Session> {
+  async #authenticate(caller: AuthenticatingClient, header: string): Promise<Session> {
     const [, scheme = '', value = ''] = /^(basic|bearer) +(\S+)$/i.exec(header) ?? []
     const mechanism: Mechanism = scheme.toLowerCase() === 'bearer' ? 'OAUTHBEARER' : 'PLAIN'
     try {
       if (scheme === '') throw new AuthenticationError('the authorization header must be "Basic ..." or "Bearer ..."')
-      if (!this.#logins.mechanismsFor(caller.connection).includes(mechanism)) {
+      if (!this.#authentication.mechanismsFor(caller.connection).includes(mechanism)) {
         throw new AuthenticationError(rejectionMessageOf(mechanism, caller.connection))
       }
       const login =
-        mechanism === 'PLAIN' ? await this.#authenticateBasic(value) : await this.#logins.loginWithToken(value)
-      return this.#logins.openSession(caller, login)
+        mechanism === 'PLAIN' ? await this.#authenticateBasic(value) : await this.#authentication.loginWithToken(value)
+      return this.#authentication.openSession(caller, login)
     } catch (error) {
       if (!(error instanceof AuthenticationError)) throw error
       return await this.#fail(caller, mechanism, error)
@@ -129,11 +129,11 @@ export class HeaderAuthenticator {
   #authenticateBasic(encoded: string): Promise<Login> {
     const text = Buffer.from(encoded, 'base64').toString()
     const end = text.indexOf(':')
-    return this.#logins.loginWithPassword(text.slice(0, Math.max(0, end)), text.slice(end + 1))
+    return this.#authentication.loginWithPassword(text.slice(0, Math.max(0, end)), text.slice(end + 1))
   }
 
-  async #fail(caller: LoginCaller, mechanism: string, error: AuthenticationError): Promise<never> {
-    await this.#logins.recordFailure(caller, mechanism, error)
+  async #fail(caller: AuthenticatingClient, mechanism: string, error: AuthenticationError): Promise<never> {
+    await this.#authentication.recordFailure(caller, mechanism, error)
     throw new StratalogError('SASL_AUTHENTICATION_FAILED', error.message)
   }
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError, withResolvers } from '@stratalog/proto'
 import { whileAuthorized } from '../../security/call-authorization.ts'
-import { TestLogins } from '../../testing/logins.ts'
+import { TestAuthentication } from '../../testing/authentication.ts'
 import { ManualClock } from '../../testing/manual-clock.ts'
 import { memoryConnection, memoryContext } from '../../testing/memory-stream-call.ts'
 
@@ -10,7 +10,7 @@ const SESSION_MS = 60_000
 
 function start() {
   const clock = new ManualClock()
-  const { api } = new TestLogins({ auth: 'required', sessionMsMax: SESSION_MS }, clock)
+  const { api } = new TestAuthentication({ auth: 'required', sessionMsMax: SESSION_MS }, clock)
   const context = memoryContext(memoryConnection(1))
   const session = api.openSession(context, { user: 'alice', mechanism: 'PLAIN', expiresAtMs: null, credential: null })
   return { clock, context, session, reauthorizer: api.reauthorizer }

@@ -12,8 +12,8 @@ import {
 } from '../../metadata/security-image.ts'
 import { ITERATIONS_MAX, ITERATIONS_MIN } from '../../security/scram.ts'
 import type { RequestContext } from '../request-context.ts'
+import { isEncryptedOrLocal } from './authentication-api.ts'
 import { checkName } from './checked-name.ts'
-import { isEncryptedOrLocal } from './login-api.ts'
 import type { ChangeOptions, SecurityChanges } from './security-changes.ts'
 
 export type { Credential, ScramMechanism } from '../../metadata/security-image.ts'

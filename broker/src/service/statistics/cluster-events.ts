@@ -2,7 +2,7 @@
  * Records events that this broker observes and that no log contains: brokers that became unreachable or reachable
  * again, and the number of leader changes.
  */
-import { counted } from '@stratalog/proto'
+import { pluralize } from '@stratalog/proto'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import { RecentChanges } from './cluster-change.ts'
@@ -68,7 +68,7 @@ export class ClusterEvents {
     const count = cluster.leaderChangeCount - this.#lastLeaderChangeCount
     this.#lastLeaderChangeCount = cluster.leaderChangeCount
     if (count === 0) return
-    const textOf = (sum: number): string => `${counted(sum, 'partition')} got a new leader`
+    const textOf = (sum: number): string => `${pluralize(sum, 'partition')} got a new leader`
     this.recent.addCounted({ kind: 'takeover', count, atMs, user: null, place: {}, textOf })
   }
 }

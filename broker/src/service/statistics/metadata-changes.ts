@@ -3,7 +3,7 @@
  *
  * If the log is not read from its start, only the current state is known, so a change may lack its old value.
  */
-import { counted } from '@stratalog/proto'
+import { pluralize } from '@stratalog/proto'
 import type { MetadataRecord, RecordOf } from '../../metadata/metadata-records.ts'
 import { type Acl, isSecurityRecord, type QuotaEntity, type SecurityRecord } from '../../metadata/security-image.ts'
 import { type ClusterChange, RecentChanges } from './cluster-change.ts'
@@ -135,7 +135,7 @@ export class MetadataChanges {
       user,
       place,
       textOf: (count) => {
-        const what = count === 1 && topic !== undefined ? `${topic}-${partition}` : counted(count, 'partition')
+        const what = count === 1 && topic !== undefined ? `${topic}-${partition}` : pluralize(count, 'partition')
         const verb = count === 1 ? 'is' : 'are'
         switch (type) {
           case 'partition-reassigned':
@@ -156,7 +156,7 @@ export class MetadataChanges {
     if (record.type === 'topic-created') {
       const { name, partitions, configs } = record
       this.#topics.set(topicId, { name, partitionCount: partitions.length, configs: new Map(Object.entries(configs)) })
-      return [[`${name}: created with ${counted(partitions.length, 'partition')}`, { topic: name }]]
+      return [[`${name}: created with ${pluralize(partitions.length, 'partition')}`, { topic: name }]]
     }
     const known = this.#topicState(topicId) ?? { name: `topic ${topicId}`, partitionCount: 0, configs: null }
     const { name, partitionCount, configs } = known
@@ -170,7 +170,7 @@ export class MetadataChanges {
         const total = (record.partitions.at(-1)?.partition ?? 0) + 1
         this.#topics.set(topicId, { ...known, partitionCount: total })
         const before = partitionCount === 0 ? total - record.partitions.length : Math.min(partitionCount, total - 1)
-        return [[`${name}: ${before} → ${counted(total, 'partition')}`, place]]
+        return [[`${name}: ${before} → ${pluralize(total, 'partition')}`, place]]
       }
       case 'topic-config-changed': {
         const after = new Map(configs ?? [])

@@ -124,7 +124,7 @@ export class RegisteredTransactions {
    * Adds a group to the transaction. Must be called after {@link assertUsable}, and before the group's offsets are
    * staged. Errors: as for {@link ParticipantJoiner.join}.
    */
-  async joinGroup(transactionalId: string, transaction: TransactionId, groupId: string): Promise<void> {
+  async addGroup(transactionalId: string, transaction: TransactionId, groupId: string): Promise<void> {
     orThrow(await this.#options.joins.join(transactionalId, transaction, { kind: 'group', groupId }))
   }
 

@@ -34,9 +34,9 @@ export interface TransactionServicesOptions
 export class TransactionServices {
   readonly api: TransactionApi
   /** Serves Kafka protocol clients, which register a `transactional.id`. */
-  readonly registered: RegisteredTransactions
+  readonly transactionalIds: RegisteredTransactions
   /** Serves the additional requests of pre-KIP-890 clients. */
-  readonly v1: TransactionsV1
+  readonly transactionsV1: TransactionsV1
   readonly connections: LatestConnections = new LatestConnections()
   readonly descriptions: TransactionDescriptions
   /** Holds each transactional batch until its partition has joined the transaction. */
@@ -51,8 +51,8 @@ export class TransactionServices {
     const shared = { ...options, transactionLocator, topic: new TransactionsTopic({ ...options, transactionLocator }) }
     const joins = new ParticipantJoiner(shared)
     this.api = new TransactionApi({ ...shared, participants })
-    this.registered = new RegisteredTransactions({ ...shared, joins, connections: this.connections })
-    this.v1 = new TransactionsV1({ ...shared, joins, connections: this.connections })
+    this.transactionalIds = new RegisteredTransactions({ ...shared, joins, connections: this.connections })
+    this.transactionsV1 = new TransactionsV1({ ...shared, joins, connections: this.connections })
     this.descriptions = new TransactionDescriptions(options)
     this.batches = new BatchGate({ ...options, joins })
     this.#openTransactions = new OpenTransactions({

@@ -8,11 +8,11 @@ import { AdminService, MetadataService, ProduceService } from '@stratalog/proto'
 import { NodeFileSystem } from '../../storage/node-file-system.ts'
 import { waitFor } from '../../testing/clients/wire-client.ts'
 import { FaultyFileSystem } from '../../testing/disk/faulty-file-system.ts'
-import { KeptRecords } from '../../testing/kept-records.ts'
+import { DurabilityFixture } from '../../testing/kept-records.ts'
 
 test('when file handles run out, a broker waits, reports it, and resumes automatically', async (t) => {
   const fileSystem = new FaultyFileSystem(new NodeFileSystem())
-  const kept = await KeptRecords.start(t, { dependencies: { fileSystem } })
+  const kept = await DurabilityFixture.start(t, { dependencies: { fileSystem } })
   const { client } = kept
   // Records acknowledged from memory would be discarded as corrupt if a missing handle counted as a disk failure.
   const configs = { 'flush.policy': 'replicated' }

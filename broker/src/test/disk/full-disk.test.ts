@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { FakeFileSystem } from '../../testing/disk/fake-file-system.ts'
-import { spawnWithSmallDisks, whyNoSmallDisks } from '../../testing/disk/small-disk.ts'
+import { smallDiskSkipReason, spawnWithSmallDisks } from '../../testing/disk/small-disk.ts'
 import { startTestBroker } from '../../testing/test-broker.ts'
 import { runFullDiskScenario } from './full-disk-scenario.ts'
 
@@ -13,7 +13,7 @@ const EXTENSION = import.meta.filename.slice(-3)
 const DISK_BYTES = 24 * 1024 * 1024
 
 test('on a real full disk, writes are rejected, all else continues, and every way to free space works', async (t) => {
-  const reason = whyNoSmallDisks()
+  const reason = smallDiskSkipReason()
   if (reason !== null) {
     t.skip(`no small disk can be mounted here: ${reason}`)
     return

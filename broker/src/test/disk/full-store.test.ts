@@ -13,7 +13,7 @@ import { promisify } from 'node:util'
 import { AdminService, MetadataService } from '@stratalog/proto'
 import pino from 'pino'
 import { waitFor } from '../../testing/clients/wire-client.ts'
-import { KeptRecords } from '../../testing/kept-records.ts'
+import { DurabilityFixture } from '../../testing/kept-records.ts'
 
 const execFileAsync = promisify(execFile)
 
@@ -41,7 +41,7 @@ test('writes acknowledged after the store ran out of disk space survive a restar
   const lines: string[] = []
   const logger = pino({ level: 'info' }, { write: (line) => void lines.push(line) })
   const waitForLogLine = (text: string): Promise<void> => waitFor(() => lines.some((line) => line.includes(text)), text)
-  const kept = await KeptRecords.start(t, { dependencies: { logger } })
+  const kept = await DurabilityFixture.start(t, { dependencies: { logger } })
   const { client, broker } = kept
   const configs = { 'retention.ms': '86400000' }
   for (let i = 0; i < 20; i++) await client.call(AdminService.createTopic, { name: `before-${i}`, configs })

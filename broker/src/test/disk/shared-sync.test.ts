@@ -5,7 +5,7 @@ import { release, tmpdir } from 'node:os'
 import { type TestContext, test } from 'node:test'
 import { AdminService, ProduceService } from '@stratalog/proto'
 import { reportsAllSyncErrors, SUPPORTED_FILE_SYSTEM_TYPES } from '../../storage/shared-sync.ts'
-import { KeptRecords } from '../../testing/kept-records.ts'
+import { DurabilityFixture } from '../../testing/kept-records.ts'
 
 const PARTITION_COUNT = 64
 const canShare =
@@ -24,7 +24,7 @@ async function produce(t: TestContext, settings: Record<string, boolean>): Promi
     callCount++
     throw Object.assign(new Error('syncfs has failed'), { code: 'EIO' })
   }
-  const kept = await KeptRecords.start(t, {
+  const kept = await DurabilityFixture.start(t, {
     settings: { ...settings, 'flush.concurrency.max': 1 },
     dependencies: { syncFileSystem },
   })

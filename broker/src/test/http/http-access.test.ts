@@ -4,7 +4,12 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { basicLogin, type HttpAnswer, type HttpRequest, requestHttp } from '../../testing/clients/http-request.ts'
+import {
+  basicAuthHeader,
+  type HttpRequest,
+  requestHttp,
+  type TestHttpResponse,
+} from '../../testing/clients/http-request.ts'
 import { waitFor } from '../../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker } from '../../testing/test-broker.ts'
 
@@ -24,7 +29,11 @@ after(async () => {
   await rm(directory, { recursive: true })
 })
 
-function ask(path: string, request: HttpRequest = {}, user = basicLogin('admin', 'secret')): Promise<HttpAnswer> {
+function ask(
+  path: string,
+  request: HttpRequest = {},
+  user = basicAuthHeader('admin', 'secret'),
+): Promise<TestHttpResponse> {
   return requestHttp(broker.bootstrap, `/v1/${path}`, { ...request, headers: user })
 }
 
@@ -36,7 +45,7 @@ async function ok(path: string, request: HttpRequest = {}): Promise<Json> {
 
 test('a user is created, authenticates, gets a new password, and is removed', async () => {
   const user = 'users/al%20ice'
-  const alice = (password: string) => ask('session', {}, basicLogin('al ice', password))
+  const alice = (password: string) => ask('session', {}, basicAuthHeader('al ice', password))
   assert.equal((await ask(`${user}?dryRun=true`, { method: 'PUT', body: { password: 'first' } })).status, 204)
   assert.equal((await alice('first')).json?.['user'], null)
   assert.equal((await ask(user, { method: 'PUT', body: { password: 'first' } })).status, 204)
@@ -98,9 +107,9 @@ test('quotas are set and removed, and clients that exceed them are throttled or 
     return { ...all, resourceType, resourceName: resourceType === 'cluster' ? 'kafka-cluster' : '*' }
   })
   await ok('acls', { method: 'POST', body: { acls } })
-  const carol = basicLogin('carol', 'c')
+  const carol = basicAuthHeader('carol', 'c')
   const create = (name: string) => ask('topics', { method: 'POST', body: { name, partitionCount: 20 } }, carol)
-  let refused: HttpAnswer | null = null
+  let refused: TestHttpResponse | null = null
   for (let i = 0; refused === null && i < 5; i++) {
     const response = await create(`made-${i}`)
     if (response.status === 429) refused = response
@@ -125,7 +134,9 @@ test("a stream ends when its user's password changes", async () => {
   await ok('users/dave', { method: 'PUT', body: { password: 'd' } })
   const acl = { principal: 'User:dave', host: '*', permission: 'allow', operation: 'read', resourceType: 'topic' }
   await ok('acls', { method: 'POST', body: { acls: [{ ...acl, pattern: 'literal', resourceName: 'watched' }] } })
-  const live = await fetch(`http://${broker.bootstrap}/v1/topics/watched/live`, { headers: basicLogin('dave', 'd') })
+  const live = await fetch(`http://${broker.bootstrap}/v1/topics/watched/live`, {
+    headers: basicAuthHeader('dave', 'd'),
+  })
   assert.equal(live.status, 200)
   const ended = live.text()
   await ok('users/dave', { method: 'PUT', body: { password: 'other' } })

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { AdminService, GroupsService } from '@stratalog/proto'
-import { type HttpAnswer, requestHttp } from '../../testing/clients/http-request.ts'
+import { requestHttp, type TestHttpResponse } from '../../testing/clients/http-request.ts'
 import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker } from '../../testing/test-broker.ts'
 
@@ -23,19 +23,19 @@ async function createTopic(name: string, partitionCount = 1, configs: Readonly<R
   await client.call(AdminService.createTopic, { name, partitionCount, configs })
 }
 
-function write(topic: string, body: unknown): Promise<HttpAnswer> {
+function write(topic: string, body: unknown): Promise<TestHttpResponse> {
   return requestHttp(broker.bootstrap, `/v1/topics/${topic}/records`, { method: 'POST', body })
 }
 
-function read(topic: string, query = ''): Promise<HttpAnswer> {
+function read(topic: string, query = ''): Promise<TestHttpResponse> {
   return requestHttp(broker.bootstrap, `/v1/topics/${topic}/records${query}`)
 }
 
-function recordsOf({ json }: HttpAnswer): readonly Json[] {
+function recordsOf({ json }: TestHttpResponse): readonly Json[] {
   return (json?.['records'] ?? []) as readonly Json[]
 }
 
-function errorOf({ json }: HttpAnswer): Json {
+function errorOf({ json }: TestHttpResponse): Json {
   return (json?.['error'] ?? {}) as Json
 }
 

@@ -6,13 +6,18 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { USER_LOGOUTS_MAX } from '../../service/security/console-logouts.ts'
-import { basicLogin, type HttpAnswer, type HttpRequest, requestHttp } from '../../testing/clients/http-request.ts'
+import {
+  basicAuthHeader,
+  type HttpRequest,
+  requestHttp,
+  type TestHttpResponse,
+} from '../../testing/clients/http-request.ts'
 import { waitFor } from '../../testing/clients/wire-client.ts'
 import { startTestBroker } from '../../testing/test-broker.ts'
 import { startTestCluster, type TestCluster } from '../../testing/test-cluster.ts'
 
 const LIMITED = { timeout: 120_000 }
-const ADMIN = basicLogin('admin', 'secret')
+const ADMIN = basicAuthHeader('admin', 'secret')
 const NOBODY = [null, null, null]
 
 let cluster: TestCluster
@@ -29,7 +34,7 @@ after(async () => {
   rmSync(directory, { recursive: true })
 })
 
-function send(broker: number, path: string, request: HttpRequest): Promise<HttpAnswer> {
+function send(broker: number, path: string, request: HttpRequest): Promise<TestHttpResponse> {
   return requestHttp(cluster.brokers[broker]!.bootstrap, `/v1/${path}`, request)
 }
 

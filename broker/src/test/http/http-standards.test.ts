@@ -11,8 +11,8 @@ import { after, before, test } from 'node:test'
 import { deflateSync, gzipSync } from 'node:zlib'
 import type { ApiError } from '@stratalog/proto/http-api'
 import { issueCertificate } from '../../security/certificates/certificate.ts'
-import { CertificateFolder, newAuthority } from '../../testing/certificates.ts'
-import { type HttpAnswer, type HttpRequest, requestHttp } from '../../testing/clients/http-request.ts'
+import { CertificateDirectory, newCertificateAuthority } from '../../testing/certificates.ts'
+import { type HttpRequest, requestHttp, type TestHttpResponse } from '../../testing/clients/http-request.ts'
 import { startTestBroker, type TestBroker } from '../../testing/test-broker.ts'
 
 const PAGE = 'https://app.example'
@@ -36,15 +36,15 @@ after(async () => {
   rmSync(consoleDirectory, { recursive: true })
 })
 
-function send(path: string, request: HttpRequest = {}): Promise<HttpAnswer> {
+function send(path: string, request: HttpRequest = {}): Promise<TestHttpResponse> {
   return requestHttp(broker.bootstrap, path, request)
 }
 
-function post(path: string, body: Uint8Array | string, coding: string): Promise<HttpAnswer> {
+function post(path: string, body: Uint8Array | string, coding: string): Promise<TestHttpResponse> {
   return send(`/v1/${path}`, { method: 'POST', body, headers: { 'content-encoding': coding } })
 }
 
-function errorOf({ json }: HttpAnswer): ApiError {
+function errorOf({ json }: TestHttpResponse): ApiError {
   return json?.['error'] as ApiError
 }
 
@@ -221,8 +221,8 @@ test('only an allowed origin passes the preflight, and it can read errors', LIMI
 })
 
 test("host names in the broker's certificate are accepted in the Host header", LIMITED, async () => {
-  using files = new CertificateFolder()
-  const authority = newAuthority()
+  using files = new CertificateDirectory()
+  const authority = newCertificateAuthority()
   const certify = (hosts: string[]): void => {
     const notAfter = new Date(Date.now() + 86_400_000)
     const issued = issueCertificate(authority, { subject: { commonName: 'b' }, hosts, usages: ['server'], notAfter })

@@ -8,7 +8,7 @@ import { connect } from 'node:net'
 import { after, before, test } from 'node:test'
 import { AdminService } from '@stratalog/proto'
 import { WebSocket } from 'ws'
-import { basicLogin, type HttpAnswer, requestHttp } from '../../testing/clients/http-request.ts'
+import { basicAuthHeader, requestHttp, type TestHttpResponse } from '../../testing/clients/http-request.ts'
 import { type ServerEvent, serverEvents } from '../../testing/clients/server-events.ts'
 import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker } from '../../testing/test-broker.ts'
@@ -30,7 +30,7 @@ async function createTopic(name: string, partitionCount = 1, configs: Readonly<R
   await client.call(AdminService.createTopic, { name, partitionCount, configs })
 }
 
-function post(path: string, body: unknown, headers: Readonly<Record<string, string>> = {}): Promise<HttpAnswer> {
+function post(path: string, body: unknown, headers: Readonly<Record<string, string>> = {}): Promise<TestHttpResponse> {
   return requestHttp(broker.bootstrap, `/v1/topics/${path}`, { method: 'POST', body, headers })
 }
 
@@ -186,11 +186,11 @@ test('a cross-origin WebSocket is rejected, and other upgrade requests get their
   assert.equal(await statusOf('origins/tail', { origin: 'null' }), 403)
   assert.equal(await statusOf('origins/tail', { host: 'evil.example' }), 421)
   assert.equal(await statusOf('nowhere/tail'), 404)
-  assert.equal(await statusOf('origins/tail', basicLogin('a', 'b')), (await login()).status === 401 ? 401 : 101)
+  assert.equal(await statusOf('origins/tail', basicAuthHeader('a', 'b')), (await login()).status === 401 ? 401 : 101)
 })
 
-function login(): Promise<HttpAnswer> {
-  return requestHttp(broker.bootstrap, '/v1/cluster/quorum', { headers: basicLogin('a', 'b') })
+function login(): Promise<TestHttpResponse> {
+  return requestHttp(broker.bootstrap, '/v1/cluster/quorum', { headers: basicAuthHeader('a', 'b') })
 }
 
 test('a client that offers HTTP/2 on a plaintext connection gets an HTTP/1.1 response', async () => {

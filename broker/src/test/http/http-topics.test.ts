@@ -7,7 +7,7 @@ import { after, before, test } from 'node:test'
 import { AdminService, GroupsService } from '@stratalog/proto'
 import { ApiClient } from '../../testing/clients/api-client.ts'
 import { GroupsClient } from '../../testing/clients/groups-client.ts'
-import { basicLogin } from '../../testing/clients/http-request.ts'
+import { basicAuthHeader } from '../../testing/clients/http-request.ts'
 import { WireClient } from '../../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker } from '../../testing/test-broker.ts'
 
@@ -224,7 +224,7 @@ test('changes name the user, and topics are hidden from users without Describe',
   await writeFile(file, 'secret')
   const settings = { auth: 'optional', rights: 'on', 'super.users': 'User:admin', 'super.password.file': file }
   await using secured = await startTestBroker({ settings })
-  const admin = new ApiClient(secured.bootstrap, basicLogin('admin', 'secret'))
+  const admin = new ApiClient(secured.bootstrap, basicAuthHeader('admin', 'secret'))
   const { topicId } = await admin.call('createTopic', {}, { name: 'hidden' })
   const { changes } = await admin.call('listChanges')
   assert.deepEqual([changes[0]?.text, changes[0]?.user], ['hidden: created with 1 partition', 'admin'])

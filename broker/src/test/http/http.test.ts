@@ -7,10 +7,10 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { completes, NEVER_MS } from '@stratalog/test-support'
-import { basicLogin, type HttpAnswer, requestHttp } from '../../testing/clients/http-request.ts'
+import { basicAuthHeader, requestHttp, type TestHttpResponse } from '../../testing/clients/http-request.ts'
 import { startTestBroker } from '../../testing/test-broker.ts'
 
-function errorOf({ json }: HttpAnswer): Readonly<Record<string, unknown>> {
+function errorOf({ json }: TestHttpResponse): Readonly<Record<string, unknown>> {
   return (json?.['error'] ?? {}) as Readonly<Record<string, unknown>>
 }
 
@@ -34,7 +34,7 @@ test('an invalid request is rejected with the field and its limit', async () => 
   await using broker = await startTestBroker()
   const upgrade = (body: unknown, query = '') =>
     requestHttp(broker.bootstrap, `/v1/cluster/upgrade${query}`, { method: 'POST', body })
-  const refusals: [HttpAnswer, string, RegExp][] = [
+  const refusals: [TestHttpResponse, string, RegExp][] = [
     [await upgrade({ featureLevel: 'x' }), 'featureLevel', /Expected "integer"/],
     [await upgrade({ featureLevel: 0 }), 'featureLevel', /0 is less than 1/],
     [await upgrade({ level: 1 }), 'level', /no such field/],
@@ -97,8 +97,8 @@ test('requests run as the user authenticated by header or session cookie', async
   for (const browser of [{ 'sec-fetch-site': 'same-origin' }, { 'x-requested-with': 'stratalog-console' }]) {
     assert.equal((await quorum(browser)).headers['www-authenticate'], bearer)
   }
-  assert.equal((await quorum(basicLogin('admin', 'wrong'))).status, 401)
-  assert.equal((await quorum(basicLogin('admin', 'secret'))).status, 200)
+  assert.equal((await quorum(basicAuthHeader('admin', 'wrong'))).status, 401)
+  assert.equal((await quorum(basicAuthHeader('admin', 'secret'))).status, 200)
 
   const session = await requestHttp(bootstrap, '/v1/session')
   assert.deepEqual(

@@ -12,7 +12,7 @@ import { RecordBatchBuilder } from '@stratalog/proto/records'
 import { BufferMeter } from '../../testing/buffer-meter.ts'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
 import { waitFor } from '../../testing/clients/wire-client.ts'
-import { KeptRecords } from '../../testing/kept-records.ts'
+import { DurabilityFixture } from '../../testing/kept-records.ts'
 
 const MIB = 1024 * 1024
 /** Linux answers to all of 127.0.0.0/8, so that a test can come from several addresses. */
@@ -21,7 +21,12 @@ const OTHER_ADDRESS = '127.0.0.2'
 /** Fewer than may wait to be accepted: of more the operating system forgets some. */
 const WAVE = 200
 
-async function open(t: TestContext, { broker }: KeptRecords, count: number, localAddress?: string): Promise<Socket[]> {
+async function open(
+  t: TestContext,
+  { broker }: DurabilityFixture,
+  count: number,
+  localAddress?: string,
+): Promise<Socket[]> {
   const { host, port } = broker.broker.address
   const sockets: Socket[] = []
   t.after(() => {
@@ -39,7 +44,7 @@ async function open(t: TestContext, { broker }: KeptRecords, count: number, loca
 }
 
 test('garbage, truncated requests and sizes of 2 GB close only their own connection', async (t) => {
-  const kept = await KeptRecords.start(t)
+  const kept = await DurabilityFixture.start(t)
   using good = await KafkaWireClient.connect(kept.broker.bootstrap)
   const versions = Buffer.concat(encodeRequest(ApiVersions, 0, { correlationId: 1, clientId: 'c' }, {}))
   for (const bytes of [
@@ -61,7 +66,7 @@ test('garbage, truncated requests and sizes of 2 GB close only their own connect
 })
 
 test('large requests that are announced but never sent hold no memory', async (t) => {
-  const kept = await KeptRecords.start(t)
+  const kept = await DurabilityFixture.start(t)
   const records = Buffer.alloc(1000)
   const request = { acks: 1, topicData: [{ name: 't', partitionData: [{ index: 0, records }] }] }
   const beginning = Buffer.concat(encodeRequest(Produce, 9, { correlationId: 1, clientId: 'c' }, request))
@@ -76,7 +81,7 @@ test('large requests that are announced but never sent hold no memory', async (t
 })
 
 test('clients that never read hold bounded memory, and are disconnected', async (t) => {
-  const kept = await KeptRecords.start(t, {
+  const kept = await DurabilityFixture.start(t, {
     settings: { 'limits.write.stall.ms': 3000, 'tail.cache.bytes': MIB, 'limits.fetch.outstanding.bytes': 16 * MIB },
   })
   await kept.client.call(AdminService.createTopic, { name: 'big' })
@@ -123,7 +128,7 @@ test('clients that never read hold bounded memory, and are disconnected', async 
 test('4,000 idle connections from one address do not lock out other clients', {
   skip: process.platform !== 'linux' && 'needs Linux',
 }, async (t) => {
-  const kept = await KeptRecords.start(t)
+  const kept = await DurabilityFixture.start(t)
   const sockets = await open(t, kept, 4000, OTHER_ADDRESS)
   const openCount = (): number => sockets.filter((socket) => !socket.destroyed).length
   await waitFor(() => openCount() <= 2048, 'the refusals')

@@ -7,11 +7,11 @@ import { RecordBatchBuilder } from '@stratalog/proto/records'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
 import { waitFor } from '../../testing/clients/wire-client.ts'
 import { FakeFileSystem } from '../../testing/disk/fake-file-system.ts'
-import { KeptRecords } from '../../testing/kept-records.ts'
+import { DurabilityFixture } from '../../testing/kept-records.ts'
 
 test('a stopping broker responds to received requests, ends waiting fetches, and closes the connections', async (t) => {
   const fileSystem = new FakeFileSystem()
-  const kept = await KeptRecords.start(t, { dependencies: { fileSystem } })
+  const kept = await DurabilityFixture.start(t, { dependencies: { fileSystem } })
   await kept.client.call(AdminService.createTopic, { name: 't' })
   const [producer, consumer] = [
     await KafkaWireClient.connect(kept.broker.bootstrap),

@@ -9,7 +9,7 @@ import type { TestContext } from 'node:test'
 import { SaslAuthenticate, SaslHandshake } from '@stratalog/kafka'
 import { isStratalogError } from '@stratalog/proto'
 import { ApiClient } from '../../testing/clients/api-client.ts'
-import { basicLogin, requestHttp } from '../../testing/clients/http-request.ts'
+import { basicAuthHeader, requestHttp } from '../../testing/clients/http-request.ts'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
 import { WireClient } from '../../testing/clients/wire-client.ts'
 import type { TestBroker } from '../../testing/test-broker.ts'
@@ -39,7 +39,7 @@ export interface RevocationCase {
 }
 
 export const ADMIN_CREDENTIALS: Credentials = { user: 'admin', password: 'secret' }
-export const ADMIN_HEADERS: Headers = basicLogin('admin', 'secret')
+export const ADMIN_HEADERS: Headers = basicAuthHeader('admin', 'secret')
 /** Longer than the test's timeout. */
 export const LONG_WAIT_MS = 60_000
 export const ISSUER: TokenIssuer = new TokenIssuer()
@@ -109,7 +109,7 @@ export class CaseContext {
     const authorization =
       'token' in credentials
         ? { authorization: `Bearer ${credentials.token}` }
-        : basicLogin(credentials.user, credentials.password)
+        : basicAuthHeader(credentials.user, credentials.password)
     this.headers = { ...authorization, 'x-client-id': name }
     this.admin = new ApiClient(broker.bootstrap, ADMIN_HEADERS)
     this.grpc = new WireClient(broker.bootstrap, { 'grpc.primary_user_agent': name })

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { HealthService, MetadataService } from '@stratalog/proto'
 import { ApiClient } from '../../testing/clients/api-client.ts'
-import { basicLogin } from '../../testing/clients/http-request.ts'
+import { basicAuthHeader } from '../../testing/clients/http-request.ts'
 import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
 import { startTestBroker } from '../../testing/test-broker.ts'
 import { ADMIN_HEADERS, ISSUER, securedSettings } from './case-context.ts'
@@ -48,7 +48,7 @@ test('only a valid token of the same user, client and connection extends a strea
   await renew('renewed', second)
   await renew('renewed', first)
   await renew('not renewed', bearer('bob', 3 * SESSION_MS))
-  await renew('not renewed', basicLogin('alice', PASSWORD))
+  await renew('not renewed', basicAuthHeader('alice', PASSWORD))
   await renew('not renewed', second, otherConnection)
   await assert.rejects(renew('not renewed', { authorization: 'Bearer invalid' }))
   broker.passTime(SESSION_MS)
@@ -60,7 +60,7 @@ test('only a valid token of the same user, client and connection extends a strea
 
 test('a password extends a stream beyond connections.max.reauth.ms until the user is removed', TIMEOUT, async (t) => {
   const { broker, admin, openStreams, open, renew } = await start(t, { 'connections.max.reauth.ms': SESSION_MS })
-  const alice = basicLogin('alice', PASSWORD)
+  const alice = basicAuthHeader('alice', PASSWORD)
   open('renewed', alice)
   open('not renewed', alice)
   await openStreams(2)

@@ -6,7 +6,7 @@ import { request } from 'node:http'
 import { type TestContext, test } from 'node:test'
 import { GroupsService } from '@stratalog/proto'
 import { ApiClient } from '../../testing/clients/api-client.ts'
-import { basicLogin } from '../../testing/clients/http-request.ts'
+import { basicAuthHeader } from '../../testing/clients/http-request.ts'
 import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker } from '../../testing/test-broker.ts'
 import { startTestCluster } from '../../testing/test-cluster.ts'
@@ -169,7 +169,7 @@ test('a JSON body that is completed after its user was removed has no effect', T
   await using broker = await startTestBroker({ settings: await securedSettings(t) })
   const admin = await setUp(broker)
   await waitFor(() => broker.broker.watchedCallCount === 0, 'the end of the preparations')
-  const headers = { ...basicLogin(ALICE.user, ALICE.password), 'content-type': 'application/json' }
+  const headers = { ...basicAuthHeader(ALICE.user, ALICE.password), 'content-type': 'application/json' }
   const sent = request(`http://${broker.bootstrap}/v1/topics`, { method: 'POST', headers, agent: false })
   const status = new Promise((resolve) => sent.once('response', (response) => resolve(response.resume().statusCode)))
   sent.write('{"name":')

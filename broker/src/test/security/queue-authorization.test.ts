@@ -14,14 +14,14 @@ import {
 } from '@stratalog/kafka'
 import { BackupService, GroupsService, ProduceService, QueuesService } from '@stratalog/proto'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
-import { basicLogin, type HttpAnswer, requestHttp } from '../../testing/clients/http-request.ts'
+import { basicAuthHeader, requestHttp, type TestHttpResponse } from '../../testing/clients/http-request.ts'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
 import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
 import { startTestCluster, type TestCluster } from '../../testing/test-cluster.ts'
 
 const PASSWORD = 'secret'
-const ADMIN = basicLogin('admin', PASSWORD)
-const ALICE = basicLogin('alice', PASSWORD)
+const ADMIN = basicAuthHeader('admin', PASSWORD)
+const ALICE = basicAuthHeader('alice', PASSWORD)
 const TIMEOUT = { timeout: 120_000 }
 const BROKER_IDS = [1, 2, 3]
 const HOUR_MS = 3_600_000
@@ -47,11 +47,11 @@ after(async () => {
 
 const addressOf = (brokerId: number): string => cluster.brokers[brokerId - 1]!.bootstrap
 
-function alice(method: string, path: string, body?: unknown, brokerId = 1): Promise<HttpAnswer> {
+function alice(method: string, path: string, body?: unknown, brokerId = 1): Promise<TestHttpResponse> {
   return requestHttp(addressOf(brokerId), `/v1${path}`, { method, body, headers: ALICE })
 }
 
-async function admin(method: string, path: string, body?: unknown, brokerId = 1): Promise<HttpAnswer> {
+async function admin(method: string, path: string, body?: unknown, brokerId = 1): Promise<TestHttpResponse> {
   const response = await requestHttp(addressOf(brokerId), `/v1${path}`, { method, body, headers: ADMIN })
   assert.ok(response.status < 300, `${method} ${path}: ${response.text}`)
   return response
@@ -316,7 +316,7 @@ test('a waiting take ends without jobs when its permission for dead letters is w
   await createTopic('withdrawn', ...permissions)
   await admin('DELETE', '/queues/withdrawn/jobs?group=mine')
   // Repeated, because a withdrawal may overtake the take.
-  let response: HttpAnswer | null = null
+  let response: TestHttpResponse | null = null
   const taking = alice('POST', '/queues/withdrawn/take?group=mine&waitMs=60000', '').then((each) => (response = each))
   const deadline = AbortSignal.timeout(30_000)
   while (response === null) {
@@ -351,7 +351,7 @@ test(
   async () => {
     await admin('PUT', '/users/reader', { password: PASSWORD })
     using client = new WireClient(addressOf(1))
-    const request = client.call(ProduceService.initProducerId, {}, basicLogin('reader', PASSWORD))
+    const request = client.call(ProduceService.initProducerId, {}, basicAuthHeader('reader', PASSWORD))
     await assert.rejects(request, { code: 'CLUSTER_AUTHORIZATION_FAILED', message: /needs Write on its topics/ })
   },
 )

@@ -20,9 +20,9 @@ import { QuotaMeters } from '../../security/quota-meters.ts'
 import { requestHttp } from '../../testing/clients/http-request.ts'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
 import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
-import { GRPC_ROWS } from '../../testing/rights/grpc-rows.ts'
-import { httpRows } from '../../testing/rights/http-rows.ts'
-import { KAFKA_ROWS } from '../../testing/rights/kafka-rows.ts'
+import { GRPC_ROWS } from '../../testing/permissions/grpc-rows.ts'
+import { httpRows } from '../../testing/permissions/http-rows.ts'
+import { KAFKA_ROWS } from '../../testing/permissions/kafka-rows.ts'
 import { startTestCluster, type TestCluster } from '../../testing/test-cluster.ts'
 
 const PAYLOAD_BYTES = 20_000

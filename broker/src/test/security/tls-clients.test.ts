@@ -8,7 +8,7 @@ import { credentials } from '@grpc/grpc-js'
 import { Fetch, Produce } from '@stratalog/kafka'
 import { AdminService, HealthService, MetadataService } from '@stratalog/proto'
 import { iterateBatches } from '@stratalog/proto/records'
-import { CertificateFolder, newAuthority, newServerCertificate } from '../../testing/certificates.ts'
+import { CertificateDirectory, newCertificateAuthority, newServerCertificate } from '../../testing/certificates.ts'
 import { clientBatch } from '../../testing/client-batches.ts'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
 import { WireClient } from '../../testing/clients/wire-client.ts'
@@ -17,11 +17,11 @@ import { startTestBroker } from '../../testing/test-broker.ts'
 const BATCH_COUNT = 8
 const BATCH_BYTES = 900_000
 
-const authority = newAuthority()
+const authority = newCertificateAuthority()
 const ca = Buffer.from(authority.certificate)
 
 async function start(t: TestContext) {
-  const directory = new CertificateFolder()
+  const directory = new CertificateDirectory()
   t.after(() => directory[Symbol.dispose]())
   const { certificate: cert, key } = newServerCertificate(authority)
   directory.write({ cert, key })

@@ -12,19 +12,19 @@ import { ApiVersions, SaslAuthenticate, SaslHandshake } from '@stratalog/kafka'
 import { HealthService, MetadataService, ProduceService } from '@stratalog/proto'
 import { CertificateFiles } from '../../runtime/certificate-files.ts'
 import { newCredential } from '../../security/new-credential.ts'
-import { CertificateFolder, newAuthority, newServerCertificate } from '../../testing/certificates.ts'
+import { AUTH_OFF_RULES } from '../../testing/authentication.ts'
+import { CertificateDirectory, newCertificateAuthority, newServerCertificate } from '../../testing/certificates.ts'
 import type { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
 import { waitFor } from '../../testing/clients/wire-client.ts'
-import { AUTH_OFF_RULES } from '../../testing/logins.ts'
 import { ManualClock, settled } from '../../testing/manual-clock.ts'
 import { startServedCore } from '../../testing/served-core.ts'
 
-const authority = newAuthority()
+const authority = newCertificateAuthority()
 const KIB = 1024
 const BASIC = `Basic ${Buffer.from('alice:secret').toString('base64')}`
 
 async function start(t: TestContext, unauthenticatedMax = 50) {
-  const directory = new CertificateFolder()
+  const directory = new CertificateDirectory()
   t.after(() => directory[Symbol.dispose]())
   const { certificate: cert, key } = newServerCertificate(authority)
   directory.write({ cert, key })

@@ -12,7 +12,7 @@ import type {
   TopicsOperations,
 } from '@stratalog/proto/http-api'
 import { callAndValidate, ROUTES } from '../described-api.ts'
-import type { HttpAnswer } from './http-request.ts'
+import type { TestHttpResponse } from './http-request.ts'
 
 type Operations = QueuesOperations &
   AccessOperations &
@@ -62,7 +62,7 @@ export class ApiClient {
     return { status, ...(json?.['error'] as ApiError) }
   }
 
-  #send(operationId: string, parameters: object, body: unknown): Promise<HttpAnswer> {
+  #send(operationId: string, parameters: object, body: unknown): Promise<TestHttpResponse> {
     const { method, path } = ROUTES.get(operationId)!
     const query = new URLSearchParams()
     let filledPath = path

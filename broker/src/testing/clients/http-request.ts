@@ -10,7 +10,7 @@ export interface HttpRequest {
   readonly isRawPath?: boolean
 }
 
-export interface HttpAnswer {
+export interface TestHttpResponse {
   readonly status: number
   readonly headers: Readonly<Record<string, string | string[] | undefined>>
   readonly text: string
@@ -19,7 +19,7 @@ export interface HttpAnswer {
 }
 
 /** Sends a request to `bootstrap` (`HOST:PORT`). `path` may include a query. */
-export function requestHttp(bootstrap: string, path: string, request: HttpRequest = {}): Promise<HttpAnswer> {
+export function requestHttp(bootstrap: string, path: string, request: HttpRequest = {}): Promise<TestHttpResponse> {
   const { method = 'GET', headers: extraHeaders = {}, body } = request
   const payload =
     body === undefined || typeof body === 'string' || body instanceof Uint8Array ? body : JSON.stringify(body)
@@ -58,13 +58,13 @@ export function requestHttp(bootstrap: string, path: string, request: HttpReques
 }
 
 /** Returns the `authorization` header for HTTP Basic authentication. */
-export function basicLogin(user: string, password: string): Readonly<Record<string, string>> {
+export function basicAuthHeader(user: string, password: string): Readonly<Record<string, string>> {
   return { authorization: `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}` }
 }
 
-function tryParseJson(text: string): HttpAnswer['json'] {
+function tryParseJson(text: string): TestHttpResponse['json'] {
   try {
-    return JSON.parse(text) as HttpAnswer['json']
+    return JSON.parse(text) as TestHttpResponse['json']
   } catch {
     return null
   }

@@ -59,7 +59,7 @@ function contextOf({ clientId, apiVersion }: ReturnType<typeof readRequestHeader
       destroy: () => undefined,
     },
     principal,
-    login: { handshake: rejectAuthentication, authenticate: rejectAuthentication },
+    authenticator: { handshake: rejectAuthentication, authenticate: rejectAuthentication },
     shareSessions: new ShareSessions(),
     clientId: clientId ?? '',
     apiVersion,

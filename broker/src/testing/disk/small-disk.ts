@@ -12,7 +12,7 @@ const run = promisify(execFile)
 const PRIVATE_MOUNT_FLAGS = ['--user', '--map-root-user', '--mount']
 
 /** Returns a short reason if processes cannot mount private disks on this machine, or null if they can. */
-export function whyNoSmallDisks(): string | null {
+export function smallDiskSkipReason(): string | null {
   const mount = ['mount', '-t', 'tmpfs', '-o', 'size=64k', 'tmpfs', tmpdir()]
   const { status, stderr, error } = spawnSync('unshare', [...PRIVATE_MOUNT_FLAGS, ...mount], { encoding: 'utf8' })
   if (status === 0) return null
@@ -29,7 +29,7 @@ export function spawnWithSmallDisks(
 
 /**
  * Spawns Node with an empty disk of `bytes` mounted on an existing directory. Other processes find the disk's files
- * below {@link rootSeenBy}.
+ * below {@link rootPathOf}.
  */
 export function spawnOnSmallDisk(
   { folder, bytes }: { readonly folder: string; readonly bytes: number },
@@ -42,7 +42,7 @@ export function spawnOnSmallDisk(
 }
 
 /** Returns a path through which other processes can access this process's root directory, including its mounts. */
-export function rootSeenBy({ pid }: ChildProcess): string {
+export function rootPathOf({ pid }: ChildProcess): string {
   return `/proc/${pid}/root`
 }
 

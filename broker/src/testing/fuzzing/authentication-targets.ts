@@ -6,7 +6,7 @@ import { readTokenMessage } from '../../security/access-tokens.ts'
 import { subjectName } from '../../security/certificate-names.ts'
 import { TokenKeySet } from '../../security/json-web-token.ts'
 import { AuthenticationError, ITERATIONS_MIN, ScramServer } from '../../security/scram.ts'
-import { newAuthority, newClientCertificate } from '../certificates.ts'
+import { newCertificateAuthority, newClientCertificate } from '../certificates.ts'
 import { TokenIssuer } from '../token-issuer.ts'
 
 const MECHANISM = 'SCRAM-SHA-256'
@@ -62,7 +62,7 @@ export const authenticationTargets: readonly FuzzTarget[] = [
   },
   {
     name: 'network/certificate-name',
-    samples: () => [new X509Certificate(newClientCertificate(newAuthority(), 'alice').certificate).raw],
+    samples: () => [new X509Certificate(newClientCertificate(newCertificateAuthority(), 'alice').certificate).raw],
     parse: subjectName,
     isRefusal: (error) => error instanceof RangeError,
   },

@@ -23,7 +23,7 @@ export interface BrokerBehindProxy extends AsyncDisposable {
 const CUT_BYTES = 2 * 1024 * 1024
 
 /** Starts a test broker that advertises the address of the proxy in front of it. */
-export async function startBrokerBehindHost(treatment: DataTreatment): Promise<BrokerBehindProxy> {
+export async function startBrokerBehindProxy(treatment: DataTreatment): Promise<BrokerBehindProxy> {
   let connectionCount = 0
   let dataBytes = 0
   const open = new Set<Socket>()

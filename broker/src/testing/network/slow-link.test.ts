@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { test } from 'node:test'
-import { SlowLine } from './slow-link.ts'
+import { SlowLink } from './slow-link.ts'
 
 /** An echo server that keeps its connections open until disposed. */
 async function startEcho(): Promise<{ port: number } & AsyncDisposable> {
@@ -46,8 +46,8 @@ async function thereAndBack(port: number, bytes: Buffer): Promise<number> {
 
 test('the connections of a link share its bandwidth, and each has its delay', async () => {
   await using echo = await startEcho()
-  await using line = new SlowLine({ bytesPerSecond: 1_000_000, delayMs: 50 })
-  const port = await line.leadTo(() => echo.port)
+  await using line = new SlowLink({ bytesPerSecond: 1_000_000, delayMs: 50 })
+  const port = await line.forwardTo(() => echo.port)
   const smallMs = await thereAndBack(port, Buffer.from('small'))
   assert.ok(smallMs >= 99, `${smallMs} ms`)
   const bytes = Buffer.alloc(200_000, 'stratalog')

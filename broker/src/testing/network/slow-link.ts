@@ -12,7 +12,7 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { invariant } from '@stratalog/proto'
 
 /** The link's properties in each direction. */
-export interface SlowLineOptions {
+export interface SlowLinkOptions {
   /** Bandwidth in bytes per second; 0 = unlimited. */
   readonly bytesPerSecond: number
   /** One-way delay, ms. */
@@ -31,13 +31,13 @@ const PACKET_BYTES = 4 * 1024
 const UNREAD_BYTES_MAX = 1024 * 1024
 
 /** A TCP relay with limited bandwidth and a fixed delay, which all its connections share. */
-export class SlowLine implements AsyncDisposable {
+export class SlowLink implements AsyncDisposable {
   readonly #servers: Server[] = []
   readonly #sockets = new Set<Socket>()
   readonly #up: Direction
   readonly #down: Direction
 
-  constructor(options: SlowLineOptions) {
+  constructor(options: SlowLinkOptions) {
     this.#up = new Direction(options)
     this.#down = new Direction(options)
   }
@@ -53,12 +53,17 @@ export class SlowLine implements AsyncDisposable {
    * @param target returns the port to forward to; called for each connection.
    * @returns the port that was opened.
    */
-  async leadTo(target: () => number): Promise<number> {
+  async forwardTo(target: () => number): Promise<number> {
     const server = createServer({ noDelay: true }, (socket) => this.#forward(socket, target()))
     server.listen(0, '127.0.0.1')
     await once(server, 'listening')
     this.#servers.push(server)
     return (server.address() as AddressInfo).port
+  }
+
+  /** @deprecated Use {@link forwardTo}. */
+  leadTo(target: () => number): Promise<number> {
+    return this.forwardTo(target)
   }
 
   /** Silently drops all further traffic, as a broken link does. */
@@ -106,7 +111,7 @@ interface Packet {
 
 /** One direction of the link. */
 class Direction {
-  readonly #options: SlowLineOptions
+  readonly #options: SlowLinkOptions
   readonly #queue: Packet[] = []
   /** Packets before this index have left the queue and are in flight. */
   #departedCount = 0
@@ -117,7 +122,7 @@ class Direction {
   carriedBytes = 0
   readonly #queuedBytesMax: number
 
-  constructor(options: SlowLineOptions) {
+  constructor(options: SlowLinkOptions) {
     this.#options = options
     this.#queuedBytesMax = Math.max(QUEUE_BYTES_MIN, (options.bytesPerSecond * QUEUE_MS) / 1000)
   }

@@ -6,20 +6,41 @@
  */
 
 export {
-  type BugHunt,
-  checkBug,
+  checkMutant,
+  defineMutant,
   explainViolation,
-  huntBug,
-  huntSeeds,
-  type PlantedBug,
-  plant,
-  runHuntCommand,
+  type MutantCatalogue,
+  type MutantDefinition,
+  runMutant,
+  runMutantCommand,
+  runSeedsUntilViolation,
   runSimCommand,
   type Simulator,
-  testPlantedBugs,
+  testMutantCatalogue,
 } from 'raft-ts/testing'
 export type { ClientEvent, ClientHistory } from './history.ts'
 export { BROKER_FAULT_KINDS, type BrokerFaultKind, type BrokerSimOptions, drawBrokerOptions } from './options.ts'
 export { type BrokerSimReport, type BrokerSimRun, simulateBroker } from './simulation.ts'
 export { type InvariantName, InvariantViolation } from './violation.ts'
 export type { SimTrace } from './world.ts'
+
+// Names from earlier releases, kept for compatibility.
+
+export {
+  /** @deprecated Use checkMutant. */
+  checkMutant as checkBug,
+  /** @deprecated Use defineMutant. */
+  defineMutant as plant,
+  /** @deprecated Use MutantCatalogue. */
+  type MutantCatalogue as BugHunt,
+  /** @deprecated Use MutantDefinition. */
+  type MutantDefinition as PlantedBug,
+  /** @deprecated Use runMutant. */
+  runMutant as huntBug,
+  /** @deprecated Use runMutantCommand. */
+  runMutantCommand as runHuntCommand,
+  /** @deprecated Use runSeedsUntilViolation. */
+  runSeedsUntilViolation as huntSeeds,
+  /** @deprecated Use testMutantCatalogue. */
+  testMutantCatalogue as testPlantedBugs,
+} from 'raft-ts/testing'

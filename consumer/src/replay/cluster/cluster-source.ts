@@ -8,8 +8,8 @@ import {
   checkedInteger,
   formatAddress,
   type NumberRange,
-  type OffsetAnswer,
   type OffsetQuery,
+  type OffsetResult,
 } from '@stratalog/client'
 import { checkOptions, invariant, type OptionNames, type TopicPartition, topicPartitionKey } from '@stratalog/proto'
 import { ISOLATIONS, type Isolation } from '../../isolation.ts'
@@ -100,7 +100,7 @@ async function listOffsets(
   client: Client,
   queries: readonly OffsetQuery[],
   callOptions: SourceCallOptions,
-): Promise<OffsetAnswer[]> {
+): Promise<OffsetResult[]> {
   const results = await client.admin.listOffsets(queries, callOptions)
   for (const { error } of results) if (error !== null) throw error
   return results

@@ -6,7 +6,7 @@ import { REPLAY_MANIFEST_FORMAT, REPLAY_MANIFEST_VERSION, type ReplayManifest } 
 import { CHECKPOINT_FILE, INCOMPLETE_FILE, SUCCESS_FILE, SUMMARY_FILE } from '../sinks/file-names.ts'
 import { FakeFiles } from '../test/fake-files.ts'
 import { splitOf } from '../test/memory-source.ts'
-import type { Processes } from './folder-lock.ts'
+import type { Processes } from './directory-lock.ts'
 import { Journal, type JournalEntry, readCheckpoint } from './journal.ts'
 import { checkSameReplay, OutputDirectory } from './output-directory.ts'
 import { type ReplaySummary, summarize } from './summary.ts'

@@ -13,11 +13,11 @@ import {
   REJECTS_DIRECTORY,
   SUCCESS_FILE,
   SUMMARY_FILE,
-  TEMPORARY_ENDING,
+  TEMPORARY_SUFFIX,
 } from '../sinks/file-names.ts'
 import { type OutputFiles, withOutputErrors, writeWholeFile } from '../sinks/output-files.ts'
 import type { WrittenFile } from '../sinks/split-file.ts'
-import { lockFolder, NODE_PROCESSES, type Processes } from './folder-lock.ts'
+import { lockDirectory, NODE_PROCESSES, type Processes } from './directory-lock.ts'
 import { corruptCheckpoint, Journal, type JournalEntry, type JournalHeader, type LoadedJournal } from './journal.ts'
 import { describeLosses, type ReplaySummary } from './summary.ts'
 
@@ -48,7 +48,7 @@ export class OutputDirectory {
     )
     const hasJournal = names.includes(CHECKPOINT_FILE)
     if (resume && hasJournal) {
-      this.#unlock = lockFolder(this.#files, path, this.#processes)
+      this.#unlock = lockDirectory(this.#files, path, this.#processes)
       const loaded = Journal.load(this.#files, path)
       this.#journal = loaded?.journal ?? null
       for (const { file, rejects } of loaded?.entries ?? []) {
@@ -57,7 +57,7 @@ export class OutputDirectory {
       return loaded
     }
     // Ignore the files that a replay leaves if it is killed before its checkpoint is complete.
-    const others = names.filter((name) => name !== CHECKPOINT_FILE + TEMPORARY_ENDING && name !== LOCK_FILE)
+    const others = names.filter((name) => name !== CHECKPOINT_FILE + TEMPORARY_SUFFIX && name !== LOCK_FILE)
     if (others.length === 0) return null
     throw new StratalogError('OUTPUT_EXISTS', `${path} is not empty: it holds ${others.slice(0, 3).join(', ')}`, {
       metadata: { path },
@@ -70,7 +70,7 @@ export class OutputDirectory {
   /** Starts a new replay: creates and locks the directory, and writes the checkpoint's header. */
   begin(header: JournalHeader): void {
     withOutputErrors(this.path, () => this.#files.makeFolder(this.path))
-    this.#unlock = lockFolder(this.#files, this.path, this.#processes)
+    this.#unlock = lockDirectory(this.#files, this.path, this.#processes)
     this.#journal = Journal.create(this.#files, this.path, header)
   }
 
@@ -117,7 +117,7 @@ export class OutputDirectory {
   #removeTemporaries(directory: string): void {
     if (!this.#files.exists(directory)) return
     for (const { name, isFolder } of this.#files.list(directory)) {
-      if (!isFolder && name.endsWith(TEMPORARY_ENDING)) this.#files.remove(`${directory}/${name}`)
+      if (!isFolder && name.endsWith(TEMPORARY_SUFFIX)) this.#files.remove(`${directory}/${name}`)
     }
   }
 

@@ -16,7 +16,7 @@ export const INCOMPLETE_FILE = '_INCOMPLETE'
 /** The directory of the reject files, which hold the records that did not fully fit the columns. */
 export const REJECTS_DIRECTORY = '_rejected'
 /** Suffix of files that are being written. */
-export const TEMPORARY_ENDING = '.tmp'
+export const TEMPORARY_SUFFIX = '.tmp'
 
 /** `topic=T/part=P/<start>-<end>.<extension>` */
 export function splitFilePath(split: ReplaySplit, extension: string): string {

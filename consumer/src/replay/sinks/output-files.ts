@@ -19,7 +19,7 @@ import {
   writeSync,
 } from 'node:fs'
 import { isStratalogError, messageOf, StratalogError } from '@stratalog/proto'
-import { TEMPORARY_ENDING } from './file-names.ts'
+import { TEMPORARY_SUFFIX } from './file-names.ts'
 
 export interface OutputFiles {
   /** Creates a directory and any missing parents. */
@@ -96,12 +96,12 @@ export function withOutputErrors<T>(path: string, step: () => T): T {
 /** Writes a file under a temporary name and renames it. Once this returns, it survives a power loss. */
 export function writeWholeFile(files: OutputFiles, directory: string, name: string, text: string): void {
   const path = `${directory}/${name}`
-  const fd = files.create(path + TEMPORARY_ENDING)
+  const fd = files.create(path + TEMPORARY_SUFFIX)
   try {
     files.write(fd, Buffer.from(text))
     files.sync(fd)
   } finally {
     files.close(fd)
   }
-  files.rename(path + TEMPORARY_ENDING, path, directory)
+  files.rename(path + TEMPORARY_SUFFIX, path, directory)
 }

@@ -5,12 +5,12 @@
 import { createHash, type Hash, randomBytes } from 'node:crypto'
 import { dirname } from 'node:path'
 import { invariant } from '@stratalog/proto'
-import { TEMPORARY_ENDING } from './file-names.ts'
+import { TEMPORARY_SUFFIX } from './file-names.ts'
 import { type OutputFiles, withOutputErrors } from './output-files.ts'
 import type { ByteTarget } from './record-encoder.ts'
 
 /** The temporary file suffix. It differs between threads and processes, in case two of them write the same split. */
-const UNIQUE_SUFFIX = `.${randomBytes(6).toString('hex')}${TEMPORARY_ENDING}`
+const UNIQUE_SUFFIX = `.${randomBytes(6).toString('hex')}${TEMPORARY_SUFFIX}`
 
 export interface WrittenFile {
   /** Relative to the output directory, with `/` as the separator. */

@@ -9,7 +9,7 @@ import { until } from '@stratalog/test-support'
 import {
   clusterSource,
   compareManifests,
-  folderSource,
+  directorySource,
   openReplaySource,
   parseManifest,
   planReplay,
@@ -65,7 +65,7 @@ describe('a replay of a broker', () => {
 
   it('reads the same from the cluster and from the data directory of the running broker', async () => {
     const cluster = clusterSource(client)
-    const directory = folderSource(broker.dataDir)
+    const directory = directorySource(broker.dataDir)
     await until(async () => {
       const [a, b] = await Promise.all(
         [cluster, directory].map((source) => planReplay(source, { topics: ['numbers'] })),
@@ -108,7 +108,7 @@ describe('a replay of a broker', () => {
   it('starts and ends at timestamps, offsets and committed group offsets, from either source', async () => {
     await client.admin.commitOffsets('readers', [{ topic: 'numbers', partition: 0, offset: 777 }])
     const cluster = clusterSource(client)
-    const directory = folderSource(broker.dataDir)
+    const directory = directorySource(broker.dataDir)
     const count = async (source: ReplaySource, from: object, to?: object): Promise<number> => {
       const options = { topics: ['numbers'], partitions: [0], from, ...(to === undefined ? {} : { to }) }
       return (await readAll(source, await planReplay(source, options as never))).records.length
@@ -134,7 +134,7 @@ describe('a topic that changes after the plan', () => {
     await client.admin.createTopic({ name: 't' })
     await produceRaw(client, { topic: 't', batches: [numberedRecords(0, 10)] })
     const cluster = clusterSource(client)
-    const directory = folderSource(broker.dataDir)
+    const directory = directorySource(broker.dataDir)
     await until(async () => (await noted(directory, 't'))?.visibleEnd === 10, 'the note of the records')
     const { splits } = await planReplay(cluster, { topics: ['t'] })
     await client.admin.deleteTopic('t')
@@ -153,7 +153,7 @@ describe('a topic that changes after the plan', () => {
     await client.admin.createTopic({ name: 't' })
     await produceRaw(client, { topic: 't', batches: [numberedRecords(0, 10), numberedRecords(10, 10)] })
     const cluster = clusterSource(client)
-    const directory = folderSource(broker.dataDir)
+    const directory = directorySource(broker.dataDir)
     const { splits } = await planReplay(cluster, { topics: ['t'] })
     await client.admin.deleteRecords({ topic: 't', partition: 0, beforeOffset: 13 })
     await until(async () => (await noted(directory, 't'))?.logStartOffset === 13, 'the note')
@@ -179,7 +179,7 @@ describe('the data directory of a running broker', () => {
     await using client = createClient({ bootstrap: broker.bootstrap })
     const configs = { 'segment.bytes': '1048576', 'retention.bytes': '2097152' }
     await client.admin.createTopic({ name: 't', configs })
-    const directory = folderSource(broker.dataDir)
+    const directory = directorySource(broker.dataDir)
     let written = 0
     let isWriting = true
     const writing = (async () => {

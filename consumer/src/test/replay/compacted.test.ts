@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
 import { createClient } from '@stratalog/client'
-import { clusterSource, folderSource, planReplay, type ReplaySource } from '../../index.ts'
+import { clusterSource, directorySource, planReplay, type ReplaySource } from '../../index.ts'
 import { produceRaw } from '../raw-produce.ts'
 import { readAll } from './replay-reading.ts'
 
@@ -25,7 +25,7 @@ test('a compacted topic is read with its offsets, whole and in splits, from clus
   )
   await produceRaw(client, { topic: 't', batches })
   const planBefore = await planReplay(clusterSource(client), { topics: ['t'], splits: 7 })
-  const sources: readonly ReplaySource[] = [clusterSource(client), folderSource(broker.dataDir)]
+  const sources: readonly ReplaySource[] = [clusterSource(client), directorySource(broker.dataDir)]
   const [, directory] = sources
   const deadlineMs = performance.now() + 60_000
   for (;;) {

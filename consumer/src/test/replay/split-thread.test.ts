@@ -1,7 +1,7 @@
 /** A split worker produces the same output in a worker thread and, when bundled, in the main thread. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { folderSource, planReplay } from '../../index.ts'
+import { directorySource, planReplay } from '../../index.ts'
 import { type SplitThread, startSplitThread } from '../../replay/engine/split-thread.ts'
 import type { FromWorker, SplitResult, WorkerSetup } from '../../replay/engine/thread-messages.ts'
 import { LogDirectoryBuilder } from './log-directory-builder.ts'
@@ -10,7 +10,7 @@ test('a split is read the same in a worker thread and in the main thread', async
   await using directory = await LogDirectoryBuilder.create()
   for (let index = 0; index < 20; index++) directory.appendNumbers(10)
   await directory.finish()
-  const source = folderSource(directory.dataDir)
+  const source = directorySource(directory.dataDir)
   const { splits } = await planReplay(source, { topics: ['t'] })
   const setup: WorkerSetup = {
     source: source.spec,

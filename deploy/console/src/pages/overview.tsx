@@ -84,8 +84,8 @@ function summary({ partitions, problems }: Cluster): string {
     leaderless === 0
       ? 'All partitions accept reads and writes.'
       : `${integerText(leaderless)} of ${counted(total, 'partition')} ${leaderless === 1 ? 'accepts' : 'accept'} no reads and writes.`
-  const isDamaged = problems.some(({ kind }) => kind === 'damaged-replicas')
-  return isDamaged || leaderless > 0 ? availability : `${availability} No acknowledged record was lost.`
+  const isCorrupt = problems.some(({ kind }) => kind === 'damaged-replicas')
+  return isCorrupt || leaderless > 0 ? availability : `${availability} No acknowledged record was lost.`
 }
 
 function HealthSummary({ cluster }: { readonly cluster: Cluster }) {

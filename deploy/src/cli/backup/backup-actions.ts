@@ -1,6 +1,6 @@
 /** The `stratalog backup` command: runs a backup and prints its progress and report. */
 
-import { counted, formatCount } from '@stratalog/proto'
+import { formatCount, pluralize } from '@stratalog/proto'
 import type { ClusterOptions } from '../cluster/connect.ts'
 import { withClient } from '../cluster/connect.ts'
 import { CommandError, interruptedError } from '../command-error.ts'
@@ -85,7 +85,7 @@ export async function runBackup(path: string, options: BackupCommandOptions): Pr
 function progressText(progress: BackupProgress, elapsedMs: number): string {
   const { offsetCount, doneOffsetCount, recordCount, bytes, partitionCount, donePartitionCount } = progress
   const percent = offsetCount === 0 ? 100 : Math.floor((100 * doneOffsetCount) / offsetCount)
-  const partitions = `${formatCount(donePartitionCount)} of ${counted(partitionCount, 'partition')}`
+  const partitions = `${formatCount(donePartitionCount)} of ${pluralize(partitionCount, 'partition')}`
   return `${percent} %, ${partitions}, ${formatBytes(bytes)}, ${formatRate(recordCount, bytes, elapsedMs)}`
 }
 
@@ -109,11 +109,11 @@ function printReport(report: BackupReport, path: string, elapsedMs: number, outp
     isComplete: failures.length === 0,
   }
   const render = (): string => {
-    const added = `added ${counted(recordCount, 'record')} (${formatBytes(bytes)}) in ${(elapsedMs / 1000).toFixed(1)} s`
+    const added = `added ${pluralize(recordCount, 'record')} (${formatBytes(bytes)}) in ${(elapsedMs / 1000).toFixed(1)} s`
     const parts = [
-      counted(total.topicCount, 'topic'),
-      counted(total.recordCount, 'record'),
-      counted(total.groupCount, 'group'),
+      pluralize(total.topicCount, 'topic'),
+      pluralize(total.recordCount, 'record'),
+      pluralize(total.groupCount, 'group'),
       ...countsText(counts),
     ]
     const users = access === null ? 'no users or ACLs' : 'users, ACLs and quotas'
@@ -153,5 +153,5 @@ function incompleteBackupError({ failures }: BackupReport): CommandError {
 
 function interruptedBackupError(progress: BackupProgress | null): CommandError {
   const { recordCount = 0 } = progress ?? {}
-  return interruptedError(`stopped after ${counted(recordCount, 'record')}`, 'run the same command to resume')
+  return interruptedError(`stopped after ${pluralize(recordCount, 'record')}`, 'run the same command to resume')
 }

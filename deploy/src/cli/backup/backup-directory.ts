@@ -11,9 +11,9 @@ import { createHash, randomBytes } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { dirname } from 'node:path'
 import {
-  lockFolder,
+  lockDirectory,
   NODE_PROCESSES,
-  TEMPORARY_ENDING,
+  TEMPORARY_SUFFIX,
   withOutputErrors,
   writeWholeFile,
 } from '@stratalog/consumer/output'
@@ -63,7 +63,7 @@ export class BackupDirectory implements StateStore, Disposable {
         EXIT_STATUS.alreadyExists,
       )
     }
-    this.#unlock = lockFolder(files, path, NODE_PROCESSES)
+    this.#unlock = lockDirectory(files, path, NODE_PROCESSES)
     // Another run may have completed between the listing and the lock.
     return files.exists(this.pathOf(MANIFEST_FILE)) ? this.read() : null
   }
@@ -91,7 +91,7 @@ export class BackupDirectory implements StateStore, Disposable {
     chunks: Iterable<string> | AsyncIterable<string>,
   ): Promise<StoredFile> {
     const { files } = this
-    const temporary = this.pathOf(`state-${randomBytes(8).toString('hex')}${TEMPORARY_ENDING}`)
+    const temporary = this.pathOf(`state-${randomBytes(8).toString('hex')}${TEMPORARY_SUFFIX}`)
     const withFileErrors = <Result>(step: () => Result): Result => withOutputErrors(this.path, step)
     const hash = createHash('sha256')
     let bytes = 0

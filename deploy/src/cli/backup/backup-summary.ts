@@ -1,5 +1,5 @@
 /** Counts and texts that the reports of `backup`, `backup verify` and `restore` share. */
-import { counted } from '@stratalog/proto'
+import { pluralize } from '@stratalog/proto'
 import type { BackupSettings, BackupTopic } from './manifest.ts'
 
 /** Counts of what a backup holds in addition to records. */
@@ -23,7 +23,7 @@ export function countState(topics: readonly BackupTopic[], settings: readonly Ba
 /** Formats each count that is not 0, such as `2 schedules`. */
 export function countsText({ delayedJobCount, scheduleCount, settingCount }: StateCounts): string[] {
   const counts = { 'delayed job': delayedJobCount, schedule: scheduleCount, 'dynamic setting': settingCount }
-  return Object.entries(counts).flatMap(([noun, count]) => (count === 0 ? [] : [counted(count, noun)]))
+  return Object.entries(counts).flatMap(([noun, count]) => (count === 0 ? [] : [pluralize(count, noun)]))
 }
 
 /** Joins the first problems into one line. */

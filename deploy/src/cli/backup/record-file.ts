@@ -7,7 +7,7 @@
  */
 import { createHash } from 'node:crypto'
 import { dirname } from 'node:path'
-import { TEMPORARY_ENDING, withOutputErrors } from '@stratalog/consumer/output'
+import { TEMPORARY_SUFFIX, withOutputErrors } from '@stratalog/consumer/output'
 import type { BatchView } from '@stratalog/proto/records'
 import type { BackupDirectory } from './backup-directory.ts'
 import type { BackupFile } from './manifest.ts'
@@ -38,7 +38,7 @@ export class RecordFileWriter {
     const fullPath = directory.pathOf(path)
     this.#fd = withOutputErrors(fullPath, () => {
       directory.files.makeFolder(dirname(fullPath))
-      return directory.files.create(fullPath + TEMPORARY_ENDING)
+      return directory.files.create(fullPath + TEMPORARY_SUFFIX)
     })
   }
 
@@ -79,7 +79,7 @@ export class RecordFileWriter {
     withOutputErrors(fullPath, () => {
       files.sync(this.#fd)
       this.#close()
-      files.rename(fullPath + TEMPORARY_ENDING, fullPath, dirname(fullPath))
+      files.rename(fullPath + TEMPORARY_SUFFIX, fullPath, dirname(fullPath))
     })
     return {
       path: this.#path,
@@ -94,7 +94,7 @@ export class RecordFileWriter {
 
   discard(): void {
     this.#close()
-    this.#directory.files.remove(this.#directory.pathOf(this.#path) + TEMPORARY_ENDING)
+    this.#directory.files.remove(this.#directory.pathOf(this.#path) + TEMPORARY_SUFFIX)
   }
 
   #close(): void {

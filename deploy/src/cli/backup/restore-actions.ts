@@ -1,5 +1,5 @@
 /** The `stratalog restore` command: plans and runs a restore, and prints its progress and result. */
-import { counted, formatCount } from '@stratalog/proto'
+import { formatCount, pluralize } from '@stratalog/proto'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { CommandError, interruptedError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
@@ -104,10 +104,10 @@ function printResult(
   const text = (): string => {
     const recordCount = plan.topics.reduce((sum, topic) => sum + topic.recordCount, 0)
     const parts = [
-      counted(plan.topics.length, 'topic'),
-      counted(recordCount, 'record') +
+      pluralize(plan.topics.length, 'topic'),
+      pluralize(recordCount, 'record') +
         (writtenCount < recordCount ? ` (${formatCount(writtenCount)} written by this run)` : ''),
-      counted(plan.groups.length, 'group'),
+      pluralize(plan.groups.length, 'group'),
       ...countsText(
         countState(
           plan.topics.map(({ saved }) => saved),
@@ -117,7 +117,7 @@ function printResult(
     ]
     const { userCount = 0, aclCount = 0, quotaCount = 0 } = access ?? {}
     const accessCounts =
-      access === null ? [] : [counted(userCount, 'user'), counted(aclCount, 'ACL'), counted(quotaCount, 'quota')]
+      access === null ? [] : [pluralize(userCount, 'user'), pluralize(aclCount, 'ACL'), pluralize(quotaCount, 'quota')]
     return `restored ${[...parts, ...accessCounts].join(', ')} as of ${asOf} in ${(elapsedMs / 1000).toFixed(1)} s\n`
   }
   printDocument({ ...planAsJson(plan), access, asOf, writtenRecordCount: writtenCount }, text, output)
@@ -155,7 +155,7 @@ function planText({ topics, groups, settings, access }: RestorePlan): string {
   const accessText =
     access === null
       ? 'no users, ACLs or quotas'
-      : `users, ${counted(access.acls.length, 'ACL')}, ${counted(access.quotas.length, 'quota')}`
+      : `users, ${pluralize(access.acls.length, 'ACL')}, ${pluralize(access.quotas.length, 'quota')}`
   const names = groups.length === 0 ? 'no groups' : `groups ${groups.map(({ groupId }) => groupId).join(', ')}`
   const lines = [
     names,

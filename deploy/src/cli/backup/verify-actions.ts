@@ -1,5 +1,5 @@
 /** `stratalog backup verify`: verifies a backup, or a copy of a broker's data directory. */
-import { counted, formatCount } from '@stratalog/proto'
+import { formatCount, pluralize } from '@stratalog/proto'
 import { CommandError, interruptedError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import type { OutputFormat } from '../output/failure.ts'
@@ -90,7 +90,7 @@ const PARTITION_COLUMNS: readonly Column<VerifiedPartition>[] = [
 ]
 
 function dataDirectoryText({ partitions }: DataDirectoryReport): string {
-  return `${renderTable(PARTITION_COLUMNS, partitions)}a copy of a broker's data directory with ${counted(partitions.length, 'partition')}\n`
+  return `${renderTable(PARTITION_COLUMNS, partitions)}a copy of a broker's data directory with ${pluralize(partitions.length, 'partition')}\n`
 }
 
 const COLUMNS: readonly Column<VerifiedTopic>[] = [
@@ -106,7 +106,7 @@ const COLUMNS: readonly Column<VerifiedTopic>[] = [
 
 function verdictText(verdict: BackupVerdict): string {
   const { topics, clusterId, asOf, groupCount } = verdict
-  const contents = [counted(groupCount, 'group'), ...countsText(verdict)].join(', ')
+  const contents = [pluralize(groupCount, 'group'), ...countsText(verdict)].join(', ')
   const when = asOf === null ? 'no run has completed yet' : `as of ${asOf}`
   return `${renderTable(COLUMNS, topics)}cluster ${clusterId}, ${contents}, ${when}\n`
 }

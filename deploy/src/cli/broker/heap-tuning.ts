@@ -16,7 +16,7 @@
  * Freed memory is retained for the next payload; otherwise each replicated MB causes up to 70 page faults.
  */
 
-import { keepFreedMemory } from '@stratalog/proto'
+import { raiseMallocTrimThreshold } from '@stratalog/proto'
 import { setV8Flags } from '@stratalog/proto/v8-flags'
 
 const YOUNG_GENERATION_MIB = 32
@@ -32,5 +32,5 @@ export function tuneHeapForBroker(): void {
     'external-memory-accounted-in-global-limit': true,
     'heap-growing-percent': HEAP_GROWING_PERCENT,
   })
-  keepFreedMemory()
+  raiseMallocTrimThreshold()
 }

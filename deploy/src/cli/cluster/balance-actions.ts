@@ -1,7 +1,7 @@
 /** `stratalog cluster balance`: shows and controls the balancing of replicas across brokers. */
 
 import type { AdminClient, BalanceDescription, BalancePlan, BalanceStep, BrokerBalance } from '@stratalog/client'
-import { counted } from '@stratalog/proto'
+import { pluralize } from '@stratalog/proto'
 import { printDocument, printDone } from '../output/printer.ts'
 import { formatBytes } from '../output/quantity.ts'
 import { type Column, leftColumn, renderTable, rightColumn } from '../output/table.ts'
@@ -44,13 +44,13 @@ function pendingBalance(balance: AdminClient['balance']): PendingChange<BalanceD
         return { reason: 'balancing is paused', hint: 'resume it with `stratalog cluster balance --resume`' }
       }
       if (obstacle !== null) return { reason: obstacle, hint: null }
-      return { reason: `${counted(movingCount, 'partition')} being moved`, hint: null }
+      return { reason: `${pluralize(movingCount, 'partition')} being moved`, hint: null }
     },
   }
 }
 
 function formatStatus({ state, obstacle, movingCount }: BalanceDescription): string {
-  const moving = movingCount === 0 ? '' : `; ${counted(movingCount, 'partition')} being moved`
+  const moving = movingCount === 0 ? '' : `; ${pluralize(movingCount, 'partition')} being moved`
   switch (state) {
     case 'idle':
       return `automatic balancing starts when a broker joins or leaves${moving}`
@@ -92,7 +92,7 @@ const STEP_COLUMNS: readonly Column<BalanceStep>[] = [
 
 function renderPlan({ steps, stepCount, bytes }: BalancePlan, description: BalanceDescription): string {
   if (stepCount === 0) return `the cluster is balanced: there is nothing to move\n`
-  const more = stepCount > steps.length ? `and ${counted(stepCount - steps.length, 'more step')}\n` : ''
-  const head = `${counted(stepCount, 'step')}, ${formatBytes(bytes)} to be copied; ${formatStatus(description)}`
+  const more = stepCount > steps.length ? `and ${pluralize(stepCount - steps.length, 'more step')}\n` : ''
+  const head = `${pluralize(stepCount, 'step')}, ${formatBytes(bytes)} to be copied; ${formatStatus(description)}`
   return `${head}\n${renderTable(STEP_COLUMNS, steps)}${more}`
 }

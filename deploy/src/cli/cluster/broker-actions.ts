@@ -1,5 +1,5 @@
 /** The subcommands of `stratalog broker`. */
-import { counted } from '@stratalog/proto'
+import { pluralize } from '@stratalog/proto'
 import { confirm } from '../confirm.ts'
 import { printDone, printListing } from '../output/printer.ts'
 import { formatNameList, waitUntilDone } from '../output/waiting.ts'
@@ -31,7 +31,7 @@ export async function drainBroker(
     let soleReplicaPartitions: readonly string[] = []
     if (wait) ({ broker, soleReplicaPartitions } = await waitUntilDone(pendingDrain(admin, brokerId)))
     const leaderCount = broker?.leaderCount ?? 0
-    const transferringText = `it still leads ${counted(leaderCount, 'partition')} and is transferring them`
+    const transferringText = `it still leads ${pluralize(leaderCount, 'partition')} and is transferring them`
     const leadershipText =
       soleReplicaPartitions.length > 0
         ? `it leads only ${formatNameList(soleReplicaPartitions)}, for which there is no other replica`
@@ -78,7 +78,7 @@ export async function decommissionBroker(
     const sentence =
       broker === null
         ? `broker ${brokerId} has left the cluster; if it still runs, it exits by itself`
-        : `broker ${brokerId} is being decommissioned: ${counted((await partitionsOn(admin, brokerId)).length, 'partition')} to be moved away`
+        : `broker ${brokerId} is being decommissioned: ${pluralize((await partitionsOn(admin, brokerId)).length, 'partition')} to be moved away`
     printDone(sentence, { decommissioning: true, removed: broker === null, brokerId, broker }, output)
   })
 }

@@ -4,7 +4,7 @@
  */
 
 import type { AdminClient, BrokerDescription, PartitionDescription } from '@stratalog/client'
-import { counted } from '@stratalog/proto'
+import { pluralize } from '@stratalog/proto'
 import { formatNameList, type Obstacle, type PendingChange } from '../output/waiting.ts'
 
 /** The wait condition that is met when a broker that is being decommissioned has left the cluster. */
@@ -96,7 +96,7 @@ function decommissionObstacle(brokerId: number, remainingPartitions: readonly Pa
   }
   if (remainingPartitions.length === 0) return { reason: `the controllers are removing broker ${brokerId}`, hint: null }
   return {
-    reason: `${counted(remainingPartitions.length, 'partition')} to be moved off broker ${brokerId}: ${formatNameList(remainingPartitions.map(nameOf))}`,
+    reason: `${pluralize(remainingPartitions.length, 'partition')} to be moved off broker ${brokerId}: ${formatNameList(remainingPartitions.map(nameOf))}`,
     hint: null,
   }
 }

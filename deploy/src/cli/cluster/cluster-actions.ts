@@ -7,7 +7,7 @@ import {
   type QuorumDescription,
   StratalogError,
 } from '@stratalog/client'
-import { counted } from '@stratalog/proto'
+import { pluralize } from '@stratalog/proto'
 import { CommandError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { printDocument, printDone } from '../output/printer.ts'
@@ -54,7 +54,7 @@ export async function checkHealth(options: ClusterOptions): Promise<void> {
       : [notRunning.map((broker) => `${broker.brokerId} is ${stateOf(broker)}`).join(', ')]),
     ...notices,
   ]
-  const counts = `${counted(brokers.length, 'broker')} up, ${counted(partitions.total, 'partition')}`
+  const counts = `${pluralize(brokers.length, 'broker')} up, ${pluralize(partitions.total, 'partition')}`
   printDone(`healthy: ${[counts, ...remarks].join('; ')}`, summary, options.output)
   if (options.output === 'table' && causes.length > 0) writeOutput(`\n${renderProblems(causes, Date.now())}`)
 }

@@ -17,7 +17,7 @@ _stratalog() {
     return
   fi
   local last=\${words[-1]} current=\${COMP_WORDS[COMP_CWORD]}
-  # Strip the prefix that bash treats as earlier words, because it is already on the line.
+  # Bash replaces only the text after the last : or =, so remove everything up to there from each candidate.
   [[ $current == [:=] ]] && current=
   COMPREPLY=("\${found[@]#"\${last%"$current"}"}")
 }

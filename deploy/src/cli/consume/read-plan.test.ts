@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { OffsetAnswer } from '@stratalog/client'
+import type { OffsetResult } from '@stratalog/client'
 import type { RecordPosition } from '../input/record-position.ts'
 import { choosePartitions, planQueries, planRanges, type ReadRequest } from './read-plan.ts'
 
@@ -8,7 +8,7 @@ function request(from: RecordPosition, until: RecordPosition | null, follow = fa
   return { topic: 't', from, until, follow }
 }
 
-function offsetResponse(offset: number | null): OffsetAnswer {
+function offsetResponse(offset: number | null): OffsetResult {
   const bounds = { logStartOffset: 10, visibleEnd: 100, highWatermark: 101, leaderEpoch: 1, timestamp: null }
   return { topic: 't', partition: 0, error: null, offset, ...bounds }
 }

@@ -1,5 +1,5 @@
 /** Resolves `--from` and `--until` of `stratalog consume` to each partition's offsets, once at startup. No I/O. */
-import { type OffsetAnswer, type OffsetQuery, StratalogError } from '@stratalog/client'
+import { type OffsetQuery, type OffsetResult, StratalogError } from '@stratalog/client'
 import { usageError } from '../command-error.ts'
 import type { RecordPosition } from '../input/record-position.ts'
 import { noSuchPartition } from '../partition/no-such-partition.ts'
@@ -42,7 +42,7 @@ export function planQueries(request: ReadRequest, partitions: readonly number[])
  * @param results the results of the queries of `planQueries`, in order.
  * Errors: the queries' errors; `OFFSET_OUT_OF_RANGE` for an offset that does not exist.
  */
-export function planRanges(request: ReadRequest, results: readonly OffsetAnswer[]): ReadRange[] {
+export function planRanges(request: ReadRequest, results: readonly OffsetResult[]): ReadRange[] {
   const ranges: ReadRange[] = []
   for (let index = 0; index + 1 < results.length; index += 2) {
     const fromResult = results[index]!
@@ -64,7 +64,7 @@ function queryPositionOf(position: RecordPosition): OffsetQuery['position'] {
       : 'latest'
 }
 
-function startOf({ topic, from }: ReadRequest, result: OffsetAnswer): number {
+function startOf({ topic, from }: ReadRequest, result: OffsetResult): number {
   const { partition, logStartOffset, visibleEnd } = result
   if (from.kind === 'earliest') return logStartOffset
   if (from.kind === 'latest') return visibleEnd
@@ -81,7 +81,7 @@ function startOf({ topic, from }: ReadRequest, result: OffsetAnswer): number {
   )
 }
 
-function endOf({ until, follow }: ReadRequest, result: OffsetAnswer): number | null {
+function endOf({ until, follow }: ReadRequest, result: OffsetResult): number | null {
   const { logStartOffset, visibleEnd } = result
   if (until === null) return follow ? null : visibleEnd
   if (until.kind === 'offset') return follow ? until.offset : Math.min(until.offset, visibleEnd)

@@ -6,7 +6,7 @@
 
 import type { Client } from '@stratalog/client'
 import { createConsumer, type StartPosition } from '@stratalog/consumer'
-import { counted } from '@stratalog/proto'
+import { pluralize } from '@stratalog/proto'
 import { withClient } from '../cluster/connect.ts'
 import { interruptedError } from '../command-error.ts'
 import { parseRecordPosition, type RecordPosition, resolvedTimeText } from '../input/record-position.ts'
@@ -63,7 +63,7 @@ async function consumeTopic(topic: string, options: ConsumeOptions): Promise<voi
   } catch (error) {
     if (!shutdown.signal.aborted) throw error
     throw interruptedError(
-      `stopped after ${counted(progress.recordCount, 'record')}; next offsets: ${positionsText(topic, progress)}`,
+      `stopped after ${pluralize(progress.recordCount, 'record')}; next offsets: ${positionsText(topic, progress)}`,
       'resume with --partition P --from OFFSET',
     )
   } finally {
@@ -163,5 +163,5 @@ function summary(topic: string, progress: ReadProgress, durationMs: number, opti
     return `${JSON.stringify({ topic, recordCount, bytes, durationMs: Math.round(durationMs), nextOffsets })}\n`
   }
   const rate = formatRate(recordCount, bytes, durationMs)
-  return `read ${counted(recordCount, 'record')}, ${formatBytes(bytes)} in ${formatDuration(durationMs)} (${rate})\n`
+  return `read ${pluralize(recordCount, 'record')}, ${formatBytes(bytes)} in ${formatDuration(durationMs)} (${rate})\n`
 }

@@ -7,7 +7,7 @@
 
 import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
 import { type ConsumerBatch, createConsumer, type GroupSubscription } from '@stratalog/consumer'
-import { counted, type TopicPartition } from '@stratalog/proto'
+import { pluralize, type TopicPartition } from '@stratalog/proto'
 import { shellQuote } from '@stratalog/proto/terminal-text'
 import { withClient } from '../cluster/connect.ts'
 import { interruptedError } from '../command-error.ts'
@@ -81,7 +81,7 @@ export async function runGroupConsume(request: GroupConsumeRequest, options: Con
     }
     if (!shutdown.signal.aborted) throw withSeekHint(error, request.group)
     throw interruptedError(
-      `stopped after ${counted(progress.recordCount, 'record')}; ${committedText(request.group, progress)}`,
+      `stopped after ${pluralize(progress.recordCount, 'record')}; ${committedText(request.group, progress)}`,
       'run the same command to resume',
     )
   } finally {
@@ -255,5 +255,5 @@ function summary(
     (each) => `${memberName(each)} reads the remaining records of ${formatTopicPartitions(each.partitions)}\n`,
   )
   const size = `${formatBytes(bytes)} in ${formatDuration(durationMs)}`
-  return `read ${counted(recordCount, 'record')}, ${size} (${rate})\n${others.join('')}`
+  return `read ${pluralize(recordCount, 'record')}, ${size} (${rate})\n${others.join('')}`
 }

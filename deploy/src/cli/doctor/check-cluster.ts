@@ -4,7 +4,7 @@
  */
 
 import type { BrokerDescription, ClusterDescription } from '@stratalog/client'
-import { counted } from '@stratalog/proto'
+import { pluralize } from '@stratalog/proto'
 import { isConsumerProblem } from '../cluster/health-text.ts'
 import { problemText } from '../cluster/problem-text.ts'
 import { formatBytes } from '../output/quantity.ts'
@@ -33,7 +33,7 @@ function checkCauses({
     )
   }
   if (!findings.some(({ area }) => area === 'cluster')) {
-    const counts = `${counted(brokers.length, 'broker')} up, ${counted(partitions.total, 'partition')} with all their replicas`
+    const counts = `${pluralize(brokers.length, 'broker')} up, ${pluralize(partitions.total, 'partition')} with all their replicas`
     findings.push(finding('ok', 'cluster', counts))
   }
   return findings

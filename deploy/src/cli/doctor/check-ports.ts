@@ -2,7 +2,7 @@
 
 import { connect } from 'node:net'
 import { type BrokerDescription, formatAddress } from '@stratalog/client'
-import { counted } from '@stratalog/proto'
+import { pluralize } from '@stratalog/proto'
 import { type Finding, finding } from './finding.ts'
 
 const TIMEOUT_MS = 3000
@@ -21,7 +21,7 @@ export async function checkPorts(brokers: readonly BrokerDescription[]): Promise
   })
   return found.length > 0
     ? found
-    : [finding('ok', 'ports', `this host reaches ${counted(endpoints.length, 'broker')} at the advertised address`)]
+    : [finding('ok', 'ports', `this host reaches ${pluralize(endpoints.length, 'broker')} at the advertised address`)]
 }
 
 /** Returns the reason why connecting failed, or null on success. */

@@ -1,7 +1,7 @@
 /** Finds topics with Kafka settings that have no effect in Stratalog. */
 
 import { type AdminClient, type BrokerDescription, isStratalogError, type TopicMetadata } from '@stratalog/client'
-import { counted } from '@stratalog/proto'
+import { pluralize } from '@stratalog/proto'
 import { type Finding, finding } from './finding.ts'
 
 type Topic = Pick<TopicMetadata, 'name' | 'configs' | 'replicationFactor'>
@@ -58,7 +58,7 @@ export function ineffectiveSettings(topics: readonly Topic[], defaults: Readonly
     const names = affected.slice(0, LISTED_TOPICS_MAX).map(({ name }) => name)
     if (names.length === 0) return []
     const list = `${names.join(', ')}${affected.length > names.length ? ', ...' : ''}`
-    const text = `${description} has no effect on ${counted(affected.length, 'topic')} (${list}): ${consequence}`
+    const text = `${description} has no effect on ${pluralize(affected.length, 'topic')} (${list}): ${consequence}`
     return [finding('warning', 'settings', text, `stratalog topic describe ${names[0]}`)]
   })
 }

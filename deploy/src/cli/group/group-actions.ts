@@ -8,7 +8,7 @@ import {
   type GroupState,
   StratalogError,
 } from '@stratalog/client'
-import { counted } from '@stratalog/proto'
+import { pluralize } from '@stratalog/proto'
 import { shellQuote } from '@stratalog/proto/terminal-text'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { CommandError, usageError } from '../command-error.ts'
@@ -129,7 +129,7 @@ function checkLag(groupId: string, total: LagTotal, limits: GroupLagOptions): vo
     )
   }
   if (unknownCount > 0) {
-    const text = `the lag of ${counted(unknownCount, 'partition')} is not known: no leader responds`
+    const text = `the lag of ${pluralize(unknownCount, 'partition')} is not known: no leader responds`
     throw new StratalogError('LEADER_NOT_AVAILABLE', text)
   }
 }

@@ -1,7 +1,7 @@
 /** The lag of a group, summed over partitions. */
 
 import type { GroupPartitionDescription } from '@stratalog/client'
-import { counted, formatCount } from '@stratalog/proto'
+import { formatCount, pluralize } from '@stratalog/proto'
 import type { ClusterOptions } from '../cluster/connect.ts'
 import { formatDuration } from '../output/quantity.ts'
 
@@ -52,7 +52,7 @@ export function exceededLimits(
 ): ExceededLimit[] {
   const exceeded: ExceededLimit[] = []
   if (maxRecords !== undefined && lagRecords > maxRecords) {
-    exceeded.push({ lag: counted(lagRecords, 'record'), limit: formatCount(maxRecords) })
+    exceeded.push({ lag: pluralize(lagRecords, 'record'), limit: formatCount(maxRecords) })
   }
   if (maxTime !== undefined && (lagMs ?? 0) > maxTime) {
     exceeded.push({ lag: formatDuration(lagMs ?? 0), limit: formatDuration(maxTime) })

@@ -6,7 +6,7 @@ import {
   type GroupMemberDescription,
   type GroupPartitionDescription,
 } from '@stratalog/client'
-import { counted, formatCount } from '@stratalog/proto'
+import { formatCount, pluralize } from '@stratalog/proto'
 import { escapeLine } from '@stratalog/proto/terminal-text'
 import { formatDuration } from '../output/quantity.ts'
 import { type Column, leftColumn, renderPairs, renderTable, rightColumn } from '../output/table.ts'
@@ -103,9 +103,9 @@ export function formatGroupType({
 export function lagText({ lagRecords, lagMs, uncommittedCount, unknownCount }: LagTotal): string {
   const time = lagMs === null || lagRecords === 0 ? '' : `, ${formatDuration(lagMs)} behind`
   const uncommitted =
-    uncommittedCount === 0 ? '' : `; ${counted(uncommittedCount, 'partition')} without a committed offset`
-  const unknown = unknownCount === 0 ? '' : `; ${counted(unknownCount, 'partition')} whose leader does not respond`
-  return `${counted(lagRecords, 'record')}${time}${uncommitted}${unknown}`
+    uncommittedCount === 0 ? '' : `; ${pluralize(uncommittedCount, 'partition')} without a committed offset`
+  const unknown = unknownCount === 0 ? '' : `; ${pluralize(unknownCount, 'partition')} whose leader does not respond`
+  return `${pluralize(lagRecords, 'record')}${time}${uncommitted}${unknown}`
 }
 
 /** The placeholder for a missing lag: `-` without a committed offset, `?` if the end of the partition is unknown. */

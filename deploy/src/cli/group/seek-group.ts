@@ -1,7 +1,7 @@
 /** `group seek`: shows the new committed offsets, asks for confirmation, and sets all of them or none. */
 
 import { type AdminClient, type OffsetReset, type OffsetResetResult, StratalogError } from '@stratalog/client'
-import { counted, formatCount } from '@stratalog/proto'
+import { formatCount, pluralize } from '@stratalog/proto'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { usageError } from '../command-error.ts'
 import { confirm } from '../confirm.ts'
@@ -44,18 +44,18 @@ export async function seekGroup(groupId: string, options: SeekOptions): Promise<
       const sentence =
         moves.length === 0
           ? `group ${groupId} is already at these offsets`
-          : `${counted(moves.length, 'offset')} would move${seekTimeText(to)}`
+          : `${pluralize(moves.length, 'offset')} would move${seekTimeText(to)}`
       printDone(sentence, { moved: false, groupId, resets: plan.map(resetAsJson) }, output)
       return
     }
-    const warning = `This moves ${counted(moves.length, 'offset')} of group ${groupId}${seekTimeText(to)}.`
+    const warning = `This moves ${pluralize(moves.length, 'offset')} of group ${groupId}${seekTimeText(to)}.`
     await confirm({ warning, name: groupId, declinedMessage: 'nothing was moved' }, options.yes === true)
     const applied = await admin.resetOffsets(groupId, { to, partitions: groupByTopic(moves) })
     throwIfAnyFailed(applied, 'the others were moved')
     // Show the offsets again if they differ from the preview, which happens if a partition has grown in the meantime.
     if (output === 'table' && targetOffsetsDiffer(applied, moves)) writeOutput(renderResets(applied))
     const data = { moved: true, groupId, resets: applied.map(resetAsJson) }
-    printDone(`moved ${counted(applied.length, 'offset')} of group ${groupId}${seekTimeText(to)}`, data, output)
+    printDone(`moved ${pluralize(applied.length, 'offset')} of group ${groupId}${seekTimeText(to)}`, data, output)
   })
 }
 

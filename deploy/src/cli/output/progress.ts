@@ -1,5 +1,5 @@
 /** Progress of a command on standard error. */
-import { counted, formatCount } from '@stratalog/proto'
+import { formatCount, pluralize } from '@stratalog/proto'
 import { escapeLine } from '@stratalog/proto/terminal-text'
 import type { OutputFormat } from './failure.ts'
 import { formatBytes, formatRate } from './quantity.ts'
@@ -60,5 +60,5 @@ export function formatProduceProgress(progress: ProduceProgress, elapsedMs: numb
     ? ` of ${formatBytes(totalBytes)} (${Math.min(100, Math.floor((100 * bytes) / totalBytes))} %)`
     : ''
   const rate = formatRate(recordCount, bytes, elapsedMs)
-  return `read ${counted(recordCount, 'record')}, ${formatBytes(bytes)}${totalText}, ${rate}; ${formatCount(acknowledgedCount)} acknowledged`
+  return `read ${pluralize(recordCount, 'record')}, ${formatBytes(bytes)}${totalText}, ${rate}; ${formatCount(acknowledgedCount)} acknowledged`
 }

@@ -5,7 +5,7 @@
  */
 
 import type { Client } from '@stratalog/client'
-import { counted } from '@stratalog/proto'
+import { pluralize } from '@stratalog/proto'
 import { withClient } from '../cluster/connect.ts'
 import { interruptedError } from '../command-error.ts'
 import { inputRulesFromOptions } from '../input/input-options.ts'
@@ -92,6 +92,6 @@ function summary(topic: string, sender: InputSender, durationMs: number, options
   const deliveryVerb = options.acks === 'none' ? 'sent' : 'acknowledged'
   const rate = formatRate(recordCount, inputBytes, durationMs)
   const size = `${formatBytes(inputBytes)} of input in ${formatDuration(durationMs)}`
-  const empty = emptyLineCount === 0 ? '' : `; skipped ${counted(emptyLineCount, 'empty line')}`
-  return `${deliveryVerb} ${counted(recordCount, 'record')}, ${size} (${rate})${empty}\n`
+  const empty = emptyLineCount === 0 ? '' : `; skipped ${pluralize(emptyLineCount, 'empty line')}`
+  return `${deliveryVerb} ${pluralize(recordCount, 'record')}, ${size} (${rate})${empty}\n`
 }

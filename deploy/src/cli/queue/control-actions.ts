@@ -1,6 +1,6 @@
 /** The subcommands of `stratalog queue` that pause a group, and change its rate limit and bindings (job filters). */
 import type { Queue, RateLimit } from '@stratalog/consumer'
-import { counted, QueueAdminService } from '@stratalog/proto'
+import { pluralize, QueueAdminService } from '@stratalog/proto'
 import { shellQuote } from '@stratalog/proto/terminal-text'
 import { CommandError, usageError } from '../command-error.ts'
 import { confirm } from '../confirm.ts'
@@ -88,7 +88,7 @@ async function warnOfNewGroup({ client, name }: Queue<Buffer>, { group = name, o
 async function confirmNarrowing(queue: Queue<Buffer>, options: BindingOptions): Promise<void> {
   const { ready, delayed } = await queue.stats()
   if (ready + delayed === 0) return
-  const waiting = `${groupLabel(queue, options)} has ${counted(ready + delayed, 'waiting job')}`
+  const waiting = `${groupLabel(queue, options)} has ${pluralize(ready + delayed, 'waiting job')}`
   const warning = `${waiting}; those that do not match the new bindings will be skipped permanently.`
   const declinedMessage = `the bindings were not changed: ${waiting}, and would skip those that do not match`
   await confirm({ warning, name: options.group ?? queue.name, declinedMessage }, options.yes === true)
@@ -124,7 +124,7 @@ async function setBindings(queue: Queue<Buffer>, options: QueueOptions, bindings
   const request = { queue: queue.name, group: options.group ?? queue.name, bindings: { bindings } }
   await queue.client.call(QueueAdminService.alterQueue, request)
   const text =
-    bindings.length === 0 ? 'has no bindings and receives all jobs' : `has ${counted(bindings.length, 'binding')}`
+    bindings.length === 0 ? 'has no bindings and receives all jobs' : `has ${pluralize(bindings.length, 'binding')}`
   await printChange(queue, options, text)
 }
 

@@ -1,5 +1,5 @@
 /** The subcommands of `stratalog queue` that take, remove or redrive jobs. */
-import { counted } from '@stratalog/proto'
+import { pluralize } from '@stratalog/proto'
 import { CommandError } from '../command-error.ts'
 import { confirm } from '../confirm.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
@@ -46,7 +46,7 @@ export async function removeJobs(
       }
     } finally {
       const count = removed.length
-      const sentence = `removed ${counted(count, options.dead ? 'dead letter' : 'job')} from ${name}`
+      const sentence = `removed ${pluralize(count, options.dead ? 'dead letter' : 'job')} from ${name}`
       if (count > 0) printDone(sentence, { queue: name, count, ids: removed }, options.output)
     }
   })
@@ -69,9 +69,9 @@ export async function purgeQueue(name: string, options: QueueOptions & { readonl
 export async function retryDead(name: string, requestedIds: readonly string[], options: QueueOptions): Promise<void> {
   const ids = [...new Set(requestedIds)]
   const count = await withExistingQueue(name, options, (queue) => queue.dead.retry(ids.length === 0 ? {} : { ids }))
-  printDone(`put ${counted(count, 'dead letter')} back into ${name}`, { queue: name, count }, options.output)
+  printDone(`put ${pluralize(count, 'dead letter')} back into ${name}`, { queue: name, count }, options.output)
   if (count >= ids.length) return
-  const message = `${ids.length - count} of ${counted(ids.length, 'dead letter')} not redriven: unknown, or the queue is full`
+  const message = `${ids.length - count} of ${pluralize(ids.length, 'dead letter')} not redriven: unknown, or the queue is full`
   const hint = 'list the remaining ones with `stratalog queue jobs NAME --state dead`'
   throw new CommandError('NOT_FOUND', message, hint, EXIT_STATUS.notFound)
 }

@@ -1,5 +1,5 @@
 /** The output of `queue put`. Ids are written as they arrive, because the input may be endless. */
-import { counted } from '@stratalog/proto'
+import { pluralize } from '@stratalog/proto'
 import { escapeLine } from '@stratalog/proto/terminal-text'
 import type { OutputFormat } from '../output/failure.ts'
 import { printDone } from '../output/printer.ts'
@@ -32,6 +32,6 @@ export class PutReport {
   end(count: number): void {
     const queue = this.#queue
     if (this.#hasIds && this.#format !== 'table') writeOutput(`],"count":${count}}\n`)
-    else printDone(`put ${counted(count, 'job')} into ${queue}`, { queue, count }, this.#format)
+    else printDone(`put ${pluralize(count, 'job')} into ${queue}`, { queue, count }, this.#format)
   }
 }

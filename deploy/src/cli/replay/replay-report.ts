@@ -4,7 +4,7 @@
  */
 
 import type { ReplayManifest, ReplayProgress, ReplaySummary } from '@stratalog/consumer'
-import { counted, formatCount } from '@stratalog/proto'
+import { formatCount, pluralize } from '@stratalog/proto'
 import { formatBytes, formatDuration, formatRate } from '../output/quantity.ts'
 import { type Column, leftColumn, renderTable, rightColumn } from '../output/table.ts'
 import type { Warning } from '../output/warning.ts'
@@ -32,7 +32,7 @@ export function progressBarLine(progress: ReplayProgress): string {
   const timeLeftText = timeLeftMs === null ? '' : `, ${formatDuration(timeLeftMs)} left`
   const rate = `${formatCount(recordsPerSecond)} records/s, ${formatBytes(bytesPerSecond)}/s`
   const percent = String(Math.floor(share * 100)).padStart(3)
-  return `[${bar}] ${percent} %  ${counted(recordCount, 'record')}, ${doneSplitCount}/${splitCount} splits, ${rate}${timeLeftText}`
+  return `[${bar}] ${percent} %  ${pluralize(recordCount, 'record')}, ${doneSplitCount}/${splitCount} splits, ${rate}${timeLeftText}`
 }
 
 export function renderPlan(manifest: ReplayManifest): string {
@@ -55,7 +55,7 @@ export function renderPlan(manifest: ReplayManifest): string {
   ]
   const offsetCount = manifest.splits.reduce((sum, split) => sum + split.endOffset - split.startOffset, 0)
   const bytes = manifest.splits.reduce((sum, split) => sum + split.bytes, 0)
-  const sum = `${counted(offsetCount, 'offset')}, about ${formatBytes(bytes)}, in ${counted(manifest.splits.length, 'split')}`
+  const sum = `${pluralize(offsetCount, 'offset')}, about ${formatBytes(bytes)}, in ${pluralize(manifest.splits.length, 'split')}`
   return `${renderTable(columns, rows)}plan ${manifest.id}: ${sum}; from ${manifest.from} to ${manifest.to}\n`
 }
 
@@ -122,15 +122,15 @@ function summaryLines(summary: ReplaySummary): string[] {
       : `, ${summary.resumedSplitCount} of ${summary.splitCount} splits were already complete`
   const rate = summary.resumedSplitCount === 0 ? ` (${formatRate(recordCount, readBytes, durationMs)})` : ''
   const lines = [
-    `replayed ${counted(recordCount, 'record')}, ${formatBytes(readBytes)} in ${formatDuration(durationMs)}${rate}${resumed}`,
+    `replayed ${pluralize(recordCount, 'record')}, ${formatBytes(readBytes)} in ${formatDuration(durationMs)}${rate}${resumed}`,
   ]
   // The list of files includes those of earlier runs.
   const verb = summary.resumedSplitCount === 0 ? 'wrote' : 'the output has'
-  if (files.length > 0) lines.push(`${verb} ${counted(files.length, 'file')}, ${formatBytes(fileBytes)}`)
+  if (files.length > 0) lines.push(`${verb} ${pluralize(files.length, 'file')}, ${formatBytes(fileBytes)}`)
   lines.push(...renamedColumnLines(summary), ...misfitLines(summary))
   if (rejectedCount > 0) {
     const where = rejects[0]?.path.split('/')[0] ?? ''
-    const records = counted(rejectedCount, 'record')
+    const records = pluralize(rejectedCount, 'record')
     lines.push(`${records} did not fit the columns; see ${where} for the complete data and the reasons`)
   }
   for (const gap of gaps.filter(({ cause }) => cause !== 'control').slice(0, GAPS_MAX)) {

@@ -10,7 +10,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
 import {
   clusterSource,
-  folderSource,
+  directorySource,
   planReplay,
   type ReplayBound,
   type ReplayManifest,
@@ -21,7 +21,7 @@ import {
   readCheckpoint,
   replay,
 } from '@stratalog/consumer'
-import { counted } from '@stratalog/proto'
+import { pluralize } from '@stratalog/proto'
 import { withClient } from '../cluster/connect.ts'
 import { CommandError, interruptedError, usageError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
@@ -113,7 +113,7 @@ function describeTimeOptions({ from, to, filter }: ReplayRequest): (string | nul
 
 function openSource(options: ReplayCommandOptions, client: Client | null): ReplaySource {
   const { data, unsafeToLogEnd, readFrom = 'any' } = options
-  if (data !== undefined) return folderSource(data, { unsafeToLogEnd: unsafeToLogEnd === true })
+  if (data !== undefined) return directorySource(data, { unsafeToLogEnd: unsafeToLogEnd === true })
   if (client === null) throw new Error('reading a cluster requires a client')
   return clusterSource(client, { readFrom })
 }
@@ -210,8 +210,8 @@ function incompleteError({ gaps, rejectedCount }: ReplaySummary, { target }: Rep
   const location =
     first === undefined ? '' : `, from offset ${first.startOffset} of ${first.topic}-${first.partition} on`
   const parts = [
-    ...(missingCount === 0 ? [] : [`${counted(missingCount, 'record')} skipped${location}`]),
-    ...(rejectedCount === 0 ? [] : [`${counted(rejectedCount, 'record')} did not fit the columns`]),
+    ...(missingCount === 0 ? [] : [`${pluralize(missingCount, 'record')} skipped${location}`]),
+    ...(rejectedCount === 0 ? [] : [`${pluralize(rejectedCount, 'record')} did not fit the columns`]),
   ]
   const hint = target.kind === 'files' ? `${target.dir}/_INCOMPLETE lists them` : 'without --quiet each gap is listed'
   return new CommandError('INCOMPLETE', `the output is incomplete: ${parts.join('; ')}`, hint, EXIT_STATUS.unhealthy)
@@ -225,7 +225,7 @@ function replayInterruptedError(progress: ReplayProgress | null, request: Replay
       : 'run the same command with --resume'
   const { recordCount = 0, doneSplitCount = 0, splitCount = 0 } = progress ?? {}
   const done = splitCount === 0 ? '' : `: ${doneSplitCount} of ${splitCount} splits are done`
-  const message = `stopped after reading ${counted(recordCount, 'record')}${done}`
+  const message = `stopped after reading ${pluralize(recordCount, 'record')}${done}`
   return interruptedError(message, hint)
 }
 

@@ -1,6 +1,6 @@
 /** Finds records in a data directory that a replay omits because the broker had not yet checkpointed their commit. */
-import { folderSource, type ReplayManifest, type ReplaySource } from '@stratalog/consumer'
-import { counted, isStratalogError } from '@stratalog/proto'
+import { directorySource, type ReplayManifest, type ReplaySource } from '@stratalog/consumer'
+import { isStratalogError, pluralize } from '@stratalog/proto'
 import type { Warning } from '../output/warning.ts'
 
 /**
@@ -18,7 +18,7 @@ export async function unreadTailWarning(
   const planned = manifest.topics.flatMap(({ topic, partitions }) =>
     partitions.map((partition) => ({ topic, ...partition })),
   )
-  const sourceToLogEnd = folderSource(directory, { unsafeToLogEnd: true })
+  const sourceToLogEnd = directorySource(directory, { unsafeToLogEnd: true })
   const tails: string[] = []
   for (const { topic, partition, endOffset } of planned) {
     try {
@@ -36,7 +36,7 @@ export async function unreadTailWarning(
   if (tails.length === 0) return null
   return {
     code: 'TAIL_NOT_READ',
-    message: `${counted(tails.length, 'partition')} had records that the broker had not recorded as committed, such as ${tails[0]}`,
+    message: `${pluralize(tails.length, 'partition')} had records that the broker had not recorded as committed, such as ${tails[0]}`,
     hint: 'after a crash they may have been acknowledged: --unsafe-to-log-end reads them too',
   }
 }

@@ -1,7 +1,7 @@
 /** The subcommands of `stratalog acl`. */
 
 import type { Acl } from '@stratalog/client'
-import { counted } from '@stratalog/proto'
+import { pluralize } from '@stratalog/proto'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { CommandError, usageError } from '../command-error.ts'
 import { confirm } from '../confirm.ts'
@@ -27,7 +27,7 @@ export async function addAcls(options: ClusterOptions & NewAclOptions): Promise<
     printWarning({ code: 'ACL_WITHOUT_EFFECT', message, hint: 'see `stratalog acl add --help`' }, options.output)
   }
   const users = [...new Set(acls.map(({ principal }) => principal.replace(/^User:/, '')))].join(', ')
-  printDone(`added ${counted(acls.length, 'ACL')} for ${users}`, { acls }, options.output)
+  printDone(`added ${pluralize(acls.length, 'ACL')} for ${users}`, { acls }, options.output)
 }
 
 export async function listAcls(options: ClusterOptions & FilterOptions): Promise<void> {
@@ -51,10 +51,10 @@ export async function removeAcls(options: ClusterOptions & FilterOptions & { rea
       const hint = 'see `stratalog acl list`; prefixed ACLs need --prefix'
       throw new CommandError('NOT_FOUND', 'there is no such ACL', hint, EXIT_STATUS.notFound)
     }
-    const count = counted(acls.length, 'ACL')
+    const count = pluralize(acls.length, 'ACL')
     const warning = `${renderTable(COLUMNS, acls)}This removes ${count}.`
     await confirm({ warning, name: 'remove', declinedMessage: 'no ACL was removed' }, options.yes === true)
     const removed = await admin.security.deleteAcls(acls)
-    printDone(`removed ${counted(removed.length, 'ACL')}`, { removed }, options.output)
+    printDone(`removed ${pluralize(removed.length, 'ACL')}`, { removed }, options.output)
   })
 }

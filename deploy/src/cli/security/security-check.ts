@@ -5,7 +5,7 @@
 import { isIP } from 'node:net'
 import { connect } from 'node:tls'
 import { type BrokerAddress, type ClusterAccess, createClient, formatAddress } from '@stratalog/client'
-import { asStratalogError, counted, type StratalogError } from '@stratalog/proto'
+import { asStratalogError, pluralize, type StratalogError } from '@stratalog/proto'
 import { resolveClusterAccess } from '../cluster/cluster-access.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { CommandError } from '../command-error.ts'
@@ -53,7 +53,7 @@ export async function checkSecurity(options: ClusterOptions): Promise<void> {
   if (unsecured.length === 0 && checks.length === brokers.length) return
   const message =
     unsecured.length > 0
-      ? `${counted(unsecured.length, 'broker')} of ${checks.length} with problems`
+      ? `${pluralize(unsecured.length, 'broker')} of ${checks.length} with problems`
       : 'the address of a broker is not known'
   throw new CommandError(
     'NOT_SECURED',

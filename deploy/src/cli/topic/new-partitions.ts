@@ -1,7 +1,7 @@
 /** Waits until new partitions can be written to. */
 
 import type { AdminClient, TopicMetadata } from '@stratalog/client'
-import { counted } from '@stratalog/proto'
+import { pluralize } from '@stratalog/proto'
 import { type Obstacle, type PendingChange, waitUntilDone } from '../output/waiting.ts'
 
 /**
@@ -34,7 +34,7 @@ class PendingElections implements PendingChange<TopicMetadata> {
     const leaderCount = partitions.filter(({ leader }) => leader !== null).length
     const isStuck = leaderCount === this.#previousLeaderCount
     this.#previousLeaderCount = leaderCount
-    const reason = `${leaderCount} of ${counted(partitions.length, 'partition')} of ${name} have a leader`
+    const reason = `${leaderCount} of ${pluralize(partitions.length, 'partition')} of ${name} have a leader`
     return { reason, hint: isStuck ? `see 'stratalog cluster health'; the topic exists` : null }
   }
 }

@@ -1,7 +1,7 @@
 /** The subcommands of `stratalog topic`. */
 
 import { type AdminClient, isStratalogError, type PartitionDescription, type TopicMetadata } from '@stratalog/client'
-import { counted, formatCount } from '@stratalog/proto'
+import { formatCount, pluralize } from '@stratalog/proto'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { usageError } from '../command-error.ts'
 import { confirm } from '../confirm.ts'
@@ -40,7 +40,7 @@ export async function createTopic(name: string, options: CreateOptions): Promise
     try {
       const created = await admin.createTopic({ name, partitionCount, replicationFactor, configs, validateOnly })
       const topic = validateOnly ? created : await waitForLeaders(admin, created)
-      const count = counted(topic.partitions.length, 'partition')
+      const count = pluralize(topic.partitions.length, 'partition')
       const sentence = validateOnly
         ? `topic ${name} can be created with ${count}`
         : `created topic ${name} with ${count}`
@@ -106,7 +106,7 @@ export async function addPartitions(
   const topic = await withClient(options, async ({ admin }) => {
     return await waitForLeaders(admin, await admin.addPartitions(name, options.partitions))
   })
-  printDone(`topic ${name} has ${counted(topic.partitions.length, 'partition')}`, topicAsJson(topic), options.output)
+  printDone(`topic ${name} has ${pluralize(topic.partitions.length, 'partition')}`, topicAsJson(topic), options.output)
 }
 
 export async function deleteTopic(name: string, options: ClusterOptions & { readonly yes?: true }): Promise<void> {

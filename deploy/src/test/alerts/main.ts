@@ -10,7 +10,7 @@ import { once } from 'node:events'
 import { readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { mountSmallDisk, spawnWithSmallDisks, unmountSmallDisk, whyNoSmallDisks } from '@stratalog/broker/testing'
+import { mountSmallDisk, smallDiskSkipReason, spawnWithSmallDisks, unmountSmallDisk } from '@stratalog/broker/testing'
 import { createClient } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
@@ -152,7 +152,7 @@ async function rerunWithPrivateDisks(): Promise<number> {
   return status ?? 1
 }
 
-const skipReason = hasPrometheus() ? whyNoSmallDisks() : 'prometheus is not installed'
+const skipReason = hasPrometheus() ? smallDiskSkipReason() : 'prometheus is not installed'
 if (process.env[HAS_DISKS_VARIABLE] === '1') await runAll()
 else if (skipReason === null) process.exitCode = await rerunWithPrivateDisks()
 else console.log(`SKIPPED: ${skipReason}`)

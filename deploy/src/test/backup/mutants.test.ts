@@ -1,10 +1,10 @@
 /** Faults of backup and restore that the random histories must catch. The first six were in release 0.2.0. */
-import { type PlantedBug, plant, testPlantedBugs } from '@stratalog/broker/simulation'
+import { defineMutant, type MutantDefinition, testMutantCatalogue } from '@stratalog/broker/simulation'
 
 const RELEASED = 'release 0.2.0'
 const OWN = 'this project'
 
-const MUTANTS: readonly PlantedBug<object>[] = [
+const MUTANTS: readonly MutantDefinition<object>[] = [
   {
     name: 'fails-on-a-queue-group',
     source: RELEASED,
@@ -17,16 +17,22 @@ const MUTANTS: readonly PlantedBug<object>[] = [
       },
     ],
   },
-  plant(
+  defineMutant(
     'takes-a-merged-batch-for-another-log',
     RELEASED,
     'partition-copy.ts',
     '(recordCount > 0 && crossesBoundary)',
     'crossesBoundary',
   ),
-  plant('omits-delayed-jobs', RELEASED, 'take-backup.ts', "  'delayed-jobs': saveDelayedJobs,\n", ''),
-  plant('restores-deleted-keys', RELEASED, 'partition-copy.ts', 'this.#partition.hasStaleKeys = true', ''),
-  plant('omits-inherited-settings', RELEASED, 'parts/topic-configs.ts', 'topic.inheritedConfigs = valuesOf(false)', ''),
+  defineMutant('omits-delayed-jobs', RELEASED, 'take-backup.ts', "  'delayed-jobs': saveDelayedJobs,\n", ''),
+  defineMutant('restores-deleted-keys', RELEASED, 'partition-copy.ts', 'this.#partition.hasStaleKeys = true', ''),
+  defineMutant(
+    'omits-inherited-settings',
+    RELEASED,
+    'parts/topic-configs.ts',
+    'topic.inheritedConfigs = valuesOf(false)',
+    '',
+  ),
   {
     name: 'refuses-the-directory-of-a-failed-first-run',
     source: RELEASED,
@@ -35,32 +41,38 @@ const MUTANTS: readonly PlantedBug<object>[] = [
       { file: 'backup-directory.ts', find: '!TOP_LEVEL_FILE.test(name) &&', replace: "name !== 'backup.json.tmp' &&" },
     ],
   },
-  plant(
+  defineMutant(
     'takes-open-jobs-for-done',
     OWN,
     'parts/groups.ts',
     'partition, endOffset, openJobs })\n  }\n',
     'partition, endOffset, openJobs: [] })\n  }\n',
   ),
-  plant('omits-queue-controls', OWN, 'parts/groups.ts', 'of controls) {', 'of controls.slice(0, 0)) {'),
-  plant('resets-attempts', OWN, 'parts/groups.ts', 'attempts[index]!,', '0,'),
-  plant('omits-group-settings', OWN, 'parts/groups.ts', 'if (settings) group.settings = { ...settings.settings }', ''),
-  plant(
+  defineMutant('omits-queue-controls', OWN, 'parts/groups.ts', 'of controls) {', 'of controls.slice(0, 0)) {'),
+  defineMutant('resets-attempts', OWN, 'parts/groups.ts', 'attempts[index]!,', '0,'),
+  defineMutant(
+    'omits-group-settings',
+    OWN,
+    'parts/groups.ts',
+    'if (settings) group.settings = { ...settings.settings }',
+    '',
+  ),
+  defineMutant(
     'omits-the-protocol-of-groups',
     OWN,
     'parts/groups.ts',
     'if (protocol !== null) await importState({ protocol })',
     '',
   ),
-  plant('runs-schedules-once', OWN, 'parts/delayed-jobs.ts', '    ...job,\n', '    ...job,\n    everyMs: 0,\n'),
-  plant('omits-dynamic-settings', OWN, 'restore.ts', '  settings: restoreSettings,\n', ''),
+  defineMutant('runs-schedules-once', OWN, 'parts/delayed-jobs.ts', '    ...job,\n', '    ...job,\n    everyMs: 0,\n'),
+  defineMutant('omits-dynamic-settings', OWN, 'restore.ts', '  settings: restoreSettings,\n', ''),
 ]
 
-testPlantedBugs({
+testMutantCatalogue({
   bugs: MUTANTS,
   sample: ['fails-on-a-queue-group', 'refuses-the-directory-of-a-failed-first-run'],
   sources: new URL('../../cli/backup/', import.meta.url),
-  script: new URL('./hunt.ts', import.meta.url),
+  script: new URL('./mutant-process.ts', import.meta.url),
   stuckMs: 300_000,
   budgetMs: 600_000,
 })

@@ -4,7 +4,7 @@ import { after, before, beforeEach, describe, it } from 'node:test'
 import { type Client, createClient } from '@stratalog/client'
 import {
   clusterSource,
-  folderSource,
+  directorySource,
   planReplay,
   type ReplaySource,
   type ReplaySplit,
@@ -91,7 +91,7 @@ describe('one topic', () => {
     const places = manifest.topics[0]!.partitions.map(({ partition }) => ({ topic: TOPIC, partition }))
     const ends = manifest.topics[0]!.partitions.map(({ endOffset }) => endOffset)
     for (const brokerId of [1, 2, 3]) {
-      const directory = folderSource(cluster.dataDir(brokerId))
+      const directory = directorySource(cluster.dataDir(brokerId))
       await cluster.until(
         async () => {
           const bounds = await directory.bounds(places).catch(() => [])
@@ -102,7 +102,7 @@ describe('one topic', () => {
     }
     for (const process of cluster.brokers.brokers) await process.kill()
     for (const brokerId of [1, 2, 3]) {
-      const directory = folderSource(cluster.dataDir(brokerId))
+      const directory = directorySource(cluster.dataDir(brokerId))
       const seen: string[] = []
       for (const split of manifest.splits) seen.push(...(await readOne(directory, split)))
       assert.deepEqual(seen, expected, `broker ${brokerId}`)

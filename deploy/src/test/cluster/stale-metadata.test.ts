@@ -3,14 +3,14 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
-import { basicLogin, KafkaWireClient, requestHttp, startTestCluster, WireClient } from '@stratalog/broker/testing'
+import { basicAuthHeader, KafkaWireClient, requestHttp, startTestCluster, WireClient } from '@stratalog/broker/testing'
 import { SaslHandshake } from '@stratalog/kafka'
 import { HealthService, MetadataService, ProduceService, type StratalogError } from '@stratalog/proto'
 import { runCommand } from '../run-command.ts'
 import { TemporaryDirectory } from '../temporary-directory.ts'
 
 const PASSWORD = 'password-of-admin'
-const ADMIN = basicLogin('admin', PASSWORD)
+const ADMIN = basicAuthHeader('admin', PASSWORD)
 const NOT_SERVING = 2
 
 test('a stale broker serves only diagnostics until it has caught up', { timeout: 120_000 }, async (t) => {
@@ -28,7 +28,7 @@ test('a stale broker serves only diagnostics until it has caught up', { timeout:
   const untilStatus = async (path: string, status: number, headers = {}): Promise<void> => {
     while ((await requestHttp(cutOff, path, { headers })).status !== status) await delay(50, null, { signal: t.signal })
   }
-  const former = basicLogin('former', 'password-of-former')
+  const former = basicAuthHeader('former', 'password-of-former')
   assert.equal((await cli(cutOff, 'user add former', 'password-of-former')).status, 0)
   using grpc = new WireClient(cutOff)
   const stream = grpc.stream(ProduceService.produceStream, former)
@@ -41,7 +41,7 @@ test('a stale broker serves only diagnostics until it has caught up', { timeout:
   const ending = (await stream.end()) as StratalogError
   assert.deepEqual([ending.code, ending.metadata['reason']], ['NETWORK_EXCEPTION', 'METADATA_STALE'])
   await untilStatus('/readyz', 503)
-  for (const headers of [former, ADMIN, basicLogin('added-meanwhile', 'any-password')]) {
+  for (const headers of [former, ADMIN, basicAuthHeader('added-meanwhile', 'any-password')]) {
     const { status, text } = await requestHttp(cutOff, '/v1/topics', { headers })
     assert.equal(status, 503)
     assert.match(text, /BROKER_NOT_AVAILABLE.*metadata is stale/)

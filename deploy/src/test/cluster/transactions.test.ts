@@ -1,7 +1,7 @@
 /** Inspecting and aborting transactions as an operator, and their traces in a broker's files. */
 import assert from 'node:assert/strict'
 import { after, before, it } from 'node:test'
-import { createConsumer, folderSource, planReplay, readSplit } from '@stratalog/consumer'
+import { createConsumer, directorySource, planReplay, readSplit } from '@stratalog/consumer'
 import { createProducer, type Producer, type Transaction } from '@stratalog/producer'
 import { withResolvers } from '@stratalog/proto'
 import { runCommand } from '../run-command.ts'
@@ -45,7 +45,7 @@ async function valuesRead(): Promise<Set<string>> {
 }
 
 async function valuesInFiles(brokerId: number): Promise<Set<string>> {
-  await using source = folderSource(cluster.dataDir(brokerId))
+  await using source = directorySource(cluster.dataDir(brokerId))
   const plan = await planReplay(source, { topics: [TOPIC] })
   const values = new Set<string>()
   for (const split of plan.splits) {

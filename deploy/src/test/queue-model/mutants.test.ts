@@ -1,15 +1,15 @@
 /** Faults of release 0.2.0 that the comparison with the model must catch. */
-import { type PlantedBug, plant, testPlantedBugs } from '@stratalog/broker/simulation'
+import { defineMutant, type MutantDefinition, testMutantCatalogue } from '@stratalog/broker/simulation'
 
-function mutant(name: string, file: string, find: string, replace: string): PlantedBug<object> {
-  return plant(name, 'release 0.2.0', file, find, replace)
+function mutant(name: string, file: string, find: string, replace: string): MutantDefinition<object> {
+  return defineMutant(name, 'release 0.2.0', file, find, replace)
 }
 
 const ADOPTION = 'service/queues/queue-adoption.ts'
 const DEAD_LETTERS = 'service/queues/dead-letter-format.ts'
 const JOB_PLAN = 'service/queues/delayed-job-plan.ts'
 
-const MUTANTS: readonly PlantedBug<object>[] = [
+const MUTANTS: readonly MutantDefinition<object>[] = [
   mutant('keeps-the-retention-of-an-existing-topic', ADOPTION, 'await this.#keepUnfinishedJobs(context, topic),', ''),
   mutant('ignores-the-order-of-a-later-client', ADOPTION, 'wanted.byKey ? await', 'false ? await'),
   mutant(
@@ -54,11 +54,11 @@ const MUTANTS: readonly PlantedBug<object>[] = [
   ),
 ]
 
-testPlantedBugs({
+testMutantCatalogue({
   bugs: MUTANTS,
   sample: ['ignores-the-order-of-a-later-client'],
   sources: new URL('../../../../broker/src/', import.meta.url),
-  script: new URL('./hunt.ts', import.meta.url),
+  script: new URL('./mutant-process.ts', import.meta.url),
   stuckMs: 300_000,
   budgetMs: 600_000,
 })

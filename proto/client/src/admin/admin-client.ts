@@ -71,8 +71,8 @@ import type {
   FeatureLevelChange,
   LeaderDescription,
   NewTopic,
-  OffsetAnswer,
   OffsetQuery,
+  OffsetResult,
   PartitionDescription,
   PartitionMove,
   PartitionPlacement,
@@ -82,8 +82,8 @@ import type {
   QuorumDescription,
   RecordDeletion,
   RecordDeletionResult,
-  SplitAnswer,
   SplitQuery,
+  SplitResult,
   TopicConfigChange,
   UpgradeOptions,
 } from './admin-types.ts'
@@ -204,7 +204,7 @@ export class AdminClient {
   }
 
   /** Looks up offsets by position or time at each partition's leader. Returns one result per query, in order. */
-  async listOffsets(queries: readonly OffsetQuery[], options: CallOptions = {}): Promise<OffsetAnswer[]> {
+  async listOffsets(queries: readonly OffsetQuery[], options: CallOptions = {}): Promise<OffsetResult[]> {
     checkRequests('listOffsets', queries)
     for (const { position } of queries) {
       if (typeof position === 'object') checkRequest('position of listOffsets', position)
@@ -223,7 +223,7 @@ export class AdminClient {
    * Divides partition ranges into splits for parallel readers. Returns one result per query, in order.
    * Errors, per result: OFFSET_OUT_OF_RANGE, whose metadata has the readable range; UNKNOWN_TOPIC_ID.
    */
-  async planSplits(queries: readonly SplitQuery[], options: CallOptions = {}): Promise<SplitAnswer[]> {
+  async planSplits(queries: readonly SplitQuery[], options: CallOptions = {}): Promise<SplitResult[]> {
     checkRequests('planSplits', queries)
     return await leaderCall(this.#client, queries, options, {
       send: async (broker, leaderQueries, callOptions) => {

@@ -7,16 +7,16 @@ import type {
   ConfigEntry,
   Durability,
   LeaderDescription,
-  OffsetAnswer,
   OffsetPosition,
   OffsetQuery,
+  OffsetResult,
   PartitionDescription,
   PartitionProblem,
   PartitionState,
   QuorumDescription,
   ReplicaDescription,
-  SplitAnswer,
   SplitQuery,
+  SplitResult,
 } from './admin-types.ts'
 
 const {
@@ -39,7 +39,7 @@ function anchorOf(position: Extract<OffsetPosition, string>): stratalog.v1.Offse
   return OffsetAnchor.OFFSET_ANCHOR_MAX_TIMESTAMP
 }
 
-export function toOffsetResult(result: stratalog.v1.OffsetAnswer.$Properties): OffsetAnswer {
+export function toOffsetResult(result: stratalog.v1.OffsetAnswer.$Properties): OffsetResult {
   return {
     ...toLeaderResult(result),
     offset: nullIfNegative(result.offset ?? 0),
@@ -48,7 +48,7 @@ export function toOffsetResult(result: stratalog.v1.OffsetAnswer.$Properties): O
   }
 }
 
-export function failedOffsetResult(query: OffsetQuery, error: StratalogError): OffsetAnswer {
+export function failedOffsetResult(query: OffsetQuery, error: StratalogError): OffsetResult {
   return { ...toLeaderResult(query), error, offset: null, timestamp: null }
 }
 
@@ -58,7 +58,7 @@ export function toSplitQuery(query: SplitQuery): stratalog.v1.SplitQuery.$Proper
   return { topic, partition, ...id, startOffset, endOffset, targetBytes }
 }
 
-export function toSplitResult(result: stratalog.v1.SplitAnswer.$Properties): SplitAnswer {
+export function toSplitResult(result: stratalog.v1.SplitAnswer.$Properties): SplitResult {
   const splits = (result.splits ?? []).map((split) => ({
     startOffset: split.startOffset ?? 0,
     endOffset: split.endOffset ?? 0,
@@ -68,12 +68,12 @@ export function toSplitResult(result: stratalog.v1.SplitAnswer.$Properties): Spl
   return { ...toLeaderResult(result), topicId: Buffer.from(result.topicId ?? []).toString('hex'), splits }
 }
 
-export function failedSplitResult({ topic, partition }: SplitQuery, error: StratalogError): SplitAnswer {
+export function failedSplitResult({ topic, partition }: SplitQuery, error: StratalogError): SplitResult {
   return { ...toLeaderResult({ topic, partition }), error, topicId: '', splits: [] }
 }
 
 /** The fields that offset results and split results share: the partition, and the state that its leader reported. */
-type LeaderResult = Omit<OffsetAnswer, 'offset' | 'timestamp'>
+type LeaderResult = Omit<OffsetResult, 'offset' | 'timestamp'>
 
 function toLeaderResult(
   result: stratalog.v1.SplitAnswer.$Properties | stratalog.v1.OffsetAnswer.$Properties,

@@ -78,7 +78,7 @@ export interface OffsetQuery extends TopicPartition {
 }
 
 /** A result from a partition's leader. If `error` is set, the other fields are meaningless. */
-interface LeaderAnswer extends TopicPartition {
+interface LeaderResult extends TopicPartition {
   readonly error: StratalogError | null
   readonly leaderEpoch: number
   readonly logStartOffset: number
@@ -88,7 +88,7 @@ interface LeaderAnswer extends TopicPartition {
   readonly highWatermark: number
 }
 
-export interface OffsetAnswer extends LeaderAnswer {
+export interface OffsetResult extends LeaderResult {
   /** `null` if there is no record at or after the requested time. */
   readonly offset: number | null
   /** Timestamp of that record, ms since 1970, or `null`. */
@@ -119,7 +119,7 @@ export interface PartitionSplit {
   readonly leaderEpoch: number
 }
 
-export interface SplitAnswer extends LeaderAnswer {
+export interface SplitResult extends LeaderResult {
   readonly topicId: string
   /** In order, without gaps; none for an empty range. */
   readonly splits: readonly PartitionSplit[]

@@ -11,7 +11,7 @@ import { durabilityName } from '../admin/admin-messages.ts'
 import { checkRequest } from '../admin/admin-option-names.ts'
 import type { CallOptions, PlainAck, PlainProduce, PlainRecord } from '../admin/admin-types.ts'
 import { type BrokerAddress, formatAddress } from '../connection/address.ts'
-import { warnThrough } from '../notices.ts'
+import { warningReporter } from '../notices.ts'
 import { unitWarning } from '../timestamp-unit.ts'
 import type { RpcCaller } from './rpc-caller.ts'
 
@@ -90,7 +90,7 @@ function warnOfTimestampUnit(client: RpcCaller, { topic, records }: PlainProduce
     const warning = timestamp === undefined ? null : unitWarning(topic, timestamp)
     if (warning === null) continue
     warnedClients.add(client)
-    warnThrough(client.notices)(warning)
+    warningReporter(client.notices)(warning)
     return
   }
 }

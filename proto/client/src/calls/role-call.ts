@@ -13,7 +13,7 @@ import { type BrokerAddress, formatAddress } from '../connection/address.ts'
  * Time without any bytes from a broker after which other brokers are queried. It exceeds the interval between ping
  * responses, which is one second plus a round trip.
  */
-export const DOUBT_SILENCE_MS = 1_500
+export const UNRESPONSIVE_AFTER_MS = 1_500
 const CHECK_INTERVAL_MS = 250
 
 export interface RoleCall<T> {
@@ -36,11 +36,11 @@ export async function callRoleHolder<T>(call: RoleCall<T>): Promise<T> {
   const removeAbortListener = onAbort(signal, (error) => abortController.abort(error))
   let isChecking = false
   const checkHolder = async (): Promise<void> => {
-    if (isChecking || silentMs(broker) < DOUBT_SILENCE_MS) return
+    if (isChecking || silentMs(broker) < UNRESPONSIVE_AFTER_MS) return
     isChecking = true
     const holder = await findHolder(abortController.signal).catch(() => null)
     isChecking = false
-    if (holder === null || formatAddress(holder) === name || silentMs(broker) < DOUBT_SILENCE_MS) return
+    if (holder === null || formatAddress(holder) === name || silentMs(broker) < UNRESPONSIVE_AFTER_MS) return
     const text = `broker ${name} is unresponsive, and ${formatAddress(holder)} has taken over`
     abortController.abort(new StratalogError('NETWORK_EXCEPTION', text))
   }

@@ -9,7 +9,7 @@ import { HealthService, StratalogError } from '@stratalog/proto'
 import { callOnce } from '../calls/unary-call.ts'
 import type { ResolvedClientOptions } from '../options.ts'
 import { type BrokerAddress, formatAddress } from './address.ts'
-import { BrokerConnection, type Purpose } from './connection.ts'
+import { BrokerConnection, type ChannelKind } from './connection.ts'
 import { CONNECTION_COUNT_MAX, ConnectionSet } from './connection-set.ts'
 import { ConnectionWatch } from './connection-watch.ts'
 
@@ -29,7 +29,7 @@ export class ConnectionPool {
   }
 
   /** Returns the connections to a broker for a purpose, without connecting them. Errors: CLIENT_CLOSED. */
-  get(address: BrokerAddress, purpose: Purpose): ConnectionSet {
+  get(address: BrokerAddress, purpose: ChannelKind): ConnectionSet {
     if (this.#closing.signal.aborted) throw new StratalogError('CLIENT_CLOSED')
     const key = `${purpose} ${formatAddress(address)}`
     let connections = this.#connections.get(key)
@@ -41,13 +41,13 @@ export class ConnectionPool {
   }
 
   /** Connects in the background; a failure is ignored. Errors: CLIENT_CLOSED. */
-  connect(address: BrokerAddress, purpose: Purpose): void {
+  connect(address: BrokerAddress, purpose: ChannelKind): void {
     const connections = this.get(address, purpose)
     if (this.#options.login === null) connections.first.ready().catch(() => {})
     else void this.#authenticate(connections)
   }
 
-  #createSet(address: BrokerAddress, purpose: Purpose): ConnectionSet {
+  #createSet(address: BrokerAddress, purpose: ChannelKind): ConnectionSet {
     let hasWarned = false
     const onFull = (): void => {
       if (hasWarned) return

@@ -5,7 +5,7 @@
  * connection. The monitor does not keep the process alive.
  */
 import type { Socket } from 'node:net'
-import { afterReading } from '../deadline.ts'
+import { afterPendingIo } from '../deadline.ts'
 import type { ResolvedClientOptions } from '../options.ts'
 import { type BrokerAddress, formatAddress } from './address.ts'
 import { SilenceDetector, WATCH_TICK_MS, type WatchedConnection } from './silence-detector.ts'
@@ -56,7 +56,7 @@ export class ConnectionWatch {
       clearInterval(this.#timer)
       this.#timer = null
     })
-    this.#timer ??= setInterval(() => afterReading(() => this.#tick()), WATCH_TICK_MS).unref()
+    this.#timer ??= setInterval(() => afterPendingIo(() => this.#tick()), WATCH_TICK_MS).unref()
   }
 
   /** Records that the broker has responded on an unmonitored socket. */

@@ -23,16 +23,16 @@ import type { ConnectionWatch } from './connection-watch.ts'
 import type { CallChannel } from './local-transport.ts'
 
 /** Each purpose has a channel of its own, so that bulk data never delays a small call. */
-export type Purpose = 'call' | 'produce' | 'fetch' | 'watch'
+export type ChannelKind = 'call' | 'produce' | 'fetch' | 'watch'
 
 /** Purposes whose messages are almost always small. */
-const SMALL_MESSAGE_PURPOSES: ReadonlySet<Purpose> = new Set(['call', 'watch'] as const)
+const SMALL_MESSAGE_PURPOSES: ReadonlySet<ChannelKind> = new Set(['call', 'watch'] as const)
 
 const NO_OP = (): void => undefined
 
 export class BrokerConnection {
   readonly address: BrokerAddress
-  readonly purpose: Purpose
+  readonly purpose: ChannelKind
   /** The broker's limit of concurrent calls, as of the last connection; null before the first. */
   streamCountMax: number | null = null
   readonly #options: ResolvedClientOptions
@@ -43,7 +43,7 @@ export class BrokerConnection {
   #channel: CallChannel | null = null
   #attempt: Promise<CallChannel> | null = null
 
-  constructor(address: BrokerAddress, purpose: Purpose, options: ResolvedClientOptions, watch: ConnectionWatch) {
+  constructor(address: BrokerAddress, purpose: ChannelKind, options: ResolvedClientOptions, watch: ConnectionWatch) {
     this.address = address
     this.purpose = purpose
     this.#options = options

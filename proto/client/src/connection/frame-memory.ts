@@ -8,7 +8,7 @@
  * This module assumes that grpc-js calls only `copy(frame, 5)` on the object that a serializer returns. GatheredMessage
  * in proto makes the same assumption. The version of grpc-js is pinned, and a test frees frames of a real connection.
  */
-import { freeMemory } from '@stratalog/proto'
+import { releaseArrayBuffer } from '@stratalog/proto'
 
 /** The smallest frame that is freed. Smaller ones may share memory with other buffers, and would gain little. */
 const FREED_BYTES_MIN = 64 * 1024
@@ -33,5 +33,5 @@ export function observeFrame(serialised: Buffer, onFramed: (frame: Uint8Array) =
  */
 export function freeFrame(frame: Uint8Array): void {
   const { buffer } = frame
-  if (frame.length >= FREED_BYTES_MIN && frame.length === buffer.byteLength) freeMemory(buffer)
+  if (frame.length >= FREED_BYTES_MIN && frame.length === buffer.byteLength) releaseArrayBuffer(buffer)
 }

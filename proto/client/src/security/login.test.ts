@@ -3,14 +3,14 @@ import { test } from 'node:test'
 import { inspect } from 'node:util'
 import { accessFromEnvironment } from '../environment.ts'
 import { resolveClientOptions } from '../options.ts'
-import { ClientLogin, type Credentials } from './login.ts'
+import { ClientAuthenticator, type Credentials } from './login.ts'
 
 function tokenFor(seconds: number, name: string): string {
   const part = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64url')
   return `${part({ alg: 'RS256' })}.${part({ sub: name, exp: Date.now() / 1000 + seconds })}.c2lnbmF0dXJl`
 }
 
-const headerOf = async (login: ClientLogin) => String((await login.metadata()).get('authorization')[0])
+const headerOf = async (login: ClientAuthenticator) => String((await login.metadata()).get('authorization')[0])
 
 test('incomplete credentials are rejected, and never appear in errors', () => {
   const wrong: unknown[] = [
@@ -24,7 +24,7 @@ test('incomplete credentials are rejected, and never appear in errors', () => {
   ]
   for (const auth of wrong) {
     assert.throws(
-      () => new ClientLogin(auth as Credentials),
+      () => new ClientAuthenticator(auth as Credentials),
       (error) => {
         assert.match(inspect(error), /INVALID_CONFIG/)
         assert.doesNotMatch(inspect(error), /hunter2/)
@@ -39,7 +39,7 @@ test('incomplete credentials are rejected, and never appear in errors', () => {
 test('a token is renewed before it expires, and the old one is used while renewal fails', async () => {
   let provide: () => Promise<Credentials> = async () => ({ token: tokenFor(600, 'long') })
   let requestCount = 0
-  const login = new ClientLogin(() => {
+  const login = new ClientAuthenticator(() => {
     requestCount++
     return provide()
   })
@@ -49,7 +49,7 @@ test('a token is renewed before it expires, and the old one is used while renewa
 
   // Its time is over, but for the shortest that a token is used.
   provide = async () => ({ token: tokenFor(-5, 'short') })
-  const hasty = new ClientLogin(() => provide())
+  const hasty = new ClientAuthenticator(() => provide())
   const short = await headerOf(hasty)
   const deadlineMs = performance.now() + 5_000
   provide = async () => ({ token: 'next' })
@@ -61,7 +61,7 @@ test('a token is renewed before it expires, and the old one is used while renewa
 })
 
 test('a failing credentials provider is reported with its reason', async () => {
-  const login = new ClientLogin(() => Promise.reject(new Error('no route to the identity provider')))
+  const login = new ClientAuthenticator(() => Promise.reject(new Error('no route to the identity provider')))
   await assert.rejects(headerOf(login), { code: 'SASL_AUTHENTICATION_FAILED', message: /auth.*no route/ })
 })
 

@@ -15,17 +15,17 @@ import {
   StratalogError,
 } from '@stratalog/proto'
 
-export interface PasswordLogin {
+export interface PasswordCredentials {
   readonly user: string
   readonly password: string
 }
 
-export interface TokenLogin {
+export interface TokenCredentials {
   /** A bearer token, such as a JSON Web Token. */
   readonly token: string
 }
 
-export type Credentials = PasswordLogin | TokenLogin
+export type Credentials = PasswordCredentials | TokenCredentials
 
 /** Called whenever new credentials are needed. It must retry transient failures itself. */
 export type CredentialsProvider = () => Credentials | Promise<Credentials>
@@ -37,7 +37,7 @@ interface Header {
   readonly expiresAtMs: number
 }
 
-const OPTIONS: OptionNames<PasswordLogin & TokenLogin> = { user: true, password: true, token: true }
+const OPTIONS: OptionNames<PasswordCredentials & TokenCredentials> = { user: true, password: true, token: true }
 /** The fraction of a token's lifetime after which it is renewed, as in Kafka's clients. */
 const RENEWAL_FRACTION = 0.8
 /** Minimum time for which a token is used regardless of its expiry, to tolerate clock skew. */
@@ -45,7 +45,7 @@ const TOKEN_LIFETIME_MS_MIN = 1_000
 /** Delay before a failed renewal is retried, if the old token is still valid. */
 const RENEWAL_RETRY_DELAY_MS = 1_000
 
-export class ClientLogin {
+export class ClientAuthenticator {
   readonly #auth: Credentials | CredentialsProvider
   /** The gRPC metadata objects whose credentials a broker has accepted. */
   readonly #acceptedMetadata = new WeakSet<Metadata>()
@@ -143,7 +143,7 @@ export class ClientLogin {
 function toHeader(credentials: Credentials, sessionId: string): Header {
   // A non-object is not passed to `checkOptions`, because its error might quote a string that is the password.
   checkOptions('auth', typeof credentials === 'object' ? credentials : {}, OPTIONS)
-  const { user, password, token } = (credentials ?? {}) as Partial<PasswordLogin & TokenLogin>
+  const { user, password, token } = (credentials ?? {}) as Partial<PasswordCredentials & TokenCredentials>
   const isToken = token !== undefined
   if (
     isToken

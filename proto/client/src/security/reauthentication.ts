@@ -7,7 +7,7 @@ import type { Metadata, ServiceError } from '@grpc/grpc-js'
 import { HealthService } from '@stratalog/proto'
 import type { CallChannel } from '../connection/local-transport.ts'
 import { startDeadline } from '../deadline.ts'
-import type { ClientLogin } from './login.ts'
+import type { ClientAuthenticator } from './login.ts'
 
 /** The longest time between re-authentications: a third of the smallest allowed `connections.max.reauth.ms`. */
 const INTERVAL_MS_MAX = 20_000
@@ -16,7 +16,7 @@ const RETRY_MS = 1_000
 const TIMEOUT_MS = 15_000
 
 export class Reauthentication {
-  readonly #login: ClientLogin
+  readonly #login: ClientAuthenticator
   readonly #channel: () => CallChannel | null
   #openCallCount = 0
   #timer: NodeJS.Timeout | undefined
@@ -24,7 +24,7 @@ export class Reauthentication {
   #timerAtMs = Infinity
 
   /** @param channel returns null while disconnected. */
-  constructor(login: ClientLogin, channel: () => CallChannel | null) {
+  constructor(login: ClientAuthenticator, channel: () => CallChannel | null) {
     this.#login = login
     this.#channel = channel
   }

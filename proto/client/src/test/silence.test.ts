@@ -1,7 +1,7 @@
 /** Brokers that go silent without closing the connection, as when a link is cut. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type SlowLine, startDistantBroker } from '@stratalog/broker/testing'
+import { type SlowLink, startSlowLinkBroker } from '@stratalog/broker/testing'
 import { FetchService, MetadataService, type StratalogError } from '@stratalog/proto'
 import { completes } from '@stratalog/test-support'
 import { createClient } from '../client.ts'
@@ -10,7 +10,7 @@ import { createClient } from '../client.ts'
 const PINGS = 4
 
 /** Resolves when the given number of pieces has arrived over an otherwise idle connection. */
-async function idleFor(line: SlowLine, count: number): Promise<void> {
+async function idleFor(line: SlowLink, count: number): Promise<void> {
   const deadlineMs = performance.now() + 30_000
   for (let seen = line.carriedBytes.down, pieces = 0; pieces < count; ) {
     assert.ok(performance.now() < deadlineMs, 'timed out waiting for data on the connection')
@@ -21,7 +21,7 @@ async function idleFor(line: SlowLine, count: number): Promise<void> {
 }
 
 test('a cut link ends streams and calls within the silence timeout', async () => {
-  await using broker = await startDistantBroker({ bytesPerSecond: 0, delayMs: 1 })
+  await using broker = await startSlowLinkBroker({ bytesPerSecond: 0, delayMs: 1 })
   const { bootstrap, line } = broker
   await using client = createClient({ bootstrap, silenceTimeoutMs: 3_000 })
   await client.call(MetadataService.describeCluster, {})

@@ -106,7 +106,7 @@ class GroupRun implements AsyncDisposable {
     if (finalSettle.isSettled && finalSettle.tookMs > settleTargetMs)
       run.problems.push(notSettledMessage('the last fault', finalSettle, settleTargetMs))
     run.log(`settled ${Math.round(finalSettle.tookMs)} ms after the last fault; the feed continues to its end`)
-    await run.runRecordingFailure('the feed', () => (this.#options.recordCount === null ? feed.stop() : feed.done))
+    await run.runAndRecordFailure('the feed', () => (this.#options.recordCount === null ? feed.stop() : feed.done))
     const drained = await watch.waitUntilSettled(DRAIN_TIMEOUT_MS, true)
     if (!drained.isSettled) run.problems.push(notSettledMessage('the end of the feed', drained, DRAIN_TIMEOUT_MS))
     await watch.stop()
@@ -166,7 +166,7 @@ class GroupRun implements AsyncDisposable {
       },
       history: this.#history,
       // Hold the last fault until the affected members' sessions have expired, so the group need not wait for them.
-      lastFaultDurationMsMin: sessionTimeoutMs,
+      minLastFaultDurationMs: sessionTimeoutMs,
     })
   }
 
@@ -180,7 +180,7 @@ class GroupRun implements AsyncDisposable {
   #close(): Promise<number[]> {
     const closing = this.#members.map(async (member) => {
       const startedMs = performance.now()
-      await this.#run.runRecordingFailure(`closing ${member.name}`, () => member.stop())
+      await this.#run.runAndRecordFailure(`closing ${member.name}`, () => member.stop())
       return performance.now() - startedMs
     })
     return Promise.all(closing)

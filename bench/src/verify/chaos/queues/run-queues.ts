@@ -121,12 +121,12 @@ class QueueRun implements AsyncDisposable {
       await worker.start()
     }
     await this.#recoverAndProbe('the last fault')
-    for (const producer of producers) await run.runRecordingFailure(`stopping ${producer.name}`, () => producer.stop())
+    for (const producer of producers) await run.runAndRecordFailure(`stopping ${producer.name}`, () => producer.stop())
     await this.#waitFor('the last job', DRAIN_STUCK_MS, (stats) => {
       return stats.ready + stats.taken + stats.delayed + stats.scheduled === 0
     })
-    await run.runRecordingFailure('reading the dead letters', () => this.#recordDeadLetters())
-    for (const worker of this.#workers) await run.runRecordingFailure(`closing ${worker.name}`, () => worker.stop())
+    await run.runAndRecordFailure('reading the dead letters', () => this.#recordDeadLetters())
+    for (const worker of this.#workers) await run.runAndRecordFailure(`closing ${worker.name}`, () => worker.stop())
     await this.#queue.close()
     await run.stopCluster()
     this.#history.close()
@@ -161,12 +161,12 @@ class QueueRun implements AsyncDisposable {
       return idlePolls >= IDLE_POLLS_MIN
     }
     if (!(await this.#waitFor(precedingEvent, STUCK_MS, isIdle))) return
-    await run.runRecordingFailure(`finding the coordinator after ${precedingEvent}`, async () => {
+    await run.runAndRecordFailure(`finding the coordinator after ${precedingEvent}`, async () => {
       const address = formatAddress(await this.#groups.findCoordinator(QUEUE, {}))
       this.#coordinator = run.cluster.brokers.find(({ options }) => options.address === address)!
     })
     this.#history.append({ kind: 'calm' })
-    await run.runRecordingFailure(`jobs after ${precedingEvent}`, async () => {
+    await run.runAndRecordFailure(`jobs after ${precedingEvent}`, async () => {
       for (let count = 0; count < PROBE_COUNT; count++) {
         const job = this.#nextProbeJob++
         this.#history.append({ kind: 'put', job, delayMs: 0 })

@@ -86,7 +86,7 @@ class ServiceRun {
       await admin.createTopic({ name, partitionCount: PARTITION_COUNT, replicationFactor }, { timeoutMs: 30_000 })
     }
     await run.waitForClusterRecovery('the start')
-    const producing = run.runRecordingFailure('writing orders', () => this.#produceOrders())
+    const producing = run.runAndRecordFailure('writing orders', () => this.#produceOrders())
     const services = Array.from({ length: serviceCount }, (_, index) => this.#createService(`service-${index + 1}`))
     await Promise.all(services.map((service, index) => this.#killRepeatedly(service, seededRandom(seed + index))))
     run.log(`${this.#orderCount} orders; the last processes serve what is left`)
@@ -94,9 +94,9 @@ class ServiceRun {
     await producing
     await Promise.all(services.map((service) => service.start()))
     await this.#waitUntilAllServed()
-    for (const service of services) await run.runRecordingFailure(`stopping ${service.name}`, () => service.stop())
+    for (const service of services) await run.runAndRecordFailure(`stopping ${service.name}`, () => service.stop())
     const checker = new ResultChecker(RESULT_TOPICS)
-    await run.runRecordingFailure('reading the results', () => this.#readResults(checker))
+    await run.runAndRecordFailure('reading the results', () => this.#readResults(checker))
     const verdict = checker.finish(this.#orderCount)
     await run.stopCluster()
     return { ...run.report(verdict.valid), verdict, killCount: this.#killCount, orderCount: this.#orderCount }

@@ -267,7 +267,7 @@ class TransactionRun implements AsyncDisposable {
   async #recoverAndProbe(precedingEvent: string): Promise<void> {
     const run = this.#run
     await run.waitForClusterRecovery(precedingEvent)
-    await run.runRecordingFailure(`finding a coordinator after ${precedingEvent}`, () => this.#findCoordinator())
+    await run.runAndRecordFailure(`finding a coordinator after ${precedingEvent}`, () => this.#findCoordinator())
     await this.#commitToAllPartitions(precedingEvent)
     await this.#waitUntilNoneOpen(precedingEvent, OVERDUE_MS)
     await this.#waitForClientProgress(precedingEvent)
@@ -291,7 +291,7 @@ class TransactionRun implements AsyncDisposable {
 
   /** Writes a value to each partition in one transaction. */
   async #commitToAllPartitions(precedingEvent: string): Promise<void> {
-    await this.#run.runRecordingFailure(`a transaction after ${precedingEvent}`, async () => {
+    await this.#run.runAndRecordFailure(`a transaction after ${precedingEvent}`, async () => {
       const startedMs = performance.now()
       const outcome = await this.#lane.run(async (transaction) => {
         for (const partition of PARTITIONS) await transaction.send(partition, [PROBE_VALUE_BYTES])
@@ -324,21 +324,21 @@ class TransactionRun implements AsyncDisposable {
   /** Waits for copying to progress, stops the clients, and reads all partitions from the beginning. */
   async #readAll(reader: ClientProcess): Promise<void> {
     const run = this.#run
-    for (const writer of this.#writers) await run.runRecordingFailure(`stopping ${writer.name}`, () => writer.stop())
+    for (const writer of this.#writers) await run.runAndRecordFailure(`stopping ${writer.name}`, () => writer.stop())
     await this.#waitForCopyProgress()
-    for (const copier of this.#copiers) await run.runRecordingFailure(`stopping ${copier.name}`, () => copier.stop())
+    for (const copier of this.#copiers) await run.runAndRecordFailure(`stopping ${copier.name}`, () => copier.stop())
     await this.#waitUntilNoneOpen('the end of all clients', 0)
-    await run.runRecordingFailure('a transaction after those of the clients', () => this.#commitAndAwaitVisible())
-    await run.runRecordingFailure('reading the committed offsets', () => this.#recordGroupOffsets())
+    await run.runAndRecordFailure('a transaction after those of the clients', () => this.#commitAndAwaitVisible())
+    await run.runAndRecordFailure('reading the committed offsets', () => this.#recordGroupOffsets())
     // Each partition must end with a value: a trailing abort marker would count towards the end but never be read.
-    await run.runRecordingFailure('the last transaction', () => this.#commitAndAwaitVisible())
+    await run.runAndRecordFailure('the last transaction', () => this.#commitAndAwaitVisible())
     run.log('final reads')
-    await run.runRecordingFailure('final reads', async () => {
+    await run.runAndRecordFailure('final reads', async () => {
       const timeoutMs = this.#options.healthTimeoutMs
       const job = { kind: 'final-read', partitions: PARTITIONS, consumer: FINAL_READER, timeoutMs } as const
       await (await run.startClient('final', job)).done
     })
-    await run.runRecordingFailure('stopping the reader', () => reader.stop())
+    await run.runAndRecordFailure('stopping the reader', () => reader.stop())
   }
 
   /**

@@ -11,16 +11,16 @@ export interface Credentials {
   readonly user: string
   /** The password, or the token for OAUTHBEARER. */
   readonly password: string
-  /** The CA to trust: `security` (the default) is the cluster's own, and `foreign` is an unrelated one. */
-  readonly authority?: 'security' | 'foreign'
+  /** The CA that the client trusts. The brokers use the `trusted` one, which is the default. */
+  readonly ca?: 'trusted' | 'untrusted'
 }
 
 export async function environmentOf(
   cluster: SecuredCluster,
   credentials: Credentials,
 ): Promise<Record<string, string>> {
-  const { mechanism, user, password, authority } = credentials
-  const ca = cluster.path('ca.pem', authority)
+  const { mechanism, user, password } = credentials
+  const ca = cluster.path('ca.pem', credentials.ca)
   return {
     STRATALOG_TLS_CA: await readFile(ca, 'utf8'),
     STRATALOG_USER: user,
@@ -36,9 +36,9 @@ export async function environmentOf(
 /**
  * Writes a copy of the `client.properties` from `security init` with this user's name and password. Returns its path.
  */
-async function writeProperties(cluster: SecuredCluster, { user, password, authority }: Credentials): Promise<string> {
-  const text = await readFile(cluster.path('admin/client.properties', authority), 'utf8')
-  const path = cluster.path(`${user}-${createHash('sha256').update(password).digest('hex')}.properties`, authority)
+async function writeProperties(cluster: SecuredCluster, { user, password, ca }: Credentials): Promise<string> {
+  const text = await readFile(cluster.path('admin/client.properties', ca), 'utf8')
+  const path = cluster.path(`${user}-${createHash('sha256').update(password).digest('hex')}.properties`, ca)
   await writeFile(path, text.replace(/username="[^"]*" password="[^"]*"/, `username="${user}" password="${password}"`))
   return path
 }

@@ -37,7 +37,7 @@ const TOKEN_LIFETIME_MS = 3_600_000
 
 const REJECTION_PATTERNS = {
   'a wrong password': /Invalid username or password|token's signature is invalid/,
-  'a foreign authority': /certificat(e|ion path)/i,
+  'an untrusted CA': /certificat(e|ion path)/i,
   'a wrong host name': /host ?name|altname|alternative DNS name|valid for/i,
   'no permission on the topic': /topic.?authorization.?failed|not authorized/i,
 } as const
@@ -133,7 +133,7 @@ async function checkRejection(
       password:
         validCredentials.mechanism === 'OAUTHBEARER' ? new TokenIssuer().tokenFor(USER, TOKEN_LIFETIME_MS) : 'wrong',
     },
-    'a foreign authority': { authority: 'foreign' },
+    'an untrusted CA': { ca: 'untrusted' },
   }
   const env = {
     ...program.env,

@@ -36,9 +36,8 @@ export class SecuredCluster implements AsyncDisposable {
     const cluster = new SecuredCluster(directory, await freePorts(BROKER_IDS.length))
     process.once('exit', cluster.#killBrokers)
     try {
-      await cluster.#runSecurityInit('security')
-      // A CA that the brokers do not trust.
-      await cluster.#runSecurityInit('foreign')
+      await cluster.#runSecurityInit('trusted')
+      await cluster.#runSecurityInit('untrusted')
       await writeFile(join(directory, 'keys.json'), cluster.tokens.keys)
       await Promise.all(BROKER_IDS.map((brokerId) => cluster.#startBroker(brokerId, extraSettings)))
       return cluster
@@ -48,14 +47,14 @@ export class SecuredCluster implements AsyncDisposable {
     }
   }
 
-  /** Returns the value for `bootstrap.servers`. `host` may be an alternative name of the brokers' host. */
+  /** Returns the value for `bootstrap.servers`. Pass `host` to use a hostname that is not in the certificates. */
   addresses(host: string = HOST): string {
     return this.#ports.map((port) => `${host}:${port}`).join(',')
   }
 
-  /** Returns the path of a file that `security init` wrote. `foreign` selects the files of another CA. */
-  path(name: string, authority: 'security' | 'foreign' = 'security'): string {
-    return join(this.#directory, authority, name)
+  /** Returns the path of a file that `security init` wrote. The brokers trust only the `trusted` CA. */
+  path(name: string, ca: 'trusted' | 'untrusted' = 'trusted'): string {
+    return join(this.#directory, ca, name)
   }
 
   /** Runs `stratalog` as the administrator, and returns its output. */

@@ -4,7 +4,7 @@
  * its replacement, and an optional focus.
  */
 import type { BrokerFaultKind } from '@stratalog/broker/simulation'
-import { type Mutant, plant } from './mutant.ts'
+import { defineMutant, type Mutant } from './mutant.ts'
 import { TRANSACTION_MUTANTS } from './transaction-mutants.ts'
 
 // The constants below are `focus` values: simulation options that make a mutant's bug more likely to occur.
@@ -60,21 +60,21 @@ const MANY_GROUPS: Mutant['focus'] = {
 
 /** All mutants, in the order in which their results are reported. */
 export const MUTANTS: readonly Mutant[] = [
-  plant(
+  defineMutant(
     'accepts-before-the-sync',
     'Redpanda #503; Raft §5',
     'replication/log-persister.ts',
     '      if (mustFlush) await log.flush()\n',
     '      if (mustFlush) log.flush().catch(() => undefined)\n',
   ),
-  plant(
+  defineMutant(
     'hard-state-not-synced',
     'etcd #14370',
     'replication/raft-group-state-store.ts',
     '{ sync: true })',
     '{ sync: false })',
   ),
-  plant(
+  defineMutant(
     'votes-before-the-vote-is-stored',
     'Raft §5.2; etcd/raft README',
     'replication/log-persister.ts',
@@ -103,7 +103,7 @@ export const MUTANTS: readonly Mutant[] = [
     ],
     focus: { ...ISOLATION_AND_CRASHES, disk: SLOW_DISK, faultEveryMs: 1000 },
   },
-  plant(
+  defineMutant(
     'counts-what-was-written-beside-the-sync',
     'this project (log-writer.ts)',
     'log/log-writer.ts',
@@ -111,7 +111,7 @@ export const MUTANTS: readonly Mutant[] = [
     '    core.flushedEndOffset = toOffset(Math.max(writtenEndOffset, core.writtenEndOffset))\n',
     { faults: ['kill', 'power-loss'], disk: SLOW_DISK, produceEveryMs: 40, recordsMax: 10, valueBytesMax: 60_000 },
   ),
-  plant(
+  defineMutant(
     'joins-a-shared-sync-that-runs',
     'this project (sync-queue.ts)',
     'storage/sync-queue.ts',
@@ -137,7 +137,7 @@ export const MUTANTS: readonly Mutant[] = [
     ],
     focus: HANGING_DISKS,
   },
-  plant(
+  defineMutant(
     'shares-again-without-a-separate-sync',
     'this project (sync-queue.ts)',
     'storage/sync-queue.ts',
@@ -145,7 +145,7 @@ export const MUTANTS: readonly Mutant[] = [
     '',
     HANGING_DISKS,
   ),
-  plant(
+  defineMutant(
     'misses-a-folder-before-it-is-made',
     'this project (open-replica.ts)',
     'partition/open-replica.ts',
@@ -153,7 +153,7 @@ export const MUTANTS: readonly Mutant[] = [
     '    await this.#state.markDirectoryCreated()\n    await claimDirectory(fileSystem, this.#spec, true)\n',
     { faults: ['topics', 'power-loss-all', 'power-loss-all'], disk: SLOW_DISK },
   ),
-  plant(
+  defineMutant(
     'retries-a-failed-sync',
     'PostgreSQL fsyncgate; Rebello et al. 2020',
     'log/log-writer.ts',
@@ -161,7 +161,7 @@ export const MUTANTS: readonly Mutant[] = [
     '      .run(() => file.datasync().catch(() => file.datasync()))\n',
     { faults: ['failing-disk', 'failing-disk', 'power-loss'] },
   ),
-  plant(
+  defineMutant(
     'recovery-trusts-the-page-cache',
     'PostgreSQL fsyncgate; found by this simulation',
     'log/log-recovery.ts',
@@ -169,7 +169,7 @@ export const MUTANTS: readonly Mutant[] = [
     '',
     { faults: ['failing-disk', 'failing-disk', 'power-loss', 'kill'] },
   ),
-  plant(
+  defineMutant(
     'torn-tail-taken-for-data',
     'KAFKA-3442; this project (log-recovery.ts)',
     'log/log-recovery.ts',
@@ -177,7 +177,7 @@ export const MUTANTS: readonly Mutant[] = [
     "    if (fault !== null && !fault.startsWith('CRC')) return fault\n",
     { ...POWER_LOSSES, disk: SLOW_DISK, produceEveryMs: 40, recordsMax: 3, valueBytesMax: 6000 },
   ),
-  plant(
+  defineMutant(
     'cuts-to-the-stored-commit-at-start',
     'KAFKA KIP-101',
     'replication/raft-group-state.ts',
@@ -223,14 +223,14 @@ export const MUTANTS: readonly Mutant[] = [
       },
     ],
   },
-  plant(
+  defineMutant(
     'serves-what-is-not-committed',
     'KAFKA-2477',
     'partition/read-path.ts',
     'return this.#read(offset, this.#parts.group.highWatermark, maxBytes',
     'return this.#read(offset, this.#parts.log.logEndOffset, maxBytes',
   ),
-  plant(
+  defineMutant(
     'acknowledges-what-is-only-written',
     'KAFKA-9144',
     'partition/append-path.ts',
@@ -238,7 +238,7 @@ export const MUTANTS: readonly Mutant[] = [
     '    this.#writeWaiters.advanceTo(endOffset, this.#parts.log.flushedEndOffset)\n' +
       '    this.#commitWaiters.advanceTo(endOffset, this.#parts.log.flushedEndOffset)\n',
   ),
-  plant(
+  defineMutant(
     'repeat-goes-with-first-entry',
     'this project (append-path.ts)',
     'partition/append-path.ts',
@@ -246,15 +246,21 @@ export const MUTANTS: readonly Mutant[] = [
     '',
     LEADER_CHANGES,
   ),
-  plant(
+  defineMutant(
     'freed-while-sent',
     'this project (frame-memory.ts)',
     'replication/disk-space-gate.ts',
     '      retainMessageBatches(message)\n',
     '',
   ),
-  plant('freed-while-cached', 'this project (frame-memory.ts)', 'log/tail-cache.ts', '    retainMemory(batch)\n', ''),
-  plant(
+  defineMutant(
+    'freed-while-cached',
+    'this project (frame-memory.ts)',
+    'log/tail-cache.ts',
+    '    retainMemory(batch)\n',
+    '',
+  ),
+  defineMutant(
     'dedupe-state-not-followed',
     'KAFKA-5793',
     'partition/partition.ts',
@@ -262,7 +268,7 @@ export const MUTANTS: readonly Mutant[] = [
     'void this.#producers',
     LEADER_CHANGES,
   ),
-  plant(
+  defineMutant(
     'dedupe-state-not-read-back',
     'KAFKA-5456',
     'partition/producer-state-updater.ts',
@@ -270,7 +276,7 @@ export const MUTANTS: readonly Mutant[] = [
     '    this.state.markDurable(header.lastOffset + 1)\n    if (header.control && header.lastOffset >= this.state.endOffset) this.state.advanceTo(header.lastOffset + 1)\n',
     { faults: ['kill', 'power-loss', 'power-loss-all'] },
   ),
-  plant(
+  defineMutant(
     'epochs-not-cut-with-the-log',
     'KAFKA-7415',
     'log/log-truncation.ts',
@@ -278,7 +284,7 @@ export const MUTANTS: readonly Mutant[] = [
     '',
     LEADER_CHANGES,
   ),
-  plant(
+  defineMutant(
     'follows-metadata-that-is-not-committed',
     'KAFKA-14996',
     'partition/partition-replicated-log.ts',
@@ -286,7 +292,7 @@ export const MUTANTS: readonly Mutant[] = [
     'return this.#partition.bounds().logEndOffset\n',
     { faults: ['topics', 'topics', 'isolate', 'kill', 'transfer'] },
   ),
-  plant(
+  defineMutant(
     'change-of-members-not-stored-before-its-entry',
     'etcd #12359',
     'replication/log-persister.ts',
@@ -294,7 +300,7 @@ export const MUTANTS: readonly Mutant[] = [
     '',
     { faults: ['move', 'move', 'kill', 'power-loss', 'power-loss-all'], brokerCount: 5, faultEveryMs: 500 },
   ),
-  plant(
+  defineMutant(
     'takes-a-wiped-disk-for-the-old-one',
     'Redpanda #5163; KAFKA-16234',
     'controller/broker-decisions.ts',
@@ -302,7 +308,7 @@ export const MUTANTS: readonly Mutant[] = [
     'acceptRegistration(known, registration, false)\n',
     WIPES,
   ),
-  plant(
+  defineMutant(
     'hears-a-folder-that-has-forgotten-its-votes',
     'Raft dissertation §11.7.3; this project (broker-directory.ts)',
     'cluster/broker-directory.ts',
@@ -314,7 +320,7 @@ export const MUTANTS: readonly Mutant[] = [
       brokerCount: 3,
     },
   ),
-  plant(
+  defineMutant(
     'goes-on-with-the-store-after-a-failed-write',
     'LevelDB 1.20 (db_impl.cc, log_writer.cc); this project (recovering-store.ts)',
     'storage/recovering-store.ts',
@@ -322,7 +328,7 @@ export const MUTANTS: readonly Mutant[] = [
     '',
     FAILING_STORES,
   ),
-  plant(
+  defineMutant(
     'takes-what-a-full-disk-refused-for-stored',
     'this project (recovering-store.ts)',
     'storage/recovering-store.ts',
@@ -330,7 +336,7 @@ export const MUTANTS: readonly Mutant[] = [
     '        this.#recordFailure(error)\n        break\n',
     FULL_DISKS,
   ),
-  plant(
+  defineMutant(
     'heartbeats-wait-behind-bulk',
     'this project (message-codec.ts)',
     'peer/message-codec.ts',
@@ -338,7 +344,7 @@ export const MUTANTS: readonly Mutant[] = [
     "return type.length > 0 || type === 'append' ||",
     SLOW_LINKS,
   ),
-  plant(
+  defineMutant(
     'balances-no-more-after-a-failure',
     'this project (cluster-balancer.ts)',
     'cluster/balance/cluster-balancer.ts',
@@ -346,7 +352,7 @@ export const MUTANTS: readonly Mutant[] = [
     'if (isStratalogError(error)) return new Promise<void>(() => undefined)\n',
     { faults: ['balance', 'balance', 'isolate', 'halves', 'stall'], brokerCount: 5, faultEveryMs: 1000 },
   ),
-  plant(
+  defineMutant(
     'wakes-only-some-groups-of-a-lost-broker',
     'this project (raft-group-table.ts)',
     'replication/raft-group-table.ts',
@@ -354,7 +360,7 @@ export const MUTANTS: readonly Mutant[] = [
     '      if (++count === 64) break\n',
     MANY_GROUPS,
   ),
-  plant(
+  defineMutant(
     'decided-elections-keep-their-place',
     'this project (election-limiter.ts)',
     'replication/election-limiter.ts',

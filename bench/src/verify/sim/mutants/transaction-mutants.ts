@@ -1,5 +1,5 @@
 /** Mutants (deliberate bugs for mutation testing) in the transaction state of partitions. */
-import { type Mutant, plant } from './mutant.ts'
+import { defineMutant, type Mutant } from './mutant.ts'
 
 // A mutant's "focus" is a set of simulation options that make its bug more likely to occur.
 const TRANSACTION_FOCUS: Mutant['focus'] = {
@@ -16,7 +16,7 @@ const COMPACTION_FOCUS: Mutant['focus'] = {
 }
 
 export const TRANSACTION_MUTANTS: readonly Mutant[] = [
-  plant(
+  defineMutant(
     'stable-offset-passes-an-uncommitted-marker',
     'Redpanda #7544',
     'log/log-transactions.ts',
@@ -24,7 +24,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     '',
     TRANSACTION_FOCUS,
   ),
-  plant(
+  defineMutant(
     'stable-offset-passes-an-open-transaction',
     'Redpanda #10671',
     'log/log-transactions.ts',
@@ -32,7 +32,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     '      break\n',
     TRANSACTION_FOCUS,
   ),
-  plant(
+  defineMutant(
     'a-late-marker-ends-the-next-transaction',
     'KAFKA-17754',
     'partition/transaction-path.ts',
@@ -40,7 +40,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     'status.openFrom !== null',
     TRANSACTION_FOCUS,
   ),
-  plant(
+  defineMutant(
     'a-late-batch-reopens-a-transaction',
     'KAFKA-17754, KIP-890',
     'partition/transaction-path.ts',
@@ -48,7 +48,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     'producers.endTransaction({ producerId, producerEpoch }',
     TRANSACTION_FOCUS,
   ),
-  plant(
+  defineMutant(
     'truncated-marker-does-not-reopen-its-transaction',
     'KAFKA-5793',
     'log/log-transactions.ts',
@@ -56,7 +56,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     '[...this.#open.values()]',
     { ...TRANSACTION_FOCUS, faults: ['isolate', 'transfer', 'transfer', 'halves', 'flapping'], faultEveryMs: 500 },
   ),
-  plant(
+  defineMutant(
     'open-transactions-not-recovered',
     'Redpanda #5366',
     'log/log-transactions.ts',
@@ -64,7 +64,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     'if (markerOffset !== NOT_ENDED) this.#open.set',
     TRANSACTION_FOCUS,
   ),
-  plant(
+  defineMutant(
     'forgets-aborted-transactions-in-a-truncation',
     'this project (log-truncation.ts)',
     'log/log-truncation.ts',
@@ -76,7 +76,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
       disk: { syncMaxMs: 30, slowReadRate: 0.02 },
     },
   ),
-  plant(
+  defineMutant(
     'merges-markers-that-a-replica-lacks',
     'this project (compaction.ts)',
     'log/compaction/compaction.ts',
@@ -84,7 +84,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     'trackedBaseOffsets !== null ? Math.max(0, lastRecordOffset) : 0',
     COMPACTION_FOCUS,
   ),
-  plant(
+  defineMutant(
     'merges-batches-across-leader-epochs',
     'this project (compaction-merge.ts)',
     'log/compaction/compaction-merge.ts',
@@ -96,7 +96,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     if (isRemovable && run !== null) {`,
     COMPACTION_FOCUS,
   ),
-  plant(
+  defineMutant(
     'removes-markers-before-their-records',
     'KAFKA-8351, KAFKA-13727',
     'log/compaction/compaction-merge.ts',

@@ -2,123 +2,123 @@
  * Mutants (deliberate bugs for mutation testing) in elections, terms and votes. Each has a name, the origin of the bug,
  * a file, the text to find and its replacement. `focus` holds simulator options that make the bug likely to show.
  */
-import { type Mutant, plant } from './mutant.ts'
+import { defineMutant, type Mutant } from './mutant.ts'
 
 export const ELECTION_MUTANTS: readonly Mutant[] = [
-  plant(
+  defineMutant(
     'vote-not-synced',
     'NATS #7567',
     'core/ready-builder.ts',
     '      mustSync,\n',
     '      mustSync: entries.length > 0 || snapshot !== null,\n',
   ),
-  plant(
+  defineMutant(
     'vote-not-stored',
     'Raft figure 2, persistent state',
     'core/ready-builder.ts',
     'const voted = raft.term !== this.#term || raft.vote !== this.#vote\n    const commitMoved',
     'const voted = raft.term !== this.#term\n    const commitMoved',
   ),
-  plant('vote-not-remembered', '§5.2', 'core/election.ts', '    raft.vote = message.from\n', ''),
-  plant(
+  defineMutant('vote-not-remembered', '§5.2', 'core/election.ts', '    raft.vote = message.from\n', ''),
+  defineMutant(
     'vote-sent-before-durable',
     'etcd/raft README, durability of messages',
     'core/election.ts',
     '  raft.sendAfterPersist(isProvisional',
     '  const release = to === raft.id ? raft.sendAfterPersist : raft.send\n  release.call(raft, isProvisional',
   ),
-  plant(
+  defineMutant(
     'asks-for-votes-with-an-unflushed-log',
     'found here while the simulator was written',
     'core/election.ts',
-    "const mustWaitForPersist = kind !== 'pre-vote' && (!raft.log.unstable.empty || raft.mayForget())",
+    "const mustWaitForPersist = kind !== 'pre-vote' && (!raft.log.unstable.empty || raft.hasUnsyncedEntries())",
     'const mustWaitForPersist = false',
   ),
-  plant(
+  defineMutant(
     'vote-kept-in-a-new-term',
     'Raft figure 2, rules for servers',
     'core/roles.ts',
     '    raft.term = term\n    raft.vote = NO_NODE\n',
     '    raft.term = term\n',
   ),
-  plant(
+  defineMutant(
     'leads-before-own-vote-is-durable',
     'found here by the simulator',
     'core/election.ts',
     "  if (result === 'won' && raft.role === 'candidate' && !raft.tracker.votes.has(raft.id)) return\n",
     '',
   ),
-  plant(
+  defineMutant(
     'votes-for-a-shorter-log',
     '§5.4.1',
     'core/log.ts',
     'return term > ownTerm || (term === ownTerm && end >= this.lastEnd())',
     'return term >= ownTerm',
   ),
-  plant(
+  defineMutant(
     'votes-by-length-of-log-only',
     '§5.4.1',
     'core/log.ts',
     'return term > ownTerm || (term === ownTerm && end >= this.lastEnd())',
     'return end >= this.lastEnd() && ownTerm <= ownTerm + term',
   ),
-  plant(
+  defineMutant(
     'votes-for-anybody',
     'hashicorp/raft fuzzy tests',
     'core/election.ts',
     'const granted = mayVote && raft.log.isUpToDate(message.lastEnd, message.lastTerm)',
     'const granted = mayVote',
   ),
-  plant(
+  defineMutant(
     'pre-vote-raises-own-term',
     'dissertation 9.6',
     'core/roles.ts',
     "  raft.role = 'pre-candidate'\n",
     "  reset(raft, raft.term + 1)\n  raft.role = 'pre-candidate'\n",
   ),
-  plant(
+  defineMutant(
     'pre-vote-request-raises-term-of-others',
     'dissertation 9.6',
     'core/step.ts',
     "  if (message.type === 'pre-vote-request') return true\n",
     '',
   ),
-  plant(
+  defineMutant(
     'votes-of-non-voters-count',
     'KAFKA-16531',
     'core/quorum.ts',
     '    const vote = votes.get(id)\n',
     '    const vote = votes.get(id) ?? [...votes.values()].includes(true)\n',
   ),
-  plant(
+  defineMutant(
     'learner-campaigns',
     'dissertation 4.2.1',
     'core/raft.ts',
     'return isVoter(this.confState, this.id) && this.log',
     'return this.tracker.has(this.id) && this.log',
   ),
-  plant(
+  defineMutant(
     'leader-without-majority-stays',
     'KAFKA-15489',
     'core/leader.ts',
     '  if (!raft.tracker.quorumActive()) {',
     '  if (raft.tracker.members.length === 0) {',
   ),
-  plant(
+  defineMutant(
     'leader-does-not-count-itself-as-heard',
     'KAFKA-16144',
     'core/leader.ts',
     'if (peer.id !== raft.id) peer.recentActive = false',
     'peer.recentActive = false',
   ),
-  plant(
+  defineMutant(
     'messages-of-old-terms-are-handled',
     '§5.1',
     'core/step.ts',
     '} else if (message.term < raft.term) {',
     '} else if (message.term < 0) {',
   ),
-  plant(
+  defineMutant(
     'priority-blocks-for-ever',
     'Redpanda voter priority',
     'core/raft.ts',
@@ -126,7 +126,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     '* electionTicks) * 1000)',
   ),
   {
-    ...plant(
+    ...defineMutant(
       'candidate-that-cannot-win-starts-the-wait-anew',
       'found here by the simulator',
       'core/step.ts',
@@ -145,28 +145,28 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
       raft: { preVote: false },
     },
   },
-  plant(
+  defineMutant(
     'transfer-to-a-lagging-node',
     'dissertation 3.10',
     'core/leader.ts',
     '  if (peer.match === raft.log.lastEnd()) sendTimeoutNow(raft, to)\n',
     '  if (peer.match >= 0) sendTimeoutNow(raft, to)\n',
   ),
-  plant(
+  defineMutant(
     'transfer-never-given-up',
     'dissertation 3.10',
     'core/tick.ts',
     'peer: raft.transferTarget })\n    raft.transferTarget = NO_NODE\n',
     'peer: raft.transferTarget })\n',
   ),
-  plant(
+  defineMutant(
     'transfers-put-off-quorum-checks',
     'found here by the simulator',
     'core/leader.ts',
     '  raft.transferElapsed = 0\n',
     '  raft.transferElapsed = 0\n  raft.electionElapsed = 0\n',
   ),
-  plant(
+  defineMutant(
     'old-answer-restarts-a-hand-over',
     'found here by the simulator',
     'core/leader.ts',
@@ -188,7 +188,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     ],
     focus: { heartbeatTicks: 3, electionTicks: 20, raft: { preVote: false, checkQuorum: true, quiesceAfterTicks: 3 } },
   },
-  plant(
+  defineMutant(
     'quiescent-node-never-wakes',
     'dragonboat quiesce.go',
     'core/raft.ts',

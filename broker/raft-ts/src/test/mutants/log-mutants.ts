@@ -1,167 +1,167 @@
 /**
  * Mutants (deliberate bugs for mutation testing) in the code that appends, truncates, confirms and commits entries.
  *
- * The arguments of `plant` are: name, source of the bug, file, text to find, and replacement. `focus` holds simulator
+ * The arguments of `defineMutant` are: name, source of the bug, file, text to find, and replacement. `focus` holds simulator
  * options that are fixed for a mutant.
  */
-import { type Mutant, plant } from './mutant.ts'
+import { defineMutant, type Mutant } from './mutant.ts'
 
 export const LOG_MUTANTS: readonly Mutant[] = [
-  plant(
+  defineMutant(
     'commits-an-older-term-by-counting',
     'Raft figure 8, §5.4.2',
     'core/replication.ts',
     '  if (majorityPosition <= raft.termStart || majorityPosition',
     '  if (majorityPosition',
   ),
-  plant(
+  defineMutant(
     'leader-counts-itself-before-its-write-is-durable',
     'KAFKA-10533',
     'core/replication.ts',
     '  raft.log.append([entry])\n',
     '  raft.log.append([entry])\n  const own = raft.tracker.get(raft.id)\n  if (own !== undefined) own.match = entry.end\n',
   ),
-  plant(
+  defineMutant(
     'accepts-before-durable',
     'etcd/raft README, durability of messages',
     'core/replication.ts',
     "  raft.sendAfterPersist({ type: 'append-accepted',",
     "  ;(to === raft.id ? raft.afterPersist : raft.messages).push({ type: 'append-accepted',",
   ),
-  plant(
+  defineMutant(
     'accepts-up-to-its-own-end',
     '§5.3',
     'core/follower.ts',
     '  acceptAppend(raft, message.from, end)\n',
     '  acceptAppend(raft, message.from, log.lastEnd())\n',
   ),
-  plant(
+  defineMutant(
     'attests-by-position-alone',
     'Redpanda #3114, etcd async_storage_writes_append_aba_race',
     'core/unstable-log.ts',
     'if (entry.end !== end || entry.term !== term) return',
     'if (entry.end !== end) return',
   ),
-  plant(
+  defineMutant(
     'releases-messages-while-writes-are-under-way',
     'Redpanda #503',
     'core/ready-builder.ts',
     ' && this.#outstanding.length === 0) {',
     ') {',
   ),
-  plant(
+  defineMutant(
     'truncates-when-all-entries-match',
     'Redpanda #17895, #25018',
     'core/log.ts',
     '      if (ownTerm !== entry.term) return { index: i, ownTerm }\n',
     '      return { index: i, ownTerm }\n',
   ),
-  plant(
+  defineMutant(
     'keeps-conflicting-entries',
     '§5.3',
     'core/log.ts',
     '      if (ownTerm !== entry.term) return { index: i, ownTerm }\n',
     '      if (ownTerm < 0) return { index: i, ownTerm }\n',
   ),
-  plant(
+  defineMutant(
     'appends-without-the-consistency-check',
     '§5.3',
     'core/follower.ts',
     '  if (ownTerm !== prevTerm) {',
     '  if (ownTerm < 0) {',
   ),
-  plant(
+  defineMutant(
     'commits-beyond-what-was-checked',
     'Raft figure 2, AppendEntries 5',
     'core/follower.ts',
     'commitToBoundary(raft, Math.min(message.commit, end))',
     'commitToBoundary(raft, Math.min(message.commit, log.lastEnd()))',
   ),
-  plant(
+  defineMutant(
     'commits-beyond-the-own-end',
     'Raft figure 2, AppendEntries 5',
     'core/follower.ts',
     'commitToBoundary(raft, Math.min(message.commit, end))',
     'commitToBoundary(raft, message.commit)',
   ),
-  plant(
+  defineMutant(
     'heartbeat-commits-what-the-follower-may-not-have',
     'etcd/raft lagging_commit',
     'core/replication.ts',
     'const commit = Math.min(peer.match, raft.log.committed)',
     'const commit = raft.log.committed',
   ),
-  plant(
+  defineMutant(
     'truncation-not-passed-to-storage',
     'KAFKA-16541',
     'core/log.ts',
     'const truncateTo = base < this.#submittedEnd ? base : null',
     'const truncateTo = null',
   ),
-  plant(
+  defineMutant(
     'replaced-entries-taken-for-written',
     'Redpanda #3114',
     'core/unstable-log.ts',
     '      this.#inProgressEnd = Math.min(this.#inProgressEnd, base)\n',
     '',
   ),
-  plant(
+  defineMutant(
     'entry-is-not-written-again-after-replacing',
     'Redpanda #16105',
     'core/unstable-log.ts',
     '      this.from = base\n      this.#inProgressEnd = base\n',
     '      this.from = base\n      this.#inProgressEnd = Math.max(base, Math.min(this.#inProgressEnd, entries[entries.length - 1]!.end))\n',
   ),
-  plant(
+  defineMutant(
     'stale-rejection-taken-for-fresh',
     'etcd/raft probe_and_replicate',
     'core/progress.ts',
     '    if (this.next !== rejected) return false\n    this.next = Math.max(hint, this.match)\n',
     '    this.next = hint\n',
   ),
-  plant(
+  defineMutant(
     'window-never-freed',
     'etcd/raft tracker/inflights',
     'core/leader.ts',
     '    peer.inflights.freeUpTo(end)\n',
     '',
   ),
-  plant(
+  defineMutant(
     'whole-window-again-after-each-setback',
     'found here by the simulator',
     'core/progress.ts',
     "if (this.state === 'replicate') this.inflights.resetWindowToOne()",
     "if (this.state === 'replicate') this.inflights.openFullWindow()",
   ),
-  plant(
+  defineMutant(
     'known-match-rounded-down-to-a-known-boundary',
     'found here by the simulator',
     'core/leader.ts',
     'if (clampedHint >= peer.match) probePosition = Math.max(probePosition, peer.match)',
     'if (clampedHint < 0) probePosition = Math.max(probePosition, peer.match)',
   ),
-  plant(
+  defineMutant(
     'boundary-of-a-sent-message-forgotten',
     'found here by the simulator',
     'core/leader.ts',
     'const sent = peer.sentAtOrBelow(end)',
     'const sent = Math.min(0, peer.sentAtOrBelow(end))',
   ),
-  plant(
+  defineMutant(
     'append-that-begins-below-the-commit-position-is-dropped',
     'found here by the simulator, with a storage that does not know every boundary',
     'core/follower.ts',
     'if (uncommitted.length > 0 && uncommitted[0]!.base === log.committed) {',
     'if (uncommitted.length > 0 && uncommitted[0]!.base < log.committed) {',
   ),
-  plant(
+  defineMutant(
     'uncommitted-bytes-never-freed',
     'etcd/raft MaxUncommittedEntriesSize',
     'core/replication.ts',
     '    raft.uncommittedBytes -= spans[count]!.bytes\n',
     '',
   ),
-  plant(
+  defineMutant(
     'message-limit-ignored',
     'etcd/raft MaxSizePerMsg',
     'core/entry.ts',
@@ -169,7 +169,7 @@ export const LOG_MUTANTS: readonly Mutant[] = [
     '    if (size > maxBytes * 4 && i > start + 1) return i\n',
   ),
   {
-    ...plant(
+    ...defineMutant(
       'commit-position-stored-ahead-of-the-log',
       'KAFKA-16541; a storage that writes log and hard state side by side',
       'testing/sim/sim-disk.ts',
@@ -186,14 +186,14 @@ export const LOG_MUTANTS: readonly Mutant[] = [
       faultEveryMs: 700,
     },
   },
-  plant(
+  defineMutant(
     'loading-entries-never-ends',
     'found here by the simulator',
     'core/replication.ts',
     '  raft.log.loaded()\n',
     '',
   ),
-  plant(
+  defineMutant(
     'busy-while-entries-are-loaded',
     'found here by the simulator',
     'core/log.ts',

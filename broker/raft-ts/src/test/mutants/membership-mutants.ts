@@ -2,10 +2,10 @@
  * Mutants (deliberate bugs that the simulator must catch) in membership changes, snapshots and reads. A mutant's
  * `focus` overrides the simulator's random options, for a bug that shows only in a corner case.
  */
-import { type Mutant, plant } from './mutant.ts'
+import { defineMutant, type Mutant } from './mutant.ts'
 
 export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
-  plant(
+  defineMutant(
     'acknowledges-a-change-without-remembering-the-last',
     'found here by the simulator',
     'core/ready-builder.ts',
@@ -25,21 +25,21 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     // Requires a new member that is not yet catching up when the next change takes effect.
     focus: { raft: { catchUp: 'snapshot' }, faults: ['membership', 'membership', 'compaction', 'loss'] },
   },
-  plant(
+  defineMutant(
     'joint-commit-asks-one-half-only',
     'dissertation 4.3',
     'core/tracker.ts',
     'const incoming = reachedByMajority(this.#matchPositions(this.#incoming))\n    if (this.#outgoing.length === 0) return incoming',
     'const incoming = reachedByMajority(this.#matchPositions(this.#incoming))\n    if (this.#outgoing.length >= 0) return incoming',
   ),
-  plant(
+  defineMutant(
     'joint-vote-asks-one-half-only',
     'dissertation 4.3',
     'core/quorum.ts',
     'const outgoingResult = voteResult(outgoing, votes)',
     'const outgoingResult = outgoing.length < 0 ? voteResult(outgoing, votes) : incomingResult',
   ),
-  plant(
+  defineMutant(
     'joint-configuration-without-the-outgoing-half',
     'two disjoint majorities, dissertation 4.3',
     'core/membership.ts',
@@ -58,56 +58,56 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
       { file: 'core/membership.ts', find: 'if (differenceCount(', replace: 'if (-differenceCount(' },
     ],
   },
-  plant(
+  defineMutant(
     'second-change-while-one-is-unapplied',
     'Ongaro 2015, the bug in single-server changes',
     'core/proposals.ts',
     '  if (raft.pendingConfEnd > raft.log.applied) {',
     '  if (raft.pendingConfEnd < 0) {',
   ),
-  plant(
+  defineMutant(
     'new-leader-forgets-a-pending-change',
     'Ongaro 2015, the bug in single-server changes',
     'core/roles.ts',
     '  raft.pendingConfEnd = end\n',
     '',
   ),
-  plant(
+  defineMutant(
     'learner-counted-in-the-quorum',
     'dissertation 4.2.1',
     'core/tracker.ts',
     'this.#incoming = confState.voters.map((id) => this.get(id)!)',
     'this.#incoming = members.slice()',
   ),
-  plant(
+  defineMutant(
     'removed-leader-stays',
     'KAFKA-16531, etcd StepDownOnRemoval',
     'core/configuration.ts',
     'if (raft.options.stepDownOnRemoval) becomeFollower',
     'if (!raft.options.stepDownOnRemoval) becomeFollower',
   ),
-  plant(
+  defineMutant(
     'removal-without-a-live-majority',
     'NATS #7545',
     'core/proposals.ts',
     'return liveCount < majorityOf(next.voters.length)',
     'return liveCount < 0',
   ),
-  plant(
+  defineMutant(
     'joint-configuration-never-left',
     'etcd confchange_v2_add_double_auto',
     'core/proposals.ts',
     "if (raft.role !== 'leader' || !raft.confState.autoLeave",
     "if (raft.role === 'leader' || !raft.confState.autoLeave",
   ),
-  plant(
+  defineMutant(
     'change-applied-twice-after-a-restart',
     'etcd #17780',
     'core/configuration.ts',
     '  if (end <= raft.log.confPosition) return raft.confState\n',
     '',
   ),
-  plant(
+  defineMutant(
     'truncated-change-is-not-rolled-back',
     'KRaft voter sets by offset',
     'core/log.ts',
@@ -132,28 +132,28 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
       raft: { catchUp: 'start-position' },
     },
   },
-  plant(
+  defineMutant(
     'chunk-of-a-state-after-a-gap-is-taken',
     'Raft figure 13, InstallSnapshot 3 to 5',
     'core/snapshot-chunks.ts',
     "if (chunk.offset > this.#receivedBytes) return this.#refuse('gap')",
     "if (chunk.offset > data.length) return this.#refuse('gap')",
   ),
-  plant(
+  defineMutant(
     'chunks-of-two-states-are-put-together',
     'Raft figure 13, InstallSnapshot 3 to 5',
     'core/snapshot-chunks.ts',
     'if (this.#data === null || chunk.position !== this.#position || chunk.term !== this.#term) {',
     'if (this.#data === null) {',
   ),
-  plant(
+  defineMutant(
     'hand-over-without-a-term',
     'KAFKA-15510',
     'core/replication.ts',
     'return { position, term, confState: raft.confState,',
     'return { position, term: 0, confState: raft.confState,',
   ),
-  plant(
+  defineMutant(
     'hand-over-repeats-changes',
     'Redpanda #28372',
     'core/replication.ts',
@@ -161,7 +161,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     'confPosition: position, data: null }',
   ),
   {
-    ...plant(
+    ...defineMutant(
       'failed-snapshot-never-sent-again',
       'etcd/raft ReportSnapshot',
       'core/leader.ts',
@@ -175,28 +175,28 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
       raft: { catchUp: 'snapshot' },
     },
   },
-  plant(
+  defineMutant(
     'read-before-own-commit',
     'Redpanda #5090, dissertation 6.4',
     'core/read-index.ts',
     '  if (!raft.committedInOwnTerm()) {',
     '  if (raft.term < 0) {',
   ),
-  plant(
+  defineMutant(
     'read-without-asking-a-majority',
     'etcd #20418',
     'core/read-index.ts',
     "if (raft.options.readOnly === 'lease' || raft.tracker.singleVoter()) {",
     'if (raft.tracker.members.length > 0) {',
   ),
-  plant(
+  defineMutant(
     'read-confirmed-by-one-node',
     'dissertation 6.4',
     'core/read-index.ts',
     'if (read.round === 0 || read.round > confirmedRound) break',
     'if (read.round === 0 || confirmedRound < 0) break',
   ),
-  plant(
+  defineMutant(
     'read-joins-a-round-that-has-left',
     'dissertation 6.4',
     'core/ready-builder.ts',

@@ -1,9 +1,9 @@
-/** Mutation testing in CI: see {@link testPlantedBugs}. `npm run mutants` runs all mutants. */
+/** Mutation testing in CI: see {@link testMutantCatalogue}. `npm run mutants` runs all mutants. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { applyEdit, testPlantedBugs } from '../../testing/index.ts'
+import { applyEdit, testMutantCatalogue } from '../../testing/index.ts'
 import { MUTANTS, QUICK_MUTANTS } from './catalogue.ts'
-import { RAFT_MUTATION_TEST } from './mutant-hunt.ts'
+import { RAFT_MUTATION_TEST } from './mutation-setup.ts'
 
 test('there are mutants for every part of the core', () => {
   assert.ok(MUTANTS.length >= 40, `${MUTANTS.length} mutants`)
@@ -16,4 +16,4 @@ test('an edit that does not match exactly once throws', () => {
   assert.throws(() => applyEdit('-aa-', edit, 'm'), /m: found 2 times/)
 })
 
-testPlantedBugs({ ...RAFT_MUTATION_TEST, sample: QUICK_MUTANTS, budgetMs: 60_000 })
+testMutantCatalogue({ ...RAFT_MUTATION_TEST, sample: QUICK_MUTANTS, budgetMs: 60_000 })

@@ -2,9 +2,9 @@
  * Mutants (deliberate bugs for mutation testing) in the recovery code. A node runs recovery if it may have lost entries
  * that it acknowledged before an fsync.
  *
- * The arguments of `plant` are: name, source of the bug, file, text to find, replacement, and simulator options.
+ * The arguments of `defineMutant` are: name, source of the bug, file, text to find, replacement, and simulator options.
  */
-import { type Mutant, plant } from './mutant.ts'
+import { defineMutant, type Mutant } from './mutant.ts'
 
 /** The simulator options for these mutants: small groups with few faults other than power loss and broken links. */
 const FOCUS: Mutant['focus'] = {
@@ -17,7 +17,7 @@ const FOCUS: Mutant['focus'] = {
 }
 
 export const RECOVERY_MUTANTS: readonly Mutant[] = [
-  plant(
+  defineMutant(
     'votes-without-what-it-has-forgotten',
     'NATS #7567',
     'core/election.ts',
@@ -25,7 +25,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     'granted && raft.recovery === undefined',
     FOCUS,
   ),
-  plant(
+  defineMutant(
     'provisional-votes-make-a-majority',
     'this project (recovery.ts)',
     'core/tracker.ts',
@@ -33,15 +33,15 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     '    this.#votes.set(id, granted || provisional)\n',
     FOCUS,
   ),
-  plant(
+  defineMutant(
     'asks-for-votes-with-a-log-in-memory',
     'this project (election.ts)',
     'core/election.ts',
-    ' || raft.mayForget())',
+    ' || raft.hasUnsyncedEntries())',
     ')',
     { ...FOCUS, syncMaxMs: 150, survival: 0, raft: { preVote: false } },
   ),
-  plant(
+  defineMutant(
     'recovers-by-an-answer-to-an-earlier-life',
     'this project (recovery.ts)',
     'core/recovery.ts',
@@ -49,7 +49,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     '',
     { ...FOCUS, link: { loss: 0, duplication: 0.3, delayMaxMs: 200, late: 0.05, ordered: false } },
   ),
-  plant(
+  defineMutant(
     'recovers-up-to-the-commit-only',
     'this project (recovery.ts)',
     'core/replication.ts',
@@ -57,7 +57,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     'round: peer.recoveryRound, end: log.committed',
     FOCUS,
   ),
-  plant(
+  defineMutant(
     'recovered-before-that-is-written',
     'this project (recovery.ts)',
     'core/recovery.ts',
@@ -65,7 +65,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     '',
     { ...FOCUS, faults: ['power-loss', 'crash', 'crash', 'isolate', 'halves'], syncMaxMs: 150, survival: 0 },
   ),
-  plant(
+  defineMutant(
     'leader-counts-on-what-was-forgotten',
     'this project (lost-log-detector.ts)',
     'core/progress.ts',

@@ -42,14 +42,14 @@ export class Clients {
     })
   }
 
-  /** Proposes one payload, of at least `minBytes`, at a node. Returns the payload, which is a unique number. */
+  /** Sends a node one proposal with a simulated size of at least `minBytes`. Returns its payload, a unique id. */
   propose(node: SimNode, minBytes = 0): number {
-    const { spanMax, payloadMaxBytes } = this.#cluster.options
+    const { spanMax: maxOffsetsPerProposal, payloadMaxBytes } = this.#cluster.options
     const payload = this.#nextPayload++
-    const length = this.#random.between(1, spanMax)
+    const offsetCount = this.#random.between(1, maxOffsetsPerProposal)
     const bytes = Math.max(minBytes, this.#random.between(0, payloadMaxBytes))
     this.#cluster.input(node, (rawNode) => {
-      const result = rawNode.propose({ length, bytes, data: payload })
+      const result = rawNode.propose({ length: offsetCount, bytes, data: payload })
       if (result.kind !== 'accepted') return
       node.proposals.push({ end: result.end, term: result.term, payload })
       this.#cluster.logEvent(

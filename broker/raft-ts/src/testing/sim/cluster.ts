@@ -139,12 +139,12 @@ export class Cluster {
         priority: node.priority,
         random: () => this.#faultRandom.next(),
         // Whether the node may campaign. `heldBack` is the probability that it defers an election.
-        mayStand: () => !this.#electionRandom.chance(this.options.heldBack),
+        canCampaign: () => !this.#electionRandom.chance(this.options.heldBack),
         applied: node.app.position,
-        // `mayForget` reports whether a crash could lose entries that the node has acknowledged.
+        // `hasUnsyncedEntries` reports whether a crash could lose entries that the node has acknowledged.
         // The huge `recoveryTicks` means that recovery never times out, so that no committed entry may ever be lost.
         ...(this.options.memoryAcks
-          ? { mayForget: () => node.disk.hasAcknowledgedUnsyncedEntries, recoveryTicks: 1e9 }
+          ? { hasUnsyncedEntries: () => node.disk.hasAcknowledgedUnsyncedEntries, recoveryTicks: 1e9 }
           : {}),
       })
     })

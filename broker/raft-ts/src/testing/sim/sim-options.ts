@@ -86,7 +86,7 @@ export interface SimOptions {
   readonly memoryAcks: boolean
   /** Whether some lost messages are reported to their sender with `reportUnreachable`. */
   readonly reportsUnreachable: boolean
-  /** Probability that the Raft option `mayStand` returns false, which defers an election that is due. */
+  /** Probability that the Raft option `canCampaign` returns false, which defers an election that is due. */
   readonly heldBack: number
   /** Whether a restarted node resumes at its applied position, instead of applying its log again. */
   readonly rememberApplied: boolean

@@ -91,6 +91,7 @@ function detailsAsJson(details: Details, stalls: GroupProgress['stalls']): Group
       lagMs: knownOrNull(each.lagMs),
     })),
     stalls: stalls.map(stallAsJson),
+    // Sentences that explain why the group makes no progress.
     reasons: [...reasons],
   }
 }

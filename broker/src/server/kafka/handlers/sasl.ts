@@ -5,10 +5,10 @@ import { type KafkaHandler, kafkaHandler } from '../handler.ts'
 export function saslHandlers(): readonly KafkaHandler[] {
   return [
     kafkaHandler(SaslHandshake, SaslHandshake.request.versions, (context, request) => {
-      return context.login.handshake(context, request)
+      return context.authenticator.handshake(context, request)
     }),
     kafkaHandler(SaslAuthenticate, SaslAuthenticate.request.versions, (context, request) => {
-      return context.login.authenticate(context, request)
+      return context.authenticator.authenticate(context, request)
     }),
   ]
 }

@@ -3,8 +3,8 @@
  *
  * With `transaction.version` 2, partitions and groups are added implicitly and each transaction has its own epoch.
  * Pre-KIP-890 clients use older request versions. They add partitions and groups with explicit requests, and keep one
- * epoch for all transactions. The service `v1` handles those requests. The service `registered` registers
- * transactional ids and handles the requests of `transaction.version` 2.
+ * epoch for all transactions. The service `transactionsV1` handles those requests. The service `transactionalIds`
+ * registers the transactional ids of all clients, and handles the requests of `transaction.version` 2.
  */
 import {
   AddOffsetsToTxn,
@@ -55,21 +55,21 @@ export async function registerProducer(
   }
 }
 
-function endTxnHandler({ registered, v1, connections }: TransactionServices): KafkaHandler {
+function endTxnHandler({ transactionalIds, transactionsV1, connections }: TransactionServices): KafkaHandler {
   return kafkaHandler(EndTxn, [0, 5], async (context, request) => {
     const { transactionalId, producerId, producerEpoch, committed } = request
     const transaction = { producerId, producerEpoch }
     const outcome = committed ? 'commit' : 'abort'
     try {
       if (context.apiVersion >= EPOCH_PER_TRANSACTION_SINCE) {
-        return await registered.end(context, transactionalId, transaction, outcome)
+        return await transactionalIds.end(context, transactionalId, transaction, outcome)
       }
       if (connections.isAbandoned(context, transactionalId)) {
         // The client has abandoned this request; running it would end the client's next transaction.
         context.connection.destroy()
         return null
       }
-      await v1.end(context, { transactionalId, transaction }, outcome)
+      await transactionsV1.end(context, { transactionalId, transaction }, outcome)
       return {}
     } catch (error) {
       return { errorCode: errorCodeOf(error, context) }
@@ -78,7 +78,7 @@ function endTxnHandler({ registered, v1, connections }: TransactionServices): Ka
 }
 
 /** Handles AddPartitionsToTxn up to version 3. Later versions are used only between Kafka brokers. */
-function addPartitionsHandler({ v1 }: TransactionServices): KafkaHandler {
+function addPartitionsHandler({ transactionsV1 }: TransactionServices): KafkaHandler {
   return kafkaHandler(AddPartitionsToTxn, [0, 3], async (context, request) => {
     const topics = request.v3AndBelowTopics
     const transactionIds = {
@@ -88,16 +88,18 @@ function addPartitionsHandler({ v1 }: TransactionServices): KafkaHandler {
     const partitions = topics.flatMap(({ name: topic, partitions: partitionIndexes }) => {
       return partitionIndexes.map((partition) => ({ topic, partition }))
     })
-    const codes = await v1.addPartitions(context, transactionIds, partitions).then(codesOf, (error: unknown) => {
-      const code = errorCodeOf(error, context)
-      return partitions.map(() => code)
-    })
-    const code = codes.values()
+    const codes = await transactionsV1
+      .addPartitions(context, transactionIds, partitions)
+      .then(codesOf, (error: unknown) => {
+        const code = errorCodeOf(error, context)
+        return partitions.map(() => code)
+      })
+    const codeIterator = codes.values()
     return {
       resultsByTopicV3AndBelow: topics.map(({ name, partitions: partitionIndexes }) => ({
         name,
         resultsByPartition: partitionIndexes.map((partitionIndex) => {
-          return { partitionIndex, partitionErrorCode: code.next().value ?? 0 }
+          return { partitionIndex, partitionErrorCode: codeIterator.next().value ?? 0 }
         }),
       })),
     }
@@ -110,11 +112,11 @@ function codesOf(errors: readonly (StratalogError | null)[]): readonly number[] 
   return errors.map((error) => (error === null ? KAFKA_ERRORS.OPERATION_NOT_ATTEMPTED : kafkaErrorCode(error)))
 }
 
-function addOffsetsHandler({ v1 }: TransactionServices): KafkaHandler {
+function addOffsetsHandler({ transactionsV1 }: TransactionServices): KafkaHandler {
   return kafkaHandler(AddOffsetsToTxn, [0, 4], async (context, request) => {
     const { transactionalId, producerId, producerEpoch, groupId } = request
     try {
-      await v1.addGroup(context, { transactionalId, transaction: { producerId, producerEpoch } }, groupId)
+      await transactionsV1.addGroup(context, { transactionalId, transaction: { producerId, producerEpoch } }, groupId)
       return {}
     } catch (error) {
       return { errorCode: errorCodeOf(error, context) }
@@ -122,21 +124,21 @@ function addOffsetsHandler({ v1 }: TransactionServices): KafkaHandler {
   })
 }
 
-function offsetCommitHandler({ transactions: { registered, v1 }, groups }: Services): KafkaHandler {
+function offsetCommitHandler({ transactions: { transactionalIds, transactionsV1 }, groups }: Services): KafkaHandler {
   return kafkaHandler(TxnOffsetCommit, [0, 6], (context, request) => {
     const { transactionalId, groupId, producerId, producerEpoch } = request
     const transaction = { producerId, producerEpoch }
-    const join = async () => {
+    const addGroupToTransaction = async () => {
       if (context.apiVersion < EPOCH_PER_TRANSACTION_SINCE)
-        return await v1.internalIdFor(groupId, { transactionalId, transaction })
-      await registered.joinGroup(transactionalId, transaction, groupId)
+        return await transactionsV1.internalIdFor(groupId, { transactionalId, transaction })
+      await transactionalIds.addGroup(transactionalId, transaction, groupId)
       return transaction
     }
     return commitOffsets(
       request,
       async (identity, offsets) => {
-        registered.assertUsable(context, transactionalId)
-        return await groups.classic.commitOffsets(context, groupId, identity, offsets, join)
+        transactionalIds.assertUsable(context, transactionalId)
+        return await groups.classic.commitOffsets(context, groupId, identity, offsets, addGroupToTransaction)
       },
       offsetErrorCode,
     )

@@ -1,6 +1,6 @@
 /** Saves and restores users, ACLs and quotas. A restore keeps what the cluster already has. */
 import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
-import { AdminService, counted, nameOfCode, SCRAM_MECHANISMS, type stratalog } from '@stratalog/proto'
+import { AdminService, nameOfCode, pluralize, SCRAM_MECHANISMS, type stratalog } from '@stratalog/proto'
 import { usageError } from '../../command-error.ts'
 import type { BackupPass, BackupRun } from '../backup-run.ts'
 import { formatNames } from '../backup-summary.ts'
@@ -84,7 +84,7 @@ export async function restoreAccess(run: RestoreRun): Promise<void> {
   if (keptUsers.length === 0) return
   options.onWarning({
     code: 'USERS_KEPT',
-    message: `kept the existing password of ${counted(keptUsers.length, 'user')}: ${formatNames(keptUsers)}`,
+    message: `kept the existing password of ${pluralize(keptUsers.length, 'user')}: ${formatNames(keptUsers)}`,
     hint: 'change a password with `stratalog user add NAME --replace`',
   })
 }

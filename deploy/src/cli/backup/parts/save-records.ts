@@ -2,7 +2,7 @@
  * The part of a backup that saves topics, with their settings and the records that the backup does not have yet. One
  * *run* of the backup command makes one or more *passes* over the cluster.
  */
-import { delay, isStratalogError, type OffsetAnswer, StratalogError, type TopicMetadata } from '@stratalog/client'
+import { delay, isStratalogError, type OffsetResult, StratalogError, type TopicMetadata } from '@stratalog/client'
 import { clusterSource } from '@stratalog/consumer'
 import { createRateLimit, RateLimiter } from '@stratalog/consumer/output'
 import type { BackupDirectory } from '../backup-directory.ts'
@@ -244,7 +244,7 @@ async function planTasks(run: BackupRun, pass: BackupPass, topics: readonly Back
   const { signal, transactionWaitMs } = run.options
   const saved = topics.flatMap((topic) => topic.partitions.map((partition) => ({ topic, partition })))
   const initialEnds = await readEnds(run, saved)
-  const isBlockedByTransaction = ({ lastStableOffset }: OffsetAnswer, index: number): boolean =>
+  const isBlockedByTransaction = ({ lastStableOffset }: OffsetResult, index: number): boolean =>
     lastStableOffset !== undefined && lastStableOffset < initialEnds[index]!.highWatermark
   const deadlineMs = performance.now() + transactionWaitMs
   let ends = initialEnds
@@ -273,7 +273,7 @@ async function planTasks(run: BackupRun, pass: BackupPass, topics: readonly Back
   })
 }
 
-function readEnds({ client, options }: BackupRun, saved: readonly SavedPartition[]): Promise<OffsetAnswer[]> {
+function readEnds({ client, options }: BackupRun, saved: readonly SavedPartition[]): Promise<OffsetResult[]> {
   const queries = saved.map(({ topic, partition }) => {
     return { topic: topic.name, partition: partition.partition, position: 'latest' as const }
   })

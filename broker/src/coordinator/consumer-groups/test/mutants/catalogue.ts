@@ -2,61 +2,61 @@
  * Mutants (deliberate bugs for mutation testing) of the group coordinator, which the simulation must detect. Each lists
  * its name, the origin of the bug, the file to change, the text to find, and its replacement.
  */
-import { type PlantedBug, plant } from 'raft-ts/testing'
+import { defineMutant, type MutantDefinition } from 'raft-ts/testing'
 
-export type GroupMutant = PlantedBug<object>
+export type GroupMutant = MutantDefinition<object>
 
 export const GROUP_MUTANTS: readonly GroupMutant[] = [
-  plant(
+  defineMutant(
     'gives-a-partition-away-early',
     'this project (reconciliation.ts)',
     'consumer-groups/reconciliation.ts',
     '    revoking: union(revoking, toRevoke),\n',
     '    revoking,\n',
   ),
-  plant(
+  defineMutant(
     'takes-a-late-heartbeat-for-a-release',
     'this project (reconciliation.ts)',
     'consumer-groups/membership.ts',
     '  if (request.memberEpoch !== memberEpoch) {\n',
     '  if (request.memberEpoch > memberEpoch) {\n',
   ),
-  plant(
+  defineMutant(
     'moves-an-offset-back',
     'this project (offsets.ts)',
     'consumer-groups/offsets.ts',
     '  if (offset < former.offset) return leaderEpoch > former.leaderEpoch && former.leaderEpoch >= 0\n',
     '',
   ),
-  plant(
+  defineMutant(
     'forgets-what-classic-members-read',
     'this project (conversions.ts)',
     'classic-groups/conversions.ts',
     'group.ownerOf(topicId, partition) === undefined)\n',
     'group.ownerOf(topicId, partition) !== undefined)\n',
   ),
-  plant(
+  defineMutant(
     'takes-what-a-cooperative-member-keeps',
     'this project (mixed-members.ts)',
     'classic-groups/mixed-members.ts',
     'revoking: intersection(revoking, owned) }',
     'revoking: intersection(revoking, new Map()) }',
   ),
-  plant(
+  defineMutant(
     'never-classic-again',
     'Kafka, group.consumer.migration.policy',
     'classic-groups/conversions.ts',
     '  if (members.length === 0 || members.some(',
     '  if (members.length >= 0 || members.some(',
   ),
-  plant(
+  defineMutant(
     'lets-members-sync-too-late',
     'Kafka, GroupMetadataManager.expirePendingSync',
     'classic-groups/classic-membership.ts',
     '  if (classic.syncDeadlineMs > nowMs) return\n',
     '  if (classic.syncDeadlineMs > 0) return\n',
   ),
-  plant(
+  defineMutant(
     'applies-offsets-when-they-are-staged',
     'this project (staging.ts)',
     'consumer-groups/staging.ts',
@@ -64,21 +64,21 @@ export const GROUP_MUTANTS: readonly GroupMutant[] = [
     `  pending.put({ type: 'staged-offsets', groupId, producerId, producerEpoch, value })
   for (const each of offsets) pending.putOffset(each.topicId, each.partition, each.value)\n`,
   ),
-  plant(
+  defineMutant(
     'ends-the-next-transaction',
     'Kafka, KAFKA-17754',
     'consumer-groups/staging.ts',
     '    if (producerEpoch >= markerEpoch) continue\n',
     '',
   ),
-  plant(
+  defineMutant(
     'loses-staged-offsets-at-a-checkpoint',
     'this project (group.ts)',
     'consumer-groups/group.ts',
     '    if (this.staged !== null) yield* this.staged.records()\n',
     '',
   ),
-  plant(
+  defineMutant(
     'forgets-staged-offsets-with-their-member',
     'this project (group.ts)',
     'consumer-groups/group.ts',
@@ -89,7 +89,7 @@ export const GROUP_MUTANTS: readonly GroupMutant[] = [
       this.apply({ type: 'staged-offsets', groupId: this.groupId, producerId, producerEpoch, value: null })
     }\n`,
   ),
-  plant(
+  defineMutant(
     'lets-members-begin-before-a-transaction-ends',
     'Kafka, KIP-447',
     'consumer-groups/staging.ts',

@@ -2,298 +2,304 @@
  * Mutants (deliberate bugs) of the queue code, which the simulation must detect. Each has a name, the origin of the bug
  * that it reproduces, a file, the source text to replace, and the replacement.
  */
-import { type PlantedBug, plant } from 'raft-ts/testing'
+import { defineMutant, type MutantDefinition } from 'raft-ts/testing'
 
-export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
-  plant(
+export const QUEUE_MUTANTS: readonly MutantDefinition<object>[] = [
+  defineMutant(
     'accepts-a-result-of-a-stale-attempt',
     'bullmq#3183',
     'queues/job-dispatch.ts',
     ' && delivery.attempt === tracked.job.attempts',
     '',
   ),
-  plant(
+  defineMutant(
     'forgets-jobs-in-flight',
     'kafka#18696',
     'queues/job-ledger.ts',
     '      if (page >= pageOf(this.#nextStoredEnd) && page <= pageOf(offset)) this.#changedPages.add(page)\n',
     '',
   ),
-  plant(
+  defineMutant(
     'writes-the-end-offset-before-open-jobs',
     'this project (job-ledger.ts)',
     'queues/job-ledger.ts',
     "records.push({ type: 'queue-end'",
     "records.unshift({ type: 'queue-end'",
   ),
-  plant(
+  defineMutant(
     'restores-pages-without-their-end-offset',
     'this project (job-ledger.ts)',
     'queues/job-ledger.ts',
     '    else this.#changedPages.add(pageOf(stored.offset))\n',
     '',
   ),
-  plant(
+  defineMutant(
     'delays-redelivery-after-lock-expiry',
     'rabbitmq-server#17317',
     'queues/job-locks.ts',
     '        if (expired.length + ready.length === 0) break\n',
     '        if (expired.length + ready.length === 0 || expired.length > 0) break\n',
   ),
-  plant(
+  defineMutant(
     'ignores-the-retry-delay',
     'pulsar#22716',
     'queues/job-transitions.ts',
     '.release(taken.job, notBeforeMs)',
     '.release(taken.job, 0)',
   ),
-  plant(
+  defineMutant(
     'never-delivers-the-last-job',
     'kafka#16711',
     'queues/assign-jobs.ts',
     'Math.ceil(available / waitingWorkers.competingCount(partitions))',
     'Math.floor(available / waitingWorkers.competingCount(partitions))',
   ),
-  plant(
+  defineMutant(
     'gives-all-jobs-to-the-first-worker',
     'Kafka, share groups',
     'queues/assign-jobs.ts',
     'Math.ceil(available / waitingWorkers.competingCount(partitions))',
     'available',
   ),
-  plant(
+  defineMutant(
     'gives-all-keys-to-the-first-worker',
     'this project (assign-jobs.ts)',
     'queues/assign-jobs.ts',
     'waitingWorkers.competingCount(partitions)) : 1',
     'waitingWorkers.competingCount(partitions)) : available',
   ),
-  plant(
+  defineMutant(
     'starves-low-priorities',
     'this project (priorities.ts)',
     'queues/priorities.ts',
     'ready.find((each) => (this.#overtakenCounts[each] ?? 0) >= OVERTAKEN_COUNT_MAX) ?? ready[0]',
     'ready[0]',
   ),
-  plant(
+  defineMutant(
     'keeps-an-unresponsive-exclusive-worker',
     'rabbitmq-server#17317',
     'queues/job-locks.ts',
     '      this.#waitingWorkers.demote(worker)\n',
     '',
   ),
-  plant(
+  defineMutant(
     'redelivers-expired-jobs',
     'this project (backlog.ts)',
     'queues/backlog.ts',
     'nowMs >= policy.expiryMs(content.timestampMs, tracked.options)',
     'nowMs < 0',
   ),
-  plant(
+  defineMutant(
     'repeats-a-job-before-its-attempt-is-saved',
     'this project (job-transitions.ts)',
     'queues/job-transitions.ts',
     '    tracked.isDeliveryCountSaved = false\n',
     '',
   ),
-  plant(
+  defineMutant(
     'dead-letters-a-job-before-it-is-saved',
     'this project (job-transitions.ts)',
     'queues/job-transitions.ts',
     '    afterSave.add(() => {\n      if (open.isOpen',
     '    ;((step: () => void): void => step())(() => {\n      if (open.isOpen',
   ),
-  plant(
+  defineMutant(
     'unblocks-a-key-before-the-save',
     'this project (keyed-jobs.ts)',
     'queues/keyed-jobs.ts',
     'afterSave.add(() => this.#unblockKey(tracked))',
     'this.#unblockKey(tracked)',
   ),
-  plant(
+  defineMutant(
     'tries-once-too-often',
     'nats-server#3361',
     'queues/job-transitions.ts',
     'countedAttempts(taken.job) >= policy',
     'countedAttempts(taken.job) > policy',
   ),
-  plant(
+  defineMutant(
     'keeps-locks-of-a-disconnected-worker',
     'redis#9745',
     'queues/job-locks.ts',
     'releasesOnDisconnect) this.#transitions.interrupt(taken, DISCONNECTED)',
     'releasesOnDisconnect) this.#openJobs.ledgerOf(taken).extend(taken.job, Number.POSITIVE_INFINITY)',
   ),
-  plant(
+  defineMutant(
     'begins-before-the-keys-are-known',
     'pulsar#23309',
     'queues/keyed-selection.ts',
     'keyed.isRestored ? this.#findCandidate(partitions) : null',
     'this.#findCandidate(partitions)',
   ),
-  plant('never-unblocks-a-key', 'pulsar#21199', 'queues/keyed-jobs.ts', '    else this.readyJobs.add(next)\n', ''),
-  plant(
+  defineMutant(
+    'never-unblocks-a-key',
+    'pulsar#21199',
+    'queues/keyed-jobs.ts',
+    '    else this.readyJobs.add(next)\n',
+    '',
+  ),
+  defineMutant(
     'restores-keys-in-any-order',
     'this project (keyed-jobs.ts)',
     'queues/keyed-jobs.ts',
     'a.tracked.job.offset - b.tracked.job.offset',
     'b.tracked.job.offset - a.tracked.job.offset',
   ),
-  plant(
+  defineMutant(
     'takes-back-a-job-whose-transaction-may-be-committed',
     'this project (staged-jobs.ts)',
     'queues/job-transitions.ts',
     '    if (this.#deferIfStaged(taken, () => this.interrupt(taken, reason))) return\n',
     '',
   ),
-  plant(
+  defineMutant(
     'forgets-staged-jobs-with-the-coordinator',
     'redpanda#6018',
     'queues/job-dispatch.ts',
     '    for (const each of options.staged ?? []) staged.restore(each, open.tracked)\n',
     '',
   ),
-  plant(
+  defineMutant(
     'stages-a-job-that-the-log-does-not-have',
     'this project (staged-jobs.ts)',
     'queues/staged-jobs.ts',
     '    this.#save(taken)\n    return null\n',
     '    return null\n',
   ),
-  plant(
+  defineMutant(
     'has-a-job-in-two-transactions',
     'this project (staged-jobs.ts)',
     'queues/staged-jobs.ts',
     '    if (this.#transactionJobsByJob.has(taken)) return stagedElsewhereError(positionOf(taken))\n',
     '',
   ),
-  plant(
+  defineMutant(
     'commits-jobs-of-an-aborted-transaction',
     'KAFKA-17754',
     'queues/staged-jobs.ts',
     "outcome === 'commit' && ",
     '',
   ),
-  plant(
+  defineMutant(
     'keeps-a-job-that-was-given-back-during-its-transaction',
     'redpanda#6423',
     'queues/job-outcomes.ts',
     '      else if (postponedAction !== null) postponedAction()\n',
     '',
   ),
-  plant(
+  defineMutant(
     'aborts-a-commit-when-asked-about-the-next-transaction',
     'this project (transaction-shard.ts)',
     'transactions/transaction-shard.ts',
     'if (unconfirmedEpoch !== null && unconfirmedEpoch < producerEpoch)',
     'if (unconfirmedEpoch === -1)',
   ),
-  plant(
+  defineMutant(
     'orders-a-key-by-arrival',
     'this project (key-order.ts)',
     'queues/key-order.ts',
     'return added.timestampMs < other.timestampMs',
     'return false',
   ),
-  plant(
+  defineMutant(
     'delivers-a-key-without-confirmation',
     'this project (keyed-selection.ts)',
     'queues/keyed-selection.ts',
     '!this.#checkConfirmed(first) || ',
     '',
   ),
-  plant(
+  defineMutant(
     'ignores-a-partition-that-is-behind',
     'this project (keyed-selection.ts)',
     'queues/keyed-selection.ts',
     ' && isBehind(partition)',
     ' && false',
   ),
-  plant(
+  defineMutant(
     'dead-letters-the-neighbours-of-a-crash',
     'this project (crash-isolation.ts)',
     'queues/crash-isolation.ts',
     'if (wasAlone && attempts >= attemptsMax)',
     'if (attempts >= attemptsMax)',
   ),
-  plant(
+  defineMutant(
     'never-suspects-a-job',
     'this project (crash-isolation.ts)',
     'queues/crash-isolation.ts',
     'job.crashCount + 1',
     'job.crashCount',
   ),
-  plant(
+  defineMutant(
     'gives-other-jobs-to-the-worker-of-a-suspect',
     'this project (crash-isolation.ts)',
     'queues/crash-isolation.ts',
     "isRunningTrial && nowMs < trial.isolatedUntilMs ? 'none' : 'ordinary'",
     "'ordinary'",
   ),
-  plant(
+  defineMutant(
     'counts-a-prefetched-job',
     'this project (job-assigner.ts)',
     'queues/job-assigner.ts',
     'claim === worker.prefetchClaim',
     'false',
   ),
-  plant(
+  defineMutant(
     'does-not-store-a-durable-delivery',
     'this project (stored-job.ts)',
     'queues/stored-job.ts',
     'if (storedDelivery !== null) {',
     'if (storedDelivery !== null && !isTaken) {',
   ),
-  plant(
+  defineMutant(
     'ignores-the-attempts-of-a-job',
     'this project (job-policy.ts)',
     'queues/job-policy.ts',
     'options?.attemptsMax ?? ',
     '',
   ),
-  plant(
+  defineMutant(
     'expires-new-jobs-only-at-the-front',
     'this project (backlog.ts)',
     'queues/backlog.ts',
     'this.#isWanted(job) && !this.#expiring.has(job)',
     'false',
   ),
-  plant(
+  defineMutant(
     'keeps-expired-jobs-during-their-backoff',
     'this project (backlog.ts)',
     'queues/backlog.ts',
     '    this.#scanOpen(nowMs)\n',
     '',
   ),
-  plant(
+  defineMutant(
     'expires-a-redriven-job',
     'this project (job-policy.ts)',
     'queues/job-policy.ts',
     '    if (options.isRedriven) return Number.POSITIVE_INFINITY\n',
     '',
   ),
-  plant(
+  defineMutant(
     'delivers-while-paused',
     'this project (job-assigner.ts)',
     'queues/job-assigner.ts',
     '    if (this.#isPaused) return\n',
     '',
   ),
-  plant(
+  defineMutant(
     'exceeds-the-rate-limit',
     'this project (job-assigner.ts)',
     'queues/job-assigner.ts',
     '    this.#limiter?.recordDelivery(nowMs)\n',
     '',
   ),
-  plant(
+  defineMutant(
     'delivers-the-job-of-another-group',
     'this project (job-policy.ts)',
     'queues/job-policy.ts',
     'return options.onlyGroup === this.#groupId',
     'return true',
   ),
-  plant(
+  defineMutant(
     'forgets-a-removed-job-with-the-coordinator',
     'this project (job-ledger.ts)',
     'queues/job-ledger.ts',

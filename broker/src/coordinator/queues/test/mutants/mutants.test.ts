@@ -1,12 +1,12 @@
 /** Mutation tests of queues. `MUTANTS=all` runs every mutant. */
-import { testPlantedBugs } from 'raft-ts/testing'
+import { testMutantCatalogue } from 'raft-ts/testing'
 import { QUEUE_MUTANTS, QUICK_QUEUE_MUTANTS } from './catalogue.ts'
 
-testPlantedBugs({
+testMutantCatalogue({
   bugs: QUEUE_MUTANTS,
   sample: QUICK_QUEUE_MUTANTS,
   sources: new URL('../../../', import.meta.url),
-  script: new URL('./hunt.ts', import.meta.url),
+  script: new URL('./mutant-process.ts', import.meta.url),
   stuckMs: 30_000,
   budgetMs: 180_000,
 })

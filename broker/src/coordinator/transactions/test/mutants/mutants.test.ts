@@ -1,12 +1,12 @@
 /** Mutation tests of transactions. `MUTANTS=all` runs every mutant. */
-import { testPlantedBugs } from 'raft-ts/testing'
+import { testMutantCatalogue } from 'raft-ts/testing'
 import { QUICK_TRANSACTION_MUTANTS, TRANSACTION_MUTANTS } from './catalogue.ts'
 
-testPlantedBugs({
+testMutantCatalogue({
   bugs: TRANSACTION_MUTANTS,
   sample: QUICK_TRANSACTION_MUTANTS,
   sources: new URL('../../../', import.meta.url),
-  script: new URL('./hunt.ts', import.meta.url),
+  script: new URL('./mutant-process.ts', import.meta.url),
   stuckMs: 30_000,
   budgetMs: 180_000,
 })

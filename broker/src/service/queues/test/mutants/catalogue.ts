@@ -1,5 +1,5 @@
 /** Mutants (deliberate bugs) of the code for delayed jobs, which the simulation must catch. */
-import { type PlantedBug, plant } from 'raft-ts/testing'
+import { defineMutant, type MutantDefinition } from 'raft-ts/testing'
 
 // The origins of the bugs that the mutants reproduce.
 const FROM_THIS_PROJECT = 'this project'
@@ -11,101 +11,101 @@ const PLAN = 'queues/delayed-job-plan.ts'
 const SENDER = 'queues/delayed-job-sender.ts'
 const TABLE = 'queues/delayed-job-table.ts'
 
-export const DELAYED_MUTANTS: readonly PlantedBug<object>[] = [
-  plant(
+export const DELAYED_MUTANTS: readonly MutantDefinition<object>[] = [
+  defineMutant(
     'takes-a-full-queue-for-an-answer-after-silence',
     FROM_THIS_PROJECT,
     SENDER,
     "        if (error.code !== 'QUEUE_FULL') mayBeWritten = true\n",
     '',
   ),
-  plant(
+  defineMutant(
     'repeats-a-dispatch-and-uses-its-sequence-again',
     'rocketmq#7927',
     SENDER,
     '    this.#producers.set(partitionKeyOf(dispatch), {',
     '    if (!isRetry) this.#producers.set(partitionKeyOf(dispatch), {',
   ),
-  plant(
+  defineMutant(
     'forgets-what-a-former-coordinator-has-begun',
     'pulsar#20099',
     'queues/delayed-queue.ts',
     '      if (!wasRecovered) await this.#sender.recover()\n',
     '',
   ),
-  plant(
+  defineMutant(
     'puts-jobs-again-whose-removal-is-not-written',
     FROM_THIS_PROJECT,
     TABLE,
     'unsavedKeys.has(keyOf(job)) || ',
     '',
   ),
-  plant(
+  defineMutant(
     'passes-jobs-that-come-due-before-the-next-one',
     'bullmq#1658',
     TABLE,
     '      if (earliestDueMs <= this.#scannedUntilMs) this.#restartScan()\n',
     '',
   ),
-  plant(
+  defineMutant(
     'puts-a-job-again-that-has-its-id',
     FROM_THIS_PROJECT,
     PLAN,
     'value.isPut ? dueMs > this.#nowMs :',
     'value.isPut ? false :',
   ),
-  plant(
+  defineMutant(
     'keeps-what-was-replaced',
     FROM_THIS_PROJECT,
     PLAN,
     '[...this.#changed.keys()].flatMap',
     '[...this.#changed.keys()].slice(1).flatMap',
   ),
-  plant(
+  defineMutant(
     'ends-a-repeated-job-with-its-first-time',
     'nats-server#8308',
     SENDER,
     'if (dueMs !== null) return { ...job, dueMs, value }',
     'if (dueMs !== null && dueMs < 0) return { ...job, dueMs, value }',
   ),
-  plant(
+  defineMutant(
     'orders-jobs-by-id',
     FROM_RELEASE_0_2_0,
     INTAKE,
     '        ...(storesSequences && { sequence: sequence + index }),\n',
     '',
   ),
-  plant(
+  defineMutant(
     'generates-unordered-ids',
     FROM_RELEASE_0_2_0,
     INTAKE,
     'generateJobId(sequence + index,',
     'generateJobId(sequence - index,',
   ),
-  plant('ignores-the-request-id', FROM_RELEASE_0_2_0, INTAKE, "requestId === '' || isDeduplicated", 'true'),
-  plant('stores-jobs-for-a-replaced-topic', FROM_THIS_PROJECT, INTAKE, '    await topics.tryCatchUp()\n', ''),
-  plant(
+  defineMutant('ignores-the-request-id', FROM_RELEASE_0_2_0, INTAKE, "requestId === '' || isDeduplicated", 'true'),
+  defineMutant('stores-jobs-for-a-replaced-topic', FROM_THIS_PROJECT, INTAKE, '    await topics.tryCatchUp()\n', ''),
+  defineMutant(
     'keeps-the-jobs-of-a-deleted-topic',
     FROM_RELEASE_0_2_0,
     BINDING,
     'isMarkerReliable && marker.topicId !== topicId',
     'false',
   ),
-  plant(
+  defineMutant(
     'runs-a-schedule-at-each-declaration',
     FROM_RELEASE_0_2_0,
     PLAN,
     'redeclaredRunMs(former, job, isRelative, this.#nowMs)',
     'job.dueMs',
   ),
-  plant(
+  defineMutant(
     'replaces-a-schedule-with-a-plain-job',
     FROM_RELEASE_0_2_0,
     PLAN,
     'this.set(usesPlainId ? job :',
     'this.set(true ? job :',
   ),
-  plant(
+  defineMutant(
     'acknowledges-a-job-before-it-is-in-the-queue',
     FROM_THIS_PROJECT,
     INTAKE,

@@ -1,5 +1,0 @@
-/** Runs in a child process with one mutant applied, and simulates seeds until the simulation throws. */
-import { huntThrown } from 'raft-ts/testing'
-import { simulateDelayed } from '../delayed-simulation.ts'
-
-await huntThrown(simulateDelayed)
