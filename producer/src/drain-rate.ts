@@ -32,16 +32,16 @@ export class DrainRate {
   }
 
   recordSent(batch: ProducerBatch, nowMs: number): void {
-    batch.transfer = this.#rate.sent(batch.reservedBytes, nowMs)
+    batch.inFlightEntry = this.#rate.sent(batch.reservedBytes, nowMs)
   }
 
   recordAcknowledged(batch: ProducerBatch, nowMs: number): void {
-    if (batch.transfer !== null) this.#rate.delivered(batch.transfer, nowMs)
-    batch.transfer = null
+    if (batch.inFlightEntry !== null) this.#rate.delivered(batch.inFlightEntry, nowMs)
+    batch.inFlightEntry = null
   }
 
   recordFailed(batch: ProducerBatch): void {
-    if (batch.transfer !== null) this.#rate.lost(batch.transfer)
-    batch.transfer = null
+    if (batch.inFlightEntry !== null) this.#rate.lost(batch.inFlightEntry)
+    batch.inFlightEntry = null
   }
 }

@@ -39,7 +39,10 @@ export interface EncodedBatch {
 export class ProducerBatch {
   readonly topic: string
   readonly partition: number
-  /** Orders all batches of the producer by their first records. The parts of a split batch have fractional ordinals. */
+  /**
+   * The batch's position among the producer's batches, in order of creation. The parts of a split batch have fractional
+   * ordinals.
+   */
   readonly ordinal: number
   /** When the batch's first record was passed to the producer, in ms since 1970. */
   readonly createdMs: number
@@ -56,8 +59,8 @@ export class ProducerBatch {
   mayBeWritten = false
   lastError: StratalogError | null = null
   sentAtMs = 0
-  /** The batch's entry in DrainRate, which measures the acknowledgement rate; null while it is not in flight. */
-  transfer: InFlightMessage | null = null
+  /** Set while the batch is in flight. The producer uses it to measure the acknowledgement rate. */
+  inFlightEntry: InFlightMessage | null = null
   /** Whether the batch is settled; later responses are ignored. */
   done = false
   /** Whether the bytes are still needed elsewhere after the acknowledgement. */

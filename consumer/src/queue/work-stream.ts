@@ -1,12 +1,11 @@
 /**
  * A worker's side of the Work protocol: requests jobs, reports their results and renews their locks.
  *
- * ```
- *  want, take, settle ─► batched for one turn of the event loop ─► connection ─► jobs, confirmations
- * ```
- * If the connection is lost, unconfirmed requests are sent again.
+ * - `want()` asks the broker to push jobs as they become available.
+ * - `take()` makes a single request for jobs, with a timeout.
+ * - `settle()` reports a job's result.
  *
- * `want` asks the broker to push jobs as they become available. A *take* is a single request for jobs with a timeout.
+ * Calls made in one turn of the event loop are sent together. Unconfirmed requests are resent after a reconnect.
  * When a stream ends, the broker redelivers its jobs, so the worker treats their locks as lost.
  */
 import { StratalogError, type stratalog } from '@stratalog/proto'
@@ -30,9 +29,9 @@ export interface WorkStreamOptions extends Pick<WorkConnectionOptions, 'client' 
 
 /** The estimated size of a request, and of each result or take in it. */
 const ITEM_BYTES = 100
-/** The limit of in-flight requests that carry job results: one that the broker is storing, and the next. */
+/** At most two requests with job results are in flight: one that the broker is processing, and one queued behind it. */
 const REQUESTS_IN_FLIGHT_MAX = 2
-const ZERO_COUNTS = { now: 0, ahead: 0 }
+const ZERO_COUNTS = { immediate: 0, prefetch: 0 }
 
 export class WorkStream {
   readonly #options: WorkStreamOptions
@@ -41,10 +40,10 @@ export class WorkStream {
   readonly #results = new PendingResults()
   readonly #takes = new PendingTakes(() => this.#flushSoon())
   readonly #changed = new ChangeSignal()
-  /** The numbers of jobs that were requested and have not arrived: `now` to start immediately, `ahead` to prefetch. */
-  readonly #wanted = { now: 0, ahead: 0 }
+  /** Counts of the jobs that were requested and have not arrived, split into jobs to run immediately and to prefetch. */
+  readonly #wanted = { immediate: 0, prefetch: 0 }
   /** The part of `#wanted` that has not been sent to the broker yet. */
-  readonly #unsentWanted = { now: 0, ahead: 0 }
+  readonly #unsentWanted = { immediate: 0, prefetch: 0 }
   #topicId: string | null = null
   #isFlushScheduled = false
   /** Set from {@link stop} until the broker responds with `idle`. Until then, jobs may still arrive. */
@@ -59,17 +58,17 @@ export class WorkStream {
       client,
       group,
       prepare,
-      isNeeded: () => this.#wanted.now + this.#takes.size + this.#results.size > 0,
+      isNeeded: () => this.#wanted.immediate + this.#takes.size + this.#results.size > 0,
       onOpen: (topicId) => this.#onOpen(topicId),
       onResponse: (response) => this.#onResponse(response),
       onStreamLost: () => this.#onLost('the connection to the coordinator was lost: the job is redelivered'),
-      onQueueMissing: (checkedMs) => {
+      onQueueMissing: (checkedAtMs) => {
         this.#setTopic(null)
-        this.#takes.resolveExpired(checkedMs)
+        this.#takes.resolveExpired(checkedAtMs)
       },
-      onOutage: (error, sinceMs) => {
-        const startedBeforeMs = performance.now() - client.options.requestTimeoutMs
-        if (sinceMs <= startedBeforeMs) this.#takes.failExpired(startedBeforeMs, error)
+      onOutage: (error, outageStartedAtMs) => {
+        const cutoffAtMs = performance.now() - client.options.requestTimeoutMs
+        if (outageStartedAtMs <= cutoffAtMs) this.#takes.failExpired(cutoffAtMs, error)
       },
       onFailed: (error) => this.#closeWithError(error),
     })
@@ -86,12 +85,12 @@ export class WorkStream {
 
   /** The number of jobs that were requested to start immediately and have not arrived. */
   get wantCount(): number {
-    return this.#wanted.now
+    return this.#wanted.immediate
   }
 
   /** The number of jobs that were requested for prefetching and have not arrived. */
   get wantAheadCount(): number {
-    return this.#wanted.ahead
+    return this.#wanted.prefetch
   }
 
   /** Renews the job's lock until it is released. */
@@ -106,13 +105,13 @@ export class WorkStream {
   /**
    * Requests more jobs.
    * @param count jobs to start immediately.
-   * @param aheadCount jobs to prefetch. The broker delivers them only while no other worker is waiting.
+   * @param prefetchCount jobs to prefetch. The broker delivers them only while no other worker is waiting.
    */
-  want(count: number, aheadCount = 0): void {
-    this.#wanted.now += count
-    this.#wanted.ahead += aheadCount
-    this.#unsentWanted.now += count
-    this.#unsentWanted.ahead += aheadCount
+  want(count: number, prefetchCount = 0): void {
+    this.#wanted.immediate += count
+    this.#wanted.prefetch += prefetchCount
+    this.#unsentWanted.immediate += count
+    this.#unsentWanted.prefetch += prefetchCount
     this.#flushSoon()
   }
 
@@ -168,8 +167,8 @@ export class WorkStream {
   }
 
   #flush(): void {
-    const isUrgent = this.#unsentWanted.now > 0 || this.#takes.hasUnsent
-    if (!isUrgent && this.#unsentWanted.ahead + this.#results.unsentCount === 0) return
+    const isUrgent = this.#unsentWanted.immediate > 0 || this.#takes.hasUnsent
+    if (!isUrgent && this.#unsentWanted.prefetch + this.#results.unsentCount === 0) return
     if (!this.#connection.isOpen) this.#connection.open()
     // Hold back results while the limit of requests in flight is reached, because they would only queue in the broker.
     // They are sent after the next confirmation.
@@ -177,7 +176,7 @@ export class WorkStream {
   }
 
   #send(start: stratalog.v1.WorkStart.$Properties | null): void {
-    const { now: want, ahead: wantAhead } = this.#unsentWanted
+    const { immediate: want, prefetch: wantAhead } = this.#unsentWanted
     Object.assign(this.#unsentWanted, ZERO_COUNTS)
     const results = this.#results.drainNextRequest()
     const { takes, cancelledTakes } = this.#takes.drainUnsent()
@@ -214,8 +213,8 @@ export class WorkStream {
       if (!this.#takes.onResponse(id ?? 0, found ?? [])) for (const job of found ?? []) void this.giveBack(job)
     }
     if (jobs.length > 0) {
-      this.#wanted.now = Math.max(0, this.#wanted.now - jobs.length + aheadCount)
-      this.#wanted.ahead = Math.max(0, this.#wanted.ahead - aheadCount)
+      this.#wanted.immediate = Math.max(0, this.#wanted.immediate - jobs.length + aheadCount)
+      this.#wanted.prefetch = Math.max(0, this.#wanted.prefetch - aheadCount)
       this.#options.onJobs(jobs)
     }
     if (idle) this.#awaitsIdle = false

@@ -24,7 +24,7 @@ interface ReportFlags {
 
 export function reportCommand(): Command {
   return new Command('report')
-    .description('write an HTML report, and update the published figures in bench/README.md')
+    .description('write an HTML report; a report of the published runs also updates bench/README.md')
     .option(
       '--from <dir>',
       'use the newest run of each workload in this directory instead of the published runs',
@@ -32,8 +32,11 @@ export function reportCommand(): Command {
     )
     .option('--publish', 'replace bench/results/latest with the runs of --from', false)
     .action(async ({ from, publish }: ReportFlags) => {
-      const runs = await readNewestRuns(from ?? PUBLISHED_DIRECTORY)
-      if (runs.length === 0) throw new RangeError(`${from} has no runs: npm run bench -- NAME --out ${from}`)
+      const directory = from ?? PUBLISHED_DIRECTORY
+      const runs = await readNewestRuns(directory)
+      if (runs.length === 0) {
+        throw new RangeError(`no benchmark runs in ${directory}; create one with \`npm run bench -- NAME --out DIR\``)
+      }
       if (from === undefined || publish) await publishRuns(runs)
       const path = join(from ?? OUT_DIRECTORY, 'report.html')
       await mkdir(dirname(path), { recursive: true })

@@ -53,6 +53,6 @@ export function kafkaHandlers({ services, identity }: KafkaServices): readonly K
     ...userHandlers(services.security.users),
     ...quotaHandlers(services.security.quotas),
   ]
-  const hasTransactions = (): boolean => services.transactions.transactionalIds.isAvailable
+  const hasTransactions = (): boolean => services.transactions.transactionRegistry.isAvailable
   return [...handlers, apiVersionsHandler(handlers, identity, hasTransactions)]
 }

@@ -24,7 +24,7 @@ export class KafkaRequest implements KafkaContext {
   readonly deadlineMs: number | null = null
   /** Whether the client understands the mutation quota error; see `KafkaHandler.quotaErrorsSince`. */
   acceptsQuotaErrors = false
-  /** Re-authorizes the request while it waits. Null if its handler never waits; see `KafkaHandler.mayWait`. */
+  /** Re-authorizes a long-running request, such as a long-poll Fetch. Null unless `KafkaHandler.mayWait` is set. */
   authorization: CallAuthorization | null = null
   /** How long the client is throttled after this response, in ms. */
   throttleMs = 0

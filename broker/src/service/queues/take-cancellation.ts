@@ -22,7 +22,7 @@ const CANCEL_TAKE: PeerRequestType<{ readonly takeId: string }, null> = {
   response: EMPTY_BODY,
 }
 
-const CANCELLED_COUNT_MAX = 1000
+const REMEMBERED_CANCELLATIONS_MAX = 1000
 
 export interface TakeDependencies {
   readonly coordinators: CoordinatorRequests
@@ -88,7 +88,7 @@ export class PendingTakes {
       this.#byId.get(takeId)?.abortController.abort()
       this.#cancelledIds.add(takeId)
       const [oldest] = this.#cancelledIds
-      if (this.#cancelledIds.size > CANCELLED_COUNT_MAX) this.#cancelledIds.delete(oldest!)
+      if (this.#cancelledIds.size > REMEMBERED_CANCELLATIONS_MAX) this.#cancelledIds.delete(oldest!)
       return null
     })
   }

@@ -34,7 +34,7 @@ export interface TransactionServicesOptions
 export class TransactionServices {
   readonly api: TransactionApi
   /** Serves Kafka protocol clients, which register a `transactional.id`. */
-  readonly transactionalIds: RegisteredTransactions
+  readonly transactionRegistry: RegisteredTransactions
   /** Serves the additional requests of pre-KIP-890 clients. */
   readonly transactionsV1: TransactionsV1
   readonly connections: LatestConnections = new LatestConnections()
@@ -51,7 +51,7 @@ export class TransactionServices {
     const shared = { ...options, transactionLocator, topic: new TransactionsTopic({ ...options, transactionLocator }) }
     const joins = new ParticipantJoiner(shared)
     this.api = new TransactionApi({ ...shared, participants })
-    this.transactionalIds = new RegisteredTransactions({ ...shared, joins, connections: this.connections })
+    this.transactionRegistry = new RegisteredTransactions({ ...shared, joins, connections: this.connections })
     this.transactionsV1 = new TransactionsV1({ ...shared, joins, connections: this.connections })
     this.descriptions = new TransactionDescriptions(options)
     this.batches = new BatchGate({ ...options, joins })

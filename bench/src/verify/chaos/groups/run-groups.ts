@@ -30,7 +30,7 @@ export interface GroupRunOptions extends FaultRunOptions {
   /** Records per second. */
   readonly rate: number
   readonly sessionTimeoutMs: number
-  /** Maximum time for the group to settle after the last fault, ms. */
+  /** The run reports a problem if the group takes longer than this to settle after the last fault. */
   readonly settleTargetMs: number
   /** Directory of `.log` files whose lines become the records; null = the sample flight records. */
   readonly input: string | null
@@ -46,7 +46,7 @@ export interface GroupReport extends FaultRunReport {
   readonly closeDurationsMs: readonly number[]
 }
 
-/** The group counts as stuck if it has not settled this long after a fault, ms. */
+/** How long the run waits for the group to settle after a fault, before it reports the group as stuck. */
 const SETTLE_TIMEOUT_MS = 45_000
 const DRAIN_TIMEOUT_MS = 60_000
 /** A partition's owner counts as stuck if it processes no record for this long. */
@@ -165,7 +165,7 @@ class GroupRun implements AsyncDisposable {
         await this.#waitUntilSettled(watch, after)
       },
       history: this.#history,
-      // Hold the last fault until the affected members' sessions have expired, so the group need not wait for them.
+      // Keep the last fault active for a session timeout, so that the settle time excludes the expiry of sessions.
       minLastFaultDurationMs: sessionTimeoutMs,
     })
   }

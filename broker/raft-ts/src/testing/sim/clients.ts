@@ -73,7 +73,7 @@ export class Clients {
   #read(node: SimNode): void {
     const { reads, ledger } = this.#cluster
     const readId = this.#nextReadId++
-    // Records the committed end at the time of the request, to check the read's result against it.
+    // Save the current end offset of the committed log, to check the read's result against it later.
     reads.set(readId, ledger.committedEnd)
     this.#cluster.input(node, (rawNode) => {
       if (rawNode.readIndex(readId).kind !== 'pending') reads.delete(readId)

@@ -58,6 +58,7 @@ export function groupAsJson(progress: GroupProgress): Group {
     lagRecords,
     lagMs: roundedOrNull(lagMs),
     stall: longestStall === undefined ? null : stallAsJson(longestStall),
+    // The time at which the group became empty. In the HTTP API, the names of timestamps end in `AtMs`.
     emptySinceAtMs: roundedOrNull(emptySinceMs),
   }
 }
@@ -75,6 +76,7 @@ function detailsAsJson(details: Details, stalls: GroupProgress['stalls']): Group
     groupEpoch,
     assignor,
     members: members.map(({ memberId, instanceId, clientId, address, silentMs }) => {
+      // `silentMs` is the time since the member's last heartbeat.
       return { memberId, instanceId, clientId, address, silentMs: Math.round(silentMs) }
     }),
     queues: details.protocolType === QUEUE_PROTOCOL ? [...new Set(partitions.map(({ topic }) => topic))] : [],
@@ -86,6 +88,7 @@ function detailsAsJson(details: Details, stalls: GroupProgress['stalls']): Group
       committedOffset: knownOrNull(each.committedOffset),
       committedAtMs: knownOrNull(each.committedAtMs),
       logStartOffset: knownOrNull(each.logStartOffset),
+      // The offset after the last record that consumers can read.
       endOffset: knownOrNull(each.visibleEnd),
       lagRecords: knownOrNull(each.lagRecords),
       lagMs: knownOrNull(each.lagMs),

@@ -42,7 +42,7 @@ const STATES: Readonly<Record<GroupSummary['state'], string>> = {
 interface Services {
   readonly groups: GroupApi
   readonly shares: ShareApi
-  readonly transactions: Pick<TransactionServices, 'transactionalIds'>
+  readonly transactions: Pick<TransactionServices, 'transactionRegistry'>
   readonly access: Access
 }
 
@@ -54,7 +54,7 @@ type Coordinator = FindCoordinatorResponse['coordinators'][number]
 
 function findHandler({ groups, transactions }: Services): KafkaHandler {
   const coordinatorOf = async (context: KafkaContext, id: string, keyType: number): Promise<LeaderEndpoint> => {
-    if (keyType === TRANSACTION_KEY_TYPE) return await transactions.transactionalIds.findCoordinator(context, id)
+    if (keyType === TRANSACTION_KEY_TYPE) return await transactions.transactionRegistry.findCoordinator(context, id)
     if (keyType !== GROUP_KEY_TYPE) throw unsupportedKeyType(keyType)
     return (await groups.findCoordinator(context, id)).coordinator
   }

@@ -249,7 +249,8 @@ async function initProducerId(
   if ((request.producerId === -1) !== (request.producerEpoch === -1)) {
     return { errorCode: KAFKA_ERRORS.INVALID_REQUEST, producerId: -1, producerEpoch: -1 }
   }
-  if (request.transactionalId !== null) return await registerProducer(transactions.transactionalIds, context, request)
+  if (request.transactionalId !== null)
+    return await registerProducer(transactions.transactionRegistry, context, request)
   try {
     return await api.initProducerId(context, null)
   } catch (error) {

@@ -3,7 +3,7 @@
  *
  * With `transaction.version` 2, partitions and groups are added implicitly and each transaction has its own epoch.
  * Pre-KIP-890 clients use older request versions. They add partitions and groups with explicit requests, and keep one
- * epoch for all transactions. The service `transactionsV1` handles those requests. The service `transactionalIds`
+ * epoch for all transactions. The service `transactionsV1` handles those requests. The service `transactionRegistry`
  * registers the transactional ids of all clients, and handles the requests of `transaction.version` 2.
  */
 import {
@@ -55,14 +55,14 @@ export async function registerProducer(
   }
 }
 
-function endTxnHandler({ transactionalIds, transactionsV1, connections }: TransactionServices): KafkaHandler {
+function endTxnHandler({ transactionRegistry, transactionsV1, connections }: TransactionServices): KafkaHandler {
   return kafkaHandler(EndTxn, [0, 5], async (context, request) => {
     const { transactionalId, producerId, producerEpoch, committed } = request
     const transaction = { producerId, producerEpoch }
     const outcome = committed ? 'commit' : 'abort'
     try {
       if (context.apiVersion >= EPOCH_PER_TRANSACTION_SINCE) {
-        return await transactionalIds.end(context, transactionalId, transaction, outcome)
+        return await transactionRegistry.end(context, transactionalId, transaction, outcome)
       }
       if (connections.isAbandoned(context, transactionalId)) {
         // The client has abandoned this request; running it would end the client's next transaction.
@@ -81,7 +81,7 @@ function endTxnHandler({ transactionalIds, transactionsV1, connections }: Transa
 function addPartitionsHandler({ transactionsV1 }: TransactionServices): KafkaHandler {
   return kafkaHandler(AddPartitionsToTxn, [0, 3], async (context, request) => {
     const topics = request.v3AndBelowTopics
-    const transactionIds = {
+    const transactionIdentity = {
       transactionalId: request.v3AndBelowTransactionalId,
       transaction: { producerId: request.v3AndBelowProducerId, producerEpoch: request.v3AndBelowProducerEpoch },
     }
@@ -89,7 +89,7 @@ function addPartitionsHandler({ transactionsV1 }: TransactionServices): KafkaHan
       return partitionIndexes.map((partition) => ({ topic, partition }))
     })
     const codes = await transactionsV1
-      .addPartitions(context, transactionIds, partitions)
+      .addPartitions(context, transactionIdentity, partitions)
       .then(codesOf, (error: unknown) => {
         const code = errorCodeOf(error, context)
         return partitions.map(() => code)
@@ -124,21 +124,25 @@ function addOffsetsHandler({ transactionsV1 }: TransactionServices): KafkaHandle
   })
 }
 
-function offsetCommitHandler({ transactions: { transactionalIds, transactionsV1 }, groups }: Services): KafkaHandler {
+function offsetCommitHandler({
+  transactions: { transactionRegistry, transactionsV1 },
+  groups,
+}: Services): KafkaHandler {
   return kafkaHandler(TxnOffsetCommit, [0, 6], (context, request) => {
     const { transactionalId, groupId, producerId, producerEpoch } = request
     const transaction = { producerId, producerEpoch }
-    const addGroupToTransaction = async () => {
+    // Returns the transaction that the offsets belong to. From version 5, this request also adds the group to it.
+    const resolveTransaction = async () => {
       if (context.apiVersion < EPOCH_PER_TRANSACTION_SINCE)
         return await transactionsV1.internalIdFor(groupId, { transactionalId, transaction })
-      await transactionalIds.addGroup(transactionalId, transaction, groupId)
+      await transactionRegistry.addGroup(transactionalId, transaction, groupId)
       return transaction
     }
     return commitOffsets(
       request,
       async (identity, offsets) => {
-        transactionalIds.assertUsable(context, transactionalId)
-        return await groups.classic.commitOffsets(context, groupId, identity, offsets, addGroupToTransaction)
+        transactionRegistry.assertUsable(context, transactionalId)
+        return await groups.classic.commitOffsets(context, groupId, identity, offsets, resolveTransaction)
       },
       offsetErrorCode,
     )
