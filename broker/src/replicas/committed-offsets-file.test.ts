@@ -140,6 +140,20 @@ test('after a full disk the next change writes the file', async () => {
   assert.deepEqual(read(fileSystem), [line('a', 3)])
 })
 
+test('a failed write is retried without a further change, and logged once per outage', async () => {
+  const { fileSystem, file, pass, warnings } = await bench()
+  const a = new FakeReplica('a', file)
+  for (const outage of [1, 2]) {
+    fileSystem.diskFullAfterBytes(0)
+    a.moveTo(outage)
+    for (let attempt = 0; attempt < 5; attempt++) await pass()
+    assert.equal(warnings.length, outage)
+    fileSystem.diskFullAfterBytes(1e9)
+    await pass()
+    assert.deepEqual(read(fileSystem), [line('a', outage)])
+  }
+})
+
 test('after a power loss at any step the file is the old one, the new one, or malformed', async () => {
   for (let step = 1, finished = false; !finished; step++) {
     const { fileSystem, file, pass } = await bench()

@@ -40,6 +40,7 @@ export class CommittedOffsetsFile {
   /** Replicas that have advanced since their line was written. */
   #advanced = new Set<CommittedReplica>()
   #hasChanged = false
+  #hasLastWriteFailed = false
   #cancelTimer: (() => void) | null = null
   #writing: Promise<void> = Promise.resolve()
   #isStopped = false
@@ -130,10 +131,14 @@ export class CommittedOffsetsFile {
     this.#hasChanged = false
     try {
       await this.#replaceFile(encodeCommittedOffsets(this.#lines.values()))
+      this.#hasLastWriteFailed = false
     } catch (error) {
-      // The next write tries again, by which time a full disk may have space.
+      const { logger } = this.#options
+      if (!this.#hasLastWriteFailed) logger.warn({ err: error }, 'the committed offsets could not be written')
+      this.#hasLastWriteFailed = true
+      // Retry even if no replica advances again. Otherwise the file of an idle broker would stay outdated.
       this.#hasChanged = true
-      this.#options.logger.warn({ err: error }, 'the committed offsets could not be written')
+      this.#schedule()
     }
   }
 
