@@ -111,7 +111,7 @@ test('many commands share few batches, and each gets its own response', async ()
   assert.ok(cluster.log.batches.length - before < 10, `${cluster.log.batches.length - before} batches`)
 })
 
-test('a burst of 1,001 commands completes once the log commits again', async () => {
+test('at most 1,000 commands are pending; a further one is retried and completes later', async () => {
   const cluster = await ControllerCluster.bootstrapped([1])
   cluster.log.commitsManually = true
   const names = Array.from({ length: 1001 }, (_, i) => `topic-${i}`)
@@ -120,6 +120,8 @@ test('a burst of 1,001 commands completes once the log commits again', async () 
   assert.deepEqual([...cluster.controller(1).image.topicsByName.keys()], [])
   cluster.log.commitsManually = false
   cluster.log.commit()
+  await settled()
+  assert.equal(cluster.controller(1).image.topicsByName.size, 1000, 'the last command waits for its retry')
   await cluster.runUntilSettled(Promise.all(results))
   assert.equal(cluster.controller(1).image.topicsByName.size, names.length)
 })
