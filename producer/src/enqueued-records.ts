@@ -2,8 +2,8 @@
  * Tracks the records passed to `Producer.enqueue`, to find the largest N such that the first N are all acknowledged.
  * After a failure, the application can resume its input at record N.
  *
- * Each record has an index, from 0 in call order. Batches normally track the indexes of their records. An index is stored
- * here only if its record is not in a batch yet or has a callback.
+ * Each record has an index, from 0 in call order. Batches normally track the indexes of their records. An index is
+ * stored here only if its record is not in a batch yet or has a callback.
  */
 
 export class EnqueuedRecords {

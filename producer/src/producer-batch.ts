@@ -32,8 +32,8 @@ export interface EncodedBatch {
   readonly partition: number
   readonly bytes: Buffer
   readonly recordCount: number
-  /** Buffer memory that is reserved for the records. */
-  readonly recordBytes: number
+  /** Bytes reserved for these records in the producer's memory budget. */
+  readonly reservedBytes: number
 }
 
 export class ProducerBatch {
@@ -89,7 +89,7 @@ export class ProducerBatch {
   static of(encoded: EncodedBatch, ordinal: number, createdMs: number): ProducerBatch {
     const batch = new ProducerBatch(encoded.topic, encoded.partition, ordinal, createdMs, null)
     batch.bytes = encoded.bytes
-    batch.reservedBytes = encoded.recordBytes
+    batch.reservedBytes = encoded.reservedBytes
     batch.#recordCount = encoded.recordCount
     batch.#isShared = true
     return batch
@@ -254,7 +254,7 @@ export class ProducerBatch {
 
   #takeBuilder(): RecordBatchBuilder {
     const builder = this.builder
-    invariant(builder !== null, 'batch was encoded before')
+    invariant(builder !== null, 'the batch is already encoded')
     this.#recordCount = builder.recordCount
     this.builder = null
     return builder

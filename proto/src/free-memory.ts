@@ -14,8 +14,8 @@ export function releaseArrayBuffer(buffer: ArrayBufferLike): void {
 }
 
 /**
- * The size of the block that {@link raiseMallocTrimThreshold} allocates and frees. It has the desired effect only if it is at
- * most 32 MiB, including the malloc header.
+ * The size of the block that {@link raiseMallocTrimThreshold} allocates and frees. It has the desired effect only if it
+ * is at most 32 MiB, including the malloc header.
  */
 const FREED_BLOCK_BYTES = 32 * 1024 * 1024 - 64 * 1024
 

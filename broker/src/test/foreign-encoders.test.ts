@@ -42,7 +42,9 @@ function followedBy(codec: CompressionName, bytes: Buffer): Buffer {
   return sealed(Buffer.concat([batchOf(['a'.repeat(100)], codec), bytes]))
 }
 
-/** A record is: length, attributes, timestamp delta, offset delta, key (2), value (2), header count, key (2), value (2). */
+/**
+ * A record is: length, attributes, timestamp delta, offset delta, key (2), value (2), header count, key (2), value (2).
+ */
 const UNREADABLE: readonly { readonly what: string; readonly batch: Buffer; readonly reason: RegExp }[] = [
   { what: 'a record longer than the batch', batch: changed(0, 0x7e), reason: /^record 1 .*record length is 63/ },
   { what: 'a record without room', batch: changed(0, 0), reason: /^record 1 .*record length is 0/ },

@@ -27,7 +27,7 @@ export interface WorkStreamOptions extends Pick<WorkConnectionOptions, 'client' 
   readonly onEnded: (error: StratalogError) => void
 }
 
-/** The estimated size of a request, and of each result or take in it. */
+/** Estimated bytes for a request's fixed overhead, and for each job result or `take()` call that it carries. */
 const ITEM_BYTES = 100
 /** At most two requests with job results are in flight: one that the broker is processing, and one queued behind it. */
 const REQUESTS_IN_FLIGHT_MAX = 2
@@ -40,7 +40,7 @@ export class WorkStream {
   readonly #results = new PendingResults()
   readonly #takes = new PendingTakes(() => this.#flushSoon())
   readonly #changed = new ChangeSignal()
-  /** Counts of the jobs that were requested and have not arrived, split into jobs to run immediately and to prefetch. */
+  /** Counts of requested jobs that have not arrived, split into jobs to run immediately and jobs to prefetch. */
   readonly #wanted = { immediate: 0, prefetch: 0 }
   /** The part of `#wanted` that has not been sent to the broker yet. */
   readonly #unsentWanted = { immediate: 0, prefetch: 0 }
@@ -189,6 +189,7 @@ export class WorkStream {
     const { queue, group, lockMs, exclusive } = this.#options
     this.#setTopic(topicId)
     Object.assign(this.#unsentWanted, this.#wanted)
+    // With `existingOnly`, the broker does not create the queue if it is missing.
     this.#send({ queue, group, lockMs, exclusive, existingOnly: true })
   }
 
@@ -203,7 +204,15 @@ export class WorkStream {
     this.#changed.notify()
   }
 
-  #onResponse({ jobs, aheadCount, settledCount, refusals, lost, taken, idle }: stratalog.v1.WorkResponse): void {
+  #onResponse({
+    jobs,
+    aheadCount: prefetchedCount,
+    settledCount,
+    refusals,
+    lost,
+    taken,
+    idle,
+  }: stratalog.v1.WorkResponse): void {
     if (settledCount > 0) {
       this.#results.confirm(settledCount, refusals)
       this.#flushSoon()
@@ -213,8 +222,8 @@ export class WorkStream {
       if (!this.#takes.onResponse(id ?? 0, found ?? [])) for (const job of found ?? []) void this.giveBack(job)
     }
     if (jobs.length > 0) {
-      this.#wanted.immediate = Math.max(0, this.#wanted.immediate - jobs.length + aheadCount)
-      this.#wanted.prefetch = Math.max(0, this.#wanted.prefetch - aheadCount)
+      this.#wanted.immediate = Math.max(0, this.#wanted.immediate - jobs.length + prefetchedCount)
+      this.#wanted.prefetch = Math.max(0, this.#wanted.prefetch - prefetchedCount)
       this.#options.onJobs(jobs)
     }
     if (idle) this.#awaitsIdle = false

@@ -1,4 +1,7 @@
-/** All pages in a real browser, against three real brokers: one is killed, one has a full disk, and a consumer hangs at a record. */
+/**
+ * All pages in a real browser, against three real brokers: one is killed, one has a full disk, and a consumer hangs at
+ * a record.
+ */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'

@@ -7,7 +7,7 @@ import type { PreparedRecord } from '../topic-buffer.ts'
 
 interface HeldBatch extends TopicPartition {
   readonly builder: RecordBatchBuilder
-  recordBytes: number
+  reservedBytes: number
 }
 
 export class HeldRecords {
@@ -26,12 +26,12 @@ export class HeldRecords {
     const key = topicPartitionKey(topic, partition)
     let batch = this.#open.get(key)
     if (batch === undefined || batch.builder.sizeBytes + record.recordBytes > batchBytesMax) {
-      batch = { topic, partition, builder: this.#pool.acquire(), recordBytes: 0 }
+      batch = { topic, partition, builder: this.#pool.acquire(), reservedBytes: 0 }
       this.#batches.push(batch)
       this.#open.set(key, batch)
     }
     batch.builder.appendMeasured(record)
-    batch.recordBytes += record.recordBytes
+    batch.reservedBytes += record.recordBytes
   }
 
   /** Removes and returns all batches, in order within each partition. Errors: SERIALIZATION_FAILED. */
@@ -56,9 +56,9 @@ export class HeldRecords {
     return batches
   }
 
-  #finish({ topic, partition, builder, recordBytes }: HeldBatch, bytes: Buffer): EncodedBatch {
+  #finish({ topic, partition, builder, reservedBytes }: HeldBatch, bytes: Buffer): EncodedBatch {
     const { recordCount } = builder
     this.#pool.release(builder)
-    return { topic, partition, bytes, recordCount, recordBytes }
+    return { topic, partition, bytes, recordCount, reservedBytes }
   }
 }

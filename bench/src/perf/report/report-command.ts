@@ -24,7 +24,7 @@ interface ReportFlags {
 
 export function reportCommand(): Command {
   return new Command('report')
-    .description('write an HTML report; a report of the published runs also updates bench/README.md')
+    .description('write an HTML report; without --from, or with --publish, also update bench/README.md')
     .option(
       '--from <dir>',
       'use the newest run of each workload in this directory instead of the published runs',

@@ -20,7 +20,7 @@ export interface WorkloadRun {
   /** Fraction of the workload's data that was used; below 1 for a reduced run. */
   readonly scale: number
   readonly contenders: readonly ContenderInfo[]
-  /** A turn is one contender's run in one round of the benchmark. */
+  /** One entry per contender and repetition of the workload. */
   readonly turns: readonly TurnRecord[]
   readonly samples: readonly Sample[]
 }

@@ -5,7 +5,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
-import { firstLeader } from '../../first-leader.ts'
+import { leaderOfFirstPartition } from '../../leader-of-first-partition.ts'
 import { nowNs } from '../load/pacer.ts'
 import { CrashTestTopic, requireCrashable, requirePartitionAdmin } from './crashes.ts'
 import { defineScenario, MS_PER_SECOND, NS_PER_MS, positiveInteger } from './scenario.ts'
@@ -31,7 +31,7 @@ export const takeOverScenario = defineScenario(parametersSchema, (parameters, co
       let faultAtNs = 0
       const { firstPassSeconds, listedAckedAtNs, allAckedAtNs } = await topic.sweep(async () => {
         let leaders: readonly (string | null)[] = []
-        const server = await firstLeader(TOPIC, async () => {
+        const server = await leaderOfFirstPartition(TOPIC, async () => {
           leaders = await partitionAdmin.leadersOf(TOPIC)
           return leaders
         })

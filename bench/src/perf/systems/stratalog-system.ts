@@ -1,7 +1,7 @@
 /** Runs Stratalog as a system under test in benchmarks: a cluster of broker processes on this machine. */
 import { createClient } from '@stratalog/client'
 import { DevCluster } from 'stratalog'
-import { firstLeader } from '../../first-leader.ts'
+import { leaderOfFirstPartition } from '../../leader-of-first-partition.ts'
 import { waitForPartitions } from '../cluster/partition-health.ts'
 import { TLS_CLUSTER_ID, writeTlsFiles } from '../cluster/tls-files.ts'
 import { createTopic, deleteTopic } from '../cluster/topics.ts'
@@ -95,7 +95,7 @@ class StratalogSystem implements CrashableSystem {
   }
 
   leaderOf(topic: string): Promise<string> {
-    return firstLeader(topic, () => this.#leadersOf(topic))
+    return leaderOfFirstPartition(topic, () => this.#leadersOf(topic))
   }
 
   async #leadersOf(topic: string): Promise<readonly (string | null)[]> {

@@ -119,9 +119,9 @@ export interface RaftOptions<D> {
   /** @deprecated Use {@link hasUnsyncedEntries}, which takes precedence. */
   mayForget?: () => boolean
   /**
-   * A node that may have lost entries (see `hasUnsyncedEntries`) is recovering, and its vote does not count. After this many
-   * ticks without a leader, it ends its recovery and votes normally, based on its remaining log. 1..1e9. Default: 30
-   * times `electionTicks`.
+   * A node that may have lost entries (see `hasUnsyncedEntries`) is recovering, and its vote does not count. After this
+   * many ticks without a leader, it ends its recovery and votes normally, based on its remaining log. 1..1e9. Default:
+   * 30 times `electionTicks`.
    */
   recoveryTicks?: number
   /** Position up to which the application has applied. Default: the start of the log. */

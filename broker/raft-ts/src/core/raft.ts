@@ -53,7 +53,9 @@ export class Raft<D> {
   readonly options: Settings
   /** Whether this node may campaign now; see `RaftOptions.canCampaign`. */
   readonly canCampaign: () => boolean
-  /** Whether a power loss now would lose entries that were reported as persisted; see `RaftOptions.hasUnsyncedEntries`. */
+  /**
+   * Whether a power loss now would lose entries that were reported as persisted; see `RaftOptions.hasUnsyncedEntries`.
+   */
   readonly hasUnsyncedEntries: () => boolean
   readonly log: RaftLog<D>
   readonly tracker: Tracker

@@ -1,6 +1,6 @@
 /**
- * Handles the SASL authentication of one Kafka connection. AuthenticationApi verifies the credentials, and this class sends the
- * same responses as Kafka.
+ * Handles the SASL authentication of one Kafka connection. AuthenticationApi verifies the credentials, and this class
+ * sends the same responses as Kafka.
  *
  * If authentication fails, the response is delayed, nothing more is read, and the connection closes. After a version 0
  * SaslHandshake, the client sends raw SASL tokens without request headers, and a failure gets no response.

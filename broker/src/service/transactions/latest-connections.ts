@@ -25,7 +25,7 @@ export class LatestConnections {
 
   /** Records that a request for the transactional id arrived on this connection. */
   recordRequest(context: RequestContext, transactionalId: string): void {
-    if (this.isAbandoned(context, transactionalId)) return
+    if (this.isRequestAbandoned(context, transactionalId)) return
     this.#latest.delete(transactionalId)
     if (this.#latest.size >= IDS_MAX) this.#latest.delete(this.#latest.keys().next().value!)
     this.#latest.set(transactionalId, { number: this.#numberOf(context.connection), identity: identityOf(context) })
@@ -35,7 +35,7 @@ export class LatestConnections {
    * Whether the request was abandoned, that is, the same client has since used the transactional id on a newer
    * connection. Requests from other clients never count as abandoned, so that they can still end the transaction.
    */
-  isAbandoned(context: RequestContext, transactionalId: string): boolean {
+  isRequestAbandoned(context: RequestContext, transactionalId: string): boolean {
     const latest = this.#latest.get(transactionalId)
     return (
       latest !== undefined &&

@@ -1,4 +1,7 @@
-/** Every operation of every protocol either has a revocation case or is listed as immediate. A new one fails here until it is classified. */
+/**
+ * Every operation of every protocol either has a revocation case or is listed as immediate. A new one fails here until
+ * it is classified.
+ */
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'

@@ -1,4 +1,6 @@
-/** Queues do nothing for a user that the user is not authorized to do, whichever of three brokers receives the request. */
+/**
+ * Queues do nothing for a user that the user is not authorized to do, whichever of three brokers receives the request.
+ */
 import assert from 'node:assert/strict'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

@@ -1,8 +1,8 @@
 /**
  * Every operation that carries record bytes counts them exactly once, whichever of three brokers receives it.
  *
- * The operations come from the authorization tables, which list everything that a broker serves. One that needs Read or Write on a topic,
- * or belongs to a data service, must have a probe here or be listed as carrying no records.
+ * The operations come from the authorization tables, which list everything that a broker serves. One that needs Read or
+ * Write on a topic, or belongs to a data service, must have a probe here or be listed as carrying no records.
  */
 import assert from 'node:assert/strict'
 import { after, before, mock, test } from 'node:test'

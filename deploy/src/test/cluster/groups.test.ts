@@ -1,4 +1,6 @@
-/** Groups on three broker processes: coordinators that are killed, all brokers restarted, one that was away for long. */
+/**
+ * Groups on three broker processes: coordinators that are killed, all brokers restarted, one that was away for long.
+ */
 import assert from 'node:assert/strict'
 import { after, before, beforeEach, describe, it, test } from 'node:test'
 import { GroupsClient } from '@stratalog/broker/testing'

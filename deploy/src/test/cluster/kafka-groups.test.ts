@@ -1,4 +1,7 @@
-/** Groups of Kafka clients on three broker processes: their coordinator is killed, and a service moves to another protocol. */
+/**
+ * Groups of Kafka clients on three broker processes: their coordinator is killed, and a service moves to another
+ * protocol.
+ */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { KafkaWireClient } from '@stratalog/broker/testing'

@@ -1,6 +1,6 @@
 /** Administration of a Kafka cluster, through the admin client of `@platformatic/kafka`. */
 import { readFile } from 'node:fs/promises'
-import { firstLeader } from '../../../first-leader.ts'
+import { leaderOfFirstPartition } from '../../../leader-of-first-partition.ts'
 import { withRetries } from '../../../with-retries.ts'
 import { importCompetitorPackage } from '../install-directory.ts'
 
@@ -74,7 +74,7 @@ export class KafkaAdmin {
 
   /** Returns the id of the broker that leads partition 0. */
   leaderOf(topic: string): Promise<number> {
-    return firstLeader(topic, () => this.leadersOf(topic))
+    return leaderOfFirstPartition(topic, () => this.leadersOf(topic))
   }
 
   /** Returns the leader of each partition, or null for a partition without a leader. */

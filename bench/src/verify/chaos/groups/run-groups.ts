@@ -3,10 +3,9 @@
  * brokers are killed, paused and restarted; at the end the histories are checked.
  *
  * ```
- * members and feed start ─> faults ─> heal ─> the group settles ─> feed ends ─> lag 0 ─> members close ─> check
+ * members and producer start ─> faults ─> heal ─> group settles ─> producer stops ─> lag 0 ─> members close ─> check
  * ```
- * The feed is the producer. The group has *settled* when it is stable, has all its members and is making progress; see
- * `GroupWatch`.
+ * The group has *settled* when it is stable, has all its members and is making progress; see `GroupWatch`.
  */
 import { readdir } from 'node:fs/promises'
 import { basename, join } from 'node:path'
@@ -92,7 +91,14 @@ class GroupRun implements AsyncDisposable {
     await run.waitForClusterRecovery('the start')
     await Promise.all(this.#members.map((member) => member.start()))
     const recordCount = this.#options.recordCount ?? Number.MAX_SAFE_INTEGER
-    const feed = await run.startClient('feed', { kind: 'feed', topic: TOPIC, partitionCount, recordCount, rate, input })
+    const producer = await run.startClient('feed', {
+      kind: 'feed',
+      topic: TOPIC,
+      partitionCount,
+      recordCount,
+      rate,
+      input,
+    })
     const watch = new GroupWatch({ client, group: GROUP, memberCount, partitionCount, history: this.#history })
     this.#watch = watch
     await this.#waitUntilSettled(watch, 'the start')
@@ -105,10 +111,12 @@ class GroupRun implements AsyncDisposable {
     const finalSettle = await this.#waitUntilSettled(watch, 'the last fault')
     if (finalSettle.isSettled && finalSettle.tookMs > settleTargetMs)
       run.problems.push(notSettledMessage('the last fault', finalSettle, settleTargetMs))
-    run.log(`settled ${Math.round(finalSettle.tookMs)} ms after the last fault; the feed continues to its end`)
-    await run.runAndRecordFailure('the feed', () => (this.#options.recordCount === null ? feed.stop() : feed.done))
+    run.log(`settled ${Math.round(finalSettle.tookMs)} ms after the last fault; the producer continues to its end`)
+    await run.runAndRecordFailure('the producer', () =>
+      this.#options.recordCount === null ? producer.stop() : producer.done,
+    )
     const drained = await watch.waitUntilSettled(DRAIN_TIMEOUT_MS, true)
-    if (!drained.isSettled) run.problems.push(notSettledMessage('the end of the feed', drained, DRAIN_TIMEOUT_MS))
+    if (!drained.isSettled) run.problems.push(notSettledMessage('the last write', drained, DRAIN_TIMEOUT_MS))
     await watch.stop()
     const closeDurationsMs = await this.#close()
     await run.stopCluster()
@@ -165,7 +173,7 @@ class GroupRun implements AsyncDisposable {
         await this.#waitUntilSettled(watch, after)
       },
       history: this.#history,
-      // Keep the last fault active for a session timeout, so that the settle time excludes the expiry of sessions.
+      // The last fault lasts at least this long, so that sessions have expired before the settle time is measured.
       minLastFaultDurationMs: sessionTimeoutMs,
     })
   }

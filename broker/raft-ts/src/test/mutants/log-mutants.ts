@@ -1,8 +1,8 @@
 /**
  * Mutants (deliberate bugs for mutation testing) in the code that appends, truncates, confirms and commits entries.
  *
- * The arguments of `defineMutant` are: name, source of the bug, file, text to find, and replacement. `focus` holds simulator
- * options that are fixed for a mutant.
+ * The arguments of `defineMutant` are: name, source of the bug, file, text to find, and replacement. `focus` holds
+ * simulator options that are fixed for a mutant.
  */
 import { defineMutant, type Mutant } from './mutant.ts'
 

@@ -11,7 +11,10 @@ export interface MutantCatalogue<Focus> {
   readonly bugs: readonly MutantDefinition<Focus>[]
   /** Directory of the files that the mutants edit. */
   readonly sources: URL
-  /** The script that calls {@link runSeedsUntilViolation}. It receives {@link MutantDefinition.focus} as a JSON argument. */
+  /**
+   * The script that calls {@link runSeedsUntilViolation}. It receives {@link MutantDefinition.focus} as a JSON
+   * argument.
+   */
   readonly script: URL
   /** Time limit for one seed. A run that exceeds it is considered stuck, and the mutant counts as caught. */
   readonly stuckMs: number

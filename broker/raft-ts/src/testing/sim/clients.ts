@@ -54,7 +54,7 @@ export class Clients {
       node.proposals.push({ end: result.end, term: result.term, payload })
       this.#cluster.logEvent(
         node.id,
-        () => `takes proposal #${payload} as [${result.base},${result.end})@${result.term}`,
+        () => `accepts proposal #${payload} at [${result.base},${result.end})@${result.term}`,
       )
     })
     return payload

@@ -64,7 +64,7 @@ function endTxnHandler({ transactionRegistry, transactionsV1, connections }: Tra
       if (context.apiVersion >= EPOCH_PER_TRANSACTION_SINCE) {
         return await transactionRegistry.end(context, transactionalId, transaction, outcome)
       }
-      if (connections.isAbandoned(context, transactionalId)) {
+      if (connections.isRequestAbandoned(context, transactionalId)) {
         // The client has abandoned this request; running it would end the client's next transaction.
         context.connection.destroy()
         return null

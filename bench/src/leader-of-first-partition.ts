@@ -2,7 +2,7 @@
 import { withRetries } from './with-retries.ts'
 
 /** @param leaders returns the leader of each partition, or null for a partition without a leader */
-export function firstLeader<Server>(
+export function leaderOfFirstPartition<Server>(
   topic: string,
   leaders: () => Promise<readonly (Server | null)[]>,
 ): Promise<Server> {
