@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { AdminService, ERRORS, type ErrorName, FetchService, isStratalogError, ProduceService } from '@stratalog/proto'
 import { crc32c, encodeLeaderChange, RecordBatchBuilder } from '@stratalog/proto/records'
-import { DurabilityFixture } from '../testing/kept-records.ts'
+import { DurabilityFixture } from '../testing/durability-fixture.ts'
 
 const CRC_POSITION = 17
 const ATTRIBUTES_POSITION = 21

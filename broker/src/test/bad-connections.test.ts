@@ -17,7 +17,7 @@ import { STREAM_WINDOW_BYTES } from '../server/grpc/http2-options.ts'
 import { BufferMeter } from '../testing/buffer-meter.ts'
 import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
 import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
-import { DurabilityFixture } from '../testing/kept-records.ts'
+import { DurabilityFixture } from '../testing/durability-fixture.ts'
 
 const MIB = 1024 * 1024
 const CONNECTION_COUNT = 1000

@@ -8,7 +8,7 @@ import { AdminService, MetadataService, ProduceService } from '@stratalog/proto'
 import { StartupError, type StartupErrorCode } from '../runtime/startup-error.ts'
 import { waitFor } from '../testing/clients/wire-client.ts'
 import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
-import { DurabilityFixture, readUpTo } from '../testing/kept-records.ts'
+import { DurabilityFixture, readUpTo } from '../testing/durability-fixture.ts'
 import { startTestBroker, type TestBrokerOptions } from '../testing/test-broker.ts'
 
 /** A user id that is unprivileged on every system. */

@@ -13,8 +13,8 @@ import {
 } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
 import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
+import { readUpTo, valuesOf } from '../testing/durability-fixture.ts'
 import { startTestBroker, type TestBroker, type TestBrokerOptions } from '../testing/index.ts'
-import { readUpTo, valuesOf } from '../testing/kept-records.ts'
 
 const { OffsetAnchor, Durability, ConfigSource } = stratalog.v1
 

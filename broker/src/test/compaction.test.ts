@@ -6,8 +6,8 @@ import { test } from 'node:test'
 import { AdminService, FetchService, isStratalogError, ProduceService, type stratalog } from '@stratalog/proto'
 import { keyedClientBatch } from '../testing/client-batches.ts'
 import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
+import { valuesOf } from '../testing/durability-fixture.ts'
 import { startTestBroker } from '../testing/index.ts'
-import { valuesOf } from '../testing/kept-records.ts'
 
 const KEYED = { 'cleanup.policy': 'compact', 'segment.bytes': String(1024 * 1024), 'min.cleanable.dirty.ratio': '0.1' }
 

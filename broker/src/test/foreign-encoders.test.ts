@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { AdminService, FetchService, ProduceService } from '@stratalog/proto'
 import { type CompressionName, compressSync, crc32c, RecordBatchBuilder } from '@stratalog/proto/records'
-import { DurabilityFixture, readUpTo } from '../testing/kept-records.ts'
+import { DurabilityFixture, readUpTo } from '../testing/durability-fixture.ts'
 
 const HEADER_BYTES = 61
 const MIB = 1024 * 1024

@@ -14,8 +14,8 @@ import {
   stratalog,
 } from '@stratalog/proto'
 import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
+import { readUpTo, valuesOf } from '../testing/durability-fixture.ts'
 import { startTestBroker, type TestBroker, type TestBrokerOptions } from '../testing/index.ts'
-import { readUpTo, valuesOf } from '../testing/kept-records.ts'
 
 const TOPIC = 'orders'
 

@@ -15,7 +15,7 @@ import {
   type RpcMethod,
   type StratalogError,
 } from '@stratalog/proto'
-import { DurabilityFixture } from '../testing/kept-records.ts'
+import { DurabilityFixture } from '../testing/durability-fixture.ts'
 
 const HEADER_LIST_BYTES_MAX = 8 * 1024
 /** The HTTP/2 overhead per header, in addition to its name and value (RFC 9113, 6.5.2). */

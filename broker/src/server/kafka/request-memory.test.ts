@@ -43,16 +43,16 @@ test('above the limit only the oldest request is read, until it releases its mem
 test('while others wait, a request that arrives too slowly loses its connection', async () => {
   const clock = new ManualClock()
   const memory = new RequestMemory(10 * MIB, clock)
-  const [slow, campaignDeferralChance, waiting] = three()
-  campaignDeferralChance.isPausedByBroker = true
+  const [slow, paused, waiting] = three()
+  paused.isPausedByBroker = true
   memory.setUsage(slow, 5 * MIB)
-  memory.setUsage(campaignDeferralChance, 5 * MIB)
+  memory.setUsage(paused, 5 * MIB)
   memory.setUsage(waiting, MIB)
   await clock.advance(200_000)
   assert.equal(slow.closeReason, null)
   assert.ok(memory.mustWait(waiting))
   await clock.advance(5_000)
   assert.notEqual(slow.closeReason, null)
-  assert.equal(campaignDeferralChance.closeReason, null)
+  assert.equal(paused.closeReason, null)
   assert.equal(waiting.closeReason, null)
 })

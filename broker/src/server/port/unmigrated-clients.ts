@@ -21,8 +21,7 @@ export function unmigratedClientNotices(
   connections: readonly ClientConnection[],
 ): string[] {
   const plaintext = tls === 'optional' ? connections.filter(({ isEncrypted }) => !isEncrypted) : []
-  const unauthenticated =
-    auth === 'optional' ? connections.filter(({ hasNoLogin: skippedAuthentication }) => skippedAuthentication) : []
+  const unauthenticated = auth === 'optional' ? connections.filter(({ hasNoLogin }) => hasNoLogin) : []
   return [
     ...(plaintext.length === 0 ? [] : [`tls = optional: clients connected without TLS: ${addressesOf(plaintext)}`]),
     ...(unauthenticated.length === 0

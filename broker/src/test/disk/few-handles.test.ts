@@ -8,7 +8,7 @@ import { AdminService, MetadataService, ProduceService } from '@stratalog/proto'
 import { NodeFileSystem } from '../../storage/node-file-system.ts'
 import { waitFor } from '../../testing/clients/wire-client.ts'
 import { FaultyFileSystem } from '../../testing/disk/faulty-file-system.ts'
-import { DurabilityFixture } from '../../testing/kept-records.ts'
+import { DurabilityFixture } from '../../testing/durability-fixture.ts'
 
 test('when file handles run out, a broker waits, reports it, and resumes automatically', async (t) => {
   const fileSystem = new FaultyFileSystem(new NodeFileSystem())

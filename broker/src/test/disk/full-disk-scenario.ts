@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { AdminService, MetadataService, ProduceService } from '@stratalog/proto'
 import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
-import { readUpTo } from '../../testing/kept-records.ts'
+import { readUpTo } from '../../testing/durability-fixture.ts'
 import type { TestBroker } from '../../testing/test-broker.ts'
 
 const MEBIBYTE = 1024 * 1024

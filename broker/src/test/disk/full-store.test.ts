@@ -13,7 +13,7 @@ import { promisify } from 'node:util'
 import { AdminService, MetadataService } from '@stratalog/proto'
 import pino from 'pino'
 import { waitFor } from '../../testing/clients/wire-client.ts'
-import { DurabilityFixture } from '../../testing/kept-records.ts'
+import { DurabilityFixture } from '../../testing/durability-fixture.ts'
 
 const execFileAsync = promisify(execFile)
 

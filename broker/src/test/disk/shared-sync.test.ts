@@ -5,7 +5,7 @@ import { release, tmpdir } from 'node:os'
 import { type TestContext, test } from 'node:test'
 import { AdminService, ProduceService } from '@stratalog/proto'
 import { reportsAllSyncErrors, SUPPORTED_FILE_SYSTEM_TYPES } from '../../storage/shared-sync.ts'
-import { DurabilityFixture } from '../../testing/kept-records.ts'
+import { DurabilityFixture } from '../../testing/durability-fixture.ts'
 
 const PARTITION_COUNT = 64
 const canShare =

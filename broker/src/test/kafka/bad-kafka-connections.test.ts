@@ -12,7 +12,7 @@ import { RecordBatchBuilder } from '@stratalog/proto/records'
 import { BufferMeter } from '../../testing/buffer-meter.ts'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
 import { waitFor } from '../../testing/clients/wire-client.ts'
-import { DurabilityFixture } from '../../testing/kept-records.ts'
+import { DurabilityFixture } from '../../testing/durability-fixture.ts'
 
 const MIB = 1024 * 1024
 /** Linux answers to all of 127.0.0.0/8, so that a test can come from several addresses. */

@@ -237,7 +237,7 @@ test('with optional authentication others are ANONYMOUS; with it off, a handshak
   await known.call(Metadata, 9, {})
   assert.deepEqual(optional.callers, ['ANONYMOUS', 'alice'])
   assert.deepEqual(
-    optional.port.identified.map(({ hasNoLogin: skippedAuthentication }) => skippedAuthentication),
+    optional.port.identified.map(({ hasNoLogin }) => hasNoLogin),
     [true, false],
   )
   const off = await start(t, { auth: 'off' })

@@ -7,7 +7,7 @@ import { RecordBatchBuilder } from '@stratalog/proto/records'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
 import { waitFor } from '../../testing/clients/wire-client.ts'
 import { FakeFileSystem } from '../../testing/disk/fake-file-system.ts'
-import { DurabilityFixture } from '../../testing/kept-records.ts'
+import { DurabilityFixture } from '../../testing/durability-fixture.ts'
 
 test('a stopping broker responds to received requests, ends waiting fetches, and closes the connections', async (t) => {
   const fileSystem = new FakeFileSystem()

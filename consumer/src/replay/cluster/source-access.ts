@@ -43,8 +43,8 @@ function openAccess(client: Client): SourceAccess {
   const { login, tls, transport } = client.options
   if (transport !== null) return { tls: null, loginChannel: null, transport }
   if (login === null) return { tls: tls?.options ?? null, loginChannel: null }
-  const credentialsChannel = `stratalog-login-${randomUUID()}`
-  const channel = new BroadcastChannel(credentialsChannel)
+  const loginChannel = `stratalog-login-${randomUUID()}`
+  const channel = new BroadcastChannel(loginChannel)
   const respond = async (responseTo: string): Promise<CredentialsResponse> => {
     try {
       return { responseTo, credentials: await login.credentials(), problem: '' }
@@ -59,18 +59,18 @@ function openAccess(client: Client): SourceAccess {
   channel.unref()
   // Closes the channel when the client is closed.
   client.closeFirst(async () => channel.close())
-  return { tls: tls?.options ?? null, loginChannel: credentialsChannel }
+  return { tls: tls?.options ?? null, loginChannel }
 }
 
 export function clientOptionsFrom({
   tls,
-  loginChannel: credentialsChannel,
+  loginChannel,
   transport,
 }: SourceAccess): Pick<ClientOptions, 'transport' | 'tls' | 'auth'> {
   if (transport !== undefined) return { transport }
   return {
     ...(tls === null ? {} : { tls }),
-    ...(credentialsChannel === null ? {} : { auth: () => requestCredentials(credentialsChannel) }),
+    ...(loginChannel === null ? {} : { auth: () => requestCredentials(loginChannel) }),
   }
 }
 
