@@ -109,13 +109,18 @@ export function createBrokerServer(options: ClientServerOptions): BrokerServer {
   port.limitRate((address) => services.quotas.connectionWaitMs(address))
   if (requiresAuthentication(config))
     port.requireAuthentication(new PreAuthConnections(clock, () => Math.ceil(settings['limits.connections.max'] / 4)))
-  const commonOptions = { port, authentication: services.login, clock, logger, onInvariantBroken }
+  const commonOptions = { port, clock, logger, onInvariantBroken }
   const server = new GrpcServer({ ...commonOptions, logins: services.login, limits, calls })
   const dataConnections = new DataConnections(port, clock)
   const grpc = new GrpcProtocol({ services, dataConnections, config, server, logger, nowMs: () => clock.monotonicMs() })
   const identity = { clusterId, brokerId: settings['broker.id'] }
   const handlers = meteredHandlers(kafkaHandlers({ services, identity }), calls, clock)
-  const kafka = new KafkaProtocol({ ...commonOptions, handlers, limits: kafkaLimits(config) })
+  const kafka = new KafkaProtocol({
+    ...commonOptions,
+    authentication: services.login,
+    handlers,
+    limits: kafkaLimits(config),
+  })
   const http = new HttpProtocol({ ...commonOptions, ...httpOptions(options), services, metrics })
   /** Completes the requests that are waiting, such as long polls, when the broker stops. */
   const endWaits = (): void => {

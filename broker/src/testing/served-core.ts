@@ -57,7 +57,7 @@ export async function startServedCore(
   const onInvariantBroken = (error: Error): never => {
     throw error
   }
-  const shared = { port, authentication: services.login, clock, logger, onInvariantBroken }
+  const shared = { port, clock, logger, onInvariantBroken }
   const server = new GrpcServer({
     ...shared,
     logins: services.login,
@@ -68,6 +68,7 @@ export async function startServedCore(
   const grpc = new GrpcProtocol({ services, dataConnections, config, server, logger, nowMs: () => clock.nowMs() })
   const kafka = new KafkaProtocol({
     ...shared,
+    authentication: services.login,
     handlers: kafkaHandlers({ services, identity: { clusterId: 'test', brokerId: 1 } }),
     limits: {
       produceBytesMax: 100 * MIB,

@@ -75,7 +75,7 @@ const exactJson: FuzzTarget = {
 }
 
 interface SampleDirectory {
-  readonly folder: LogDirectoryBuilder
+  readonly directory: LogDirectoryBuilder
   readonly files: readonly (readonly [path: string, content: Buffer])[]
 }
 
@@ -93,12 +93,12 @@ async function sampleDirectory(): Promise<SampleDirectory> {
   const names = await readdir(directory.dataDir, { recursive: true, withFileTypes: true })
   const paths = names.filter((each) => each.isFile()).map((each) => join(each.parentPath, each.name))
   const files = await Promise.all(paths.sort().map(async (path) => [path, await readFile(path)] as const))
-  sample = { folder: directory, files }
+  sample = { directory, files }
   return sample
 }
 
 async function readWithReplacedFile(input: Buffer): Promise<void> {
-  const { folder: directory, files } = await sampleDirectory()
+  const { directory, files } = await sampleDirectory()
   const [path, content] = files[(input[0] ?? 0) % files.length]!
   await writeFile(path, input.subarray(1))
   try {
@@ -127,7 +127,7 @@ const replayDirectory: FuzzTarget = {
   isRefusal: (error) => error instanceof StratalogError && error.code !== 'UNKNOWN_SERVER_ERROR',
   weight: 1_000,
   close: async () => {
-    await sample?.folder[Symbol.asyncDispose]()
+    await sample?.directory[Symbol.asyncDispose]()
     sample = null
   },
 }

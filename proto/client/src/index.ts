@@ -111,7 +111,7 @@ export type {
 export { tuneHeapForPayloads } from './heap-tuning.ts'
 export { isTraced } from './is-traced.ts'
 export { type Logger, type LogMethod, SILENT_LOGGER } from './logger.ts'
-export { type LeaderNews, type LeaderUpdate, MetadataCache } from './metadata-cache.ts'
+export { type LeaderUpdate, MetadataCache } from './metadata-cache.ts'
 export { type ClientWarning, type Notice, type NoticeCode, Notices, warningReporter } from './notices.ts'
 export { checkedChoice, checkedInteger, checkedIntegers, invalidOption, type NumberRange } from './option-check.ts'
 export { type ClientOptions, checkClientOptions, type ResolvedClientOptions } from './options.ts'
@@ -157,6 +157,10 @@ export {
   /** @deprecated Use afterPendingIo. */
   afterPendingIo as afterReading,
 } from './deadline.ts'
+export type {
+  /** @deprecated Use LeaderUpdate. */
+  LeaderUpdate as LeaderNews,
+} from './metadata-cache.ts'
 export {
   /** @deprecated Use warningReporter. */
   warningReporter as warnThrough,

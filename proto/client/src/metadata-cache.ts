@@ -49,9 +49,6 @@ export interface LeaderUpdate {
   readonly leaderEpoch: number
 }
 
-/** @deprecated Use LeaderUpdate. */
-export type LeaderNews = LeaderUpdate
-
 export class MetadataCache {
   readonly #describe: DescribeTopics
   readonly #random: () => number

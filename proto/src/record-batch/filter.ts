@@ -71,11 +71,6 @@ export function filterBatch(
   return filtered
 }
 
-/** @deprecated Use FilterOptions. */
-export type ThinOptions = FilterOptions
-/** @deprecated Use filterBatch. */
-export const thinBatch: typeof filterBatch = filterBatch
-
 function buildFilteredBatch(
   buffer: Buffer,
   position: number,

@@ -19,7 +19,7 @@ export { CorruptMessageError } from './corrupt-message-error.ts'
 export { crc32c } from './crc32c.ts'
 export { type DecodeOptions, decodeBatch, decodeBatchSync, decodeClientBatch } from './decode.ts'
 export { BATCH_OFFSETS_MAX, encodeEmptyBatch } from './empty-batch.ts'
-export { type FilterOptions, filterBatch, type ThinOptions, thinBatch } from './filter.ts'
+export { type FilterOptions, filterBatch } from './filter.ts'
 export { type BatchHeader, peekBatchSize, readBatchHeader } from './header.ts'
 export * from './header-fields.ts'
 export { type BatchView, type IterateOptions, iterateBatches } from './iterate.ts'
@@ -68,3 +68,12 @@ export {
   transactionMarkerIn,
 } from './transaction-marker.ts'
 export { type ValidateOptions, validateBatch, verifyBatchCrc } from './validate.ts'
+
+// Names from earlier releases, kept for compatibility.
+
+export {
+  /** @deprecated Use FilterOptions. */
+  type FilterOptions as ThinOptions,
+  /** @deprecated Use filterBatch. */
+  filterBatch as thinBatch,
+} from './filter.ts'
