@@ -23,6 +23,7 @@ import { topCommand } from './commands/top.ts'
 import { topicCommand } from './commands/topic.ts'
 import { transactionCommand } from './commands/transaction.ts'
 import { userCommand } from './commands/user.ts'
+import { rejectDroppedOptions } from './dropped-options.ts'
 import { EXIT_STATUS_TEXT } from './exit-status.ts'
 
 export function createProgram(): Command {
@@ -65,6 +66,7 @@ export function createProgram(): Command {
     inheritSettings(command, program)
     program.addCommand(command)
   }
+  rejectDroppedOptions(program)
   return program
 }
 

@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url'
 import { Broker, type BrokerConfig, installFailStop, loadConfig, renderEffectiveConfig } from '@stratalog/broker'
 import { isStratalogError } from '@stratalog/proto'
 import { parentExited, sendToParent } from '../cluster/broker-messages.ts'
-import { CommandError } from '../command-error.ts'
+import { CommandError, usageError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { ignoreOutputErrors } from '../output/closed-output.ts'
 import { describeFailure, type OutputFormat } from '../output/failure.ts'
@@ -116,8 +116,17 @@ function readConfig(options: BrokerOptions): BrokerConfig {
     env,
     flags: {
       ...options.set,
-      'data.dir': options.data ?? options.set?.['data.dir'],
-      listen: options.listen ?? options.set?.['listen'],
+      'data.dir': flagValue(options, 'data', 'data.dir'),
+      listen: flagValue(options, 'listen', 'listen'),
     },
   })
+}
+
+/** Returns the value of a setting that has both its own option and `--set`. Errors: USAGE if the two differ. */
+function flagValue(options: BrokerOptions, option: 'data' | 'listen', setting: string): string | undefined {
+  const [own, set] = [options[option], options.set?.[setting]]
+  if (own !== undefined && set !== undefined && own !== set) {
+    throw usageError(`--${option} and --set ${setting} give different values`, 'give only one of them')
+  }
+  return own ?? set
 }

@@ -66,10 +66,10 @@ Examples:
 `
 
 function renameArgument(text: string, previous: Record<string, string> = {}): Record<string, string> {
-  const pairs = pairArgument(text, previous)
-  if (Object.keys(pairs).length === Object.keys(previous).length)
+  const pair = pairArgument(text)
+  if (Object.keys(pair).some((topic) => Object.hasOwn(previous, topic)))
     throw new InvalidArgumentError('A topic can be renamed only once.')
-  return pairs
+  return { ...previous, ...pair }
 }
 
 export function restoreCommand(): Command {

@@ -32,6 +32,10 @@ function withCertificateOptions(command: Command): Command {
     .option('--cert <file>', 'this certificate and all with the same key (repeatable)', listArgument)
     .option('--serial <hex>', 'the certificate with this serial number (repeatable)', listArgument)
     .option('--issuer <file>', 'the certificate of the CA that assigned the serial numbers; default: any CA')
-    .option('--broker <id>', 'all certificates issued to this broker so far', integerListArgument(0, BROKER_ID_MAX))
+    .option(
+      '--broker <id>',
+      'all certificates issued to this broker so far (repeatable)',
+      integerListArgument(0, BROKER_ID_MAX),
+    )
     .option('--client <name>', 'all certificates issued to this client so far (repeatable)', listArgument)
 }

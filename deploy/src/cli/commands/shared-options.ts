@@ -97,11 +97,15 @@ export function integerListArgument(min: number, max: number): (text: string, pr
   return (text, previous = []) => [...previous, parse(text)]
 }
 
-/** Parses `key=value`. The value may be empty or contain `=`. A repeated key replaces the earlier value. */
+/** Parses `key=value`. The value may be empty or contain `=`. A key cannot have two different values. */
 export function pairArgument(text: string, previous: Record<string, string> = {}): Record<string, string> {
   const at = text.indexOf('=')
   if (at < 1) throw new InvalidArgumentError('It must be key=value.')
-  return { ...previous, [text.slice(0, at)]: text.slice(at + 1) }
+  const [key, value] = [text.slice(0, at), text.slice(at + 1)]
+  if (Object.hasOwn(previous, key) && previous[key] !== value) {
+    throw new InvalidArgumentError(`${key} is given more than once, but takes only one value.`)
+  }
+  return { ...previous, [key]: value }
 }
 
 /** Collects the values of a repeatable option. */
