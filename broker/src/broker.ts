@@ -329,7 +329,8 @@ async function openClientPort(
   teardown.add('certificates', () => {
     for (const files of certificates) files.close()
   })
-  const port = createClientPort(config, clients, logger, tls && { ...tls, revoked })
+  const onAuthenticationFailed = (): void => clients.authenticationFailures.record('tls', 'certificate')
+  const port = createClientPort(config, clients, logger, tls && { ...tls, revoked, onAuthenticationFailed })
   dynamicSettings.onChange(() => port.closeRevoked())
   teardown.add('listening socket', () => port.stop(0))
   return port
@@ -379,7 +380,13 @@ async function startCore(
   /** The metadata log offset at which this broker's registration was applied. */
   let registrationOffset: number | null = null
   const identity = (): PeerIdentity => peerIdentityOf(config, parts, registrationOffset)
-  const { network, peerCertificate } = await startNetwork(config, dependencies, { identity, logger, clock, random })
+  const { network, peerCertificate } = await startNetwork(config, dependencies, {
+    identity,
+    logger,
+    clock,
+    random,
+    onAuthenticationFailed: () => parts.clients.authenticationFailures.record('peer', 'certificate'),
+  })
   teardown.add('peers', () => network.close())
   const peerAddress = settings['peer.advertised'] === '' ? network.address : parseHostPort(settings['peer.advertised'])
   const core = await BrokerCore.start({

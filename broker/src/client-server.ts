@@ -79,7 +79,7 @@ export function createClientPort(
 
 export interface ClientServerOptions {
   /** The memory budgets for produce and fetch requests. */
-  readonly clients: Pick<ClientSettings, 'produceBudget' | 'fetchMemory'>
+  readonly clients: Pick<ClientSettings, 'produceBudget' | 'fetchMemory' | 'authenticationFailures'>
   /** Certificate files of all TLS endpoints. */
   readonly certificates: readonly CertificateFiles[]
   readonly config: BrokerConfig
@@ -133,7 +133,9 @@ export function createBrokerServer(options: ClientServerOptions): BrokerServer {
   })
 }
 
-function brokerMetrics({ config, port, core, clients: budgets, certificates, clock }: ClientServerOptions): MetricsApi {
+function brokerMetrics(options: ClientServerOptions): MetricsApi {
+  const { config, port, core, certificates, clock } = options
+  const { produceBudget, fetchMemory, authenticationFailures } = options.clients
   const { settings } = config
   const { environment, registry, status, clients } = core
   return new MetricsApi({
@@ -159,7 +161,9 @@ function brokerMetrics({ config, port, core, clients: budgets, certificates, clo
     queues: clients.queueAdmin.backlogs,
     image: () => core.image,
     freshness: core.freshness,
-    budgets: { produce: budgets.produceBudget, fetch: budgets.fetchMemory },
+    budgets: { produce: produceBudget, fetch: fetchMemory },
+    authenticationFailures,
+    transactions: clients.transactions,
     connections: () => port.statistics,
     certificates: () => certificates.map(({ expiry }) => expiry),
   })

@@ -369,3 +369,58 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 35m
         exp_samples: []
+
+  - name: "a burst of failed authentications raises no alert, and continued failures on two brokers raise one"
+    interval: 1m
+    input_series:
+      - series: 'stratalog_authentication_failures_total{job="stratalog", instance="a", protocol="kafka", mechanism="PLAIN"}'
+        values: 0x4 50x24 50+2x30
+      - series: 'stratalog_authentication_failures_total{job="stratalog", instance="b", protocol="kafka", mechanism="PLAIN"}'
+        values: 0x29 0+2x30
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 16m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 50m
+        exp_samples:
+          - { labels: '{alertname="StratalogAuthenticationFailures"}', value: 1 }
+
+  - name: "a transaction that is open on two brokers raises one alert until it ends"
+    interval: 1m
+    input_series:
+      - series: 'stratalog_transaction_oldest_open_seconds{job="stratalog", instance="a"}'
+        values: 0+60x19 0x10
+      - series: 'stratalog_transaction_oldest_open_seconds{job="stratalog", instance="b"}'
+        values: 0+60x19 0x10
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - { labels: '{alertname="StratalogTransactionOpen"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples: []
+
+  - name: "one abandoned transaction raises no alert, but a series of them does"
+    interval: 1m
+    input_series:
+      - series: 'stratalog_transactions_total{job="stratalog", instance="a", outcome="abandoned"}'
+        values: 0x4 1x44 1+1x50
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 90m
+        exp_samples:
+          - { labels: '{alertname="StratalogTransactionsAbandoned"}', value: 1 }

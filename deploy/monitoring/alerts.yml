@@ -155,6 +155,36 @@ groups:
           description: It is configured in {{ $labels.setting }}. Once it expires, TLS connections with this broker fail.
           runbook: docs/runbook.md#stratalogcertificateexpires
 
+      # Summed over the brokers, because a client with wrong credentials tries all of them.
+      - alert: StratalogAuthenticationFailures
+        expr: sum by (job, protocol) (increase(stratalog_authentication_failures_total[5m])) >= 5
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Authentication keeps failing on protocol {{ $labels.protocol }}"
+          description: A client or broker has wrong, expired or no credentials, or someone is guessing passwords.
+          runbook: docs/runbook.md#stratalogauthenticationfailures
+
+  - name: stratalog-transactions
+    rules:
+      - alert: StratalogTransactionOpen
+        expr: max by (job) (stratalog_transaction_oldest_open_seconds) > 10 * 60
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "A transaction has been open for {{ $value | humanizeDuration }}"
+          description: Consumers of its partitions receive no later records until it ends.
+          runbook: docs/runbook.md#stratalogtransactionopen
+
+      - alert: StratalogTransactionsAbandoned
+        expr: sum by (job) (increase(stratalog_transactions_total{outcome="abandoned"}[10m])) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: Coordinators keep aborting transactions
+          description: Their producers crash, exceed the transaction timeout, or share a transactional id.
+          runbook: docs/runbook.md#stratalogtransactionsabandoned
+
   - name: stratalog-groups
     rules:
       - alert: StratalogGroupStuck

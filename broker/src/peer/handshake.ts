@@ -32,10 +32,8 @@ export function rejectionOf(hello: Hello, expected: HelloExpectation): Rejection
   const { local } = expected
   const peer = hello.identity
   // Authenticate first: no other field of the hello can be trusted before that.
-  const revoked = revocationRejection(expected.certificate)
-  if (revoked !== null) return revoked
-  const mismatch = identityMismatchOf(peer, local, expected.certificate)
-  if (mismatch !== null) return unavailable(mismatch)
+  const unauthenticated = authenticationRejection(peer, local, expected.certificate)
+  if (unauthenticated !== null) return unauthenticated
   if (agreedVersion(PROTOCOL_VERSIONS, hello.versions) === null) {
     const localBroker = { brokerId: local.brokerId, release: local.version, versions: PROTOCOL_VERSIONS }
     return unavailable(
@@ -60,6 +58,16 @@ export function rejectionOf(hello: Hello, expected: HelloExpectation): Rejection
     return unavailable(`broker ${peer.brokerId} responds at the address of broker ${expected.brokerId}`)
   }
   return expected.extraCheck(peer)
+}
+
+/** Returns a rejection if the certificate is revoked or does not name the peer, and otherwise null. */
+export function authenticationRejection(
+  peer: PeerIdentity,
+  local: PeerIdentity,
+  certificate: PeerCertificate | null,
+): Rejection | null {
+  const mismatch = identityMismatchOf(peer, local, certificate)
+  return revocationRejection(certificate) ?? (mismatch === null ? null : unavailable(mismatch))
 }
 
 /**

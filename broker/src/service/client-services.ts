@@ -1,4 +1,5 @@
 /** Assembles the protocol-independent client services of a broker and their shared components. */
+
 import { type InvariantError, isStratalogError, StratalogError, VERSION } from '@stratalog/proto'
 import type { ClusterView } from '../cluster/cluster-view.ts'
 import type { DescribedSetting } from '../config/described-setting.ts'
@@ -11,6 +12,7 @@ import type { Partition } from '../partition/partition.ts'
 import type { BrokerTraffic } from '../partition/traffic.ts'
 import type { PeerRequests } from '../peer/peer-requests.ts'
 import type { ReplicaRegistry } from '../replicas/replica-registry.ts'
+import type { AuthenticationFailures } from '../runtime/authentication-failures.ts'
 import type { ByteBudget } from '../runtime/byte-budget.ts'
 import type { CertificateExpiry } from '../runtime/certificate-files.ts'
 import type { CertificateIdentity } from '../runtime/certificate-identity.ts'
@@ -85,6 +87,7 @@ export interface ClientSettings {
   readonly produceBudget: ByteBudget
   /** Limits the data that has been read but not yet sent, across all connections. */
   readonly fetchMemory: FetchMemory
+  readonly authenticationFailures: AuthenticationFailures
   readonly produceTimeoutDefaultMs: number
   readonly produceTimeoutMaxMs: number
   /** The rate limit of replay reads; 0 = no limit. */
@@ -194,7 +197,12 @@ export class ClientServices {
     const toClientError = createErrorConverter(logger, onInvariantBroken)
     const isServing = (topic: string, partition: number): boolean => servesPartition(registry, topic, partition)
     const audit = new AuditLog(clock, logger)
-    this.login = new AuthenticationApi({ ...options, rules: settings.login, audit })
+    this.login = new AuthenticationApi({
+      ...options,
+      rules: settings.login,
+      audit,
+      failures: settings.authenticationFailures,
+    })
     this.consoleSessions = new ConsoleSessions({ ...options, login: this.login })
     this.access = new AccessControl({ rights: settings.rights, image: options.image, audit })
     this.quotas = new Quotas(options)

@@ -77,6 +77,8 @@ export interface UnauthenticatedConnection {
 
 export interface ClientConnection {
   readonly listener: Listener
+  /** Null until the protocol is identified. Absent for in-process clients, which use gRPC. */
+  readonly protocol?: string | null
   /** `HOST:PORT`, for logs and descriptions. */
   readonly clientAddress: string
   /** The address at which the client reached this broker. */

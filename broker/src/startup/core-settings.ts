@@ -6,6 +6,7 @@
 
 import type { BalanceLimits } from '../cluster/balance/cluster-balancer.ts'
 import type { DynamicSettings } from '../config/dynamic-settings.ts'
+import { AuthenticationFailures } from '../runtime/authentication-failures.ts'
 import { ByteBudget } from '../runtime/byte-budget.ts'
 import { FetchMemory } from '../runtime/fetch-memory.ts'
 import { IN_PROCESS_PRINCIPAL, principalText } from '../security/principal.ts'
@@ -99,6 +100,7 @@ export function clientSettings(dynamic: DynamicSettings): ClientSettings {
   return {
     produceBudget: new ByteBudget(() => settings['limits.produce.unanswered.bytes']),
     fetchMemory: new FetchMemory(() => settings['limits.fetch.outstanding.bytes']),
+    authenticationFailures: new AuthenticationFailures(),
     produceTimeoutDefaultMs: settings['produce.timeout.default.ms'],
     produceTimeoutMaxMs: settings['produce.timeout.max.ms'],
     replayBytesPerSecond: () => settings['replay.bytes.per.second'],

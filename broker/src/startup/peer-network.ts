@@ -21,7 +21,7 @@ export interface StartedNetwork {
 export async function startNetwork(
   config: BrokerConfig,
   { certificates, embedding, revoked, aroundNetwork = (network) => network }: StartupDependencies,
-  options: Required<Pick<TcpPeersOptions, 'identity' | 'logger' | 'clock' | 'random'>>,
+  options: Required<Pick<TcpPeersOptions, 'identity' | 'logger' | 'clock' | 'random' | 'onAuthenticationFailed'>>,
 ): Promise<StartedNetwork> {
   const noCertificate = (): null => null
   if (embedding !== undefined) return { network: noPeers(), peerCertificate: noCertificate }

@@ -1,5 +1,6 @@
 /** Default settings for tests and simulations. */
 
+import { AuthenticationFailures } from '../runtime/authentication-failures.ts'
 import { ByteBudget } from '../runtime/byte-budget.ts'
 import { FetchMemory } from '../runtime/fetch-memory.ts'
 import type { ClientSettings } from '../service/client-services.ts'
@@ -30,6 +31,7 @@ export function testClientSettings(): ClientSettings {
   return {
     produceBudget: new ByteBudget(2 ** 30),
     fetchMemory: new FetchMemory(2 ** 30),
+    authenticationFailures: new AuthenticationFailures(),
     produceTimeoutDefaultMs: 30_000,
     produceTimeoutMaxMs: 300_000,
     replayBytesPerSecond: 0,

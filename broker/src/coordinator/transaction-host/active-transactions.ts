@@ -15,9 +15,9 @@ import type { EventLog } from '../../runtime/event-log.ts'
 import { RecordAppender } from '../record-appender.ts'
 import { encodeTransactionRecord } from '../transactions/transaction-codec.ts'
 import type { TransactionRecord } from '../transactions/transaction-records.ts'
-import type { Result } from '../transactions/transaction-requests.ts'
+import type { Result, TransactionSummary } from '../transactions/transaction-requests.ts'
 import type { TransactionShard } from '../transactions/transaction-shard.ts'
-import type { Marker } from '../transactions/transaction-types.ts'
+import type { EndCounts, Marker } from '../transactions/transaction-types.ts'
 
 /** A synchronous operation on the shard's transactions. */
 export type TransactionCommand<Response> = (shard: TransactionShard, nowMs: number) => Result<Response>
@@ -40,6 +40,8 @@ export interface ActiveTransactionsOptions {
   readonly newProducerIds: (count: number) => Promise<readonly number[]>
   /** Sends the markers of committed decisions to their participants. */
   readonly sendMarkers: (markers: readonly Marker[], from: ActiveTransactions) => void
+  /** Called with the transactions that a command has ended, once its records are committed. */
+  readonly onEnded: (counts: EndCounts) => void
   /** Called once if a batch was not committed, which invalidates the in-memory state. */
   readonly onFailed: (error: StratalogError) => void
   /** The live records are rewritten only once the log has grown by more than this since the last rewrite. */
@@ -109,10 +111,17 @@ export class ActiveTransactions {
       await this.#appender.append([])
       throw result
     }
+    const endCounts = this.#options.shard.takeEndCounts()
     await this.#appender.append(result.records)
+    this.#options.onEnded(endCounts)
     if (result.needsLeadershipCheck === true && result.records.length === 0) await this.#confirmLeadership()
     if (result.markers.length > 0) this.#options.sendMarkers(result.markers, this)
     return result.response
+  }
+
+  /** The open and committing transactions, including changes that are not committed yet. */
+  summaries(): readonly TransactionSummary[] {
+    return this.#options.shard.list(this.#time.nowMs())
   }
 
   /** Runs `work`, and commits all commands that it issues synchronously in one batch. */

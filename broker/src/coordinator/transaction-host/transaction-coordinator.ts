@@ -3,6 +3,7 @@
  * producer id determines a partition, whose leader is the producer's coordinator. A producer with a `transactional.id`
  * gets a producer id from the partition that the `transactional.id` hashes to.
  */
+
 import { partitionForKey, StratalogError } from '@stratalog/proto'
 import { TRANSACTIONS_TOPIC } from '../../metadata/transactions-topic.ts'
 import type { Partition } from '../../partition/partition.ts'
@@ -12,6 +13,7 @@ import type { EventLog } from '../../runtime/event-log.ts'
 import type { HostedReplicas } from '../group-host/group-coordinator.ts'
 import { HostedPartitions } from '../hosted-partitions.ts'
 import type { TransactionConfig } from '../transactions/transaction-requests.ts'
+import { type EndCounts, noEnds } from '../transactions/transaction-types.ts'
 import type { ActiveTransactions, ActiveTransactionsOptions } from './active-transactions.ts'
 import { TransactionPartition } from './transaction-partition.ts'
 
@@ -39,6 +41,8 @@ export function partitionOfTransactionalId(transactionalId: string, partitionCou
 }
 
 export class TransactionCoordinator {
+  /** The transactions that this broker has ended since it started. */
+  readonly endCounts: EndCounts = noEnds()
   readonly #options: TransactionCoordinatorOptions
   readonly #hostedPartitions = new HostedPartitions<ActiveTransactions>()
   /** Allocated but unused producer ids, by partition. */
@@ -122,6 +126,11 @@ export class TransactionCoordinator {
       },
       newProducerIds: (count) => this.#newProducerIds(partition, count),
       sendMarkers: (markers, from) => this.#sendMarkers(markers, from),
+      onEnded: ({ committed, aborted, abandoned }) => {
+        this.endCounts.committed += committed
+        this.endCounts.aborted += aborted
+        this.endCounts.abandoned += abandoned
+      },
     })
     this.#hostedPartitions.add(partition, replica, coordinator)
   }

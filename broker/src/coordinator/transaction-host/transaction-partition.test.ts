@@ -19,6 +19,7 @@ function open(log: MemoryReplicatedLog, clock: ManualClock, warnings: string[]):
     logBytesMin: 1e9,
     storage: { logBytes: 0, deleteBelow: async () => undefined },
     newProducerIds: async (count) => Array.from({ length: count }, () => ++producerCount),
+    onEnded: () => undefined,
     sendMarkers: () => undefined,
     logger: { info: () => undefined, warn: tell, error: tell },
     onFatal: (error) => {

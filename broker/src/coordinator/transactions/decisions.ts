@@ -11,7 +11,14 @@ import type { ProducerTable } from './producer-table.ts'
 import { concurrentTransactionsError, producerFencedError } from './transaction-errors.ts'
 import type { ProducerValue, Registration, TransactionRecord } from './transaction-records.ts'
 import type { Change, EndRequest, EndResponse, Result, TransactionConfig } from './transaction-requests.ts'
-import { distinctParticipants, markersOf, type Participant, type TransactionId } from './transaction-types.ts'
+import {
+  distinctParticipants,
+  type EndCounts,
+  markersOf,
+  noEnds,
+  type Participant,
+  type TransactionId,
+} from './transaction-types.ts'
 
 /** The records to write and the transaction markers to send, without the response to the client. */
 type Decision = Omit<Change<null>, 'response'>
@@ -19,10 +26,18 @@ type Decision = Omit<Change<null>, 'response'>
 export class Decisions {
   readonly #config: Pick<TransactionConfig, 'producerEpochMax'>
   readonly #table: ProducerTable
+  #endCounts = noEnds()
 
   constructor(config: Pick<TransactionConfig, 'producerEpochMax'>, table: ProducerTable) {
     this.#config = config
     this.#table = table
+  }
+
+  /** Returns the numbers of transactions that were ended since the last call. */
+  takeEndCounts(): EndCounts {
+    const counts = this.#endCounts
+    this.#endCounts = noEnds()
+    return counts
   }
 
   /** Whether the producer has exhausted its epochs and can begin no more transactions. */
@@ -53,6 +68,7 @@ export class Decisions {
   ): Decision | StratalogError {
     const { transaction: currentTransaction } = producer
     if (outcome === 'abort') {
+      this.#endCounts.aborted++
       return {
         records: [this.#close(producer, {})],
         markers: producer.abortMarkers(currentTransaction.producerEpoch, participants),
@@ -69,6 +85,7 @@ export class Decisions {
     const { producerEpoch } = producer.value
     const commits = participants.length === 0 ? [] : [{ producerEpoch, decidedAtMs: nowMs, participants }]
     const earlier = producer.unconfirmedCommits()
+    this.#endCounts.committed++
     producer.expectConfirmations(commits)
     return this.#close(producer, { committedEpoch: producerEpoch, commits: [...earlier, ...commits] })
   }
@@ -80,6 +97,8 @@ export class Decisions {
   abandon(producer: Producer, change: Partial<ProducerValue> = {}): Decision {
     const { producerEpoch } = producer.value
     const participants = [...(producer.knownParticipants?.participants.values() ?? [])]
+    // A new registration bumps the epoch even if no transaction is open.
+    if (change.registration === undefined || participants.length > 0) this.#endCounts.abandoned++
     const record = this.#close(producer, { abandonedEpoch: producerEpoch, ...change })
     return { records: [record], markers: producer.abortMarkers(producerEpoch, participants) }
   }

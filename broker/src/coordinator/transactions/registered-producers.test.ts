@@ -257,3 +257,16 @@ test('producers are used only under their own transactional id', () => {
   assertRejected(register({ timeoutMs: 0 }), 'INVALID_TRANSACTION_TIMEOUT')
   assertRejected(register({ timeoutMs: 900_001 }), 'INVALID_TRANSACTION_TIMEOUT', /it must be 1 to 900000/)
 })
+
+test('a new registration counts as an abandoned transaction only if one is open, and a retry counts nothing', () => {
+  const ledger = new Ledger()
+  ledger.register()
+  const transaction = ledger.register()
+  ledger.join(transaction, partition(0))
+  ledger.finish(transaction, 'commit')
+  const next = ledger.finish(transaction, 'commit')
+  assert.deepEqual(ledger.shard.takeEndCounts(), { committed: 1, aborted: 0, abandoned: 0 })
+  ledger.join(next, partition(1))
+  ledger.register()
+  assert.deepEqual(ledger.shard.takeEndCounts(), { committed: 0, aborted: 0, abandoned: 1 })
+})

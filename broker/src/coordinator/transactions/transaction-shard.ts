@@ -34,6 +34,7 @@ import type {
 } from './transaction-requests.ts'
 import {
   distinctParticipants,
+  type EndCounts,
   type Marker,
   markersOf,
   type Outcome,
@@ -229,6 +230,11 @@ export class TransactionShard {
   /** Lists open transactions that a participant has queried, and commits that are not fully confirmed. Leader only. */
   list(nowMs: number): readonly TransactionSummary[] {
     return Array.from(this.#table.values()).flatMap((producer) => producer.summaries(nowMs))
+  }
+
+  /** Returns the numbers of transactions that were ended since the last call. */
+  takeEndCounts(): EndCounts {
+    return this.#decisions.takeEndCounts()
   }
 
   /** The earliest time at which `tick` may have work to do; null if there is no deadline. */

@@ -54,3 +54,10 @@ export function markersOf(
 ): readonly Marker[] {
   return participants.map((participant) => ({ producerId, producerEpoch: producerEpoch + 1, outcome, participant }))
 }
+
+/** Numbers of ended transactions. A transaction is abandoned if it is aborted without its producer's request. */
+export type EndCounts = Record<'committed' | 'aborted' | 'abandoned', number>
+
+export function noEnds(): EndCounts {
+  return { committed: 0, aborted: 0, abandoned: 0 }
+}

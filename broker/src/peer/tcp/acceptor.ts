@@ -77,6 +77,7 @@ export class Acceptor {
         onReady: (socket, certificate) => this.#accept(socket, certificate, context),
         onRefused: ({ remoteAddress, remotePort }, reason) => {
           const remote = `${remoteAddress ?? '?'}:${remotePort ?? '?'}`
+          context.onAuthenticationFailed()
           context.rejections.warn('refused a connection from a broker', reason, { remote })
         },
       },

@@ -8,6 +8,7 @@ import type { Message } from 'raft-ts'
 import { brokerOfNode } from '../../replication/raft-ids.ts'
 import { type ChannelKind, encodeFrame, type Hello, type PeerFrame } from '../frame-codec.ts'
 import {
+  authenticationRejection,
   clusterRejection,
   isFoundingIdMismatch,
   type Rejection,
@@ -141,6 +142,8 @@ export class IncomingConnection {
     const peer = hello.identity
     const rejection = this.#admitHello(hello)
     if (rejection !== null) {
+      const { identity, onAuthenticationFailed } = this.#context
+      if (authenticationRejection(peer, identity(), this.#certificate) !== null) onAuthenticationFailed()
       this.#reject(rejection, peer)
       return
     }

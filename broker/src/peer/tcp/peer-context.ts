@@ -29,6 +29,7 @@ export interface PeerContext {
   readonly stats: PeerStats
   readonly logger: Logger
   readonly rejections: RejectionLog
+  readonly onAuthenticationFailed: () => void
 }
 
 export function helloFrame(context: PeerContext, channel: ChannelKind | null): PeerFrame {

@@ -42,6 +42,8 @@ export interface TcpPeersOptions {
   /** Creates the sockets. The default uses no encryption. */
   readonly sockets?: SocketFactory
   readonly limits?: Partial<PeerLimits>
+  /** Called for each incoming connection that lacks a valid broker certificate. */
+  readonly onAuthenticationFailed?: () => void
 }
 
 type BaseContext = Omit<PeerContext, 'listener' | 'advertised'>
@@ -73,7 +75,9 @@ export class TcpPeers implements PeerNetwork {
     const rejections = new RejectionLog(logger)
     const acceptor = new Acceptor(limits.connectionsMax)
     const address = await acceptor.listen({ host, port })
-    const baseContext = { identity, logger, random, clock, sockets, limits, rejections, stats: new PeerStats() }
+    const { onAuthenticationFailed = () => undefined } = options
+    const stats = new PeerStats()
+    const baseContext = { identity, logger, random, clock, sockets, limits, rejections, stats, onAuthenticationFailed }
     return new TcpPeers(baseContext, acceptor, address)
   }
 

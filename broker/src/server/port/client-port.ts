@@ -321,7 +321,10 @@ export class ClientPort {
         if (client.protocol === null) this.#identify(connection)
         else this.#serve(connection, client.socket, client.protocol)
       },
-      onRefused: (peer, reason) => this.#warnings.warn({ peer, reason }, 'refused a client during the TLS handshake'),
+      onRefused: (peer, reason) => {
+        tls.onAuthenticationFailed?.()
+        this.#warnings.warn({ peer, reason }, 'refused a client during the TLS handshake')
+      },
     })
   }
 

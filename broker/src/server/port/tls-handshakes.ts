@@ -27,6 +27,8 @@ export interface ClientTls {
    * @returns null if the subject maps to no user.
    */
   readonly principalOf: (certificate: Buffer) => Principal | null
+  /** Called for each failed handshake or rejected certificate. */
+  readonly onAuthenticationFailed?: () => void
 }
 
 /** The results of a handshake, saved because the socket may not report them later. */

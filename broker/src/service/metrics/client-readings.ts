@@ -1,4 +1,5 @@
 /** Produces the metric samples ("readings") for client requests and connections. */
+import type { AuthenticationFailures } from '../../runtime/authentication-failures.ts'
 import type { CallMeters } from '../../runtime/call-meter.ts'
 import { type Reading, reading } from './reading.ts'
 
@@ -23,4 +24,10 @@ export function* connectionReadings({ counts, openedCount, refusedCount }: Conne
   for (const [protocol, count] of counts) yield reading('stratalog_connections', count, { protocol })
   yield reading('stratalog_connections_opened_total', openedCount)
   yield reading('stratalog_connections_refused_total', refusedCount)
+}
+
+export function* authenticationReadings({ counts }: AuthenticationFailures): Generator<Reading> {
+  for (const { protocol, mechanism, count } of counts) {
+    yield reading('stratalog_authentication_failures_total', count, { protocol, mechanism })
+  }
 }

@@ -52,6 +52,11 @@ export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDesc
     stratalog_connections_refused_total: counter(
       'Connections that were refused because a connection limit was reached.',
     ),
+    stratalog_authentication_failures_total: counter(
+      'Failed authentications. The protocol is grpc, kafka or http, tls for handshakes on the client port, or peer for other brokers. The mechanism is PLAIN also for gRPC and HTTP passwords, and none if credentials were missing.',
+      'protocol',
+      'mechanism',
+    ),
     stratalog_throttled_total: counter('Times that a client was throttled for exceeding a quota.', 'quota'),
     stratalog_client_buffer_bytes: gauge(
       'Memory held by unacknowledged batches (produce), and reserved for records that are being read or sent (fetch).',
@@ -129,6 +134,19 @@ export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDesc
     stratalog_group_stuck_seconds: gauge(
       'Time for which a committed offset has not advanced although records are waiting; 0 for a group without members.',
       'group',
+    ),
+  },
+  Transactions: {
+    stratalog_transactions_total: counter(
+      'Transactions that this coordinator has ended: committed, aborted by their producer, or abandoned (aborted after a timeout, by a new instance of the producer, or by an operator).',
+      'outcome',
+    ),
+    stratalog_transactions_active: gauge(
+      'Transactions of this coordinator that are open, or committing until all markers are written. Those of Node producers count as open after a second.',
+      'state',
+    ),
+    stratalog_transaction_oldest_open_seconds: gauge(
+      'Age of the oldest open transaction in the partitions that this broker leads and the groups that it coordinates; 0 if there is none. It restarts when the leader changes.',
     ),
   },
   Queues: {

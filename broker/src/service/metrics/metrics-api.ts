@@ -3,11 +3,13 @@
  *
  * Requests within one second share the same values, so that additional scrapers add no cost.
  */
+
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import type { MetadataFreshness } from '../../cluster/metadata-freshness.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { PartitionContext } from '../../partition/partition-types.ts'
 import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
+import type { AuthenticationFailures } from '../../runtime/authentication-failures.ts'
 import type { ByteBudget } from '../../runtime/byte-budget.ts'
 import { CallMeters } from '../../runtime/call-meter.ts'
 import type { Clock } from '../../runtime/clock.ts'
@@ -21,7 +23,12 @@ import type { RequestContext } from '../request-context.ts'
 import type { Quotas } from '../security/quotas.ts'
 import { brokerReadings } from './broker-readings.ts'
 import type { CertificateExpiry } from './certificate-readings.ts'
-import { type ConnectionStatistics, callReadings, connectionReadings } from './client-readings.ts'
+import {
+  authenticationReadings,
+  type ConnectionStatistics,
+  callReadings,
+  connectionReadings,
+} from './client-readings.ts'
 import { clusterReadings } from './cluster-readings.ts'
 import { formatMetrics, type MetricsFormat, type MetricsText } from './exposition.ts'
 import { groupReadings } from './group-readings.ts'
@@ -29,6 +36,7 @@ import type { MetricsSettings } from './metrics-settings.ts'
 import { PartitionReadings } from './partition-readings.ts'
 import { queueReadings } from './queue-readings.ts'
 import { type Reading, reading } from './reading.ts'
+import { type TransactionSources, transactionReadings } from './transaction-readings.ts'
 
 export interface MetricsApiOptions {
   readonly brokerId: number
@@ -45,6 +53,8 @@ export interface MetricsApiOptions {
   readonly queues: Pick<QueueBacklogs, 'localBacklogs'>
   readonly produce: Pick<ProduceApi, 'rejectionCounts'>
   readonly budgets: { readonly produce: ByteBudget; readonly fetch: FetchMemory }
+  readonly authenticationFailures: AuthenticationFailures
+  readonly transactions: TransactionSources
   readonly connections: () => ConnectionStatistics
   readonly certificates: () => readonly CertificateExpiry[]
   readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs'>
@@ -92,6 +102,8 @@ export class MetricsApi {
       ...brokerReadings(options),
       ...callReadings(this.calls, options.produce.rejectionCounts),
       ...connectionReadings(options.connections()),
+      ...authenticationReadings(options.authenticationFailures),
+      ...transactionReadings(options.transactions),
       ...(await this.#partitions.read()),
       ...clusterReadings(options),
       reading('stratalog_group_rebalances_total', options.groups.rebalanceCount),

@@ -4,8 +4,10 @@
  * A caller is identified by its credentials, else by its client certificate. Without either it is ANONYMOUS, unless
  * authentication is required.
  */
+
 import { hostOf } from '../../config/host-port.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import type { AuthenticationFailures } from '../../runtime/authentication-failures.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { EventLog } from '../../runtime/event-log.ts'
 import { AccessTokens, type AccessTokensOptions } from '../../security/access-tokens.ts'
@@ -52,6 +54,8 @@ export interface AuthenticationApiOptions {
   /** Default: the metadata is never stale. */
   readonly freshness?: Freshness
   readonly audit: Pick<AuditLog, 'write'>
+  /** Default: failures are not counted. */
+  readonly failures?: AuthenticationFailures
   readonly clock: Clock
   readonly logger: Pick<EventLog, 'warn'>
 }
@@ -163,10 +167,11 @@ export class AuthenticationApi {
   }
 
   /**
-   * Writes an audit event for a rejected client.
+   * Counts a rejected client, and writes an audit event.
    * @param details written to the broker's log, and not sent to the client.
    */
   recordRejection(caller: AuthenticatingClient, details: Readonly<Record<string, string>>): void {
+    this.#options.failures?.record(caller.connection.protocol ?? 'grpc', details['mechanism'] ?? 'none')
     this.#options.audit.write({
       event: 'refused',
       principal: principalText(ANONYMOUS),

@@ -54,6 +54,14 @@ export class OpenTransactions {
     this.#stopChecking = options.clock.every(CHECK_INTERVAL_MS, () => void this.#check())
   }
 
+  /** Time since the oldest open transaction was first seen here; 0 if none is open. */
+  get oldestAgeMs(): number {
+    const nowMs = this.#options.clock.monotonicMs()
+    let ageMs = 0
+    for (const { firstSeenMs } of this.#observations.values()) ageMs = Math.max(ageMs, nowMs - firstSeenMs)
+    return ageMs
+  }
+
   close(): void {
     this.#stopChecking()
   }

@@ -1,5 +1,7 @@
 /** Assembles the broker's transaction services. */
+
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
+import type { TransactionCoordinator } from '../../coordinator/transaction-host/transaction-coordinator.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
 import type { Clock } from '../../runtime/clock.ts'
@@ -41,7 +43,8 @@ export class TransactionServices {
   readonly descriptions: TransactionDescriptions
   /** Holds each transactional batch until its partition has joined the transaction. */
   readonly batches: BatchGate
-  readonly #openTransactions: OpenTransactions
+  readonly coordinator: TransactionCoordinator
+  readonly open: OpenTransactions
 
   constructor(options: TransactionServicesOptions) {
     const transactionLocator = new TransactionLocator(options)
@@ -55,7 +58,8 @@ export class TransactionServices {
     this.transactionsV1 = new TransactionsV1({ ...shared, joins, connections: this.connections })
     this.descriptions = new TransactionDescriptions(options)
     this.batches = new BatchGate({ ...options, joins })
-    this.#openTransactions = new OpenTransactions({
+    this.coordinator = options.transactions
+    this.open = new OpenTransactions({
       ...shared,
       partitions: options.transactionalReplicas,
       participants,
@@ -63,6 +67,6 @@ export class TransactionServices {
   }
 
   close(): void {
-    this.#openTransactions.close()
+    this.open.close()
   }
 }

@@ -44,6 +44,20 @@ async function valuesRead(): Promise<Set<string>> {
   return values
 }
 
+/** Waits until a metric's sum over all brokers satisfies `isExpected`. */
+async function untilMetric(series: string, isExpected: (sum: number) => boolean): Promise<void> {
+  let sum = 0
+  const readSum = async (): Promise<boolean> => {
+    sum = 0
+    for (const { address } of cluster.brokers.brokers) {
+      const lines = (await (await fetch(`http://${address}/metrics`)).text()).split('\n')
+      sum += Number(lines.find((line) => line.startsWith(`${series} `))?.slice(series.length))
+    }
+    return isExpected(sum)
+  }
+  await cluster.until(readSum, () => `${series} is ${sum}`)
+}
+
 async function valuesInFiles(brokerId: number): Promise<Set<string>> {
   await using source = directorySource(cluster.dataDir(brokerId))
   const plan = await planReplay(source, { topics: [TOPIC] })
@@ -82,6 +96,8 @@ it('an operator finds and aborts the transaction that blocks consumers, and a re
   assert.deepEqual([listed.length, state, partitions], [1, 'open', [{ topic: TOPIC, partition: 0 }]])
   await cluster.client.admin.produceRecords({ topic: TOPIC, records: [{ value: Buffer.from('behind') }] })
   assert.deepEqual(await valuesRead(), new Set(['before']))
+  await untilMetric('stratalog_transactions_active{state="open"}', (count) => count === 1)
+  await untilMetric('stratalog_transaction_oldest_open_seconds', (seconds) => seconds >= 1)
   await command('transaction', 'abort', `${producerId}:${producerEpoch}`, '--yes')
   await cluster.until(
     async () => (await valuesRead()).has('behind'),
@@ -118,4 +134,18 @@ it('aborting an unknown transaction fails with UNKNOWN_PRODUCER_ID', async () =>
   })
   assert.match(stderr, /^error: UNKNOWN_PRODUCER_ID: /)
   assert.notEqual(status, 0)
+})
+
+it('metrics count each ended transaction once', async () => {
+  const failing = producer.transaction(async (tx) => {
+    await writeMuch(tx, 'aborted')
+    await untilMetric('stratalog_transactions_active{state="open"}', (count) => count === 1)
+    throw new Error('the application gives up')
+  })
+  await assert.rejects(failing, /gives up/)
+  for (const outcome of ['aborted', 'committed', 'abandoned']) {
+    await untilMetric(`stratalog_transactions_total{outcome="${outcome}"}`, (count) => count === 1)
+  }
+  await untilMetric('stratalog_transactions_active{state="open"}', (count) => count === 0)
+  await untilMetric('stratalog_transaction_oldest_open_seconds', (seconds) => seconds === 0)
 })
