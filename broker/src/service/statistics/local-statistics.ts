@@ -51,6 +51,11 @@ export class LocalStatistics {
     for (const { traffic } of this.#options.registry.all()) yield traffic
   }
 
+  /** Excludes the traffic so far from the rates, as soon as the time since then is long enough to measure. */
+  restartRates(): void {
+    this.rates.takeSnapshot('recent', this.counts(), this.#options.clock.monotonicMs())
+  }
+
   #topicStatistics(): BrokerStatistics {
     if (this.#cachedStatistics !== null) return this.#cachedStatistics
     const { clock } = this.#options

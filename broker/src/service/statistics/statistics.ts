@@ -6,7 +6,7 @@
  * ```
  * During a refresh the previous sums are returned, so that frequent callers never wait. Statistics are collected only
  * on demand. If a broker does not respond, or runs release 0.1.0, it is skipped, and the values that only it knows are
- * null.
+ * null. When a broker fails or returns, the sums are discarded and rates are measured from that moment.
  */
 
 import type { PartitionLeader } from '../../cluster/cluster-types.ts'
@@ -27,11 +27,11 @@ import {
 import { NO_TRAFFIC, type Rates, sumOfRates } from './traffic-rates.ts'
 
 export interface StatisticsOptions extends LocalStatisticsOptions {
-  readonly cluster: Pick<ClusterView, 'liveness' | 'leaderOf' | 'leaderRequests'>
+  readonly cluster: Pick<ClusterView, 'liveness' | 'leaderOf' | 'leaderRequests' | 'onChange'>
 }
 
 export interface TopicStatistics {
-  /** Null if a broker that may lead some of its partitions does not respond. */
+  /** Null if a partition has no leader, or a broker that may lead one does not respond. */
   readonly rates: Rates | null
   /** The total size of the leader replicas; null if the size of any partition is unknown. */
   readonly logBytes: number | null
@@ -66,10 +66,13 @@ export class Statistics {
   #cached: ClusterStatistics | null = null
   #isStale = false
   #pendingRefresh: Promise<ClusterStatistics> | null = null
+  /** The ids of the brokers that were live at the last cluster change, comma-separated. */
+  #liveBrokers = ''
 
   constructor(options: StatisticsOptions) {
     this.#options = options
     this.local = new LocalStatistics(options)
+    options.cluster.onChange(() => this.#resetIfLivenessChanged())
   }
 
   /** Returns a function that looks up the statistics of a topic. They may be a few seconds old. */
@@ -78,10 +81,11 @@ export class Statistics {
     return (topicId, partitionCount) => {
       const { leaderCount, logBytes, faultyCount, rates } = topics.get(topicId) ?? EMPTY_SUM
       const hasAllLeaders = leaderCount >= partitionCount
+      const isLeaderless = this.#isLeaderless(topicId, partitionCount)
       return {
-        rates: hasAllLeaders || isComplete ? rates : null,
+        rates: !isLeaderless && (hasAllLeaders || isComplete) ? rates : null,
         logBytes: hasAllLeaders ? logBytes : null,
-        hasProblem: faultyCount > 0 || (!hasAllLeaders && this.#isLeaderless(topicId, partitionCount)),
+        hasProblem: faultyCount > 0 || isLeaderless,
       }
     }
   }
@@ -102,7 +106,7 @@ export class Statistics {
     )
   }
 
-  /** Rates by partition; null where a broker that may know them does not respond. */
+  /** Rates by partition; null for a partition that has no leader, or whose leader does not respond. */
   async partitions({ topicId, partitions }: TopicImage): Promise<readonly (Rates | null)[]> {
     const responses = await this.#queryAll(PARTITION_RATES, { topicId })
     const sums = new Map<number, Rates>()
@@ -111,7 +115,7 @@ export class Statistics {
     }
     return partitions.map(({ partition }) => {
       const { leaderId } = this.#options.cluster.leaderOf(topicId, partition)
-      const isKnown = leaderId === null || (responses.get(leaderId) ?? null) !== null
+      const isKnown = leaderId !== null && (responses.get(leaderId) ?? null) !== null
       return isKnown ? (sums.get(partition) ?? NO_TRAFFIC) : null
     })
   }
@@ -144,6 +148,19 @@ export class Statistics {
       sum += bytes
     }
     return sum
+  }
+
+  /** Prevents traffic from before an outage from being reported as current. */
+  #resetIfLivenessChanged(): void {
+    const liveBrokers = this.#liveBrokerIds().join()
+    if (liveBrokers === this.#liveBrokers) return
+    this.#liveBrokers = liveBrokers
+    this.#cached = null
+    this.local.restartRates()
+  }
+
+  #liveBrokerIds(): number[] {
+    return [...this.#options.cluster.liveness()].flatMap(([brokerId, { isUp }]) => (isUp ? [brokerId] : []))
   }
 
   async #cachedOrRefreshed(): Promise<ClusterStatistics> {
@@ -183,8 +200,8 @@ export class Statistics {
     type: PeerRequestType<Request, Result>,
     request: Request,
   ): Promise<ReadonlyMap<number, Result | null>> {
-    const { cluster, requests } = this.#options
-    const up = [...cluster.liveness()].flatMap(([brokerId, { isUp }]) => (isUp ? [brokerId] : []))
+    const { requests } = this.#options
+    const up = this.#liveBrokerIds()
     const responses = await Promise.all(up.map((brokerId) => nullOnError(requests.send(brokerId, type, request))))
     return new Map(up.map((brokerId, index) => [brokerId, responses[index]!]))
   }

@@ -87,3 +87,23 @@ test('the partitions of a lost broker get new leaders, and the loss is listed in
     (response) => response.changes.some(({ text }) => text === 'Broker 3 can be reached again'),
   )
 })
+
+test('traffic from before an outage is not reported as current', async () => {
+  const topic = 'spread'
+  const client = clients[0]!
+  await eventually(
+    async () => {
+      await client.call('writeRecords', { topic }, { records: [{ value: 'x' as never }] })
+      return await client.call('describeTopic', { topic })
+    },
+    ({ recordsInPerSecond }) => (recordsInPerSecond ?? 0) > 0,
+  )
+  await Promise.all([brokers[1]!.stop(), brokers[2]!.stop()])
+  const { partitions } = await eventually(
+    () => client.call('listPartitions', { topic }),
+    (response) => response.partitions.every(({ leaderId }) => leaderId === null),
+  )
+  assert.deepEqual(new Set(partitions.map(({ recordsInPerSecond }) => recordsInPerSecond)), new Set([null]))
+  const { recordsInPerSecond, bytesInPerSecond, hasProblem } = await client.call('describeTopic', { topic })
+  assert.deepEqual([recordsInPerSecond, bytesInPerSecond, hasProblem], [null, null, true])
+})
