@@ -89,17 +89,20 @@ paths:
 schemas:
   Session:
     type: object
-    required: [user, mustLogIn, canLogIn, endsAtMs, isReadOnly, rights]
+    required: [user, mustLogIn, canLogIn, endsAtMs, isReadOnly, isRestricted, rights]
     properties:
       user: { type: [string, "null"], description: Null for an unauthenticated client. }
       mustLogIn: { type: boolean, description: Whether other requests require authentication. }
       canLogIn: { type: boolean }
       endsAtMs: { type: [integer, "null"] }
       isReadOnly: { type: boolean, description: Whether the console is read-only. }
+      isRestricted:
+        type: boolean
+        description: Whether ACLs apply to the user, so that lists omit what the user may not describe. False for a super user.
       rights:
         {
           type: array,
-          items: { enum: [describe-cluster, alter-cluster, create-topics] },
+          items: { enum: [describe-cluster, alter-cluster, create-topics, alter-cluster-configs] },
           description: The user's cluster-wide permissions.,
         }
   LoginRequest:

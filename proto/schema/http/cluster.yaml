@@ -89,7 +89,20 @@ paths:
 schemas:
   Cluster:
     type: object
-    required: [clusterId, name, brokerId, version, controllerId, featureLevel, partitions, brokers, problems, notices]
+    required:
+      [
+        clusterId,
+        name,
+        brokerId,
+        version,
+        controllerId,
+        featureLevel,
+        partitions,
+        brokers,
+        problems,
+        areProblemsHidden,
+        notices,
+      ]
     properties:
       clusterId: { type: string }
       foundingId:
@@ -105,6 +118,8 @@ schemas:
       partitions: { $ref: PartitionCounts }
       brokers: { type: array, items: { $ref: Broker } }
       problems: { type: array, items: { $ref: Problem }, description: "One for each cause, the most urgent first." }
+      areProblemsHidden:
+        { type: boolean, description: Whether `problems` is empty because the user lacks describe on the cluster. }
       notices: { type: array, items: { type: string }, description: Informational notices that are not problems. }
   PartitionCounts:
     type: object

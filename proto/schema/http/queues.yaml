@@ -253,7 +253,9 @@ schemas:
       takenCount: { type: integer, description: Jobs that workers hold. }
       delayedCount: { type: integer, description: Jobs waiting for redelivery. }
       scheduledCount: { type: integer, description: Delayed jobs that are not enqueued yet. }
-      deadCount: { type: [integer, "null"], description: Jobs in the dead-letter queue. Null if the queue has none. }
+      deadCount:
+        type: [integer, "null"]
+        description: Jobs in the dead-letter queue. Null if the queue has none, or the user may not describe it.
       oldestAtMs: { type: [integer, "null"], description: When the oldest unfinished job was enqueued. }
       waitingWorkerCount: { type: integer }
       controls: { $ref: QueueControls }

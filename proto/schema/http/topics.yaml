@@ -165,7 +165,8 @@ schemas:
       partitionCount: { type: integer }
       replicationFactor: { type: integer }
       recordsInPerSecond:
-        { type: [number, "null"], description: The write rate. All rates are averaged over the last few seconds. }
+        type: [number, "null"]
+        description: The write rate. All rates are averaged over the last few seconds, and are null while a partition has no leader.
       bytesInPerSecond: { type: [number, "null"] }
       bytesOutPerSecond: { type: [number, "null"], description: Read by clients. }
       logBytes: { type: [integer, "null"], description: The size of the leader replicas only. }

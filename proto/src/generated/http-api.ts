@@ -36,6 +36,10 @@ export type PartitionDetails = Partition & {
   segmentCount: number | null
 }
 
+export interface AbortTransactionParameters {
+  producerId: number
+  producerEpoch: number
+}
 export interface AccessDecision {
   isAllowed: boolean
   /** The ACL that decides, `super user` or `default`. */
@@ -292,6 +296,8 @@ export interface Cluster {
   brokers: Broker[]
   /** One for each cause, the most urgent first. */
   problems: Problem[]
+  /** Whether `problems` is empty because the user lacks describe on the cluster. */
+  areProblemsHidden: boolean
   /** Informational notices that are not problems. */
   notices: string[]
 }
@@ -724,6 +730,7 @@ export interface ListTopicsParameters {
   /** Whether to include internal topics. */
   internal: boolean
 }
+export interface ListTransactionsParameters {}
 export interface ListTrendsParameters {
   /** At most 200. */
   topics: string
@@ -946,7 +953,7 @@ export interface QueueState {
   delayedCount: number
   /** Delayed jobs that are not enqueued yet. */
   scheduledCount: number
-  /** Jobs in the dead-letter queue. Null if the queue has none. */
+  /** Jobs in the dead-letter queue. Null if the queue has none, or the user may not describe it. */
   deadCount: number | null
   /** When the oldest unfinished job was enqueued. */
   oldestAtMs: number | null
@@ -1153,8 +1160,10 @@ export interface Session {
   endsAtMs: number | null
   /** Whether the console is read-only. */
   isReadOnly: boolean
+  /** Whether ACLs apply to the user, so that lists omit what the user may not describe. False for a super user. */
+  isRestricted: boolean
   /** The user's cluster-wide permissions. */
-  rights: ('describe-cluster' | 'alter-cluster' | 'create-topics')[]
+  rights: ('describe-cluster' | 'alter-cluster' | 'create-topics' | 'alter-cluster-configs')[]
 }
 export interface SetPasswordParameters {
   user: string
@@ -1224,7 +1233,7 @@ export interface Topic {
   isInternal: boolean
   partitionCount: number
   replicationFactor: number
-  /** The write rate. All rates are averaged over the last few seconds. */
+  /** The write rate. All rates are averaged over the last few seconds, and are null while a partition has no leader. */
   recordsInPerSecond: number | null
   bytesInPerSecond: number | null
   /** Read by clients. */
@@ -1265,6 +1274,29 @@ export interface TopicList {
   /** The number of those topics that match `q`. */
   matching: number
   topics: Topic[]
+}
+export interface Transaction {
+  producerId: number
+  producerEpoch: number
+  /** `committing` means that it is committed, but some partitions or groups have yet to apply it. */
+  state: 'open' | 'committing'
+  /** Time since it began or was committed. */
+  ageMs: number
+  /** The partitions in which it blocks read-committed consumers. */
+  partitions: TransactionPartition[]
+  /** The groups in which it has staged offsets or jobs. */
+  groups: string[]
+}
+export interface TransactionPartition {
+  /** Null if the topic was deleted. */
+  topic: string | null
+  partition: number
+}
+export interface TransactionList {
+  /** The oldest first. */
+  transactions: Transaction[]
+  /** Errors that may have left the list incomplete. */
+  errors: ApiError[]
 }
 export interface TransferLeadershipParameters {
   topic: string
@@ -1463,4 +1495,9 @@ export interface TopicsOperations {
   movePartition: { parameters: MovePartitionParameters; body: MoveRequest; answer: Placement }
   cancelMove: { parameters: CancelMoveParameters; body: null; answer: Placement }
   deleteRecords: { parameters: DeleteRecordsParameters; body: null; answer: RecordDeletion }
+}
+/** `null`: no body; as an answer also what is not JSON. */
+export interface TransactionsOperations {
+  listTransactions: { parameters: ListTransactionsParameters; body: null; answer: TransactionList }
+  abortTransaction: { parameters: AbortTransactionParameters; body: null; answer: null }
 }

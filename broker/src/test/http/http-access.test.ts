@@ -142,3 +142,20 @@ test("a stream ends when its user's password changes", async () => {
   await ok('users/dave', { method: 'PUT', body: { password: 'other' } })
   assert.equal((await ended).includes('event: records'), false)
 })
+
+test('responses show whether ACLs may have hidden resources and problems from the user', async () => {
+  await ok('users/dave', { method: 'PUT', body: { password: 'd' } })
+  const view = async (user: ReturnType<typeof basicAuthHeader>): Promise<unknown[]> => [
+    (await ask('session', {}, user)).json?.['isRestricted'],
+    (await ask('cluster', {}, user)).json?.['areProblemsHidden'],
+  ]
+  const dave = basicAuthHeader('dave', 'd')
+  assert.deepEqual(await view(basicAuthHeader('admin', 'secret')), [false, false])
+  assert.deepEqual(await view(dave), [true, true])
+  const acl = { principal: 'User:dave', host: '*', permission: 'allow', operation: 'describe', pattern: 'literal' }
+  await ok('acls', {
+    method: 'POST',
+    body: { acls: [{ ...acl, resourceType: 'cluster', resourceName: 'kafka-cluster' }] },
+  })
+  assert.deepEqual(await view(dave), [true, false])
+})

@@ -49,7 +49,7 @@ export const IMMEDIATE_HTTP: readonly string[] = splitNames(`
   changeSharedSettings describeBrokerSettings changeBrokerSettings listTopics createTopic describeTopic deleteTopic
   describeTopicSettings changeTopicSettings listTopicGroups listPartitions addPartitions describePartition
   transferLeadership movePartition cancelMove deleteRecords removeJob
-  listQueues alterQueue
+  listQueues alterQueue listTransactions abortTransaction
 `)
 
 /** Operations whose schema suggests a stream or a wait, each with the reason why it needs no test. */

@@ -10,6 +10,7 @@ import type {
   QueuesOperations,
   RecordsOperations,
   TopicsOperations,
+  TransactionsOperations,
 } from '@stratalog/proto/http-api'
 import { callAndValidate, ROUTES } from '../described-api.ts'
 import type { TestHttpResponse } from './http-request.ts'
@@ -21,7 +22,8 @@ type Operations = QueuesOperations &
   ControlsOperations &
   GroupsOperations &
   RecordsOperations &
-  TopicsOperations
+  TopicsOperations &
+  TransactionsOperations
 
 interface OperationTypes {
   readonly parameters: object

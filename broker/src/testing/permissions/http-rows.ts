@@ -63,6 +63,8 @@ const PATH_PARAMETERS: Readonly<Record<string, string>> = {
   job: '0-0-1-1',
   brokerId: '1',
   user: 'bob',
+  producerId: '1',
+  producerEpoch: '0',
 }
 const DENIAL_CODES = { topic: 29, group: 30, cluster: 31 } as const
 const PERMISSION_PATTERN = /^([\w-]+) on the (topic|group|cluster)(?:$|[;,] \w)/

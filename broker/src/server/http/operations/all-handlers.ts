@@ -18,6 +18,7 @@ import { settingsHandlers } from './settings.ts'
 import { topicPartitionHandlers } from './topic-partitions.ts'
 import { topicSettingHandlers } from './topic-settings.ts'
 import { topicHandlers } from './topics.ts'
+import { transactionHandlers } from './transactions.ts'
 
 export function allHandlers(options: HandlerOptions): Readonly<Record<string, AnyHandler>> {
   return onlyIfAuthorized({
@@ -38,5 +39,6 @@ export function allHandlers(options: HandlerOptions): Readonly<Record<string, An
     ...topicHandlers(options),
     ...topicPartitionHandlers(options),
     ...topicSettingHandlers(options),
+    ...transactionHandlers(options),
   } as Readonly<Record<string, AnyHandler>>)
 }

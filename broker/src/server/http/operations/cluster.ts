@@ -1,6 +1,7 @@
 /** HTTP handlers that describe and manage the cluster and its brokers. */
 import type { Broker, BrokerChange, Cluster, ClusterOperations } from '@stratalog/proto/http-api'
 import type { BrokerDescription, ClusterDescription } from '../../../service/cluster/cluster-api.ts'
+import { CLUSTER } from '../../../service/request-context.ts'
 import type { Rates } from '../../../service/statistics/traffic-rates.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 
@@ -8,11 +9,12 @@ import type { HandlerOptions, Handlers } from '../handlers.ts'
 type Operations = Omit<ClusterOperations, 'listChanges' | 'readHistory' | 'listTrends'>
 
 export function clusterHandlers({ services, settings }: HandlerOptions): Handlers<Operations> {
-  const { cluster, statistics } = services
+  const { access, cluster, statistics } = services
   return {
     describeCluster: async (call) => {
+      const areProblemsHidden = !access.allows(call, 'describe', 'cluster', CLUSTER)
       const [description, rates] = await Promise.all([cluster.describe(call), statistics.brokers()])
-      return clusterAsJson(description, rates, settings.clusterName)
+      return { ...clusterAsJson(description, rates, settings.clusterName), areProblemsHidden }
     },
     describeQuorum: async (call) => {
       const { voters, learners, ...quorum } = await cluster.quorum(call)
@@ -44,7 +46,7 @@ function clusterAsJson(
   description: ClusterDescription,
   rates: ReadonlyMap<number, Rates | null>,
   name: string,
-): Cluster {
+): Omit<Cluster, 'areProblemsHidden'> {
   const { clusterId, controllerId, brokerId, version, featureLevel, partitions, brokers, causes, notices } = description
   const controller = controllerId < 0 ? null : controllerId
   return {

@@ -1,6 +1,7 @@
 /** Handlers for the caller's identity and for browser login and logout. */
 import type { AccessOperations, Session } from '@stratalog/proto/http-api'
 import { CLUSTER } from '../../../service/request-context.ts'
+import { isRestrictedByAcls } from '../../../service/security/acl-restriction.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 import { isReadOnly } from '../http-authenticator.ts'
 import type { HttpCall } from '../http-call.ts'
@@ -10,6 +11,7 @@ const PERMISSIONS = {
   'describe-cluster': 'describe',
   'alter-cluster': 'alter',
   'create-topics': 'create',
+  'alter-cluster-configs': 'alter-configs',
 } as const satisfies Partial<Record<Session['rights'][number], string>>
 
 type SessionOperations = Pick<AccessOperations, 'describeSession' | 'logIn' | 'logOut'>
@@ -26,6 +28,7 @@ export function sessionHandlers({ services, authenticator, settings }: HandlerOp
       canLogIn: services.login.mechanismsFor(call.connection).includes('PLAIN'),
       endsAtMs: session?.endsAtMs ?? null,
       isReadOnly: isReadOnly(settings.console, call),
+      isRestricted: session === null || isRestrictedByAcls(services.access, call),
       rights: session === null ? [] : (Object.keys(PERMISSIONS) as (keyof typeof PERMISSIONS)[]).filter(isAllowed),
     }
   }
