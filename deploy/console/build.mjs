@@ -16,6 +16,20 @@ const consoleDirectory = dirname(fileURLToPath(import.meta.url))
 const sourceDirectory = join(consoleDirectory, 'src')
 const terminalTextPath = join(consoleDirectory, '..', '..', 'proto', 'src', 'terminal-text.ts')
 
+/**
+ * Makes the lazily loaded script depend on the entry point. All initial code then goes into one chunk, which compresses
+ * better than a shared chunk and an entry point that imports from it.
+ */
+const singleInitialChunk = {
+  name: 'single-initial-chunk',
+  setup({ onLoad }) {
+    onLoad({ filter: /lazy-pages\.ts$/ }, ({ path }) => ({
+      contents: `import '../main.tsx'\n${readFileSync(path, 'utf8')}`,
+      loader: 'ts',
+    }))
+  },
+}
+
 async function buildConsole(out) {
   const assets = join(out, 'assets')
   const { outputFiles, metafile } = await build({
@@ -26,6 +40,7 @@ async function buildConsole(out) {
     bundle: true,
     splitting: true,
     metafile: true,
+    plugins: [singleInitialChunk],
     // Resolve this import by path, because packages are neither linked nor built when the console is built during an
     // installation.
     alias: { '@stratalog/proto/terminal-text': terminalTextPath },
