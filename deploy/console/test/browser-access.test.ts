@@ -151,7 +151,7 @@ test('behind the nginx recipe, one login serves all brokers and WebSockets pass'
   assert.deepEqual(await statuses(), [401, 401, 401])
 })
 
-test('the queue pages show and change only what the ACLs of the user allow', options, async () => {
+test('the pages show and change only what the ACLs of the user allow', options, async () => {
   await using brokers = await BrokerProcesses.start({
     count: 1,
     settings: { ...secured, rights: 'on' },
@@ -167,12 +167,25 @@ test('the queue pages show and change only what the ACLs of the user allow', opt
   }
   await admin('PUT', 'users/alice', { password: 'secret' })
   for (const queue of ['visible', 'hidden']) await admin('POST', `queues/${queue}`, 'confidential')
-  for (const resourceType of ['topic', 'group']) await allow('describe', resourceType)
 
-  const page = await open(`http://${brokers.address(1)}/queues`)
+  const page = await open(`http://${brokers.address(1)}/`)
   await page.getByLabel('User').fill('alice')
   await page.getByLabel('Password').fill('secret')
   await page.getByRole('button', { name: 'Log in' }).click()
+  await page.getByRole('heading', { name: 'Cluster health is not visible to you' }).waitFor()
+  for (const [name, text] of [
+    ['Topics', 'No topics are visible to you'],
+    ['Groups', 'No consumer groups are visible to you'],
+    ['Transactions', 'not authorized to describe'],
+    ['Queues', 'No queues are visible to you'],
+  ] as const) {
+    await page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name }).click()
+    await page.getByText(text).waitFor()
+    assert.doesNotMatch(await page.getByRole('main').ariaSnapshot(), / yet|No transactions/)
+  }
+
+  for (const resourceType of ['topic', 'group']) await allow('describe', resourceType)
+  await page.reload()
   await page.getByRole('link', { name: 'visible', exact: true }).waitFor()
   assert.doesNotMatch(await page.getByRole('main').ariaSnapshot(), /hidden/)
   await page.getByRole('link', { name: 'visible', exact: true }).click()

@@ -105,6 +105,7 @@ test('every page shows its data and passes the accessibility checks', { skip }, 
     ['topic-groups', `/topics/${TOPIC}/groups`, 'No consumer group has read this topic yet'],
     ['settings', `/topics/${TOPIC}/settings`, 'retention.ms'],
     ['groups', '/groups', 'No consumer groups yet'],
+    ['transactions', '/transactions', 'No transactions'],
     ['brokers', '/brokers', 'All 3 are running'],
     ['broker', '/brokers/2', 'Drain it before you stop it'],
     ['access', '/access', 'Users with a password'],
@@ -216,7 +217,20 @@ test('a killed broker is reported as one problem, and the console shows when it 
   await visitor.check('lost-replica')
   await visitor.open('/brokers/3', 'Check its process')
   await visitor.check('lost-broker-panel')
+  const openPage = (name: string) => page.getByRole('banner').getByRole('link', { name }).click()
+  const rates = page.getByRole('main').getByText(/\/s$|^idle$/)
+  await page.setViewportSize({ width: 1360, height: 900 })
+  await openPage('Topics')
+  await rates.first().waitFor()
+  await openPage('Brokers')
+  await rates.first().waitFor()
   await brokers.kill(1)
   await page.getByText('This broker does not respond').waitFor()
+  assert.equal(await rates.count(), 0)
+  await openPage('Topics')
+  await page.getByRole('link', { name: 'orders' }).waitFor()
+  assert.equal(await rates.count(), 0)
+  await openPage('Brokers')
+  await page.getByText('The current state is unknown').waitFor()
   await visitor.check('cut-off', /ERR_CONNECTION/)
 })

@@ -30,6 +30,8 @@ export interface ActionProps {
   readonly preview: () => Promise<Preview>
   /** The arguments of the equivalent CLI command; `false` entries are omitted. */
   readonly cliArgs: readonly (string | number | false)[]
+  /** A line to pipe into the CLI command. */
+  readonly cliInput?: string
   /** The label of the submit button. */
   readonly submitLabel: string
   /** Applies the change when the form is submitted. */
@@ -41,15 +43,17 @@ const DEBOUNCE_MS = 250
 /** Preview retry interval: a rejected change may become possible, for example when a group's members have left. */
 const PREVIEW_RETRY_MS = 3000
 
-export function Action({ previewKey, preview, cliArgs, submitLabel, onSubmit: applyChange, children }: ActionProps) {
-  const outcome = usePreview(previewKey, preview)
+export function Action(props: ActionProps) {
+  const { previewKey, preview, cliArgs, cliInput, submitLabel, onSubmit: applyChange, children } = props
+  const { key: previewedKey, outcome } = usePreview(previewKey, preview)
   const [typedConfirmation, setTyped] = useState('')
   const [failure, setFailure] = useState<ApiError | string | null>(null)
   const [isSubmitting, setIsSubmitting] = useState(false)
   const currentPreview = outcome instanceof ApiResponseError ? null : outcome
   const confirm = currentPreview?.confirm ?? null
-  const isReady =
-    currentPreview !== null && !currentPreview.isSubmitDisabled && (confirm === null || typedConfirmation === confirm)
+  // The preview of earlier inputs neither validates the current ones nor shows whether they need a confirmation.
+  const isValid = previewedKey === previewKey && currentPreview !== null && !currentPreview.isSubmitDisabled
+  const isReady = isValid && (confirm === null || typedConfirmation === confirm)
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault()
     if (!isReady || isSubmitting) return
@@ -75,7 +79,7 @@ export function Action({ previewKey, preview, cliArgs, submitLabel, onSubmit: ap
         {currentPreview !== null && <StatusMessage tone={currentPreview.tone}>{currentPreview.text}</StatusMessage>}
         {currentPreview?.details}
       </div>
-      <CliCommand words={cliArgs} />
+      <CliCommand words={cliArgs} input={cliInput} />
       {confirm !== null && !currentPreview?.isSubmitDisabled && (
         <p>
           <label for="confirm">
@@ -102,9 +106,15 @@ export function Action({ previewKey, preview, cliArgs, submitLabel, onSubmit: ap
   )
 }
 
+interface PreviewResult {
+  /** The `previewKey` of the inputs that were previewed. */
+  readonly key: string | null
+  readonly outcome: Preview | ApiResponseError | null
+}
+
 /** Returns the preview of the latest inputs, keeping the previous one until the new one arrives. */
-function usePreview(previewKey: string, preview: () => Promise<Preview>): Preview | ApiResponseError | null {
-  const [outcome, setOutcome] = useState<Preview | ApiResponseError | null>(null)
+function usePreview(previewKey: string, preview: () => Promise<Preview>): PreviewResult {
+  const [result, setResult] = useState<PreviewResult>({ key: null, outcome: null })
   const isFirst = useRef(true)
   useEffect(() => {
     let isCancelled = false
@@ -112,7 +122,7 @@ function usePreview(previewKey: string, preview: () => Promise<Preview>): Previe
     const refreshPreview = async (): Promise<void> => {
       const next = await preview().catch((error: unknown) => (error instanceof ApiResponseError ? error : null))
       if (isCancelled) return
-      if (next !== null) setOutcome(next)
+      if (next !== null) setResult({ key: previewKey, outcome: next })
       if (next === null || next instanceof ApiResponseError) timer = setTimeout(refreshPreview, PREVIEW_RETRY_MS)
     }
     timer = setTimeout(refreshPreview, isFirst.current ? 0 : DEBOUNCE_MS)
@@ -122,7 +132,7 @@ function usePreview(previewKey: string, preview: () => Promise<Preview>): Previe
       clearTimeout(timer)
     }
   }, [previewKey])
-  return outcome
+  return result
 }
 
 /** Label and input of a form, with a hint below. */
@@ -138,7 +148,7 @@ export function Field({
   readonly value: string
   readonly onInput: (value: string) => void
   readonly hint?: ComponentChildren
-  readonly type?: 'text' | 'number' | 'password'
+  readonly type?: 'text' | 'number' | 'password' | 'multiline'
   /** The options of a select input. */
   readonly options?: readonly string[]
 }) {
@@ -146,7 +156,15 @@ export function Field({
   return (
     <>
       <label for={id}>{label}</label>
-      {options === undefined ? (
+      {type === 'multiline' ? (
+        <textarea
+          id={id}
+          rows={3}
+          value={value}
+          spellcheck={false}
+          onInput={(event) => onInput(event.currentTarget.value)}
+        />
+      ) : options === undefined ? (
         <input
           id={id}
           // Preact's types do not accept a union of input types.

@@ -146,6 +146,13 @@ function ChangeSetting({ topic, setting }: { readonly topic: string; readonly se
   )
 }
 
+function producersText(recordsInPerSecond: number | null): string {
+  if (recordsInPerSecond === null) return 'Its write rate is unknown.'
+  return recordsInPerSecond === 0
+    ? 'No records were written in the last few seconds.'
+    : `Producers still write ${perSecond(recordsInPerSecond).text} records/s.`
+}
+
 export function openDeleteTopic(topic: Topic): void {
   openDialog(`Delete ${topic.name}`, () => <DeleteTopic topic={topic} />)
 }
@@ -158,16 +165,13 @@ function DeleteTopic({ topic: { name, topicId } }: { readonly topic: Topic }) {
       dryRun: true,
     })
     const size = logBytes === null ? 'all its records' : `all ${bytesText(logBytes)} of records`
-    const hasProducers = recordsInPerSecond !== null && recordsInPerSecond > 0
     return {
       text: `Deletes ${size}. This cannot be undone.`,
       tone: 'bad',
       confirm: name,
       details: (
         <p>
-          {hasProducers
-            ? `Producers still write ${perSecond(recordsInPerSecond).text} records/s. `
-            : 'No producer writes to it. '}
+          {producersText(recordsInPerSecond)}{' '}
           {groups.length > 0 &&
             `${integerText(groups.length)} ${groups.length === 1 ? 'group reads' : 'groups read'} it: ${groups.join(', ')}.`}
         </p>

@@ -8,6 +8,7 @@ import { type ReadonlySignal, signal } from '@preact/signals'
 import { retryDelayMs } from './retry-delay.ts'
 
 export interface Outage {
+  /** The time of the last response. */
   readonly sinceMs: number
   readonly nextTryAtMs: number
 }
@@ -24,6 +25,7 @@ export const outage: ReadonlySignal<Outage | null> = outageSignal
 let sendProbe: () => Promise<unknown> = () => Promise.resolve()
 let timer: ReturnType<typeof setTimeout> | undefined
 let failedProbeCount = 0
+let lastResponseAtMs = Date.now()
 
 /**
  * Sets the probe that is sent during an outage.
@@ -41,6 +43,7 @@ export function recordResponse(date: string | null): void {
   const serverMs = date === null ? Number.NaN : Date.parse(date) + 500
   const difference = serverMs - Date.now()
   if (!Number.isNaN(difference)) skewMs.value = Math.abs(difference) < SKEW_MIN_MS ? 0 : difference
+  lastResponseAtMs = currentTime()
   if (outageSignal.peek() === null) return
   clearTimeout(timer)
   failedProbeCount = 0
@@ -52,7 +55,7 @@ export function recordUnreachable(): void {
   const nowMs = currentTime()
   if (currentOutage !== null && currentOutage.nextTryAtMs > nowMs) return
   const delayMs = retryDelayMs(failedProbeCount++)
-  outageSignal.value = { sinceMs: currentOutage?.sinceMs ?? nowMs, nextTryAtMs: nowMs + delayMs }
+  outageSignal.value = { sinceMs: lastResponseAtMs, nextTryAtMs: nowMs + delayMs }
   clearTimeout(timer)
   timer = setTimeout(retryNow, delayMs)
 }

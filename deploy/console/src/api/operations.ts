@@ -10,6 +10,7 @@ import type {
   QueuesOperations,
   RecordsOperations,
   TopicsOperations,
+  TransactionsOperations,
 } from '@stratalog/proto/http-api'
 
 type AllOperations = AccessOperations &
@@ -21,7 +22,8 @@ type AllOperations = AccessOperations &
   JobsOperations &
   QueuesOperations &
   RecordsOperations &
-  TopicsOperations
+  TopicsOperations &
+  TransactionsOperations
 
 export const ROUTES = {
   describeSession: 'GET /v1/session',
@@ -35,6 +37,7 @@ export const ROUTES = {
   deleteAcls: 'DELETE /v1/acls',
   checkAccess: 'GET /v1/access',
   listQuotas: 'GET /v1/quotas',
+  changeQuotas: 'PATCH /v1/quotas',
   describeCluster: 'GET /v1/cluster',
   listChanges: 'GET /v1/cluster/changes',
   readHistory: 'GET /v1/cluster/history',
@@ -83,6 +86,8 @@ export const ROUTES = {
   followRecords: 'GET /v1/topics/{topic}/live',
   readRecord: 'GET /v1/topics/{topic}/partitions/{partition}/records/{offset}',
   downloadValue: 'GET /v1/topics/{topic}/partitions/{partition}/records/{offset}/value',
+  listTransactions: 'GET /v1/transactions',
+  abortTransaction: 'POST /v1/transactions/{producerId}/{producerEpoch}/abort',
 } as const satisfies { readonly [Id in keyof AllOperations]?: string }
 
 export type OperationId = keyof typeof ROUTES

@@ -24,6 +24,16 @@ export function allowsChanges(): boolean {
   return current.value !== null && !current.value.isReadOnly
 }
 
+/** Whether lists may omit what the user is not authorized to describe, so that an empty list proves nothing. */
+export function isRestricted(): boolean {
+  return current.value?.isRestricted !== false
+}
+
+/** Whether group lists are unfiltered, which Describe on the cluster ensures. */
+export function seesAllGroups(): boolean {
+  return current.value?.rights.includes('describe-cluster') === true
+}
+
 /** Whether to offer an action that needs a permission on a topic. */
 export function mayDoOnTopic(topic: Topic | null, right: NonNullable<Topic['rights']>[number]): boolean {
   return allowsChanges() && topic?.rights?.includes(right) === true
@@ -31,6 +41,10 @@ export function mayDoOnTopic(topic: Topic | null, right: NonNullable<Topic['righ
 
 export function mayAlterCluster(): boolean {
   return allowsChanges() && current.value!.rights.includes('alter-cluster')
+}
+
+export function mayAlterClusterConfigs(): boolean {
+  return allowsChanges() && current.value!.rights.includes('alter-cluster-configs')
 }
 
 export function mayCreateTopics(): boolean {

@@ -3,16 +3,21 @@
  * navigation.
  *
  * Each section has its own source, so that one failure does not affect the others. Background tabs do not poll.
+ *
+ * Data is stale during an outage, after a failed request, and when its refresh is overdue. Stale data has no rates.
  */
-import { type ReadonlySignal, signal } from '@preact/signals'
+import { computed, type ReadonlySignal, signal } from '@preact/signals'
 import type { ApiError } from '@stratalog/proto/http-api'
 import { useEffect } from 'preact/hooks'
 import { ApiResponseError, UnreachableError } from './client.ts'
 import { outage } from './connection.ts'
+import { withoutRates } from './without-rates.ts'
 
 /** Number of unused sources to cache for back navigation. */
 const UNUSED_MAX = 40
 const POLL_INTERVAL_MS = 5000
+/** The time that a refresh may take before the data is stale. */
+const OVERDUE_MS = 5000
 
 /** Poll interval in ms; 0 disables polling. A function lets large responses be polled less often. */
 type Interval<Data> = number | ((data: Data) => number)
@@ -21,9 +26,12 @@ export class Source<Data> {
   readonly #load: () => Promise<Data>
   readonly #data = signal<Data | null>(null)
   readonly #error = signal<ApiError | null>(null)
+  readonly #isFresh = signal(false)
+  readonly #currentData = computed(() => (this.isStale ? withoutRates(this.#data.value) : this.#data.value))
   readonly #interval: Interval<Data>
   #subscriberCount = 0
   #timer: ReturnType<typeof setTimeout> | undefined
+  #expiryTimer: ReturnType<typeof setTimeout> | undefined
   #pending: Promise<void> | null = null
 
   constructor(load: () => Promise<Data>, interval: Interval<Data>) {
@@ -31,9 +39,14 @@ export class Source<Data> {
     this.#interval = interval
   }
 
-  /** The last response; null before the first. */
+  /** The last response; null before the first, and after an error that is not retriable. */
   get data(): ReadonlySignal<Data | null> {
-    return this.#data
+    return this.#currentData
+  }
+
+  /** Whether the data may no longer be true. A component that reads this is re-rendered when it changes. */
+  get isStale(): boolean {
+    return outage.value !== null || !this.#isFresh.value
   }
 
   /** The error of the last request, if the broker rejected it. */
@@ -66,13 +79,31 @@ export class Source<Data> {
     try {
       this.#data.value = await this.#load()
       this.#error.value = null
+      this.#markFresh()
     } catch (error) {
+      this.#isFresh.value = false
       // If no broker responds, keep the last data. The page frame shows a notice about the outage.
-      if (error instanceof ApiResponseError) this.#error.value = error.error
+      if (error instanceof ApiResponseError) this.#recordError(error.error)
       else if (!(error instanceof UnreachableError)) throw error
     }
     const everyMs = this.#pollIntervalMs()
     if (this.#subscriberCount > 0 && everyMs > 0) this.#timer = setTimeout(() => this.#poll(), everyMs)
+  }
+
+  #markFresh(): void {
+    clearTimeout(this.#expiryTimer)
+    this.#isFresh.value = true
+    const everyMs = this.#pollIntervalMs()
+    if (everyMs === 0) return
+    this.#expiryTimer = setTimeout(() => {
+      this.#isFresh.value = false
+    }, everyMs + OVERDUE_MS)
+  }
+
+  #recordError(error: ApiError): void {
+    this.#error.value = error
+    // The resource was deleted, for example, or the permission was revoked.
+    if (!error.retriable) this.#data.value = null
   }
 
   #pollIntervalMs(): number {

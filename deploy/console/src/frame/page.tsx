@@ -27,6 +27,8 @@ export function Page({ path }: { readonly path: readonly string[] }) {
           }
         </Lazy>
       )
+    case 'transactions':
+      return <Lazy>{({ Transactions }) => <Transactions selectedName={item ?? null} />}</Lazy>
     case 'brokers':
       return <Brokers brokerId={item === undefined ? null : Number(item)} />
     case 'access':

@@ -5,5 +5,6 @@ export const PAGES: readonly { readonly path: string; readonly name: string; rea
   { path: 'groups', name: 'Groups', key: 'g' },
   { path: 'queues', name: 'Queues', key: 'q' },
   { path: 'brokers', name: 'Brokers', key: 'b' },
+  { path: 'transactions', name: 'Transactions', key: 'x' },
   { path: 'access', name: 'Access', key: 'a' },
 ]

@@ -2,10 +2,11 @@
 import type { Acl, AclList, AclResourceType, Operation, Quota, User } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
 import { openAddAcl, openRemoveAcl, openRemoveUser, openSetPassword } from '../actions/access-actions.tsx'
+import { openRemoveQuota, openSetQuota } from '../actions/quota-actions.tsx'
 import { callApi } from '../api/client.ts'
-import { mayAlterCluster } from '../api/session.ts'
+import { mayAlterCluster, mayAlterClusterConfigs } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
-import { bytesText, threeDigits } from '../format/numbers.ts'
+import { quotaOwner, quotaValue } from '../format/quotas.ts'
 import { PageHead, SectionHead } from '../parts/basics.tsx'
 import { Section } from '../parts/section.tsx'
 import { CliCommand } from '../parts/shell.tsx'
@@ -20,7 +21,12 @@ const ACL_COLUMNS = [
   { name: <span class="sr">Remove</span> },
 ]
 const USER_COLUMNS = [{ name: 'User' }, { name: 'Logs in with', kind: 'p2' }, { name: <span class="sr">Change</span> }]
-const QUOTA_COLUMNS = [{ name: 'For' }, { name: 'Limit' }, { name: 'Per second and broker', kind: 'num' }]
+const QUOTA_COLUMNS = [
+  { name: 'For' },
+  { name: 'Limit' },
+  { name: 'Per second and broker', kind: 'num' },
+  { name: <span class="sr">Change</span> },
+]
 
 export function AccessPage() {
   const acls = useSource('acls', () => callApi('listAcls', {}), 15_000)
@@ -46,7 +52,13 @@ export function AccessPage() {
         )}
       </SectionHead>
       <Section source={users}>{(list) => <Users users={list.users} />}</Section>
-      <SectionHead title="Quotas" />
+      <SectionHead title="Quotas">
+        {mayAlterClusterConfigs() && (
+          <button type="button" class="quiet" onClick={() => openSetQuota(null)}>
+            Set a quota…
+          </button>
+        )}
+      </SectionHead>
       <Section source={quotas}>{(list) => <Quotas quotas={list.quotas} />}</Section>
     </>
   )
@@ -237,23 +249,23 @@ function Quotas({ quotas }: { readonly quotas: readonly Quota[] }) {
             <code>{quota.key}</code>
           </td>
           <td class="num">{quotaValue(quota)}</td>
+          <td class="num">{mayAlterClusterConfigs() && <QuotaButtons quota={quota} />}</td>
         </tr>
       ))}
     </Table>
   )
 }
 
-/** Describes whom a quota applies to. A null user, client id or address stands for the default quota. */
-function quotaOwner({ user, clientId, address }: Quota): string {
-  const parts = [
-    ['user', user],
-    ['client', clientId],
-    ['address', address],
-  ].filter(([, name]) => name !== undefined)
-  return parts.map(([kind, name]) => (name === null ? `every other ${kind}` : `${kind} ${name}`)).join(', ')
-}
-
-function quotaValue({ key, value }: Quota): string {
-  if (value === null) return 'none'
-  return key.includes('byte') ? bytesText(value) : threeDigits(value)
+function QuotaButtons({ quota }: { readonly quota: Quota }) {
+  const name = `${quota.key} of ${quotaOwner(quota)}`
+  return (
+    <>
+      <button type="button" class="quiet" aria-label={`Change ${name}`} onClick={() => openSetQuota(quota)}>
+        Change
+      </button>{' '}
+      <button type="button" class="quiet" aria-label={`Remove ${name}`} onClick={() => openRemoveQuota(quota)}>
+        Remove
+      </button>
+    </>
+  )
 }

@@ -4,7 +4,7 @@ import { useSource } from '../api/source.ts'
 import { bytesText, shortBytes } from '../format/numbers.ts'
 import { Section } from '../parts/section.tsx'
 import { LatencyPlot } from '../plots/latency-plot.tsx'
-import { latest } from '../plots/scale.ts'
+import { hasValues } from '../plots/scale.ts'
 import { TimePlot } from '../plots/time-plot.tsx'
 
 export function BrokerPlots({ brokerId }: { readonly brokerId: number }) {
@@ -21,7 +21,7 @@ export function BrokerPlots({ brokerId }: { readonly brokerId: number }) {
             { title: 'Written by clients, last hour', values: bytesInPerSecond },
             { title: 'Read by clients', values: bytesOutPerSecond },
           ]
-            .filter(({ values }) => latest(values) !== null)
+            .filter(({ values }) => hasValues(values))
             .map(({ title, values }) => (
               <TimePlot
                 key={title}
@@ -33,9 +33,7 @@ export function BrokerPlots({ brokerId }: { readonly brokerId: number }) {
                 height={64}
               />
             ))}
-          {latest(writeP99Ms) !== null && (
-            <LatencyPlot values={writeP99Ms} endAtMs={endAtMs} height={82} showsTimeLabels />
-          )}
+          {hasValues(writeP99Ms) && <LatencyPlot values={writeP99Ms} endAtMs={endAtMs} height={82} showsTimeLabels />}
         </>
       )}
     </Section>

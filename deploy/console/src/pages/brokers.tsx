@@ -30,7 +30,9 @@ export function Brokers({ brokerId }: { readonly brokerId: number | null }) {
   const chosen = data?.brokers.find((broker) => broker.brokerId === brokerId)
   return (
     <>
-      <PageHead title="Brokers">{data !== null && <p class="sum">{summary(data)}</p>}</PageHead>
+      <PageHead title="Brokers">
+        {data !== null && <p class="sum">{cluster.isStale ? 'The current state is unknown.' : summary(data)}</p>}
+      </PageHead>
       <Section source={cluster} rows={3}>
         {({ brokers }) => <BrokerTable brokers={brokers} />}
       </Section>
@@ -69,7 +71,7 @@ function summary({ brokers, partitions }: Cluster): string {
 }
 
 function BrokerPanel({ broker, problems }: { readonly broker: Broker; readonly problems: readonly Problem[] }) {
-  const { brokerId, host, state, unreachableSinceAtMs, version, logBytes } = broker
+  const { brokerId, host, state, unreachableSinceAtMs, version, leaderCount, logBytes } = broker
   const isUnreachable = state === 'unreachable'
   const brokerProblems = problems.filter(({ place }) => place.brokerId === brokerId)
   return (
@@ -99,7 +101,8 @@ function BrokerPanel({ broker, problems }: { readonly broker: Broker; readonly p
             <Problems problems={brokerProblems.map((problem) => ({ ...problem, place: {} }))} />
           )}
           <p>
-            It runs {version ?? 'an unknown version'}, leads {counted(broker.leaderCount ?? 0, 'partition')} and stores{' '}
+            It runs {version ?? 'an unknown version'}, leads{' '}
+            {leaderCount === null ? 'an unknown number of partitions' : counted(leaderCount, 'partition')} and stores{' '}
             {logBytes === null ? 'an unknown amount' : bytesText(logBytes)}.{' '}
             {state === 'running' && 'Drain it before you stop it: its partitions get other leaders first.'}
             {state === 'draining' && 'It is in maintenance: it leads no partitions and gets no new replicas.'}

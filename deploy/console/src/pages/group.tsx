@@ -10,7 +10,7 @@ import { pageUrl, queuePageUrl, recordPageUrl, topicPageUrl } from '../frame/rou
 import { Age, Duration, PageHead, SectionHead, StatusMessage, Time } from '../parts/basics.tsx'
 import { Section, toSentence } from '../parts/section.tsx'
 import { Table } from '../parts/table.tsx'
-import { latest } from '../plots/scale.ts'
+import { hasValues } from '../plots/scale.ts'
 import { TimePlot } from '../plots/time-plot.tsx'
 import { ProblemItem } from './problems.tsx'
 
@@ -52,7 +52,11 @@ export function GroupPage({ group }: { readonly group: string }) {
       <Section source={source} rows={10}>
         {(data) => (
           <>
-            {data.queues.length > 0 ? <QueueLinks details={data} /> : <GroupStatus details={data} />}
+            {data.queues.length > 0 ? (
+              <QueueLinks details={data} />
+            ) : (
+              <GroupStatus details={data} isStale={source.isStale} />
+            )}
             <LagPlot history={history.data.value} details={data} />
             {data.queues.length === 0 && <Assignment details={data} />}
           </>
@@ -78,7 +82,7 @@ function QueueLinks({ details: { group, queues, workerCount } }: { readonly deta
   )
 }
 
-function GroupStatus({ details }: { readonly details: GroupDetails }) {
+function GroupStatus({ details, isStale }: { readonly details: GroupDetails; readonly isStale: boolean }) {
   const { stalls, members, partitions, reasons, state } = details
   if (stalls.length > 0) {
     return (
@@ -100,7 +104,7 @@ function GroupStatus({ details }: { readonly details: GroupDetails }) {
       ) : (
         <p class="sum">
           {counted(members.length, 'member')}, {scope}
-          {reasons.length === 0 && (state === 'stable' ? ': all make progress.' : ': rebalancing.')}
+          {reasons.length === 0 && !isStale && (state === 'stable' ? ': all make progress.' : ': rebalancing.')}
         </p>
       )}
       {members.length > 0 &&
@@ -140,7 +144,7 @@ function StallItem({ stall, details }: { readonly stall: Stall; readonly details
 }
 
 function LagPlot({ history, details }: { readonly history: History | null; readonly details: GroupDetails }) {
-  if (history === null || latest(history.lagRecords) === null) return null
+  if (history === null || !hasValues(history.lagRecords)) return null
   const [stall] = details.stalls
   return (
     <TimePlot

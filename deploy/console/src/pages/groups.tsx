@@ -2,28 +2,32 @@
 import type { Group, GroupList as GroupAnswer } from '@stratalog/proto/http-api'
 import { useRef } from 'preact/hooks'
 import { callApi } from '../api/client.ts'
+import { seesAllGroups } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { integerText } from '../format/numbers.ts'
 import { replaceQuery } from '../frame/router.ts'
 import { PageHead } from '../parts/basics.tsx'
 import { FilterInput, filterText, matcher } from '../parts/filter-input.tsx'
+import { NoneVisible } from '../parts/none-visible.tsx'
 import { ErrorList, Section } from '../parts/section.tsx'
 import { CliCommand } from '../parts/shell.tsx'
 import { inPreviousOrder } from '../parts/steady-order.ts'
 import { byUrgency, GroupList, toneOfGroup } from './group-list.tsx'
+import { lagText } from './health-texts.ts'
 
 export function Groups() {
   const source = useSource('groups', () => callApi('listGroups', {}))
-  const groups = source.data.value?.groups ?? []
+  const list = source.data.value
+  const groups = list?.groups ?? []
   const unhealthyCount = groups.filter((group) => toneOfGroup(group) !== null).length
   return (
     <>
       <PageHead title="Consumer groups">
-        {groups.length > 0 && (
+        {list !== null && groups.length > 0 && !source.isStale && (
           <p class="sum">
             {integerText(groups.length)},{' '}
             {unhealthyCount === 0
-              ? 'all keep up'
+              ? lagText(list)
               : `${integerText(unhealthyCount)} ${unhealthyCount === 1 ? 'needs' : 'need'} attention`}
           </p>
         )}
@@ -44,6 +48,7 @@ function FilteredGroups({ response: { groups, errors } }: { readonly response: G
   const matches = matcher(filterText())
   const matchingGroups = sorted.filter(({ group, topics }) => matches(`${group} ${topics.join(' ')}`))
   if (groups.length === 0 && errors.length === 0) {
+    if (!seesAllGroups()) return <NoneVisible items="consumer groups" resource="group" />
     return (
       <div class="empty">
         <p>No consumer groups yet. Start one with:</p>
@@ -55,15 +60,14 @@ function FilteredGroups({ response: { groups, errors } }: { readonly response: G
     <>
       <ErrorList errors={errors} />
       <FilterInput label="Filter groups" placeholder="Filter by group or topic" />
-      {matchingGroups.length === 0 ? (
+      {matchingGroups.length > 0 && <GroupList groups={matchingGroups} />}
+      {matchingGroups.length === 0 && groups.length > 0 && (
         <p class="empty">
           No group matches.{' '}
           <button type="button" class="quiet" onClick={() => replaceQuery({ q: '' })}>
             Clear the filter
           </button>
         </p>
-      ) : (
-        <GroupList groups={matchingGroups} />
       )}
     </>
   )

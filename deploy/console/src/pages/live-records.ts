@@ -13,12 +13,13 @@ export interface LiveState {
   readonly waitingCount: number
   /** The fraction of new records that the broker sent; below 1 if it samples. */
   readonly share: number
+  readonly isConnected: boolean
   /** The error that ended the stream. */
   readonly error: ApiError | null
 }
 
 const SHOWN_MAX = 500
-const INITIAL_STATE: LiveState = { records: [], waitingCount: 0, share: 1, error: null }
+const INITIAL_STATE: LiveState = { records: [], waitingCount: 0, share: 1, isConnected: false, error: null }
 
 /**
  * Follows the topic's new records while `isOn` is true. The returned `resume` shows the records that were held back.
@@ -46,6 +47,8 @@ export function useLiveRecords(
     waiting.current = { records: [], count: 0 }
     if (!isOn) return
     const source = new EventSource(urlOf('followRecords', { topic, filter }))
+    source.addEventListener('open', () => setState((previous) => ({ ...previous, isConnected: true })))
+    source.addEventListener('error', () => setState((previous) => ({ ...previous, isConnected: false })))
     source.addEventListener('records', (event) => {
       const { records, share } = JSON.parse(event.data) as LiveRecords
       waiting.current.records = [...records.sort(newestFirst), ...waiting.current.records].slice(0, SHOWN_MAX)

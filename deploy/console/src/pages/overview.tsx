@@ -1,18 +1,20 @@
 /** The overview page: problems, availability, traffic and recent changes. */
-import type { Change, Cluster, Group, History } from '@stratalog/proto/http-api'
+import type { Change, Cluster, GroupList, History } from '@stratalog/proto/http-api'
 import { callApi } from '../api/client.ts'
 import { useCluster } from '../api/cluster.ts'
 import { currentTime } from '../api/connection.ts'
+import { isRestricted } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { durationText } from '../format/durations.ts'
-import { bytesText, counted, integerText, percent, perSecond, shortCount } from '../format/numbers.ts'
+import { bytesText, counted, integerOrUnknown, integerText, percent, perSecond, shortCount } from '../format/numbers.ts'
 import { groupPageUrl, pageUrl, replaceQuery, route, topicPageUrl } from '../frame/router.ts'
-import { Choice, PageHead, SectionHead, Time } from '../parts/basics.tsx'
+import { Choice, PageHead, SectionHead, StatusMessage, Time } from '../parts/basics.tsx'
 import { Section } from '../parts/section.tsx'
 import { LatencyPlot } from '../plots/latency-plot.tsx'
-import { latest } from '../plots/scale.ts'
+import { hasValues } from '../plots/scale.ts'
 import { type PlotEvent, TimePlot } from '../plots/time-plot.tsx'
 import { BrokerTable, diskUsedFraction } from './broker-table.tsx'
+import { availabilityText, healthHeadline, lagText } from './health-texts.ts'
 import { Problems } from './problems.tsx'
 import { Welcome } from './welcome.tsx'
 
@@ -30,8 +32,6 @@ const RANGE_TITLES: Readonly<Record<Range, string>> = {
   '24h': 'Last 24 hours',
 }
 const CHANGES_SHOWN_MAX = 12
-/** Lag above this is mentioned in the summary of a healthy cluster. */
-const NOTABLE_LAG_MS = 10_000
 
 export function Overview() {
   const cluster = useCluster()
@@ -41,27 +41,23 @@ export function Overview() {
     () => callApi('listTopics', { limit: 1 }),
     ({ total }) => (total === 0 ? 5000 : 0),
   )
-  const showsWelcome = topics.data.value?.total === 0 && (cluster.data.value?.problems.length ?? 0) === 0
-  if (showsWelcome) return <Welcome brokerCount={cluster.data.value?.brokers.length ?? 0} />
+  const current = cluster.isStale ? null : cluster.data.value
+  const hasNoTopics = topics.data.value?.total === 0 && !isRestricted()
+  if (hasNoTopics && current?.problems.length === 0) return <Welcome brokerCount={current.brokers.length} />
   return (
     <Section source={cluster} rows={8}>
       {(data) => (
         <>
-          <PageHead title={headline(data)}>
-            <p class="sum">{summary(data)}</p>
-          </PageHead>
-          <div class="columns">
-            <div>
-              {data.problems.length > 0 ? <Problems problems={data.problems} /> : <HealthSummary cluster={data} />}
-              {data.notices.map((notice) => (
-                <p key={notice} class="dim">
-                  {notice}
-                </p>
-              ))}
-              <Traffic events={eventsOf(data)} isRecentlyStarted={isRecentlyStarted(data)} />
-            </div>
-            <Changes />
-          </div>
+          <HealthHead cluster={data} isStale={cluster.isStale} />
+          {data.areProblemsHidden ? (
+            <StatusMessage>
+              Problems, traffic and recent changes require the Describe permission on the cluster. You can open the{' '}
+              <a href={pageUrl(['topics'])}>topics</a> and <a href={pageUrl(['groups'])}>groups</a> that your ACLs
+              allow.
+            </StatusMessage>
+          ) : (
+            <ClusterActivity cluster={data} />
+          )}
           <SectionHead title="Brokers">
             <a href={pageUrl(['brokers'])}>Details</a>
           </SectionHead>
@@ -72,25 +68,35 @@ export function Overview() {
   )
 }
 
-function headline({ problems }: Cluster): string {
-  if (problems.length === 0) return 'Everything is healthy'
-  return problems.length === 1 ? '1 problem needs attention' : `${integerText(problems.length)} problems need attention`
+function HealthHead({ cluster, isStale }: { readonly cluster: Cluster; readonly isStale: boolean }) {
+  return (
+    <PageHead title={isStale ? 'The current state is unknown' : healthHeadline(cluster)}>
+      <p class="sum">{isStale ? 'This page shows the last known state.' : availabilityText(cluster)}</p>
+    </PageHead>
+  )
 }
 
-/** Summarizes the cluster's state. Availability comes first, because it determines the urgency. */
-function summary({ partitions, problems }: Cluster): string {
-  const { total, leaderless } = partitions
-  const availability =
-    leaderless === 0
-      ? 'All partitions accept reads and writes.'
-      : `${integerText(leaderless)} of ${counted(total, 'partition')} ${leaderless === 1 ? 'accepts' : 'accept'} no reads and writes.`
-  const isCorrupt = problems.some(({ kind }) => kind === 'damaged-replicas')
-  return isCorrupt || leaderless > 0 ? availability : `${availability} No acknowledged record was lost.`
+function ClusterActivity({ cluster }: { readonly cluster: Cluster }) {
+  return (
+    <div class="columns">
+      <div>
+        {cluster.problems.length > 0 ? <Problems problems={cluster.problems} /> : <HealthSummary cluster={cluster} />}
+        {cluster.notices.map((notice) => (
+          <p key={notice} class="dim">
+            {notice}
+          </p>
+        ))}
+        <Traffic events={eventsOf(cluster)} isRecentlyStarted={isRecentlyStarted(cluster)} />
+      </div>
+      <Changes />
+    </div>
+  )
 }
 
 function HealthSummary({ cluster }: { readonly cluster: Cluster }) {
   const { partitions, brokers } = cluster
-  const groups = useSource('groups', () => callApi('listGroups', {})).data.value?.groups ?? []
+  const { leaderless, underReplicated } = partitions
+  const groups = useSource('groups', () => callApi('listGroups', {})).data.value
   const fullest = brokers
     .map((broker) => ({ broker, share: diskUsedFraction(broker) }))
     .reduce<{ id: number; share: number; freeBytes: number } | null>(
@@ -102,15 +108,23 @@ function HealthSummary({ cluster }: { readonly cluster: Cluster }) {
     )
   return (
     <dl class="answers">
-      <SummaryItem title="Partitions" value={integerText(partitions.total)} detail="all have a leader" />
+      <SummaryItem
+        title="Partitions"
+        value={integerText(partitions.total)}
+        detail={leaderless === 0 ? 'all have a leader' : `${integerText(leaderless)} without a leader`}
+      />
       <SummaryItem
         title="Replicas"
-        value="All in sync"
+        value={leaderless + underReplicated === 0 ? 'All in sync' : 'Not all in sync'}
         detail={
           partitions.moving === 0 ? 'none is being moved' : `${counted(partitions.moving, 'partition')} being moved`
         }
       />
-      <SummaryItem title="Consumer groups" value={integerText(groups.length)} detail={groupDetail(groups)} />
+      <SummaryItem
+        title="Consumer groups"
+        value={integerOrUnknown(groups?.groups.length)}
+        detail={groupDetail(groups)}
+      />
       {fullest !== null && (
         <SummaryItem
           title="Disk space"
@@ -122,10 +136,9 @@ function HealthSummary({ cluster }: { readonly cluster: Cluster }) {
   )
 }
 
-function groupDetail(groups: readonly Group[]): string {
-  if (groups.length === 0) return 'none yet'
-  const highestLagMs = Math.max(...groups.map(({ lagMs }) => lagMs ?? 0))
-  return highestLagMs < NOTABLE_LAG_MS ? 'all keep up' : `highest lag ${durationText(highestLagMs)}`
+function groupDetail(list: GroupList | null): string {
+  if (list === null) return 'unknown'
+  return list.groups.length + list.errors.length === 0 ? 'none yet' : lagText(list)
 }
 
 function SummaryItem({
@@ -195,11 +208,11 @@ function Traffic({
 
 function TrafficPlots({ history, events }: { readonly history: History; readonly events: readonly PlotEvent[] }) {
   const { endAtMs, recordsInPerSecond, writeP99Ms, lagMs } = history
-  if ([recordsInPerSecond, writeP99Ms, lagMs].every((values) => latest(values) === null)) {
+  if ([recordsInPerSecond, writeP99Ms, lagMs].every((values) => !hasValues(values))) {
     return <p class="empty">Brokers record one value per minute. Data will appear soon.</p>
   }
   const unlabeledEvents = events.map(({ atMs }) => ({ atMs, label: '' }))
-  const isLagHigh = (latest(lagMs) ?? 0) > 60_000
+  const isLagHigh = (lagMs.at(-1) ?? 0) > 60_000
   return (
     <>
       <TimePlot
@@ -215,10 +228,10 @@ function TrafficPlots({ history, events }: { readonly history: History; readonly
         values={writeP99Ms}
         endAtMs={endAtMs}
         events={unlabeledEvents}
-        height={latest(lagMs) === null ? 86 : 68}
-        showsTimeLabels={latest(lagMs) === null}
+        height={!hasValues(lagMs) ? 86 : 68}
+        showsTimeLabels={!hasValues(lagMs)}
       />
-      {latest(lagMs) !== null && (
+      {hasValues(lagMs) && (
         <TimePlot
           title="Highest consumer lag"
           values={lagMs}

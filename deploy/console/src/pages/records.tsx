@@ -127,7 +127,7 @@ function SearchResultList({ topic, isTextView, openPosition }: ListProps) {
   const filter = filterText()
   const search = useSearch({ topic, filter, beforeMs })
   const { records, isRunning, isComplete, error, problems } = search
-  const isEmpty = isComplete && filter === '' && beforeMs === null && records.length === 0
+  const isEmpty = isComplete && filter === '' && beforeMs === null && records.length + problems.length === 0
   if (isEmpty) return <NoRecords topic={topic} />
   return (
     <>
@@ -167,13 +167,14 @@ function NewestText({ beforeMs, topic }: { readonly beforeMs: number | null; rea
 
 /** Shows how much was searched, so that the end of a search is not mistaken for the end of the log. */
 function SearchText({ search }: { readonly search: Search }) {
-  const { records, searchedCount, searchedBackToMs, isRunning, isComplete } = search
+  const { records, searchedCount, searchedBackToMs, isRunning, isComplete, problems } = search
   return (
     <>
       {`${integerText(records.length)} found${records.length === 0 ? '' : ', newest first'}. Searched `}
-      {isComplete ? `all ${counted(searchedCount, 'record')}. ` : counted(searchedCount, 'record')}
+      {isComplete && problems.length === 0 && 'all '}
+      {counted(searchedCount, 'record')}
       {!isComplete && searchedBackToMs !== null && ` back to ${shortTime(searchedBackToMs, currentTime(), zone.value)}`}
-      {!isComplete && '. '}
+      {'. '}
       {isRunning && (
         <button type="button" class="quiet" onClick={search.stop}>
           Stop
@@ -247,7 +248,12 @@ function LiveList({ topic, isTextView, openPosition }: ListProps) {
     )
   }
   // `share` is the fraction of the records that is shown. It is below 1 while the live tail is sampled.
-  const { records, waitingCount, share, error, resume } = useLiveRecords(topic, filterText(), true, isUserReading)
+  const { records, waitingCount, share, isConnected, error, resume } = useLiveRecords(
+    topic,
+    filterText(),
+    true,
+    isUserReading,
+  )
   const isPaused = waitingCount > 0
   return (
     <>
@@ -265,7 +271,8 @@ function LiveList({ topic, isTextView, openPosition }: ListProps) {
             {counted(waitingCount, 'new record')}: resume
           </button>
         )}
-        {!isPaused && error === null && (
+        {!isPaused && error === null && !isConnected && 'Connecting. Records written meanwhile are not shown here.'}
+        {!isPaused && error === null && isConnected && (
           <>
             {share >= 1 ? 'Live, all records. ' : `Live, a sample of ${percent(share)} % of the records. `}
             <span class="dim">Pauses while a row has the focus or you scroll.</span>

@@ -1,12 +1,15 @@
 /** The page of a topic: a summary, and tabs for its records, partitions, consumer groups and settings. */
 import type { Topic } from '@stratalog/proto/http-api'
+import { openProduceRecord } from '../actions/record-actions.tsx'
 import { callApi } from '../api/client.ts'
+import { mayDoOnTopic, seesAllGroups } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { durationText } from '../format/durations.ts'
 import { bytesText, counted, perSecond } from '../format/numbers.ts'
 import { Lazy } from '../frame/lazy.tsx'
 import { pageUrl, queuePageUrl, topicPageUrl } from '../frame/router.ts'
 import { PageHead } from '../parts/basics.tsx'
+import { NoneVisible } from '../parts/none-visible.tsx'
 import { ErrorList, ErrorMessage, Section } from '../parts/section.tsx'
 import { CliCommand } from '../parts/shell.tsx'
 import { parseRecordPosition } from '../records/record-position.ts'
@@ -40,6 +43,12 @@ export function TopicPage({
     <>
       <PageHead title={name} breadcrumb={<a href={pageUrl(['topics'])}>Topics</a>}>
         {topic !== null && <TopicSummary topic={topic} />}
+        <span class="grow" />
+        {topic?.isInternal === false && mayDoOnTopic(topic, 'write') && (
+          <button type="button" onClick={() => openProduceRecord(topic)}>
+            Produce record…
+          </button>
+        )}
       </PageHead>
       {error !== null && topic === null ? (
         <ErrorMessage error={error} />
@@ -129,16 +138,20 @@ function TopicGroups({ topic }: { readonly topic: string }) {
       {({ groups, errors }) => (
         <>
           <ErrorList errors={errors} />
-          {groups.length === 0 ? (
-            <div class="empty">
-              <p>No consumer group has read this topic yet. Start one with:</p>
-              <CliCommand words={['consume', topic, '--group', 'NAME']} />
-            </div>
-          ) : (
-            <GroupList groups={groups} />
-          )}
+          {groups.length > 0 && <GroupList groups={groups} />}
+          {groups.length + errors.length === 0 && <NoGroups topic={topic} />}
         </>
       )}
     </Section>
+  )
+}
+
+function NoGroups({ topic }: { readonly topic: string }) {
+  if (!seesAllGroups()) return <NoneVisible items="consumer groups" resource="group" />
+  return (
+    <div class="empty">
+      <p>No consumer group has read this topic yet. Start one with:</p>
+      <CliCommand words={['consume', topic, '--group', 'NAME']} />
+    </div>
   )
 }

@@ -3,14 +3,15 @@ import type { Topic, TopicList } from '@stratalog/proto/http-api'
 import { useMemo, useRef } from 'preact/hooks'
 import { openCreateTopic } from '../actions/topic-actions.tsx'
 import { callApi } from '../api/client.ts'
-import { mayCreateTopics } from '../api/session.ts'
+import { isRestricted, mayCreateTopics, seesAllGroups } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { type Trends, useTrends } from '../api/trends.ts'
 import { durationText } from '../format/durations.ts'
-import { integerText, UNKNOWN } from '../format/numbers.ts'
+import { counted, integerText, UNKNOWN } from '../format/numbers.ts'
 import { groupPageUrl, replaceQuery, route, topicPageUrl } from '../frame/router.ts'
 import { Bytes, PageHead, PerSecond, SeverityMark } from '../parts/basics.tsx'
 import { FilterInput, filterText, matcher } from '../parts/filter-input.tsx'
+import { NoneVisible } from '../parts/none-visible.tsx'
 import { Section } from '../parts/section.tsx'
 import { inPreviousOrder } from '../parts/steady-order.ts'
 import { VirtualTable } from '../parts/virtual-table.tsx'
@@ -59,7 +60,9 @@ function MatchCount({ list: { topics, total } }: { readonly list: TopicList }) {
   const found = filter === '' ? total : topics.filter(({ name }) => matches(name)).length
   return (
     <p class="sum" role="status">
-      {found === total ? `${integerText(total)} topics` : `${integerText(found)} of ${integerText(total)}`}
+      {found === total
+        ? counted(total, isRestricted() ? 'visible topic' : 'topic')
+        : `${integerText(found)} of ${integerText(total)}`}
       {topics.length < total && `. Only the first ${integerText(topics.length)} by name are shown`}
     </p>
   )
@@ -74,7 +77,9 @@ function FilteredTopics({ list: { topics } }: { readonly list: TopicList }) {
     const matches = matcher(filter)
     return shown.filter(({ name }) => matches(name))
   }, [shown, filter])
-  if (topics.length === 0) return <p class="empty">No topics yet.</p>
+  if (topics.length === 0) {
+    return isRestricted() ? <NoneVisible items="topics" resource="topic" /> : <p class="empty">No topics yet.</p>
+  }
   return (
     <>
       <FilterInput label="Filter topics" placeholder="Filter by name" />
@@ -114,9 +119,12 @@ function useStableTopicOrder(topics: readonly Topic[], sort: TopicSort): readonl
 }
 
 function cellsOf(topic: Topic, trends: Trends) {
-  const { name, partitionCount, recordsInPerSecond, logBytes } = topic
+  const { name, partitionCount, recordsInPerSecond, logBytes, hasProblem } = topic
   return [
-    <a href={topicPageUrl(name)}>{name}</a>,
+    <>
+      {hasProblem && <SeverityMark tone="warn" label="A partition has a problem" />}
+      <a href={topicPageUrl(name)}>{name}</a>
+    </>,
     integerText(partitionCount),
     <PerSecond value={recordsInPerSecond} />,
     <Trend values={trends.valuesOf(name)} label="Records written, the last hour" />,
@@ -147,5 +155,7 @@ function ConsumerGroupsCell({ topic: { groups } }: { readonly topic: Topic }) {
       </>
     )
   }
-  return groups.length === 0 ? <span class="dim">none</span> : integerText(groups.length)
+  if (groups.length > 0) return integerText(groups.length)
+  // An unavailable coordinator omits its groups, and a topic does not report that.
+  return <span class="dim">{seesAllGroups() ? 'none found' : 'none visible'}</span>
 }

@@ -1,7 +1,7 @@
 /** Basic components shared by all pages. */
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
-import { currentTime, now } from '../api/connection.ts'
+import { currentTime, now, outage } from '../api/connection.ts'
 import { durationText } from '../format/durations.ts'
 import { bytes, bytesPerSecond, perSecond, type Quantity, UNKNOWN } from '../format/numbers.ts'
 import { dateTime, longTime, shortTime } from '../format/times.ts'
@@ -71,9 +71,11 @@ export function Duration({ ms }: { readonly ms: OptionalNumber }) {
   return ms < 500 ? <span class="dim">0 s</span> : durationText(ms)
 }
 
-/** The time since an event; updates automatically. */
+/** The time since an event. It updates automatically, except during an outage, when the page shows a past state. */
 export function Age({ atMs }: { readonly atMs: OptionalNumber }) {
-  return typeof atMs === 'number' ? durationText(Math.max(0, Math.floor((now() - atMs) / 1000) * 1000)) : UNKNOWN
+  if (typeof atMs !== 'number') return UNKNOWN
+  const ageMs = (outage.value?.sinceMs ?? now()) - atMs
+  return durationText(Math.max(0, Math.floor(ageMs / 1000) * 1000))
 }
 
 /** A time in the time zone that the user selected. Its tooltip shows UTC, local time and the time relative to now. */

@@ -7,12 +7,15 @@ import { Command } from './basics.tsx'
 interface CliCommandProps {
   /** The arguments after `stratalog`; `false` entries are omitted. */
   readonly words: readonly (string | number | false)[]
-  /** A line to pipe into the command with `echo`. */
-  readonly input?: string
+  /** A line to pipe into the command. */
+  readonly input?: string | undefined
 }
 
 export function CliCommand({ words, input }: CliCommandProps) {
   const { data } = useCluster()
   const command = commandLine(words, bootstrapOf(data.value))
-  return <Command text={input === undefined ? command : `echo ${shellQuote(input)} | ${command}`} />
+  if (input === undefined) return <Command text={command} />
+  // The `echo` of some shells interprets backslashes.
+  const print = input.includes('\\') ? "printf '%s\\n'" : 'echo'
+  return <Command text={`${print} ${shellQuote(input)} | ${command}`} />
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { axisTimes, gridValues, largest, latest, linePath } from './scale.ts'
+import { axisTimes, currentValue, gridValues, hasValues, largest, linePath } from './scale.ts'
 
 test('grid lines are at round values', () => {
   assert.deepEqual(gridValues(32_000, 2, 'count'), [0, 20_000])
@@ -25,6 +25,12 @@ test('a line is interrupted where a value is unknown', () => {
   )
   assert.equal(path, 'M0.0 1.0L1.0 2.0M3.0 3.0h3M6.0 4.0L7.0 5.0')
   assert.equal(largest([1, null, 7]), 7)
-  assert.equal(latest([1, 7, null]), 7)
-  assert.equal(latest([null]), null)
+  assert.equal(hasValues([1, 7, null]), true)
+  assert.equal(hasValues([null]), false)
+})
+
+test('only the last minute of a recent series is current', () => {
+  assert.equal(currentValue([1, 7], 30_000), 7)
+  assert.equal(currentValue([1, 7, null], 30_000), null)
+  assert.equal(currentValue([1, 7], 600_000), null)
 })

@@ -5,6 +5,8 @@ import type { Zone } from '../format/times.ts'
 export type Measure = 'count' | 'ms' | 'bytes'
 
 const MINUTE_MS = 60_000
+/** A series ends up to two minutes ago while a broker's report is pending, and is polled every 30 s. */
+const CURRENT_AGE_MS_MAX = 3 * MINUTE_MS
 const TIME_LABEL_STEP_MINUTES = [1, 5, 15, 30, 60, 120, 240, 480, 1440, 2880, 7200, 14_400, 43_200, 129_600]
 const DURATION_STEPS_MS = [
   ...[1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10_000, 20_000, 30_000],
@@ -64,6 +66,14 @@ export function largest(values: readonly (number | null)[]): number {
   return values.reduce<number>((max, value) => Math.max(max, value ?? 0), 0)
 }
 
-export function latest(values: readonly (number | null)[]): number | null {
-  return values.findLast((value) => value !== null) ?? null
+export function hasValues(values: readonly (number | null)[]): boolean {
+  return values.some((value) => value !== null)
+}
+
+/**
+ * The value of the last minute; null if it is unknown, or if the series ended too long ago to describe the present.
+ * @param ageMs the time since the end of the last minute.
+ */
+export function currentValue(values: readonly (number | null)[], ageMs: number): number | null {
+  return ageMs > CURRENT_AGE_MS_MAX ? null : (values.at(-1) ?? null)
 }

@@ -1,8 +1,9 @@
 /** A line plot with one value per minute. All plots of a page share one time axis and one crosshair. */
 import { signal } from '@preact/signals'
+import { currentTime, outage } from '../api/connection.ts'
 import { minuteText } from '../format/times.ts'
 import { zone } from '../frame/preferences.ts'
-import { axisTimes, gridValues, largest, latest, linePath, type Measure } from './scale.ts'
+import { axisTimes, currentValue, gridValues, largest, linePath, type Measure } from './scale.ts'
 import { useWidth } from './use-width.ts'
 
 export interface PlotEvent {
@@ -38,12 +39,14 @@ const pointerPosition = signal<number | null>(null)
 export function TimePlot(props: TimePlotProps) {
   const { title, values, endAtMs, formatValue, height } = props
   const [box, width] = useWidth<HTMLDivElement>()
-  const latestValue = latest(values)
+  const latestValue = outage.value === null ? currentValue(values, currentTime() - endAtMs) : null
   const index = pointerPosition.value === null ? null : Math.round(pointerPosition.value * (values.length - 1))
   const hovered = index === null ? null : (values[index] ?? null)
   const shown = index === null ? latestValue : hovered
   const reading = shown === null ? 'unknown' : formatValue(shown, false)
-  const time = index === null ? '' : minuteText(endAtMs - (values.length - 1 - index) * MINUTE_MS, zone.value)
+  const minutesAgo = index === null ? 0 : values.length - 1 - index
+  // The latest value is an average of a past minute, so it has a time too.
+  const time = index === null && shown === null ? '' : minuteText(endAtMs - minutesAgo * MINUTE_MS, zone.value)
   return (
     <figure class="plot">
       <figcaption>
@@ -88,7 +91,7 @@ function Lines(props: TimePlotProps & { readonly width: number; readonly latestV
       width={width}
       height={height}
       role="img"
-      aria-label={`${title}: ${latestValue === null ? 'unknown' : `now ${formatValue(latestValue, false)}`}`}
+      aria-label={`${title}: ${latestValue === null ? 'unknown' : `${formatValue(latestValue, false)} in the last full minute`}`}
       onPointerMove={onPointerMove}
       onPointerLeave={() => {
         pointerPosition.value = null

@@ -2,7 +2,7 @@
 import type { QueueState, QueueSummary } from '@stratalog/proto/http-api'
 import { openPause, type QueueTarget } from '../../actions/queue-actions.tsx'
 import { callApi } from '../../api/client.ts'
-import { mayDoOnTopic } from '../../api/session.ts'
+import { isRestricted, mayDoOnTopic } from '../../api/session.ts'
 import { useSource } from '../../api/source.ts'
 import { counted, integerText } from '../../format/numbers.ts'
 import { navigate, pageUrl, queuePageUrl, route, topicPageUrl } from '../../frame/router.ts'
@@ -164,7 +164,9 @@ function TabContent({
     case 'scheduled':
       return <Scheduled target={target} />
     case 'dead':
-      if (state.deadCount === null) return <p class="empty">This queue has no dead-letter topic.</p>
+      if (state.deadCount === null) {
+        return <p class="empty">This queue has no dead-letter topic{isRestricted() && ' that is visible to you'}.</p>
+      }
       return <DeadLetters target={target} count={state.deadCount} />
     case 'controls':
       return <Controls target={target} controls={state.controls} />

@@ -1,11 +1,13 @@
 /** The list of queues, with one row for each group of workers. */
 import type { QueueGroupSummary, QueueList, QueueSummary } from '@stratalog/proto/http-api'
 import { callApi } from '../../api/client.ts'
+import { isRestricted } from '../../api/session.ts'
 import { useSource } from '../../api/source.ts'
 import { counted, integerText, UNKNOWN } from '../../format/numbers.ts'
 import { queuePageUrl, replaceQuery } from '../../frame/router.ts'
 import { Age, PageHead, SeverityMark } from '../../parts/basics.tsx'
 import { FilterInput, filterText, matcher } from '../../parts/filter-input.tsx'
+import { NoneVisible } from '../../parts/none-visible.tsx'
 import { ErrorList, Section } from '../../parts/section.tsx'
 import { CliCommand } from '../../parts/shell.tsx'
 import { VirtualTable } from '../../parts/virtual-table.tsx'
@@ -34,13 +36,16 @@ export function Queues() {
   const source = useSource('queues', () => callApi('listQueues', {}))
   const queues = source.data.value?.queues ?? []
   const withDeadLettersCount = queues.filter(({ deadCount }) => (deadCount ?? 0) > 0).length
+  const areAllCountsKnown = !source.isStale && queues.every(({ deadCount }) => deadCount !== null)
   return (
     <>
       <PageHead title="Queues">
         {queues.length > 0 && (
           <p class="sum">
-            {counted(queues.length, 'queue')}, {withDeadLettersCount === 0 ? 'none' : integerText(withDeadLettersCount)}{' '}
-            with dead letters
+            {counted(queues.length, isRestricted() ? 'visible queue' : 'queue')}
+            {withDeadLettersCount > 0
+              ? `, ${integerText(withDeadLettersCount)} with dead letters`
+              : areAllCountsKnown && ', none with dead letters'}
           </p>
         )}
       </PageHead>
@@ -53,6 +58,7 @@ export function Queues() {
 
 function FilteredQueues({ list: { queues, errors } }: { readonly list: QueueList }) {
   if (queues.length === 0 && errors.length === 0) {
+    if (isRestricted()) return <NoneVisible items="queues" resource="topic" />
     return (
       <div class="empty">
         <p>No queues yet. The first job creates one:</p>

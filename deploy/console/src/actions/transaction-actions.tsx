@@ -1,0 +1,29 @@
+/** The dialog that aborts a transaction. */
+import type { Transaction } from '@stratalog/proto/http-api'
+import { callApi } from '../api/client.ts'
+import { openDialog } from '../frame/dialog.tsx'
+import { Action, type Preview } from './action.tsx'
+
+/** `PRODUCER:EPOCH`, as the CLI prints and accepts it. */
+export function transactionName({ producerId, producerEpoch }: Transaction): string {
+  return `${producerId}:${producerEpoch}`
+}
+
+export function openAbortTransaction(transaction: Transaction): void {
+  const { producerId, producerEpoch } = transaction
+  const name = transactionName(transaction)
+  const preview = async (): Promise<Preview> => ({
+    text: 'Discards its records and staged offsets. Its producer receives an error or retries. This cannot be undone.',
+    tone: 'bad',
+    confirm: name,
+  })
+  openDialog(`Abort transaction ${name}`, () => (
+    <Action
+      previewKey=""
+      preview={preview}
+      cliArgs={['transaction', 'abort', name]}
+      submitLabel="Abort transaction"
+      onSubmit={() => callApi('abortTransaction', { producerId, producerEpoch })}
+    />
+  ))
+}

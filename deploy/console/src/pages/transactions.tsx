@@ -1,0 +1,119 @@
+/** The transactions that may block consumers, and the partitions and groups of one of them. */
+import type { Transaction, TransactionList } from '@stratalog/proto/http-api'
+import { openAbortTransaction, transactionName } from '../actions/transaction-actions.tsx'
+import { callApi } from '../api/client.ts'
+import { useCluster } from '../api/cluster.ts'
+import { mayAlterCluster } from '../api/session.ts'
+import { useSource } from '../api/source.ts'
+import { groupPageUrl, pageUrl, topicPageUrl } from '../frame/router.ts'
+import { Duration, PageHead, Pairs, SectionHead, StatusMessage } from '../parts/basics.tsx'
+import { ErrorList, Section } from '../parts/section.tsx'
+import { Table } from '../parts/table.tsx'
+
+const COLUMNS = [
+  { name: 'Transaction' },
+  { name: 'State' },
+  { name: 'Age', kind: 'num' },
+  { name: 'Partitions', kind: 'num p2' },
+  { name: 'Groups', kind: 'num p2' },
+]
+const DELETED_TOPIC = 'a deleted topic'
+
+/** @param selectedName the `PRODUCER:EPOCH` of the transaction whose details are shown; null for none. */
+export function Transactions({ selectedName }: { readonly selectedName: string | null }) {
+  const source = useSource('transactions', () => callApi('listTransactions', {}))
+  return (
+    <>
+      <PageHead title="Transactions">
+        <p class="sum">Open for a second or more, or still committing. They block read-committed consumers.</p>
+      </PageHead>
+      <Section source={source}>{(list) => <TransactionTable list={list} />}</Section>
+      {selectedName !== null && source.data.value !== null && (
+        <TransactionPanel name={selectedName} list={source.data.value} />
+      )}
+    </>
+  )
+}
+
+function TransactionTable({ list: { transactions, errors } }: { readonly list: TransactionList }) {
+  // A partition of the transaction state topic that has no leader has no coordinator to report an error.
+  const mayLackCoordinator = (useCluster().data.value?.partitions.leaderless ?? 0) > 0
+  return (
+    <>
+      <ErrorList errors={errors} />
+      {mayLackCoordinator && (
+        <StatusMessage tone="warn">Some partitions have no leader, so this list may be incomplete.</StatusMessage>
+      )}
+      {transactions.length + errors.length === 0 && !mayLackCoordinator && <p class="empty">No transactions.</p>}
+      {transactions.length > 0 && (
+        <Table label="Transactions" columns={COLUMNS}>
+          {transactions.map((transaction) => {
+            const name = transactionName(transaction)
+            return (
+              <tr key={name}>
+                <td>
+                  <a href={pageUrl(['transactions', name])}>{name}</a>
+                </td>
+                <td>{transaction.state}</td>
+                <td class="num">
+                  <Duration ms={transaction.ageMs} />
+                </td>
+                <td class="num p2">{transaction.partitions.length}</td>
+                <td class="num p2">{transaction.groups.length}</td>
+              </tr>
+            )
+          })}
+        </Table>
+      )}
+    </>
+  )
+}
+
+function TransactionPanel({ name, list }: { readonly name: string; readonly list: TransactionList }) {
+  const transaction = list.transactions.find((each) => transactionName(each) === name)
+  return (
+    <section class="panel" aria-label={`Transaction ${name}`}>
+      <SectionHead title={`Transaction ${name}`}>
+        <a href={pageUrl(['transactions'])}>Close</a>
+      </SectionHead>
+      {transaction === undefined ? (
+        <p>It is not listed: it has ended, or its coordinator has changed.</p>
+      ) : (
+        <TransactionDetails transaction={transaction} />
+      )}
+    </section>
+  )
+}
+
+function TransactionDetails({ transaction }: { readonly transaction: Transaction }) {
+  const { state, partitions, groups } = transaction
+  return (
+    <>
+      <p>
+        {state === 'open'
+          ? 'It is open until its producer ends it or it times out.'
+          : 'It is committed and cannot be aborted. These participants have yet to apply it.'}
+      </p>
+      <Pairs
+        title="Participants"
+        pairs={[
+          ...partitions.map(
+            ({ topic, partition }) =>
+              [
+                `partition ${partition} of`,
+                topic === null ? DELETED_TOPIC : <a href={topicPageUrl(topic, 'partitions', partition)}>{topic}</a>,
+              ] as const,
+          ),
+          ...groups.map((group) => ['group', <a href={groupPageUrl(group)}>{group}</a>] as const),
+        ]}
+      />
+      {state === 'open' && mayAlterCluster() && (
+        <p class="buttons">
+          <button type="button" class="danger" onClick={() => openAbortTransaction(transaction)}>
+            Abort…
+          </button>
+        </p>
+      )}
+    </>
+  )
+}

@@ -1,0 +1,39 @@
+/** Builds a record from the inputs of the produce dialog. */
+
+export interface RecordInputs {
+  /** Empty = no key. */
+  readonly key: string
+  /** Null = a tombstone. */
+  readonly value: string | null
+  /** One `NAME=VALUE` per line. */
+  readonly headers: string
+  /** Null = chosen by the broker. */
+  readonly partition: number | null
+}
+
+/** A record in the form that both the HTTP API and `stratalog produce --format jsonl` accept. */
+export interface TextRecord {
+  readonly key?: string
+  readonly value: string | null
+  readonly headers?: { readonly key: string; readonly value: string }[]
+  readonly partition?: number
+}
+
+/** Returns the record, or a sentence that describes the invalid input. */
+export function parseNewRecord({ key, value, headers, partition }: RecordInputs): TextRecord | string {
+  const lines = headers.split('\n')
+  const invalidIndex = lines.findIndex((line) => line !== '' && line.indexOf('=') < 1)
+  if (invalidIndex >= 0) return `Line ${invalidIndex + 1} of Headers must be NAME=VALUE.`
+  const parsedHeaders = lines.filter((line) => line !== '').map(parseHeader)
+  return {
+    ...(key === '' ? {} : { key }),
+    value,
+    ...(parsedHeaders.length === 0 ? {} : { headers: parsedHeaders }),
+    ...(partition === null ? {} : { partition }),
+  }
+}
+
+function parseHeader(line: string): { readonly key: string; readonly value: string } {
+  const separatorIndex = line.indexOf('=')
+  return { key: line.slice(0, separatorIndex), value: line.slice(separatorIndex + 1) }
+}

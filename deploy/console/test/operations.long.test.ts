@@ -1,0 +1,138 @@
+/** Producing, quotas and transactions in a real browser, against a real broker. Each change is verified over HTTP. */
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { join } from 'node:path'
+import { after, before, test } from 'node:test'
+import { openTransaction, requestHttp, WireClient } from '@stratalog/broker/testing'
+import type { QuotaList, ReadAnswer } from '@stratalog/proto/http-api'
+import { BrokerProcesses } from './broker-processes.ts'
+import { findBrowser, NO_BROWSER } from './find-browser.ts'
+import { PageVisitor } from './page-visitor.ts'
+
+const executable = findBrowser()
+const options = { skip: executable === null && NO_BROWSER, timeout: 180_000 }
+let brokers: BrokerProcesses
+let visitor: PageVisitor
+
+before(async () => {
+  if (executable === null) return
+  execFileSync(process.execPath, [join(import.meta.dirname, '..', 'build.mjs')])
+  brokers = await BrokerProcesses.start({ count: 1, settings: {}, smallDiskBrokerId: null })
+  visitor = await PageVisitor.start(executable, `http://${brokers.address(1)}`)
+})
+
+after(async () => {
+  await visitor?.[Symbol.asyncDispose]()
+  await brokers?.[Symbol.asyncDispose]()
+})
+
+async function send<Reply>(method: string, path: string, body?: object): Promise<Reply> {
+  const { status, text, json } = await requestHttp(brokers.address(1), `/v1/${path}`, { method, body })
+  assert.ok(status < 300, text)
+  return json as Reply
+}
+
+async function click(name: string): Promise<void> {
+  await visitor.page.getByRole('button', { name, exact: true }).click()
+}
+
+async function fill(label: string, text: string): Promise<void> {
+  await visitor.page.getByRole('dialog').getByLabel(label).fill(text)
+}
+
+async function submit(name: string): Promise<void> {
+  const dialog = visitor.page.getByRole('dialog')
+  await dialog.getByRole('button', { name, exact: true }).click()
+  await dialog.waitFor({ state: 'detached' })
+}
+
+function isSubmitDisabled(): Promise<boolean> {
+  return visitor.page.locator('dialog [type=submit]').isDisabled()
+}
+
+test('a record is produced as typed, and its page opens', options, async () => {
+  const { page } = visitor
+  const value = '{\n  "amount": 12345678901234567890,\n  "city": "Évora"\n}'
+  await send('POST', 'topics', { name: 'orders', partitionCount: 2 })
+  await visitor.open('/topics/orders', 'No records yet')
+  await click('Produce record…')
+  await fill('Headers', 'type')
+  await visitor.waitFor('Line 1 of Headers must be NAME=VALUE.')
+  assert.ok(await isSubmitDisabled())
+  await fill('Key', 'C-20')
+  await page.getByLabel('Value', { exact: true }).fill(value)
+  await fill('Headers', 'type=order')
+  await page.getByRole('dialog').getByLabel('Partition').selectOption('1')
+  await visitor.waitFor('Appends one record')
+  await visitor.check('produce')
+  await submit('Produce')
+  await page.getByRole('heading', { name: 'Partition 1, offset 0' }).waitFor()
+
+  await click('Produce record…')
+  await fill('Key', 'C-20')
+  await page.getByLabel('Tombstone').check()
+  await page.getByRole('dialog').getByLabel('Partition').selectOption('1')
+  await submit('Produce')
+  const { records } = await send<ReadAnswer>('GET', 'topics/orders/records?partition=1')
+  assert.deepEqual(
+    records.map(({ key, value, headers = [] }) => ({ key, value, headers })),
+    [
+      { key: 'C-20', value, headers: [{ key: 'type', value: 'order' }] },
+      { key: 'C-20', value: null, headers: [] },
+    ],
+  )
+  visitor.assertNoFaults('produce')
+})
+
+test('a quota is set, changed and removed, and an invalid value changes nothing', options, async () => {
+  const quotas = async () => (await send<QuotaList>('GET', 'quotas')).quotas
+  const quota = { user: 'shop', clientId: null, key: 'producer_byte_rate' }
+  await visitor.open('/access', 'Quotas')
+  await click('Set a quota…')
+  await visitor.page.getByLabel('Applies to').selectOption('user and client id')
+  await visitor.page.getByRole('dialog').getByLabel('User', { exact: true }).fill('shop')
+  await fill('Per second', '10 MiB')
+  await visitor.waitFor('Each broker limits user shop, every other client to 10.0 MiB per second.')
+  await visitor.check('set-quota')
+  await submit('Set quota')
+  assert.deepEqual(await quotas(), [{ ...quota, value: 10_485_760 }])
+
+  await click('Change producer_byte_rate of user shop, every other client')
+  await visitor.waitFor('Each broker limits')
+  await fill('Per second', 'fast')
+  assert.ok(await isSubmitDisabled())
+  await visitor.waitFor('Per second must be a number')
+  assert.ok(await isSubmitDisabled())
+  await fill('Per second', '2048')
+  await submit('Set quota')
+  assert.deepEqual(await quotas(), [{ ...quota, value: 2048 }])
+
+  await click('Remove producer_byte_rate of user shop, every other client')
+  await submit('Remove')
+  assert.deepEqual(await quotas(), [])
+  visitor.assertNoFaults('quotas')
+})
+
+test('a hanging transaction is listed, inspected and aborted', options, async () => {
+  await send('POST', 'topics', { name: 'ledger', partitionCount: 1 })
+  using wire = new WireClient(brokers.address(1))
+  const { producerId, producerEpoch } = await openTransaction(wire, 'ledger')
+  const name = `${producerId}:${producerEpoch}`
+  await send('POST', 'topics/ledger/records', { records: [{ value: 'blocked' }] })
+  await visitor.open('/transactions', name)
+  await visitor.page.getByRole('link', { name }).click()
+  await visitor.page.getByRole('link', { name: 'ledger' }).waitFor()
+  await visitor.check('transaction')
+  await click('Abort…')
+  await visitor.waitFor('This cannot be undone')
+  assert.ok(await isSubmitDisabled())
+  await fill('to confirm', name)
+  await submit('Abort transaction')
+  await visitor.waitFor('No transactions.')
+  const { records } = await send<ReadAnswer>('GET', 'topics/ledger/records?waitMs=30000&from=1')
+  assert.deepEqual(
+    records.map(({ value }) => value),
+    ['blocked'],
+  )
+  visitor.assertNoFaults('transactions')
+})
