@@ -27,6 +27,7 @@ import {
   MOVE_COUNT_MAX,
   quorumOf,
 } from './commands.ts'
+import { failureDomainOf, totalSharingCost } from './failure-domains.ts'
 import { checkJoiningFeatureLevel } from './feature-decisions.ts'
 import { checkLostStorage } from './lost-storage.ts'
 import { targetReplicasOf } from './move-decisions.ts'
@@ -366,19 +367,19 @@ function cancelMovesOffBroker(image: MetadataImage, brokerId: number): MetadataR
 }
 
 /**
- * Replaces the broker as a controller, preferably by a broker in a rack that has no controller. If there is no
+ * Replaces the broker as a controller, preferably by a broker whose rack and host have no controller. If there is no
  * replacement, the quorum shrinks. The last controller is never removed.
  */
 function replaceController(image: MetadataImage, brokerId: number, { isBrokerUp }: DecisionContext): MetadataRecord[] {
   const { controllers, brokers } = image
   if (replicaOnBroker(controllers, brokerId) === undefined) return []
   const others = controllers.filter((replica) => replica.brokerId !== brokerId)
-  const racks = new Set(others.map((replica) => brokers.get(replica.brokerId)?.rack ?? ''))
-  const rackPenalty = ({ rack }: BrokerImage): number => (rack !== '' && racks.has(rack) ? 1 : 0)
+  const domains = others.flatMap((replica) => brokers.get(replica.brokerId) ?? []).map(failureDomainOf)
+  const costOf = (broker: BrokerImage): number => totalSharingCost(failureDomainOf(broker), domains)
   const [successor] = [...brokers.values()]
     .filter((broker) => replicaOnBroker(controllers, broker.brokerId) === undefined)
     .filter((broker) => acceptsNewReplicas(broker) && isBrokerUp(broker))
-    .sort((left, right) => rackPenalty(left) - rackPenalty(right) || left.brokerId - right.brokerId)
+    .sort((left, right) => costOf(left) - costOf(right) || left.brokerId - right.brokerId)
   if (successor === undefined) return others.length === 0 ? [] : [{ type: 'controllers-changed', controllers: others }]
   const controller = { brokerId: successor.brokerId, generation: successor.metadataGeneration }
   return [{ type: 'controllers-changed', controllers: [...others, controller] }]

@@ -1,21 +1,20 @@
 /**
- * Replica placement: rack-aware, balanced and deterministic for a given image.
+ * Replica placement: rack- and host-aware, balanced and deterministic for a given image.
  *
- * Invariant: a broker never has two replicas of a partition. The replicas of a partition are in different racks if
- * there are enough racks.
+ * Invariant: a broker never has two replicas of a partition. The replicas of a partition are in different racks and
+ * on different hosts if there are enough of them (see failure-domains.ts).
  * Among eligible brokers, the one with the fewest replicas of the topic is chosen. Ties go to the broker with the
  * fewest replicas overall. The per-topic count comes first so that a new broker does not receive all of a new topic.
  * Preferred leaders are chosen the same way.
- * A broker without a rack counts as its own rack. Drained and decommissioning brokers receive nothing.
+ * Drained and decommissioning brokers receive nothing.
  */
 import { invariant } from '@stratalog/proto'
 import type { BrokerImage, MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
 import type { DecisionContext } from './commands.ts'
+import { type FailureDomain, failureDomainOf, totalSharingCost } from './failure-domains.ts'
 
-interface BrokerLoad {
+interface BrokerLoad extends FailureDomain {
   readonly brokerId: number
-  /** The failure domain. A broker without a rack gets a unique value. */
-  readonly rack: string
   replicaCount: number
   leaderCount: number
   topicReplicaCount: number
@@ -86,6 +85,36 @@ export class ReplicaPlacer {
     return chosen.map(({ brokerId }) => brokerId)
   }
 
+  /**
+   * Returns `brokerIds` in their order, without `count` of them. It first removes brokers that are down or accept no
+   * replicas, then those that share a failure domain, then the most loaded ones. If the first two criteria do not
+   * decide, the preferred leader stays.
+   */
+  removeReplicas(brokerIds: readonly number[], count: number): readonly number[] {
+    invariant(count < brokerIds.length, 'a partition must keep a replica')
+    let remaining = brokerIds.map((brokerId) => this.#loadOf(brokerId))
+    const removalScore = (load: BrokerLoad): readonly number[] => [
+      Number(!this.#candidates.includes(load)),
+      totalSharingCost(
+        load,
+        remaining.filter((other) => other !== load),
+      ),
+      Number(load.brokerId !== brokerIds[0]),
+      load.topicReplicaCount,
+      load.replicaCount,
+      load.brokerId,
+    ]
+    for (let removedCount = 0; removedCount < count; removedCount++) {
+      const removed = remaining.reduce((worst, load) =>
+        compareScores(removalScore(load), removalScore(worst)) > 0 ? load : worst,
+      )
+      removed.topicReplicaCount--
+      removed.replicaCount--
+      remaining = remaining.filter((load) => load !== removed)
+    }
+    return remaining.map(({ brokerId }) => brokerId)
+  }
+
   /** Whether another broker can take the replica of `leavingBrokerId`. */
   canReplace(brokerIds: readonly number[], leavingBrokerId: number): boolean {
     return this.#candidates.some(({ brokerId }) => brokerId !== leavingBrokerId && !brokerIds.includes(brokerId))
@@ -111,8 +140,7 @@ export class ReplicaPlacer {
     let bestScore: readonly number[] = []
     for (const load of this.#candidates) {
       if (chosen.includes(load) || load.brokerId === except) continue
-      const sameRackCount = chosen.reduce((sum, { rack }) => (rack === load.rack ? sum + 1 : sum), 0)
-      const score = [sameRackCount, load.topicReplicaCount, load.replicaCount, load.brokerId]
+      const score = [totalSharingCost(load, chosen), load.topicReplicaCount, load.replicaCount, load.brokerId]
       if (best !== null && compareScores(score, bestScore) >= 0) continue
       best = load
       bestScore = score
@@ -147,10 +175,11 @@ function leaderScore({ topicLeaderCount, leaderCount, brokerId }: BrokerLoad): r
 /** Returns the load of every broker once the moves in progress are complete. */
 function loadsOf(image: MetadataImage): ReadonlyMap<number, BrokerLoad> {
   const loads = new Map<number, BrokerLoad>()
-  for (const { brokerId, rack } of image.brokers.values()) {
+  for (const broker of image.brokers.values()) {
+    const { brokerId } = broker
     loads.set(brokerId, {
       brokerId,
-      rack: rack === '' ? `broker ${brokerId}` : `rack ${rack}`,
+      ...failureDomainOf(broker),
       replicaCount: 0,
       leaderCount: 0,
       topicReplicaCount: 0,

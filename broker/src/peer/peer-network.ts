@@ -26,7 +26,7 @@ export function addressesOf({ host, port, alternatives = [] }: PeerRoute): reado
 }
 
 /** Wildcard hosts of a broker that listens on all interfaces and advertises no address. Peers cannot dial them. */
-const WILDCARD_HOSTS: ReadonlySet<string> = new Set(['', '0.0.0.0', '::'])
+export const WILDCARD_HOSTS: ReadonlySet<string> = new Set(['', '0.0.0.0', '::'])
 
 export function isDialable({ host }: PeerAddress): boolean {
   return !WILDCARD_HOSTS.has(host)

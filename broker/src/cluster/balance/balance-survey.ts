@@ -1,5 +1,6 @@
 /** Builds the balancer's view of the cluster from the latest reports of brokers and leaders. It does no I/O. */
 import type { BalancedBroker, BalancedDisk, BalancedPartition } from '../../controller/balance/balance-types.ts'
+import { failureDomainOf } from '../../controller/failure-domains.ts'
 import { acceptsNewReplicas } from '../../controller/placement.ts'
 import { partitionKey } from '../../metadata/balance-image.ts'
 import { type MetadataImage, type PartitionImage, replicaOnBroker } from '../../metadata/metadata-image.ts'
@@ -87,7 +88,7 @@ function balancedBroker(
   const acceptsReplicas = isUp && report !== null && !report.isStopping && acceptsNewReplicas(broker)
   return {
     brokerId,
-    rack: broker.rack,
+    ...failureDomainOf(broker),
     takesReplicas: acceptsReplicas,
     isAbandoned: brokerId === abandonedBrokerId,
     disk,

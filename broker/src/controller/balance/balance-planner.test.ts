@@ -10,7 +10,7 @@ const TIB = 1024 * GIB
 
 function broker(brokerId: number, changes: Partial<BalancedBroker> = {}): BalancedBroker {
   const disk = { totalBytes: 10 * TIB, freeBytes: 8 * TIB }
-  return { brokerId, rack: '', takesReplicas: true, isAbandoned: false, disk, ...changes }
+  return { brokerId, rack: '', host: `host-${brokerId}`, takesReplicas: true, isAbandoned: false, disk, ...changes }
 }
 
 function partition(number: number, brokerIds: readonly number[], changes: Partial<BalancedPartition> = {}) {

@@ -3,12 +3,12 @@
  *
  * ```
  *  1. re-create the replicas of abandoned brokers
- *  2. separate replicas that needlessly share a rack
+ *  2. separate replicas that needlessly share a failure domain (a rack or a host)
  *  3. move replicas to even out replica count, bytes and write rate
  *  4. change preferred leaders (no data is copied)
  * ```
- * Invariant: a partition keeps its number of replicas, on distinct brokers, and never has more rack sharing than
- * before.
+ * Invariant: a partition keeps its number of replicas, on distinct brokers, and its {@link sharingCost} never
+ * increases.
  * Invariant: a balancing step that copies data lowers the replicas' {@link GoalLoads.imbalance} by more than the cost
  * of the copy. A step that only changes a leader lowers the leaders' imbalance. Planning therefore terminates, and
  * planning again on its result yields no steps.
@@ -17,6 +17,7 @@
  * so long that its replicas are re-created elsewhere.
  */
 import type { BalanceStep } from '@stratalog/proto'
+import { type FailureDomain, sharingCost } from '../failure-domains.ts'
 import { copyCost, GoalLoads, type Loads, leaderLoads, replicaLoads } from './balance-goals.ts'
 import type { BalancedBroker, BalancedPartition, BrokerLoad } from './balance-types.ts'
 
@@ -57,7 +58,7 @@ export class BalancePlanner {
    */
   readonly #brokers: readonly BalancedBroker[]
   readonly #positions: ReadonlyMap<number, number>
-  readonly #racks: ReadonlyMap<number, string>
+  readonly #domains: ReadonlyMap<number, FailureDomain>
   readonly #freeBytes: number[]
   /** The partitions on each broker, indexed by broker position. Includes those that cannot be moved (`isImmovable`). */
   readonly #partitionsByBroker: readonly Set<PlannedPartition>[]
@@ -68,8 +69,8 @@ export class BalancePlanner {
   readonly #abandoned: ReadonlySet<number>
   /** Partitions that still have a replica on an abandoned broker. */
   readonly #needingReplacement: Set<PlannedPartition>
-  /** Partitions whose replicas could be spread over more racks. */
-  readonly #rackSharing: Set<PlannedPartition>
+  /** Partitions whose replicas could be spread over more racks or hosts. */
+  readonly #needingSeparation: Set<PlannedPartition>
   /** The best candidates from the last comparison of two brokers, the best one last. */
   #shortlist: { readonly from: number; readonly to: number; readonly partitions: PlannedPartition[] } = {
     from: 0,
@@ -78,7 +79,7 @@ export class BalancePlanner {
   }
 
   constructor(brokers: readonly BalancedBroker[], partitions: readonly BalancedPartition[]) {
-    this.#racks = new Map(brokers.map(({ brokerId, rack }) => [brokerId, rackName(brokerId, rack)]))
+    this.#domains = new Map(brokers.map((broker) => [broker.brokerId, broker]))
     this.#brokers = brokers.filter(({ takesReplicas }) => takesReplicas).sort((a, b) => a.brokerId - b.brokerId)
     this.#positions = new Map(this.#brokers.map(({ brokerId }, i) => [brokerId, i]))
     this.#freeBytes = this.#brokers.map(({ disk }) => disk?.freeBytes ?? Number.POSITIVE_INFINITY)
@@ -115,9 +116,8 @@ export class BalancePlanner {
     this.#leaderLoads = GoalLoads.ofLeaders(this.#brokers, leaderLoadSums)
     this.#abandoned = new Set(brokers.filter(({ isAbandoned }) => isAbandoned).map(({ brokerId }) => brokerId))
     this.#needingReplacement = new Set(this.#partitions.filter((planned) => this.#abandonedBrokerOf(planned) !== null))
-    const hasSharedRacks = new Set(this.#racks.values()).size < this.#racks.size
-    this.#rackSharing = new Set(
-      this.#partitions.filter((planned) => hasSharedRacks && this.#findRackMove(planned, false) !== null),
+    this.#needingSeparation = new Set(
+      this.#partitions.filter((planned) => this.#findSeparation(planned, false) !== null),
     )
   }
 
@@ -130,7 +130,7 @@ export class BalancePlanner {
   next(): BalanceStep | null {
     const replacement = this.#nextReplacement()
     if (replacement !== null || this.#brokers.length < 2) return replacement
-    const candidate = this.#nextRackStep() ?? this.#nextReplicaStep()
+    const candidate = this.#nextSeparation() ?? this.#nextReplicaStep()
     return candidate === null ? this.#nextLeaderStep() : this.#moveReplica(candidate)
   }
 
@@ -142,20 +142,20 @@ export class BalancePlanner {
   }
 
   /**
-   * Plans the replacement of a replica on an abandoned broker. It prefers the racks that hold the fewest of the
-   * partition's other replicas, and within them the least loaded broker.
+   * Plans the replacement of a replica on an abandoned broker. It prefers the failure domains that hold the fewest of
+   * the partition's other replicas, and within them the least loaded broker.
    */
   #nextReplacement(): BalanceStep | null {
     for (const planned of this.#needingReplacement) {
       const abandonedId = this.#abandonedBrokerOf(planned)
-      const replicaCountInRack = (to: number): number =>
-        this.#replicaCountInRackOf(planned, this.#brokers[to]!.brokerId, abandonedId ?? -1)
+      const costAt = (to: number): number =>
+        this.#sharingCostOf(planned, this.#brokers[to]!.brokerId, abandonedId ?? -1)
       const [to] = this.#mostLoadedFirst(this.#replicaLoads)
         .reverse()
         .filter(
           (position) => !this.#partitionsByBroker[position]!.has(planned) && this.#hasFreeSpace(planned, position),
         )
-        .sort((a, b) => replicaCountInRack(a) - replicaCountInRack(b))
+        .sort((a, b) => costAt(a) - costAt(b))
       if (abandonedId === null || to === undefined) continue
       return this.#replace(planned, abandonedId, to)
     }
@@ -175,29 +175,30 @@ export class BalancePlanner {
     return stepOf(planned, brokerIds, partition.logBytes)
   }
 
-  #nextRackStep(): Candidate | null {
-    for (const planned of this.#rackSharing) {
-      const candidate = this.#findRackMove(planned, true)
+  #nextSeparation(): Candidate | null {
+    for (const planned of this.#needingSeparation) {
+      const candidate = this.#findSeparation(planned, true)
       if (candidate !== null) return candidate
     }
     return null
   }
 
   /**
-   * Finds the best move of a replica from a shared rack to a rack with fewer of the partition's replicas.
+   * Finds the best move of a replica from a shared failure domain to one with fewer of the partition's replicas.
    * @param needsFreeSpace whether the target must have free space.
    */
-  #findRackMove(planned: PlannedPartition, needsFreeSpace: boolean): Candidate | null {
-    if (planned.partition.isImmovable || !this.#sharesRack(planned)) return null
+  #findSeparation(planned: PlannedPartition, needsFreeSpace: boolean): Candidate | null {
+    if (planned.partition.isImmovable) return null
     let best: Candidate | null = null
     let bestScore = 0
     for (const brokerId of planned.brokerIds) {
       const from = this.#positions.get(brokerId)
-      const sameRackCount = this.#replicaCountInRackOf(planned, brokerId, brokerId)
-      if (from === undefined || sameRackCount === 0) continue
+      if (from === undefined) continue
+      const currentCost = this.#sharingCostOf(planned, brokerId, brokerId)
+      if (currentCost === 0) continue
       for (const [to, other] of this.#brokers.entries()) {
         if (planned.brokerIds.includes(other.brokerId) || (needsFreeSpace && !this.#hasFreeSpace(planned, to))) continue
-        const sharingReduction = sameRackCount - this.#replicaCountInRackOf(planned, other.brokerId, brokerId)
+        const sharingReduction = currentCost - this.#sharingCostOf(planned, other.brokerId, brokerId)
         if (sharingReduction <= 0) continue
         const score = sharingReduction * 1e6 + this.#replicaLoads.pressure(from) - this.#replicaLoads.pressure(to)
         if (best !== null && score <= bestScore) continue
@@ -270,8 +271,7 @@ export class BalancePlanner {
     const gain = this.#replicaLoads.gain(planned.loads, from, to) - planned.copyCost
     if (gain <= GAIN_MIN || !this.#hasFreeSpace(planned, to)) return 0
     const [sourceId, targetId] = [this.#brokers[from]!.brokerId, this.#brokers[to]!.brokerId]
-    return this.#replicaCountInRackOf(planned, targetId, sourceId) >
-      this.#replicaCountInRackOf(planned, sourceId, sourceId)
+    return this.#sharingCostOf(planned, targetId, sourceId) > this.#sharingCostOf(planned, sourceId, sourceId)
       ? 0
       : gain
   }
@@ -315,7 +315,7 @@ export class BalancePlanner {
     this.#freeBytes[to]! -= partition.logBytes
     this.#replicaLoads.move(planned.loads, from, to)
     if (replicaIndex === 0) this.#leaderLoads.move(planned.leaderLoads, from, to)
-    if (this.#findRackMove(planned, false) === null) this.#rackSharing.delete(planned)
+    if (this.#findSeparation(planned, false) === null) this.#needingSeparation.delete(planned)
     return stepOf(planned, brokerIds, partition.logBytes)
   }
 
@@ -338,16 +338,15 @@ export class BalancePlanner {
     return disk === null || this.#freeBytes[to]! - partition.logBytes >= disk.totalBytes * FREE_DISK_FRACTION_MIN
   }
 
-  #sharesRack({ brokerIds }: PlannedPartition): boolean {
-    return brokerIds.some((id, i) =>
-      brokerIds.some((other, k) => k < i && this.#racks.get(id) === this.#racks.get(other)),
-    )
-  }
-
-  /** Counts the partition's replicas in a broker's rack, excluding the one on `except`. */
-  #replicaCountInRackOf({ brokerIds }: PlannedPartition, brokerId: number, except: number): number {
-    const rack = this.#racks.get(brokerId)
-    return brokerIds.filter((id) => id !== except && this.#racks.get(id) === rack).length
+  /** The cost of a replica on a broker, given the partition's replicas other than the one on `except`. */
+  #sharingCostOf({ brokerIds }: PlannedPartition, brokerId: number, except: number): number {
+    const domain = this.#domains.get(brokerId)!
+    let cost = 0
+    for (const id of brokerIds) {
+      const other = id === except ? undefined : this.#domains.get(id)
+      if (other !== undefined) cost += sharingCost(domain, other)
+    }
+    return cost
   }
 }
 
@@ -378,9 +377,4 @@ function stepOf({ partition, brokerIds }: PlannedPartition, from: readonly numbe
 
 function bytesOf(partitions: readonly BalancedPartition[]): number {
   return partitions.reduce((sum, { logBytes }) => sum + logBytes, 0)
-}
-
-/** Returns the name of a broker's failure domain. A broker without a rack counts as a rack of its own. */
-function rackName(brokerId: number, rack: string): string {
-  return rack === '' ? `broker ${brokerId}` : `rack ${rack}`
 }

@@ -1,4 +1,5 @@
 /** Describes brokers, partitions and their load for the balance planner, which spreads replicas across brokers. */
+import type { FailureDomain } from '../failure-domains.ts'
 
 export interface BalancedDisk {
   readonly totalBytes: number
@@ -6,10 +7,8 @@ export interface BalancedDisk {
   readonly freeBytes: number
 }
 
-export interface BalancedBroker {
+export interface BalancedBroker extends FailureDomain {
   readonly brokerId: number
-  /** Failure domain; empty when it has none. */
-  readonly rack: string
   /**
    * Whether the broker is up, and neither drained nor being decommissioned. If false, balancing moves no replicas to or
    * from it, unless it is abandoned.
