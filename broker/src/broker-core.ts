@@ -31,10 +31,11 @@ import { ReplicaAssigner } from './cluster/replica-assigner.ts'
 import { ReplicaProblems } from './cluster/replica-problems.ts'
 import { ReplicaReconciler } from './cluster/replica-reconciler.ts'
 import { ReplicaReplacer } from './cluster/replica-replacer.ts'
+import { RetainedTopicReaper } from './cluster/retained-topic-reaper.ts'
 import { catchUpAtStart } from './cluster/start-catch-up.ts'
 import type { ControllerClient } from './controller/controller-client.ts'
 import { Coordinators } from './coordinator/coordinators.ts'
-import type { MetadataImage } from './metadata/metadata-image.ts'
+import { isTopicStored, type MetadataImage } from './metadata/metadata-image.ts'
 import type { MetadataLog } from './metadata/metadata-log.ts'
 import type { Partition } from './partition/partition.ts'
 import type { PartitionContext } from './partition/partition-types.ts'
@@ -337,6 +338,12 @@ export class BrokerCore {
       mergesEmptyBatches: () => this.environment.features.allows('merged-batches'),
     }
     startLogMaintenance(this.#options, logs, this.#teardown)
+    const reaper = new RetainedTopicReaper(this.#context, this.controller, this.#resources.diskSpace)
+    this.#teardown.add('deleted topics', () => reaper.close())
+    this.#teardown.add(
+      'disk space events',
+      this.status.onChange(() => reaper.onClusterChange()),
+    )
     this.#teardown.add('leader balancer', () => balancer.close())
     this.#teardown.add('reconciler', () => this.#reconciler.close())
     this.#teardown.add('lost replicas', () => this.#replicaReplacer.close())
@@ -400,13 +407,12 @@ export class BrokerCore {
   }
 
   #onMetadataChange(): void {
-    const { topicsById } = this.image
     this.clients.login.reauthorizer.onMetadataChanged()
     this.#removal.check(this.image)
     this.#options.dynamicSettings?.refresh()
     this.#lostDirectories.update(this.image, this.metadata.isLeader)
     this.#options.network.setPeers(this.#brokerDirectory.addresses())
-    this.#leaders.dropDeletedTopics((topicId) => topicsById.has(topicId), this.#options.clock.monotonicMs())
+    this.#leaders.dropDeletedTopics((topicId) => isTopicStored(this.image, topicId), this.#options.clock.monotonicMs())
     this.status.notifyChanged()
   }
 

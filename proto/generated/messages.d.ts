@@ -512,6 +512,9 @@ export namespace stratalog {
             /** DeleteTopicRequest topicId. */
             topicId: Uint8Array;
 
+            /** DeleteTopicRequest permanent. */
+            permanent: boolean;
+
             /**
              * Creates a new DeleteTopicRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -556,6 +559,9 @@ export namespace stratalog {
                 /** DeleteTopicRequest topicId */
                 topicId?: (Uint8Array|null);
 
+                /** DeleteTopicRequest permanent */
+                permanent?: (boolean|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
@@ -585,6 +591,9 @@ export namespace stratalog {
 
             /** DeleteTopicResponse topicId. */
             topicId: Uint8Array;
+
+            /** DeleteTopicResponse expiresAtMs. */
+            expiresAtMs: number;
 
             /**
              * Creates a new DeleteTopicResponse instance using the specified properties.
@@ -621,12 +630,678 @@ export namespace stratalog {
                 /** DeleteTopicResponse topicId */
                 topicId?: (Uint8Array|null);
 
+                /** DeleteTopicResponse expiresAtMs */
+                expiresAtMs?: (number|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a DeleteTopicResponse. */
             type $Shape = stratalog.v1.DeleteTopicResponse.$Properties;
+        }
+
+        /**
+         * Properties of a ListDeletedTopicsRequest.
+         * @deprecated Use stratalog.v1.ListDeletedTopicsRequest.$Properties instead.
+         */
+        interface IListDeletedTopicsRequest extends stratalog.v1.ListDeletedTopicsRequest.$Properties {
+        }
+
+        /** Represents a ListDeletedTopicsRequest. */
+        class ListDeletedTopicsRequest {
+
+            /**
+             * Constructs a new ListDeletedTopicsRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ListDeletedTopicsRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /**
+             * Creates a new ListDeletedTopicsRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ListDeletedTopicsRequest instance
+             */
+            static create(properties: stratalog.v1.ListDeletedTopicsRequest.$Shape): stratalog.v1.ListDeletedTopicsRequest & stratalog.v1.ListDeletedTopicsRequest.$Shape;
+            static create(properties?: stratalog.v1.ListDeletedTopicsRequest.$Properties): stratalog.v1.ListDeletedTopicsRequest;
+
+            /**
+             * Encodes the specified ListDeletedTopicsRequest message. Does not implicitly {@link stratalog.v1.ListDeletedTopicsRequest.verify|verify} messages.
+             * @param message ListDeletedTopicsRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ListDeletedTopicsRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListDeletedTopicsRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ListDeletedTopicsRequest & stratalog.v1.ListDeletedTopicsRequest.$Shape} ListDeletedTopicsRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ListDeletedTopicsRequest & stratalog.v1.ListDeletedTopicsRequest.$Shape;
+        }
+
+        namespace ListDeletedTopicsRequest {
+
+            /** Properties of a ListDeletedTopicsRequest. */
+            interface $Properties {
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ListDeletedTopicsRequest. */
+            type $Shape = stratalog.v1.ListDeletedTopicsRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ListDeletedTopicsResponse.
+         * @deprecated Use stratalog.v1.ListDeletedTopicsResponse.$Properties instead.
+         */
+        interface IListDeletedTopicsResponse extends stratalog.v1.ListDeletedTopicsResponse.$Properties {
+        }
+
+        /** Represents a ListDeletedTopicsResponse. */
+        class ListDeletedTopicsResponse {
+
+            /**
+             * Constructs a new ListDeletedTopicsResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ListDeletedTopicsResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ListDeletedTopicsResponse topics. */
+            topics: stratalog.v1.DeletedTopic.$Properties[];
+
+            /**
+             * Creates a new ListDeletedTopicsResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ListDeletedTopicsResponse instance
+             */
+            static create(properties: stratalog.v1.ListDeletedTopicsResponse.$Shape): stratalog.v1.ListDeletedTopicsResponse & stratalog.v1.ListDeletedTopicsResponse.$Shape;
+            static create(properties?: stratalog.v1.ListDeletedTopicsResponse.$Properties): stratalog.v1.ListDeletedTopicsResponse;
+
+            /**
+             * Encodes the specified ListDeletedTopicsResponse message. Does not implicitly {@link stratalog.v1.ListDeletedTopicsResponse.verify|verify} messages.
+             * @param message ListDeletedTopicsResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ListDeletedTopicsResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ListDeletedTopicsResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ListDeletedTopicsResponse & stratalog.v1.ListDeletedTopicsResponse.$Shape} ListDeletedTopicsResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ListDeletedTopicsResponse & stratalog.v1.ListDeletedTopicsResponse.$Shape;
+        }
+
+        namespace ListDeletedTopicsResponse {
+
+            /** Properties of a ListDeletedTopicsResponse. */
+            interface $Properties {
+
+                /** ListDeletedTopicsResponse topics */
+                topics?: (stratalog.v1.DeletedTopic.$Properties[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ListDeletedTopicsResponse. */
+            type $Shape = stratalog.v1.ListDeletedTopicsResponse.$Properties;
+        }
+
+        /**
+         * Properties of a DeletedTopic.
+         * @deprecated Use stratalog.v1.DeletedTopic.$Properties instead.
+         */
+        interface IDeletedTopic extends stratalog.v1.DeletedTopic.$Properties {
+        }
+
+        /** Represents a DeletedTopic. */
+        class DeletedTopic {
+
+            /**
+             * Constructs a new DeletedTopic.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.DeletedTopic.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** DeletedTopic name. */
+            name: string;
+
+            /** DeletedTopic topicId. */
+            topicId: Uint8Array;
+
+            /** DeletedTopic partitionCount. */
+            partitionCount: number;
+
+            /** DeletedTopic deletedAtMs. */
+            deletedAtMs: number;
+
+            /** DeletedTopic expiresAtMs. */
+            expiresAtMs: number;
+
+            /** DeletedTopic lostBrokerIds. */
+            lostBrokerIds: number[];
+
+            /**
+             * Creates a new DeletedTopic instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns DeletedTopic instance
+             */
+            static create(properties: stratalog.v1.DeletedTopic.$Shape): stratalog.v1.DeletedTopic & stratalog.v1.DeletedTopic.$Shape;
+            static create(properties?: stratalog.v1.DeletedTopic.$Properties): stratalog.v1.DeletedTopic;
+
+            /**
+             * Encodes the specified DeletedTopic message. Does not implicitly {@link stratalog.v1.DeletedTopic.verify|verify} messages.
+             * @param message DeletedTopic message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.DeletedTopic.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a DeletedTopic message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.DeletedTopic & stratalog.v1.DeletedTopic.$Shape} DeletedTopic
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.DeletedTopic & stratalog.v1.DeletedTopic.$Shape;
+        }
+
+        namespace DeletedTopic {
+
+            /** Properties of a DeletedTopic. */
+            interface $Properties {
+
+                /** DeletedTopic name */
+                name?: (string|null);
+
+                /** DeletedTopic topicId */
+                topicId?: (Uint8Array|null);
+
+                /** DeletedTopic partitionCount */
+                partitionCount?: (number|null);
+
+                /** DeletedTopic deletedAtMs */
+                deletedAtMs?: (number|null);
+
+                /** DeletedTopic expiresAtMs */
+                expiresAtMs?: (number|null);
+
+                /** DeletedTopic lostBrokerIds */
+                lostBrokerIds?: (number[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a DeletedTopic. */
+            type $Shape = stratalog.v1.DeletedTopic.$Properties;
+        }
+
+        /**
+         * Properties of an UndeleteTopicRequest.
+         * @deprecated Use stratalog.v1.UndeleteTopicRequest.$Properties instead.
+         */
+        interface IUndeleteTopicRequest extends stratalog.v1.UndeleteTopicRequest.$Properties {
+        }
+
+        /** Represents an UndeleteTopicRequest. */
+        class UndeleteTopicRequest {
+
+            /**
+             * Constructs a new UndeleteTopicRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.UndeleteTopicRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** UndeleteTopicRequest name. */
+            name: string;
+
+            /** UndeleteTopicRequest topicId. */
+            topicId: Uint8Array;
+
+            /** UndeleteTopicRequest newName. */
+            newName: string;
+
+            /** UndeleteTopicRequest validateOnly. */
+            validateOnly: boolean;
+
+            /** UndeleteTopicRequest commandId. */
+            commandId: string;
+
+            /**
+             * Creates a new UndeleteTopicRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns UndeleteTopicRequest instance
+             */
+            static create(properties: stratalog.v1.UndeleteTopicRequest.$Shape): stratalog.v1.UndeleteTopicRequest & stratalog.v1.UndeleteTopicRequest.$Shape;
+            static create(properties?: stratalog.v1.UndeleteTopicRequest.$Properties): stratalog.v1.UndeleteTopicRequest;
+
+            /**
+             * Encodes the specified UndeleteTopicRequest message. Does not implicitly {@link stratalog.v1.UndeleteTopicRequest.verify|verify} messages.
+             * @param message UndeleteTopicRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.UndeleteTopicRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an UndeleteTopicRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.UndeleteTopicRequest & stratalog.v1.UndeleteTopicRequest.$Shape} UndeleteTopicRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.UndeleteTopicRequest & stratalog.v1.UndeleteTopicRequest.$Shape;
+        }
+
+        namespace UndeleteTopicRequest {
+
+            /** Properties of an UndeleteTopicRequest. */
+            interface $Properties {
+
+                /** UndeleteTopicRequest name */
+                name?: (string|null);
+
+                /** UndeleteTopicRequest topicId */
+                topicId?: (Uint8Array|null);
+
+                /** UndeleteTopicRequest newName */
+                newName?: (string|null);
+
+                /** UndeleteTopicRequest validateOnly */
+                validateOnly?: (boolean|null);
+
+                /** UndeleteTopicRequest commandId */
+                commandId?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an UndeleteTopicRequest. */
+            type $Shape = stratalog.v1.UndeleteTopicRequest.$Properties;
+        }
+
+        /**
+         * Properties of an UndeleteTopicResponse.
+         * @deprecated Use stratalog.v1.UndeleteTopicResponse.$Properties instead.
+         */
+        interface IUndeleteTopicResponse extends stratalog.v1.UndeleteTopicResponse.$Properties {
+        }
+
+        /** Represents an UndeleteTopicResponse. */
+        class UndeleteTopicResponse {
+
+            /**
+             * Constructs a new UndeleteTopicResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.UndeleteTopicResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** UndeleteTopicResponse topic. */
+            topic?: (stratalog.v1.TopicInfo.$Properties|null);
+
+            /**
+             * Creates a new UndeleteTopicResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns UndeleteTopicResponse instance
+             */
+            static create(properties: stratalog.v1.UndeleteTopicResponse.$Shape): stratalog.v1.UndeleteTopicResponse & stratalog.v1.UndeleteTopicResponse.$Shape;
+            static create(properties?: stratalog.v1.UndeleteTopicResponse.$Properties): stratalog.v1.UndeleteTopicResponse;
+
+            /**
+             * Encodes the specified UndeleteTopicResponse message. Does not implicitly {@link stratalog.v1.UndeleteTopicResponse.verify|verify} messages.
+             * @param message UndeleteTopicResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.UndeleteTopicResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an UndeleteTopicResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.UndeleteTopicResponse & stratalog.v1.UndeleteTopicResponse.$Shape} UndeleteTopicResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.UndeleteTopicResponse & stratalog.v1.UndeleteTopicResponse.$Shape;
+        }
+
+        namespace UndeleteTopicResponse {
+
+            /** Properties of an UndeleteTopicResponse. */
+            interface $Properties {
+
+                /** UndeleteTopicResponse topic */
+                topic?: (stratalog.v1.TopicInfo.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an UndeleteTopicResponse. */
+            type $Shape = stratalog.v1.UndeleteTopicResponse.$Properties;
+        }
+
+        /**
+         * Properties of a PurgeTopicRequest.
+         * @deprecated Use stratalog.v1.PurgeTopicRequest.$Properties instead.
+         */
+        interface IPurgeTopicRequest extends stratalog.v1.PurgeTopicRequest.$Properties {
+        }
+
+        /** Represents a PurgeTopicRequest. */
+        class PurgeTopicRequest {
+
+            /**
+             * Constructs a new PurgeTopicRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.PurgeTopicRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** PurgeTopicRequest name. */
+            name: string;
+
+            /** PurgeTopicRequest topicId. */
+            topicId: Uint8Array;
+
+            /** PurgeTopicRequest validateOnly. */
+            validateOnly: boolean;
+
+            /** PurgeTopicRequest commandId. */
+            commandId: string;
+
+            /**
+             * Creates a new PurgeTopicRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns PurgeTopicRequest instance
+             */
+            static create(properties: stratalog.v1.PurgeTopicRequest.$Shape): stratalog.v1.PurgeTopicRequest & stratalog.v1.PurgeTopicRequest.$Shape;
+            static create(properties?: stratalog.v1.PurgeTopicRequest.$Properties): stratalog.v1.PurgeTopicRequest;
+
+            /**
+             * Encodes the specified PurgeTopicRequest message. Does not implicitly {@link stratalog.v1.PurgeTopicRequest.verify|verify} messages.
+             * @param message PurgeTopicRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.PurgeTopicRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a PurgeTopicRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.PurgeTopicRequest & stratalog.v1.PurgeTopicRequest.$Shape} PurgeTopicRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.PurgeTopicRequest & stratalog.v1.PurgeTopicRequest.$Shape;
+        }
+
+        namespace PurgeTopicRequest {
+
+            /** Properties of a PurgeTopicRequest. */
+            interface $Properties {
+
+                /** PurgeTopicRequest name */
+                name?: (string|null);
+
+                /** PurgeTopicRequest topicId */
+                topicId?: (Uint8Array|null);
+
+                /** PurgeTopicRequest validateOnly */
+                validateOnly?: (boolean|null);
+
+                /** PurgeTopicRequest commandId */
+                commandId?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a PurgeTopicRequest. */
+            type $Shape = stratalog.v1.PurgeTopicRequest.$Properties;
+        }
+
+        /**
+         * Properties of a PurgeTopicResponse.
+         * @deprecated Use stratalog.v1.PurgeTopicResponse.$Properties instead.
+         */
+        interface IPurgeTopicResponse extends stratalog.v1.PurgeTopicResponse.$Properties {
+        }
+
+        /** Represents a PurgeTopicResponse. */
+        class PurgeTopicResponse {
+
+            /**
+             * Constructs a new PurgeTopicResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.PurgeTopicResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** PurgeTopicResponse topicId. */
+            topicId: Uint8Array;
+
+            /**
+             * Creates a new PurgeTopicResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns PurgeTopicResponse instance
+             */
+            static create(properties: stratalog.v1.PurgeTopicResponse.$Shape): stratalog.v1.PurgeTopicResponse & stratalog.v1.PurgeTopicResponse.$Shape;
+            static create(properties?: stratalog.v1.PurgeTopicResponse.$Properties): stratalog.v1.PurgeTopicResponse;
+
+            /**
+             * Encodes the specified PurgeTopicResponse message. Does not implicitly {@link stratalog.v1.PurgeTopicResponse.verify|verify} messages.
+             * @param message PurgeTopicResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.PurgeTopicResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a PurgeTopicResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.PurgeTopicResponse & stratalog.v1.PurgeTopicResponse.$Shape} PurgeTopicResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.PurgeTopicResponse & stratalog.v1.PurgeTopicResponse.$Shape;
+        }
+
+        namespace PurgeTopicResponse {
+
+            /** Properties of a PurgeTopicResponse. */
+            interface $Properties {
+
+                /** PurgeTopicResponse topicId */
+                topicId?: (Uint8Array|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a PurgeTopicResponse. */
+            type $Shape = stratalog.v1.PurgeTopicResponse.$Properties;
+        }
+
+        /**
+         * Properties of a ChangeReplicationFactorRequest.
+         * @deprecated Use stratalog.v1.ChangeReplicationFactorRequest.$Properties instead.
+         */
+        interface IChangeReplicationFactorRequest extends stratalog.v1.ChangeReplicationFactorRequest.$Properties {
+        }
+
+        /** Represents a ChangeReplicationFactorRequest. */
+        class ChangeReplicationFactorRequest {
+
+            /**
+             * Constructs a new ChangeReplicationFactorRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ChangeReplicationFactorRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ChangeReplicationFactorRequest name. */
+            name: string;
+
+            /** ChangeReplicationFactorRequest replicationFactor. */
+            replicationFactor: number;
+
+            /** ChangeReplicationFactorRequest validateOnly. */
+            validateOnly: boolean;
+
+            /**
+             * Creates a new ChangeReplicationFactorRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ChangeReplicationFactorRequest instance
+             */
+            static create(properties: stratalog.v1.ChangeReplicationFactorRequest.$Shape): stratalog.v1.ChangeReplicationFactorRequest & stratalog.v1.ChangeReplicationFactorRequest.$Shape;
+            static create(properties?: stratalog.v1.ChangeReplicationFactorRequest.$Properties): stratalog.v1.ChangeReplicationFactorRequest;
+
+            /**
+             * Encodes the specified ChangeReplicationFactorRequest message. Does not implicitly {@link stratalog.v1.ChangeReplicationFactorRequest.verify|verify} messages.
+             * @param message ChangeReplicationFactorRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ChangeReplicationFactorRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ChangeReplicationFactorRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ChangeReplicationFactorRequest & stratalog.v1.ChangeReplicationFactorRequest.$Shape} ChangeReplicationFactorRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ChangeReplicationFactorRequest & stratalog.v1.ChangeReplicationFactorRequest.$Shape;
+        }
+
+        namespace ChangeReplicationFactorRequest {
+
+            /** Properties of a ChangeReplicationFactorRequest. */
+            interface $Properties {
+
+                /** ChangeReplicationFactorRequest name */
+                name?: (string|null);
+
+                /** ChangeReplicationFactorRequest replicationFactor */
+                replicationFactor?: (number|null);
+
+                /** ChangeReplicationFactorRequest validateOnly */
+                validateOnly?: (boolean|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ChangeReplicationFactorRequest. */
+            type $Shape = stratalog.v1.ChangeReplicationFactorRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ChangeReplicationFactorResponse.
+         * @deprecated Use stratalog.v1.ChangeReplicationFactorResponse.$Properties instead.
+         */
+        interface IChangeReplicationFactorResponse extends stratalog.v1.ChangeReplicationFactorResponse.$Properties {
+        }
+
+        /** Represents a ChangeReplicationFactorResponse. */
+        class ChangeReplicationFactorResponse {
+
+            /**
+             * Constructs a new ChangeReplicationFactorResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ChangeReplicationFactorResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ChangeReplicationFactorResponse topic. */
+            topic?: (stratalog.v1.TopicInfo.$Properties|null);
+
+            /**
+             * Creates a new ChangeReplicationFactorResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ChangeReplicationFactorResponse instance
+             */
+            static create(properties: stratalog.v1.ChangeReplicationFactorResponse.$Shape): stratalog.v1.ChangeReplicationFactorResponse & stratalog.v1.ChangeReplicationFactorResponse.$Shape;
+            static create(properties?: stratalog.v1.ChangeReplicationFactorResponse.$Properties): stratalog.v1.ChangeReplicationFactorResponse;
+
+            /**
+             * Encodes the specified ChangeReplicationFactorResponse message. Does not implicitly {@link stratalog.v1.ChangeReplicationFactorResponse.verify|verify} messages.
+             * @param message ChangeReplicationFactorResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ChangeReplicationFactorResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ChangeReplicationFactorResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ChangeReplicationFactorResponse & stratalog.v1.ChangeReplicationFactorResponse.$Shape} ChangeReplicationFactorResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ChangeReplicationFactorResponse & stratalog.v1.ChangeReplicationFactorResponse.$Shape;
+        }
+
+        namespace ChangeReplicationFactorResponse {
+
+            /** Properties of a ChangeReplicationFactorResponse. */
+            interface $Properties {
+
+                /** ChangeReplicationFactorResponse topic */
+                topic?: (stratalog.v1.TopicInfo.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ChangeReplicationFactorResponse. */
+            type $Shape = stratalog.v1.ChangeReplicationFactorResponse.$Properties;
         }
 
         /**
@@ -24254,4 +24929,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 1b3a407593b58fe987ea065e9d9a3e9ec7d2af2abb41c702daf67bc095041318
+// Seal: 3a43cfcd0a660b3d67fca1d2109c4f077cb4dd68c50895279c59c604f3a6d355

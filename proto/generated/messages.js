@@ -648,6 +648,7 @@ DeleteTopicRequest.prototype.name = "";
 DeleteTopicRequest.prototype.commandId = "";
 DeleteTopicRequest.prototype.validateOnly = false;
 DeleteTopicRequest.prototype.topicId = $util.newBuffer([]);
+DeleteTopicRequest.prototype.permanent = false;
 DeleteTopicRequest.create = function(properties) {
 return new DeleteTopicRequest(properties);
 };
@@ -666,6 +667,8 @@ if (message.validateOnly != null && $Object.hasOwnProperty.call(message, "valida
 writer.uint32(/* id 3, wireType 0 =*/24).bool(message.validateOnly);
 if (message.topicId != null && $Object.hasOwnProperty.call(message, "topicId") && message.topicId.length)
 writer.uint32(/* id 4, wireType 2 =*/34).bytes(message.topicId);
+if (message.permanent != null && $Object.hasOwnProperty.call(message, "permanent") && message.permanent !== false)
+writer.uint32(/* id 5, wireType 0 =*/40).bool(message.permanent);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -734,6 +737,15 @@ else
 delete message.topicId;
 continue;
 }
+case 5: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.permanent = value;
+else
+delete message.permanent;
+continue;
+}
 }
 reader.skipType(wireType, _depth, tag);
 if (!reader.discardUnknown) {
@@ -760,6 +772,7 @@ if (properties[keys[i]] != null && keys[i] !== "__proto__")
 this[keys[i]] = properties[keys[i]];
 };
 DeleteTopicResponse.prototype.topicId = $util.newBuffer([]);
+DeleteTopicResponse.prototype.expiresAtMs = 0;
 DeleteTopicResponse.create = function(properties) {
 return new DeleteTopicResponse(properties);
 };
@@ -772,6 +785,8 @@ if (_depth > $util.recursionLimit)
 throw $Error("max depth exceeded");
 if (message.topicId != null && $Object.hasOwnProperty.call(message, "topicId") && message.topicId.length)
 writer.uint32(/* id 1, wireType 2 =*/10).bytes(message.topicId);
+if (message.expiresAtMs != null && $Object.hasOwnProperty.call(message, "expiresAtMs") && (typeof message.expiresAtMs === "object" ? message.expiresAtMs.low || message.expiresAtMs.high : message.expiresAtMs !== 0))
+writer.uint32(/* id 2, wireType 0 =*/16).int64(message.expiresAtMs);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -813,6 +828,15 @@ else
 delete message.topicId;
 continue;
 }
+case 2: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.expiresAtMs = value;
+else
+delete message.expiresAtMs;
+continue;
+}
 }
 reader.skipType(wireType, _depth, tag);
 if (!reader.discardUnknown) {
@@ -830,6 +854,871 @@ throw $Error("missing end group");
 return message;
 };
 return DeleteTopicResponse;
+})();
+v1.ListDeletedTopicsRequest = (function() {
+const ListDeletedTopicsRequest = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ListDeletedTopicsRequest.create = function(properties) {
+return new ListDeletedTopicsRequest(properties);
+};
+ListDeletedTopicsRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ListDeletedTopicsRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ListDeletedTopicsRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+reader.skipType(tag & 7, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ListDeletedTopicsRequest;
+})();
+v1.ListDeletedTopicsResponse = (function() {
+const ListDeletedTopicsResponse = function (properties) {
+this.topics = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ListDeletedTopicsResponse.prototype.topics = $util.emptyArray;
+ListDeletedTopicsResponse.create = function(properties) {
+return new ListDeletedTopicsResponse(properties);
+};
+ListDeletedTopicsResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.topics != null && message.topics.length)
+for (let i = 0; i < message.topics.length; ++i)
+$root.stratalog.v1.DeletedTopic.encode(message.topics[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ListDeletedTopicsResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ListDeletedTopicsResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if (!(message.topics && message.topics.length))
+message.topics = [];
+message.topics.push($root.stratalog.v1.DeletedTopic.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ListDeletedTopicsResponse;
+})();
+v1.DeletedTopic = (function() {
+const DeletedTopic = function (properties) {
+this.lostBrokerIds = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+DeletedTopic.prototype.name = "";
+DeletedTopic.prototype.topicId = $util.newBuffer([]);
+DeletedTopic.prototype.partitionCount = 0;
+DeletedTopic.prototype.deletedAtMs = 0;
+DeletedTopic.prototype.expiresAtMs = 0;
+DeletedTopic.prototype.lostBrokerIds = $util.emptyArray;
+DeletedTopic.create = function(properties) {
+return new DeletedTopic(properties);
+};
+DeletedTopic.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.name != null && $Object.hasOwnProperty.call(message, "name") && message.name !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.name);
+if (message.topicId != null && $Object.hasOwnProperty.call(message, "topicId") && message.topicId.length)
+writer.uint32(/* id 2, wireType 2 =*/18).bytes(message.topicId);
+if (message.partitionCount != null && $Object.hasOwnProperty.call(message, "partitionCount") && message.partitionCount !== 0)
+writer.uint32(/* id 3, wireType 0 =*/24).int32(message.partitionCount);
+if (message.deletedAtMs != null && $Object.hasOwnProperty.call(message, "deletedAtMs") && (typeof message.deletedAtMs === "object" ? message.deletedAtMs.low || message.deletedAtMs.high : message.deletedAtMs !== 0))
+writer.uint32(/* id 4, wireType 0 =*/32).int64(message.deletedAtMs);
+if (message.expiresAtMs != null && $Object.hasOwnProperty.call(message, "expiresAtMs") && (typeof message.expiresAtMs === "object" ? message.expiresAtMs.low || message.expiresAtMs.high : message.expiresAtMs !== 0))
+writer.uint32(/* id 5, wireType 0 =*/40).int64(message.expiresAtMs);
+if (message.lostBrokerIds != null && message.lostBrokerIds.length)
+writer.uint32(/* id 6, wireType 2 =*/50).int32s(message.lostBrokerIds);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+DeletedTopic.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.DeletedTopic();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.name = value;
+else
+delete message.name;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.bytes()).length)
+message.topicId = value;
+else
+delete message.topicId;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.partitionCount = value;
+else
+delete message.partitionCount;
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.deletedAtMs = value;
+else
+delete message.deletedAtMs;
+continue;
+}
+case 5: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.expiresAtMs = value;
+else
+delete message.expiresAtMs;
+continue;
+}
+case 6: {
+if (wireType === 2) {
+if (!(message.lostBrokerIds && message.lostBrokerIds.length))
+message.lostBrokerIds = [];
+reader.int32s(message.lostBrokerIds);
+continue;
+}
+if (wireType !== 0)
+break;
+if (!(message.lostBrokerIds && message.lostBrokerIds.length))
+message.lostBrokerIds = [];
+message.lostBrokerIds.push(reader.int32());
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return DeletedTopic;
+})();
+v1.UndeleteTopicRequest = (function() {
+const UndeleteTopicRequest = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+UndeleteTopicRequest.prototype.name = "";
+UndeleteTopicRequest.prototype.topicId = $util.newBuffer([]);
+UndeleteTopicRequest.prototype.newName = "";
+UndeleteTopicRequest.prototype.validateOnly = false;
+UndeleteTopicRequest.prototype.commandId = "";
+UndeleteTopicRequest.create = function(properties) {
+return new UndeleteTopicRequest(properties);
+};
+UndeleteTopicRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.name != null && $Object.hasOwnProperty.call(message, "name") && message.name !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.name);
+if (message.topicId != null && $Object.hasOwnProperty.call(message, "topicId") && message.topicId.length)
+writer.uint32(/* id 2, wireType 2 =*/18).bytes(message.topicId);
+if (message.newName != null && $Object.hasOwnProperty.call(message, "newName") && message.newName !== "")
+writer.uint32(/* id 3, wireType 2 =*/26).string(message.newName);
+if (message.validateOnly != null && $Object.hasOwnProperty.call(message, "validateOnly") && message.validateOnly !== false)
+writer.uint32(/* id 4, wireType 0 =*/32).bool(message.validateOnly);
+if (message.commandId != null && $Object.hasOwnProperty.call(message, "commandId") && message.commandId !== "")
+writer.uint32(/* id 5, wireType 2 =*/42).string(message.commandId);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+UndeleteTopicRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.UndeleteTopicRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.name = value;
+else
+delete message.name;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.bytes()).length)
+message.topicId = value;
+else
+delete message.topicId;
+continue;
+}
+case 3: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.newName = value;
+else
+delete message.newName;
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.validateOnly = value;
+else
+delete message.validateOnly;
+continue;
+}
+case 5: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.commandId = value;
+else
+delete message.commandId;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return UndeleteTopicRequest;
+})();
+v1.UndeleteTopicResponse = (function() {
+const UndeleteTopicResponse = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+UndeleteTopicResponse.prototype.topic = null;
+UndeleteTopicResponse.create = function(properties) {
+return new UndeleteTopicResponse(properties);
+};
+UndeleteTopicResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.topic != null && $Object.hasOwnProperty.call(message, "topic"))
+$root.stratalog.v1.TopicInfo.encode(message.topic, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+UndeleteTopicResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.UndeleteTopicResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+message.topic = $root.stratalog.v1.TopicInfo.decode(reader, reader.size(), $undefined, _depth + 1, message.topic);
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return UndeleteTopicResponse;
+})();
+v1.PurgeTopicRequest = (function() {
+const PurgeTopicRequest = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+PurgeTopicRequest.prototype.name = "";
+PurgeTopicRequest.prototype.topicId = $util.newBuffer([]);
+PurgeTopicRequest.prototype.validateOnly = false;
+PurgeTopicRequest.prototype.commandId = "";
+PurgeTopicRequest.create = function(properties) {
+return new PurgeTopicRequest(properties);
+};
+PurgeTopicRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.name != null && $Object.hasOwnProperty.call(message, "name") && message.name !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.name);
+if (message.topicId != null && $Object.hasOwnProperty.call(message, "topicId") && message.topicId.length)
+writer.uint32(/* id 2, wireType 2 =*/18).bytes(message.topicId);
+if (message.validateOnly != null && $Object.hasOwnProperty.call(message, "validateOnly") && message.validateOnly !== false)
+writer.uint32(/* id 3, wireType 0 =*/24).bool(message.validateOnly);
+if (message.commandId != null && $Object.hasOwnProperty.call(message, "commandId") && message.commandId !== "")
+writer.uint32(/* id 4, wireType 2 =*/34).string(message.commandId);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+PurgeTopicRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.PurgeTopicRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.name = value;
+else
+delete message.name;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.bytes()).length)
+message.topicId = value;
+else
+delete message.topicId;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.validateOnly = value;
+else
+delete message.validateOnly;
+continue;
+}
+case 4: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.commandId = value;
+else
+delete message.commandId;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return PurgeTopicRequest;
+})();
+v1.PurgeTopicResponse = (function() {
+const PurgeTopicResponse = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+PurgeTopicResponse.prototype.topicId = $util.newBuffer([]);
+PurgeTopicResponse.create = function(properties) {
+return new PurgeTopicResponse(properties);
+};
+PurgeTopicResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.topicId != null && $Object.hasOwnProperty.call(message, "topicId") && message.topicId.length)
+writer.uint32(/* id 1, wireType 2 =*/10).bytes(message.topicId);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+PurgeTopicResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.PurgeTopicResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.bytes()).length)
+message.topicId = value;
+else
+delete message.topicId;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return PurgeTopicResponse;
+})();
+v1.ChangeReplicationFactorRequest = (function() {
+const ChangeReplicationFactorRequest = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ChangeReplicationFactorRequest.prototype.name = "";
+ChangeReplicationFactorRequest.prototype.replicationFactor = 0;
+ChangeReplicationFactorRequest.prototype.validateOnly = false;
+ChangeReplicationFactorRequest.create = function(properties) {
+return new ChangeReplicationFactorRequest(properties);
+};
+ChangeReplicationFactorRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.name != null && $Object.hasOwnProperty.call(message, "name") && message.name !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.name);
+if (message.replicationFactor != null && $Object.hasOwnProperty.call(message, "replicationFactor") && message.replicationFactor !== 0)
+writer.uint32(/* id 2, wireType 0 =*/16).int32(message.replicationFactor);
+if (message.validateOnly != null && $Object.hasOwnProperty.call(message, "validateOnly") && message.validateOnly !== false)
+writer.uint32(/* id 3, wireType 0 =*/24).bool(message.validateOnly);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ChangeReplicationFactorRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ChangeReplicationFactorRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.name = value;
+else
+delete message.name;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.replicationFactor = value;
+else
+delete message.replicationFactor;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.validateOnly = value;
+else
+delete message.validateOnly;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ChangeReplicationFactorRequest;
+})();
+v1.ChangeReplicationFactorResponse = (function() {
+const ChangeReplicationFactorResponse = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ChangeReplicationFactorResponse.prototype.topic = null;
+ChangeReplicationFactorResponse.create = function(properties) {
+return new ChangeReplicationFactorResponse(properties);
+};
+ChangeReplicationFactorResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.topic != null && $Object.hasOwnProperty.call(message, "topic"))
+$root.stratalog.v1.TopicInfo.encode(message.topic, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ChangeReplicationFactorResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ChangeReplicationFactorResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+message.topic = $root.stratalog.v1.TopicInfo.decode(reader, reader.size(), $undefined, _depth + 1, message.topic);
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ChangeReplicationFactorResponse;
 })();
 v1.AlterTopicConfigRequest = (function() {
 const AlterTopicConfigRequest = function (properties) {
@@ -32946,4 +33835,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 7a24a80ea97ec8a0d37d7a50182fac1446d1112fd3fbe3c47ef91ac9edf7ff6e
+// Seal: aeae200684abda6a1e0ba573ea5e481f6590e6927f9a90f1aeb3c332863a1dc9

@@ -4,7 +4,6 @@
  * Changes arrive in metadata log order, and the registry preserves that order within each topic. Changes made while the
  * broker was down are found by comparing its directories with the image.
  */
-import { invariant } from '@stratalog/proto'
 import { resolveTopicConfig, TOPIC_DEFAULTS_PREFIX, type TopicDefaults } from '../config/topic-config.ts'
 import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
 import type { MetadataChange, MetadataSubscriber } from '../metadata/metadata-log.ts'
@@ -12,6 +11,7 @@ import type { MetadataRecord, RecordOf } from '../metadata/metadata-records.ts'
 import { isInternalTopic } from '../metadata/topic-name.ts'
 import { type DeletedTopic, deletedTopicRow } from '../replicas/deleted-topics.ts'
 import type { ReplicaRegistry } from '../replicas/replica-registry.ts'
+import { retainedTopicRow } from '../replicas/retained-replicas.ts'
 import type { TopicAssignment } from '../replicas/topic-assignment.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import type { StoreOperation } from '../storage/key-value-store.ts'
@@ -23,6 +23,8 @@ export interface ReplicaAssignerOptions {
   /** Called when a metadata change has been applied to this broker's replicas of a topic. */
   readonly onApplied: (topicName: string) => void
 }
+
+type DeletionRecord = RecordOf<'topic-deleted' | 'topic-retained' | 'retained-replicas-reclaimed'>
 
 export class ReplicaAssigner implements MetadataSubscriber {
   readonly #options: ReplicaAssignerOptions
@@ -40,7 +42,14 @@ export class ReplicaAssigner implements MetadataSubscriber {
    */
   async start(image: MetadataImage): Promise<void> {
     const assignments = [...image.topicsById.values()].map((topic) => this.#assignment(topic))
-    this.#deferredTopicIds = await this.#options.registry.start(assignments)
+    const { registry, brokerId } = this.#options
+    const started = registry.start(assignments)
+    // Both are requested synchronously, so that they precede later changes.
+    const removals = [...image.retainedTopics.values()]
+      .filter(({ lostBrokerIds }) => lostBrokerIds.includes(brokerId))
+      .map(({ topic }) => registry.removeRetained(deletedTopic(topic)))
+    const [deferredTopicIds] = await Promise.all([started, ...removals])
+    this.#deferredTopicIds = deferredTopicIds
   }
 
   /**
@@ -56,13 +65,16 @@ export class ReplicaAssigner implements MetadataSubscriber {
 
   /**
    * Returns a write to the key-value store for each deleted topic, which records the deletion. These writes are atomic
-   * with the metadata records, so that the topic's directories are removed even after a crash.
+   * with the metadata records, so that the topic's directories are removed or set aside even after a crash.
    */
   extraWrites(records: readonly MetadataRecord[], before: MetadataImage): readonly StoreOperation[] {
-    return records
-      .filter((record) => record.type === 'topic-deleted')
-      .filter((record) => before.topicsById.has(record.topicId))
-      .map((record) => deletedTopicRow(deletedTopic(before, record.topicId)))
+    return records.flatMap((record) => {
+      if (record.type !== 'topic-deleted' && record.type !== 'topic-retained') return []
+      const topic = before.topicsById.get(record.topicId) ?? before.retainedTopics.get(record.topicId)?.topic
+      if (topic === undefined) return []
+      const deleted = deletedTopic(topic)
+      return [record.type === 'topic-deleted' ? deletedTopicRow(deleted) : retainedTopicRow(deleted)]
+    })
   }
 
   /** Applies a metadata change to the replicas. The registry is called synchronously, to preserve the log's order. */
@@ -72,11 +84,11 @@ export class ReplicaAssigner implements MetadataSubscriber {
     for (const record of records) {
       switch (record.type) {
         case 'topic-deleted':
-          // A topic that was created and deleted within these records never existed here.
-          if (before.topicsById.has(record.topicId)) {
-            steps.push(this.#options.registry.remove(deletedTopic(before, record.topicId)))
-          }
+        case 'topic-retained':
+        case 'retained-replicas-reclaimed':
+          steps.push(this.#applyDeletion(record, before))
           break
+        case 'topic-undeleted':
         case 'topic-created':
         case 'partitions-added':
         case 'topic-config-changed':
@@ -99,7 +111,8 @@ export class ReplicaAssigner implements MetadataSubscriber {
     }
     for (const topicId of changedTopicIds) {
       const topic = after.topicsById.get(topicId)
-      if (topic !== undefined) steps.push(this.#reconcileTopic(topic))
+      const formerName = before.retainedTopics.get(topicId)?.topic.name
+      if (topic !== undefined) steps.push(this.#reconcileTopic(topic, formerName))
     }
     await Promise.all(steps)
   }
@@ -109,8 +122,21 @@ export class ReplicaAssigner implements MetadataSubscriber {
     return this.#options.registry.whenIdle(topicName)
   }
 
-  async #reconcileTopic(topic: TopicImage): Promise<void> {
-    await this.#options.registry.converge(this.#assignment(topic))
+  /** Does nothing for a topic that `before` lacks: it was created within the same records, and never existed here. */
+  async #applyDeletion(record: DeletionRecord, before: MetadataImage): Promise<void> {
+    const { registry, brokerId } = this.#options
+    if (record.type === 'retained-replicas-reclaimed' && record.brokerId !== brokerId) return
+    const existing = before.topicsById.get(record.topicId)
+    const retained = before.retainedTopics.get(record.topicId)
+    if (retained !== undefined) await registry.removeRetained(deletedTopic(retained.topic))
+    else if (existing === undefined) return
+    else if (record.type === 'topic-retained') await registry.retain(deletedTopic(existing))
+    else await registry.remove(deletedTopic(existing))
+  }
+
+  /** @param formerName the name under which an undeleted topic was retained. */
+  async #reconcileTopic(topic: TopicImage, formerName: string | null = null): Promise<void> {
+    await this.#options.registry.converge(this.#assignment(topic), formerName)
     this.#options.onApplied(topic.name)
   }
 
@@ -141,9 +167,6 @@ function topicsWithReplicaOn(image: MetadataImage, brokerId: number): TopicImage
   )
 }
 
-function deletedTopic(before: MetadataImage, topicId: string): DeletedTopic {
-  const topic = before.topicsById.get(topicId)
-  invariant(topic !== undefined, () => `the image has no topic ${topicId}`)
-  const { name, partitions } = topic
+function deletedTopic({ name, topicId, partitions }: TopicImage): DeletedTopic {
   return { topic: name, topicId, partitionCount: partitions.length }
 }

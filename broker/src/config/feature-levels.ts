@@ -39,6 +39,7 @@ export type Feature =
   | 'kafka-groups'
   | 'kafka-settings'
   | 'lowercase-underscored-topics'
+  | 'topic-undelete'
 
 /** The required level and a human-readable description of each feature. */
 export const FEATURES: Readonly<Record<Feature, { readonly level: number; readonly description: string }>> = {
@@ -77,6 +78,7 @@ export const FEATURES: Readonly<Record<Feature, { readonly level: number; readon
     level: 3,
     description: 'pausing, rate limits and bindings of queues, and the management of single jobs',
   },
+  'topic-undelete': { level: 3, description: 'retaining a deleted topic so that it can be undeleted' },
 }
 
 /** The highest feature level that this release supports. A broker does not join a cluster with a higher level. */

@@ -39,6 +39,7 @@ export interface Settings extends SecuritySettings, HttpSettings {
   readonly 'produce.timeout.max.ms': number
   readonly 'producer.id.expiration.ms': number
   readonly 'retention.check.ms': number
+  readonly 'retention.deleted.topics.ms': number
   readonly 'log.scrub.bytes.per.second': number
   readonly 'log.scrub.interval.ms': number
   readonly 'log.cleaner.backoff.ms': number
@@ -180,6 +181,9 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
   ),
   'retention.check.ms': integer({ default: 60_000, min: 100, max: 24 * HOUR_MS }).describe(
     'Interval between checks for segments that retention can delete.',
+  ),
+  'retention.deleted.topics.ms': integer({ default: 24 * HOUR_MS, min: 0, max: 365 * 24 * HOUR_MS }).describeDynamic(
+    'Grace period during which a deleted topic can be undeleted; 0 makes every deletion permanent. A broker that is low on disk space removes its files earlier. A change applies to later deletions.',
   ),
   'log.scrub.bytes.per.second': integer({ default: 10 * MIB, min: 0 }).describeDynamic(
     'Read rate of the background scan for corrupt segments, across all partitions; 0 disables it. Corrupt data is rebuilt from other replicas.',

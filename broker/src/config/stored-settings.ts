@@ -22,6 +22,7 @@ export interface SettingsChange {
 /** Settings that release 0.2.0 either lacks or cannot change at runtime. Changing them requires feature level 3. */
 const DYNAMIC_FROM_LEVEL_3: ReadonlySet<string> = new Set([
   'log.cleaner.backoff.ms',
+  'retention.deleted.topics.ms',
   'transaction.max.timeout.ms',
   'transactional.id.expiration.ms',
 ])

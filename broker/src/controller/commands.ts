@@ -6,7 +6,7 @@
  */
 import { StratalogError } from '@stratalog/proto'
 import type { BrokerImage, MetadataImage, PartitionImage, TopicImage } from '../metadata/metadata-image.ts'
-import type { CommandResult, MetadataRecord } from '../metadata/metadata-records.ts'
+import type { CommandResult, GracePeriod, MetadataRecord } from '../metadata/metadata-records.ts'
 import { OFFSETS_TOPIC } from '../metadata/offsets-topic.ts'
 import type { SecurityRecord } from '../metadata/security-image.ts'
 import { TRANSACTIONS_TOPIC } from '../metadata/transactions-topic.ts'
@@ -94,8 +94,20 @@ export type Command =
   | { readonly type: 'ensure-offsets-topic'; readonly partitionCount: number }
   /** Creates `__transaction_state`, or adds the replicas that it lacks. */
   | { readonly type: 'ensure-transactions-topic' }
-  /** With `topicId`, deletes the topic only if it has that id. The id is not sent to release 0.1.0. */
+  /** Deletes a topic permanently; with `topicId`, only if it has that id. The id is not sent to release 0.1.0. */
   | { readonly type: 'delete-topic'; readonly name: string; readonly topicId?: string | undefined }
+  /** Like `delete-topic`, but the topic can be undeleted during the grace period. */
+  | ({ readonly type: 'retain-topic'; readonly name: string; readonly topicId?: string | undefined } & GracePeriod)
+  /** Restores a retained topic under `name`. */
+  | { readonly type: 'undelete-topic'; readonly topicId: string; readonly name: string }
+  /**
+   * Permanently deletes a retained topic. With `deletedAtMs`, only if it has not been undeleted and deleted again
+   * since.
+   */
+  | { readonly type: 'purge-topic'; readonly topicId: string; readonly deletedAtMs?: number | undefined }
+  /** Allows a broker to remove the files of its replicas of a retained topic. */
+  | { readonly type: 'reclaim-retained-replicas'; readonly topicId: string; readonly brokerId: number }
+  | { readonly type: 'change-replication-factor'; readonly name: string; readonly replicationFactor: number }
   | {
       readonly type: 'alter-topic-config'
       readonly name: string
@@ -181,6 +193,9 @@ export function topicOf(command: Command): string | null {
   switch (command.type) {
     case 'create-topic':
     case 'delete-topic':
+    case 'retain-topic':
+    case 'undelete-topic':
+    case 'change-replication-factor':
     case 'alter-topic-config':
     case 'add-partitions':
       return command.name

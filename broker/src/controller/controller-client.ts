@@ -8,6 +8,7 @@ import { invariant, StratalogError } from '@stratalog/proto'
 import type { SettingsChange } from '../config/stored-settings.ts'
 import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
 import type { MetadataChange, MetadataLog } from '../metadata/metadata-log.ts'
+import type { GracePeriod } from '../metadata/metadata-records.ts'
 import { OFFSETS_TOPIC } from '../metadata/offsets-topic.ts'
 import type { SecurityRecord } from '../metadata/security-image.ts'
 import { TRANSACTIONS_TOPIC } from '../metadata/transactions-topic.ts'
@@ -189,7 +190,7 @@ export class ControllerClient {
   }
 
   /**
-   * Deletes a topic. Errors: UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC.
+   * Deletes a topic permanently. Errors: UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC.
    * @param topicId the expected id; a mismatch fails with UNKNOWN_TOPIC_ID.
    */
   async deleteTopic(
@@ -200,6 +201,54 @@ export class ControllerClient {
   ): Promise<{ readonly topicId: string }> {
     const { result } = await this.#execute({ type: 'delete-topic', name, topicId }, validateOnly, commandId)
     return { topicId: String(result['topicId']) }
+  }
+
+  /**
+   * Deletes a topic, which can be undeleted during the grace period.
+   * Errors: as {@link deleteTopic}; INVALID_REQUEST below the required feature level.
+   */
+  async retainTopic(
+    deletion: { readonly name: string; readonly topicId?: string | undefined } & GracePeriod,
+    validateOnly = false,
+    commandId = '',
+  ): Promise<{ readonly topicId: string; readonly expiresAtMs: number }> {
+    const { result } = await this.#execute({ type: 'retain-topic', ...deletion }, validateOnly, commandId)
+    return { topicId: String(result['topicId']), expiresAtMs: Number(result['expiresAtMs']) }
+  }
+
+  /**
+   * Restores a retained topic under `name`.
+   * Errors: UNKNOWN_TOPIC_ID, INVALID_TOPIC, TOPIC_ALREADY_EXISTS, QUORUM_WOULD_BE_LOST.
+   */
+  async undeleteTopic(topicId: string, name: string, validateOnly = false, commandId = ''): Promise<TopicImage> {
+    const response = await this.#execute({ type: 'undelete-topic', topicId, name }, validateOnly, commandId)
+    return this.#topicFromResponse(response, name)
+  }
+
+  /**
+   * Permanently deletes a retained topic. Errors: UNKNOWN_TOPIC_ID.
+   * @param purge with `deletedAtMs`, nothing happens if the topic has been undeleted and deleted again since.
+   */
+  async purgeTopic(
+    purge: { readonly topicId: string; readonly deletedAtMs?: number },
+    validateOnly = false,
+    commandId = '',
+  ): Promise<void> {
+    await this.#execute({ type: 'purge-topic', ...purge }, validateOnly, commandId)
+  }
+
+  /** Gives up a broker's replicas of a retained topic, after which that broker removes their files. Idempotent. */
+  async reclaimRetainedReplicas(topicId: string, brokerId: number): Promise<void> {
+    await this.#execute({ type: 'reclaim-retained-replicas', topicId, brokerId })
+  }
+
+  /**
+   * Starts the moves that give every partition of a topic this number of replicas. Idempotent.
+   * Errors: UNKNOWN_TOPIC_OR_PARTITION, INVALID_REPLICATION_FACTOR, REASSIGNMENT_IN_PROGRESS.
+   */
+  async changeReplicationFactor(name: string, replicationFactor: number, validateOnly = false): Promise<TopicImage> {
+    const response = await this.#execute({ type: 'change-replication-factor', name, replicationFactor }, validateOnly)
+    return this.#topicFromResponse(response, name)
   }
 
   /** Changes a topic's configuration. Errors: UNKNOWN_TOPIC_OR_PARTITION, INVALID_CONFIG, INVALID_REQUEST. */

@@ -25,6 +25,13 @@ import { accepted, type Command, type CommandOf, type Decision, type DecisionCon
 import { decideEnsureOffsetsTopic, decideEnsureTransactionsTopic } from './coordinator-topics.ts'
 import { checkRecordFeatures, decideUpgradeCluster } from './feature-decisions.ts'
 import { decideCancelMove, decideCompleteReassignment, decideRenewReplica } from './move-decisions.ts'
+import { decideChangeReplicationFactor } from './replication-factor.ts'
+import {
+  decidePurgeTopic,
+  decideReclaimRetainedReplicas,
+  decideRetainTopic,
+  decideUndeleteTopic,
+} from './retained-topics.ts'
 import { decideChangeSecurity } from './security-decisions.ts'
 import { decideChangeBrokerSettings } from './settings-decisions.ts'
 import {
@@ -64,6 +71,11 @@ const DECISIONS: { readonly [Type in Command['type']]: Decide<Type> } = {
   'ensure-offsets-topic': decideEnsureOffsetsTopic,
   'ensure-transactions-topic': decideEnsureTransactionsTopic,
   'delete-topic': decideDeleteTopic,
+  'retain-topic': decideRetainTopic,
+  'undelete-topic': decideUndeleteTopic,
+  'purge-topic': decidePurgeTopic,
+  'reclaim-retained-replicas': decideReclaimRetainedReplicas,
+  'change-replication-factor': decideChangeReplicationFactor,
   'alter-topic-config': decideAlterTopicConfig,
   'add-partitions': decideAddPartitions,
   'allocate-producer-ids': decideAllocateProducerIds,

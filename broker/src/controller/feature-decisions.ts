@@ -152,6 +152,10 @@ function featuresOf(record: MetadataRecord): readonly Feature[] {
     case 'topic-created':
       if (record.name === TRANSACTIONS_TOPIC) return ['transactions']
       return [...settingFeatures(record.configs), ...topicNameFeatures(record.name)]
+    case 'topic-retained':
+    case 'retained-replicas-reclaimed':
+    case 'topic-undeleted':
+      return ['topic-undelete']
     case 'topic-config-changed':
       return settingFeatures(record.set)
     default:

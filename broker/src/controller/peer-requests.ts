@@ -6,7 +6,7 @@
  */
 import * as v from '@badrap/valita'
 import { StratalogError } from '@stratalog/proto'
-import { FEATURE_LEVEL_UNREPORTED } from '../config/feature-levels.ts'
+import { FEATURE_LEVEL_UNREPORTED, releaseFor } from '../config/feature-levels.ts'
 import {
   decodeVersioned,
   encodeVersioned,
@@ -83,6 +83,17 @@ const commandSchema: v.Type<RemoteCommand> = v.union(
   v.object({ type: v.literal('ensure-offsets-topic'), partitionCount: number }),
   v.object({ type: v.literal('ensure-transactions-topic') }),
   v.object({ type: v.literal('delete-topic'), name: text, topicId: text.optional() }),
+  v.object({
+    type: v.literal('retain-topic'),
+    name: text,
+    topicId: text.optional(),
+    deletedAtMs: wholeNumber(0),
+    expiresAtMs: wholeNumber(0),
+  }),
+  v.object({ type: v.literal('undelete-topic'), topicId: text, name: text }),
+  v.object({ type: v.literal('purge-topic'), topicId: text, deletedAtMs: number.optional() }),
+  v.object({ type: v.literal('reclaim-retained-replicas'), topicId: text, brokerId: number }),
+  v.object({ type: v.literal('change-replication-factor'), name: text, replicationFactor: number }),
   v.object({ type: v.literal('alter-topic-config'), name: text, set: stringRecord, unset: list(text) }),
   v.object({ type: v.literal('add-partitions'), name: text, partitionCount: number, assignments }),
   v.object({ type: v.literal('allocate-producer-ids') }),
@@ -152,6 +163,15 @@ export const CONTROLLER_REQUEST: PeerRequestType<ControllerRequest, ControllerRe
   },
 }
 
+/** The commands that release 0.2.0 does not know. */
+const LEVEL_3_COMMANDS: ReadonlySet<Command['type']> = new Set<Command['type']>([
+  'retain-topic',
+  'undelete-topic',
+  'purge-topic',
+  'reclaim-retained-replicas',
+  'change-replication-factor',
+])
+
 /**
  * Removes the fields that release 0.1.0 would reject, if the receiver runs that release.
  *
@@ -167,6 +187,9 @@ export function adaptCommandToReceiver(
   if (isReadableByAllReleases(command)) return command
   const receiver = `broker ${brokerId}, the active controller,`
   if (featureLevelMax === null) throw new StratalogError('BROKER_NOT_AVAILABLE', `${receiver} is not connected`)
+  if (LEVEL_3_COMMANDS.has(command.type) && featureLevelMax < 3) {
+    throw new StratalogError('INVALID_REQUEST', `${receiver} needs ${releaseFor(3)} for this change`)
+  }
   if (featureLevelMax > FEATURE_LEVEL_UNREPORTED) return command
   switch (command.type) {
     case 'register-broker':
@@ -227,7 +250,7 @@ function isReadableByAllReleases(command: RemoteCommand): boolean {
     case 'add-partitions':
       return command.assignments === undefined
     default:
-      return true
+      return !LEVEL_3_COMMANDS.has(command.type)
   }
 }
 

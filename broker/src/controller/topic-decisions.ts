@@ -9,7 +9,7 @@ import {
   checkTopicConfigKey,
   TOPIC_DEFAULTS_PREFIX,
 } from '../config/topic-config.ts'
-import type { MetadataImage } from '../metadata/metadata-image.ts'
+import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
 import { newPartition, type PartitionRecord } from '../metadata/metadata-records.ts'
 import { checkTopicName, internalTopicError, isInternalTopic } from '../metadata/topic-name.ts'
 import {
@@ -45,18 +45,25 @@ export function decideCreateTopic(
   return accepted([{ type: 'topic-created', name, topicId, partitions, configs }], { topicId })
 }
 
-export function decideDeleteTopic(
+export function decideDeleteTopic(image: MetadataImage, command: CommandOf<'delete-topic'>): Decision {
+  const topic = findDeletableTopic(image, command)
+  if (topic instanceof StratalogError) return topic
+  const { topicId } = topic
+  return accepted([{ type: 'topic-deleted', topicId }], { topicId })
+}
+
+/** Returns the topic that a deletion names, or the reason why it cannot be deleted. */
+export function findDeletableTopic(
   image: MetadataImage,
-  { name, topicId: expectedId }: CommandOf<'delete-topic'>,
-): Decision {
+  { name, topicId: expectedId }: Omit<CommandOf<'delete-topic'>, 'type'>,
+): TopicImage | StratalogError {
   const topic = findTopic(image, name)
   if (topic instanceof StratalogError) return topic
   if (isInternalTopic(name)) return internalTopicError(name)
-  const { topicId } = topic
-  if (expectedId !== undefined && expectedId !== topicId) {
+  if (expectedId !== undefined && expectedId !== topic.topicId) {
     return new StratalogError('UNKNOWN_TOPIC_ID', `topic ${name} now has a different id`, { topic: name })
   }
-  return accepted([{ type: 'topic-deleted', topicId }], { topicId })
+  return topic
 }
 
 /** Decides on changing a topic's configs. Writes no records if nothing would change. Result: topicId. */
@@ -147,7 +154,7 @@ export function placedPartitions(
   return Array.from({ length: to - from }, (_, i) => newPartition(from + i, placer.place(replicationFactor)))
 }
 
-function checkNonInternalTopicName(name: string): StratalogError | null {
+export function checkNonInternalTopicName(name: string): StratalogError | null {
   return checkTopicName(name) ?? (isInternalTopic(name) ? internalTopicError(name) : null)
 }
 

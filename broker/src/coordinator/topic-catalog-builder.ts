@@ -12,7 +12,7 @@ export class TopicCatalogBuilder {
   #racks: ReadonlyMap<number, string> = new Map()
 
   /** Returns the catalog for a metadata image. Images must be passed from oldest to newest. */
-  build({ topicsById, brokers, metadataOffset }: MetadataImage): TopicCatalog {
+  build({ topicsById, retainedTopics, brokers, metadataOffset }: MetadataImage): TopicCatalog {
     const racks = racksOf(brokers)
     const sameRacks = areSameRacks(racks, this.#racks)
     const cachedTopics = new Map<string, CachedTopic>()
@@ -28,6 +28,7 @@ export class TopicCatalogBuilder {
     return topicCatalogOf(
       metadataOffset,
       [...cachedTopics.values()].map(({ summary }) => summary),
+      retainedTopics.keys(),
     )
   }
 }

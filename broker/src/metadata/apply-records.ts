@@ -16,10 +16,12 @@ import {
   type BrokerImage,
   EMPTY_IMAGE,
   type ExecutedCommand,
+  hasRetainedReplicas,
   type MetadataImage,
   type PartitionImage,
   RETAINED_COMMAND_COUNT,
   type RemovedBroker,
+  type RetainedTopic,
   replicaOfPartition,
   replicaOnBroker,
   type TopicImage,
@@ -50,6 +52,7 @@ interface Draft {
   controllers: readonly ReplicaId[]
   topicsByName: Map<string, TopicImage>
   topicsById: Map<string, TopicImage>
+  retainedTopics: Map<string, RetainedTopic>
   brokers: Map<number, BrokerImage>
   removedBrokers: Map<number, RemovedBroker>
   /** Replaced by a new map on each change. */
@@ -68,6 +71,7 @@ function draftOf(image: MetadataImage): Draft {
     controllers: image.controllers,
     topicsByName: new Map(image.topicsByName),
     topicsById: new Map(image.topicsById),
+    retainedTopics: new Map(image.retainedTopics),
     brokers: new Map(image.brokers),
     removedBrokers: new Map(image.removedBrokers),
     brokerSettings: image.brokerSettings,
@@ -104,6 +108,11 @@ function applyRecord(draft: Draft, record: MetadataRecord): void {
     case 'topic-config-changed':
     case 'partitions-added':
       applyTopicRecord(draft, record)
+      return
+    case 'topic-retained':
+    case 'retained-replicas-reclaimed':
+    case 'topic-undeleted':
+      applyRetentionRecord(draft, record)
       return
     case 'producer-ids-allocated':
       invariant(record.nextProducerId >= draft.nextProducerId, 'the next producer id must not decrease')
@@ -155,12 +164,9 @@ function applyTopicRecord(draft: Draft, record: TopicRecord): void {
       putTopic(draft, { name: record.name, topicId: record.topicId, partitions: record.partitions, configs })
       return
     }
-    case 'topic-deleted': {
-      const topic = topicOf(draft, record.topicId)
-      draft.topicsByName.delete(topic.name)
-      draft.topicsById.delete(topic.topicId)
+    case 'topic-deleted':
+      if (!draft.retainedTopics.delete(record.topicId)) removeTopic(draft, topicOf(draft, record.topicId))
       return
-    }
     case 'topic-config-changed': {
       const topic = topicOf(draft, record.topicId)
       const configs = new Map(topic.configs)
@@ -175,6 +181,36 @@ function applyTopicRecord(draft: Draft, record: TopicRecord): void {
       putTopic(draft, { ...topic, partitions: [...topic.partitions, ...record.partitions] })
     }
   }
+}
+
+type RetentionRecord = RecordOf<'topic-retained' | 'retained-replicas-reclaimed' | 'topic-undeleted'>
+
+function applyRetentionRecord(draft: Draft, record: RetentionRecord): void {
+  const { topicId } = record
+  if (record.type === 'topic-retained') {
+    const { deletedAtMs, expiresAtMs } = record
+    const topic = topicOf(draft, topicId)
+    removeTopic(draft, topic)
+    draft.retainedTopics.set(topicId, { topic, deletedAtMs, expiresAtMs, lostBrokerIds: [] })
+    return
+  }
+  const retained = draft.retainedTopics.get(topicId)
+  invariant(retained !== undefined, () => `a record names topic id ${topicId}, which is not retained`)
+  if (record.type === 'retained-replicas-reclaimed') {
+    markReplicasLost(draft, retained, record.brokerId)
+    return
+  }
+  const { name, partitions } = record
+  invariant(!draft.topicsByName.has(name), () => `topic ${name} is undeleted although its name is in use`)
+  checkPartitionNumbers(partitions, 0)
+  draft.retainedTopics.delete(topicId)
+  putTopic(draft, { ...retained.topic, name, partitions })
+}
+
+function markReplicasLost(draft: Draft, retained: RetainedTopic, brokerId: number): void {
+  if (!hasRetainedReplicas(retained, brokerId)) return
+  const lostBrokerIds = [...retained.lostBrokerIds, brokerId]
+  draft.retainedTopics.set(retained.topic.topicId, { ...retained, lostBrokerIds })
 }
 
 function initializeCluster(draft: Draft, { clusterId, controllers, featureLevel }: RecordOf<'cluster-founded'>): void {
@@ -196,6 +232,7 @@ function register(draft: Draft, record: RecordOf<'broker-registered'>): void {
   })
   if (!storageLost) return
   draft.controllers = withNextGeneration(draft.controllers, brokerId)
+  for (const retained of draft.retainedTopics.values()) markReplicasLost(draft, retained, brokerId)
   for (const topic of draft.topicsById.values()) {
     if (!topic.partitions.some((partition) => replicaOfPartition(partition, brokerId))) continue
     const partitions = topic.partitions.map((partition) =>
@@ -224,6 +261,7 @@ function removeBroker(draft: Draft, brokerId: number): void {
     () => `broker ${brokerId} is still a controller`,
   )
   draft.brokers.delete(brokerId)
+  for (const retained of draft.retainedTopics.values()) markReplicasLost(draft, retained, brokerId)
   const directoryIds = [...(draft.removedBrokers.get(brokerId)?.directoryIds ?? []), directoryId]
   draft.removedBrokers.set(brokerId, { brokerId, metadataGeneration, directoryIds })
   if (draft.brokerSettings.has(brokerId)) putSettings(draft, brokerId, new Map())
@@ -352,6 +390,11 @@ function brokerOf(draft: Draft, brokerId: number): BrokerImage {
 function putTopic(draft: Draft, topic: TopicImage): void {
   draft.topicsByName.set(topic.name, topic)
   draft.topicsById.set(topic.topicId, topic)
+}
+
+function removeTopic(draft: Draft, topic: TopicImage): void {
+  draft.topicsByName.delete(topic.name)
+  draft.topicsById.delete(topic.topicId)
 }
 
 function putBroker(draft: Draft, broker: BrokerImage): void {

@@ -3,12 +3,13 @@
  * new image that shares the unchanged parts.
  *
  * Invariant: topicsByName and topicsById hold the same topics; partition ids of a topic are 0..n-1.
+ * Invariant: no topic id is in both topicsById and retainedTopics.
  * Invariant: a registered controller has the same generation in `controllers` as in `brokers`.
  */
 import type { StoredSettings } from '../config/stored-settings.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import { type BalanceImage, NO_BALANCING } from './balance-image.ts'
-import type { BrokerRun, CommandResult, PartitionRecord } from './metadata-records.ts'
+import type { BrokerRun, CommandResult, GracePeriod, PartitionRecord } from './metadata-records.ts'
 import { EMPTY_SECURITY, type SecurityImage } from './security-image.ts'
 
 /** Number of recent commands whose results are kept for retries. */
@@ -30,6 +31,14 @@ export interface TopicImage {
   readonly partitions: readonly PartitionImage[]
   /** Only the configs set on the topic itself, validated and stored as given. */
   readonly configs: ReadonlyMap<string, string>
+}
+
+/** A deleted topic that can still be undeleted. Its name is free for other topics. */
+export interface RetainedTopic extends GracePeriod {
+  /** The topic as it was when it was deleted. */
+  readonly topic: TopicImage
+  /** The brokers that have since reclaimed their replicas, lost their storage or left the cluster. */
+  readonly lostBrokerIds: readonly number[]
 }
 
 /** A broker's latest registration and its administrative state. */
@@ -67,6 +76,8 @@ export interface MetadataImage {
   readonly controllers: readonly ReplicaId[]
   readonly topicsByName: ReadonlyMap<string, TopicImage>
   readonly topicsById: ReadonlyMap<string, TopicImage>
+  /** By topic id. */
+  readonly retainedTopics: ReadonlyMap<string, RetainedTopic>
   readonly brokers: ReadonlyMap<number, BrokerImage>
   readonly removedBrokers: ReadonlyMap<number, RemovedBroker>
   /**
@@ -92,6 +103,7 @@ export const EMPTY_IMAGE: MetadataImage = {
   controllers: [],
   topicsByName: new Map(),
   topicsById: new Map(),
+  retainedTopics: new Map(),
   brokers: new Map(),
   removedBrokers: new Map(),
   brokerSettings: new Map(),
@@ -142,6 +154,17 @@ export function replicaOnBroker(replicas: readonly ReplicaId[], brokerId: number
 /** The broker's replica of a partition, or the one that it will have after a move. */
 export function replicaOfPartition({ replicas, target }: PartitionImage, brokerId: number): ReplicaId | undefined {
   return replicaOnBroker(replicas, brokerId) ?? replicaOnBroker(target ?? [], brokerId)
+}
+
+/** Whether the broker has replicas of a retained topic, and has not lost them. */
+export function hasRetainedReplicas({ topic, lostBrokerIds }: RetainedTopic, brokerId: number): boolean {
+  if (lostBrokerIds.includes(brokerId)) return false
+  return topic.partitions.some((partition) => replicaOfPartition(partition, brokerId) !== undefined)
+}
+
+/** Whether the topic exists or can be undeleted. State that refers to the topic must be kept until this is false. */
+export function isTopicStored(image: Pick<MetadataImage, 'topicsById' | 'retainedTopics'>, topicId: string): boolean {
+  return image.topicsById.has(topicId) || image.retainedTopics.has(topicId)
 }
 
 function byBrokerId(left: ReplicaId, right: ReplicaId): number {

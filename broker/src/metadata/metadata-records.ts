@@ -26,6 +26,12 @@ export interface PartitionRecord {
   readonly retiredGeneration: number
 }
 
+/** The period during which a deleted topic can be undeleted. Times are ms since 1970. */
+export interface GracePeriod {
+  readonly deletedAtMs: number
+  readonly expiresAtMs: number
+}
+
 interface PartitionName {
   readonly topicId: string
   readonly partition: number
@@ -51,7 +57,19 @@ export type MetadataRecord =
       readonly partitions: readonly PartitionRecord[]
       readonly configs: Readonly<Record<string, string>>
     }
+  /** Permanently deletes an existing or a retained topic. */
   | { readonly type: 'topic-deleted'; readonly topicId: string }
+  /** Deletes a topic and frees its name, but retains its data for a grace period. */
+  | ({ readonly type: 'topic-retained'; readonly topicId: string } & GracePeriod)
+  /** Gives up a broker's replicas of a retained topic. The broker removes their files only after this record. */
+  | { readonly type: 'retained-replicas-reclaimed'; readonly topicId: string; readonly brokerId: number }
+  /** Restores a retained topic under `name`. In `partitions`, its lost replicas are renewed or removed. */
+  | {
+      readonly type: 'topic-undeleted'
+      readonly topicId: string
+      readonly name: string
+      readonly partitions: readonly PartitionRecord[]
+    }
   /** Keys in `unset` are reset to their defaults. */
   | {
       readonly type: 'topic-config-changed'

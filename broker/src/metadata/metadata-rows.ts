@@ -5,6 +5,7 @@
  * meta/applied                           the log offset that the rows reflect
  * meta/cluster                           the cluster's id, controllers and feature level
  * meta/topic/<topic id>                  a topic with its partitions
+ * meta/retained/<topic id>               a deleted topic that can be undeleted
  * meta/broker/<id>                       a broker
  * meta/removed/<id>                      a broker that was removed
  * meta/producer-ids                      the next producer id
@@ -41,6 +42,7 @@ import {
   type MetadataImage,
   RETAINED_COMMAND_COUNT,
   type RemovedBroker,
+  type RetainedTopic,
   type TopicImage,
 } from './metadata-image.ts'
 import {
@@ -97,6 +99,12 @@ const removedSchema: v.Type<RemovedBroker> = v.object({
   metadataGeneration: count,
   directoryIds: list(text),
 })
+const retainedSchema: v.Type<RetainedTopic> = v.object({
+  topic: topicSchema,
+  deletedAtMs: count,
+  expiresAtMs: count,
+  lostBrokerIds: list(count),
+})
 const commandSchema: v.Type<ExecutedCommand> = v.object({
   serial: count,
   commandId: text,
@@ -117,6 +125,9 @@ export function rowChanges(before: MetadataImage, next: MetadataImage): StoreOpe
   }
   operations.push(
     ...rowChangesOfMap('meta/topic/', before.topicsById, next.topicsById, topicRow),
+    ...rowChangesOfMap('meta/retained/', before.retainedTopics, next.retainedTopics, (retained) => {
+      return { ...retained, topic: topicRow(retained.topic) }
+    }),
     ...rowChangesOfMap('meta/broker/', before.brokers, next.brokers, (broker) => broker),
     ...rowChangesOfMap('meta/removed/', before.removedBrokers, next.removedBrokers, (removed) => removed),
   )
@@ -160,6 +171,7 @@ function balanceChanges(before: BalanceImage, next: BalanceImage, hasNewClusterI
 export function imageOfRows(rows: readonly (readonly [key: string, value: Buffer])[]): MetadataImage {
   if (rows.length === 0) return EMPTY_IMAGE
   const topics: TopicImage[] = []
+  const retained: RetainedTopic[] = []
   const brokers: BrokerImage[] = []
   const removed: RemovedBroker[] = []
   const commands: ExecutedCommand[] = []
@@ -181,6 +193,7 @@ export function imageOfRows(rows: readonly (readonly [key: string, value: Buffer
     const rowLabel = `the row ${key}`
     if (key === APPLIED_KEY) metadataOffset = decodeVersioned(value, appliedSchema, rowLabel).metadataOffset
     else if (key.startsWith('meta/topic/')) topics.push(decodeVersioned(value, topicSchema, rowLabel))
+    else if (key.startsWith('meta/retained/')) retained.push(decodeVersioned(value, retainedSchema, rowLabel))
     else if (key.startsWith('meta/broker/')) brokers.push(decodeVersioned(value, brokerSchema, rowLabel))
     else if (key.startsWith('meta/removed/')) removed.push(decodeVersioned(value, removedSchema, rowLabel))
     else if (key.startsWith('meta/command/')) commands.push(decodeVersioned(value, commandSchema, rowLabel))
@@ -209,6 +222,7 @@ export function imageOfRows(rows: readonly (readonly [key: string, value: Buffer
     ...cluster,
     topicsByName: new Map(topics.map((topic) => [topic.name, topic])),
     topicsById: new Map(topics.map((topic) => [topic.topicId, topic])),
+    retainedTopics: new Map(retained.map((each) => [each.topic.topicId, each])),
     brokers: new Map(brokers.map((broker) => [broker.brokerId, broker])),
     removedBrokers: new Map(removed.map((broker) => [broker.brokerId, broker])),
     brokerSettings,
@@ -218,14 +232,16 @@ export function imageOfRows(rows: readonly (readonly [key: string, value: Buffer
       quotas: new Map(quotas.map((quota) => [quotaKey(quota), quota])),
       secret,
     },
-    balance:
-      excluded.length === 0
-        ? balance
-        : { ...balance, kept: new Map(excluded.map((each) => [partitionKey(each), each])) },
+    balance: withExclusions(balance, excluded),
     nextProducerId,
     commands: new Map(commands.map((command) => [command.commandId, command])),
     commandCount: (commands.at(-1)?.serial ?? -1) + 1,
   }
+}
+
+function withExclusions(balance: BalanceImage, excluded: readonly ExcludedPartition[]): BalanceImage {
+  if (excluded.length === 0) return balance
+  return { ...balance, kept: new Map(excluded.map((each) => [partitionKey(each), each])) }
 }
 
 /** Errors: METADATA_TOO_NEW if this release does not support the cluster's level. */

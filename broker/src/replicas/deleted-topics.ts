@@ -5,25 +5,31 @@
  * The row is written atomically with the topic's deletion, and is removed only after all of the topic's directories.
  * After a crash at any moment, every directory therefore belongs to an existing topic or to such a row.
  */
+import { basename, join } from 'node:path'
 import { DELETED_DIRECTORY_SUFFIX } from '../log/file-names.ts'
 import {
   directoryTopicId,
   listDirectory,
   partitionDirectory,
-  removeStaleReplicas,
   withoutStaleSuffix,
 } from '../partition/replica-directory.ts'
 import { type RaftGroupStateStore, raftGroupKey } from '../replication/raft-group-state-store.ts'
 import { runBounded } from '../runtime/run-bounded.ts'
 import type { FileSystem } from '../storage/file-system.ts'
 import { type KeyValueStore, keysWithPrefix, type StoreOperation } from '../storage/key-value-store.ts'
+import {
+  type ReplicaName,
+  retainedDirectory,
+  retainedRowRemovals,
+  retainedTopicIdOf,
+  setAsideReplica,
+  type TopicName,
+} from './retained-replicas.ts'
 
 const PREFIX = 'local/deleted/'
 const CONCURRENT_REMOVALS_MAX = 16
 
-export interface DeletedTopic {
-  readonly topic: string
-  readonly topicId: string
+export interface DeletedTopic extends TopicName {
   readonly partitionCount: number
 }
 
@@ -32,12 +38,6 @@ export interface CleanUpContext {
   readonly groupStates: RaftGroupStateStore
   readonly fileSystem: FileSystem
   readonly topicsDirectory: string
-}
-
-interface ReplicaName {
-  readonly topic: string
-  readonly topicId: string
-  readonly partition: number
 }
 
 /** Returns the operation that stores the row, to be written in the batch that deletes the topic. */
@@ -53,19 +53,40 @@ export async function loadDeletedTopics(store: KeyValueStore): Promise<DeletedTo
   return deleted
 }
 
-/** Deletes the topic's directories, then its Raft state, and finally the row. Idempotent. */
+/** Deletes the topic's directories, then its Raft state, and finally its rows. Idempotent. */
 export async function cleanUpTopic(deleted: DeletedTopic, context: CleanUpContext): Promise<void> {
   const { topic, topicId, partitionCount } = deleted
   const { store, groupStates, fileSystem, topicsDirectory } = context
-  const directoriesToRemove = directoriesByPartition(topic, await listDirectory(fileSystem, topicsDirectory))
-  await runBounded(directoriesToRemove, CONCURRENT_REMOVALS_MAX, ([partition, directories]) =>
+  const names = await listDirectory(fileSystem, topicsDirectory)
+  await runBounded(directoriesByPartition(topic, names), CONCURRENT_REMOVALS_MAX, ([partition, directories]) =>
     removeDirectories({ topic, topicId, partition }, directories, context),
   )
+  const retained = names.filter((name) => retainedTopicIdOf(name) === topicId)
+  await runBounded(retained, CONCURRENT_REMOVALS_MAX, (name) => fileSystem.removeDirectory(join(topicsDirectory, name)))
   // This sync also covers directories that were removed before this call.
   await fileSystem.syncDirectory(topicsDirectory)
   const keys = Array.from({ length: partitionCount }, (_, partition) => raftGroupKey(topicId, partition))
   await Promise.all(keys.map((key) => groupStates.put(key, null)))
-  await store.batch([{ kind: 'delete', key: PREFIX + topicId }], { sync: true })
+  const removals = await retainedRowRemovals(store, topicId)
+  await store.batch([{ kind: 'delete', key: PREFIX + topicId }, ...removals], { sync: true })
+}
+
+/**
+ * Sets aside the directories of a retained topic, whose replicas must be closed. Idempotent.
+ * @param names the entries of the topics directory.
+ */
+export async function setAsideTopic(
+  { topic, topicId }: TopicName,
+  names: readonly string[],
+  context: CleanUpContext,
+): Promise<void> {
+  const directories = directoriesByPartition(topic, names)
+  if (directories.size === 0) return
+  await runBounded(directories, CONCURRENT_REMOVALS_MAX, async ([partition, ofPartition]) => {
+    await setAsideReplica({ topic, topicId, partition }, context)
+    await removeStaleDirectories(topicId, ofPartition, context)
+  })
+  await context.fileSystem.syncDirectory(context.topicsDirectory)
 }
 
 /** Groups the topic's directories by partition. `names` are the entries of the topics directory. */
@@ -87,6 +108,8 @@ export async function cleanUpReplica(replica: ReplicaName, context: Omit<CleanUp
   const { topic, topicId, partition } = replica
   const names = await listDirectory(context.fileSystem, context.topicsDirectory)
   await removeDirectories(replica, directoriesByPartition(topic, names).get(partition) ?? [], context)
+  const retained = retainedDirectory(context.topicsDirectory, replica)
+  if (names.includes(basename(retained))) await context.fileSystem.removeDirectory(retained)
   await context.fileSystem.syncDirectory(context.topicsDirectory)
   await context.groupStates.put(raftGroupKey(topicId, partition), null)
 }
@@ -95,8 +118,9 @@ export async function cleanUpReplica(replica: ReplicaName, context: Omit<CleanUp
 async function removeDirectories(
   { topic, topicId, partition }: ReplicaName,
   directories: readonly string[],
-  { fileSystem, topicsDirectory }: Omit<CleanUpContext, 'store'>,
+  context: Omit<CleanUpContext, 'store'>,
 ): Promise<void> {
+  const { fileSystem, topicsDirectory } = context
   const directory = partitionDirectory(topicsDirectory, topic, partition)
   const renamed = directory + DELETED_DIRECTORY_SUFFIX
   await fileSystem.removeDirectory(renamed)
@@ -105,5 +129,19 @@ async function removeDirectories(
     await fileSystem.rename(directory, renamed)
     await fileSystem.removeDirectory(renamed)
   }
-  await removeStaleReplicas(fileSystem, directory, directories)
+  await removeStaleDirectories(topicId, directories, context)
+}
+
+/** Removes the directories of earlier generations, except those of another topic that has reused the name. */
+async function removeStaleDirectories(
+  topicId: string,
+  names: readonly string[],
+  { fileSystem, topicsDirectory }: Omit<CleanUpContext, 'store'>,
+): Promise<void> {
+  for (const name of names.filter((each) => withoutStaleSuffix(each) !== each)) {
+    const directory = join(topicsDirectory, name)
+    // The replica may have been abandoned because the file with its topic id is unreadable.
+    const ownerId = await directoryTopicId(fileSystem, directory).catch(() => null)
+    if (ownerId === null || ownerId === topicId) await fileSystem.removeDirectory(directory)
+  }
 }

@@ -6,11 +6,19 @@ import { isDeletedDirectory, listDirectory, withoutStaleSuffix } from '../partit
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
-import { type CleanUpContext, cleanUpReplica, cleanUpTopic, loadDeletedTopics } from './deleted-topics.ts'
+import {
+  type CleanUpContext,
+  cleanUpReplica,
+  cleanUpTopic,
+  loadDeletedTopics,
+  setAsideTopic,
+} from './deleted-topics.ts'
 import { replicaOn } from './own-replica.ts'
+import { loadRetainedNames, retainedTopicIdOf } from './retained-replicas.ts'
 import type { TopicAssignment } from './topic-assignment.ts'
 
 export const NOT_REMOVED_WARNING = 'directories of a deleted topic could not be removed yet'
+export const NOT_SET_ASIDE_WARNING = 'directories of a deleted topic could not be set aside yet'
 
 export interface ReplicaCleanupOptions {
   /** `<data>/topics`. */
@@ -19,11 +27,15 @@ export interface ReplicaCleanupOptions {
   readonly context: PartitionContext
 }
 
-/** Finishes the interrupted deletions of topics and replicas. Call it at startup, before any replica is opened. */
+/**
+ * Finishes the interrupted deletions of topics and replicas. Call it at startup, before any replica is opened.
+ * @returns the ids of the topics whose directories may have been set aside (see retained-replicas.ts).
+ */
 export async function finishDeletions(
   assignments: readonly TopicAssignment[],
   options: ReplicaCleanupOptions,
-): Promise<void> {
+): Promise<ReadonlySet<string>> {
+  const retainedIds = await finishSettingAside(assignments, options)
   const assigned = new Set(assignments.map(({ topicId }) => topicId))
   for (const deleted of await loadDeletedTopics(options.store)) {
     // Skip a topic that is still assigned. It was deleted during startup, so it is opened first and removed later by
@@ -32,18 +44,39 @@ export async function finishDeletions(
   }
   await removeLeftovers(options)
   await removeUnassigned(assignments, options)
+  return retainedIds
 }
 
-/** Logs and returns the directories that belong to no assigned partition. They are never deleted. */
+/** Sets aside the directories that still have a former name of their topic. Returns the ids of all such topics. */
+async function finishSettingAside(
+  assignments: readonly TopicAssignment[],
+  options: ReplicaCleanupOptions,
+): Promise<ReadonlySet<string>> {
+  const retainedNames = await loadRetainedNames(options.store)
+  if (retainedNames.length === 0) return new Set()
+  const { fileSystem, logger } = options.context
+  const currentNames = new Map(assignments.map(({ topicId, topic }) => [topicId, topic]))
+  const directories = await listDirectory(fileSystem, options.topicsDirectory)
+  for (const name of retainedNames) {
+    if (currentNames.get(name.topicId) === name.topic) continue
+    await logOnFailure(logger, name, NOT_SET_ASIDE_WARNING, () =>
+      setAsideTopic(name, directories, cleanUpContext(options)),
+    )
+  }
+  return new Set(retainedNames.map(({ topicId }) => topicId))
+}
+
+/** Logs and returns the directories that belong to no assigned partition or retained topic. They are never deleted. */
 export async function reportStrayDirectories(
   assignments: readonly TopicAssignment[],
+  retainedIds: ReadonlySet<string>,
   { topicsDirectory, context }: ReplicaCleanupOptions,
 ): Promise<readonly string[]> {
   const known = new Set(
     assignments.flatMap(({ topic, partitions }) => partitions.map((p) => topicPartitionKey(topic, p.partition))),
   )
   const stray = (await listDirectory(context.fileSystem, topicsDirectory)).filter(
-    (name) => !known.has(withoutStaleSuffix(name)),
+    (name) => !known.has(withoutStaleSuffix(name)) && !retainedIds.has(retainedTopicIdOf(name) ?? ''),
   )
   if (stray.length > 0) {
     const hint = 'Nothing was removed. Move the directories away if they are not needed.'

@@ -7,6 +7,7 @@ import { forInternalTopic, type PartitionContext } from '../partition/partition-
 import { partitionDirectory } from '../partition/replica-directory.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import { initialVotersFor } from './own-replica.ts'
+import { restoreReplica } from './retained-replicas.ts'
 import type { PartitionAssignment, TopicAssignment } from './topic-assignment.ts'
 
 /** A replica that is not open. */
@@ -29,11 +30,13 @@ export interface ReplicaToOpen {
   readonly failed: FailedReplica | null
   /** Whether the partition directory exists; undefined if that has not been checked. */
   readonly hasDirectory: boolean | undefined
+  /** Whether the topic was undeleted, so that the directory may still be set aside. */
+  readonly wasRetained: boolean
 }
 
 /** Opens the replica. A failure is logged and returned as a {@link ClosedReplica} instead of being thrown. */
 export async function openAssignedReplica(
-  { assignment, partitionAssignment, topicIdBytes, localReplica, failed, hasDirectory }: ReplicaToOpen,
+  { assignment, partitionAssignment, topicIdBytes, localReplica, failed, hasDirectory, wasRetained }: ReplicaToOpen,
   topicsDirectory: string,
   sharedContext: PartitionContext,
 ): Promise<Partition | ClosedReplica> {
@@ -45,7 +48,8 @@ export async function openAssignedReplica(
   const initialVoters = isOnInitialBrokers ? initialVotersFor(localReplica, replicas) : null
   const directory = partitionDirectory(topicsDirectory, topic, partition)
   try {
-    const location = { directory, ...(hasDirectory !== undefined && { hasDirectory }) }
+    if (wasRetained) await restoreReplica({ ...name, topicId }, { fileSystem: context.fileSystem, topicsDirectory })
+    const location = { directory, ...(hasDirectory !== undefined && !wasRetained && { hasDirectory }) }
     const leader = { initialVoters, preferredLeaderId: replicas[0]?.brokerId }
     const spec = { ...name, ...location, topicId, topicIdBytes, generation, ...leader, config }
     const opened = await Partition.open(spec, context, failed?.generation === generation ? failed : null)

@@ -20,7 +20,7 @@ import { runBounded } from '../runtime/run-bounded.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
 import type { CommittedOffsetsFile } from './committed-offsets-file.ts'
-import { cleanUpReplica, cleanUpTopic, type DeletedTopic } from './deleted-topics.ts'
+import { cleanUpReplica, cleanUpTopic, type DeletedTopic, setAsideTopic } from './deleted-topics.ts'
 import { replicaOn } from './own-replica.ts'
 import { ReopenSchedule } from './reopen-schedule.ts'
 import {
@@ -28,6 +28,7 @@ import {
   finishDeletions,
   logOnFailure,
   NOT_REMOVED_WARNING,
+  NOT_SET_ASIDE_WARNING,
   reportStrayDirectories,
 } from './replica-cleanup.ts'
 import { type ClosedReplica, canBeReopened, openAssignedReplica } from './replica-opener.ts'
@@ -97,6 +98,8 @@ export class ReplicaRegistry {
   readonly #openSlots = new Semaphore(OPENING_COUNT_MAX)
   /** The backoff between attempts to reopen each failed replica. */
   readonly #reopenings: ReopenSchedule
+  /** Ids of the topics whose directories may have been set aside (see retained-replicas.ts). */
+  readonly #retainedIds = new Set<string>()
   #strayDirectories: readonly string[] = []
 
   constructor(options: ReplicaRegistryOptions) {
@@ -170,9 +173,9 @@ export class ReplicaRegistry {
   async #start(assignments: readonly TopicAssignment[]): Promise<ReadonlySet<string>> {
     const { topicsDirectory, context } = this.#options
     await context.fileSystem.makeDirectory(topicsDirectory)
-    await finishDeletions(assignments, this.#options)
+    for (const topicId of await finishDeletions(assignments, this.#options)) this.#retainedIds.add(topicId)
     const deferredTopicIds = await this.#openAll(assignments, UNWRITTEN_AT_START_MAX)
-    this.#strayDirectories = await reportStrayDirectories(assignments, this.#options)
+    this.#strayDirectories = await reportStrayDirectories(assignments, this.#retainedIds, this.#options)
     return deferredTopicIds
   }
 
@@ -181,10 +184,41 @@ export class ReplicaRegistry {
    * steps are retried at the next startup.
    */
   remove(deleted: DeletedTopic): Promise<void> {
-    return this.#changes.run(deleted.topic, () => this.#remove(deleted))
+    return this.#changes.run(deleted.topic, async () => {
+      await this.#closeDeleted(deleted, (partition, reason) => partition.delete(reason))
+      await this.#removeFiles(deleted)
+    })
   }
 
-  async #remove(deleted: DeletedTopic): Promise<void> {
+  /** Like {@link remove}, but sets the directories aside, so that {@link converge} can open the replicas again. */
+  retain(deleted: DeletedTopic): Promise<void> {
+    const { topicsDirectory, context } = this.#options
+    return this.#changes.run(deleted.topic, async () => {
+      this.#retainedIds.add(deleted.topicId)
+      await this.#closeDeleted(deleted, (partition, reason) => partition.close(reason))
+      await this.#logOnFailure(deleted, NOT_SET_ASIDE_WARNING, async () => {
+        const names = await listDirectory(context.fileSystem, topicsDirectory)
+        await setAsideTopic(deleted, names, cleanUpContext(this.#options))
+      })
+    })
+  }
+
+  /** Removes the replicas that {@link retain} kept. The metadata must already have given them up. Idempotent. */
+  removeRetained(deleted: DeletedTopic): Promise<void> {
+    return this.#changes.run(deleted.topic, () => this.#removeFiles(deleted))
+  }
+
+  async #removeFiles(deleted: DeletedTopic): Promise<void> {
+    await this.#logOnFailure(deleted, NOT_REMOVED_WARNING, async () => {
+      await cleanUpTopic(deleted, cleanUpContext(this.#options))
+      this.#retainedIds.delete(deleted.topicId)
+    })
+  }
+
+  async #closeDeleted(
+    deleted: DeletedTopic,
+    close: (partition: Partition, reason: StratalogError) => Promise<void>,
+  ): Promise<void> {
     const entry = this.#topics.get(deleted.topic)
     invariant(entry?.topicId.toString('hex') === deleted.topicId, () => `topic ${deleted.topic} is not open`)
     this.#topics.delete(deleted.topic)
@@ -197,18 +231,22 @@ export class ReplicaRegistry {
       open.map((partition) => this.#logOnFailure(deleted, NOT_REMOVED_WARNING, () => partition.stop(reason))),
     )
     await runBounded(open, OPENING_COUNT_MAX, (partition) =>
-      this.#logOnFailure(deleted, NOT_REMOVED_WARNING, () => partition.delete(reason)),
+      this.#logOnFailure(deleted, NOT_REMOVED_WARNING, () => close(partition, reason)),
     )
     this.#options.committedOffsets?.onReplicasRemoved(deleted.topic, new Set(entry.replicasByPartition.keys()))
-    await this.#logOnFailure(deleted, NOT_REMOVED_WARNING, () => cleanUpTopic(deleted, cleanUpContext(this.#options)))
   }
 
   /**
    * Brings a topic's replicas in line with the assignment. Removes those that are no longer assigned to this broker,
    * replaces those of older generations, and opens missing ones. Then passes the topic's configuration to all of them.
+   * @param formerName the name under which an undeleted topic was retained. Its pending changes complete first.
    */
-  converge(assignment: TopicAssignment): Promise<void> {
-    return this.#changes.run(assignment.topic, () => this.#converge(assignment))
+  converge(assignment: TopicAssignment, formerName: string | null = null): Promise<void> {
+    const retained = formerName === null ? null : this.whenIdle(formerName)
+    return this.#changes.run(assignment.topic, async () => {
+      if (retained !== null) await retained
+      await this.#converge(assignment)
+    })
   }
 
   /** Resolves when all requested changes of the topic are done, or have failed. */
@@ -413,6 +451,7 @@ export class ReplicaRegistry {
       localReplica,
       failed,
       hasDirectory,
+      wasRetained: this.#retainedIds.has(assignment.topicId),
     }
     const replica = await openAssignedReplica(toOpen, topicsDirectory, context)
     entry.replicasByPartition.set(partition, replica)

@@ -68,6 +68,7 @@ import { ShareHost } from './share-groups/share-host.ts'
 import type { Freshness } from './stale-metadata-gate.ts'
 import { HistoryServices } from './statistics/history-services.ts'
 import { Statistics } from './statistics/statistics.ts'
+import { DeletedTopicApi } from './topics/deleted-topic-api.ts'
 import { PartitionList } from './topics/partition-list.ts'
 import { TopicApi } from './topics/topic-api.ts'
 import { TopicList } from './topics/topic-list.ts'
@@ -101,6 +102,8 @@ export interface ClientSettings {
   readonly topicDefaults: TopicDefaults
   /** Whether topics are auto-created on first use by clients that request it. */
   readonly autoCreatesTopics: Live<boolean>
+  /** The grace period of deleted topics; 0 = none. */
+  readonly deletedTopicRetentionMs: Live<number>
   /** Whether the delivery of a job is saved before its worker receives it. */
   readonly persistsDeliveryState: boolean
   /** Authentication settings. */
@@ -159,6 +162,7 @@ export class ClientServices {
   readonly fetch: FetchApi
   readonly fetchSessions: SessionFetcher
   readonly topics: TopicApi
+  readonly deletedTopics: DeletedTopicApi
   readonly cluster: ClusterApi
   readonly balance: BalanceApi
   /** Information about the brokers' hosts and processes. */
@@ -220,6 +224,7 @@ export class ClientServices {
     this.#scheduleOwners = new ScheduleOwners({ ...shared, login: this.login, audit })
     const limits = { quotas, deadLetterAccess: this.#deadLetterAccess, scheduleOwners: this.#scheduleOwners }
     this.topics = new TopicApi({ ...metadata, ...settings, ...limits, errors })
+    this.deletedTopics = new DeletedTopicApi({ ...metadata, ...limits, topics: this.topics })
     const groups = async () => (await this.groups.allProgress()).groups
     this.cluster = new ClusterApi({ ...metadata, version: VERSION, groups })
     this.balance = new BalanceApi(metadata)

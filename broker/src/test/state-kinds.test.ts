@@ -16,6 +16,9 @@ const TOPICS: Owner = ['topic', 'compacted-topic', 'queue', 'dead-letter']
 const METADATA: Readonly<Record<MetadataRecord['type'], Owner>> = {
   'topic-created': TOPICS,
   'topic-deleted': TOPICS,
+  'topic-retained': TOPICS,
+  'retained-replicas-reclaimed': TOPICS,
+  'topic-undeleted': TOPICS,
   'topic-config-changed': TOPICS,
   'partitions-added': TOPICS,
   'credential-set': ['user'],

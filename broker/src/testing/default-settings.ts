@@ -41,6 +41,7 @@ export function testClientSettings(): ClientSettings {
     defaultReplicationFactor: 0,
     topicDefaults: new Map(),
     autoCreatesTopics: true,
+    deletedTopicRetentionMs: 24 * 3_600_000,
     selectsReplicas: true,
     fetchSessionLimits: { sessionCountMax: 1000, partitionCountMax: 100_000 },
     persistsDeliveryState: false,

@@ -44,7 +44,9 @@ test('a topic from its creation to its deletion', async () => {
   assert.ok(described.effectiveConfigs.some(({ key }: { key: string }) => key === 'max.message.bytes'))
   assert.match(String((await command('topic', 'describe', 'life')).stdout), /PARTITION\s+LEADER/)
 
-  assert.deepEqual(await json('topic', 'delete', 'life', '--yes'), { deleted: true, name: 'life' })
+  const deletion = await json('topic', 'delete', 'life', '--yes')
+  const [{ expiresAtMs }] = await json('topic', 'list', '--deleted')
+  assert.deepEqual(deletion, { deleted: true, name: 'life', expiresAtMs })
   assert.equal((await command('topic', 'describe', 'life')).status, 3)
   assert.equal((await command('topic', 'delete', 'life', '--yes')).status, 3)
 })

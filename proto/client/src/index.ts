@@ -17,6 +17,8 @@ export type {
   ConfigEntry,
   ConfigValues,
   DecommissionOptions,
+  DeletedTopic,
+  DeleteTopicOptions,
   DrainOptions,
   Durability,
   FeatureLevelChange,
@@ -39,9 +41,12 @@ export type {
   RecordDeletion,
   RecordDeletionResult,
   ReplicaDescription,
+  ReplicationFactorChange,
   SplitQuery,
   SplitResult,
   TopicConfigChange,
+  TopicPurge,
+  TopicUndeletion,
   UpgradeOptions,
 } from './admin/admin-types.ts'
 export {

@@ -20,6 +20,7 @@ export interface TopicMetadata {
   readonly partitions: readonly PartitionMetadata[]
   /** Settings that differ from the broker's defaults. */
   readonly configs: Readonly<Record<string, string>>
+  /** The number of replicas of partition 0. Other partitions may have a different number. */
   readonly replicationFactor: number
   readonly internal: boolean
 }

@@ -53,6 +53,14 @@ export const MetadataService = {
 export const AdminService = {
   createTopic: admin('CreateTopic', v1.CreateTopicRequest, v1.CreateTopicResponse),
   deleteTopic: admin('DeleteTopic', v1.DeleteTopicRequest, v1.DeleteTopicResponse),
+  listDeletedTopics: admin('ListDeletedTopics', v1.ListDeletedTopicsRequest, v1.ListDeletedTopicsResponse),
+  undeleteTopic: admin('UndeleteTopic', v1.UndeleteTopicRequest, v1.UndeleteTopicResponse),
+  purgeTopic: admin('PurgeTopic', v1.PurgeTopicRequest, v1.PurgeTopicResponse),
+  changeReplicationFactor: admin(
+    'ChangeReplicationFactor',
+    v1.ChangeReplicationFactorRequest,
+    v1.ChangeReplicationFactorResponse,
+  ),
   alterTopicConfig: admin('AlterTopicConfig', v1.AlterTopicConfigRequest, v1.AlterTopicConfigResponse),
   addPartitions: admin('AddPartitions', v1.AddPartitionsRequest, v1.AddPartitionsResponse),
   deleteRecords: admin('DeleteRecords', v1.DeleteRecordsRequest, v1.DeleteRecordsResponse),

@@ -26,7 +26,7 @@ export async function createTopic(
 
 export async function deleteTopic(bootstrap: string, name: string): Promise<void> {
   await using client = createClient({ bootstrap })
-  await client.admin.deleteTopic(name, { timeoutMs: CREATE_OR_DELETE_TIMEOUT_MS })
+  await client.admin.deleteTopic(name, { permanent: true, timeoutMs: CREATE_OR_DELETE_TIMEOUT_MS })
 }
 
 /**

@@ -5,6 +5,7 @@
  * JoinGroup and SyncGroup responses are returned in `Outcome.classicResponses` with their request's id, either
  * immediately or once the other members have joined or synced. A returned error means that nothing changed.
  */
+
 import { StratalogError } from '@stratalog/proto'
 import type { Assignment } from '../consumer-groups/assignment.ts'
 import type { Group } from '../consumer-groups/group.ts'
@@ -14,6 +15,7 @@ import type { CommittedOffset, MemberIdentity, OffsetCommit, Result } from '../c
 import { fetchKafkaOffsets, retainGroup, setKafkaOffsets, stageKafkaOffsets } from '../consumer-groups/kafka-offsets.ts'
 import { unknownMember } from '../consumer-groups/membership.ts'
 import type { PendingRecords } from '../consumer-groups/pending-records.ts'
+import { withoutRetained } from '../consumer-groups/retained-state.ts'
 import type { TransactionId } from '../transactions/transaction-types.ts'
 import { unknownClassicMember } from './classic-checks.ts'
 import { type ClassicDescription, describeClassic } from './classic-description.ts'
@@ -142,7 +144,10 @@ export class ClassicRequests {
     const group = this.#table.getOrCreateConsumerGroup(groupId, true)
     if (group instanceof StratalogError) return group
     const error = caller !== null && group.usesServerAssignment ? checkMemberEpoch(group, caller) : null
-    return error ?? { ...EMPTY_OUTCOME, response: fetchKafkaOffsets(group, partitions, requireStable) }
+    if (error !== null) return error
+    const offsets = fetchKafkaOffsets(group, partitions, requireStable)
+    const response = partitions === null ? withoutRetained(offsets, this.#table.context.topics) : offsets
+    return { ...EMPTY_OUTCOME, response }
   }
 
   /** Describes a classic group. Errors: GROUP_ID_NOT_FOUND, also for a non-empty group with server-side assignment. */

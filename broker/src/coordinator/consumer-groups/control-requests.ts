@@ -49,7 +49,7 @@ export function changeControls(
   if (!context.features.allows('queue-controls')) return featureNotEnabledError('queue-controls')
   const topic = context.topics.byId.get(topicId)
   if (topic === undefined) return new StratalogError('UNKNOWN_TOPIC_ID', `there is no topic with id ${topicId}`)
-  const error = checkControls(change) ?? checkNotConsumerGroup(group)
+  const error = checkControls(change) ?? checkNotConsumerGroup(group, context.topics)
   if (error !== null) return error
   const previous = queues.controls(topicId)
   const controls = { ...previous, ...change }

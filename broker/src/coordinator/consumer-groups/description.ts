@@ -6,6 +6,7 @@ import type { Group } from './group.ts'
 import type { GroupDescription, GroupSummary, MemberDescription } from './group-types.ts'
 import { type Member, subscriptionOf } from './member.ts'
 import { allOffsets } from './offsets.ts'
+import { withoutRetained } from './retained-state.ts'
 import type { TopicCatalog } from './topic-catalog.ts'
 
 export function summaryOf(group: Group): GroupSummary {
@@ -36,7 +37,7 @@ export function descriptionOf(group: Group, topics: TopicCatalog, nowMs: number)
     protocolType: protocolTypeOf(group),
     isClassic: classic !== null,
     members: members.sort((left, right) => (left.memberId < right.memberId ? -1 : 1)),
-    offsets: allOffsets(group),
+    offsets: withoutRetained(allOffsets(group), topics),
     ...(heartbeatIntervalMs !== null && { heartbeatIntervalMs }),
   }
 }

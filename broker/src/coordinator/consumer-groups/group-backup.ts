@@ -207,7 +207,9 @@ function importOffset(pending: PendingRecords, { kind: _, ...commit }: OffsetSta
   const { group } = pending
   if (group.offsets.get(commit.topicId, commit.partition) !== undefined) return null
   const error =
-    checkNotQueueGroup(group) ?? checkEmpty(group) ?? checkOffsetCount(group.groupId, group.offsets.size + 1)
+    checkNotQueueGroup(group, pending.context.topics) ??
+    checkEmpty(group) ??
+    checkOffsetCount(group.groupId, group.offsets.size + 1)
   return error ?? setKafkaOffsets(pending, [commit], false)[0]!.error
 }
 
@@ -245,7 +247,7 @@ function importQueue(pending: PendingRecords, state: QueueState): StratalogError
   const { topicId, partition, endOffset, openJobs } = state
   const topic = context.topics.byId.get(topicId)
   if (topic === undefined) return new StratalogError('UNKNOWN_TOPIC_ID', `there is no topic with id ${topicId}`)
-  const error = checkPartition(topic, partition) ?? checkNotConsumerGroup(group)
+  const error = checkPartition(topic, partition) ?? checkNotConsumerGroup(group, context.topics)
   if (error !== null) return error
   const existing = group.queues.get(topicId, partition)
   if ((existing?.endOffset ?? -1) >= endOffset) return null

@@ -2,6 +2,8 @@
 import { CONSUMER_PROTOCOL } from '../classic-groups/consumer-protocol.ts'
 import type { Group } from './group.ts'
 import type { GroupStateName } from './group-types.ts'
+import { hasOnlyRetainedState, withoutRetained } from './retained-state.ts'
+import type { TopicCatalog } from './topic-catalog.ts'
 
 export interface GroupOffset {
   readonly topicId: string
@@ -31,23 +33,25 @@ export interface GroupPosition {
 }
 
 /** Returns a group's progress; null for a queue group, and for a classic group whose members are not consumers. */
-export function progressOf(group: Group): GroupPosition | null {
+export function progressOf(group: Group, topics: TopicCatalog): GroupPosition | null {
   const { groupId, state, memberCount, classic, value } = group
-  if (group.queues.size > 0) return null
+  if (group.queues.size > 0 || hasOnlyRetainedState(group, topics)) return null
   if (classic !== null && classic.members.size > 0 && classic.protocolType !== CONSUMER_PROTOCOL) return null
   const members = [...group.members.values()]
   const stalls = members.flatMap(({ memberId, lastHeartbeatMs, stalls }) =>
     stalls.map(({ forMs, ...position }) => ({ memberId, ...position, sinceAtMs: lastHeartbeatMs - forMs })),
   )
+  const offsets = Array.from(group.offsets, ([topicId, partition, { offset, committedAtMs }]) => {
+    return { topicId, partition, offset, committedAtMs }
+  })
+  const topicIds = [...group.offsets.topicIds(), ...members.flatMap(({ current }) => [...current.assigned.keys()])]
   return {
     groupId,
     state,
     memberCount,
     emptySinceMs: memberCount === 0 ? value.emptySinceMs : null,
-    offsets: Array.from(group.offsets, ([topicId, partition, { offset, committedAtMs }]) => {
-      return { topicId, partition, offset, committedAtMs }
-    }),
-    topicIds: new Set([...group.offsets.topicIds(), ...members.flatMap(({ current }) => [...current.assigned.keys()])]),
+    offsets: withoutRetained(offsets, topics),
+    topicIds: new Set(topicIds.filter((topicId) => !topics.retainedIds.has(topicId))),
     stalls: stalls.sort((a, b) => a.sinceAtMs - b.sinceAtMs),
   }
 }

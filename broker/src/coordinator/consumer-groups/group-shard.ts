@@ -44,9 +44,10 @@ import { checkEmpty, dropGroup, dropTopic, expire, nextExpiryMs } from './offset
 import type { PendingRecords } from './pending-records.ts'
 import { type QueuePosition, storedPositions } from './queue-positions.ts'
 import { QueueRequests } from './queue-requests.ts'
+import { hasOnlyRetainedState, retentionChanges, rewriteOffsets } from './retained-state.ts'
 import { isSubscribed } from './subscriptions.ts'
 import { assignPartitions } from './targets.ts'
-import { type TopicCatalog, type TopicsDelta, topicsDelta } from './topic-catalog.ts'
+import { isPurged, type TopicCatalog, type TopicsDelta, topicsDelta } from './topic-catalog.ts'
 import { TopicPatterns } from './topic-patterns.ts'
 
 const ALL_FEATURES: FeatureGate = { allows: () => true }
@@ -217,12 +218,14 @@ export class GroupShard {
     const before = context.topics
     // Recompute the delta if this shard missed a catalog version, such as one from before it became the leader.
     const effectiveDelta = delta.before === before ? delta : topicsDelta(before, delta.after)
-    const { after, changed, deleted } = effectiveDelta
+    const { after, changed, deleted, purgedIds } = effectiveDelta
     this.#table.context = { ...context, topics: after }
     context.patterns.topicsChanged(effectiveDelta)
+    const retainedOrUndeletedIds = retentionChanges(effectiveDelta)
     return this.#changeAll(nowMs, (pending) => {
       const { group } = pending
-      for (const { topicId } of deleted) dropTopic(pending, topicId)
+      for (const topicId of purgedIds) dropTopic(pending, topicId)
+      for (const topicId of retainedOrUndeletedIds) rewriteOffsets(pending, topicId)
       const isAffected =
         group.needsTargetUpdate ||
         changed.some(({ name }) => isSubscribed(group.members.values(), name, context.patterns)) ||
@@ -237,7 +240,7 @@ export class GroupShard {
    */
   hasUnknownTopics(): boolean {
     const { groups, context } = this.#table
-    return [...groups.values()].some((group) => topicIdsOf(group).some((topicId) => !context.topics.byId.has(topicId)))
+    return [...groups.values()].some((group) => topicIdsOf(group).some((topicId) => isPurged(context.topics, topicId)))
   }
 
   /**
@@ -247,7 +250,7 @@ export class GroupShard {
   dropUnknownTopics(nowMs: number): GroupChange[] {
     return this.#changeAll(nowMs, (pending) => {
       const { group, context } = pending
-      for (const topicId of topicIdsOf(group)) if (!context.topics.byId.has(topicId)) dropTopic(pending, topicId)
+      for (const topicId of topicIdsOf(group)) if (isPurged(context.topics, topicId)) dropTopic(pending, topicId)
     })
   }
 
@@ -258,13 +261,16 @@ export class GroupShard {
 
   /** Lists the groups, sorted by id. Omits groups that have nothing but settings or uncommitted transaction state. */
   list(): GroupSummary[] {
-    const all = [...this.#table.groups.values()].filter(({ isUsed }) => isUsed).map(summaryOf)
+    const { groups, context } = this.#table
+    const all = [...groups.values()]
+      .filter((group) => group.isUsed && !hasOnlyRetainedState(group, context.topics))
+      .map(summaryOf)
     return all.sort((left, right) => (left.groupId < right.groupId ? -1 : 1))
   }
 
   /** The positions of all groups that read topics. Leader only. */
   positions(): GroupPosition[] {
-    return [...this.#table.groups.values()].flatMap((group) => progressOf(group) ?? [])
+    return [...this.#table.groups.values()].flatMap((group) => progressOf(group, this.#table.context.topics) ?? [])
   }
 
   /**

@@ -9,6 +9,8 @@ import type { GroupChange, Result } from './group-types.ts'
 import type { Member } from './member.ts'
 import { type GroupContext, PendingRecords } from './pending-records.ts'
 import { hasAssignmentChange } from './reconciliation.ts'
+import { dropDisplacedState, hasVisibleTopic } from './retained-state.ts'
+import type { TopicCatalog } from './topic-catalog.ts'
 
 export class GroupTable {
   readonly deadlines: DeadlineQueue<Member | Group> = new DeadlineQueue()
@@ -61,7 +63,7 @@ export class GroupTable {
   /** Like {@link getOrCreate}, but returns INCONSISTENT_GROUP_PROTOCOL for a queue group. */
   getOrCreateConsumerGroup(groupId: string, allowsEmptyId = false): Group | StratalogError {
     const group = this.getOrCreate(groupId, allowsEmptyId)
-    return group instanceof StratalogError ? group : (checkNotQueueGroup(group) ?? group)
+    return group instanceof StratalogError ? group : (checkNotQueueGroup(group, this.context.topics) ?? group)
   }
 
   /** Returns the group, or creates one that is added to the table once it has records. Errors: INVALID_GROUP_ID. */
@@ -146,6 +148,7 @@ export class GroupTable {
   /** Keeps or drops the group, schedules its deadline, and lists the members that have a change to receive. */
   #completeChange(pending: PendingRecords, callerId: string | null): GroupChange {
     const { group, context, nowMs, records, events, classicResponses, stateBytesBefore } = pending
+    dropDisplacedState(pending)
     this.#updateIndexes(group, stateBytesBefore)
     if (group.memberCount === 0 && !group.hasNoState && group.expiryDeadlineMs === Number.POSITIVE_INFINITY) {
       group.expiryDeadlineMs = nowMs + context.config.offsetsRetentionMs
@@ -180,8 +183,8 @@ export class GroupTable {
 }
 
 /** Returns an error for a queue group; null for a group that may commit offsets. */
-export function checkNotQueueGroup({ groupId, queues }: Group): StratalogError | null {
-  if (queues.size === 0) return null
+export function checkNotQueueGroup({ groupId, queues }: Group, topics: TopicCatalog): StratalogError | null {
+  if (!hasVisibleTopic(queues, topics)) return null
   const text = `group ${groupId} is a queue group, so it cannot have members or commit offsets`
   return new StratalogError('INCONSISTENT_GROUP_PROTOCOL', text, { hint: 'Choose another group to read the topic.' })
 }

@@ -10,6 +10,7 @@ import type { GroupTable } from './group-table.ts'
 import type { CommittedOffset, MemberIdentity, OffsetCommit, Result, StagedTransactionSummary } from './group-types.ts'
 import { retainGroup } from './kafka-offsets.ts'
 import { checkCallerEpoch, checkEmpty, commit, deleteOffsets, fetch, setOffsets } from './offsets.ts'
+import { withoutRetained } from './retained-state.ts'
 import { endStaged, fetchStable, listStaged, stage } from './staging.ts'
 
 type Offsets = Result<readonly CommittedOffset[]>
@@ -62,7 +63,8 @@ export class OffsetRequests {
     if (group instanceof StratalogError) return group
     const member = checkCallerEpoch(group, group.classic === null ? caller : null)
     if (member instanceof StratalogError) return member
-    const response = requireStable ? fetchStable(group, partitions) : fetch(group, partitions)
+    const offsets = requireStable ? fetchStable(group, partitions) : fetch(group, partitions)
+    const response = partitions === null ? withoutRetained(offsets, this.#table.context.topics) : offsets
     return { records: [], response, wakes: [], events: [] }
   }
 

@@ -8,7 +8,9 @@ import type { QueueProgress } from './group-queues.ts'
 import type { ControlsRecord, DelayedRecord, GroupRecord, QueueRecord, StagedRecord } from './group-records.ts'
 import type { GroupTable } from './group-table.ts'
 import type { Result } from './group-types.ts'
+import { hasVisibleTopic } from './retained-state.ts'
 import { type JobStaging, StagedJobRequests, stageJobs } from './staged-job-requests.ts'
+import type { TopicCatalog } from './topic-catalog.ts'
 
 type SavedRecord =
   | QueueRecord
@@ -53,7 +55,9 @@ export class QueueRequests {
   /** The topics that a queue group consumes. Errors: see {@link find}. */
   topicIds(groupId: string): readonly string[] | StratalogError {
     const group = this.find(groupId)
-    return group instanceof StratalogError ? group : [...new Set(group.queues.topicIds())]
+    if (group instanceof StratalogError) return group
+    const { retainedIds } = this.#table.context.topics
+    return [...new Set(group.queues.topicIds())].filter((topicId) => !retainedIds.has(topicId))
   }
 
   /**
@@ -122,13 +126,13 @@ export class QueueRequests {
   /** Returns the group, and creates it if it is missing. Rejects a consumer group. Errors: see {@link progress}. */
   #findOrCreate(groupId: string): Group | StratalogError {
     const group = this.#table.groups.get(groupId) ?? this.#table.getOrCreateConsumerGroup(groupId)
-    return group instanceof StratalogError ? group : (checkNotConsumerGroup(group) ?? group)
+    return group instanceof StratalogError ? group : (checkNotConsumerGroup(group, this.#table.context.topics) ?? group)
   }
 }
 
 /** Returns INCONSISTENT_GROUP_PROTOCOL for a consumer group (one with members or offsets), else null. */
-export function checkNotConsumerGroup(group: Group): StratalogError | null {
-  const hasConsumerState = group.memberCount > 0 || group.offsets.size > 0 || group.staged !== null
+export function checkNotConsumerGroup(group: Group, topics: TopicCatalog): StratalogError | null {
+  const hasConsumerState = group.memberCount > 0 || hasVisibleTopic(group.offsets, topics) || group.staged !== null
   if (!hasConsumerState || group.queues.size > 0) return null
   const text = `group ${group.groupId} is a consumer group, so it cannot consume a queue`
   return new StratalogError('INCONSISTENT_GROUP_PROTOCOL', text, { hint: 'Choose another group for the queue.' })

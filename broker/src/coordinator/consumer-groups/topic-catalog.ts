@@ -20,26 +20,35 @@ export interface TopicCatalog {
   readonly version: number
   readonly byName: ReadonlyMap<string, TopicSummary>
   readonly byId: ReadonlyMap<string, TopicSummary>
+  /** Ids of the deleted topics that can be undeleted; see retained-state.ts. */
+  readonly retainedIds: ReadonlySet<string>
 }
 
 export interface TopicsDelta {
   readonly before: TopicCatalog
   readonly after: TopicCatalog
-  /** New topics, and topics whose partition count or replica racks have changed. */
+  /** New topics, and topics whose name, partition count or replica racks have changed. */
   readonly changed: readonly TopicSummary[]
+  /** Topics that clients may no longer read, whether or not they are retained. */
   readonly deleted: readonly TopicSummary[]
+  /** Ids of the topics that were permanently deleted. */
+  readonly purgedIds: readonly string[]
 }
 
-export const NO_TOPICS: TopicCatalog = { version: 0, byName: new Map(), byId: new Map() }
+export const NO_TOPICS: TopicCatalog = { version: 0, byName: new Map(), byId: new Map(), retainedIds: new Set() }
 
-export function topicCatalogOf(version: number, list: Iterable<TopicSummary>): TopicCatalog {
+export function topicCatalogOf(
+  version: number,
+  list: Iterable<TopicSummary>,
+  retainedIds: Iterable<string> = [],
+): TopicCatalog {
   const byName = new Map<string, TopicSummary>()
   const byId = new Map<string, TopicSummary>()
   for (const topic of list) {
     byName.set(topic.name, topic)
     byId.set(topic.topicId, topic)
   }
-  return { version, byName, byId }
+  return { version, byName, byId, retainedIds: new Set(retainedIds) }
 }
 
 export function topicsDelta(before: TopicCatalog, after: TopicCatalog): TopicsDelta {
@@ -47,10 +56,19 @@ export function topicsDelta(before: TopicCatalog, after: TopicCatalog): TopicsDe
   const deleted: TopicSummary[] = []
   for (const topic of after.byId.values()) {
     const former = before.byId.get(topic.topicId)
-    if (former !== topic && (former === undefined || !samePartitions(former, topic))) changed.push(topic)
+    if (former !== topic && (former?.name !== topic.name || !samePartitions(former, topic))) changed.push(topic)
   }
-  for (const topic of before.byId.values()) if (!after.byId.has(topic.topicId)) deleted.push(topic)
-  return { before, after, changed, deleted }
+  // A topic that was undeleted under another name counts as deleted under its former name.
+  for (const topic of before.byId.values()) if (after.byId.get(topic.topicId)?.name !== topic.name) deleted.push(topic)
+  const purgedIds = [...deleted.map(({ topicId }) => topicId), ...before.retainedIds].filter((topicId) =>
+    isPurged(after, topicId),
+  )
+  return { before, after, changed, deleted, purgedIds }
+}
+
+/** Whether the topic neither exists nor can be undeleted, as far as the catalog shows. */
+export function isPurged({ byId, retainedIds }: TopicCatalog, topicId: string): boolean {
+  return !byId.has(topicId) && !retainedIds.has(topicId)
 }
 
 /** Returns an error if the topic has no such partition, else null. */

@@ -8,6 +8,7 @@ import type {
   QuorumStatus,
   ReplicaStatus,
 } from '../../service/cluster/cluster-api.ts'
+import type { DeletedTopicApi } from '../../service/topics/deleted-topic-api.ts'
 import type { TopicApi } from '../../service/topics/topic-api.ts'
 import { brokerMessage, topicMessage } from './description-messages.ts'
 import type { GrpcServer } from './grpc-server.ts'
@@ -51,7 +52,13 @@ function bindTopicAdmin(server: GrpcServer, topics: TopicApi): void {
   server.unary(AdminService.addPartitions, async (request, context) => {
     return { topic: topicMessage(await topics.addPartitions(context, request)) }
   })
-  server.unary(AdminService.deleteTopic, (request, context) => topics.delete(context, request))
+  server.unary(AdminService.deleteTopic, async (request, context) => {
+    const { topicId, expiresAtMs } = await topics.delete(context, request)
+    return { topicId, expiresAtMs: expiresAtMs ?? 0 }
+  })
+  server.unary(AdminService.changeReplicationFactor, async (request, context) => {
+    return { topic: topicMessage(await topics.changeReplicationFactor(context, request)) }
+  })
   server.unary(AdminService.alterTopicConfig, async (request, context) => {
     return { topic: topicMessage(await topics.alterConfig(context, request)) }
   })
@@ -59,6 +66,17 @@ function bindTopicAdmin(server: GrpcServer, topics: TopicApi): void {
     const entries = await topics.describeConfig(context, name)
     return { entries: entries.map((entry) => ({ ...entry, source: CONFIG_SOURCES[entry.source] })) }
   })
+}
+
+export function bindDeletedTopics(server: GrpcServer, deletedTopics: DeletedTopicApi): void {
+  server.unary(AdminService.listDeletedTopics, async (_, context) => {
+    const topics = await deletedTopics.list(context)
+    return { topics: topics.map((topic) => ({ ...topic, lostBrokerIds: [...topic.lostBrokerIds] })) }
+  })
+  server.unary(AdminService.undeleteTopic, async (request, context) => {
+    return { topic: topicMessage(await deletedTopics.undelete(context, request)) }
+  })
+  server.unary(AdminService.purgeTopic, (request, context) => deletedTopics.purge(context, request))
 }
 
 const CONFIG_SOURCES: Readonly<Record<TopicConfigEntry['source'], stratalog.v1.ConfigSource>> = {

@@ -12,7 +12,7 @@ import type { ProtocolServer } from '../broker-server.ts'
 import type { DataConnections } from '../data-connection/data-connections.ts'
 import { FetchCall } from '../data-connection/fetch-call.ts'
 import { ProduceCall } from '../data-connection/produce-call.ts'
-import { bindAdmin } from './admin.ts'
+import { bindAdmin, bindDeletedTopics } from './admin.ts'
 import { bindBackup } from './backup.ts'
 import { bindBalance } from './balance.ts'
 import { bindDelayedJobs } from './delayed-jobs.ts'
@@ -88,6 +88,7 @@ export class GrpcProtocol implements ProtocolServer {
     bindJobs(server, services.jobs)
     bindTransactions(server, services.transactions.api)
     bindAdmin(server, services.topics, services.cluster)
+    bindDeletedTopics(server, services.deletedTopics)
     bindBackup(server, services.backup, settings['limits.message.bytes.max'])
     bindBalance(server, services.balance)
     bindSecurity(server, services.security)

@@ -17,13 +17,13 @@ import {
 import type { CoordinatorRecord } from '../../coordinator/consumer-groups/group-records.ts'
 import { decodeRecord, type EncodedRecord } from '../../coordinator/consumer-groups/record-codec.ts'
 import { GroupRecordError } from '../../coordinator/consumer-groups/record-error.ts'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import { isTopicStored, type MetadataImage } from '../../metadata/metadata-image.ts'
 import type { MetadataChange } from '../../metadata/metadata-log.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
 import { kafkaRecordOf, NO_OP_RECORD } from './kafka-records.ts'
 
 export interface OffsetsTranslatorOptions {
-  readonly image: () => Pick<MetadataImage, 'topicsById'>
+  readonly image: () => Pick<MetadataImage, 'topicsById' | 'topicsByName' | 'retainedTopics'>
   readonly lookup: Pick<TopicLookup, 'catchUp'>
 }
 
@@ -50,6 +50,8 @@ export class OffsetsTranslator {
    * deleted before this broker started.
    */
   readonly #names = new Map<string, string | null>()
+  /** The ids in `#names` of topics that were purged after a grace period. */
+  readonly #purgedIds = new Set<string>()
   #processedRecordCount = 0
 
   constructor(options: OffsetsTranslatorOptions) {
@@ -70,7 +72,7 @@ export class OffsetsTranslator {
       if (output.sizeBytes >= bytesMax) return { batches: output.finish(), isComplete: false }
       const record = decode(key, value, position.offset)
       if (record.type === 'offset' && this.#isUnknown(record.topicId)) await this.#options.lookup.catchUp()
-      const translated = kafkaRecordOf(record, this.#topicOf(record), position.timestamp)
+      const translated = this.#translate(record, position.timestamp)
       if (translated !== null) output.append(position, translated)
       trailingGap = translated === null ? position : null
       if (++this.#processedRecordCount % RECORDS_PER_TURN === 0) await setImmediate()
@@ -85,14 +87,27 @@ export class OffsetsTranslator {
    */
   onMetadataChange({ before, records }: MetadataChange): void {
     for (const record of records) {
-      const deleted = record.type === 'topic-deleted' ? before.topicsById.get(record.topicId) : undefined
+      if (record.type !== 'topic-deleted' && record.type !== 'topic-retained') continue
+      const deleted = before.topicsById.get(record.topicId) ?? before.retainedTopics.get(record.topicId)?.topic
       if (deleted !== undefined) this.#remember(deleted.topicId, deleted.name)
+      if (before.retainedTopics.has(record.topicId)) this.#purgedIds.add(record.topicId)
     }
   }
 
   /** An unknown topic is either deleted or newer than this broker's metadata. */
   #isUnknown(topicId: string): boolean {
-    return !this.#names.has(topicId) && !this.#options.image().topicsById.has(topicId)
+    return !this.#names.has(topicId) && !isTopicStored(this.#options.image(), topicId)
+  }
+
+  /**
+   * The offsets of a retained topic are still stored, but must appear deleted. Each becomes a tombstone, unless its key
+   * now belongs to another topic with the same name.
+   */
+  #translate(record: CoordinatorRecord, timestampMs: number): EncodedRecord | null {
+    const { retainedTopics, topicsByName } = this.#options.image()
+    const name = record.type === 'offset' ? retainedTopics.get(record.topicId)?.topic.name : undefined
+    if (record.type !== 'offset' || name === undefined) return kafkaRecordOf(record, this.#topicOf(record), timestampMs)
+    return topicsByName.has(name) ? null : kafkaRecordOf({ ...record, value: null }, name, timestampMs)
   }
 
   /**
@@ -105,12 +120,16 @@ export class OffsetsTranslator {
     const name = this.#options.image().topicsById.get(topicId)?.name ?? null
     const remembered = this.#names.get(topicId) ?? null
     this.#remember(topicId, name ?? remembered)
-    return value === null ? (name ?? remembered) : name
+    if (name !== null || value !== null || remembered === null) return name
+    // A deleted topic's tombstones are written when it is purged. By then, the key may hold another topic's offset.
+    return this.#purgedIds.has(topicId) && this.#options.image().topicsByName.has(remembered) ? null : remembered
   }
 
   #remember(topicId: string, name: string | null): void {
     if (!this.#names.has(topicId) && this.#names.size >= REMEMBERED_TOPICS_MAX) {
-      this.#names.delete(this.#names.keys().next().value!)
+      const oldestId = this.#names.keys().next().value!
+      this.#names.delete(oldestId)
+      this.#purgedIds.delete(oldestId)
     }
     this.#names.set(topicId, name)
   }

@@ -1,5 +1,6 @@
 /**
- * Ties a queue's delayed jobs to the id of the queue's topic, and removes them when that topic is deleted.
+ * Ties a queue's delayed jobs to the id of the queue's topic, and removes them when that topic is deleted. While
+ * the topic can be undeleted and no other topic has its name, the jobs are *suspended*: kept, but not enqueued.
  *
  * Jobs are stored under the queue's name. One additional pseudo-job, the *marker*, holds the topic id.
  * Invariant: the marker is written before the first job and removed after the last, and nothing is added while jobs of
@@ -49,9 +50,13 @@ export class TopicBinding {
     return this.#topicId === null
   }
 
+  get isSuspended(): boolean {
+    return typeof this.#topicId === 'string' && this.#isRetainedUnderName(this.#topicId)
+  }
+
   /** Whether {@link refresh} has nothing to do. */
   get isCurrent(): boolean {
-    return this.isEmpty || this.topicId !== null
+    return this.isEmpty || this.topicId !== null || this.isSuspended
   }
 
   /**
@@ -69,6 +74,10 @@ export class TopicBinding {
     }
     const marker = markerOf(await this.#table.find(TOPIC_MARKER_ID))
     if (marker?.topicId !== this.#topics.topicIdOf(queue)) await this.#topics.catchUp()
+    if (marker !== null && this.#isRetainedUnderName(marker.topicId)) {
+      this.#topicId = marker.topicId
+      return
+    }
     const topicId = this.#topics.topicIdOf(queue)
     const isMarkerReliable = marker !== null && (marker.epoch === null || active.epoch <= marker.epoch + 1)
     if (topicId === null || (isMarkerReliable && marker.topicId !== topicId)) {
@@ -91,7 +100,7 @@ export class TopicBinding {
     const { queue } = this.#table
     if (this.#topics.topicIdOf(queue) === null) await this.#topics.catchUp()
     await this.refresh()
-    if (!this.isEmpty) return
+    if (!this.isEmpty && !this.isSuspended) return
     const topicId = this.#topics.topicIdOf(queue)
     if (topicId === null) {
       throw new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', `the queue ${queue} does not exist`, { topic: queue })
@@ -99,6 +108,10 @@ export class TopicBinding {
     this.#topicId = undefined
     await this.#writeMarker(topicId)
     this.#topicId = topicId
+  }
+
+  #isRetainedUnderName(topicId: string): boolean {
+    return this.#topics.isRetained(topicId) && this.#topics.topicIdOf(this.#table.queue) === null
   }
 
   async #writeMarker(topicId: string): Promise<void> {

@@ -75,7 +75,7 @@ export class JobSender {
   async sendDue(shouldYield: () => boolean): Promise<void> {
     let change = NO_CHANGE
     do change = await this.#sendNext(change)
-    while (this.#table.nextDueMs <= this.#options.clock.nowMs() && this.#binding.isCurrent && !shouldYield())
+    while (this.#table.nextDueMs <= this.#options.clock.nowMs() && this.#binding.topicId !== null && !shouldYield())
     await this.#table.save(change)
   }
 
@@ -154,6 +154,10 @@ export class JobSender {
     const table = this.#table
     const { clock, onJobsRejected } = this.#options
     const error = jobs.length === 0 ? null : await this.#append(dispatch, jobs, isRetry)
+    // The batch may have been written. Keep the dispatch, so that recovery retries it if the queue is undeleted.
+    if (error !== null && this.#options.topicView.isRetained(dispatch.topicId)) {
+      throw new StratalogError('LEADER_NOT_AVAILABLE', `the queue ${table.queue} is deleted`)
+    }
     if (
       error !== null &&
       (['QUEUE_FULL', 'UNKNOWN_TOPIC_ID'].includes(error.code) || PRODUCER_ID_ERRORS.has(error.code))

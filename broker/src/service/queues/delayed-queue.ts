@@ -140,7 +140,7 @@ export class DelayedQueue {
   async enqueueDue(): Promise<void> {
     const { clock } = this.#options
     const hasWork = (): boolean =>
-      !this.#binding.isCurrent || (!this.#binding.isEmpty && this.#table.nextDueMs <= clock.nowMs())
+      !this.#binding.isCurrent || (this.#binding.topicId !== null && this.#table.nextDueMs <= clock.nowMs())
     if (this.#isEnqueuing || !hasWork() || clock.monotonicMs() < this.#retryAtMs) return
     this.#isEnqueuing = true
     try {
@@ -180,9 +180,10 @@ export class DelayedQueue {
       const wasRecovered = this.#isRecovered
       this.#isRecovered = false
       await this.#binding.refresh()
-      if (!wasRecovered) await this.#sender.recover()
+      const { isSuspended } = this.#binding
+      if (!wasRecovered && !isSuspended) await this.#sender.recover()
       const result = await task()
-      this.#isRecovered = true
+      this.#isRecovered = !isSuspended
       return result
     })
   }

@@ -10,7 +10,7 @@ import type { QueueHost } from './queue-host.ts'
 
 export interface StagedAckResolverOptions {
   readonly coordinator: GroupCoordinator
-  readonly queues: Pick<QueueHost, 'openForWorkers'>
+  readonly queues: Pick<QueueHost, 'openForWorkers' | 'discard'>
 }
 
 type TransactionEnd = Pick<Marker, 'producerId' | 'producerEpoch' | 'outcome'>
@@ -29,7 +29,12 @@ export class StagedAckResolver {
   async end(groupId: string, end: TransactionEnd): Promise<void> {
     const { coordinator, queues } = this.#options
     const { producerId, producerEpoch, outcome } = end
-    const topicIds = coordinator.activeOf(groupId).stagedJobs.topicIds(groupId, producerId, producerEpoch)
+    const stagedTopicIds = coordinator.activeOf(groupId).stagedJobs.topicIds(groupId, producerId, producerEpoch)
+    // A deleted queue cannot be opened, and waiting for it would block the producer's later transactions in this group.
+    // Its staged jobs therefore stay open, and are redelivered if it is undeleted.
+    const { retainedIds } = coordinator.topics
+    for (const topicId of stagedTopicIds) if (retainedIds.has(topicId)) void queues.discard(groupId, topicId)
+    const topicIds = stagedTopicIds.filter((topicId) => !retainedIds.has(topicId))
     if (topicIds.length === 0) {
       await this.#removeStaged(groupId, end)
       return

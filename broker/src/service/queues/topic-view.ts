@@ -15,6 +15,8 @@ export interface QueueLayout {
 export interface TopicView {
   /** Null for a topic that is not known. */
   topicIdOf(queue: string): string | null
+  /** Whether the topic is deleted, but can be undeleted. */
+  isRetained(topicId: string): boolean
   /** The topic must be known. */
   layoutOf(queue: string): QueueLayout
   /** Updates the view if that is possible within about a second. */
@@ -24,7 +26,7 @@ export interface TopicView {
 }
 
 export interface TopicViewOptions {
-  readonly image: () => Pick<MetadataImage, 'topicsByName'>
+  readonly image: () => Pick<MetadataImage, 'topicsByName' | 'retainedTopics'>
   readonly lookup: Pick<TopicLookup, 'catchUp'>
   readonly controller: () => Pick<ControllerClient, 'catchUp'>
   readonly topicDefaults: TopicDefaults
@@ -34,6 +36,7 @@ export function topicViewOf({ image, lookup, controller, topicDefaults }: TopicV
   const coalescedCatchUp = new CoalescedTask(async () => await controller().catchUp())
   return {
     topicIdOf: (queue) => image().topicsByName.get(queue)?.topicId ?? null,
+    isRetained: (topicId) => image().retainedTopics.has(topicId),
     layoutOf: (queue) => layoutOf(image().topicsByName.get(queue)!, topicDefaults),
     tryCatchUp: () => lookup.catchUp(),
     catchUp: () => coalescedCatchUp.run(),

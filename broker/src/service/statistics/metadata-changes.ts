@@ -14,6 +14,8 @@ interface KnownTopic {
   readonly partitionCount: number
   /** Null if unknown. */
   readonly configs: ReadonlyMap<string, string> | null
+  /** Set if the topic is deleted, but can be undeleted. */
+  readonly isRetained?: true
 }
 
 /** The part of a metadata image that supplies the names and old values of topics and ACLs. */
@@ -22,8 +24,19 @@ export interface BaselineImage {
     string,
     { readonly name: string; readonly partitions: readonly unknown[]; readonly configs: ReadonlyMap<string, string> }
   >
+  readonly retainedTopics?: ReadonlyMap<string, { readonly topic: { readonly name: string } }>
   readonly security: { readonly acls: ReadonlyMap<string, Acl> }
 }
+
+type TopicRecord = RecordOf<
+  | 'topic-created'
+  | 'topic-deleted'
+  | 'topic-config-changed'
+  | 'partitions-added'
+  | 'topic-retained'
+  | 'retained-replicas-reclaimed'
+  | 'topic-undeleted'
+>
 
 /** When a change was made, and by which user. */
 interface Origin {
@@ -73,6 +86,9 @@ export class MetadataChanges {
       case 'topic-deleted':
       case 'topic-config-changed':
       case 'partitions-added':
+      case 'topic-retained':
+      case 'retained-replicas-reclaimed':
+      case 'topic-undeleted':
         return this.#describeTopicChange(record)
       case 'cluster-founded':
         return [['The cluster was founded']]
@@ -149,9 +165,7 @@ export class MetadataChanges {
     })
   }
 
-  #describeTopicChange(
-    record: RecordOf<'topic-created' | 'topic-deleted' | 'topic-config-changed' | 'partitions-added'>,
-  ): readonly ChangeText[] {
+  #describeTopicChange(record: TopicRecord): readonly ChangeText[] {
     const { topicId } = record
     if (record.type === 'topic-created') {
       const { name, partitions, configs } = record
@@ -164,7 +178,15 @@ export class MetadataChanges {
     switch (record.type) {
       case 'topic-deleted':
         this.#topics.delete(topicId)
+        return [[known.isRetained ? `${name}: the deleted topic was purged` : `${name}: deleted`]]
+      case 'topic-retained':
+        this.#topics.set(topicId, { ...known, isRetained: true })
         return [[`${name}: deleted`]]
+      case 'retained-replicas-reclaimed':
+        return [[`${name}: broker ${record.brokerId} removed its replicas of the deleted topic to free disk space`]]
+      case 'topic-undeleted':
+        this.#topics.set(topicId, { name: record.name, partitionCount: record.partitions.length, configs })
+        return [[`${record.name}: undeleted`, { topic: record.name }]]
       case 'partitions-added': {
         // The last new partition gives the total count.
         const total = (record.partitions.at(-1)?.partition ?? 0) + 1
@@ -191,7 +213,11 @@ export class MetadataChanges {
   #topicState(topicId: string): KnownTopic | undefined {
     const fromRecords = this.#topics.get(topicId)
     const before = this.#baseline.topicsById.get(topicId)
-    if (fromRecords !== undefined || before === undefined) return fromRecords
+    if (fromRecords !== undefined) return fromRecords
+    if (before === undefined) {
+      const name = this.#baseline.retainedTopics?.get(topicId)?.topic.name
+      return name === undefined ? undefined : { name, partitionCount: 0, configs: null, isRetained: true }
+    }
     const { name, partitions, configs } = before
     return this.#isBaselineExact
       ? { name, partitionCount: partitions.length, configs }

@@ -1,5 +1,5 @@
 /** Sums the traffic, size and health of one topic's partitions on a broker. */
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import type { MetadataImage, PartitionImage } from '../../metadata/metadata-image.ts'
 import type { Partition } from '../../partition/partition.ts'
 import { roundForDisplay, type TopicRow } from './peer-requests.ts'
 import type { Rates } from './traffic-rates.ts'
@@ -8,7 +8,7 @@ export class TopicSum {
   readonly topic: string
   readonly #topicId: Buffer
   /** The number of replicas that each partition should have. */
-  readonly #replicationFactor: number
+  readonly #partitions: readonly PartitionImage[]
   #leaderCount = 0
   #logBytes = 0
   #unhealthyPartitionCount = 0
@@ -19,7 +19,7 @@ export class TopicSum {
   constructor({ topic, topicId }: Pick<Partition, 'topic' | 'topicId'>, image: MetadataImage) {
     this.topic = topic
     this.#topicId = topicId
-    this.#replicationFactor = image.topicsByName.get(topic)?.partitions[0]?.replicas.length ?? 0
+    this.#partitions = image.topicsByName.get(topic)?.partitions ?? []
   }
 
   /** Whether there is nothing to report, which is common because most topics are led by other brokers. */
@@ -35,8 +35,9 @@ export class TopicSum {
     const { underReplicated, diskFull, hasDiskSpace, replicas, logBytes } = partition.describe()
     this.#leaderCount++
     this.#logBytes += logBytes
-    if (underReplicated || diskFull || !hasDiskSpace || replicas.length < this.#replicationFactor)
-      this.#unhealthyPartitionCount++
+    const assigned = this.#partitions[partition.partition]
+    const replicaCount = Math.min(assigned?.replicas.length ?? 0, assigned?.target?.length ?? Number.POSITIVE_INFINITY)
+    if (underReplicated || diskFull || !hasDiskSpace || replicas.length < replicaCount) this.#unhealthyPartitionCount++
   }
 
   row(): TopicRow {

@@ -10,6 +10,7 @@ import { type Assignments, findTopic, quorumOf } from '../../controller/commands
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import { acceptsNewReplicas } from '../../controller/placement.ts'
 import type { PartitionImage, TopicImage } from '../../metadata/metadata-image.ts'
+import type { GracePeriod } from '../../metadata/metadata-records.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
@@ -57,6 +58,18 @@ export interface AlterTopicConfig extends Pick<CreateTopic, 'name' | 'validateOn
 export interface DeleteTopic extends Pick<CreateTopic, 'name' | 'validateOnly' | 'commandId'> {
   /** The expected topic id (16 bytes), or empty. Protects a topic that was re-created with the same name. */
   readonly topicId: Uint8Array
+  /** Whether to delete the topic without a grace period, so that it cannot be undeleted. Default false. */
+  readonly permanent?: boolean
+}
+
+export interface TopicDeletion {
+  readonly topicId: Buffer
+  /** When the grace period for undeleting the topic ends, in ms since 1970; null if the deletion is permanent. */
+  readonly expiresAtMs: number | null
+}
+
+export interface ChangeReplicationFactor extends Pick<CreateTopic, 'name' | 'validateOnly'> {
+  readonly replicationFactor: number
 }
 
 export interface TopicFilter {
@@ -76,6 +89,7 @@ export interface TopicDescription {
   readonly partitions: readonly PartitionDescription[]
   /** The topic's own overrides. A caller without DescribeConfigs sees only `max.message.bytes`. */
   readonly configs: Record<string, string>
+  /** The number of replicas of partition 0. Other partitions may have a different number. */
   readonly replicationFactor: number
   readonly internal: boolean
 }
@@ -122,6 +136,8 @@ export interface TopicApiOptions {
   readonly defaultPartitionCount: Live<number>
   /** 0 = derived from the number of brokers. */
   readonly defaultReplicationFactor: Live<number>
+  /** The grace period of deleted topics; 0 = none. */
+  readonly deletedTopicRetentionMs: Live<number>
   /** Topic defaults from the broker's settings. */
   readonly topicDefaults: TopicDefaults
 }
@@ -131,7 +147,7 @@ const PUBLIC_CONFIG = 'max.message.bytes'
 /** Caps the derived default. Three replicas suffice for a partition to keep its majority when one broker is lost. */
 const DEFAULT_REPLICATION_FACTOR_MAX = 3
 /** Maximum time that a response waits for the leaders of new partitions; longer than an election takes. */
-const LEADERS_TIMEOUT_MS = 5000
+export const LEADERS_TIMEOUT_MS = 5000
 const LEADERSHIP_CHECK_INTERVAL_MS = 1000
 /**
  * Watchers are notified at most once per (partition count / this value) ms. This keeps the work of describing all
@@ -172,7 +188,7 @@ export class TopicApi {
       this.#changeAsUser(context, () => controller().createTopic(command, validateOnly, commandId))
     const topic = await quotas.meterPartitionChange(context, newPartitionCount, create)
     if (!validateOnly) await this.#waitForLeaders(topic)
-    return this.#describeTopic(context, topic)
+    return this.describeImage(context, topic)
   }
 
   /** Creates a topic for the broker's own use, unless it exists. Errors: controller errors. */
@@ -197,17 +213,17 @@ export class TopicApi {
       )
     const topic = await quotas.meterPartitionChange(context, newPartitionCount, add)
     if (!validateOnly) await this.#waitForLeaders(topic)
-    return this.#describeTopic(context, topic)
+    return this.describeImage(context, topic)
   }
 
   /**
-   * Deletes a topic by name.
+   * Deletes a topic by name. Unless the deletion is permanent, DeletedTopicApi can undo it during the grace period.
    * Errors: UNKNOWN_TOPIC_ID if the topic now has a different id; TOPIC_AUTHORIZATION_FAILED,
    * UNKNOWN_TOPIC_OR_PARTITION.
    */
-  async delete(context: RequestContext, request: DeleteTopic): Promise<{ readonly topicId: Buffer }> {
+  async delete(context: RequestContext, request: DeleteTopic): Promise<TopicDeletion> {
     const { controller, quotas } = this.#options
-    const { name, commandId, validateOnly } = request
+    const { name, validateOnly } = request
     await this.#assertDeletable(context, name)
     const expectedId = expectedTopicIdOf(request)
     const known = controller().image.topicsByName.get(name)
@@ -215,14 +231,8 @@ export class TopicApi {
     if (known !== undefined && expectedId !== undefined && known.topicId !== expectedId) {
       throw new StratalogError('UNKNOWN_TOPIC_ID', `topic ${name} now has a different id`, { topic: name })
     }
-    const remove = () =>
-      this.#changeAsUser(context, () => controller().deleteTopic(name, commandId, expectedId, validateOnly))
-    const { topicId } = await quotas.meterPartitionChange(
-      context,
-      validateOnly ? 0 : this.#partitionCount(name),
-      remove,
-    )
-    return { topicId: Buffer.from(topicId, 'hex') }
+    const remove = (): Promise<TopicDeletion> => this.#sendDeletion(context, request, expectedId)
+    return await quotas.meterPartitionChange(context, validateOnly ? 0 : this.#partitionCount(name), remove)
   }
 
   /**
@@ -231,14 +241,53 @@ export class TopicApi {
    * @param topicId 32 hexadecimal digits.
    */
   async deleteById(context: RequestContext, topicId: string): Promise<{ readonly name: string }> {
-    const { access, lookup, controller, quotas } = this.#options
+    const { access, lookup, quotas } = this.#options
     const { name, partitions } = await lookup.topicOfId(topicId)
     if (access.allows(context, 'describe', 'topic', name)) access.assert(context, 'delete', 'topic', name)
     const authorizationError = authorizationErrorById(access, context, 'delete', { name, topicId })
     if (authorizationError !== null) throw authorizationError
-    const remove = () => this.#changeAsUser(context, () => controller().deleteTopic(name, '', topicId))
+    const remove = () => this.#sendDeletion(context, { name, commandId: '', validateOnly: false }, topicId)
     await quotas.meterPartitionChange(context, partitions.length, remove)
     return { name }
+  }
+
+  /** @param expectedId 32 hexadecimal digits; undefined = any id. */
+  async #sendDeletion(
+    context: RequestContext,
+    { name, commandId, validateOnly, permanent = false }: Omit<DeleteTopic, 'topicId'>,
+    expectedId: string | undefined,
+  ): Promise<TopicDeletion> {
+    const controller = this.#options.controller()
+    const gracePeriod = permanent ? null : this.#gracePeriod()
+    const { topicId, expiresAtMs } = await this.#changeAsUser(context, async () =>
+      gracePeriod === null
+        ? { ...(await controller.deleteTopic(name, commandId, expectedId, validateOnly)), expiresAtMs: null }
+        : await controller.retainTopic({ name, topicId: expectedId, ...gracePeriod }, validateOnly, commandId),
+    )
+    return { topicId: Buffer.from(topicId, 'hex'), expiresAtMs }
+  }
+
+  /** The grace period of a topic that is deleted now; null if the setting or the feature level allows none. */
+  #gracePeriod(): GracePeriod | null {
+    const { controller, clock, deletedTopicRetentionMs } = this.#options
+    const retentionMs = current(deletedTopicRetentionMs)
+    if (retentionMs === 0 || !featureGate(() => controller().image.featureLevel).allows('topic-undelete')) return null
+    const deletedAtMs = Math.floor(clock.nowMs())
+    return { deletedAtMs, expiresAtMs: deletedAtMs + retentionMs }
+  }
+
+  /**
+   * Starts the moves that give every partition this number of replicas, and responds without waiting for them. Like any
+   * move, it requires Alter on the cluster.
+   * Errors: UNKNOWN_TOPIC_OR_PARTITION, INVALID_REPLICATION_FACTOR, REASSIGNMENT_IN_PROGRESS.
+   */
+  async changeReplicationFactor(context: RequestContext, request: ChangeReplicationFactor): Promise<TopicDescription> {
+    const { name, replicationFactor, validateOnly } = request
+    const { controller, access } = this.#options
+    access.assertOnCluster(context, 'alter')
+    access.assert(context, 'describe', 'topic', name)
+    const change = () => controller().changeReplicationFactor(name, replicationFactor, validateOnly)
+    return this.describeImage(context, await this.#changeAsUser(context, change))
   }
 
   async alterConfig(context: RequestContext, request: AlterTopicConfig): Promise<TopicDescription> {
@@ -251,7 +300,7 @@ export class TopicApi {
     const { controller } = this.#options
     const alter = () => controller().alterTopicConfig(command, validateOnly, commandId)
     const topic = await this.#changeAsUser(context, alter)
-    const description = this.#describeTopic(context, topic)
+    const description = this.describeImage(context, topic)
     return access.allows(context, 'describe', 'topic', name) ? description : { ...description, partitions: [] }
   }
 
@@ -299,7 +348,7 @@ export class TopicApi {
       const topic = findTopic(image, name)
       return topic instanceof StratalogError
         ? failedDescription(name, topic)
-        : this.#describeTopic(context, topic, wanted)
+        : this.describeImage(context, topic, wanted)
     }
     return {
       topics:
@@ -413,8 +462,11 @@ export class TopicApi {
     throw authorizationError
   }
 
-  /** @param wanted the partitions to describe; null = all. */
-  #describeTopic(
+  /**
+   * Describes a topic as it is in `topic`. The caller must have authorized the request.
+   * @param wanted the partitions to describe; null = all.
+   */
+  describeImage(
     context: RequestContext,
     topic: TopicImage,
     wanted: ReadonlySet<number> | null = null,

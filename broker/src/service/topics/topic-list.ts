@@ -42,6 +42,7 @@ export interface ListedTopic extends TopicStatistics {
   readonly topicId: string
   readonly isInternal: boolean
   readonly partitionCount: number
+  /** The number of replicas of the partition that has the fewest. */
   readonly replicationFactor: number
   /** Null = unlimited. */
   readonly retentionMs: number | null
@@ -124,14 +125,12 @@ export class TopicList {
 
   /** Describes a topic that the caller has just created or changed, possibly in a dry run. */
   async describeChanged(context: RequestContext, topic: TopicDescription): Promise<ListedTopic> {
-    const { name, topicId, partitions, configs, replicationFactor } = topic
+    const { name, topicId, partitions, configs } = topic
     const settings = new Map(Object.entries(configs))
-    const replicas = Array.from({ length: replicationFactor })
-    const placeholderPartitions = partitions.map(() => ({ replicas }))
     return (await this.#createDescriber(context))({
       name,
       topicId: topicId.toString('hex'),
-      partitions: placeholderPartitions,
+      partitions,
       configs: settings,
     })
   }
@@ -144,12 +143,13 @@ export class TopicList {
       const { retentionMs, cleanupPolicy } = resolveTopicConfig(configs, topicDefaults)
       const hasRetention = retentionMs >= 0 && retentionMs < Number.MAX_SAFE_INTEGER
       const mayDescribeConfigs = access.allows(context, 'describe-configs', 'topic', name)
+      const replicaCounts = partitions.map(({ replicas }) => replicas.length)
       return {
         name,
         topicId,
         isInternal: isInternalTopic(name),
         partitionCount: partitions.length,
-        replicationFactor: partitions[0]?.replicas.length ?? 0,
+        replicationFactor: replicaCounts.length === 0 ? 0 : Math.min(...replicaCounts),
         retentionMs: mayDescribeConfigs && hasRetention ? retentionMs : null,
         cleanupPolicy: mayDescribeConfigs ? cleanupPolicy : '',
         groups: readers.get(name) ?? [],

@@ -6,7 +6,7 @@ import {
   partitionOfTransactionalId,
 } from '../../coordinator/transaction-host/transaction-coordinator.ts'
 import type { Participant } from '../../coordinator/transactions/transaction-types.ts'
-import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
+import { isTopicStored, type MetadataImage, type TopicImage } from '../../metadata/metadata-image.ts'
 import { TRANSACTIONS_TOPIC } from '../../metadata/transactions-topic.ts'
 import type { CoordinatorPartitionLeader } from '../groups/group-locator.ts'
 
@@ -67,8 +67,11 @@ export class TransactionLocator {
     return cluster.leaderOf(participant.topicId, participant.partition).leaderId
   }
 
-  /** Whether the participant's topic is missing from this broker's metadata. */
+  /**
+   * Whether the participant's topic is missing from this broker's metadata. A deleted topic is not missing while it can
+   * be undeleted, because its partitions must then still learn which transactions were committed.
+   */
   isMissing(participant: Participant): boolean {
-    return participant.kind === 'partition' && !this.#options.image().topicsById.has(participant.topicId)
+    return participant.kind === 'partition' && !isTopicStored(this.#options.image(), participant.topicId)
   }
 }

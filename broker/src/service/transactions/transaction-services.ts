@@ -26,7 +26,7 @@ export interface TransactionServicesOptions
     Pick<TransactionLocatorOptions, 'locator'> {
   readonly registry: ReplicaRegistry
   readonly coordinator: GroupCoordinator
-  readonly queues: Pick<QueueHost, 'openForWorkers'>
+  readonly queues: Pick<QueueHost, 'openForWorkers' | 'discard'>
   readonly addresses: BrokerAddresses
   readonly clock: Clock
   /** Replicas that may have open transactions. */

@@ -26,7 +26,9 @@ export async function runFullDiskScenario(broker: TestBroker, diskBytes: number)
     await scenario.assertUsableWhileFull(`made-before-${freeSpace.name}`)
     await freeSpace(scenario.client, end)
     await waitFor(async () => (await scenario.write('kept')) === null, `free space after ${freeSpace.name}`)
-    if (freeSpace !== deleteTopic) await deleteTopic(scenario.client)
+    if (freeSpace === deleteTopic) continue
+    // A retained topic would be reclaimed while the next round fills the disk.
+    await scenario.client.call(AdminService.deleteTopic, { name: 'large', permanent: true })
   }
   scenario.client[Symbol.dispose]()
   await broker.restart()

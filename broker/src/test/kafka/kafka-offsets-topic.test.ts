@@ -201,7 +201,7 @@ test('a deleted topic leaves a tombstone for readers that saw its offsets', asyn
   await grpc.call(AdminService.createTopic, { name: 'brief', partitionCount: 1 })
   await commit('bereft', 1, 'brief')
   assert.deepEqual(await eventsOf('bereft'), [{ topic: 'brief', offset: 1 }])
-  await grpc.call(AdminService.deleteTopic, { name: 'brief' })
+  await grpc.call(AdminService.deleteTopic, { name: 'brief', permanent: true })
   await waitFor(async () => (await eventsOf('bereft')).length > 0, 'the tombstone')
   assert.deepEqual(await eventsOf('bereft'), [{ topic: 'brief', offset: null }])
 })
@@ -214,9 +214,33 @@ test('a deleted topic leaves a tombstone for readers that saw its offsets before
   await broker.restart()
   grpc = new WireClient(broker.bootstrap)
   await connectKafka()
-  await grpc.call(AdminService.deleteTopic, { name: 'gone' })
+  await grpc.call(AdminService.deleteTopic, { name: 'gone', permanent: true })
   await waitFor(async () => (await eventsOf('outlived')).length > 0, 'the tombstone')
   assert.deepEqual(await eventsOf('outlived'), [{ topic: 'gone', offset: null }])
+})
+
+test('the offsets of a deleted topic appear as tombstones until it is undeleted', async () => {
+  await grpc.call(AdminService.createTopic, { name: 'undone', partitionCount: 1 })
+  await commit('patient', 3, 'undone')
+  await grpc.call(AdminService.deleteTopic, { name: 'undone' })
+  // The second event is the one that a reader at the end of the log receives.
+  await waitFor(async () => (await eventsOf('patient')).length === 2, 'the tombstone')
+  assert.deepEqual((await eventsOf('patient'))[1], { topic: 'undone', offset: null })
+  await grpc.call(AdminService.undeleteTopic, { name: 'undone' })
+  await waitFor(async () => (await eventsOf('patient')).length === 3, 'the commit')
+  assert.deepEqual((await eventsOf('patient'))[2], { topic: 'undone', offset: 3 })
+})
+
+test('purging a deleted topic does not hide the offsets of a new topic with its name', async () => {
+  await grpc.call(AdminService.createTopic, { name: 'reused', partitionCount: 1 })
+  await commit('loyal', 3, 'reused')
+  await grpc.call(AdminService.deleteTopic, { name: 'reused' })
+  await grpc.call(AdminService.createTopic, { name: 'reused', partitionCount: 1 })
+  await commit('loyal', 5, 'reused')
+  await grpc.call(AdminService.purgeTopic, { name: 'reused' })
+  await commit('loyal', 6, 'reused')
+  const expected = [5, 6].map((offset) => ({ topic: 'reused', offset }))
+  assert.deepEqual(await eventsOf('loyal'), expected)
 })
 
 test('only committed transactions are shown, and __transaction_state is refused', async () => {

@@ -22,7 +22,15 @@ import { waitFor } from '../clients/wire-client.ts'
 import { FakeFileSystem } from '../disk/fake-file-system.ts'
 import { MemoryStore } from '../disk/memory-store.ts'
 import { MemoryStreamCall, memoryConnection, memoryContext } from '../memory-stream-call.ts'
-import { GROUP, type GrpcTarget, type KafkaTarget, NEW_TOPIC, type PermissionName, TOPIC } from './permission-rows.ts'
+import {
+  DELETED_TOPIC,
+  GROUP,
+  type GrpcTarget,
+  type KafkaTarget,
+  NEW_TOPIC,
+  type PermissionName,
+  TOPIC,
+} from './permission-rows.ts'
 
 const ADMIN: Principal = { kind: 'User', name: 'admin' }
 const ALICE: Principal = { kind: 'User', name: 'alice' }
@@ -109,6 +117,14 @@ export class AclCluster implements KafkaTarget, GrpcTarget {
     if (controller.image.topicsByName.has(NEW_TOPIC)) await controller.deleteTopic(NEW_TOPIC)
     if (!controller.image.topicsByName.has(TOPIC)) await this.core.createTopic(TOPIC)
     if (!controller.image.topicsByName.has(QUEUE)) await this.core.createTopic(QUEUE, 1, { 'queue.attempts': '5' })
+    if (![...controller.image.retainedTopics.values()].some(({ topic }) => topic.name === DELETED_TOPIC)) {
+      await this.core.createTopic(DELETED_TOPIC)
+      await controller.retainTopic({
+        name: DELETED_TOPIC,
+        deletedAtMs: Date.now(),
+        expiresAtMs: Date.now() + 3_600_000,
+      })
+    }
     await clients.groups.findCoordinator(contextOf(ADMIN), GROUP)
     const partitions = [{ partitionIndex: 0, committedOffset: 0 }]
     const commit = { groupId: GROUP, topics: [{ name: TOPIC, partitions }] }

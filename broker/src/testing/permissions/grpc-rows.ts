@@ -21,6 +21,7 @@ import {
 } from '@stratalog/proto'
 import { dataBatch } from '../batches.ts'
 import {
+  DELETED_TOPIC,
   type Denial,
   GROUP,
   type GrpcTarget,
@@ -98,6 +99,21 @@ const ADMIN: readonly GrpcRow[] = [
   ]),
   row([AdminService.deleteTopic], { name: TOPIC }, [need(29, 'describe topic'), need(29, 'delete topic')]),
   row([AdminService.deleteTopic, 'unknown topic'], { name: NEW_TOPIC }, [need(29, 'describe topic')]),
+  row([AdminService.listDeletedTopics], {}, [need('left out', 'describe topic')], ({ topics }) => topics.length > 0),
+  row([AdminService.undeleteTopic], { name: DELETED_TOPIC, validateOnly: true }, [
+    need(29, 'delete topic'),
+    need(29, 'create cluster', 'create topic'),
+  ]),
+  row([AdminService.undeleteTopic, 'new name'], { name: DELETED_TOPIC, newName: NEW_TOPIC, validateOnly: true }, [
+    need(29, 'delete topic'),
+    need(29, 'read topic'),
+    need(29, 'create cluster', 'create topic'),
+  ]),
+  row([AdminService.purgeTopic], { name: DELETED_TOPIC, validateOnly: true }, [need(29, 'delete topic')]),
+  row([AdminService.changeReplicationFactor], { name: TOPIC, replicationFactor: 1, validateOnly: true }, [
+    ...NEEDS_ALTER_CLUSTER,
+    need(29, 'describe topic'),
+  ]),
   row([AdminService.alterTopicConfig], { name: TOPIC, set: { 'retention.ms': '1000' }, validateOnly: true }, [
     need(29, 'alter-configs topic'),
   ]),

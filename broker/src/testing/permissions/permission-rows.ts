@@ -10,6 +10,8 @@ export const TOPIC = 'orders'
 export const GROUP = 'readers'
 /** A topic that does not exist. */
 export const NEW_TOPIC = 'payments'
+/** A deleted topic that can be undeleted. */
+export const DELETED_TOPIC = 'refunds'
 
 /** Sends requests as the user whose permissions are being tested. */
 export interface KafkaTarget {

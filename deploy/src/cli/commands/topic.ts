@@ -1,19 +1,21 @@
-/** `stratalog topic`: create, list, describe, alter, grow and delete topics, and delete their oldest records. */
-import { Command } from 'commander'
+/** `stratalog topic`: create, list, describe, alter, grow, delete and undelete topics, and delete records. */
+import { Command, InvalidArgumentError, Option } from 'commander'
 import { type DeletionEnd, parseRecordPosition } from '../input/record-position.ts'
 import { integerArgument, lazyActions, listArgument, pairArgument, withClusterOptions } from './shared-options.ts'
 
 const PARTITIONS_MAX = 10_000
+const REPLICATION_FACTOR_MAX = 32_767
+const runDeletion = lazyActions(() => import('../topic/deletion-actions.ts'))
 const run = lazyActions(() => import('../topic/topic-actions.ts'))
 
 export function topicCommand(): Command {
-  const topic = new Command('topic').description('create, list, describe, alter, grow and delete topics')
+  const topic = new Command('topic').description('create, list, describe, alter, grow, delete and undelete topics')
   withClusterOptions(topic.command('create <name>').description('create a topic'))
     .option('--partitions <count>', "number of partitions (default: the broker's)", integerArgument(1, PARTITIONS_MAX))
     .option(
       '--replication-factor <count>',
       "replicas per partition (default: the broker's)",
-      integerArgument(1, 32_767),
+      integerArgument(1, REPLICATION_FACTOR_MAX),
     )
     .option('--config <key=value>', 'topic setting (repeatable)', pairArgument)
     .option('--if-not-exists', 'do not fail if the topic exists')
@@ -21,21 +23,26 @@ export function topicCommand(): Command {
     .action(run('createTopic'))
   withClusterOptions(topic.command('list').description('list topics'))
     .option('--internal', 'include internal topics (names starting with __)')
+    .addOption(new Option('--deleted', 'list the deleted topics that can be undeleted').conflicts('internal'))
     .action(run('listTopics'))
   withClusterOptions(
     topic.command('describe <name...>').description('show partitions, offsets and settings of topics'),
   ).action(run('describeTopics'))
-  withClusterOptions(topic.command('alter <name>').description('change settings of a topic'))
+  withClusterOptions(topic.command('alter <name>').description('change settings or the replication factor of a topic'))
     .option('--config <key=value>', 'set a topic setting (repeatable)', pairArgument)
     .option('--unset <key>', "revert a setting to the broker's default (repeatable)", listArgument)
+    .addOption(
+      new Option('--replication-factor <count>', 'add or remove replicas until every partition has this many')
+        .argParser(integerArgument(1, REPLICATION_FACTOR_MAX))
+        .conflicts(['config', 'unset']),
+    )
+    .option('--wait', 'wait until the replication factor has changed')
     .option('--dry-run', 'check only')
     .action(run('alterTopic'))
   withClusterOptions(topic.command('add-partitions <name>').description('increase the number of partitions'))
     .requiredOption('--partitions <count>', 'the new total', integerArgument(1, PARTITIONS_MAX))
     .action(run('addPartitions'))
-  withClusterOptions(topic.command('delete <name>').description('delete a topic and all its records'))
-    .option('--yes', 'do not ask for confirmation')
-    .action(run('deleteTopic'))
+  addDeletionCommands(topic)
   withClusterOptions(
     topic.command('delete-records <name>').description('delete the oldest records of a partition, up to an offset'),
   )
@@ -49,6 +56,35 @@ export function topicCommand(): Command {
     .option('--dry-run', 'show what would be deleted')
     .action(run('deleteRecords'))
   return topic
+}
+
+function addDeletionCommands(topic: Command): void {
+  const idHelp = 'the topic id, if several deleted topics have this name'
+  withClusterOptions(topic.command('delete <name>').description('delete a topic and all its records'))
+    .option('--permanent', 'delete without a grace period, so that the topic cannot be undeleted')
+    .option('--yes', 'do not ask for confirmation')
+    .action(runDeletion('deleteTopic'))
+  withClusterOptions(
+    topic.command('undelete <name>').description('restore a deleted topic with its records and group offsets'),
+  )
+    .option('--id <id>', idHelp, topicIdArgument)
+    .option('--as <name>', 'restore it under another name', newNameArgument)
+    .option('--dry-run', 'check only')
+    .action(runDeletion('undeleteTopic'))
+  withClusterOptions(topic.command('purge <name>').description('permanently delete a topic that is already deleted'))
+    .option('--id <id>', idHelp, topicIdArgument)
+    .option('--yes', 'do not ask for confirmation')
+    .action(runDeletion('purgeTopic'))
+}
+
+function topicIdArgument(text: string): string {
+  if (!/^[0-9a-f]{32}$/i.test(text)) throw new InvalidArgumentError('A topic id has 32 hexadecimal digits.')
+  return text
+}
+
+function newNameArgument(text: string): string {
+  if (text === '') throw new InvalidArgumentError('The name must not be empty.')
+  return text
 }
 
 function beforeArgument(text: string): DeletionEnd {

@@ -10,8 +10,10 @@ import { formatTimestamp } from '../input/timestamp.ts'
 import { printDone, printListing } from '../output/printer.ts'
 import { formatBytes } from '../output/quantity.ts'
 import { leftColumn, rightColumn } from '../output/table.ts'
+import { listDeletedTopics } from './deletion-actions.ts'
 import { waitForLeaders } from './new-partitions.ts'
-import { printTopicDescriptions, topicAsJson, withStatus } from './topic-description.ts'
+import { changeReplicationFactor } from './replication-factor.ts'
+import { printTopicDescriptions, replicationFactorText, topicAsJson, withStatus } from './topic-description.ts'
 
 interface CreateOptions extends ClusterOptions {
   readonly partitions?: number
@@ -24,6 +26,8 @@ interface CreateOptions extends ClusterOptions {
 interface AlterOptions extends ClusterOptions {
   readonly config?: Readonly<Record<string, string>>
   readonly unset?: readonly string[]
+  readonly replicationFactor?: number
+  readonly wait?: true
   readonly dryRun?: true
 }
 
@@ -52,7 +56,10 @@ export async function createTopic(name: string, options: CreateOptions): Promise
   })
 }
 
-export async function listTopics(options: ClusterOptions & { readonly internal?: true }): Promise<void> {
+export async function listTopics(
+  options: ClusterOptions & { readonly internal?: true; readonly deleted?: true },
+): Promise<void> {
+  if (options.deleted) return await listDeletedTopics(options)
   const includeInternal = options.internal === true
   const [topics, statuses] = await withClient(options, ({ admin }) =>
     Promise.all([admin.listTopics({ includeInternal }), admin.describePartitions({ includeInternal })]),
@@ -63,7 +70,7 @@ export async function listTopics(options: ClusterOptions & { readonly internal?:
     [
       leftColumn('NAME', ({ name }) => name),
       rightColumn('PARTITIONS', ({ partitions }) => partitions.length),
-      rightColumn('REPLICAS', ({ replicationFactor }) => replicationFactor),
+      rightColumn('REPLICAS', replicationFactorText),
       rightColumn('RECORDS', (topic) =>
         formatCount(
           sumOverPartitions(topic, ({ visibleEnd, logStartOffset }) => (visibleEnd ?? 0) - (logStartOffset ?? 0)),
@@ -89,9 +96,11 @@ export async function describeTopics(names: readonly string[], options: ClusterO
 }
 
 export async function alterTopic(name: string, options: AlterOptions): Promise<void> {
-  const { config: set, unset, dryRun: validateOnly, output } = options
+  const { config: set, unset, replicationFactor, dryRun: validateOnly, output } = options
+  if (replicationFactor !== undefined) return await changeReplicationFactor(name, replicationFactor, options)
+  if (options.wait) throw usageError('--wait requires --replication-factor', 'settings change immediately')
   if (set === undefined && unset === undefined) {
-    throw usageError('nothing to change', 'specify --config key=value or --unset key')
+    throw usageError('nothing to change', 'specify --config key=value, --unset key or --replication-factor count')
   }
   const topic = await withClient(options, ({ admin }) => admin.alterTopicConfig(name, { set, unset, validateOnly }))
   const settings = Object.entries(topic.configs).map(([key, value]) => `${key}=${value}`)
@@ -107,13 +116,6 @@ export async function addPartitions(
     return await waitForLeaders(admin, await admin.addPartitions(name, options.partitions))
   })
   printDone(`topic ${name} has ${pluralize(topic.partitions.length, 'partition')}`, topicAsJson(topic), options.output)
-}
-
-export async function deleteTopic(name: string, options: ClusterOptions & { readonly yes?: true }): Promise<void> {
-  const warning = `This deletes all records of topic ${name}.`
-  await confirm({ warning, name, declinedMessage: `topic ${name} was not deleted` }, options.yes === true)
-  await withClient(options, ({ admin }) => admin.deleteTopic(name))
-  printDone(`deleted topic ${name}`, { deleted: true, name }, options.output)
 }
 
 /** Shows the range to delete and asks for confirmation. Deletes exactly that range, even if the log has grown since. */

@@ -54,7 +54,25 @@ export function withStatus(topic: TopicMetadata, statuses: readonly PartitionDes
 /** Converts a topic for JSON output: its id becomes hexadecimal text, and errors become plain objects. */
 export function topicAsJson(topic: TopicMetadata): Record<string, unknown> {
   const { topicId, partitions, ...rest } = topic
-  return { ...rest, topicId: topicId.toString('hex'), partitions: partitions.map(partitionAsJson) }
+  const [replicationFactorMin, replicationFactorMax] = replicationFactorRange(topic)
+  return {
+    ...rest,
+    replicationFactorMin,
+    replicationFactorMax,
+    topicId: topicId.toString('hex'),
+    partitions: partitions.map(partitionAsJson),
+  }
+}
+
+/** Returns the replication factor, or a range such as `1-3` if the partitions differ. */
+export function replicationFactorText(topic: TopicMetadata): string {
+  const [min, max] = replicationFactorRange(topic)
+  return min === max ? String(min) : `${min}-${max}`
+}
+
+function replicationFactorRange({ partitions, replicationFactor }: TopicMetadata): readonly [number, number] {
+  const counts = partitions.map(({ replicas }) => replicas.length)
+  return counts.length === 0 ? [replicationFactor, replicationFactor] : [Math.min(...counts), Math.max(...counts)]
 }
 
 function partitionAsJson(partition: PartitionMetadata): Record<string, unknown> {
@@ -63,11 +81,12 @@ function partitionAsJson(partition: PartitionMetadata): Record<string, unknown> 
 }
 
 function renderTopic({ topic, configs }: DescribedTopic): string {
+  const [min, max] = replicationFactorRange(topic)
   const head = renderPairs([
     ['topic', topic.name],
     ['id', topic.topicId.toString('hex')],
     ['partitions', String(topic.partitions.length)],
-    ['replication factor', String(topic.replicationFactor)],
+    ['replication factor', min === max ? String(min) : `${min} to ${max} (differs between partitions)`],
   ])
   return `${head}\n${renderTable(SETTING_COLUMNS, configs)}\n${renderTable(PARTITION_COLUMNS, topic.partitions)}`
 }

@@ -67,6 +67,8 @@ import type {
   ClusterDescription,
   ConfigEntry,
   DecommissionOptions,
+  DeletedTopic,
+  DeleteTopicOptions,
   DrainOptions,
   FeatureLevelChange,
   LeaderDescription,
@@ -82,13 +84,17 @@ import type {
   QuorumDescription,
   RecordDeletion,
   RecordDeletionResult,
+  ReplicationFactorChange,
   SplitQuery,
   SplitResult,
   TopicConfigChange,
+  TopicPurge,
+  TopicUndeletion,
   UpgradeOptions,
 } from './admin-types.ts'
 import { BalanceAdmin } from './balance-admin.ts'
 import { toProblem } from './cluster-problem.ts'
+import { fromDeletedTopic, toDeletedTopic } from './deleted-topic-messages.ts'
 import { SecurityAdmin } from './security-admin.ts'
 import { TransactionAdmin } from './transaction-admin.ts'
 
@@ -121,9 +127,51 @@ export class AdminClient {
     return expectTopic((await sendChangeOnce(this.#client, AdminService.createTopic, request, options)).topic)
   }
 
-  /** Deletes a topic and its records. Errors: UNKNOWN_TOPIC_OR_PARTITION. */
-  async deleteTopic(name: string, options: CallOptions = {}): Promise<void> {
-    await sendChangeOnce(this.#client, AdminService.deleteTopic, { name: checkedString('name', name) }, options)
+  /**
+   * Deletes a topic and its records. Unless the deletion is `permanent`, {@link undeleteTopic} can undo it during the
+   * broker's grace period. Errors: UNKNOWN_TOPIC_OR_PARTITION.
+   */
+  async deleteTopic(name: string, options: DeleteTopicOptions = {}): Promise<void> {
+    const { permanent = false, ...callOptions } = options
+    const request = { name: checkedString('name', name), permanent }
+    await sendChangeOnce(this.#client, AdminService.deleteTopic, request, callOptions)
+  }
+
+  /** Lists the deleted topics that can be undeleted, the most recently deleted first. */
+  async listDeletedTopics(options: CallOptions = {}): Promise<DeletedTopic[]> {
+    return (await this.#client.call(AdminService.listDeletedTopics, {}, options)).topics.map(toDeletedTopic)
+  }
+
+  /**
+   * Restores a deleted topic with its id, records, settings and group offsets.
+   * Errors: as for {@link purgeTopic}; TOPIC_ALREADY_EXISTS if the name is in use.
+   */
+  async undeleteTopic(undeletion: TopicUndeletion, options: CallOptions = {}): Promise<TopicMetadata> {
+    checkRequest('undeleteTopic', undeletion)
+    const request = { ...fromDeletedTopic(undeletion), newName: checkedString('newName', undeletion.newName ?? '') }
+    const topic = expectTopic((await sendChangeOnce(this.#client, AdminService.undeleteTopic, request, options)).topic)
+    if (!request.validateOnly) this.#client.metadata?.applyTopic(topic)
+    return topic
+  }
+
+  /**
+   * Permanently deletes a deleted topic. A topic that now has the same name is not affected.
+   * Errors: UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID; INVALID_REQUEST if several deleted topics match.
+   */
+  async purgeTopic(purge: TopicPurge, options: CallOptions = {}): Promise<void> {
+    checkRequest('purgeTopic', purge)
+    await sendChangeOnce(this.#client, AdminService.purgeTopic, fromDeletedTopic(purge), options)
+  }
+
+  /**
+   * Starts the moves that give every partition of a topic this number of replicas. Those partitions have
+   * `targetReplicas` until their move is complete. Errors: INVALID_REPLICATION_FACTOR, REASSIGNMENT_IN_PROGRESS.
+   */
+  async changeReplicationFactor(change: ReplicationFactorChange, options: CallOptions = {}): Promise<TopicMetadata> {
+    checkRequest('changeReplicationFactor', change)
+    const { name, replicationFactor, validateOnly = false } = change
+    const request = { name: checkedString('name', name), replicationFactor, validateOnly }
+    return expectTopic((await sendChange(this.#client, AdminService.changeReplicationFactor, request, options)).topic)
   }
 
   /** Lists topics, sorted by name. Internal topics are included only with `includeInternal`. */

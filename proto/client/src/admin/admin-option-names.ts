@@ -6,6 +6,9 @@ import type * as admin from './admin-types.ts'
 /** The type of each request, keyed by the name that error messages use for it. */
 interface Requests {
   readonly createTopic: admin.NewTopic
+  readonly undeleteTopic: admin.TopicUndeletion
+  readonly purgeTopic: admin.TopicPurge
+  readonly changeReplicationFactor: admin.ReplicationFactorChange
   readonly alterTopicConfig: admin.TopicConfigChange
   readonly alterBrokerConfig: admin.BrokerConfigChange
   readonly listOffsets: admin.OffsetQuery
@@ -29,6 +32,9 @@ interface Requests {
 
 const FIELD_NAMES: { readonly [RequestName in keyof Requests]: OptionNames<Requests[RequestName]> } = {
   createTopic: { name: true, partitionCount: true, replicationFactor: true, configs: true, validateOnly: true },
+  undeleteTopic: { name: true, topicId: true, newName: true, validateOnly: true },
+  purgeTopic: { name: true, topicId: true, validateOnly: true },
+  changeReplicationFactor: { name: true, replicationFactor: true, validateOnly: true },
   alterTopicConfig: { set: true, unset: 'list', validateOnly: true },
   alterBrokerConfig: { set: true, unset: 'list', validateOnly: true },
   listOffsets: { topic: true, partition: true, position: true },

@@ -31,6 +31,41 @@ export interface NewTopic extends ChangeRequest {
   readonly configs?: ConfigValues | undefined
 }
 
+export interface DeleteTopicOptions extends CallOptions {
+  /** Deletes without a grace period, so that the topic cannot be undeleted. Default: false. */
+  readonly permanent?: boolean | undefined
+}
+
+/** A deleted topic that can be undeleted. Times are ms since 1970. */
+export interface DeletedTopic {
+  readonly name: string
+  readonly topicId: string
+  readonly partitionCount: number
+  readonly deletedAtMs: number
+  /** The end of the grace period. Lack of disk space can end it earlier. */
+  readonly expiresAtMs: number
+  /** The brokers that no longer have their replicas. Undeleting the topic rebuilds those from the others. */
+  readonly lostBrokerIds: readonly number[]
+}
+
+export interface TopicPurge extends ChangeRequest {
+  /** The name that the topic had when it was deleted. */
+  readonly name: string
+  /** Required if several deleted topics have this name. */
+  readonly topicId?: string | undefined
+}
+
+export interface TopicUndeletion extends TopicPurge {
+  /** The name to restore the topic under. Default: its former name. */
+  readonly newName?: string | undefined
+}
+
+export interface ReplicationFactorChange extends ChangeRequest {
+  readonly name: string
+  /** 1..number of brokers. */
+  readonly replicationFactor: number
+}
+
 /** Changes to a topic's configuration, applied atomically. */
 export interface TopicConfigChange extends ChangeRequest {
   readonly set?: ConfigValues | undefined

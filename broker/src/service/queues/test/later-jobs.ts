@@ -92,6 +92,7 @@ export class DelayedJobsFixture {
       coordinator: { activeCoordinators, activeOf } as unknown as DelayedJobsOptions['coordinator'],
       topicView: {
         topicIdOf: () => this.#knownTopicId,
+        isRetained: () => false,
         layoutOf: () => ({ partitionCount: 1, hasPriorities: false, isKeyOrdered: false }),
         tryCatchUp: async () => this.refreshKnownTopicId(),
         catchUp: async () => this.refreshKnownTopicId(),

@@ -62,7 +62,7 @@ export async function restoreRecords(run: RestoreRun, directory: BackupDirectory
         message: `a partition of ${topic.name} changed leaders, and the new leader's control record took an offset that the backup needs`,
         hint: 'the topic is restored from the beginning; do not restart or drain brokers until then',
       })
-      await client.admin.deleteTopic(topic.name, { signal })
+      await client.admin.deleteTopic(topic.name, { permanent: true, signal })
     }
     topics = [...conflicts.keys()]
   }

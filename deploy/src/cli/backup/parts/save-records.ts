@@ -229,7 +229,8 @@ function mergeTopics(saved: readonly BackupTopic[], chosen: readonly TopicMetada
       delayedJobs: null,
       partitions: [],
     }
-    topics.set(topicId, Object.assign(entry, { missingSince: null, replicationFactor }))
+    // A topic that was deleted can return, also under another name.
+    topics.set(topicId, Object.assign(entry, { name, missingSince: null, replicationFactor }))
     while (entry.partitions.length < partitions.length) entry.partitions.push(newPartition(entry.partitions.length))
   }
   return [...topics.values()].sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0))
