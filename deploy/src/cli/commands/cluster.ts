@@ -1,9 +1,10 @@
 /** `stratalog cluster`: cluster information, health, balancing and upgrades. */
 import { Command, Option } from 'commander'
-import { integerArgument, lazyActions, withClusterOptions } from './shared-options.ts'
+import { durationArgument, integerArgument, lazyActions, withClusterOptions } from './shared-options.ts'
 
 const run = lazyActions(() => import('../cluster/cluster-actions.ts'))
 const runBalance = lazyActions(() => import('../cluster/balance-actions.ts'))
+const runReady = lazyActions(() => import('../cluster/check-ready.ts'))
 
 export function clusterCommand(): Command {
   const cluster = new Command('cluster').description('inspect, balance and upgrade the cluster')
@@ -11,6 +12,13 @@ export function clusterCommand(): Command {
   withClusterOptions(
     cluster.command('health').description('report problems; exit status 0 only if the cluster is healthy'),
   ).action(run('checkHealth'))
+  withClusterOptions(
+    cluster
+      .command('ready')
+      .description('exit status 0 if all brokers are up and all replicas in sync; ignores warnings'),
+  )
+    .option('--wait <duration>', 'wait up to this long, as in a rolling restart', durationArgument)
+    .action(runReady('checkReady'))
   withClusterOptions(
     cluster.command('quorum').description('show the replicas of the metadata log and their progress'),
   ).action(run('showQuorum'))
