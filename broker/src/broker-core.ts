@@ -7,6 +7,7 @@
  * Clock, randomness, disk, store and network are injected, so a whole cluster can run the production code in a seeded
  * simulation. The core is created by broker.ts or by a simulation.
  */
+
 import { dirname } from 'node:path'
 import { StratalogError } from '@stratalog/proto'
 import type { BrokerContext } from './cluster/broker-context.ts'
@@ -14,6 +15,7 @@ import { BrokerDirectory } from './cluster/broker-directory.ts'
 import type { TopicIdPartition } from './cluster/cluster-types.ts'
 import { ClusterView } from './cluster/cluster-view.ts'
 import { transferAllLeaderships } from './cluster/controlled-shutdown.ts'
+import { ExpiredCertificates } from './cluster/expired-certificates.ts'
 import { ForeignBrokers } from './cluster/foreign-brokers.ts'
 import { FoundingIdStore } from './cluster/founding-id-store.ts'
 import { HostResources } from './cluster/host-resources.ts'
@@ -99,6 +101,7 @@ export class BrokerCore {
   readonly #assigner: ReplicaAssigner
   readonly #committedOffsets: CommittedOffsetsFile | null
   #balancer: LeaderBalancer | null = null
+  readonly #expiredCertificates: ExpiredCertificates
   readonly #quorumMember: QuorumMember
   readonly #resources: HostResources
   readonly groups: GroupApi
@@ -121,6 +124,7 @@ export class BrokerCore {
     this.registry = this.#newRegistry()
     const image = () => this.image
     this.#context = { brokerId, clock, logger, image, registry: this.registry, requests }
+    this.#expiredCertificates = new ExpiredCertificates(this.#context)
     this.#leaderships = this.#newLeaderships()
     this.#announcements = new LeaderAnnouncements({
       table: this.#leaders,
@@ -153,6 +157,7 @@ export class BrokerCore {
       hasLeader: (...partition) => survey.hasLeader(...partition),
       refreshLeaderReports: () => survey.refresh(),
       featureLevelMaxOf: (id) => this.#featureLevelMaxOf(id),
+      hasExpiredCertificate: (id) => this.#expiredCertificates.has(id),
       onChange: () => this.#onMetadataChange(),
       onForeignPeer: (peer) => this.#onForeignPeer(peer),
     })
@@ -316,8 +321,14 @@ export class BrokerCore {
       leaderLogStart,
       finishedEnd,
     )
-    const acceptsRecords = (id: number): boolean => this.#resources.diskSpace.acceptsRecords(id)
-    const balancer = new LeaderBalancer(this.#context, acceptsRecords, () => this.#leaderships.partitions())
+    const { hasExpiredCertificate } = this.#options
+    if (hasExpiredCertificate)
+      this.#teardown.add('certificate checks', this.#expiredCertificates.start(hasExpiredCertificate))
+    const conditions = {
+      acceptsRecords: (id: number) => this.#resources.diskSpace.acceptsRecords(id),
+      hasExpiredCertificate: (id: number) => this.#expiredCertificates.has(id),
+    }
+    const balancer = new LeaderBalancer(this.#context, conditions, () => this.#leaderships.partitions())
     this.#balancer = balancer
     this.#resources.startReclaimingSpace({
       runRetention: () => retention.start(),
@@ -452,6 +463,7 @@ export class BrokerCore {
       groups: this.environment.groups,
       peers: network,
       leaders: this.#leaders,
+      hasExpiredCertificate: (id) => this.#expiredCertificates.has(id),
       featureLevelMaxOf: (id) => this.#featureLevelMaxOf(id),
       replicaProblems: () => this.#replicaProblems.all(),
       foundingId: () => this.#options.identity().foundingId,

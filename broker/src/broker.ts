@@ -421,6 +421,7 @@ async function startCore(
     problems: () => certificateProblems(peerCertificate(), dependencies),
     peerCertificate,
     certificates: () => certificates.map(({ expiry }) => expiry),
+    hasExpiredCertificate: certificates.length === 0 ? undefined : () => certificates.some(({ isValid }) => !isValid),
     metadataAgeMsMax: metadataAgeLimit(settings, peerCertificate, dependencies),
     compactionEngine: openCompactionEngine(teardown),
     ...coreSettings(dynamicSettings),

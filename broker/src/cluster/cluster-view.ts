@@ -48,6 +48,7 @@ export interface ClusterViewOptions {
   readonly groups: RaftGroupTable
   readonly peers: Pick<Peers, 'isUp'>
   readonly leaders: LeaderTable
+  readonly hasExpiredCertificate: (brokerId: number) => boolean
   /** Returns the highest feature level that a broker (including this one) supports; null if it is down. */
   readonly featureLevelMaxOf: (brokerId: number) => number | null
   readonly replicaProblems: () => readonly PartitionProblem[]
@@ -132,7 +133,12 @@ export class ClusterView implements PartitionLeaders {
     // a replica is the better contact.
     if (group?.isDormant === false) return leader
     return {
-      leaderId: contactReplicaOf(topicId, partitionImage, (id) => this.#isUp(id)),
+      leaderId: contactReplicaOf(
+        topicId,
+        partitionImage,
+        (id) => this.#isUp(id),
+        (id) => !this.#options.hasExpiredCertificate(id),
+      ),
       leaderEpoch: leader.leaderEpoch,
     }
   }

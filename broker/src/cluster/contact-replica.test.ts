@@ -51,3 +51,16 @@ test('no replica is selected without a majority', () => {
     null,
   )
 })
+
+test('a live replica that clients cannot reach counts for the majority, but is chosen last', () => {
+  const partition = placed(0, [1, 2, 3])
+  const isUp = (id: number): boolean => id !== 3
+  assert.equal(
+    contactReplicaOf(TOPIC_ID, partition, isUp, (id) => id !== 1),
+    2,
+  )
+  assert.equal(
+    contactReplicaOf(TOPIC_ID, partition, isUp, () => false),
+    1,
+  )
+})

@@ -1,6 +1,6 @@
 /**
  * Transfers leadership of the partitions that this broker leads: to the preferred leader, or to any other replica if
- * this broker is drained or its disk is full.
+ * this broker is drained, its disk is full or its certificate has expired.
  *
  * The target must be a live, caught-up voter, so a transfer takes only a message or two. The number of transfers per
  * check is limited, because clients have to look up each new leader.
@@ -24,7 +24,7 @@ export interface BalancedPartition {
 
 /** Interval between checks for partitions whose preferred leader is another broker. */
 const BALANCE_INTERVAL_MS = 5000
-/** Check interval while this broker is drained. */
+/** Check interval while this broker is drained or its certificate has expired. */
 const DRAIN_INTERVAL_MS = 200
 /** Check interval while this broker's disk is full. */
 const FULL_DISK_INTERVAL_MS = 1000
@@ -33,24 +33,24 @@ const TRANSFERS_MAX = 50
 
 type Context = Pick<BrokerContext, 'brokerId' | 'clock' | 'image'>
 
+/** The conditions that make a live broker a poor leader. */
+export interface BrokerConditions {
+  /** Whether a broker has enough disk space to accept writes. */
+  readonly acceptsRecords: (brokerId: number) => boolean
+  readonly hasExpiredCertificate: (brokerId: number) => boolean
+}
+
 export class LeaderBalancer {
   readonly #context: Context
-  readonly #acceptsRecords: (brokerId: number) => boolean
+  readonly #conditions: BrokerConditions
   readonly #ledPartitions: () => Iterable<BalancedPartition>
   readonly #cancelTimer: () => void
   #sinceBalanceMs = 0
 
-  /**
-   * @param acceptsRecords whether a broker has enough disk space to accept writes.
-   * @param ledPartitions returns the partitions that this broker leads and serves.
-   */
-  constructor(
-    context: Context,
-    acceptsRecords: (brokerId: number) => boolean,
-    ledPartitions: () => Iterable<BalancedPartition>,
-  ) {
+  /** @param ledPartitions returns the partitions that this broker leads and serves. */
+  constructor(context: Context, conditions: BrokerConditions, ledPartitions: () => Iterable<BalancedPartition>) {
     this.#context = context
-    this.#acceptsRecords = acceptsRecords
+    this.#conditions = conditions
     this.#ledPartitions = ledPartitions
     this.#cancelTimer = context.clock.every(DRAIN_INTERVAL_MS, () => this.#tick())
   }
@@ -63,11 +63,19 @@ export class LeaderBalancer {
     this.#sinceBalanceMs += DRAIN_INTERVAL_MS
     const { image, brokerId } = this.#context
     const isDiskCheckDue = this.#sinceBalanceMs % FULL_DISK_INTERVAL_MS === 0
-    if (isDrainedOrDecommissioning(image(), brokerId) || (isDiskCheckDue && !this.#acceptsRecords(brokerId))) {
-      this.#transfer((candidates) => candidates[0] ?? null)
+    const { acceptsRecords, hasExpiredCertificate } = this.#conditions
+    const hasValidCertificate = (node: number): boolean => !hasExpiredCertificate(brokerOfNode(node))
+    if (isDrainedOrDecommissioning(image(), brokerId) || (isDiskCheckDue && !acceptsRecords(brokerId))) {
+      // A leader with an expired certificate still serves open connections, so it is the last resort.
+      this.#transfer((candidates) => candidates.find(hasValidCertificate) ?? candidates[0] ?? null)
+    } else if (hasExpiredCertificate(brokerId)) {
+      this.#transfer((candidates) => candidates.find(hasValidCertificate) ?? null)
     } else if (this.#sinceBalanceMs >= BALANCE_INTERVAL_MS) {
       this.#sinceBalanceMs = 0
-      this.#transfer((candidates, preferred) => candidates.find((node) => brokerOfNode(node) === preferred) ?? null)
+      this.#transfer(
+        (candidates, preferred) =>
+          candidates.find((node) => brokerOfNode(node) === preferred && hasValidCertificate(node)) ?? null,
+      )
     }
   }
 
@@ -78,14 +86,15 @@ export class LeaderBalancer {
   #transfer(choose: (candidates: readonly number[], preferred: number) => number | null): void {
     const { image, brokerId } = this.#context
     const currentImage = image()
-    const mayLead = (id: number): boolean => !isDrainedOrDecommissioning(currentImage, id) && this.#acceptsRecords(id)
+    const { acceptsRecords, hasExpiredCertificate } = this.#conditions
+    const mayLead = (id: number): boolean => !isDrainedOrDecommissioning(currentImage, id) && acceptsRecords(id)
     if (![...currentImage.brokers.keys()].some((id) => id !== brokerId && mayLead(id))) return
     let startedCount = 0
     for (const partition of this.#ledPartitions()) {
       const partitionImage = partitionImageOf(currentImage, partition)
       const preferred = partitionImage?.replicas[0]?.brokerId
       if (partitionImage === null || preferred === undefined) continue
-      if (preferred === brokerId && mayLead(brokerId)) continue
+      if (preferred === brokerId && mayLead(brokerId) && !hasExpiredCertificate(brokerId)) continue
       const brokerPreference = (partitionImage.target ?? partitionImage.replicas).map((replica) => replica.brokerId)
       const candidates = partition
         .replicaStates()

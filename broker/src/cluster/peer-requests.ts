@@ -288,6 +288,14 @@ export const DISK_SPACE_REPORT: PeerRequestType<{ readonly level: DiskSpaceLevel
   response: jsonBody(nothing),
 }
 
+/** Reports that the sender has an expired TLS certificate. */
+export const CERTIFICATE_EXPIRED: PeerRequestType<null, null> = {
+  kind: 'certificate-expired',
+  timeoutMs: 2000,
+  request: jsonBody(nothing),
+  response: jsonBody(nothing),
+}
+
 export type LeaderRow = readonly [topicId: string, partition: number, leaderEpoch: number]
 
 /** Announces the partitions that the sender leads. */

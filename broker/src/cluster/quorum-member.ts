@@ -55,6 +55,7 @@ export interface QuorumMemberOptions
   readonly extraWrites: NonNullable<MetadataLogOptions['extraWrites']>
   /** Whether a broker is up with exactly this run id, which identifies one start of the broker's process. */
   readonly isUpWithRun: (brokerId: number, run: string) => boolean
+  readonly hasExpiredCertificate: (brokerId: number) => boolean
   readonly onChange: () => void
 }
 
@@ -274,13 +275,17 @@ export class QuorumMember {
   }
 
   /**
-   * Transfers leadership of the metadata log if this broker is drained, is being decommissioned or cannot store
-   * metadata.
+   * Transfers leadership of the metadata log if this broker is drained, is being decommissioned, cannot store
+   * metadata or has an expired certificate.
    */
   #maybeTransferLeadership(): void {
     const { brokerId } = this.#context
-    if (!isDrainedOrDecommissioning(this.image, brokerId) && this.#storeError() === null) return
-    const successor = bestSuccessor(this.partition, brokerId, (id) => !isDrainedOrDecommissioning(this.image, id))
+    const { hasExpiredCertificate } = this.#options
+    const mustTransfer = isDrainedOrDecommissioning(this.image, brokerId) || this.#storeError() !== null
+    if (!mustTransfer && !hasExpiredCertificate(brokerId)) return
+    const mayLead = (id: number): boolean =>
+      !isDrainedOrDecommissioning(this.image, id) && (mustTransfer || !hasExpiredCertificate(id))
+    const successor = bestSuccessor(this.partition, brokerId, mayLead)
     if (successor !== null) this.partition.transferLeadership(successor)
   }
 

@@ -96,6 +96,11 @@ export class CertificateFiles {
     return this.#current
   }
 
+  /** Whether the certificate in use is within its validity period. */
+  get isValid(): boolean {
+    return isValidAt(this.#options.clock.nowMs(), this.#current)
+  }
+
   /** The expiry of the certificate in use. */
   get expiry(): CertificateExpiry {
     return { setting: this.#options.paths.cert.setting, expiresAtMs: this.#current.expiresAtMs }

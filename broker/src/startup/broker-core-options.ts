@@ -109,6 +109,8 @@ export interface BrokerCoreOptions {
   readonly problems?: () => readonly string[]
   /** The TLS certificates in use. */
   readonly certificates?: () => readonly CertificateExpiry[]
+  /** Whether a certificate in use is expired or not yet valid. Undefined without TLS. */
+  readonly hasExpiredCertificate?: (() => boolean) | undefined
   /** The certificate that this broker presents to its peers; null without TLS between brokers. */
   readonly peerCertificate?: () => CertificateIdentity | null
   /** The age at which the metadata counts as stale; see MetadataFreshnessOptions.ageMsMax. Default null. */
