@@ -45,6 +45,11 @@ const PARTS: readonly LongPart[] = [
   { name: 'producer-simulation', depth: 4, files: ['sender-simulation', 'producer/src/test/transaction'] },
   { name: 'security-migration', depth: 2, files: ['security-rollout/'] },
   { name: 'console-operations', depth: 1, files: ['console/test/operations'] },
+  {
+    name: 'security-procedures',
+    depth: 1,
+    files: ['cluster/security-procedures', 'cluster/expired-certificates.long', 'systemd-keys'],
+  },
   { name: 'languages', depth: 2, files: ['docs/other-languages'] },
   { name: 'platforms', depth: 1, files: ['packages/platforms'] },
   { name: 'compat-api', depth: 1, files: ['compat/api'] },
