@@ -9,7 +9,8 @@ import { encodeTransactionMarker, isTransactional } from '@stratalog/proto/recor
 import type { Entry } from 'raft-ts'
 import type { OpenTransaction } from '../log/log-transactions.ts'
 import type { Listeners } from '../runtime/listeners.ts'
-import { proposalError } from './partition-errors.ts'
+import { type EndedTransaction, transactionsEndedAfter } from './ended-transactions.ts'
+import { proposalError, publicError } from './partition-errors.ts'
 import type { ReplicaParts } from './partition-types.ts'
 import { awaitProposal } from './proposal-wait.ts'
 
@@ -53,6 +54,18 @@ export class TransactionPath {
     const { log, group } = this.#parts
     if (log.state.kind === 'closed') return false
     return log.transactions.hasUndecided || log.logEndOffset < group.endOffset
+  }
+
+  /** See {@link transactionsEndedAfter}. Errors: any from ServingErrors; PARTITION_DAMAGED. */
+  async endedAfter(offset: number): Promise<readonly EndedTransaction[]> {
+    const { log, group, errors } = this.#parts
+    const servingError = errors.current()
+    if (servingError !== null) throw servingError
+    try {
+      return await transactionsEndedAfter(log, offset, group.highWatermark)
+    } catch (error) {
+      throw errors.terminalErrorForClients() ?? publicError(error, this.#parts)
+    }
   }
 
   /**

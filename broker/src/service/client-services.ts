@@ -57,6 +57,7 @@ import { QueueTopics } from './queues/queue-topics.ts'
 import { RedriveApi } from './queues/redrive-api.ts'
 import { RedriveHost } from './queues/redrive-host.ts'
 import { ScheduleOwners } from './queues/schedule-owners.ts'
+import { RecoveryEffects } from './recovery/recovery-effects.ts'
 import { AuthenticationApi, type AuthenticationRules } from './security/authentication-api.ts'
 import { ConsoleSessions } from './security/console-sessions.ts'
 import { Quotas } from './security/quotas.ts'
@@ -179,6 +180,8 @@ export class ClientServices {
   readonly queueAdmin: QueueAdminServices
   readonly shares: ShareApi
   readonly transactions: TransactionServices
+  /** Adjusts groups and transactions to recovered partitions. */
+  readonly recoveryEffects: RecoveryEffects
   readonly security: SecurityApi
   readonly addresses: BrokerAddresses
   readonly topicNames: TopicNames
@@ -258,6 +261,7 @@ export class ClientServices {
     this.shares = new ShareApi({ ...shared, ...withQueues, host: shareHost })
     this.queueAdmin = this.#createQueueAdmin(options, { ...withQueues, host: queueHost, read, queueTopics })
     this.transactions = new TransactionServices({ ...metadata, locator: this.groups.locator, queues: queueHost })
+    this.recoveryEffects = new RecoveryEffects({ ...options, queues: queueHost })
     this.statistics = new Statistics({ ...options, ...settings })
     const withStatistics = { ...withTopics, statistics: this.statistics }
     this.topicList = new TopicList({ ...withStatistics, groups: this.groups })

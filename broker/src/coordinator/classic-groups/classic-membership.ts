@@ -9,6 +9,7 @@ import { checkGeneration, checkMember, rebalanceInProgress, unknownClassicMember
 import type { ClassicMember } from './classic-group.ts'
 import { checkAssignmentBytes } from './classic-limits.ts'
 import type { ClassicIdentity, ClassicLeave, ClassicSync } from './classic-types.ts'
+import { CONSUMER_PROTOCOL, subscriptionIn } from './consumer-protocol.ts'
 import {
   beginRebalance,
   type ClassicOperation,
@@ -125,6 +126,17 @@ export function expireClassic(operation: ClassicOperation): void {
   const unsynced = [...classic.unsynced]
   removeAll(operation, unsynced, () => 'it did not send SyncGroup in time')
   if (unsynced.length > 0) beginRebalance(operation, 'members did not send SyncGroup in time')
+}
+
+/** Removes the consumers that subscribe to one of the topics. They learn of it with their next request, and rejoin. */
+export function removeClassicReaders(operation: ClassicOperation, topics: readonly string[], reason: string): void {
+  const { classic, effects } = operation
+  if (classic.protocolType !== CONSUMER_PROTOCOL) return
+  const readers = [...classic.members.values()].filter(({ value }) => {
+    return subscriptionIn(value.protocols, effects.context.topics)?.topics.some((topic) => topics.includes(topic))
+  })
+  removeAll(operation, readers, () => reason)
+  if (readers.length > 0) rebalanceAfterRemoval(operation, reason)
 }
 
 function rebalanceAfterExpiry(operation: ClassicOperation, expired: readonly ClassicMember[]): void {

@@ -49,6 +49,7 @@ import { isSubscribed } from './subscriptions.ts'
 import { assignPartitions } from './targets.ts'
 import { isPurged, type TopicCatalog, type TopicsDelta, topicsDelta } from './topic-catalog.ts'
 import { TopicPatterns } from './topic-patterns.ts'
+import { TruncationRequests } from './truncation-requests.ts'
 
 const ALL_FEATURES: FeatureGate = { allows: () => true }
 
@@ -58,6 +59,7 @@ export class GroupShard {
   readonly queues: QueueRequests
   readonly controls: ControlRequests
   readonly backup: GroupBackup
+  readonly truncations: TruncationRequests
   readonly #config: GroupConfig
   readonly #features: FeatureGate
   readonly #table = new GroupTable()
@@ -74,6 +76,7 @@ export class GroupShard {
     this.queues = new QueueRequests(this.#table)
     this.controls = new ControlRequests(this.#table)
     this.backup = new GroupBackup(this.#table)
+    this.truncations = new TruncationRequests(this.#table)
   }
 
   /** Estimated size of all live records in bytes. */

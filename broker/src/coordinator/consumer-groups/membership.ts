@@ -131,6 +131,15 @@ export function removeMembersAtAddress(pending: PendingRecords, address: string)
   if (dead.length > 0 && !maybeConvertToClassic(pending)) assignPartitions(pending, true)
 }
 
+/** Removes members that are alive. They learn of it with their next request, and rejoin. */
+export function removeMembers(pending: PendingRecords, members: readonly Member[], reason: string): void {
+  for (const member of members) {
+    pending.events.push(`member ${member.memberId} of group ${pending.group.groupId} was removed: ${reason}`)
+    removeMember(pending, member)
+  }
+  if (members.length > 0 && !maybeConvertToClassic(pending)) assignPartitions(pending, true)
+}
+
 /**
  * Removes members whose join never completed because its records were lost with the previous leader.
  * @returns whether there were any.

@@ -16,6 +16,11 @@ export function lockLostError({ partition, offset, attempt }: DeliveryId): Strat
   return new StratalogError('LOCK_LOST', text, { partition })
 }
 
+export function truncatedJobError({ partition, offset }: JobPosition): StratalogError {
+  const text = `job ${partition}@${offset} no longer exists: a recovery has truncated its partition`
+  return new StratalogError('LOCK_LOST', text, { partition })
+}
+
 export function stagedElsewhereError({ partition, offset }: JobPosition): StratalogError {
   const text = `job ${partition}@${offset} is part of another transaction, whose outcome is not known yet`
   return new StratalogError('CONCURRENT_TRANSACTIONS', text, { partition })

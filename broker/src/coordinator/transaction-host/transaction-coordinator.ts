@@ -84,6 +84,11 @@ export class TransactionCoordinator {
     return this.#coordinatorOfPartition(count === 0 ? null : partitionOfTransactionalId(transactionalId, count))
   }
 
+  /** The coordinator of one partition of the topic. Throws the same errors as {@link activeOf}. */
+  activeAt(partition: number): ActiveTransactions {
+    return this.#coordinatorOfPartition(partition)
+  }
+
   #coordinatorOfPartition(partition: number | null): ActiveTransactions {
     const active = this.#hostedPartitions.get(partition ?? -1)?.active
     if (active === undefined) {

@@ -116,7 +116,7 @@ export class Decisions {
     const { committedEpoch, abandonedEpoch, producerEpoch: nextEpoch } = producer.value
     const isLatestTransaction = producerEpoch === nextEpoch - 1
     const isCommitted = producerEpoch === committedEpoch
-    const isAbandoned = producerEpoch === abandonedEpoch
+    const isAbandoned = producerEpoch === abandonedEpoch || this.#isSkippedByRecovery(producer, producerEpoch)
     const isValidRetry =
       outcome === 'commit' ? isCommitted || isAbandoned : isAbandoned || (isLatestTransaction && !isCommitted)
     if (!isValidRetry) return producerFencedError(transaction, nextEpoch)
@@ -134,6 +134,7 @@ export class Decisions {
     nowMs: number,
   ): Change<EndResponse> {
     const { successorId } = producer.value
+    producer.isInterrupted = false
     if (!this.isExhausted(producer)) return { records, response: { error, next: producer.transaction }, markers }
     if (successorId === null && this.#table.freshIdCount > 0) {
       const succession = this.createSuccessor(producer, nowMs)
@@ -166,6 +167,13 @@ export class Decisions {
    */
   rejectAfterCommit({ producerId }: TransactionId, rejection: StratalogError): Change<StratalogError> {
     return { records: [this.#table.currentStateRecord(producerId)], response: rejection, markers: [] }
+  }
+
+  /** Whether a recovery has used up this epoch; see transaction-recovery.ts. It does so after abandoning an epoch. */
+  #isSkippedByRecovery(producer: Producer, producerEpoch: number): boolean {
+    const { abandonedEpoch, committedEpoch } = producer.value
+    if (!this.isExhausted(producer) || abandonedEpoch === null) return false
+    return producerEpoch > abandonedEpoch && abandonedEpoch > (committedEpoch ?? -1)
   }
 
   /** Ends the transaction and bumps the epoch in one record, so that late requests cannot join the next transaction. */

@@ -33,6 +33,10 @@ export class Producer implements Timed {
   knownParticipants: KnownParticipants | null = null
   /** Whether the producer's process is known to have exited. Leader only. */
   isDead = false
+  /** The producer's epoch when the term began; null if it was created during the term. Leader only. */
+  loadedEpoch: number | null = null
+  /** Whether a recovery has aborted its transaction, and the client has not learned of that yet. Leader only. */
+  isInterrupted = false
   /** The commits that await confirmation, by participant key; null = none. Leader only. */
   #unconfirmed: Map<string, UnconfirmedCommit> | null = null
 

@@ -21,6 +21,7 @@ import { RegisteredProducers } from './registered-producers.ts'
 import { notOpenError, ownedByAnotherError, unknownTransactionError } from './transaction-errors.ts'
 import { checkInit, checkParticipants, checkProducerLimit, checkTransaction } from './transaction-limits.ts'
 import type { TransactionRecord } from './transaction-records.ts'
+import { TransactionRecovery } from './transaction-recovery.ts'
 import type {
   Change,
   EndRequest,
@@ -48,6 +49,7 @@ export class TransactionShard {
   readonly registered: RegisteredProducers
   /** The registered producers whose clients keep one epoch for all transactions. */
   readonly v1Clients: TransactionV1Clients
+  readonly recovery: TransactionRecovery
   readonly #config: TransactionConfig
   readonly #table: ProducerTable
   readonly #decisions: Decisions
@@ -59,6 +61,7 @@ export class TransactionShard {
     this.#decisions = new Decisions(config, this.#table)
     this.registered = new RegisteredProducers(config, this.#table, this.#decisions)
     this.v1Clients = new TransactionV1Clients(this.#table, this.#decisions)
+    this.recovery = new TransactionRecovery(config, this.#table, this.#decisions)
   }
 
   /** Estimated size of all live records in bytes. */
@@ -96,6 +99,7 @@ export class TransactionShard {
       const { producerId, value } = producer
       // Restart the transaction timeout, because clocks differ between brokers.
       for (const participant of value.registration?.joined ?? []) producer.addParticipant(participant, nowMs)
+      this.recovery.onLoaded(producer)
       this.#table.startExpiry(producer, nowMs)
       producer.expectConfirmations(value.commits)
       for (const { producerEpoch, participants } of value.commits) {
@@ -174,6 +178,7 @@ export class TransactionShard {
   queryOutcome({ transaction, participant, ageMs, isAbandoned }: OutcomeQuery, nowMs: number): Change<Verdict> {
     const { producerId, producerEpoch } = transaction
     const producer = this.#table.get(producerId)
+    this.recovery.onQuery(transaction, participant)
     const unconfirmedEpoch = producer?.unconfirmedEpochOf(participant) ?? null
     if (unconfirmedEpoch !== null && unconfirmedEpoch < producerEpoch) {
       // Report the earlier commit first. The later transaction's marker would make the participant abort that one.

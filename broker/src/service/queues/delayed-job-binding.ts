@@ -24,7 +24,7 @@ interface Marker {
   readonly epoch: number | null
 }
 
-const REMOVAL_BATCH_SIZE = 2000
+export const REMOVAL_BATCH_SIZE = 2000
 
 export class TopicBinding {
   readonly #table: DelayedJobTable

@@ -178,7 +178,10 @@ export class JobSender {
       return NO_CHANGE
     }
     const sequence = (dispatch.sequence + dispatch.jobIds.length) % 2 ** 31
-    this.#producers.set(partitionKeyOf(dispatch), { producerId: dispatch.producerId, sequence })
+    // A recovery may have truncated later dispatches from the coordinator's log. Their sequences must not be reused,
+    // because the queue would drop the new batches as duplicates.
+    if (isRetry) this.#producers.delete(partitionKeyOf(dispatch))
+    else this.#producers.set(partitionKeyOf(dispatch), { producerId: dispatch.producerId, sequence })
     return { ...this.#changeAfterRun(jobs), dispatch: null }
   }
 

@@ -3,7 +3,7 @@
  * That coordinator stores the jobs on all replicas of the offsets topic, and enqueues them when they are due
  * (delayed-queue.ts). Until then they take no memory and do not prevent any log from being trimmed.
  */
-import { isStratalogError } from '@stratalog/proto'
+import { isStratalogError, withResolvers } from '@stratalog/proto'
 import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { DelayedJobImport, DelayedJobPage, ImportProgress } from './delayed-job-backup.ts'
@@ -23,6 +23,7 @@ interface HostedQueues {
 }
 
 const TICK_MS = 50
+const FORGET_WAIT_MS = 1000
 
 /** Hosts the delayed jobs of all queues. Every method can fail with coordinator errors, such as NOT_COORDINATOR. */
 export class DelayedJobs {
@@ -73,6 +74,21 @@ export class DelayedJobs {
   /** Errors: see {@link DelayedQueue.import}. */
   async import(queue: string, request: DelayedJobImport): Promise<ImportProgress> {
     return await this.#queueOf(queue).import(request)
+  }
+
+  /**
+   * Forgets the deduplication ids of those queues that the coordinator stores. A queue that is sending due jobs to a
+   * leaderless partition cannot do that yet, and is not awaited. It forgets the ids before it handles later requests.
+   */
+  async forgetEnqueuedIds(active: ActiveCoordinator, queues: readonly string[]): Promise<void> {
+    await active.whenApplied()
+    const stored = await active.store.delayedGroups()
+    const steps = queues
+      .filter((name) => stored.has(name))
+      .map((name) => this.#queueIn(active, name).forgetEnqueuedIds())
+    const { promise: timeout, resolve } = withResolvers<void>()
+    const cancel = this.#options.clock.schedule(FORGET_WAIT_MS, resolve)
+    await Promise.race([Promise.all(steps), timeout]).finally(cancel)
   }
 
   /** Returns the queue's delayed jobs. The result must be used before the next tick, which drops unused queues. */

@@ -16,8 +16,9 @@ import {
   planImport,
   readPage,
 } from './delayed-job-backup.ts'
-import { TopicBinding } from './delayed-job-binding.ts'
+import { REMOVAL_BATCH_SIZE, TopicBinding } from './delayed-job-binding.ts'
 import { assertStorable } from './delayed-job-check.ts'
+import { isMarkerId } from './delayed-job-ids.ts'
 import { type AddedJobs, JobIntake, type NewDelayedJob } from './delayed-job-intake.ts'
 import {
   type DelayedJobList,
@@ -28,7 +29,7 @@ import {
   statusOf,
 } from './delayed-job-listing.ts'
 import { JobSender, type JobSenderOptions, RETRY_MS } from './delayed-job-sender.ts'
-import { DelayedJobTable } from './delayed-job-table.ts'
+import { DelayedJobTable, type RemovedJob } from './delayed-job-table.ts'
 
 export interface DelayedQueueOptions extends JobSenderOptions {
   readonly features: FeatureGate
@@ -133,6 +134,20 @@ export class DelayedQueue {
       const plan = await planImport(active.store, queue, { ...request, jobs }, this.#options.clock.nowMs())
       await this.#table.save(plan)
       return plan.progress
+    })
+  }
+
+  /** Removes the deduplication ids of enqueued jobs, so that jobs with these ids are accepted again. */
+  async forgetEnqueuedIds(): Promise<void> {
+    const table = this.#table
+    await this.#runExclusively(async () => {
+      await table.whenStoreCaughtUp()
+      const removed: RemovedJob[] = []
+      for await (const { isPut, isSchedule: _, ...job } of table.active.store.delayedEntries(table.queue, '')) {
+        if (isPut && !isMarkerId(job.jobId)) removed.push({ ...job, value: { isPut } })
+        if (removed.length === REMOVAL_BATCH_SIZE) await table.save({ removed: removed.splice(0) })
+      }
+      await table.save({ removed })
     })
   }
 

@@ -7,6 +7,7 @@ import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { type GroupStart, type ShareGroupConfig, shareGroupConfig } from '../../config/group-settings.ts'
 import type { QueueConfig } from '../../config/partition-config.ts'
 import { resolveTopicConfig, type TopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
+import type { LogEnds } from '../../coordinator/consumer-groups/truncation-requests.ts'
 import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { DeadJob, Delivery, DeliveryBudget, QueueRules } from '../../coordinator/queues/queue-types.ts'
@@ -36,6 +37,7 @@ import {
   type WorkerPermissions,
 } from './queue-messages.ts'
 import type { QueueOptions } from './queue-options.ts'
+import { type QueueTruncation, withTruncation } from './queue-truncation.ts'
 import { PendingTakes } from './take-cancellation.ts'
 
 export interface QueueHostOptions
@@ -91,6 +93,8 @@ export class QueueHost {
   readonly #options: QueueHostOptions
   /** Keyed by group and topic id. */
   readonly #hosted = new Map<string, HostedQueue>()
+  /** The topics that a recovery has truncated, by coordinator term and topic id. */
+  readonly #truncations = new WeakMap<ActiveCoordinator, Map<string, QueueTruncation>>()
   readonly #expiry: QueueExpiry
   readonly #stopTimers: () => void
 
@@ -155,6 +159,7 @@ export class QueueHost {
       clock,
       random: Math.random,
       isolation,
+      truncation: this.#truncations.get(active)?.get(topicId),
       rules: rulesOf(name, resolveTopicConfig(configs, this.#options.topicDefaults), deliveryLimit),
       isQueue: () => this.#options.deadLetterAccess.isQueue(name),
       persistsDeliveryState: this.#options.persistsDeliveryState ?? false,
@@ -235,6 +240,24 @@ export class QueueHost {
     this.#hosted.delete(`${groupId}/${topicId}`)
     const queue = await hosted?.queue.catch(() => null)
     queue?.close(new StratalogError('NOT_COORDINATOR', 'the group is restarting on the queue'))
+  }
+
+  /** Discards a coordinator's queues on topics that a recovery has truncated, and fences deliveries of lost jobs. */
+  async discardTruncated(active: ActiveCoordinator, ends: LogEnds): Promise<void> {
+    const truncations = this.#truncations.get(active) ?? new Map<string, QueueTruncation>()
+    this.#truncations.set(active, truncations)
+    for (const topicId of ends.topicIds()) {
+      truncations.set(topicId, withTruncation(truncations.get(topicId), ends.entriesOfTopic(topicId), Math.random()))
+    }
+    const affected = [...this.#hosted.values()].filter(
+      (each) => each.active === active && ends.hasTopic(each.topic.topicId),
+    )
+    await Promise.all(affected.map(({ groupId, topic }) => this.discard(groupId, topic.topicId)))
+  }
+
+  /** See {@link DelayedJobs.forgetEnqueuedIds}. */
+  forgetEnqueuedIds(active: ActiveCoordinator, queues: readonly string[]): Promise<void> {
+    return this.#options.delayed.forgetEnqueuedIds(active, queues)
   }
 
   /**

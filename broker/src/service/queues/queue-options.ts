@@ -4,6 +4,7 @@ import type { DeadJob, GroupControls, QueueRules } from '../../coordinator/queue
 import type { Clock } from '../../runtime/clock.ts'
 import type { DeadLetterWriterOptions } from './dead-letter-writer.ts'
 import type { JobReaderOptions, QueueTopic, ReadRecords } from './job-reader.ts'
+import type { QueueTruncation } from './queue-truncation.ts'
 
 export interface QueueOptions
   extends Pick<DeadLetterWriterOptions, 'writeDeadLetter'>,
@@ -13,6 +14,8 @@ export interface QueueOptions
   /** The group's coordinator for the current leader term. */
   readonly active: ActiveCoordinator
   readonly rules: QueueRules
+  /** Set if a recovery has truncated the topic during this term. */
+  readonly truncation?: QueueTruncation | undefined
   /** The group's pause state, rate limit and bindings. Default: none. */
   readonly controls?: GroupControls
   readonly read: ReadRecords

@@ -18,6 +18,7 @@ import { setMaxListeners } from 'node:events'
 import { StratalogError, withResolvers } from '@stratalog/proto'
 import type { GroupStart } from '../../config/group-settings.ts'
 import { partitionPosition } from '../../coordinator/consumer-groups/queue-positions.ts'
+import { truncatedJobError } from '../../coordinator/queues/delivery-errors.ts'
 import { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
 import type { JobLedger } from '../../coordinator/queues/job-ledger.ts'
 import type {
@@ -46,6 +47,7 @@ import { QueueSaves } from './queue-saves.ts'
 import type { PartitionProgress, PollRequest, QueueSnapshot, QueueStats } from './queue-stats.ts'
 import { loadLedgers, type StoredQueue, writeChanges } from './queue-store.ts'
 import { QueueTimer } from './queue-timer.ts'
+import { isTruncatedDelivery } from './queue-truncation.ts'
 import { QueueView } from './queue-view.ts'
 
 export type { PartitionProgress, QueueStats } from './queue-stats.ts'
@@ -82,7 +84,7 @@ export class Queue {
 
   private constructor(options: QueueOptions, ledgers: readonly JobLedger[]) {
     const { active, groupId, topic, rules, random, clock, warn, isQueue = () => false } = options
-    const { epoch } = active
+    const { epoch } = options.truncation ?? active
     const { signal } = this.#closing
     const run = (): void => this.#runDispatch()
     const nowMs = (): number => this.#timer.nowMs()
@@ -271,9 +273,10 @@ export class Queue {
     mayDeadLetter?: WorkerOptions['mayDeadLetter'],
   ): Promise<readonly (StratalogError | null)[]> {
     const nowMs = this.#timer.nowMs()
-    const errors = results.map(
-      (result) => this.#stagingErrorOf(result) ?? this.#dispatch.applyResult(result, nowMs, mayDeadLetter),
-    )
+    const errors = results.map((result) => {
+      if (isTruncatedDelivery(this.#options.truncation, result.delivery)) return truncatedJobError(result.delivery)
+      return this.#stagingErrorOf(result) ?? this.#dispatch.applyResult(result, nowMs, mayDeadLetter)
+    })
     await this.#dispatchAndSave()
     return errors
   }

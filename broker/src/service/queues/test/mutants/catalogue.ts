@@ -23,7 +23,7 @@ export const DELAYED_MUTANTS: readonly MutantDefinition<object>[] = [
     'repeats-a-dispatch-and-uses-its-sequence-again',
     'rocketmq#7927',
     SENDER,
-    '    this.#producers.set(partitionKeyOf(dispatch), {',
+    '    if (isRetry) this.#producers.delete(partitionKeyOf(dispatch))\n    else this.#producers.set(partitionKeyOf(dispatch), {',
     '    if (!isRetry) this.#producers.set(partitionKeyOf(dispatch), {',
   ),
   defineMutant(

@@ -1,0 +1,155 @@
+/** Directs the transaction coordinators and the participants of the whole cluster through a recovery. */
+import { isStratalogError, StratalogError } from '@stratalog/proto'
+import type { ClusterView } from '../../cluster/cluster-view.ts'
+import { partitionOfGroup } from '../../coordinator/group-host/group-coordinator.ts'
+import { partitionOfProducer } from '../../coordinator/transaction-host/transaction-coordinator.ts'
+import type { Participation } from '../../coordinator/transactions/transaction-recovery.ts'
+import { type Participant, participantKey } from '../../coordinator/transactions/transaction-types.ts'
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
+import { isInternalTopic } from '../../metadata/topic-name.ts'
+import { TRANSACTIONS_TOPIC } from '../../metadata/transactions-topic.ts'
+import type { PeerRequests } from '../../peer/peer-requests.ts'
+import { runBounded } from '../../runtime/run-bounded.ts'
+import { QUERY_OUTCOMES, type Results, WRITE_MARKERS } from '../transactions/peer-requests.ts'
+import type { InternalLeaders } from './internal-leaders.ts'
+import {
+  ENDED_TRANSACTIONS,
+  type EndedParticipation,
+  FENCE_TRANSACTIONS,
+  OPEN_TRANSACTIONS,
+  RECOVERED_OUTCOMES,
+  type UnfinishedTransactions,
+} from './peer-requests.ts'
+import type { RecoveredEnd, ResolvedTransaction } from './recovery-types.ts'
+import { reportTransactions } from './transaction-report.ts'
+
+export interface TransactionResolverOptions {
+  readonly image: () => Pick<MetadataImage, 'topicsByName' | 'topicsById'>
+  readonly cluster: Pick<ClusterView, 'leaderOf' | 'liveness'>
+  readonly requests: Pick<PeerRequests, 'send'>
+}
+
+const CONCURRENT_SCANS = 8
+
+export class TransactionResolver {
+  readonly #options: TransactionResolverOptions
+  readonly #leaders: InternalLeaders
+
+  constructor(options: TransactionResolverOptions, leaders: InternalLeaders) {
+    this.#options = options
+    this.#leaders = leaders
+  }
+
+  /** Runs while the recovered data partitions have no leaders; see TransactionRecovery.prepare. */
+  async prepare(ends: readonly RecoveredEnd[]): Promise<void> {
+    if (!this.#hasCoordinators()) return
+    const found = await this.#unfinishedByBroker(ends)
+    const open = distinct(found.flatMap(({ inSurvivingLogs }) => inSurvivingLogs))
+    await this.#leaders.forEach(TRANSACTIONS_TOPIC, (partition, send) => {
+      return send(FENCE_TRANSACTIONS, { partition, ends, open: this.#coordinatedBy(partition, open) })
+    })
+  }
+
+  /** Ends the transactions that the recovery interrupted, and reports them together with those that have ended since. */
+  async resolve(ends: readonly RecoveredEnd[]): Promise<ResolvedTransaction[]> {
+    if (!this.#hasCoordinators()) return []
+    const { topicsById } = this.#options.image()
+    const dataEnds = ends.filter(({ topic, topicId }) => !isInternalTopic(topic) && topicsById.has(topicId))
+    const leaderIds = dataEnds.map((end) => this.#leaderOf(end))
+    const recoveredLogs = new Set(
+      ends.flatMap(({ topic, partition }) => (topic === TRANSACTIONS_TOPIC ? partition : [])),
+    )
+    const isCoordinatorRecovered = (producerId: number): boolean => recoveredLogs.has(this.#partitionOf(producerId))
+    await this.#leaders.forEach(TRANSACTIONS_TOPIC, (partition, send) => {
+      return send(FENCE_TRANSACTIONS, { partition, ends, open: null })
+    })
+    for (const { brokerId, inSurvivingLogs, all } of await this.#unfinishedByBroker(dataEnds)) {
+      const served = new Set(all.map(keyOf))
+      const interrupted = inSurvivingLogs.filter((each) => served.has(keyOf(each)))
+      await this.#end(brokerId, interrupted, true)
+      // The producers from before the recovery are retired, so only their transactions end here.
+      const orphaned = all.filter(({ transaction }) => isCoordinatorRecovered(transaction.producerId))
+      await this.#end(brokerId, orphaned, false)
+    }
+    const ended: EndedParticipation[] = []
+    await runBounded(dataEnds.entries(), CONCURRENT_SCANS, async ([index, end]) => {
+      for (const each of await this.#options.requests.send(leaderIds[index]!, ENDED_TRANSACTIONS, end)) ended.push(each)
+    })
+    const outcomes = await this.#leaders.forEach(TRANSACTIONS_TOPIC, (partition, send) => {
+      return send(RECOVERED_OUTCOMES, { partition, ends, ended: this.#coordinatedBy(partition, ended) })
+    })
+    return reportTransactions(outcomes.flat(), { nameOf: (each) => this.#nameOf(each), isCoordinatorRecovered })
+  }
+
+  /**
+   * Queries the outcomes of transactions that are open on a broker, and has it write their markers.
+   * @param isAbandoned whether a transaction that is still in progress is aborted.
+   */
+  async #end(brokerId: number, open: readonly Participation[], isAbandoned: boolean): Promise<void> {
+    await this.#leaders.forEach(TRANSACTIONS_TOPIC, async (partition, send) => {
+      const queries = this.#coordinatedBy(partition, open).map((each) => ({ ...each, ageMs: 0, isAbandoned }))
+      if (queries.length === 0) return
+      const verdicts = valuesOf(await send(QUERY_OUTCOMES, queries))
+      const markers = verdicts.flatMap((verdict) => (verdict.kind === 'ended' ? verdict.marker : []))
+      valuesOf(await this.#options.requests.send(brokerId, WRITE_MARKERS, { coordinatorEpoch: 0, markers }))
+    })
+  }
+
+  #unfinishedByBroker(ends: readonly RecoveredEnd[]): Promise<(UnfinishedTransactions & { brokerId: number })[]> {
+    const { cluster, requests } = this.#options
+    const brokerIds = [...cluster.liveness()].filter(([, { isUp }]) => isUp).map(([brokerId]) => brokerId)
+    return Promise.all(
+      brokerIds.map(async (brokerId) => ({
+        brokerId,
+        ...(await requests.send(brokerId, OPEN_TRANSACTIONS, { ends })),
+      })),
+    )
+  }
+
+  #hasCoordinators(): boolean {
+    return this.#options.image().topicsByName.has(TRANSACTIONS_TOPIC)
+  }
+
+  #partitionOf(producerId: number): number {
+    return partitionOfProducer(
+      producerId,
+      this.#options.image().topicsByName.get(TRANSACTIONS_TOPIC)!.partitions.length,
+    )
+  }
+
+  #coordinatedBy<Item extends Participation>(partition: number, items: readonly Item[]): Item[] {
+    return items.filter(({ transaction }) => this.#partitionOf(transaction.producerId) === partition)
+  }
+
+  #leaderOf({ topic, topicId, partition }: RecoveredEnd): number {
+    const { leaderId } = this.#options.cluster.leaderOf(topicId, partition)
+    if (leaderId !== null) return leaderId
+    throw new StratalogError('LEADER_NOT_AVAILABLE', `${topic}-${partition} has no leader yet`, { topic, partition })
+  }
+
+  #nameOf(participant: Participant): string {
+    const { topicsById, topicsByName } = this.#options.image()
+    if (participant.kind === 'partition') {
+      return `${topicsById.get(participant.topicId)?.name ?? participant.topicId}-${participant.partition}`
+    }
+    const partitionCount = topicsByName.get(OFFSETS_TOPIC)?.partitions.length ?? 1
+    return `${OFFSETS_TOPIC}-${partitionOfGroup(participant.groupId, partitionCount)}`
+  }
+}
+
+function keyOf({ transaction, participant }: Participation): string {
+  return `${transaction.producerId} ${transaction.producerEpoch} ${participantKey(participant)}`
+}
+
+function distinct(participations: readonly Participation[]): Participation[] {
+  return [...new Map(participations.map((each) => [keyOf(each), each])).values()]
+}
+
+/** Throws the first error. */
+function valuesOf<Value>(results: Results<Value>): Value[] {
+  return results.map((result) => {
+    if (isStratalogError(result)) throw result
+    return result
+  })
+}
