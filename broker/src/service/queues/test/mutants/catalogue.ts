@@ -30,7 +30,7 @@ export const DELAYED_MUTANTS: readonly MutantDefinition<object>[] = [
     'forgets-what-a-former-coordinator-has-begun',
     'pulsar#20099',
     'queues/delayed-queue.ts',
-    '      if (!wasRecovered) await this.#sender.recover()\n',
+    '      if (!wasRecovered && !isSuspended) await this.#sender.recover()\n',
     '',
   ),
   defineMutant(
