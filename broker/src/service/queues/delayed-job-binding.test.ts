@@ -101,3 +101,37 @@ test('jobs that release 0.2.0 has added for a re-created topic survive the next 
   await elect(3)
   assert.ok((await putValues()).includes('after the rollback'))
 })
+
+test('the jobs of a retained topic are suspended across a failover, and run once it is undeleted', async () => {
+  await add('kept')
+  later.retainTopic()
+  await elect(2)
+  assert.deepEqual(await putValues(), [])
+  await assert.rejects(later.delayed.add(QUEUE, [delayedJob('late', 0)]), { code: 'UNKNOWN_TOPIC_OR_PARTITION' })
+  later.undeleteTopic()
+  assert.deepEqual(await putValues(), ['kept'])
+})
+
+test('a batch that was written just before the deletion is not written again after the undeletion', async () => {
+  await add('once')
+  later.nextFault = () => ({ error: new StratalogError('BROKER_NOT_AVAILABLE'), isWritten: true })
+  await pass(DELAY_MS)
+  later.retainTopic()
+  later.nextFault = () => null
+  await pass(DELAY_MS)
+  later.undeleteTopic()
+  assert.deepEqual(await putValues(), ['once'])
+  assert.equal(await later.delayed.count(QUEUE), 0)
+})
+
+for (const ending of ['purgeTopic', 'createTopic'] as const) {
+  test(`suspended jobs are removed by ${ending}`, async () => {
+    await add('old')
+    later.retainTopic()
+    await pass(200)
+    later[ending]()
+    later.refreshKnownTopicId()
+    assert.deepEqual(await putValues(), [])
+    assert.deepEqual(await leader().store.delayedGroups(), new Set())
+  })
+}

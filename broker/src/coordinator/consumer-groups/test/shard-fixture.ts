@@ -164,7 +164,11 @@ export class ShardFixture {
   }
 
   setTopics(...topics: TopicSummary[]): GroupChange[] {
-    const after = topicCatalogOf(this.topics.version + 1, topics)
+    return this.setCatalog(topics, [])
+  }
+
+  setCatalog(topics: readonly TopicSummary[], retainedIds: readonly string[]): GroupChange[] {
+    const after = topicCatalogOf(this.topics.version + 1, topics, retainedIds)
     const delta = topicsDelta(this.topics, after)
     this.topics = after
     return this.#recordChanges(this.shard.topicsChanged(delta, this.nowMs))

@@ -41,6 +41,8 @@ export class DelayedJobsFixture {
   #topicId: string | null = topicIdOf(1)
   /** The topic id that the brokers know. It is stale until {@link refreshKnownTopicId} is called. */
   #knownTopicId = this.#topicId
+  /** The id of the deleted topic while it can be undeleted. */
+  #retainedId: string | null = null
   #topicCount = 1
   readonly #brokers: { readonly replica: Replica; readonly delayed: DelayedJobs }[] = []
   readonly #producers = new ProducerState(1000)
@@ -69,6 +71,23 @@ export class DelayedJobsFixture {
     this.#topicId = null
   }
 
+  /** Deletes the topic so that it can be undeleted. This and the next two changes are known immediately. */
+  retainTopic(): void {
+    this.#retainedId = this.#topicId
+    this.deleteTopic()
+    this.refreshKnownTopicId()
+  }
+
+  undeleteTopic(): void {
+    this.#topicId = this.#retainedId
+    this.#retainedId = null
+    this.refreshKnownTopicId()
+  }
+
+  purgeTopic(): void {
+    this.#retainedId = null
+  }
+
   /** Creates the topic with a new id, replacing any existing topic. */
   createTopic(): void {
     this.#topicId = topicIdOf(++this.#topicCount)
@@ -92,7 +111,7 @@ export class DelayedJobsFixture {
       coordinator: { activeCoordinators, activeOf } as unknown as DelayedJobsOptions['coordinator'],
       topicView: {
         topicIdOf: () => this.#knownTopicId,
-        isRetained: () => false,
+        isRetained: (topicId) => topicId === this.#retainedId,
         layoutOf: () => ({ partitionCount: 1, hasPriorities: false, isKeyOrdered: false }),
         tryCatchUp: async () => this.refreshKnownTopicId(),
         catchUp: async () => this.refreshKnownTopicId(),

@@ -1,0 +1,94 @@
+/** Deleting, undeleting and purging topics through the CLI, against three broker processes. */
+import assert from 'node:assert/strict'
+import { readdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import { after, before, test } from 'node:test'
+import { createQueue } from '@stratalog/consumer'
+import { runCommand } from '../run-command.ts'
+import { TestCluster } from './test-cluster.ts'
+
+let cluster: TestCluster
+
+before(async () => {
+  cluster = await TestCluster.start()
+})
+after(() => cluster[Symbol.asyncDispose]())
+
+/** Runs the CLI, checks its exit status, and returns its output or error. */
+async function cli(line: string, expectedStatus = 0): Promise<string> {
+  const { status, stdout, stderr } = await runCommand(line.split(' '), { bootstrap: cluster.brokers.bootstrap })
+  assert.equal(status, expectedStatus, stderr)
+  return status === 0 ? String(stdout) : stderr
+}
+
+async function retainedDirectories(): Promise<string[]> {
+  const listings = await Promise.all([1, 2, 3].map((id) => readdir(join(cluster.dataDir(id), 'topics'))))
+  return listings.flat().filter((name) => name.endsWith('.retained'))
+}
+
+test('a topic returns with its records, settings and group offsets, also after its name was reused', async () => {
+  const { admin } = cluster.client
+  const offsets = async (): Promise<string[]> =>
+    (await admin.fetchOffsets('billing')).map(({ topic, partition, offset }) => `${topic}-${partition}@${offset}`)
+  await cli('topic create orders --partitions 3 --config retention.ms=86400001')
+  await cluster.send('orders', 30)
+  await admin.commitOffsets('billing', [{ topic: 'orders', partition: 1, offset: 4 }])
+  assert.match(await cli('topic delete orders --yes'), /undo it with: stratalog topic undelete orders/)
+  assert.match(await cli('topic list --deleted'), /^orders +[0-9a-f]{32} +3 /m)
+  await cluster.until(
+    async () => (await offsets()).length === 0,
+    () => 'the offsets of the deleted topic are visible',
+  )
+  assert.match(await cli('topic undelete orders --dry-run'), /can be undeleted/)
+  assert.equal(await cli('topic undelete orders'), 'undeleted topic orders with 3 partitions\n')
+  await cluster.send('orders', 30)
+  await cluster.assertNoRecordLost('orders')
+  assert.deepEqual(await offsets(), ['orders-1@4'])
+
+  await cli('topic delete orders --yes')
+  const [{ topicId }] = JSON.parse(await cli('topic list --deleted --output json'))
+  await cli('topic create orders')
+  await admin.produceRecords({ topic: 'orders', records: [{ value: Buffer.from('new') }] })
+  assert.match(await cli('topic undelete orders', 4), /another topic is now named orders/)
+  await cli('topic delete orders --yes')
+  assert.match(await cli('topic undelete orders', 1), /2 deleted topics are named orders/)
+  await cli(`topic undelete orders --id ${topicId} --as restored`)
+  await cluster.assertNoRecordLost('restored')
+  assert.deepEqual(await offsets(), ['restored-1@4'])
+  assert.equal((await admin.describeTopics(['restored']))[0]!.configs['retention.ms'], '86400001')
+
+  await cli('topic purge orders --yes')
+  assert.equal(await cli('topic delete restored --permanent --yes'), 'deleted topic restored\n')
+  for (const name of ['orders', 'restored']) assert.match(await cli(`topic undelete ${name}`, 3), /no deleted topic/)
+  await cluster.until(
+    async () => (await retainedDirectories()).length === 0,
+    () => 'the purged topic still has directories',
+  )
+})
+
+test('a queue returns with its unfinished and delayed jobs, and finished jobs stay finished', async () => {
+  {
+    await using queue = createQueue<string>(cluster.client, 'emails', { partitionCount: 1 })
+    await queue.putMany(['finished', 'open'])
+    await (await queue.take()).done()
+    await queue.put('delayed', { delayMs: 3_600_000 })
+  }
+  await cli('topic delete emails --yes')
+  await cli('topic undelete emails')
+  await using queue = createQueue<string>(cluster.client, 'emails')
+  assert.equal((await queue.take()).value, 'open')
+  const { ready, scheduled } = await queue.stats()
+  assert.deepEqual({ ready, scheduled }, { ready: 0, scheduled: 1 })
+})
+
+test('the replication factor is changed online, and describe shows when partitions differ', async () => {
+  await cli('topic create events --partitions 3 --replication-factor 1')
+  await cli('partition move events 1 --to 1,2 --wait')
+  assert.match(await cli('topic describe events'), /^replication factor: +1 to 2 \(differs between partitions\)$/m)
+  assert.match(await cli('topic list'), /^events +3 +1-2 /m)
+  assert.match(await cli('topic alter events --replication-factor 2 --dry-run'), /would change 2 partitions/)
+  assert.match(await cli('topic alter events --replication-factor 4', 2), /must be 1 to 3/)
+  await cli('topic alter events --replication-factor 2 --config retention.ms=1', 2)
+  assert.equal(await cli('topic alter events --replication-factor 3 --wait'), 'topic events has replication factor 3\n')
+  assert.match(await cli('topic describe events'), /^replication factor: +3$/m)
+})
