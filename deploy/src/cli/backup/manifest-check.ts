@@ -20,6 +20,9 @@ const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/
 /** Matches the subdirectory in the path of a file that belongs to a partition's compacted copy. */
 const COMPACTED_DIRECTORY = /\/compacted-[0-9a-f]{8}(?=\/[^/]+$)/
 
+/** Matches the topic name in the path of a topic's file. */
+const TOPIC_IN_PATH = /(?<=^topics\/)[^/]+/
+
 /** Calls `reject` for an invalid manifest. Checks paths too, so that none points outside the backup. */
 export function checkManifest(json: unknown, reject: Reject): void {
   const manifest = fieldsOf(json, 'the file', reject)
@@ -62,7 +65,17 @@ function checkStoredFile(check: FieldCheck, value: unknown, field: string, pathO
   const { path, bytes, sha256 } = check.object(value, field)
   check.matches(SHA256, sha256, `${field}.sha256`)
   check.integer(bytes, `${field}.bytes`)
-  check.assert(path === pathOf(String(sha256)), `${field}.path`, path)
+  check.assert(isSameFile(path, pathOf(String(sha256))), `${field}.path`, path)
+}
+
+/**
+ * Whether the path is the expected one. It may have another valid topic name, because the files of a topic that was
+ * undeleted under a new name stay where they are.
+ */
+function isSameFile(path: unknown, expected: string): boolean {
+  if (path === expected) return true
+  const name = TOPIC_IN_PATH.exec(String(path))?.[0] ?? ''
+  return TOPIC_NAME.test(name) && path === expected.replace(TOPIC_IN_PATH, name)
 }
 
 function checkTopic(check: FieldCheck, topic: Fields, field: string): void {
@@ -128,7 +141,7 @@ function checkRecordFiles(
     check.assert(endOffset > startOffset && endOffset <= copy.endOffset, `${name}.endOffset`, endOffset)
     check.matches(SHA256, fields['sha256'], `${name}.sha256`)
     const plainPath = String(fields['path']).replace(COMPACTED_DIRECTORY, '')
-    check.assert(plainPath === `${directory}/${recordFileName(startOffset)}`, `${name}.path`, fields['path'])
+    check.assert(isSameFile(plainPath, `${directory}/${recordFileName(startOffset)}`), `${name}.path`, fields['path'])
     previousEndOffset = endOffset
   }
 }
