@@ -124,14 +124,32 @@ test('a batch that was written just before the deletion is not written again aft
   assert.equal(await later.delayed.count(QUEUE), 0)
 })
 
-for (const ending of ['purgeTopic', 'createTopic'] as const) {
-  test(`suspended jobs are removed by ${ending}`, async () => {
-    await add('old')
-    later.retainTopic()
-    await pass(200)
-    later[ending]()
-    later.refreshKnownTopicId()
-    assert.deepEqual(await putValues(), [])
-    assert.deepEqual(await leader().store.delayedGroups(), new Set())
-  })
-}
+test('suspended jobs are removed when their topic is purged', async () => {
+  await add('old')
+  later.retainTopic()
+  await pass(200)
+  later.purgeTopic()
+  assert.deepEqual(await putValues(), [])
+  assert.deepEqual(await leader().store.delayedGroups(), new Set())
+})
+
+test('a new topic with the same name neither sees nor receives suspended jobs', async () => {
+  await add('old')
+  later.retainTopic()
+  later.createTopic()
+  later.refreshKnownTopicId()
+  assert.deepEqual(await putValues(), [])
+  assert.equal(await later.delayed.count(QUEUE), 0)
+  assert.deepEqual((await later.delayed.export(QUEUE, '')).jobs, [])
+  later.undeleteTopic()
+  assert.deepEqual(await putValues(), ['old'])
+})
+
+test('a delayed job for a new topic with the same name replaces the suspended jobs', async () => {
+  await add('old')
+  later.retainTopic()
+  later.createTopic()
+  await add('new')
+  assert.equal(await later.delayed.count(QUEUE), 1)
+  assert.deepEqual(await putValues(), ['new'])
+})

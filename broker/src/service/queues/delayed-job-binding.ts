@@ -1,6 +1,7 @@
 /**
  * Ties a queue's delayed jobs to the id of the queue's topic, and removes them when that topic is deleted. While
- * the topic can be undeleted and no other topic has its name, the jobs are *suspended*: kept, but not enqueued.
+ * the topic can be undeleted, the jobs are *suspended*: kept, but not enqueued or listed. That ends early if another
+ * topic with the same name receives a delayed job.
  *
  * Jobs are stored under the queue's name. One additional pseudo-job, the *marker*, holds the topic id.
  * Invariant: the marker is written before the first job and removed after the last, and nothing is added while jobs of
@@ -51,7 +52,7 @@ export class TopicBinding {
   }
 
   get isSuspended(): boolean {
-    return typeof this.#topicId === 'string' && this.#isRetainedUnderName(this.#topicId)
+    return typeof this.#topicId === 'string' && this.#topics.isRetained(this.#topicId)
   }
 
   /** Whether {@link refresh} has nothing to do. */
@@ -74,16 +75,13 @@ export class TopicBinding {
     }
     const marker = markerOf(await this.#table.find(TOPIC_MARKER_ID))
     if (marker?.topicId !== this.#topics.topicIdOf(queue)) await this.#topics.catchUp()
-    if (marker !== null && this.#isRetainedUnderName(marker.topicId)) {
+    if (marker !== null && this.#topics.isRetained(marker.topicId)) {
       this.#topicId = marker.topicId
       return
     }
     const topicId = this.#topics.topicIdOf(queue)
     const isMarkerReliable = marker !== null && (marker.epoch === null || active.epoch <= marker.epoch + 1)
     if (topicId === null || (isMarkerReliable && marker.topicId !== topicId)) {
-      // Clear the marker first, so that the next coordinator does not adopt the remaining jobs if this term ends
-      // midway.
-      await this.#writeMarker('')
       await this.#removeAll()
       this.#topicId = null
       return
@@ -98,20 +96,18 @@ export class TopicBinding {
    */
   async bind(): Promise<void> {
     const { queue } = this.#table
-    if (this.#topics.topicIdOf(queue) === null) await this.#topics.catchUp()
+    if (this.#topics.topicIdOf(queue) === null || this.isSuspended) await this.#topics.catchUp()
     await this.refresh()
     if (!this.isEmpty && !this.isSuspended) return
     const topicId = this.#topics.topicIdOf(queue)
     if (topicId === null) {
       throw new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', `the queue ${queue} does not exist`, { topic: queue })
     }
+    const { isSuspended } = this
     this.#topicId = undefined
+    if (isSuspended) await this.#removeAll()
     await this.#writeMarker(topicId)
     this.#topicId = topicId
-  }
-
-  #isRetainedUnderName(topicId: string): boolean {
-    return this.#topics.isRetained(topicId) && this.#topics.topicIdOf(this.#table.queue) === null
   }
 
   async #writeMarker(topicId: string): Promise<void> {
@@ -130,6 +126,8 @@ export class TopicBinding {
 
   async #removeAll(): Promise<void> {
     const { queue, active } = this.#table
+    // Clear the marker first, so that the next coordinator does not adopt the remaining jobs if this term ends midway.
+    await this.#writeMarker('')
     for (let afterId = ''; ; ) {
       const removed: RemovedJob[] = []
       for await (const { isPut, isSchedule: _, ...job } of active.store.delayedEntries(queue, afterId)) {

@@ -84,7 +84,7 @@ export class DelayedQueue {
   /** @returns whether the job was still waiting. Errors: any error from the coordinator. */
   async cancel(jobId: string): Promise<boolean> {
     return await this.#runStep(async () => {
-      const job = await findWaiting(this.#table, jobId)
+      const job = this.#binding.isSuspended ? null : await findWaiting(this.#table, jobId)
       if (job !== null) await this.#table.save({ removed: [job] })
       return job !== null
     })
@@ -93,18 +93,18 @@ export class DelayedQueue {
   /** Counts the waiting jobs. Errors (also for `find` and `list`): StoreError, or any coordinator error. */
   async count(): Promise<number> {
     await this.#prepareForQuery()
-    return await this.#table.count.get()
+    return this.#binding.isSuspended ? 0 : await this.#table.count.get()
   }
 
   async find(jobId: string): Promise<DelayedJobStatus | null> {
     await this.#prepareForQuery()
-    const job = await findWaiting(this.#table, jobId)
+    const job = this.#binding.isSuspended ? null : await findWaiting(this.#table, jobId)
     return job === null ? null : statusOf(jobId, job)
   }
 
   async list(query: DelayedJobQuery): Promise<DelayedJobList> {
     await this.#prepareForQuery()
-    return await listWaiting(this.#table, query)
+    return this.#binding.isSuspended ? { jobs: [], afterId: '' } : await listWaiting(this.#table, query)
   }
 
   /**
@@ -114,6 +114,7 @@ export class DelayedQueue {
   async export(afterId: string): Promise<DelayedJobPage> {
     const { active, queue } = this.#table
     return await this.#runStep(async () => {
+      if (this.#binding.isSuspended) return { jobs: [], afterId: null }
       await this.#table.whenStoreCaughtUp()
       return await readPage(active.store, queue, afterId)
     })
