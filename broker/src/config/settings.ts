@@ -118,7 +118,7 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
     'Unique id of this broker in its cluster. It is stored in the data directory at the first start and cannot change afterwards.',
   ),
   'broker.rack': text({ default: '' }).describe(
-    'Failure domain of this broker, such as a host or a zone; empty for none.',
+    'Failure domain of this broker, such as a rack or a zone; empty for none. Replicas are spread over hosts without it.',
   ),
   'data.dir': text({ default: './data', pattern: /\S/, allowed: 'a path' }).describe(
     "Directory for all of the broker's data. It is created if missing; a directory with unrelated content is rejected.",

@@ -1,18 +1,19 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { CreatePartitions, CreateTopics, DeleteTopics, KAFKA_ERRORS, NO_UUID } from '@stratalog/kafka'
-import { BrokerCore } from '../../../testing/broker-core.ts'
+import { BrokerCore, type BrokerCoreOptions } from '../../../testing/broker-core.ts'
 import { type KafkaCall, kafkaCalls } from '../../../testing/clients/kafka-calls.ts'
 import { FakeFileSystem } from '../../../testing/disk/fake-file-system.ts'
 import { MemoryStore } from '../../../testing/disk/memory-store.ts'
 import { ManualClock } from '../../../testing/manual-clock.ts'
 import { topicHandlers } from './topics.ts'
 
-async function started(): Promise<{ core: BrokerCore; call: KafkaCall }> {
+async function started(options: Partial<BrokerCoreOptions> = {}): Promise<{ core: BrokerCore; call: KafkaCall }> {
   const core = await BrokerCore.start({
     fileSystem: new FakeFileSystem(),
     store: new MemoryStore(),
     clock: new ManualClock(),
+    ...options,
   })
   return { core, call: kafkaCalls(topicHandlers(core.clients)) }
 }
@@ -160,4 +161,21 @@ test('topics are deleted by id, so a re-created topic of the same name is kept',
   assert.equal((await remove({ name: '__consumer_offsets' })).errorCode, KAFKA_ERRORS.UNKNOWN_TOPIC_OR_PARTITION)
   assert.equal(core.controller.image.topicsByName.size, 1)
   await core.stop()
+})
+
+test('a topic that is deleted by name or by id can be undeleted, if the setting and the feature level allow it', async () => {
+  const cases = [
+    [{}, 2],
+    [{ clients: { deletedTopicRetentionMs: 0 } }, 0],
+    [{ featureLevelMax: 2 }, 0],
+  ] as const
+  for (const [options, retainedCount] of cases) {
+    const { core, call } = await started(options)
+    for (const name of ['by-name', 'by-id']) await core.createTopic(name)
+    const { topicId } = core.controller.image.topicsByName.get('by-id')!
+    await call(DeleteTopics, 6, { topics: [{ name: 'by-name' }, { name: null, topicId }] })
+    const { topicsById, retainedTopics } = core.controller.image
+    assert.deepEqual([topicsById.size, retainedTopics.size], [0, retainedCount])
+    await core.stop()
+  }
 })
