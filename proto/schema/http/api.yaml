@@ -43,6 +43,13 @@ components:
         description: The expected topic id. Nothing is deleted if the topic now has a different one.,
         schema: { type: string },
       }
+    deletedTopicId:
+      {
+        name: topicId,
+        in: query,
+        description: Required if several deleted topics have this name.,
+        schema: { type: string },
+      }
     filter:
       {
         name: filter,

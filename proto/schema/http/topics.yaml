@@ -43,12 +43,27 @@ paths:
     delete:
       operationId: deleteTopic
       summary: Deletes a topic with all its records.
+      description: From feature level 3, the topic can be undeleted during the grace period `retention.deleted.topics.ms`.
       x-rights: delete on the topic
       parameters:
         - { $ref: topic }
         - { $ref: dryRun }
         - { $ref: topicId }
+        - {
+            name: permanent,
+            in: query,
+            description: Whether to delete the topic without a grace period.,
+            schema: { type: boolean, default: false },
+          }
       responses: { "200": { $ref: TopicDeletion } }
+  /v1/topics/{topic}/replication-factor:
+    put:
+      operationId: changeReplicationFactor
+      summary: Starts the moves that give every partition this number of replicas, and does not wait for them.
+      x-rights: alter on the cluster and describe on the topic
+      parameters: [{ $ref: topic }, { $ref: dryRun }]
+      requestBody: { $ref: ReplicationFactorRequest }
+      responses: { "200": { $ref: ReplicationFactorChange } }
   /v1/topics/{topic}/settings:
     get:
       operationId: describeTopicSettings
@@ -132,7 +147,55 @@ paths:
         - { $ref: topicId }
         - { $ref: dryRun }
       responses: { "200": { $ref: RecordDeletion } }
+  /v1/deleted-topics:
+    get:
+      operationId: listDeletedTopics
+      summary: Lists the deleted topics that can be undeleted, the most recent first.
+      x-rights: Topics without describe are left out.
+      responses: { "200": { $ref: DeletedTopicList } }
+  /v1/deleted-topics/{topic}:
+    delete:
+      operationId: purgeTopic
+      summary: Permanently deletes a deleted topic. A topic that now has the same name is not affected.
+      x-rights: delete on the topic
+      parameters: [{ $ref: topic }, { $ref: deletedTopicId }, { $ref: dryRun }]
+      responses: { "204": { description: The topic can no longer be undeleted. } }
+  /v1/deleted-topics/{topic}/undelete:
+    post:
+      operationId: undeleteTopic
+      summary: Restores a deleted topic with its records, settings and group offsets.
+      x-rights: delete on the topic, and create on the cluster or the restored topic. A new name also needs read on the topic.
+      parameters:
+        - { $ref: topic }
+        - { $ref: deletedTopicId }
+        - {
+            name: newName,
+            in: query,
+            description: The name to restore it under; defaults to its former name.,
+            schema: { type: string, minLength: 1 },
+          }
+        - { $ref: dryRun }
+      responses: { "200": { $ref: Topic } }
 schemas:
+  DeletedTopicList:
+    type: object
+    required: [topics]
+    properties:
+      topics: { type: array, items: { $ref: DeletedTopic } }
+  DeletedTopic:
+    type: object
+    required: [name, topicId, partitionCount, deletedAtMs, expiresAtMs, lostBrokerIds, rights]
+    properties:
+      name: { type: string }
+      topicId: { type: string }
+      partitionCount: { type: integer }
+      deletedAtMs: { type: integer }
+      expiresAtMs: { type: integer, description: The end of the grace period. Lack of disk space can end it earlier. }
+      lostBrokerIds:
+        type: array
+        items: { type: integer }
+        description: The brokers that no longer have their replicas. Undeleting the topic rebuilds those from the others.
+      rights: { type: array, items: { enum: [delete] }, description: The user's permissions on the topic's name. }
   TopicList:
     type: object
     required: [total, matching, topics]
@@ -163,7 +226,10 @@ schemas:
       topicId: { type: string, description: 32 hexadecimal digits. }
       isInternal: { type: boolean }
       partitionCount: { type: integer }
-      replicationFactor: { type: integer }
+      replicationFactor: { type: integer, description: The number of replicas of the partition that has the fewest. }
+      replicationFactorMax:
+        { type: integer, description: The number of replicas of the partition that has the most. Omitted in lists. }
+      movingPartitionCount: { type: integer, description: Partitions with a move in progress. Omitted in lists. }
       recordsInPerSecond:
         type: [number, "null"]
         description: The write rate. All rates are averaged over the last few seconds, and are null while a partition has no leader.
@@ -200,12 +266,31 @@ schemas:
       settings: { type: object, additionalProperties: { type: string } }
   TopicDeletion:
     type: object
-    required: [topicId, logBytes, recordsInPerSecond, groups]
+    required: [topicId, expiresAtMs, logBytes, recordsInPerSecond, groups]
     properties:
       topicId: { type: string }
+      expiresAtMs:
+        { type: [integer, "null"], description: The end of the grace period. Null if the deletion is permanent. }
       logBytes: { type: [integer, "null"], description: The size of the deleted data. }
       recordsInPerSecond: { type: [number, "null"], description: The current write rate of the topic. }
       groups: { type: array, items: { type: string }, description: The groups that read the topic. }
+  ReplicationFactorRequest:
+    type: object
+    required: [replicationFactor]
+    properties:
+      replicationFactor: { type: integer, minimum: 1, maximum: 32767 }
+  ReplicationFactorChange:
+    type: object
+    required: [moves]
+    properties:
+      moves: { type: array, items: { $ref: PartitionMove }, description: The topic's moves that are in progress. }
+  PartitionMove:
+    type: object
+    required: [partition, replicas, targetReplicas]
+    properties:
+      partition: { type: integer }
+      replicas: { type: array, items: { type: integer } }
+      targetReplicas: { type: array, items: { type: integer } }
   SettingList:
     type: object
     required: [settings]

@@ -256,6 +256,11 @@ export interface ChangeQuotasParameters {
   /** Validate and describe the change without applying it. */
   dryRun: boolean
 }
+export interface ChangeReplicationFactorParameters {
+  topic: string
+  /** Validate and describe the change without applying it. */
+  dryRun: boolean
+}
 export interface ChangeSettingsRequest {
   set?: {
     [k: string]: string
@@ -410,6 +415,23 @@ export interface DeleteTopicParameters {
   dryRun: boolean
   /** The expected topic id. Nothing is deleted if the topic now has a different one. */
   topicId?: string
+  /** Whether to delete the topic without a grace period. */
+  permanent: boolean
+}
+export interface DeletedTopic {
+  name: string
+  topicId: string
+  partitionCount: number
+  deletedAtMs: number
+  /** The end of the grace period. Lack of disk space can end it earlier. */
+  expiresAtMs: number
+  /** The brokers that no longer have their replicas. Undeleting the topic rebuilds those from the others. */
+  lostBrokerIds: number[]
+  /** The user's permissions on the topic's name. */
+  rights: 'delete'[]
+}
+export interface DeletedTopicList {
+  topics: DeletedTopic[]
 }
 export interface DescribeApiParameters {}
 export interface DescribeBalanceParameters {
@@ -696,6 +718,7 @@ export interface ListDelayedJobsParameters {
   /** `nextPageToken` of the previous page. */
   pageToken: string
 }
+export interface ListDeletedTopicsParameters {}
 export interface ListGroupsParameters {}
 export interface ListJobsParameters {
   queue: string
@@ -843,6 +866,11 @@ export interface Segment {
 export interface PartitionList {
   partitions: Partition[]
 }
+export interface PartitionMove {
+  partition: number
+  replicas: number[]
+  targetReplicas: number[]
+}
 export interface PasswordRequest {
   password: string
 }
@@ -862,6 +890,13 @@ export interface PurgeQueueParameters {
   queue: string
   /** The worker group; defaults to the queue's name. Each group receives all jobs. */
   group?: string
+}
+export interface PurgeTopicParameters {
+  topic: string
+  /** Required if several deleted topics have this name. */
+  topicId?: string
+  /** Validate and describe the change without applying it. */
+  dryRun: boolean
 }
 export interface PutAnswer {
   /** The job's partition and offset or, for a delayed job, the id with which to cancel it. */
@@ -1082,6 +1117,13 @@ export interface RemoveUserParameters {
   /** Validate and describe the change without applying it. */
   dryRun: boolean
 }
+export interface ReplicationFactorChange {
+  /** The topic's moves that are in progress. */
+  moves: PartitionMove[]
+}
+export interface ReplicationFactorRequest {
+  replicationFactor: number
+}
 export interface ReportProgressParameters {
   queue: string
   /** The job handle that was returned when the job was taken. */
@@ -1232,7 +1274,12 @@ export interface Topic {
   topicId: string
   isInternal: boolean
   partitionCount: number
+  /** The number of replicas of the partition that has the fewest. */
   replicationFactor: number
+  /** The number of replicas of the partition that has the most. Omitted in lists. */
+  replicationFactorMax?: number
+  /** Partitions with a move in progress. Omitted in lists. */
+  movingPartitionCount?: number
   /** The write rate. All rates are averaged over the last few seconds, and are null while a partition has no leader. */
   recordsInPerSecond: number | null
   bytesInPerSecond: number | null
@@ -1261,6 +1308,8 @@ export interface TopicGroup {
 }
 export interface TopicDeletion {
   topicId: string
+  /** The end of the grace period. Null if the deletion is permanent. */
+  expiresAtMs: number | null
   /** The size of the deleted data. */
   logBytes: number | null
   /** The current write rate of the topic. */
@@ -1317,6 +1366,15 @@ export interface TrendList {
   groups: {
     [k: string]: Values
   }
+}
+export interface UndeleteTopicParameters {
+  topic: string
+  /** Required if several deleted topics have this name. */
+  topicId?: string
+  /** The name to restore it under; defaults to its former name. */
+  newName?: string
+  /** Validate and describe the change without applying it. */
+  dryRun: boolean
 }
 export interface UndrainBrokerParameters {
   brokerId: number
@@ -1485,6 +1543,7 @@ export interface TopicsOperations {
   createTopic: { parameters: CreateTopicParameters; body: CreateTopicRequest; answer: Topic }
   describeTopic: { parameters: DescribeTopicParameters; body: null; answer: Topic }
   deleteTopic: { parameters: DeleteTopicParameters; body: null; answer: TopicDeletion }
+  changeReplicationFactor: { parameters: ChangeReplicationFactorParameters; body: ReplicationFactorRequest; answer: ReplicationFactorChange }
   describeTopicSettings: { parameters: DescribeTopicSettingsParameters; body: null; answer: SettingList }
   changeTopicSettings: { parameters: ChangeTopicSettingsParameters; body: ChangeSettingsRequest; answer: SettingsChange }
   listTopicGroups: { parameters: ListTopicGroupsParameters; body: null; answer: GroupList }
@@ -1495,6 +1554,9 @@ export interface TopicsOperations {
   movePartition: { parameters: MovePartitionParameters; body: MoveRequest; answer: Placement }
   cancelMove: { parameters: CancelMoveParameters; body: null; answer: Placement }
   deleteRecords: { parameters: DeleteRecordsParameters; body: null; answer: RecordDeletion }
+  listDeletedTopics: { parameters: ListDeletedTopicsParameters; body: null; answer: DeletedTopicList }
+  purgeTopic: { parameters: PurgeTopicParameters; body: null; answer: null }
+  undeleteTopic: { parameters: UndeleteTopicParameters; body: null; answer: Topic }
 }
 /** `null`: no body; as an answer also what is not JSON. */
 export interface TransactionsOperations {

@@ -13,6 +13,7 @@ import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
 import { type HttpRow, type HttpTarget, httpRows } from '../../testing/permissions/http-rows.ts'
 import {
   actualDenial,
+  DELETED_TOPIC,
   expectedDenial,
   GROUP,
   PERMISSIONS,
@@ -85,6 +86,8 @@ before(async () => {
   broker = await startTestBroker({ settings })
   await asAdmin('PUT', '/v1/users/alice', { password: 'a' })
   await asAdmin('POST', '/v1/topics', { name: TOPIC })
+  await asAdmin('POST', '/v1/topics', { name: DELETED_TOPIC })
+  await asAdmin('DELETE', `/v1/topics/${DELETED_TOPIC}`)
   await asAdmin('POST', '/v1/queues/jobs', 'for the list of queues')
   using client = new WireClient(broker.bootstrap)
   const commit = { groupId: GROUP, memberEpoch: -1, offsets: [{ topic: TOPIC, partition: 0, offset: 0 }] }

@@ -51,6 +51,7 @@ export const IMMEDIATE_HTTP: readonly string[] = splitNames(`
   describeTopicSettings changeTopicSettings listTopicGroups listPartitions addPartitions describePartition
   transferLeadership movePartition cancelMove deleteRecords removeJob
   listQueues alterQueue listTransactions abortTransaction
+  listDeletedTopics undeleteTopic purgeTopic changeReplicationFactor
 `)
 
 /** Operations whose schema suggests a stream or a wait, each with the reason why it needs no test. */

@@ -9,6 +9,7 @@
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import {
+  DELETED_TOPIC,
   type Denial,
   GROUP,
   NEW_TOPIC,
@@ -41,6 +42,8 @@ interface Request {
   readonly remark?: string
   /** A group to use instead of {@link GROUP}, for requests that would delete state that other requests need. */
   readonly group?: string
+  /** A topic to use instead of {@link TOPIC}. */
+  readonly topic?: string
   readonly query?: string
   readonly body?: unknown
   readonly needs?: readonly Requirement[]
@@ -138,6 +141,21 @@ const REQUESTS: Readonly<Record<string, Request | readonly Request[]>> = {
   createTopic: { body: { name: NEW_TOPIC }, needs: [need(29, 'create cluster', 'create topic')] },
   changeTopicSettings: { body: { set: { 'retention.ms': '1000' } } },
   addPartitions: { body: { total: 9 } },
+  changeReplicationFactor: {
+    body: { replicationFactor: 1 },
+    needs: [need(31, 'alter cluster'), need(29, 'describe topic')],
+  },
+  listDeletedTopics: { needs: TOPIC_LIST_NEEDS, isComplete: hasNonEmptyList('topics') },
+  undeleteTopic: [
+    { topic: DELETED_TOPIC, needs: [need(29, 'delete topic'), need(29, 'create cluster', 'create topic')] },
+    {
+      remark: 'under a new name',
+      topic: DELETED_TOPIC,
+      query: `newName=${NEW_TOPIC}`,
+      needs: [need(29, 'delete topic'), need(29, 'read topic'), need(29, 'create cluster', 'create topic')],
+    },
+  ],
+  purgeTopic: { topic: DELETED_TOPIC },
   listQueues: { needs: TOPIC_LIST_NEEDS, isComplete: hasNonEmptyList('queues') },
   alterQueue: { query: WORKER_GROUP_QUERY, body: { paused: false }, needs: WORKER_NEEDS },
   describeQueue: { query: WORKER_GROUP_QUERY, needs: [need(29, 'describe topic'), need(30, 'describe group')] },
@@ -190,7 +208,7 @@ function rowOf(method: string, pathTemplate: string, operation: DescribedOperati
   const hasDryRun = parameters.some((each) => '$ref' in each && each.$ref.endsWith('/dryRun'))
   const query = [request.query, hasDryRun ? 'dryRun=true' : undefined].filter((each) => each !== undefined).join('&')
   const path = pathTemplate.replace(/\{(\w+)\}/g, (_, name: string) => {
-    return (name === 'group' ? request.group : undefined) ?? PATH_PARAMETERS[name] ?? name
+    return (name === 'group' || name === 'topic' ? request[name] : undefined) ?? PATH_PARAMETERS[name] ?? name
   })
   return {
     request: `${method} ${pathTemplate}`,

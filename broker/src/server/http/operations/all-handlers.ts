@@ -6,6 +6,7 @@ import { balanceHandlers } from './balance.ts'
 import { brokerHandlers } from './broker.ts'
 import { clusterHandlers } from './cluster.ts'
 import { delayedJobHandlers } from './delayed-jobs.ts'
+import { deletedTopicHandlers } from './deleted-topics.ts'
 import { groupHandlers } from './groups.ts'
 import { historyHandlers } from './history.ts'
 import { jobHandlers } from './jobs.ts'
@@ -27,6 +28,7 @@ export function allHandlers(options: HandlerOptions): Readonly<Record<string, An
     ...brokerHandlers(options),
     ...clusterHandlers(options),
     ...delayedJobHandlers(options),
+    ...deletedTopicHandlers(options),
     ...historyHandlers(options),
     ...metricsHandlers(options),
     ...groupHandlers(options),

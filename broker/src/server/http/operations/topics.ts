@@ -1,6 +1,8 @@
-/** Handlers that list, describe, create and delete topics. */
-import type { Topic, TopicsOperations } from '@stratalog/proto/http-api'
+/** Handlers that list, describe, create, resize and delete topics. */
+import type { PartitionMove, Topic, TopicsOperations } from '@stratalog/proto/http-api'
+import type { ClientServices } from '../../../service/client-services.ts'
 import type { Rates } from '../../../service/statistics/traffic-rates.ts'
+import type { TopicDescription } from '../../../service/topics/topic-api.ts'
 import type { ListedTopic } from '../../../service/topics/topic-list.ts'
 import { apiErrorOf } from '../error-response.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
@@ -10,27 +12,33 @@ import { topicIdOf } from './topic-ids.ts'
 
 type Operations = Pick<
   TopicsOperations,
-  'listTopics' | 'createTopic' | 'describeTopic' | 'deleteTopic' | 'addPartitions' | 'listTopicGroups'
+  | 'listTopics'
+  | 'createTopic'
+  | 'describeTopic'
+  | 'deleteTopic'
+  | 'addPartitions'
+  | 'listTopicGroups'
+  | 'changeReplicationFactor'
 >
 
 /** Topic permissions that determine which actions the console offers. */
 const PERMISSIONS = ['read', 'write', 'alter', 'delete', 'alter-configs'] as const satisfies Topic['rights']
 /** A command id deduplicates retries. HTTP requests need none, because they are not retried automatically. */
-const NO_COMMAND_ID = ''
+export const NO_COMMAND_ID = ''
 
 export function topicHandlers({ services }: HandlerOptions): Handlers<Operations> {
-  const { topics, topicList, partitionList, access, groups, queues } = services
-  const withPermissions = (call: HttpCall, topic: ListedTopic): Topic => {
-    const rights = PERMISSIONS.filter((permission) => access.allows(call, permission, 'topic', topic.name))
-    return { ...topicOf(topic), isQueue: queues.topics.isQueue(topic.name), rights }
-  }
+  const { topics, topicList, partitionList, groups } = services
   return {
     listTopics: async (call, { q, sort, offset, limit, internal }) => {
       const query = { words: q, order: sort, offset, limit, includeInternal: internal }
       const page = await topicList.list(call, query)
       return { ...page, topics: page.topics.map(topicOf) }
     },
-    describeTopic: async (call, { topic }) => withPermissions(call, await topicList.describe(call, topic)),
+    describeTopic: async (call, { topic }) => {
+      const listed = await topicList.describe(call, topic)
+      const described = await topics.describe(call, { topics: [topic], includeInternal: true })
+      return withDetails(services, call, listed, described.topics[0]!)
+    },
     createTopic: async (call, { dryRun }, { name, partitionCount, replicationFactor, settings }) => {
       const created = await topics.create(call, {
         name,
@@ -40,11 +48,19 @@ export function topicHandlers({ services }: HandlerOptions): Handlers<Operations
         validateOnly: dryRun,
         commandId: NO_COMMAND_ID,
       })
-      return withPermissions(call, await topicList.describeChanged(call, created))
+      return await changedTopicAsJson(services, call, created)
     },
     addPartitions: async (call, { topic, dryRun }, { total }) => {
       const request = { name: topic, partitionCount: total, validateOnly: dryRun, commandId: NO_COMMAND_ID }
-      return withPermissions(call, await topicList.describeChanged(call, await topics.addPartitions(call, request)))
+      return await changedTopicAsJson(services, call, await topics.addPartitions(call, request))
+    },
+    changeReplicationFactor: async (call, { topic, dryRun }, { replicationFactor }) => {
+      const changed = await topics.changeReplicationFactor(call, {
+        name: topic,
+        replicationFactor,
+        validateOnly: dryRun,
+      })
+      return { moves: movesOf(changed) }
     },
     listTopicGroups: async (call, { topic }) => {
       await topicList.describe(call, topic)
@@ -52,21 +68,56 @@ export function topicHandlers({ services }: HandlerOptions): Handlers<Operations
       const readers = list.groups.filter((group) => group.topics.some((each) => each.topic === topic))
       return { groups: readers.map(groupAsJson), errors: list.errors.map(apiErrorOf) }
     },
-    deleteTopic: async (call, { topic: name, dryRun, topicId }) => {
-      const request = { name, commandId: NO_COMMAND_ID, topicId: topicIdOf(topicId) }
+    deleteTopic: async (call, { topic: name, dryRun, topicId, permanent }) => {
+      const request = { name, commandId: NO_COMMAND_ID, topicId: topicIdOf(topicId), permanent }
       // Validate first, and collect the sizes and rates for the response, because they are gone after the deletion.
-      const deleted = await topics.delete(call, { ...request, validateOnly: true })
+      const validated = await topics.delete(call, { ...request, validateOnly: true })
       const partitions = await partitionList.list(call, name)
       const readers = (await topicList.describe(call, name)).groups
-      if (!dryRun) await topics.delete(call, { ...request, topicId: deleted.topicId, validateOnly: false })
+      const deleted = dryRun
+        ? validated
+        : await topics.delete(call, { ...request, topicId: validated.topicId, validateOnly: false })
       return {
         topicId: deleted.topicId.toString('hex'),
+        expiresAtMs: deleted.expiresAtMs,
         logBytes: total(partitions.map(({ log }) => log?.logBytes ?? null)),
         recordsInPerSecond: total(partitions.map(({ rates }) => rates?.recordsIn ?? null)),
         groups: readers.map(({ group }) => group),
       }
     },
   }
+}
+
+/** Describes a topic that the request has created or changed, possibly in a dry run. */
+export async function changedTopicAsJson(
+  services: ClientServices,
+  call: HttpCall,
+  topic: TopicDescription,
+): Promise<Topic> {
+  return withDetails(services, call, await services.topicList.describeChanged(call, topic), topic)
+}
+
+/** Adds the fields that lists omit. */
+function withDetails(
+  { access, queues }: ClientServices,
+  call: HttpCall,
+  topic: ListedTopic,
+  description: TopicDescription,
+): Topic {
+  const replicaCounts = description.partitions.map(({ replicas }) => replicas.length)
+  return {
+    ...topicOf(topic),
+    replicationFactorMax: Math.max(topic.replicationFactor, ...replicaCounts),
+    movingPartitionCount: movesOf(description).length,
+    isQueue: queues.topics.isQueue(topic.name),
+    rights: PERMISSIONS.filter((permission) => access.allows(call, permission, 'topic', topic.name)),
+  }
+}
+
+function movesOf({ partitions }: TopicDescription): PartitionMove[] {
+  return partitions
+    .filter(({ targetReplicas }) => targetReplicas.length > 0)
+    .map(({ partition, replicas, targetReplicas }) => ({ partition, replicas, targetReplicas }))
 }
 
 /** Returns null if any value is unknown. */
