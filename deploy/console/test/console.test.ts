@@ -173,6 +173,8 @@ test('a topic is created and deleted after a preview, and its name must be typed
   await page.getByRole('heading', { name: 'short.lived' }).waitFor()
   await page.getByRole('link', { name: 'Settings' }).click()
   await page.getByRole('button', { name: 'Delete topic…' }).click()
+  await page.getByText('It can be undeleted until').waitFor()
+  await page.getByLabel('Delete permanently').check()
   await page.getByText('This cannot be undone').waitFor()
   const button = page.getByRole('button', { name: 'Delete topic', exact: true })
   assert.ok(await button.isDisabled())

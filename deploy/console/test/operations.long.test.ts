@@ -1,10 +1,11 @@
-/** Producing, quotas and transactions in a real browser, against a real broker. Each change is verified over HTTP. */
+/** Operator tasks in a real browser, against real brokers. Each change is verified over HTTP. */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { openTransaction, requestHttp, WireClient } from '@stratalog/broker/testing'
-import type { QuotaList, ReadAnswer } from '@stratalog/proto/http-api'
+import type { Cluster, DeletedTopicList, PartitionDetails, QuotaList, ReadAnswer } from '@stratalog/proto/http-api'
+import { until } from '@stratalog/test-support'
 import { BrokerProcesses } from './broker-processes.ts'
 import { findBrowser, NO_BROWSER } from './find-browser.ts'
 import { PageVisitor } from './page-visitor.ts'
@@ -17,7 +18,11 @@ let visitor: PageVisitor
 before(async () => {
   if (executable === null) return
   execFileSync(process.execPath, [join(import.meta.dirname, '..', 'build.mjs')])
-  brokers = await BrokerProcesses.start({ count: 1, settings: {}, smallDiskBrokerId: null })
+  brokers = await BrokerProcesses.start({ count: 3, settings: {}, smallDiskBrokerId: null })
+  await until(
+    async () => (await send<Cluster>('GET', 'cluster')).brokers.every(({ state }) => state === 'running'),
+    'all brokers run',
+  )
   visitor = await PageVisitor.start(executable, `http://${brokers.address(1)}`)
 })
 
@@ -115,7 +120,8 @@ test('a quota is set, changed and removed, and an invalid value changes nothing'
 
 test('a hanging transaction is listed, inspected and aborted', options, async () => {
   await send('POST', 'topics', { name: 'ledger', partitionCount: 1 })
-  using wire = new WireClient(brokers.address(1))
+  const { leaderId } = await send<PartitionDetails>('GET', 'topics/ledger/partitions/0')
+  using wire = new WireClient(brokers.address(leaderId!))
   const { producerId, producerEpoch } = await openTransaction(wire, 'ledger')
   const name = `${producerId}:${producerEpoch}`
   await send('POST', 'topics/ledger/records', { records: [{ value: 'blocked' }] })
@@ -135,4 +141,49 @@ test('a hanging transaction is listed, inspected and aborted', options, async ()
     ['blocked'],
   )
   visitor.assertNoFaults('transactions')
+})
+
+test('a deleted topic is undeleted under a new name, and another is purged', options, async () => {
+  await send('POST', 'topics', { name: 'invoices', partitionCount: 1 })
+  await send('POST', 'topics/invoices/records', { records: [{ value: 'invoice 7' }] })
+  await visitor.open('/topics/invoices/settings', 'retention.ms')
+  await click('Delete topic…')
+  await visitor.waitFor('It can be undeleted until')
+  await visitor.check('delete-topic')
+  await fill('to confirm', 'invoices')
+  await submit('Delete topic')
+  await send('POST', 'topics', { name: 'invoices', partitionCount: 1 })
+  await click('Deleted')
+  await visitor.waitFor('Purge')
+  // The last requests for the topic arrive after it is deleted.
+  await visitor.check('deleted-topics', /topics\/invoices/)
+  await click('Undelete invoices')
+  await visitor.waitFor('Another topic is now named invoices')
+  assert.ok(await isSubmitDisabled())
+  await fill('Name', 'invoices.old')
+  await submit('Undelete')
+  await visitor.waitFor('invoice 7')
+
+  await send('DELETE', 'topics/invoices')
+  await visitor.open('/topics?show=deleted', 'Expires')
+  await click('Purge invoices')
+  await fill('to confirm', 'invoices')
+  await submit('Purge')
+  await visitor.waitFor('No topics can be undeleted.')
+  assert.deepEqual((await send<DeletedTopicList>('GET', 'deleted-topics')).topics, [])
+  visitor.assertNoFaults('undelete', /status of 409/)
+})
+
+test('differing replication factors are shown as a range, and changed to one', options, async () => {
+  await send('POST', 'topics', { name: 'uneven', partitionCount: 2, replicationFactor: 1 })
+  await send('PUT', 'topics/uneven/partitions/1/replicas', { replicas: [1, 2, 3] })
+  await visitor.open('/topics/uneven/partitions', '2 partitions, 1 to 3 replicas')
+  await click('Change replication factor…')
+  await fill('Replicas', '2')
+  await visitor.waitFor('One broker failure then makes a partition unavailable.')
+  await visitor.check('replication-factor')
+  await fill('Replicas', '3')
+  await submit('Change replication factor')
+  await visitor.waitFor('2 partitions, 3 replicas')
+  visitor.assertNoFaults('replication factor')
 })

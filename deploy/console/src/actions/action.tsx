@@ -187,3 +187,19 @@ export function Field({
     </>
   )
 }
+
+export function Checkbox({
+  label,
+  isChecked,
+  onChange,
+}: {
+  readonly label: string
+  readonly isChecked: boolean
+  readonly onChange: (isChecked: boolean) => void
+}) {
+  return (
+    <label class="option">
+      <input type="checkbox" checked={isChecked} onChange={(event) => onChange(event.currentTarget.checked)} /> {label}
+    </label>
+  )
+}

@@ -6,7 +6,7 @@ import { mayDoOnTopic } from '../api/session.ts'
 import { openDialog } from '../frame/dialog.tsx'
 import { navigate, recordPageUrl } from '../frame/router.ts'
 import { parseNewRecord, type TextRecord } from '../records/new-record.ts'
-import { Action, Field, type Preview } from './action.tsx'
+import { Action, Checkbox, Field, type Preview } from './action.tsx'
 
 const AUTOMATIC = 'automatic'
 
@@ -53,14 +53,7 @@ function ProduceRecord({ topic }: { readonly topic: Topic }) {
           options={[AUTOMATIC, ...Array.from({ length: partitionCount }, (_, index) => String(index))]}
         />
       </div>
-      <label class="option">
-        <input
-          type="checkbox"
-          checked={isTombstone}
-          onChange={(event) => setIsTombstone(event.currentTarget.checked)}
-        />{' '}
-        Tombstone (null value)
-      </label>
+      <Checkbox label="Tombstone (null value)" isChecked={isTombstone} onChange={setIsTombstone} />
     </Action>
   )
 }

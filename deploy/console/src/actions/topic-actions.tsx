@@ -1,14 +1,17 @@
-/** Dialogs that create, change and delete topics. */
+/** Dialogs that create and change topics. */
 import type { Setting, Topic } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'
-import { bytesText, counted, integerText, perSecond } from '../format/numbers.ts'
+import { bytesText, counted } from '../format/numbers.ts'
+import { replicasText } from '../format/replicas.ts'
 import { formatWithUnit, toBaseUnit } from '../format/setting-values.ts'
 import { openDialog } from '../frame/dialog.tsx'
-import { navigate, pageUrl, topicPageUrl } from '../frame/router.ts'
-import { Action, Field, type Preview } from './action.tsx'
+import { navigate, topicPageUrl } from '../frame/router.ts'
+import { Action, Checkbox, Field, type Preview } from './action.tsx'
 
 const DEFAULT_PARTITIONS = '3'
+/** The fewest replicas of which a majority survives a failure. */
+const FAULT_TOLERANT_FACTOR_MIN = 3
 
 export function openCreateTopic(): void {
   openDialog('Create topic', CreateTopic)
@@ -137,57 +140,42 @@ function ChangeSetting({ topic, setting }: { readonly topic: string; readonly se
         />
       </div>
       {source === 'topic' && (
-        <label class="option">
-          <input type="checkbox" checked={isUnset} onChange={(event) => setIsUnset(event.currentTarget.checked)} /> Back
-          to {displayValue(inherited)}, the broker default
-        </label>
+        <Checkbox
+          label={`Back to ${displayValue(inherited)}, the broker default`}
+          isChecked={isUnset}
+          onChange={setIsUnset}
+        />
       )}
     </Action>
   )
 }
 
-function producersText(recordsInPerSecond: number | null): string {
-  if (recordsInPerSecond === null) return 'Its write rate is unknown.'
-  return recordsInPerSecond === 0
-    ? 'No records were written in the last few seconds.'
-    : `Producers still write ${perSecond(recordsInPerSecond).text} records/s.`
+export function openChangeReplicationFactor(topic: Topic): void {
+  openDialog(`Change the replication factor of ${topic.name}`, () => <ChangeReplicationFactor topic={topic} />)
 }
 
-export function openDeleteTopic(topic: Topic): void {
-  openDialog(`Delete ${topic.name}`, () => <DeleteTopic topic={topic} />)
-}
-
-function DeleteTopic({ topic: { name, topicId } }: { readonly topic: Topic }) {
+function ChangeReplicationFactor({ topic }: { readonly topic: Topic }) {
+  const { name } = topic
+  const [factor, setFactor] = useState(String(topic.replicationFactorMax))
+  const request = { replicationFactor: Number(factor) }
   const preview = async (): Promise<Preview> => {
-    const { logBytes, recordsInPerSecond, groups } = await callApi('deleteTopic', {
-      topic: name,
-      topicId,
-      dryRun: true,
-    })
-    const size = logBytes === null ? 'all its records' : `all ${bytesText(logBytes)} of records`
-    return {
-      text: `Deletes ${size}. This cannot be undone.`,
-      tone: 'bad',
-      confirm: name,
-      details: (
-        <p>
-          {producersText(recordsInPerSecond)}{' '}
-          {groups.length > 0 &&
-            `${integerText(groups.length)} ${groups.length === 1 ? 'group reads' : 'groups read'} it: ${groups.join(', ')}.`}
-        </p>
-      ),
-    }
+    const { moves } = await callApi('changeReplicationFactor', { topic: name, dryRun: true }, request)
+    if (moves.length === 0) return { text: 'No change.', isSubmitDisabled: true }
+    const text = `Changes the replicas of ${counted(moves.length, 'partition')} while the topic stays online.`
+    if (request.replicationFactor >= FAULT_TOLERANT_FACTOR_MIN) return { text }
+    return { text: `${text} One broker failure then makes a partition unavailable.`, tone: 'warn' }
   }
   return (
     <Action
-      previewKey=""
+      previewKey={factor}
       preview={preview}
-      cliArgs={['topic', 'delete', name]}
-      submitLabel="Delete topic"
-      onSubmit={async () => {
-        await callApi('deleteTopic', { topic: name, topicId })
-        navigate(pageUrl(['topics']))
-      }}
-    />
+      cliArgs={['topic', 'alter', name, '--replication-factor', factor]}
+      submitLabel="Change replication factor"
+      onSubmit={() => callApi('changeReplicationFactor', { topic: name }, request)}
+    >
+      <div class="form">
+        <Field label="Replicas" type="number" value={factor} onInput={setFactor} hint={`Now ${replicasText(topic)}.`} />
+      </div>
+    </Action>
   )
 }

@@ -1,9 +1,9 @@
 /** The partitions of a topic: leaders, replicas, and which are under-replicated. */
 import type { Partition, Topic } from '@stratalog/proto/http-api'
-import { openAddPartitions } from '../actions/topic-actions.tsx'
+import { openAddPartitions, openChangeReplicationFactor } from '../actions/topic-actions.tsx'
 import { callApi } from '../api/client.ts'
 import { useCluster } from '../api/cluster.ts'
-import { mayDoOnTopic } from '../api/session.ts'
+import { mayAlterCluster, mayDoOnTopic } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { counted, integerOrUnknown, UNKNOWN } from '../format/numbers.ts'
 import { brokerPageUrl, topicPageUrl } from '../frame/router.ts'
@@ -39,17 +39,28 @@ export function Partitions({ topic, topicInfo }: { readonly topic: string; reado
                 <PartitionRow key={each.partition} topic={topic} partition={each} largestCount={largestCount} />
               ))}
             </Table>
-            {topicInfo !== null && mayDoOnTopic(topicInfo, 'alter') && (
-              <p class="buttons">
-                <button type="button" onClick={() => openAddPartitions(topicInfo)}>
-                  Add partitions…
-                </button>
-              </p>
-            )}
+            {topicInfo !== null && <Buttons topic={topicInfo} />}
           </>
         )
       }}
     </Section>
+  )
+}
+
+function Buttons({ topic }: { readonly topic: Topic }) {
+  return (
+    <p class="buttons">
+      {mayDoOnTopic(topic, 'alter') && (
+        <button type="button" onClick={() => openAddPartitions(topic)}>
+          Add partitions…
+        </button>
+      )}
+      {mayAlterCluster() && (
+        <button type="button" onClick={() => openChangeReplicationFactor(topic)}>
+          Change replication factor…
+        </button>
+      )}
+    </p>
   )
 }
 

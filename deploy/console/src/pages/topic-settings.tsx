@@ -1,6 +1,7 @@
 /** A topic's settings with their descriptions, non-default values first. */
 import type { Setting, Topic } from '@stratalog/proto/http-api'
-import { openChangeSetting, openDeleteTopic } from '../actions/topic-actions.tsx'
+import { openDeleteTopic } from '../actions/deletion-actions.tsx'
+import { openChangeSetting } from '../actions/topic-actions.tsx'
 import { callApi } from '../api/client.ts'
 import { mayDoOnTopic } from '../api/session.ts'
 import { useSource } from '../api/source.ts'

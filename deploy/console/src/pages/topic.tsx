@@ -6,6 +6,7 @@ import { mayDoOnTopic, seesAllGroups } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { durationText } from '../format/durations.ts'
 import { bytesText, counted, perSecond } from '../format/numbers.ts'
+import { replicasText } from '../format/replicas.ts'
 import { Lazy } from '../frame/lazy.tsx'
 import { pageUrl, queuePageUrl, topicPageUrl } from '../frame/router.ts'
 import { PageHead } from '../parts/basics.tsx'
@@ -73,14 +74,15 @@ export function TopicPage({
 }
 
 function TopicSummary({ topic }: { readonly topic: Topic }) {
-  const { partitionCount, replicationFactor, recordsInPerSecond, logBytes, retentionMs, cleanupPolicy } = topic
+  const { partitionCount, movingPartitionCount = 0, recordsInPerSecond, logBytes, retentionMs, cleanupPolicy } = topic
   const isCompacted = cleanupPolicy.includes('compact')
   const hasDeletePolicy = cleanupPolicy.includes('delete')
   return (
     <p class="sum facts">
       <span>
-        {counted(partitionCount, 'partition')}, {counted(replicationFactor, 'replica')}
+        {counted(partitionCount, 'partition')}, {replicasText(topic)}
       </span>
+      {movingPartitionCount > 0 && <span>{counted(movingPartitionCount, 'partition')} being moved</span>}
       {recordsInPerSecond !== null && <span>{perSecond(recordsInPerSecond).text} records/s</span>}
       {logBytes !== null && <span>{bytesText(logBytes)}</span>}
       {isCompacted && <span>compacted</span>}

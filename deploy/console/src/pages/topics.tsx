@@ -9,13 +9,14 @@ import { type Trends, useTrends } from '../api/trends.ts'
 import { durationText } from '../format/durations.ts'
 import { counted, integerText, UNKNOWN } from '../format/numbers.ts'
 import { groupPageUrl, replaceQuery, route, topicPageUrl } from '../frame/router.ts'
-import { Bytes, PageHead, PerSecond, SeverityMark } from '../parts/basics.tsx'
+import { Bytes, Choice, PageHead, PerSecond, SeverityMark } from '../parts/basics.tsx'
 import { FilterInput, filterText, matcher } from '../parts/filter-input.tsx'
 import { NoneVisible } from '../parts/none-visible.tsx'
 import { Section } from '../parts/section.tsx'
 import { inPreviousOrder } from '../parts/steady-order.ts'
 import { VirtualTable } from '../parts/virtual-table.tsx'
 import { Trend } from '../plots/small.tsx'
+import { DeletedTopics } from './deleted-topics.tsx'
 import { parseSort, sortTopics, type TopicSort } from './topic-order.ts'
 
 const COLUMNS = [
@@ -31,15 +32,26 @@ const COLUMNS = [
 const LOADED_TOPICS_MAX = 20_000
 /** The poll interval. It is longer with thousands of topics, because the response is then large. */
 const pollIntervalMs = ({ total }: TopicList): number => (total > 1000 ? 60_000 : 10_000)
+const VIEWS = [
+  ['active', 'Active'],
+  ['deleted', 'Deleted'],
+] as const
 const LAG_WARNING_MS = 60_000
 
 export function Topics() {
   const source = useSource('topics', () => callApi('listTopics', { limit: LOADED_TOPICS_MAX }), pollIntervalMs)
   const list = source.data.value
+  const showsDeleted = route.value.query.get('show') === 'deleted'
   return (
     <>
       <PageHead title="Topics">
-        {list !== null && <MatchCount list={list} />}
+        <Choice
+          label="Show"
+          choices={VIEWS}
+          value={showsDeleted ? 'deleted' : 'active'}
+          onChoose={(view) => replaceQuery({ show: view === 'deleted' ? view : null })}
+        />
+        {list !== null && !showsDeleted && <MatchCount list={list} />}
         <span class="grow" />
         {mayCreateTopics() && (
           <button type="button" onClick={openCreateTopic}>
@@ -47,9 +59,13 @@ export function Topics() {
           </button>
         )}
       </PageHead>
-      <Section source={source} rows={12}>
-        {(data) => <FilteredTopics list={data} />}
-      </Section>
+      {showsDeleted ? (
+        <DeletedTopics />
+      ) : (
+        <Section source={source} rows={12}>
+          {(data) => <FilteredTopics list={data} />}
+        </Section>
+      )}
     </>
   )
 }

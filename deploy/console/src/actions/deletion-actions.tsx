@@ -1,0 +1,111 @@
+/** Dialogs that delete, undelete and purge topics. */
+import type { DeletedTopic, Topic } from '@stratalog/proto/http-api'
+import { useState } from 'preact/hooks'
+import { callApi } from '../api/client.ts'
+import { bytesText, counted, perSecond } from '../format/numbers.ts'
+import { openDialog } from '../frame/dialog.tsx'
+import { navigate, pageUrl, topicPageUrl } from '../frame/router.ts'
+import { Time } from '../parts/basics.tsx'
+import { Action, Checkbox, Field, type Preview } from './action.tsx'
+
+export function openDeleteTopic(topic: Topic): void {
+  openDialog(`Delete ${topic.name}`, () => <DeleteTopic topic={topic} />)
+}
+
+function DeleteTopic({ topic: { name, topicId } }: { readonly topic: Topic }) {
+  const [permanent, setPermanent] = useState(false)
+  const parameters = { topic: name, topicId, permanent }
+  const preview = async (): Promise<Preview> => {
+    const { logBytes, recordsInPerSecond, groups, expiresAtMs } = await callApi('deleteTopic', {
+      ...parameters,
+      dryRun: true,
+    })
+    const size = logBytes === null ? 'all its records' : `all ${bytesText(logBytes)} of records`
+    return {
+      text:
+        expiresAtMs === null ? (
+          `Deletes ${size}. This cannot be undone.`
+        ) : (
+          <>
+            Deletes {size}. It can be undeleted until <Time atMs={expiresAtMs} />, unless disk space runs low.
+          </>
+        ),
+      tone: expiresAtMs === null ? 'bad' : 'warn',
+      confirm: name,
+      details: (
+        <p>
+          {producersText(recordsInPerSecond)}{' '}
+          {groups.length > 0 && `${counted(groups.length, 'group reads', 'groups read')} it: ${groups.join(', ')}.`}
+        </p>
+      ),
+    }
+  }
+  return (
+    <Action
+      previewKey={String(permanent)}
+      preview={preview}
+      cliArgs={['topic', 'delete', name, permanent && '--permanent']}
+      submitLabel="Delete topic"
+      onSubmit={async () => {
+        await callApi('deleteTopic', parameters)
+        navigate(pageUrl(['topics']))
+      }}
+    >
+      <Checkbox label="Delete permanently" isChecked={permanent} onChange={setPermanent} />
+    </Action>
+  )
+}
+
+function producersText(recordsInPerSecond: number | null): string {
+  if (recordsInPerSecond === null) return 'Its write rate is unknown.'
+  return recordsInPerSecond === 0
+    ? 'No records were written in the last few seconds.'
+    : `Producers still write ${perSecond(recordsInPerSecond).text} records/s.`
+}
+
+export function openUndeleteTopic(topic: DeletedTopic): void {
+  openDialog(`Undelete ${topic.name}`, () => <UndeleteTopic topic={topic} />)
+}
+
+function UndeleteTopic({ topic: { name, topicId, lostBrokerIds } }: { readonly topic: DeletedTopic }) {
+  const [newName, setNewName] = useState(name)
+  const parameters = { topic: name, topicId, newName }
+  const preview = async (): Promise<Preview> => {
+    await callApi('undeleteTopic', { ...parameters, dryRun: true })
+    const rebuild =
+      lostBrokerIds.length === 0 ? '' : ` The replicas on broker ${lostBrokerIds.join(' and ')} are rebuilt.`
+    return { text: `Restores its records, settings and group offsets.${rebuild}` }
+  }
+  return (
+    <Action
+      previewKey={newName}
+      preview={preview}
+      cliArgs={['topic', 'undelete', name, '--id', topicId, ...(newName === name ? [] : ['--as', newName])]}
+      submitLabel="Undelete"
+      onSubmit={async () => {
+        await callApi('undeleteTopic', parameters)
+        navigate(topicPageUrl(newName))
+      }}
+    >
+      <div class="form">
+        <Field label="Name" value={newName} onInput={setNewName} />
+      </div>
+    </Action>
+  )
+}
+
+export function openPurgeTopic({ name, topicId }: DeletedTopic): void {
+  const preview = async (): Promise<Preview> => {
+    await callApi('purgeTopic', { topic: name, topicId, dryRun: true })
+    return { text: 'Removes the files of the deleted topic. This cannot be undone.', tone: 'bad', confirm: name }
+  }
+  openDialog(`Purge ${name}`, () => (
+    <Action
+      previewKey=""
+      preview={preview}
+      cliArgs={['topic', 'purge', name, '--id', topicId]}
+      submitLabel="Purge"
+      onSubmit={() => callApi('purgeTopic', { topic: name, topicId })}
+    />
+  ))
+}
