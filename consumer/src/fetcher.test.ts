@@ -39,6 +39,15 @@ async function until(condition: () => boolean): Promise<void> {
   }
 }
 
+/** Drops the streams, and reports a truncation to readers that resume beyond `endOffset`. */
+function truncate(broker: ScriptedBroker, endOffset: number): void {
+  const metadata = { divergingEpoch: '1', endOffset: String(endOffset) }
+  broker.startFault = ({ offset }) => {
+    return (offset ?? 0) > endOffset ? new StratalogError('OFFSET_OUT_OF_RANGE', undefined, { metadata }) : null
+  }
+  broker.dropStreams(new StratalogError('NETWORK_EXCEPTION'))
+}
+
 describe('a fetcher', () => {
   it('reads to the end through control batches and gaps, and leaves no stream behind', async () => {
     const log = buildLog([{ data: 3 }, 'control', { data: 2 }, { gap: 4 }, { data: 1 }, 'control'])
@@ -188,6 +197,36 @@ describe('a fetcher', () => {
         assert.deepEqual([from, to, error.code], [5, 0, 'UNKNOWN_TOPIC_ID'])
         assert.deepEqual(await next, [0])
       }
+    }
+  })
+
+  it('reports a truncation after the buffered records, with the offset to continue from', async () => {
+    await using broker = await ScriptedBroker.start([buildLog([{ data: 2 }, { data: 2 }, { data: 2 }])])
+    await using consumer = consumerOf(broker)
+    const subscription = await consumer.assign(ALL)
+    await read(subscription, 2)
+    truncate(broker, 3)
+    assert.deepEqual(await read(subscription, 4), [2, 3, 4, 5])
+    await assert.rejects(read(subscription, 1), { code: 'OFFSET_OUT_OF_RANGE', message: /truncated at offset 3/ })
+  })
+
+  it('resumes where the log was truncated under either reset policy, and drops lost records', async () => {
+    for (const [onOutOfRange, readCount, expected] of [
+      ['latest', 6, 3],
+      ['earliest', 6, 3],
+      ['latest', 2, 2],
+    ] as const) {
+      await using broker = await ScriptedBroker.start([buildLog([{ data: 2 }, { data: 2 }, { data: 2 }])])
+      await using consumer = consumerOf(broker, { onOutOfRange })
+      const subscription = await consumer.assign(ALL)
+      await read(subscription, readCount)
+      const reset = nextEvent<ResetEvent>(subscription, 'reset')
+      broker.logs = [buildLog([{ data: 3 }, 'control', { data: 5 }])]
+      truncate(broker, 3)
+      const { from, to, error } = await reset
+      assert.deepEqual([from, to, error.metadata['reason']], [6, expected, 'truncated'])
+      const remaining = dataOffsets(broker.logs[0]!).filter((offset) => offset >= expected)
+      assert.deepEqual(await read(subscription, remaining.length), remaining)
     }
   })
 

@@ -20,7 +20,7 @@ import {
 import { fromErrorDetail, type stratalog } from '@stratalog/proto'
 import { FetchSession, type SessionHandlers } from './fetch-session.ts'
 import type { OutOfRangePolicy } from './options.ts'
-import { boundsOf, outOfRangeError } from './out-of-range.ts'
+import { boundsOf, outOfRangeError, truncatedError, truncationOffsetOf } from './out-of-range.ts'
 import type { PartitionState } from './partition-state.ts'
 import { ReadReplicas } from './read-replicas.ts'
 import { SilentBrokers } from './silent-brokers.ts'
@@ -265,14 +265,28 @@ export class Fetcher {
     const { core, onOutOfRange } = this.#options
     const requestedOffset = partition.fetchPosition
     const bounds = boundsOf(cause, partition.bounds)
-    const error = outOfRangeError(partition, requestedOffset, bounds, cause)
     partition.bounds = bounds
+    const truncationOffset = truncationOffsetOf(cause)
+    if (truncationOffset !== null) {
+      this.#onTruncated(partition, truncationOffset, cause)
+      return
+    }
+    const error = outOfRangeError(partition, requestedOffset, bounds, cause)
     // The start offset was resolved from a symbolic position, such as `earliest` or a timestamp, and retention deleted
     // it before the first fetch. Start at the first remaining record.
     if (partition.isAtResolvedStart && requestedOffset < bounds.logStartOffset)
       core.reset(partition, bounds.logStartOffset)
     else if (onOutOfRange === 'fail') core.fail(partition, error)
     else this.#reset(partition, onOutOfRange === 'earliest' ? bounds.logStartOffset : bounds.visibleEnd, error)
+  }
+
+  /** Under both `earliest` and `latest`, reading resumes at the truncation, so that no new record is skipped. */
+  #onTruncated(partition: PartitionState, offset: number, cause: StratalogError): void {
+    const { core, emit, onOutOfRange } = this.#options
+    const { topic, partition: number, fetchPosition: from, bounds } = partition
+    const error = truncatedError(partition, from, offset, bounds, cause)
+    if (onOutOfRange === 'fail') core.fail(partition, error)
+    else emit('reset', { topic, partition: number, from, to: core.truncate(partition, offset), error })
   }
 
   #onRecreated(partition: PartitionState, topicId: Uint8Array): void {

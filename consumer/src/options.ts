@@ -30,7 +30,7 @@ export interface ConsumerOptions<K = Buffer, V = Buffer> {
   /**
    * The action when the requested offset does not exist, or the topic was deleted and re-created. `fail` (the default)
    * makes the iteration throw OFFSET_OUT_OF_RANGE or UNKNOWN_TOPIC_ID. `earliest` and `latest` resume at that position
-   * and emit a `reset` event.
+   * and emit a `reset` event. After a log truncation, both resume at the offset where the log was truncated.
    */
   readonly onOutOfRange?: OutOfRangePolicy | undefined
   /**

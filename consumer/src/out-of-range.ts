@@ -26,6 +26,26 @@ export function outOfRangeError(
   return new StratalogError('OFFSET_OUT_OF_RANGE', text, { topic, partition, cause, metadata })
 }
 
+/** The offset at which the log was truncated, if the broker's error reports a truncation below the position. */
+export function truncationOffsetOf(error: StratalogError): number | null {
+  return error.metadata['divergingEpoch'] === undefined ? null : offsetIn(error, 'endOffset')
+}
+
+/** The error for a position beyond the offset at which the log was truncated. */
+export function truncatedError(
+  { topic, partition }: TopicPartition,
+  requestedOffset: number,
+  truncationOffset: number,
+  { logStartOffset, visibleEnd }: PartitionBounds,
+  cause: StratalogError,
+): StratalogError {
+  const text = `${topic}-${partition} was truncated at offset ${truncationOffset}, below the position ${requestedOffset}: the records in between are lost, and new records reuse their offsets`
+  const hint = `Seek to offset ${truncationOffset} to read the new records, or set onOutOfRange to continue there automatically.`
+  const range = { logStartOffset: String(logStartOffset), visibleEnd: String(visibleEnd) }
+  const metadata = { ...cause.metadata, asked: String(requestedOffset), ...range, reason: 'truncated' }
+  return new StratalogError('OFFSET_OUT_OF_RANGE', text, { topic, partition, cause, hint, metadata })
+}
+
 /** Returns the bounds that the broker's error reports, falling back to the known ones. */
 export function boundsOf(error: StratalogError, known: PartitionBounds): PartitionBounds {
   const logStartOffset = offsetIn(error, 'logStartOffset') ?? known.logStartOffset

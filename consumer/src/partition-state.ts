@@ -95,7 +95,7 @@ export class PartitionState {
   position: number
   fetchPosition: number
   readonly endOffset: number | null
-  /** Leader epoch at `fetchPosition - 1`, or a later one; -1 = nothing was fetched since the start or a seek. */
+  /** Leader epoch at `fetchPosition - 1`, or a later one; -1 = no response since the start or a seek. */
   lastEpoch: number
   /** The start offset, if it was resolved from `earliest`, `latest` or a timestamp. */
   resolvedStartOffset: number | null

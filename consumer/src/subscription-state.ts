@@ -217,6 +217,9 @@ export class SubscriptionState {
     }
     if (nextOffset > partition.fetchPosition) {
       partition.lastEpoch = lastEpochOf(bytes, nextOffset) ?? data.leaderEpoch ?? partition.lastEpoch
+    } else if (partition.lastEpoch <= 0) {
+      // The position is valid in this leader's log. With its epoch, even a reader without records detects a truncation.
+      partition.lastEpoch = servingEpoch
     }
     partition.fetchPosition = nextOffset
     if (data.endReached && partition.endOffset !== null && nextOffset < partition.endOffset) {
@@ -321,6 +324,19 @@ export class SubscriptionState {
     this.#advanceAndNotify(partition)
   }
 
+  /**
+   * Like {@link reset}, after the log was truncated at `offset`. Drops the buffered records first, because a lost record
+   * must not be committed with the epoch of the new leader.
+   * @returns the offset at which reading resumes, which is lower if buffered records below `offset` are refetched.
+   */
+  truncate(partition: PartitionState, offset: number): number {
+    const resumeOffset = Math.min(offset, partition.taken?.nextOffset ?? partition.position)
+    partition.queue.length = 0
+    partition.bufferedBytes = 0
+    this.reset(partition, resumeOffset)
+    return resumeOffset
+  }
+
   /** Fails the partition. The error is thrown after the buffered records, and again by each iteration until a seek. */
   fail(partition: PartitionState, error: StratalogError): void {
     this.#sendStop(partition)
@@ -351,7 +367,6 @@ export class SubscriptionState {
     partition.taken = null
     partition.failure = null
     partition.fetchPosition = partition.position
-    partition.lastEpoch = -1
     this.#releaseHandle(partition, 'detached')
     this.#hooks.onDetached()
     return true

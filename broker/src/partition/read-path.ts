@@ -89,11 +89,18 @@ export class ReadPath {
       const text = `leader epoch ${lastEpoch} is newer than this broker's ${leaderEpoch}`
       return new StratalogError('UNKNOWN_LEADER_EPOCH', text, { topic, partition })
     }
-    const epochEnd = log.epochs.endOffsetFor(lastEpoch, log.logEndOffset)
+    // If all epochs of this log are newer, the reader's epoch ends where they begin. That is so after a partition has
+    // restarted empty. After retention, the reader's offset is not beyond that point.
+    const [oldest] = log.epochs.entries
+    const beforeOldest = oldest === undefined ? null : { epoch: lastEpoch, endOffset: oldest.startOffset }
+    const epochEnd = log.epochs.endOffsetFor(lastEpoch, log.logEndOffset) ?? beforeOldest
     if (epochEnd === null || offset <= epochEnd.endOffset) return null
     const text = `offset ${offset} was read in leader epoch ${lastEpoch}, which ends at ${epochEnd.endOffset} here: the log was truncated`
+    const { logStartOffset, visibleEnd } = this.bounds()
     const metadata = {
       offset: String(offset),
+      logStartOffset: String(logStartOffset),
+      visibleEnd: String(visibleEnd),
       divergingEpoch: String(epochEnd.epoch),
       endOffset: String(epochEnd.endOffset),
     }

@@ -50,3 +50,17 @@ test('the commit for a deleted topic fails without holding up later commits', as
     [unknown, null],
   )
 })
+
+test('a rejected commit is not retried for a later assignment of the same partition', async () => {
+  const topicPartition = { topic: 't', partition: 0, topicId: Buffer.alloc(16) }
+  const lost = new GroupPartition(topicPartition)
+  const partitions = new Map([[lost.key, lost]])
+  const removed = new StratalogError('UNKNOWN_MEMBER_ID')
+  let callCount = 0
+  const commitOffsets = async (): Promise<object[]> => [{ offset: 100, error: callCount++ === 0 ? removed : null }]
+  const heartbeatNow = (): void => void partitions.set(lost.key, new GroupPartition(topicPartition))
+  const member = { memberEpoch: 1, isOwned: () => true, heartbeatNow, client: { groups: { commitOffsets } } }
+  const commits = new GroupCommits(member as unknown as MemberDriver, partitions, () => {})
+  const [outcome] = await commits.commit(() => [commitOf(lost, { offset: 100, leaderEpoch: 1 })], NEVER_MS)
+  assert.deepEqual([outcome?.error, callCount], [removed, 1])
+})

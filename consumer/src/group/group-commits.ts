@@ -208,6 +208,8 @@ export class GroupCommits {
     const member = this.#member
     const commits = given.map((commit) => this.#withInterruption(commit))
     const outcomes = new Map<PartitionCommit, CommitOutcome>()
+    const assignmentOf = ({ topicPartition }: PartitionCommit) => this.#partitions.get(partitionKey(topicPartition))
+    const assignments = new Map(commits.map((commit) => [commit, assignmentOf(commit)]))
     let pending: readonly PartitionCommit[] = commits
     let unknownTopicCount = 0
     for (let failureCount = 1; pending.length > 0; failureCount++) {
@@ -228,8 +230,11 @@ export class GroupCommits {
       if (pending.length === 0 || performance.now() + waitMs >= deadlineMs) break
       if (needsHeartbeat && member.memberEpoch === sentEpoch) member.heartbeatNow()
       await delay(waitMs)
-      // A partition that was lost meanwhile keeps its error.
-      pending = pending.filter(({ topicPartition }) => member.isOwned(topicPartition))
+      // A partition that was lost meanwhile keeps its error, even if it was assigned again: a recovery removes members
+      // so that they cannot commit positions in a truncated log.
+      pending = pending.filter(
+        (each) => member.isOwned(each.topicPartition) && assignmentOf(each) === assignments.get(each),
+      )
     }
     return commits.map((commit) => outcomes.get(commit)!)
   }

@@ -118,13 +118,16 @@ export class PartitionFetch {
     const { records } = this.#partition!
     try {
       const fault = await records.positionError(offset)
-      if (fault !== null) throw fault
+      // As in Kafka, a client that sends its last epoch gets the point of divergence, also if it is beyond the log end.
+      const isBeyondEnd = fault?.code === 'OFFSET_OUT_OF_RANGE' && offset > records.range().end
+      if (fault !== null && (lastEpoch < 0 || !isBeyondEnd)) throw fault
       if (lastEpoch < 0) return
       const end = await records.endOfEpoch(lastEpoch)
       // An epoch newer than this log's is treated as a position beyond the log end. `positionError` reports that as
       // out of range, unless another broker has become the leader.
-      if (end === null) throw await records.positionError(Number.MAX_SAFE_INTEGER)
+      if (end === null) throw fault ?? (await records.positionError(Number.MAX_SAFE_INTEGER))
       if (end.epoch < lastEpoch || end.endOffset < offset) this.#divergence = end
+      else if (fault !== null) throw fault
     } catch (error) {
       this.#error = this.#errorOf(error)
     }
