@@ -1,5 +1,5 @@
 /** Maps a broker's error for a batch to the producer's action. */
-import type { ErrorName, StratalogError } from '@stratalog/proto'
+import { type ErrorName, StratalogError } from '@stratalog/proto'
 
 /**
  * What the producer does with a batch after an error:
@@ -53,6 +53,16 @@ export function actionFor(error: StratalogError): ErrorAction {
  */
 export function isAuthenticationError({ code }: StratalogError): boolean {
   return code === 'SASL_AUTHENTICATION_FAILED' || code === 'BROKER_NOT_TRUSTED'
+}
+
+/** Explains a sequence gap that the producer has not caused. Returns other errors unchanged. */
+export function withLossExplained(error: StratalogError): StratalogError {
+  const { code, message, topic, partition, metadata } = error
+  if (code !== 'OUT_OF_ORDER_SEQUENCE_NUMBER') return error
+  const text = `the partition has lost records that it had acknowledged to this producer: ${message}`
+  const hint = 'This batch is not in the log; send its records again. The producer continues with a new epoch.'
+  const location = { ...(topic !== null && { topic }), ...(partition !== null && { partition }) }
+  return new StratalogError(code, text, { ...location, metadata, hint, cause: error })
 }
 
 export function needsLeaderLookup(error: StratalogError): boolean {

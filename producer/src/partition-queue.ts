@@ -22,7 +22,7 @@ import { type BackoffOptions, backoffDelayMs } from '@stratalog/client'
 import { invariant, StratalogError } from '@stratalog/proto'
 import { BatchSequencer } from './batch-sequencer.ts'
 import type { ProducerConfig } from './config.ts'
-import { actionFor, needsLeaderLookup } from './error-action.ts'
+import { actionFor, needsLeaderLookup, withLossExplained } from './error-action.ts'
 import type { IdentitySource, ProducerIdentity } from './idempotence.ts'
 import type { ProducerBatch } from './producer-batch.ts'
 import type { BatchAck } from './record-ack.ts'
@@ -77,6 +77,7 @@ export class PartitionQueue {
   readonly #options: QueueOptions
   readonly #events: QueueEvents
   readonly #sequencer: BatchSequencer
+  readonly #splitParts = new WeakSet<ProducerBatch>()
   #ready: ProducerBatch[] = []
   #inFlight: ProducerBatch[] = []
   #batchesToResend: ProducerBatch[] = []
@@ -227,8 +228,10 @@ export class PartitionQueue {
         const hasEarlierBatch = [...this.#batchesToResend, ...this.#inFlight].some(
           ({ ordinal }) => ordinal < batch.ordinal,
         )
+        // A part of a split batch is also rejected if the whole batch was written earlier.
+        const isGapExpected = this.identityToRenew !== null || this.#splitParts.has(batch)
         if (this.#sequencer.onSequenceRejected(batch, error, hasEarlierBatch)) this.#batchesToResend.push(batch)
-        else this.#fail(batch, error)
+        else this.#fail(batch, isGapExpected ? error : withLossExplained(error))
         break
       }
       case 'split':
@@ -328,6 +331,7 @@ export class PartitionQueue {
     const partCountToFit = limitBytes > 0 ? Math.ceil((bytes?.length ?? 0) / limitBytes) : 0
     const parts = this.#events.split(batch, Math.min(recordCount, Math.max(2, partCountToFit)))
     this.#batchesToResend.push(...parts)
+    for (const part of parts) this.#splitParts.add(part)
     if (this.#options.compresses) for (const part of parts) this.#events.sealed(part, this)
   }
 
