@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
-import { assertResponseError, outcomeOf, partition, TestCoordinator } from './test/shard-fixture.ts'
+import { assertResponseError, group, outcomeOf, partition, TestCoordinator } from './test/shard-fixture.ts'
 import type { Participation, RecoveryScope } from './transaction-recovery.ts'
 import { type Participant, participantKey, type TransactionId } from './transaction-types.ts'
 
@@ -141,5 +141,20 @@ test('transactions whose commit record may be lost are listed, and later ones ar
     recovery.presumedAborts(LOG_LOSS).map((each) => each.transaction),
     [transaction, unknown],
   )
+  assert.deepEqual(recovery.presumedAborts(DATA_LOSS), [])
+})
+
+test('a commit is listed if a recovered group has lost its marker and aborted it', () => {
+  const coordinator = new TestCoordinator()
+  const transaction = coordinator.init()
+  const participant = group('g')
+  const next = coordinator.end(transaction, 'commit', participant)
+  coordinator.confirmMarkersWritten(coordinator.markers)
+  assert.equal(outcomeOf(coordinator.queryOutcome(transaction, participant)), 'abort')
+  assert.equal(outcomeOf(coordinator.queryOutcome(next, participant)), 'open')
+  const { recovery } = coordinator.shard
+  assert.deepEqual(recovery.presumedAborts({ isLogRecovered: false, isRecovered: () => true }), [
+    { transaction, participant },
+  ])
   assert.deepEqual(recovery.presumedAborts(DATA_LOSS), [])
 })

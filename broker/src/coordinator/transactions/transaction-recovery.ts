@@ -47,6 +47,11 @@ export class TransactionRecovery {
   readonly #undecided = new Map<string, Participation>()
   /** Not durable. The commits that a recovered participant had not confirmed. */
   readonly #interruptedCommits = new Map<string, Participation>()
+  /**
+   * Not durable. The transactions that a group was told to abort although they may have been committed. A recovered
+   * group queries them before {@link prepare} can resend their commits.
+   */
+  readonly #lostMarkers = new Map<string, Participation>()
 
   constructor(
     config: Pick<TransactionConfig, 'producerEpochMax' | 'producerCountMax'>,
@@ -70,6 +75,8 @@ export class TransactionRecovery {
     const producer = this.#table.get(transaction.producerId)
     if (producer === undefined || this.#predatesTerm(transaction, producer)) {
       this.#add(this.#undecided, { transaction, participant })
+    } else if (participant.kind === 'group' && producer.unconfirmedEpochOf(participant) !== transaction.producerEpoch) {
+      if (this.outcomeOf(transaction).outcome !== 'abort') this.#add(this.#lostMarkers, { transaction, participant })
     }
   }
 
@@ -104,10 +111,13 @@ export class TransactionRecovery {
     return [...this.#interruptedCommits.values()].filter(({ participant }) => isRecovered(participant))
   }
 
-  /** The transactions that were aborted although their commit may have been in the lost part of this log. */
-  presumedAborts({ isLogRecovered }: RecoveryScope): Participation[] {
-    if (!isLogRecovered) return []
-    return [...this.#undecided.values()].filter(({ transaction }) => this.outcomeOf(transaction).outcome !== 'commit')
+  /** The transactions that were aborted although their commit may be in the lost part of this log or of a group's. */
+  presumedAborts({ isLogRecovered, isRecovered }: RecoveryScope): Participation[] {
+    const undecided = isLogRecovered ? [...this.#undecided.values()] : []
+    return [
+      ...undecided.filter(({ transaction }) => this.outcomeOf(transaction).outcome !== 'commit'),
+      ...[...this.#lostMarkers.values()].filter(({ participant }) => isRecovered(participant)),
+    ]
   }
 
   /** The outcome of an ended transaction, according to this log. */

@@ -68,8 +68,10 @@ export class TransactionResolver {
       const served = new Set(all.map(keyOf))
       const interrupted = inSurvivingLogs.filter((each) => served.has(keyOf(each)))
       await this.#end(brokerId, interrupted, true)
-      // The producers from before the recovery are retired, so only their transactions end here.
-      const orphaned = all.filter(({ transaction }) => isCoordinatorRecovered(transaction.producerId))
+      // The coordinators have already ended the affected transactions, so those that began later stay open.
+      const orphaned = all.filter(({ transaction, participant }) => {
+        return participant.kind === 'group' || isCoordinatorRecovered(transaction.producerId)
+      })
       await this.#end(brokerId, orphaned, false)
     }
     const ended: EndedParticipation[] = []
