@@ -3,6 +3,8 @@ import assert from 'node:assert/strict'
 import { readdir, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { createConsumer } from '@stratalog/consumer'
+import { createProducer } from '@stratalog/producer'
 import { BrokerProcess } from '../../cli/cluster/broker-process.ts'
 import { runCommand } from '../run-command.ts'
 import { TestCluster } from './test-cluster.ts'
@@ -141,6 +143,37 @@ test('an incremental backup omits a deleted topic, and continues it once it is u
   await admin.deleteTopic('restored', { permanent: true })
   await cli(cluster, `restore ${directory}`)
   await cluster.assertNoRecordLost('restored')
+})
+
+test('a transaction that was open during the deletion has the same outcome in the undeleted topic', async () => {
+  await using cluster = await TestCluster.start()
+  const { admin } = cluster.client
+  const topics = [TOPIC, 'payments']
+  for (const topic of topics) await cluster.createTopic(topic, 1)
+  await using producer = createProducer(cluster.client, { bufferMemoryBytes: 64 * 1024 })
+  const [outcome] = await Promise.allSettled([
+    producer.transaction(async (transaction) => {
+      await transaction.send({ topic: TOPIC, value: 'transactional' })
+      // These records exceed the buffer, so the record above is written before the deletion.
+      for (let count = 0; count < 200; count++) await transaction.send({ topic: 'payments', value: ' '.repeat(1024) })
+      await cluster.until(
+        async () => (await admin.describePartitions({ topics: [TOPIC] }))[0]!.logBytes > 0,
+        () => 'the transaction has not written its record',
+      )
+      await admin.deleteTopic(TOPIC)
+    }),
+  ])
+  await admin.undeleteTopic({ name: TOPIC })
+  await using consumer = createConsumer(cluster.client)
+  for (const topic of topics) {
+    await admin.produceRecords({ topic, records: [{ value: Buffer.from('last') }] })
+    let transactionalCount = 0
+    for await (const { value } of await consumer.assign({ topics: [topic], from: 'earliest' })) {
+      if (String(value) === 'last') break
+      transactionalCount++
+    }
+    assert.equal(transactionalCount > 0, outcome.status === 'fulfilled', topic)
+  }
 })
 
 test('no record is lost while the replication factor is lowered and raised under load', async () => {
