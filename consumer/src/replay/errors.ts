@@ -128,6 +128,16 @@ export function logRewritten(split: ReplaySplit, foundEpoch: number): StratalogE
   return partitionError('OFFSET_OUT_OF_RANGE', split, message, { hint: PLAN_AGAIN_HINT, metadata })
 }
 
+/** OFFSET_OUT_OF_RANGE: a batch in the planned range was written by a leader that was elected after the plan. */
+export function writtenAfterPlan(split: ReplaySplit, offset: number, foundEpoch: number): StratalogError {
+  const { topic, partition, leaderEpochMax } = split
+  const message =
+    `offset ${offset} of ${topic}-${partition} was written by the leader of epoch ${foundEpoch}; the plan was made in ` +
+    `epoch ${leaderEpochMax}: the log was truncated and written again, or this is another log`
+  const metadata = { reason: 'rewritten', plannedEpoch: String(leaderEpochMax), foundEpoch: String(foundEpoch) }
+  return partitionError('OFFSET_OUT_OF_RANGE', split, message, { hint: PLAN_AGAIN_HINT, metadata })
+}
+
 /** OFFSET_OUT_OF_RANGE: the log was truncated below the reader's position. */
 export function logTruncated(split: ReplaySplit, position: number, cause: StratalogError): StratalogError {
   const name = `${split.topic}-${split.partition}`

@@ -114,6 +114,7 @@ function checkedSplit(value: unknown, field: string): ReplaySplit {
   if (split['id'] !== id) throw invalidManifest(`${field}.id`, split['id'], id)
   integerOf(split['bytes'], `${field}.bytes`)
   if (split['leaderEpoch'] !== null) integerOf(split['leaderEpoch'], `${field}.leaderEpoch`, INT32_MAX)
+  if (split['leaderEpochMax'] !== undefined) integerOf(split['leaderEpochMax'], `${field}.leaderEpochMax`, INT32_MAX)
   for (const [index, host] of listOf(split['hosts'], `${field}.hosts`).entries()) {
     const fields = fieldsOf(host, `${field}.hosts[${index}]`)
     integerOf(fields['brokerId'], `${field}.hosts[${index}].brokerId`, INT32_MAX)

@@ -75,6 +75,11 @@ export interface ReplaySplit {
   readonly bytes: number
   /** Epoch of the leader that wrote the record at `startOffset`; `null` when the plan does not know it. */
   readonly leaderEpoch: number | null
+  /**
+   * The partition's leader epoch when it was planned. A batch with a later epoch has replaced a planned one after a
+   * truncation. Absent for a directory source, and in manifests from before release 0.3.0.
+   */
+  readonly leaderEpochMax?: number
   /** Brokers that hold the partition, the leader first; empty for a directory source. */
   readonly hosts: readonly ReplayHost[]
 }

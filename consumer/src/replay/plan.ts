@@ -165,13 +165,15 @@ async function planRanges(
     throwIfAborted(signal)
     const { topic, topicId, partition, startOffset, endOffset } = range
     const rangeInfo = await source.range(range, pointSpacingBytes, { signal })
+    const { hosts, leaderEpochMax } = rangeInfo
     const pieces = divideIntoSplits(startOffset, endOffset, rangeInfo.points, targetBytes)
     return {
       range,
       partition: { partition, startOffset, endOffset, leaderEpochs: epochsOf(pieces), bytes: bytesOf(pieces) },
       splits: pieces.map(({ startOffset, endOffset, bytes, leaderEpoch }) => {
         const id = splitId(topic, partition, startOffset, endOffset)
-        return { id, topic, topicId, partition, startOffset, endOffset, bytes, leaderEpoch, hosts: rangeInfo.hosts }
+        const split = { id, topic, topicId, partition, startOffset, endOffset, bytes, leaderEpoch, hosts }
+        return leaderEpochMax === undefined ? split : { ...split, leaderEpochMax }
       }),
       missing: rangeInfo.missing ?? [],
     }

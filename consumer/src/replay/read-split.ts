@@ -12,7 +12,7 @@
  */
 import { checkOptions, isStratalogError, type StratalogError } from '@stratalog/proto'
 import { type BatchHeader, CorruptMessageError, decodeBatchSync } from '@stratalog/proto/records'
-import { batchCorrupt, invalidField, logRewritten, partitionError } from './errors.ts'
+import { batchCorrupt, invalidField, logRewritten, partitionError, writtenAfterPlan } from './errors.ts'
 import { GapCollector } from './gap.ts'
 import type { ReplaySplit } from './manifest.ts'
 import {
@@ -203,9 +203,11 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
   }
 
   #checkEpoch(header: BatchHeader): void {
-    const { startOffset, leaderEpoch } = this.split
-    if (leaderEpoch === null || header.baseOffset > startOffset || header.lastOffset < startOffset) return
-    if (header.leaderEpoch !== leaderEpoch) throw logRewritten(this.split, header.leaderEpoch)
+    const { startOffset, leaderEpoch, leaderEpochMax = Number.POSITIVE_INFINITY } = this.split
+    const isFirst = header.baseOffset <= startOffset && header.lastOffset >= startOffset
+    if (isFirst && leaderEpoch !== null && header.leaderEpoch !== leaderEpoch)
+      throw logRewritten(this.split, header.leaderEpoch)
+    if (header.leaderEpoch > leaderEpochMax) throw writtenAfterPlan(this.split, header.baseOffset, header.leaderEpoch)
   }
 
   /**

@@ -57,6 +57,8 @@ export interface SourceRange {
   readonly points: readonly SplitPoint[]
   /** The brokers that hold the range; empty for a directory source. */
   readonly hosts: readonly ReplayHost[]
+  /** No batch in the range has a later leader epoch. Default: unknown. */
+  readonly leaderEpochMax?: number | undefined
   /** Parts of the range whose files are missing, ascending. */
   readonly missing?: readonly OffsetRange[] | undefined
 }

@@ -84,7 +84,7 @@ export function clusterSource(client: Client, options: ClusterSourceOptions = {}
       const points = result.splits.map(({ startOffset, bytes, leaderEpoch }) => {
         return { offset: startOffset, bytes, leaderEpoch }
       })
-      return { points, hosts }
+      return { points, hosts, leaderEpochMax: result.leaderEpoch }
     },
     read: (split, callOptions) => readCluster(client, split, callOptions, readOptions),
     async [Symbol.asyncDispose]() {},

@@ -165,6 +165,10 @@ describe('a topic that no longer matches the plan', () => {
       code: 'OFFSET_OUT_OF_RANGE',
       metadata: { reason: 'rewritten', plannedEpoch: '4', foundEpoch: '1' },
     })
+    await assert.rejects(read(world.source(), splitOf(0, 200, { leaderEpochMax: 0 })), {
+      code: 'OFFSET_OUT_OF_RANGE',
+      metadata: { reason: 'rewritten', plannedEpoch: '0', foundEpoch: '1' },
+    })
     world.broker.startFault = ({ offset }) =>
       new StratalogError('OFFSET_OUT_OF_RANGE', 'the log was cut', {
         metadata: { offset: String(offset), divergingEpoch: '1', endOffset: '5' },
