@@ -52,7 +52,8 @@ function bytesIn(message: Message<Buffer>): number {
   return bytes
 }
 
-function carriesRecords(message: Message<Buffer>): boolean {
+/** Whether the message appends a batch other than a control batch. */
+export function carriesRecords(message: Message<Buffer>): boolean {
   return message.type === 'append' && message.entries.some(isClientBatch)
 }
 

@@ -14,10 +14,12 @@
  * Invariant: a membership change is stored before its entry is in the log. The commit position of its request is stored
  * before the request is reported. A restarted node therefore misses at most one committed change.
  */
+
 import { invariant } from '@stratalog/proto'
 import type { HardState, PersistRequest, Position } from 'raft-ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { EntryBatches } from './entry-codec.ts'
+import type { PersistBacklog } from './persist-backlog.ts'
 import { type RaftGroupState, resetLogTo } from './raft-group-state.ts'
 import { endOffsetAt } from './raft-ids.ts'
 
@@ -26,6 +28,7 @@ export interface LogPersisterOptions {
   readonly state: RaftGroupState
   readonly batches: EntryBatches
   readonly node: PersistedNode
+  readonly backlog?: PersistBacklog | undefined
 }
 
 /** The node whose requests are persisted. */
@@ -57,6 +60,9 @@ export class LogPersister {
   readonly #state: RaftGroupState
   readonly #batches: EntryBatches
   readonly #node: PersistedNode
+  readonly #backlog: PersistBacklog | undefined
+  /** The bytes that this log contributes to the backlog. */
+  #backlogBytes = 0
   readonly #queued: QueuedRequest[] = []
   #queuedBytes = 0
   #runningFlushCount = 0
@@ -66,12 +72,14 @@ export class LogPersister {
   /** Resolves when all started flushes have ended; never rejects. */
   #allFlushesDone: Promise<void> = Promise.resolve()
   #hasFailed = false
+  #isClosing = false
   #isClosed = false
   #onDiskFull: (() => void) | null = null
   /** Hard state of the last request that was started. */
   #latestHardState: HardState | null
 
-  constructor({ log, state, batches, node }: LogPersisterOptions) {
+  constructor({ log, state, batches, node, backlog }: LogPersisterOptions) {
+    this.#backlog = backlog
     this.#log = log
     this.#state = state
     this.#batches = batches
@@ -79,11 +87,17 @@ export class LogPersister {
     this.#latestHardState = state.row.hardState
   }
 
+  /** Whether the broker's backlog is full. A log with no part in it may still take entries, so that none starves. */
+  get isBacklogged(): boolean {
+    return this.#backlogBytes > 0 && this.#backlog?.isFull === true
+  }
+
   /** Queues a request. The log takes ownership of its entries. */
   submit(request: PersistRequest<Buffer>): void {
     const sizeBytes = sizeOfEntries(request)
     this.#queued.push({ request, sizeBytes, exclusive: isExclusive(request) })
     this.#queuedBytes += sizeBytes
+    this.#updateBacklog()
     this.resume()
   }
 
@@ -101,6 +115,8 @@ export class LogPersister {
   async close(): Promise<void> {
     const [state, log] = [this.#state, this.#log]
     const { writeStall } = state
+    this.#isClosing = true
+    this.#updateBacklog()
     const diskFull = new Promise<void>((resolve) => {
       this.#onDiskFull = resolve
     })
@@ -146,6 +162,12 @@ export class LogPersister {
     await state.update({ flushedEnd: log.flushedEndOffset })
   }
 
+  #updateBacklog(): void {
+    const bytes = this.#hasFailed || this.#isClosing ? 0 : this.#queuedBytes + this.#unflushedBytes
+    this.#backlog?.add(bytes - this.#backlogBytes)
+    this.#backlogBytes = bytes
+  }
+
   #isDiskFull(): boolean {
     return this.#log.state.kind === 'disk-full'
   }
@@ -175,10 +197,12 @@ export class LogPersister {
       this.#unflushedBytes -= sizeBytes
       if (this.#hasFailed) return
       if (failure === null) {
+        this.#updateBacklog()
         for (const request of requests) this.#node.onPersisted(request)
         this.resume()
       } else {
         this.#hasFailed = true
+        this.#updateBacklog()
         this.#node.onStorageFailed(failure.error)
       }
     })

@@ -1,4 +1,5 @@
 /** The dependencies of a Raft group, and the events that it reports to its partition. */
+
 import type { Offset } from '@stratalog/proto'
 import type { Entry, NodeId } from 'raft-ts'
 import type { PartitionLog } from '../log/partition-log.ts'
@@ -9,6 +10,7 @@ import type { DormantGroups } from './dormant-groups.ts'
 import type { ElectionLimiter } from './election-limiter.ts'
 import type { FlushedEndRecorder } from './flushed-end-recorder.ts'
 import type { PeerTransport } from './peer-transport.ts'
+import type { PersistBacklog } from './persist-backlog.ts'
 import type { RaftGroupState } from './raft-group-state.ts'
 import type { RaftGroupTable } from './raft-group-table.ts'
 import type { RaftMeters } from './raft-meters.ts'
@@ -55,6 +57,8 @@ export interface RaftGroupContext {
    * the metadata log, get AMPLE_DISK_SPACE, which always reports that there is space.
    */
   readonly diskSpace: ReplicaDiskSpace
+  /** Limits the replicated bytes that wait for the disk. Undefined if the broker has no memory limit. */
+  readonly persistBacklog?: PersistBacklog | undefined
   /** Throttles file reads for lagging followers. */
   readonly catchUpThrottle: TokenBucket
   /** Returns numbers in [0, 1). */

@@ -31,7 +31,7 @@ import type { PartitionLog } from '../log/partition-log.ts'
 import type { Tickable } from '../runtime/tick-loop.ts'
 import { CampaignPolicy } from './campaign-policy.ts'
 import { DeferredMessages } from './deferred-messages.ts'
-import { DiskSpaceGate } from './disk-space-gate.ts'
+import { carriesRecords, DiskSpaceGate } from './disk-space-gate.ts'
 import type { Candidate } from './election-limiter.ts'
 import { EntryBatches, entriesDefect, stampEntry } from './entry-codec.ts'
 import { releasePersisted } from './entry-memory.ts'
@@ -106,7 +106,13 @@ export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candid
     this.nodeId = nodeId
     this.#storage = new RaftStorage({ log, state, catchUpThrottle, clock: ticks.clock, node: this })
     this.#batches = new EntryBatches(this)
-    this.#persister = new LogPersister({ log, state, batches: this.#batches, node: this })
+    this.#persister = new LogPersister({
+      log,
+      state,
+      batches: this.#batches,
+      node: this,
+      backlog: context.persistBacklog,
+    })
     const commit = this.#storage.initialState().hardState?.commit ?? this.#storage.startPosition()
     this.#highWatermark = endOffsetAt(commit)
     this.#node = new RawNode({
@@ -240,6 +246,8 @@ export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candid
     if (this.#isStopped) return { kind: 'refused', reason: 'wrong-group', detail: 'the group has stopped' }
     const defect = message.type === 'append' ? entriesDefect(message.entries) : null
     if (defect !== null) return { kind: 'refused', reason: 'malformed', detail: defect }
+    // Raft treats a dropped append as lost, and sends it again.
+    if (this.#persister.isBacklogged && carriesRecords(message)) return null
     if (!this.#diskSpaceGate.accepts(message)) return null
     const unknownBoundaries = positionsToLookUp(message, this.#node, this.#storage).filter(
       (at) => !this.#storage.isBoundaryKnown(at),

@@ -4,6 +4,7 @@
  *
  * Messages are encoded and decoded as on a real network.
  */
+
 import assert from 'node:assert/strict'
 import { StratalogError, toBrokerId } from '@stratalog/proto'
 import type { Message } from 'raft-ts'
@@ -21,6 +22,7 @@ import { DormantGroups } from '../replication/dormant-groups.ts'
 import { ElectionLimiter } from '../replication/election-limiter.ts'
 import { entriesIn } from '../replication/entry-codec.ts'
 import { FlushedEndRecorder } from '../replication/flushed-end-recorder.ts'
+import { PersistBacklog } from '../replication/persist-backlog.ts'
 import { RaftGroupStateStore } from '../replication/raft-group-state-store.ts'
 import { RaftGroupTable } from '../replication/raft-group-table.ts'
 import { brokerOfNode, type ReplicaId } from '../replication/raft-ids.ts'
@@ -56,6 +58,8 @@ export interface ReplicaSetOptions {
   readonly catchUpBytesPerSecond?: number
   /** Number of Raft groups beyond which elections are deferred (see `DormantGroups`). Default: never deferred. */
   readonly awakeGroupsMax?: number
+  /** Bytes waiting for a broker's disk above which it drops appends. Default: no limit. */
+  readonly persistBacklogBytesMax?: number
   /** Chance that a message is lost. */
   readonly lossRate?: number
   /** Chance that a message is postponed to the next delivery round, so that later messages overtake it. */
@@ -399,6 +403,7 @@ export class ReplicaSet {
       diskSpace: this.#options.diskSpace ?? AMPLE_DISK_SPACE,
       transport: { send },
       random: this.random,
+      persistBacklog: new PersistBacklog(this.#options.persistBacklogBytesMax ?? Number.POSITIVE_INFINITY),
       catchUpThrottle: new TokenBucket(this.clock, this.#options.catchUpBytesPerSecond ?? 0),
       onReplicaLost: (replica) => lost.push(replica),
       onLeadership: () => undefined,
