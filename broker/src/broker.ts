@@ -7,6 +7,7 @@
  * A broker is ready when it has joined its cluster, each partition is recovered or known to be corrupt, and it serves
  * connections. A decommissioned broker stops itself. The CLI, not this class, handles signals and exit codes.
  */
+
 import { randomBytes, randomUUID } from 'node:crypto'
 import { type InvariantError, invariant, type StratalogError, VERSION } from '@stratalog/proto'
 import { BrokerCore } from './broker-core.ts'
@@ -16,6 +17,7 @@ import { DynamicSettings } from './config/dynamic-settings.ts'
 import { FEATURE_LEVEL_MAX, FEATURES } from './config/feature-levels.ts'
 import { type HostPort, parseAdvertised, parseHostPort } from './config/host-port.ts'
 import type { BrokerConfig } from './config/load-config.ts'
+import { MEMORY_LIMIT_BYTES_MIN, MEMORY_LIMIT_SOURCE } from './config/memory-limit.ts'
 import { unsecuredPortNotice } from './config/open-ports.ts'
 import { peerTlsNotices } from './config/peer-tls-settings.ts'
 import { REVOKED_CERTIFICATES, RevokedCertificates } from './config/revoked-certificates.ts'
@@ -249,6 +251,7 @@ async function startComponents(
   const runs = await newIncarnation(directory.store, randomBytes)
   const openPortWarning = unsecuredPortNotice(settings)
   logStart(logger, directory, runs, openPortWarning)
+  logMemoryLimit(logger, config)
 
   const onInvariantBroken = (error: InvariantError) =>
     dependencies.failStop ? dependencies.failStop(error) : failStop(logger, error)
@@ -315,6 +318,16 @@ function logStart(
   const { path: dataDir, properties } = directory
   const { directoryId } = properties
   logger.info({ version: VERSION, pid: process.pid, dataDir, directoryId, run: runs.at(-1) }, 'starting')
+}
+
+function logMemoryLimit(logger: Logger, { memoryLimitBytes, effective }: BrokerConfig): void {
+  if (memoryLimitBytes === undefined) return
+  const lowered = effective.filter(({ source }) => source === MEMORY_LIMIT_SOURCE)
+  const budgets = Object.fromEntries(lowered.map(({ name, value }) => [name, value]))
+  logger.info({ memoryLimitBytes, budgets }, 'sized the memory budgets for the memory limit')
+  if (memoryLimitBytes < MEMORY_LIMIT_BYTES_MIN) {
+    logger.warn({ memoryLimitBytes }, 'the memory limit is below 512 MiB, so this broker may be killed under load')
+  }
 }
 
 /** Loads the certificates and creates the client port, which does not listen yet. */
@@ -424,7 +437,7 @@ async function startCore(
     hasExpiredCertificate: certificates.length === 0 ? undefined : () => certificates.some(({ isValid }) => !isValid),
     metadataAgeMsMax: metadataAgeLimit(settings, peerCertificate, dependencies),
     compactionEngine: openCompactionEngine(teardown),
-    ...coreSettings(dynamicSettings),
+    ...coreSettings(dynamicSettings, config.memoryLimitBytes),
     clients: parts.clients,
     onInvariantBroken: parts.onInvariantBroken,
     logger,

@@ -111,7 +111,7 @@ export function createBrokerServer(options: ClientServerOptions): BrokerServer {
     port.requireAuthentication(new PreAuthConnections(clock, () => Math.ceil(settings['limits.connections.max'] / 4)))
   const commonOptions = { port, clock, logger, onInvariantBroken }
   const server = new GrpcServer({ ...commonOptions, logins: services.login, limits, calls })
-  const dataConnections = new DataConnections(port, clock)
+  const dataConnections = new DataConnections(port, clock, settings['limits.fetch.outstanding.bytes'])
   const grpc = new GrpcProtocol({ services, dataConnections, config, server, logger, nowMs: () => clock.monotonicMs() })
   const identity = { clusterId, brokerId: settings['broker.id'] }
   const handlers = meteredHandlers(kafkaHandlers({ services, identity }), calls, clock)

@@ -1,4 +1,5 @@
 /** The broker as a library: the `Broker` that the CLI runs, its configuration, and segment tools. */
+
 export { VERSION as BROKER_VERSION } from '@stratalog/proto'
 export { Broker, type BrokerDependencies, type Embedding, type StopOptions } from './broker.ts'
 export {
@@ -11,6 +12,7 @@ export {
   loadConfig,
   renderEffectiveConfig,
 } from './config/load-config.ts'
+export { budgetScaleOf } from './config/memory-limit.ts'
 export {
   formatRevocation,
   parseRevocation,

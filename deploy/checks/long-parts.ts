@@ -50,6 +50,7 @@ const PARTS: readonly LongPart[] = [
     depth: 1,
     files: ['cluster/security-procedures', 'cluster/expired-certificates.long', 'systemd-keys'],
   },
+  { name: 'memory-limit', depth: 1, files: ['cluster/memory-limit'] },
   { name: 'languages', depth: 2, files: ['docs/other-languages'] },
   { name: 'platforms', depth: 1, files: ['packages/platforms'] },
   { name: 'compat-api', depth: 1, files: ['compat/api'] },

@@ -11,6 +11,7 @@ import { decodeText, messageOf, nearestName } from '@stratalog/proto'
 import { parse as parseToml, TomlError } from 'smol-toml'
 import { StartupError } from '../runtime/startup-error.ts'
 import { kafkaSettingName } from './kafka-setting-names.ts'
+import { loweredDefaults, MEMORY_LIMIT, MEMORY_LIMIT_SETTING, MEMORY_LIMIT_SOURCE } from './memory-limit.ts'
 import { unsecuredPortProblems } from './open-ports.ts'
 import { peerTlsProblems } from './peer-tls-settings.ts'
 import type { Setting } from './setting.ts'
@@ -25,6 +26,8 @@ export interface ConfigInputs {
   readonly env?: Readonly<Record<string, string | undefined>>
   /** Command-line values by setting name, as text or typed. An `undefined` value is ignored. */
   readonly flags?: Readonly<Record<string, string | number | boolean | undefined>>
+  /** The memory limit of the process's container; null or absent for none. `memory.limit.bytes` takes precedence. */
+  readonly containerMemoryBytes?: number | null
 }
 
 export interface BrokerConfig {
@@ -33,12 +36,14 @@ export interface BrokerConfig {
   readonly topicDefaults: ReadonlyMap<string, string>
   /** All settings, sorted by name. */
   readonly effective: readonly EffectiveSetting[]
+  /** The limit from which the memory budgets were sized; absent if there is none. */
+  readonly memoryLimitBytes?: number
 }
 
 export interface EffectiveSetting {
   readonly name: string
   readonly value: string | number | boolean
-  /** `default`, `file PATH`, `environment variable NAME` or `flag`. */
+  /** `default`, `file PATH`, `environment variable NAME`, `flag` or `memory limit`. */
   readonly source: string
 }
 
@@ -98,7 +103,9 @@ let settingsTable: ReadonlyMap<string, Setting<unknown>> | null = null
 
 /** Returns the broker settings and topic defaults, by name. */
 export function allSettings(): ReadonlyMap<string, Setting<unknown>> {
-  settingsTable ??= new Map<string, Setting<unknown>>(Object.entries({ ...SETTINGS, ...topicConfigSettings() }))
+  settingsTable ??= new Map<string, Setting<unknown>>(
+    Object.entries({ ...SETTINGS, [MEMORY_LIMIT]: MEMORY_LIMIT_SETTING, ...topicConfigSettings() }),
+  )
   return settingsTable
 }
 
@@ -156,6 +163,10 @@ export function loadConfig(inputs: ConfigInputs = {}): BrokerConfig {
     else problems.push(badValue(entry, setting))
   }
   if (problems.length > 0) throw new ConfigError(problems)
+  const memoryLimitBytes = Number(values.get(MEMORY_LIMIT)?.value ?? 0) || (inputs.containerMemoryBytes ?? null)
+  for (const [name, value] of loweredDefaults(table, memoryLimitBytes)) {
+    if (!values.has(name)) values.set(name, { value, source: MEMORY_LIMIT_SOURCE })
+  }
   const config = buildConfig(table, values)
   const { settings } = config
   const unsecured = unsecuredPortProblems(settings, (name) => values.has(name))
@@ -164,7 +175,7 @@ export function loadConfig(inputs: ConfigInputs = {}): BrokerConfig {
     source: values.get(problem.name)?.source ?? 'default',
   }))
   if (conflicts.length > 0) throw new ConfigError(conflicts)
-  return config
+  return memoryLimitBytes === null ? config : { ...config, memoryLimitBytes }
 }
 
 /** Renders human-readable lines of `name = value   # source`. */

@@ -12,10 +12,11 @@ import type { Clock } from './clock.ts'
  */
 const SMALLEST_BUFFER_BYTES = 4096 + 256
 const IDLE_TIMEOUT_MS = 10_000
+const KEPT_BYTES_MAX = 64 * 1024 * 1024
 
 export interface BufferPoolOptions {
   readonly clock: Pick<Clock, 'schedule'>
-  /** Default 64 MiB. */
+  /** At most 64 MiB, which is also the default. */
   readonly keptBytesMax?: number
 }
 
@@ -28,9 +29,9 @@ export class BufferPool {
   #wasUsed = false
   #isIdleCheckScheduled = false
 
-  constructor({ clock, keptBytesMax = 64 * 1024 * 1024 }: BufferPoolOptions) {
+  constructor({ clock, keptBytesMax = KEPT_BYTES_MAX }: BufferPoolOptions) {
     this.#clock = clock
-    this.#keptBytesMax = keptBytesMax
+    this.#keptBytesMax = Math.min(keptBytesMax, KEPT_BYTES_MAX)
   }
 
   get keptBytes(): number {

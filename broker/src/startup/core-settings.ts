@@ -15,10 +15,16 @@ import { openFilesLimit } from '../storage/open-files-limit.ts'
 import { authenticationRules } from './authentication-rules.ts'
 import type { BrokerCoreLimits, BrokerCoreOptions, GroupCoordinatorSettings } from './broker-core-options.ts'
 
+/** The part of the memory limit that records may take while they wait for the disk. */
+const PERSIST_BACKLOG_SHARE = 1 / 8
+
 export function coreSettings(
   settings: DynamicSettings,
+  memoryLimitBytes: number | undefined,
 ): Required<Pick<BrokerCoreOptions, 'limits' | 'balance' | 'groups'>> {
-  return { limits: coreLimits(settings), balance: balanceLimits(settings), groups: groupSettings(settings) }
+  const persistBacklogBytesMax = memoryLimitBytes && memoryLimitBytes * PERSIST_BACKLOG_SHARE
+  const limits = { ...coreLimits(settings), persistBacklogBytesMax }
+  return { limits, balance: balanceLimits(settings), groups: groupSettings(settings) }
 }
 
 function coreLimits({ settings }: DynamicSettings): BrokerCoreLimits {

@@ -1,4 +1,5 @@
 /** Creates the caches, limiters and Raft scheduling that all partitions of a broker share. */
+
 import { toBrokerId } from '@stratalog/proto'
 import type { HostResources } from '../cluster/host-resources.ts'
 import { featureGate } from '../config/feature-levels.ts'
@@ -10,6 +11,7 @@ import { BrokerTraffic } from '../partition/traffic.ts'
 import { DormantGroups } from '../replication/dormant-groups.ts'
 import { ElectionLimiter } from '../replication/election-limiter.ts'
 import { FlushedEndRecorder } from '../replication/flushed-end-recorder.ts'
+import { PersistBacklog } from '../replication/persist-backlog.ts'
 import { RaftGroupTable } from '../replication/raft-group-table.ts'
 import { RaftMeters } from '../replication/raft-meters.ts'
 import { Histogram } from '../runtime/histogram.ts'
@@ -33,6 +35,7 @@ export function createPartitionContext(options: BrokerCoreOptions, parts: Partit
   const { resources, groupStates, featureLevel, onReplicaLost, onLeadership, transactionalReplicas } = parts
   const { clock, random, logger, limits, network } = options
   const { files: fileSystem, diskSpace } = resources
+  const { persistBacklogBytesMax } = limits
   const ticks = new TickLoop(clock, RAFT_TICK_MS)
   return {
     brokerId: toBrokerId(options.identity().brokerId),
@@ -58,6 +61,7 @@ export function createPartitionContext(options: BrokerCoreOptions, parts: Partit
     diskSpace,
     transport: network,
     random,
+    persistBacklog: persistBacklogBytesMax === undefined ? undefined : new PersistBacklog(persistBacklogBytesMax),
     catchUpThrottle: new TokenBucket(clock, limits.catchUpBytesPerSecond),
     onReplicaLost,
     onLeadership,

@@ -35,9 +35,14 @@ export class DataConnections implements ProtocolServer, ConnectionServer {
   /** The streams that wait for a connection, by ticket in hex. */
   readonly #pendingStreams = new Map<string, PendingStream>()
 
-  constructor(port: ClientPort, clock: Pick<Clock, 'schedule' | 'monotonicMs'>) {
+  /** @param keptBytesMax limits the idle buffers of the pool. */
+  constructor(
+    port: ClientPort,
+    clock: Pick<Clock, 'schedule' | 'monotonicMs'>,
+    keptBytesMax: number = Number.POSITIVE_INFINITY,
+  ) {
     this.clock = clock
-    this.pool = new BufferPool({ clock })
+    this.pool = new BufferPool({ clock, keptBytesMax })
     port.serve('data', this)
   }
 

@@ -11,7 +11,7 @@
  * exhausted, the data read so far is returned. A request that has no data yet waits for memory.
  */
 import type { StratalogError } from '@stratalog/proto'
-import { BufferPool } from '../../runtime/buffer-pool.ts'
+import { BufferPool, type BufferPoolOptions } from '../../runtime/buffer-pool.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { FetchMemory, Reservation } from '../../runtime/fetch-memory.ts'
 import { ReadCharge, socketCost } from '../../runtime/read-charge.ts'
@@ -58,7 +58,7 @@ export interface BatchResponse {
   readonly release: () => void
 }
 
-export interface BatchFetcherOptions {
+export interface BatchFetcherOptions extends Pick<BufferPoolOptions, 'keptBytesMax'> {
   readonly find: (query: NamedPartition, client: RackClient) => FetchablePartition | StratalogError
   /** Converts an error to the form that the client receives. */
   readonly errorOf: (error: unknown) => StratalogError

@@ -120,6 +120,7 @@ export class FetchApi {
       find: (query, client) => this.#findFor(query, client),
       errorOf,
       throttle: this.#throttle,
+      keptBytesMax: options.fetchMemory.limitBytes,
       clock,
     })
     this.#recordOffsets = new RecordOffsets(find, errorOf)

@@ -14,23 +14,32 @@
  *   generation, where they keep their payloads alive until a full collection.
  *
  * Freed memory is retained for the next payload; otherwise each replicated MB causes up to 70 page faults.
+ *
+ * All of this trades memory for CPU time. Under a low memory limit, garbage is collected sooner and freed memory is
+ * returned to the kernel.
  */
 
 import { raiseMallocTrimThreshold } from '@stratalog/proto'
 import { setV8Flags } from '@stratalog/proto/v8-flags'
 
-const YOUNG_GENERATION_MIB = 32
+const YOUNG_GENERATION_MIB = { min: 4, max: 32 }
 /** After a full collection the limit is the live heap times (1 + percent / 100). */
-const HEAP_GROWING_PERCENT = 200
+const HEAP_GROWING_PERCENT = { min: 25, max: 200 }
+/** The lowest budget scale at which the allocator retains freed memory, about 1 GiB. */
+const RETAINING_SCALE_MIN = 0.4
 
-/** Call this before the process allocates much. */
-export function tuneHeapForBroker(): void {
+/**
+ * Call this before the process allocates much.
+ * @param budgetScale 0 to 1: the factor by which the broker's memory limit shrinks its budgets.
+ */
+export function tuneHeapForBroker(budgetScale = 1): void {
+  const scaled = ({ min, max }: { min: number; max: number }): number => Math.max(min, Math.round(max * budgetScale))
   setV8Flags({
-    'scavenger-max-new-space-capacity-mb': YOUNG_GENERATION_MIB,
+    'scavenger-max-new-space-capacity-mb': scaled(YOUNG_GENERATION_MIB),
     'parallel-scavenge': false,
     'allocation-site-pretenuring': false,
     'external-memory-accounted-in-global-limit': true,
-    'heap-growing-percent': HEAP_GROWING_PERCENT,
+    'heap-growing-percent': scaled(HEAP_GROWING_PERCENT),
   })
-  raiseMallocTrimThreshold()
+  if (budgetScale >= RETAINING_SCALE_MIN) raiseMallocTrimThreshold()
 }

@@ -4,9 +4,17 @@
  */
 
 import { existsSync } from 'node:fs'
+import { totalmem } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { Broker, type BrokerConfig, installFailStop, loadConfig, renderEffectiveConfig } from '@stratalog/broker'
+import {
+  Broker,
+  type BrokerConfig,
+  budgetScaleOf,
+  installFailStop,
+  loadConfig,
+  renderEffectiveConfig,
+} from '@stratalog/broker'
 import { isStratalogError } from '@stratalog/proto'
 import { parentExited, sendToParent } from '../cluster/broker-messages.ts'
 import { CommandError, usageError } from '../command-error.ts'
@@ -64,7 +72,7 @@ async function serve(options: BrokerOptions): Promise<void> {
     return
   }
   ignoreOutputErrors()
-  tuneHeapForBroker()
+  tuneHeapForBroker(budgetScaleOf(config.memoryLimitBytes ?? null))
   // A broker starts with V8's JIT compilers off (v8-flags.ts). Turn them on now if there is data to recover.
   if (existsSync(join(config.settings['data.dir'], 'topics'))) {
     applyServingFlags()
@@ -114,6 +122,7 @@ function readConfig(options: BrokerOptions): BrokerConfig {
   return loadConfig({
     file: options.config ?? process.env['STRATALOG_CONFIG'],
     env,
+    containerMemoryBytes: containerMemoryBytes(),
     flags: {
       ...options.set,
       'data.dir': flagValue(options, 'data', 'data.dir'),
@@ -129,4 +138,11 @@ function flagValue(options: BrokerOptions, option: 'data' | 'listen', setting: s
     throw usageError(`--${option} and --set ${setting} give different values`, 'give only one of them')
   }
   return own ?? set
+}
+
+/** The memory limit of this process's control group; null if it has none. */
+function containerMemoryBytes(): number | null {
+  // Without a limit, Node returns 0 or a number near 2^64.
+  const limitBytes = process.constrainedMemory()
+  return limitBytes > 0 && limitBytes < totalmem() ? limitBytes : null
 }
