@@ -24,7 +24,7 @@ export function* clusterReadings({
   freshness,
   environment,
 }: ClusterSources): Generator<Reading> {
-  const { metadataOffset, featureLevel } = image()
+  const { metadataOffset, featureLevel, retainedTopics } = image()
   for (const [id, { isUp }] of cluster.liveness()) {
     if (id !== brokerId) yield reading('stratalog_peer_up', Number(isUp), { peer: String(id) })
   }
@@ -38,4 +38,5 @@ export function* clusterReadings({
   const metadataGroup = environment.groups.get(raftGroupKey(METADATA_TOPIC_ID, METADATA_PARTITION))
   if (metadataGroup !== undefined) yield reading('stratalog_metadata_leader_epoch', metadataGroup.leaderEpoch)
   yield reading('stratalog_feature_level', featureLevel)
+  yield reading('stratalog_deleted_topics', retainedTopics.size)
 }

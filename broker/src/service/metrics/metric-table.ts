@@ -117,6 +117,7 @@ export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDesc
     stratalog_metadata_stale: gauge('1 while this broker refuses clients because its metadata is stale, else 0.'),
     stratalog_metadata_leader_epoch: gauge('Term of the active controller.'),
     stratalog_feature_level: gauge('Feature level of the cluster.'),
+    stratalog_deleted_topics: gauge('Deleted topics in the cluster whose grace period has not ended.'),
   },
   Disk: {
     stratalog_disk_size_bytes: gauge('Size of the disk that holds the data directory.'),
