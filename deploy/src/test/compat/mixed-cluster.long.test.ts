@@ -142,6 +142,7 @@ test(`a cluster is upgraded from ${PREVIOUS.version} and rolled back without los
   const verify = async (what: string, step: () => Promise<unknown>): Promise<void> => {
     await produceDuring(cluster.bootstrap, acknowledged, async () => {
       await step()
+      await cli.run(['cluster', 'ready', '--wait', '2m'])
       await cli.awaitHealthy()
     })
     assert.deepEqual((await cli.consume('log', '%v')).sort(), acknowledged.toSorted(), `records after ${what}`)
