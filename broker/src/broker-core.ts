@@ -29,6 +29,7 @@ import { MetadataFreshness } from './cluster/metadata-freshness.ts'
 import { OwnRemovalDetector } from './cluster/own-removal.ts'
 import { LEADERS } from './cluster/peer-requests.ts'
 import { QuorumMember } from './cluster/quorum-member.ts'
+import { ClusterRepairPeers } from './cluster/repair-peers.ts'
 import { ReplicaAssigner } from './cluster/replica-assigner.ts'
 import { ReplicaProblems } from './cluster/replica-problems.ts'
 import { ReplicaReconciler } from './cluster/replica-reconciler.ts'
@@ -118,7 +119,7 @@ export class BrokerCore {
     this.#teardown = teardown
     const requests = new PeerRequests(options.identity, network)
     this.#resources = this.#newResources(requests)
-    this.environment = this.#newPartitionContext(groupStates)
+    this.environment = this.#newPartitionContext(groupStates, requests)
     this.#committedOffsets =
       dataDirectory === null ? null : new CommittedOffsetsFile({ ...options, directory: dataDirectory })
     this.registry = this.#newRegistry()
@@ -532,10 +533,16 @@ export class BrokerCore {
     })
   }
 
-  #newPartitionContext(groupStates: RaftGroupStateStore): PartitionContext {
+  #newPartitionContext(groupStates: RaftGroupStateStore, requests: PeerRequests): PartitionContext {
+    const repairPeers = new ClusterRepairPeers(() => this.#context, requests, {
+      ...this.#options,
+      metadataReplica: () => this.#quorumMember.partitionIfOpen,
+      knownBrokerIds: () => this.#brokerDirectory.addresses().keys(),
+    })
     return createPartitionContext(this.#options, {
       resources: this.#resources,
       groupStates,
+      repairPeers,
       featureLevel: () => this.image.featureLevel,
       onReplicaLost: (lost) => {
         this.#options.onReplicaLost?.(lost)

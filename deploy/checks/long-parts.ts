@@ -15,6 +15,8 @@ export interface SimulatorPart {
   readonly seedCount: number
   /** A program that takes `--seeds FIRST..LAST`. */
   readonly program: string
+  /** Further arguments of the program. Default: none. */
+  readonly args?: readonly string[]
 }
 
 export type LongPart = TestPart | SimulatorPart
@@ -22,6 +24,7 @@ export type LongPart = TestPart | SimulatorPart
 /** The parts. In the mutant parts, `depth` multiplies the time allowed for catching each mutant. */
 const PARTS: readonly LongPart[] = [
   { name: 'broker-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts' },
+  { name: 'repair-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts', args: ['--repairs'] },
   { name: 'queue-model', depth: 200, files: ['queue-model/model'] },
   { name: 'backup-histories', depth: 50, files: ['backup/random-history'] },
   { name: 'backup-mutants', depth: 2, files: ['backup/mutants'] },

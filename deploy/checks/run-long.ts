@@ -21,7 +21,7 @@ const JOB_TIMEOUT_MS = Math.min(scaled(3 * HOUR_MS), 2 ** 31 - 1)
 function jobsOf(part: LongPart, seed: number): (() => Promise<NamedResult>)[] {
   if ('program' in part) {
     return seedRanges(seed, scaled(part.seedCount), availableParallelism()).map((range) => async () => {
-      const args = ['--conditions=typescript-source', part.program, '--seeds', range]
+      const args = ['--conditions=typescript-source', part.program, ...(part.args ?? []), '--seeds', range]
       return report(`${part.name}: seeds ${range}`, await runProgram(args, JOB_TIMEOUT_MS))
     })
   }

@@ -9,6 +9,7 @@ import { InvariantError, StratalogError } from '@stratalog/proto'
 import { FEATURE_LEVEL_MAX } from '../config/feature-levels.ts'
 import { ControllerClient, type ControllerClientOptions } from '../controller/controller-client.ts'
 import { CONTROLLER_REQUEST } from '../controller/peer-requests.ts'
+import { LogRepairPendingError } from '../log/log-errors.ts'
 import { foundingIdOf } from '../metadata/founding-id.ts'
 import { type BrokerImage, EMPTY_IMAGE, type MetadataImage } from '../metadata/metadata-image.ts'
 import { type MetadataChange, MetadataLog, type MetadataLogOptions } from '../metadata/metadata-log.ts'
@@ -21,6 +22,7 @@ import type { LostReplica, PartitionContext } from '../partition/partition-types
 import type { PeerNetwork } from '../peer/peer-network.ts'
 import { ReopenSchedule } from '../replicas/reopen-schedule.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
+import { sleepOn } from '../runtime/clock.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
 import { ClusterBalancer, type ClusterBalancerOptions } from './balance/cluster-balancer.ts'
 import type { BrokerContext } from './broker-context.ts'
@@ -33,6 +35,8 @@ import { MetadataReplica } from './metadata-replica.ts'
 import type { PeerRegistrationResponse } from './peer-requests.ts'
 
 const METADATA_PARTITION_NAME = { topic: METADATA_TOPIC, partition: METADATA_PARTITION }
+const REPAIR_RETRY_MS = 500
+const REPAIR_ATTEMPTS_PER_WARNING = 20
 
 export interface QuorumMemberOptions
   extends ClusterJoinerOptions,
@@ -70,6 +74,7 @@ export class QuorumMember {
   #controller: ControllerClient | null = null
   #duties: ControllerDuties | null = null
   #balancer: ClusterBalancer | null = null
+  #cancelReason: StratalogError | null = null
   /** Serializes replacing and reopening the replica. */
   #replacing: Promise<void> = Promise.resolve()
 
@@ -133,6 +138,7 @@ export class QuorumMember {
 
   /** Aborts a {@link join} that waits for other brokers. The join rejects with `reason` (default: SHUTTING_DOWN). */
   cancelJoin(reason?: StratalogError): void {
+    this.#cancelReason ??= reason ?? new StratalogError('SHUTTING_DOWN')
     this.#join.close(reason)
   }
 
@@ -199,17 +205,35 @@ export class QuorumMember {
     }
   }
 
-  /** Opens the replica. A corrupt one is replaced by one of the next generation if it can catch up from others. */
+  /**
+   * Opens the replica. A corrupt one is repaired, or else replaced by one of the next generation if it can catch up from
+   * others.
+   */
   async #openReplica(generation: number, voters: readonly ReplicaId[] | null): Promise<MetadataReplica> {
     const { environment, metadataDirectory } = this.#options
     const options = { environment, directory: metadataDirectory }
-    try {
-      return await MetadataReplica.open(options, generation, voters)
-    } catch (error) {
-      if (publicError(error, METADATA_PARTITION_NAME).code !== 'PARTITION_DAMAGED' || !this.#join.knowsOtherBrokers)
-        throw error
-      return await MetadataReplica.open(options, await this.#join.renewMetadataReplica(generation), null)
+    for (let attempt = 0; ; attempt++) {
+      try {
+        return await MetadataReplica.open(options, generation, voters)
+      } catch (error) {
+        if (error instanceof LogRepairPendingError) {
+          await this.#awaitRepair(error, attempt)
+          continue
+        }
+        if (publicError(error, METADATA_PARTITION_NAME).code !== 'PARTITION_DAMAGED' || !this.#join.knowsOtherBrokers)
+          throw error
+        return await MetadataReplica.open(options, await this.#join.renewMetadataReplica(generation), null)
+      }
     }
+  }
+
+  /** Waits before the next attempt to open a corrupt replica. Errors: the reason given to {@link cancelJoin}. */
+  async #awaitRepair(err: LogRepairPendingError, attempt: number): Promise<void> {
+    const { clock, logger } = this.#context
+    if (attempt % REPAIR_ATTEMPTS_PER_WARNING === 0)
+      logger.warn({ err, hint: err.hint }, 'waiting for other brokers to repair the metadata log')
+    await sleepOn(clock, REPAIR_RETRY_MS)
+    if (this.#cancelReason !== null) throw this.#cancelReason
   }
 
   async #startComponents(replica: MetadataReplica): Promise<void> {

@@ -186,7 +186,7 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
     'Grace period during which a deleted topic can be undeleted; 0 makes every deletion permanent. A broker that is low on disk space removes its files earlier. A change applies to later deletions.',
   ),
   'log.scrub.bytes.per.second': integer({ default: 10 * MIB, min: 0 }).describeDynamic(
-    'Read rate of the background scan for corrupt segments, across all partitions; 0 disables it. Corrupt data is rebuilt from other replicas.',
+    'Read rate of the background scan for corrupt segments, across all partitions; 0 disables it. Corrupt data is repaired from other replicas.',
   ),
   'log.scrub.interval.ms': integer({ default: 24 * HOUR_MS, min: 100 }).describeDynamic(
     'Time from the end of one scan of a partition, or from its creation, to its next scan. After a start all non-empty partitions are due. The least recently scanned go first, and log.scrub.bytes.per.second can delay them.',

@@ -57,7 +57,12 @@ export interface RecoveryReport {
 
 export interface LogListener {
   onStateChange?(state: LogState): void
-  /** Called when a read finds corruption below the flushed end. The replica must stop serving. */
+  /**
+   * Called when a read or a scrub finds corruption below the flushed end. Resolves with true if batches were repaired,
+   * and with false if none was found to be corrupt; the read is then repeated. A rejection fails the read.
+   */
+  repair?(error: LogSegmentCorruptError): Promise<boolean>
+  /** Called for corruption below the flushed end that {@link repair} does not handle. The replica must stop serving. */
   onCorruption?(error: LogSegmentCorruptError): void
   onRecovered?(report: RecoveryReport): void
   /** @param writtenEndOffset exclusive end of the data in the page cache. */

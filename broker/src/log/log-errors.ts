@@ -11,6 +11,7 @@ export type LogErrorCode =
   | 'LOG_IO_FAILED'
   | 'LOG_DISK_FULL'
   | 'LOG_SEGMENT_CORRUPT'
+  | 'LOG_REPAIR_PENDING'
   | 'LOG_OFFSET_OUT_OF_RANGE'
   | 'LOG_FLUSH_SUPERSEDED'
   | 'LOG_COMPACTION_FAILED'
@@ -57,12 +58,12 @@ const SHORTAGE_TEXTS: Readonly<Record<Shortage, readonly [resourceName: string, 
   memory: ['memory', 'Give the host or its container more memory'],
 }
 
-/** Durable bytes are missing or changed. The replica must be rebuilt. */
+/** Durable bytes are missing or changed. The replica must be repaired or rebuilt. */
 export class LogSegmentCorruptError extends LogError {
   override readonly name = 'LogSegmentCorruptError'
   readonly code = 'LOG_SEGMENT_CORRUPT'
   readonly hint =
-    'Synced data is corrupt: check the disk and run `stratalog segment verify`. Other replicas, if any, replace this one.'
+    'Synced data is corrupt: check the disk and run `stratalog segment verify`. It is repaired from other replicas, if any.'
   readonly path: string
   /** First offset that is not trusted. */
   readonly offset: number
@@ -76,6 +77,21 @@ export class LogSegmentCorruptError extends LogError {
     this.offset = offset
     this.position = position
     this.reason = reason
+  }
+}
+
+/** Corrupt batches could not be repaired yet. The replica is kept, and the repair is retried. */
+export class LogRepairPendingError extends LogError {
+  override readonly name = 'LogRepairPendingError'
+  readonly code = 'LOG_REPAIR_PENDING'
+  readonly hint = 'Start the brokers of the other replicas. If they are lost, see docs/recovery.md.'
+  /** False if every other replica has responded that it has no intact copy. */
+  readonly mayHaveCopy: boolean
+
+  constructor(cause: LogSegmentCorruptError, mayHaveCopy: boolean) {
+    const reason = mayHaveCopy ? 'the repair waits for other replicas' : 'no other replica can repair it'
+    super(`${cause.message}; ${reason}`, { cause })
+    this.mayHaveCopy = mayHaveCopy
   }
 }
 

@@ -32,6 +32,7 @@ import { type FileHandle, fileErrorCode } from '../storage/file-system.ts'
 import type { LogCore } from './log-core.ts'
 import { LogOffsetOutOfRangeError, LogSegmentCorruptError } from './log-errors.ts'
 import { rebuildIndexes } from './rebuild-indexes.ts'
+import { CorruptionHandler } from './repair/corruption-handler.ts'
 import type { ReadStart, Segment } from './segment.ts'
 import { type Query, type ReadOptions, SegmentRead } from './segment-read.ts'
 
@@ -96,6 +97,7 @@ export class LogReader {
 
   async read(from: Offset, endOffset: Offset, maxBytes: number, options: ReadOptions = {}): Promise<ReadResult> {
     const core = this.#core
+    let corruption: CorruptionHandler | null = null
     const enoughBytes = Math.min(options.enoughBytes ?? maxBytes, maxBytes)
     for (;;) {
       if (core.state.kind === 'closed') throw core.stateError()!
@@ -116,7 +118,11 @@ export class LogReader {
         return options.admission?.admit(result.sizeBytes) === false ? new ReadResult([], from) : result
       }
       const found = await this.#readFiles(query)
-      if (found !== null) return found
+      if (found instanceof ReadResult) return found
+      if (found === null) continue
+      if (options.skipsRepair === true) throw found
+      corruption ??= new CorruptionHandler(core)
+      await corruption.handle(found)
     }
   }
 
@@ -182,9 +188,12 @@ export class LogReader {
     return chunks.length === 0 ? offset : toOffset(baseOffsetOf(chunks[0]!, 0))
   }
 
-  /** Calls `visit` with the header of every batch in [from, endOffset). */
+  /**
+   * Calls `visit` with the header of every batch in [from, endOffset). It does not wait for repairs, because they need
+   * the writer loop, in which it may run.
+   */
   async replayHeaders(from: Offset, endOffset: Offset, visit: (header: BatchHeader) => void): Promise<void> {
-    for await (const { bytes } of this.#readChunks(from, endOffset, REPLAY_READ_BYTES)) {
+    for await (const { bytes } of this.#readChunks(from, endOffset, REPLAY_READ_BYTES, { skipsRepair: true })) {
       for (const { header } of iterateBatches(bytes)) if (header.lastOffset >= from) visit(header)
     }
   }
@@ -199,17 +208,25 @@ export class LogReader {
   }
 
   /** Reads [from, endOffset) in chunks. */
-  async *#readChunks(from: Offset, endOffset: Offset, maxBytes: number): AsyncGenerator<ReadResult, void> {
+  async *#readChunks(
+    from: Offset,
+    endOffset: Offset,
+    maxBytes: number,
+    options?: ReadOptions,
+  ): AsyncGenerator<ReadResult, void> {
     for (let next = from; next < endOffset; ) {
-      const found = await this.read(next, endOffset, maxBytes)
+      const found = await this.read(next, endOffset, maxBytes, options)
       if (found.chunks.length === 0) return
       yield found
       next = found.nextOffset
     }
   }
 
-  /** Reads from the segment's file. Returns null if the segment was truncated, deleted or compacted meanwhile. */
-  async #readFiles(query: Query): Promise<ReadResult | null> {
+  /**
+   * Reads from the segment's file. Returns any corruption that it finds, or null if the segment was truncated, deleted
+   * or compacted meanwhile.
+   */
+  async #readFiles(query: Query): Promise<ReadResult | LogSegmentCorruptError | null> {
     const core = this.#core
     const { truncationCount, replacementCount } = core
     const segment = core.segments[core.segmentIndexAt(query.from)]!
@@ -223,16 +240,10 @@ export class LogReader {
       return resultOf(bytes === null ? [] : [bytes], query.from)
     } catch (error) {
       if (isStale() || !(await core.containsSegment(segment))) return null
-      throw this.#reportCorruption(error, segment, query.from)
+      if (error instanceof LogSegmentCorruptError) return error
+      if (fileErrorCode(error) !== 'ENOENT') throw error
+      return new LogSegmentCorruptError(segment.logPath, query.from, 0, 'the file is missing')
     }
-  }
-
-  #reportCorruption(error: unknown, segment: Segment, offset: Offset): unknown {
-    const missing = fileErrorCode(error) === 'ENOENT'
-    if (!missing && !(error instanceof LogSegmentCorruptError)) return error
-    const corruption = missing ? new LogSegmentCorruptError(segment.logPath, offset, 0, 'the file is missing') : error
-    this.#core.options.listener?.onCorruption?.(corruption as LogSegmentCorruptError)
-    return corruption
   }
 
   async #readSegment(file: FileHandle, segment: Segment, query: Query): Promise<Buffer | null> {

@@ -24,6 +24,7 @@ import { findBatchFault, findHeaderFault, reasonOf } from '@stratalog/proto/segm
 import { type FileHandle, fileErrorCode } from '../storage/file-system.ts'
 import type { LogCore } from './log-core.ts'
 import { LogSegmentCorruptError } from './log-errors.ts'
+import { CorruptionHandler } from './repair/corruption-handler.ts'
 import type { Segment } from './segment.ts'
 
 /** A batch boundary at which the check continues. */
@@ -50,9 +51,23 @@ export const SCRUB_ENDED: ScrubStep = { readBytes: 0, next: null }
 
 /**
  * Verifies as many batches as fit in `buffer`, starting at `from` or at the log start.
- * Errors: LOG_SEGMENT_CORRUPT, also reported to the log's listener; LOG_CLOSED; file system errors.
+ * Corruption is passed to the log's listener, and the step continues if that repairs it.
+ * Errors: LOG_SEGMENT_CORRUPT, LOG_REPAIR_PENDING, LOG_CLOSED; file system errors.
  */
 export async function scrubLog(core: LogCore, from: ScrubCursor | null, buffer: Buffer): Promise<ScrubStep> {
+  const corruption = new CorruptionHandler(core)
+  for (;;) {
+    const outcome = await scrubChunk(core, from, buffer)
+    if (!(outcome instanceof LogSegmentCorruptError)) return outcome
+    await corruption.handle(outcome)
+  }
+}
+
+async function scrubChunk(
+  core: LogCore,
+  from: ScrubCursor | null,
+  buffer: Buffer,
+): Promise<ScrubStep | LogSegmentCorruptError> {
   // Wait for a running truncation to finish, because the last segment does not match its files until then.
   if (core.truncatingTo !== null) await core.steps.run(async () => undefined)
   if (isClosed(core)) throw core.stateError()!
@@ -68,8 +83,7 @@ export async function scrubLog(core: LogCore, from: ScrubCursor | null, buffer: 
     if (validCursor(core, cursor) !== cursor || isClosed(core)) return { readBytes: 0, next: cursor }
     corruption = outcome
   }
-  core.options.listener?.onCorruption?.(corruption!)
-  throw corruption!
+  return corruption!
 }
 
 function isClosed({ state }: LogCore): boolean {

@@ -5,8 +5,8 @@
  * startup completes the change. All functions must be called from the log's writer loop, which serializes changes.
  */
 import { invariant, type Offset, toOffset } from '@stratalog/proto'
-import { baseOffsetOf, lastOffsetOf, sizeOf } from '@stratalog/proto/records'
-import type { EpochEntry } from '@stratalog/proto/segment-files'
+import { lastOffsetOf, RECORD_BATCH_OVERHEAD_BYTES, sizeOf } from '@stratalog/proto/records'
+import { type EpochEntry, findBatchFault, headerOrNull, nextBatch } from '@stratalog/proto/segment-files'
 import type { Checkpointer } from './checkpointer.ts'
 import type { LogCore } from './log-core.ts'
 import { LogSegmentCorruptError } from './log-errors.ts'
@@ -15,9 +15,18 @@ import { Segment, scanStartAtBase } from './segment.ts'
 /**
  * Removes all batches at or after `endOffset`.
  * @param endOffset a batch boundary in the log. If it is below `writtenEndOffset`, the log must have been synced.
+ * @returns null, or the corruption just before `endOffset` that prevents the truncation. Nothing is changed in that case.
  */
-export async function truncateLog(core: LogCore, checkpointer: Checkpointer, endOffset: Offset): Promise<void> {
+export async function truncateLog(
+  core: LogCore,
+  checkpointer: Checkpointer,
+  endOffset: Offset,
+): Promise<LogSegmentCorruptError | null> {
   invariant(endOffset >= core.logStartOffset, () => `truncation to ${endOffset}, below the log start`)
+  const index = core.segmentIndexAt(endOffset)
+  const segment = core.segments[index]!
+  const kept = endOffset >= core.writtenEndOffset ? null : await readKeptBatches(core, segment, endOffset)
+  if (kept instanceof LogSegmentCorruptError) return kept
   core.tail.truncateTo(endOffset)
   core.epochs.truncateTo(endOffset)
   core.controlRuns.truncateTo(endOffset)
@@ -26,15 +35,12 @@ export async function truncateLog(core: LogCore, checkpointer: Checkpointer, end
   core.logEndOffset = endOffset
   core.cleanedEnd = toOffset(Math.min(core.cleanedEnd, endOffset))
   core.truncationCount++
-  if (endOffset >= core.writtenEndOffset) {
+  if (kept === null) {
     // A state snapshot may cover truncated batches that were never written. Remove it, as their offsets will be reused.
     if (await checkpointer.snapshots.removeBeyond(endOffset)) await core.fileSystem.syncDirectory(core.directory)
-    return
+    return null
   }
-  const index = core.segmentIndexAt(endOffset)
-  const segment = core.segments[index]!
   const removed = core.segments.slice(index + 1)
-  const kept = await readKeptBatches(core, segment, endOffset)
   core.segments = core.segments.slice(0, index + 1)
   core.writtenEndOffset = endOffset
   core.flushedEndOffset = toOffset(Math.min(core.flushedEndOffset, endOffset))
@@ -58,6 +64,7 @@ export async function truncateLog(core: LogCore, checkpointer: Checkpointer, end
   }
   invariant(segment.endOffset === endOffset, () => `truncation to ${endOffset} ended at ${segment.endOffset}`)
   await core.retryWhileDiskFull(() => checkpointer.checkpoint(false))
+  return null
 }
 
 /**
@@ -68,27 +75,26 @@ async function readKeptBatches(
   core: LogCore,
   segment: Segment,
   endOffset: Offset,
-): Promise<{ baseOffset: Offset; position: number; bytes: Buffer }> {
+): Promise<{ baseOffset: Offset; position: number; bytes: Buffer } | LogSegmentCorruptError> {
   if (endOffset === segment.baseOffset) return { baseOffset: endOffset, position: 0, bytes: Buffer.alloc(0) }
-  const { position } = await segment.locate(toOffset(endOffset - 1))
-  const bytes = Buffer.allocUnsafe(segment.sizeBytes - position)
-  const readBytes = await core.openFiles.withFile(segment.logPath, (file) => file.read(bytes, position))
+  const { position, anchorLastOffset } = await segment.locate(toOffset(endOffset - 1))
+  const buffer = Buffer.allocUnsafe(segment.sizeBytes - position)
+  const readBytes = await core.openFiles.withFile(segment.logPath, (file) => file.read(buffer, position))
+  const anchor = readBytes < RECORD_BATCH_OVERHEAD_BYTES ? null : headerOrNull(buffer, 0)
+  if (anchorLastOffset !== null && anchor?.lastOffset !== anchorLastOffset)
+    return new LogSegmentCorruptError(segment.logPath, anchorLastOffset, position, 'the batch contradicts the index')
+  const baseOffset = toOffset(anchorLastOffset === null ? segment.baseOffset : anchor!.baseOffset)
   let at = 0
-  let scannedOffset: number = segment.baseOffset
-  while (at < readBytes) {
-    scannedOffset = baseOffsetOf(bytes, at)
-    if (scannedOffset >= endOffset) break
-    scannedOffset = lastOffsetOf(bytes, at) + 1
-    at += sizeOf(bytes, at)
+  let offset: number = baseOffset
+  while (offset < endOffset) {
+    const header = nextBatch(buffer, at, readBytes - at) ?? 'the file ends early'
+    const fault = typeof header === 'string' ? header : findBatchFault(buffer, at, header.sizeBytes, offset, 0)
+    if (fault !== null) return new LogSegmentCorruptError(segment.logPath, offset, position + at, fault)
+    offset = lastOffsetOf(buffer, at) + 1
+    at += sizeOf(buffer, at)
   }
-  if (readBytes < bytes.length || at > bytes.length) {
-    throw new LogSegmentCorruptError(segment.logPath, scannedOffset, position + readBytes, 'the file ends early')
-  }
-  invariant(
-    scannedOffset === endOffset,
-    () => `truncation to ${endOffset} inside the batch that ends at ${scannedOffset}`,
-  )
-  return { baseOffset: toOffset(baseOffsetOf(bytes, 0)), position, bytes: bytes.subarray(0, at) }
+  invariant(offset === endOffset, () => `truncation to ${endOffset} inside the batch that ends at ${offset}`)
+  return { baseOffset, position, bytes: buffer.subarray(0, at) }
 }
 
 /**

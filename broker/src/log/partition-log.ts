@@ -20,7 +20,7 @@ import { FollowerPageEviction } from './follower-page-eviction.ts'
 import type { LeaderEpochCache } from './leader-epoch-cache.ts'
 import type { LogConfig } from './log-config.ts'
 import { LogCore, type LogState, type PartitionLogOptions } from './log-core.ts'
-import { LogError, LogIoError, LogOffsetOutOfRangeError } from './log-errors.ts'
+import { LogError, LogIoError, LogOffsetOutOfRangeError, type LogSegmentCorruptError } from './log-errors.ts'
 import { LogReader, type ReadResult, type TimestampHit } from './log-reader.ts'
 import { recoverLog } from './log-recovery.ts'
 import { type ScrubCursor, type ScrubStep, scrubLog } from './log-scrub.ts'
@@ -28,6 +28,9 @@ import { closeLog, deleteLog, syncLog } from './log-shutdown.ts'
 import { LogTrimming } from './log-trimming.ts'
 import { resetLog, truncateLog } from './log-truncation.ts'
 import { LogWriter } from './log-writer.ts'
+import type { RepairTarget } from './repair/corrupt-range.ts'
+import { CorruptionHandler } from './repair/corruption-handler.ts'
+import { OpenLogTarget } from './repair/open-log-target.ts'
 import { expiredBytes, logStartAfterRetention, type RetentionResult } from './retention.ts'
 import type { Segment } from './segment.ts'
 import type { ReadOptions } from './segment-read.ts'
@@ -204,7 +207,7 @@ export class PartitionLog {
   /**
    * Reads whole batches that end at or below `endOffset`, starting with the one that contains `from`.
    * @param maxBytes exceeded only if the first batch is larger.
-   * Errors: LOG_OFFSET_OUT_OF_RANGE, LOG_SEGMENT_CORRUPT, LOG_CLOSED.
+   * Errors: LOG_OFFSET_OUT_OF_RANGE, LOG_SEGMENT_CORRUPT, LOG_REPAIR_PENDING, LOG_CLOSED.
    */
   read(from: Offset, endOffset: Offset, maxBytes: number, options?: ReadOptions): Promise<ReadResult> {
     return this.#reader.read(from, endOffset, maxBytes, options)
@@ -240,6 +243,11 @@ export class PartitionLog {
    */
   scrub(from: ScrubCursor | null, buffer: Buffer): Promise<ScrubStep> {
     return scrubLog(this.#core, from, buffer)
+  }
+
+  /** Gives access to the corrupt batches that `error` reports, for their repair. */
+  repairTarget(error: LogSegmentCorruptError): RepairTarget {
+    return new OpenLogTarget(this.#core, this.#writer, error)
   }
 
   /**
@@ -312,8 +320,12 @@ export class PartitionLog {
     if (endOffset >= core.logEndOffset) return
     await this.#withoutAppends(endOffset, async () => {
       await this.#writer.releaseFile({ syncsFirst: true })
-      await this.#writer.guardIo(() => truncateLog(core, this.#checkpointer, endOffset))
-      if (options.replay === true) await this.#replayState()
+      return await this.#writer.guardIo(async () => {
+        const corruption = await truncateLog(core, this.#checkpointer, endOffset)
+        // Corruption that the replay finds fails the log, and is repaired when the log is reopened.
+        if (corruption === null && options.replay === true) await this.#replayState()
+        return corruption
+      })
     })
     this.#writer.wake()
   }
@@ -329,6 +341,7 @@ export class PartitionLog {
     await this.#withoutAppends(toOffset(0), async () => {
       await this.#writer.releaseFile({ syncsFirst: false })
       await this.#writer.guardIo(() => resetLog(core, this.#checkpointer, startOffset, previous))
+      return null
     })
   }
 
@@ -456,17 +469,25 @@ export class PartitionLog {
     this.#core.checkInvariants()
   }
 
-  /** Rejects flushes beyond `endOffset`, then makes a change during which nothing may be appended. */
-  async #withoutAppends(endOffset: Offset, change: () => Promise<void>): Promise<void> {
+  /**
+   * Rejects flushes beyond `endOffset`, then makes a change during which nothing may be appended. If the change returns
+   * corruption, it is repeated after the repair. The log fails if the repair does.
+   */
+  async #withoutAppends(endOffset: Offset, change: () => Promise<LogSegmentCorruptError | null>): Promise<void> {
     const core = this.#core
     invariant(core.truncatingTo === null, 'two concurrent truncations')
     core.truncatingTo = endOffset
     this.#writer.rejectFlushesBeyond(endOffset)
     try {
-      await core.steps.run(async () => {
-        core.assertReadable()
-        await change()
-      })
+      const handler = new CorruptionHandler(core)
+      for (;;) {
+        const corruption = await core.steps.run(() => {
+          core.assertReadable()
+          return change()
+        })
+        if (corruption === null) return
+        await this.#writer.guardIo(() => handler.handle(corruption))
+      }
     } finally {
       core.truncatingTo = null
     }

@@ -35,6 +35,8 @@ export interface ReadOptions {
   readonly admission?: ReadAdmission | null
   /** Skips the CRC check, because the recipient of the batches verifies it. */
   readonly skipsCrc?: boolean
+  /** Fails at corruption, without reporting it to the log's listener for repair. */
+  readonly skipsRepair?: boolean
   /** The read stops after the batch that reaches this size, unless `maxBytes` stops it earlier. At least 1. */
   readonly enoughBytes?: number
 }

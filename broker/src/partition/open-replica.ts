@@ -2,12 +2,14 @@
 import { invariant } from '@stratalog/proto'
 import type { NodeId } from 'raft-ts'
 import { logConfigOf } from '../log/log-config.ts'
-import type { LogListener, LogState, RecoveryReport } from '../log/log-core.ts'
-import { PartitionLog } from '../log/partition-log.ts'
+import type { LogListener, LogState, PartitionLogOptions, RecoveryReport } from '../log/log-core.ts'
+import type { LogSegmentCorruptError } from '../log/log-errors.ts'
+import type { PartitionLog } from '../log/partition-log.ts'
 import { RaftGroupState } from '../replication/raft-group-state.ts'
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
 import { nodeOfReplica } from '../replication/raft-ids.ts'
 import type { EventLog } from '../runtime/event-log.ts'
+import { openRepairedLog } from './open-repaired-log.ts'
 import type { PartitionContext, PartitionSpec } from './partition-types.ts'
 import { ProducerStateUpdater } from './producer-state-updater.ts'
 import { claimDirectory, claimReplica } from './replica-directory.ts'
@@ -18,7 +20,9 @@ const MAY_LACK_RECORDS_WARNING =
 /** Receives the events of a log. */
 export interface LogEventHandler {
   onLogState(state: LogState): void
-  /** Data below the flushed end is missing or corrupt. */
+  /** See LogListener.repair. */
+  repair(error: LogSegmentCorruptError): Promise<boolean>
+  /** Data below the flushed end is missing or corrupt, and cannot be repaired. */
   onCorruption(error: unknown): void
   /** @param endOffset exclusive end of the data in the page cache. */
   onWritten(endOffset: number): void
@@ -49,7 +53,7 @@ export async function openReplica<T extends LogEventHandler>(
   const stored = groupStates.get(key)
   const producers = new ProducerStateUpdater(context.limits.producerCountMax, ticks.clock)
   const events = new LogEvents(spec, context)
-  const log = await PartitionLog.open({
+  const logOptions: PartitionLogOptions = {
     directory: spec.directory,
     isUnwritten: !hasDirectory,
     fileSystem,
@@ -65,7 +69,8 @@ export async function openReplica<T extends LogEventHandler>(
     dropUnflushed: failed !== null,
     listener: events,
     derivedState: producers,
-  })
+  }
+  const log = await openRepairedLog(logOptions, spec, context)
   try {
     const state = await RaftGroupState.open({
       store: groupStates,
@@ -108,6 +113,10 @@ class LogEvents implements LogListener {
 
   onStateChange(state: LogState): void {
     this.#partition?.onLogState(state)
+  }
+
+  repair(error: LogSegmentCorruptError): Promise<boolean> {
+    return this.#partition?.repair(error) ?? Promise.reject(error)
   }
 
   onCorruption(error: unknown): void {

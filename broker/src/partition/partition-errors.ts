@@ -5,6 +5,7 @@ import {
   LogClosedError,
   LogDiskFullError,
   LogOffsetOutOfRangeError,
+  LogRepairPendingError,
   LogSegmentCorruptError,
 } from '../log/log-errors.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
@@ -22,9 +23,11 @@ export function publicError(error: unknown, name: PartitionName): StratalogError
   if (error instanceof InvariantError || error instanceof RaftInvariantError) throw error
   const partitionLabel = `partition ${name.topic}-${name.partition}`
   const options = { ...name, cause: error }
-  if (error instanceof LogSegmentCorruptError) {
-    return new StratalogError('PARTITION_DAMAGED', `${partitionLabel} is damaged: ${error.message}`, options)
-  }
+  // Clients retry while the repair may still succeed.
+  if (error instanceof LogRepairPendingError && error.mayHaveCopy)
+    return new StratalogError('LEADER_NOT_AVAILABLE', `${partitionLabel} is being repaired: ${error.message}`, options)
+  if (error instanceof LogSegmentCorruptError || error instanceof LogRepairPendingError)
+    return corruptionError(error, name)
   if (error instanceof LogDiskFullError)
     return new StratalogError('DISK_FULL', `${partitionLabel}: ${error.message}`, options)
   if (error instanceof LogClosedError)
@@ -36,11 +39,21 @@ export function publicError(error: unknown, name: PartitionName): StratalogError
   return new StratalogError('STORAGE_ERROR', `${partitionLabel} failed: ${text}`, options)
 }
 
+/** Returns PARTITION_DAMAGED. */
+export function corruptionError(
+  cause: LogSegmentCorruptError | LogRepairPendingError,
+  { topic, partition }: PartitionName,
+): StratalogError {
+  const text = `partition ${topic}-${partition} is damaged: ${cause.message}`
+  return new StratalogError('PARTITION_DAMAGED', text, { topic, partition, cause })
+}
+
 /**
  * Returns the error for a replica that could not be opened. A shortage of disk space, file handles or memory becomes
  * DISK_FULL, so that opening is retried later.
  */
 export function openingError(error: unknown, name: PartitionName): StratalogError {
+  if (error instanceof LogRepairPendingError) return corruptionError(error, name)
   const clientError = publicError(error, name)
   if (clientError.code !== 'STORAGE_ERROR' || !isShortage(error)) return clientError
   return new StratalogError('DISK_FULL', clientError.message, { ...name, cause: error })

@@ -14,6 +14,7 @@ import type { ReplicaId } from '../replication/raft-ids.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import type { Semaphore } from '../runtime/semaphore.ts'
 import type { FileSystem } from '../storage/file-system.ts'
+import type { RepairPeers } from './batch-repair.ts'
 import type { PartitionName, ServingErrors } from './partition-errors.ts'
 import type { ProducerState } from './producer-state.ts'
 import type { BrokerTraffic, PartitionTraffic } from './traffic.ts'
@@ -34,6 +35,8 @@ export interface PartitionContext extends RaftGroupContext {
    * generation number. Called once per replica; must not throw.
    */
   readonly onReplicaLost: (lost: LostReplica) => void
+  /** The source of copies of corrupt batches. Without it, a corrupt replica is always reported as lost. */
+  readonly repairPeers?: RepairPeers
   /** Called when the role, leader or readiness of a local partition changes. Must not throw. */
   readonly onLeadership: (partition: PartitionIdentity) => void
   /**

@@ -2,14 +2,15 @@
  * One replica of a partition: its log, its Raft group, and the operations that clients use.
  *
  * A replica serves clients while it is the leader and has committed an entry of its own term. Otherwise clients get an
- * error. A replica that is corrupt, failed, closed or deleted never serves again; see also replica-failures.ts.
+ * error. A replica that has failed, or is beyond repair, closed or deleted, never serves again (replica-failures.ts).
  * Invariant: logStartOffset <= visibleEnd <= highWatermark <= logEndOffset; the high watermark never decreases.
  * ReplicaRegistry opens and closes replicas.
  */
 import { invariant, type Offset, type StratalogError } from '@stratalog/proto'
 import type { ConfState, Entry, NodeId, TransferResult } from 'raft-ts'
-import type { PartitionConfig } from '../config/partition-config.ts'
+import { isCompacted, type PartitionConfig } from '../config/partition-config.ts'
 import type { LogState } from '../log/log-core.ts'
+import { LogRepairPendingError, type LogSegmentCorruptError } from '../log/log-errors.ts'
 import type { TimestampHit } from '../log/log-reader.ts'
 import { SCRUB_ENDED, type ScrubCursor, type ScrubStep } from '../log/log-scrub.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
@@ -22,6 +23,7 @@ import { nodeOfReplica, type ReplicaId } from '../replication/raft-ids.ts'
 import { Listeners } from '../runtime/listeners.ts'
 import { awaitAcknowledged } from './acknowledged-writes.ts'
 import { AppendPath } from './append-path.ts'
+import { BatchRepair } from './batch-repair.ts'
 import { FollowerPath, readableFollowers } from './follower-path.ts'
 import { KafkaReadPath } from './kafka-read-path.ts'
 import { describeReplica, ReplicaInspection } from './log-details.ts'
@@ -46,6 +48,7 @@ import { type PartitionRead, type PartitionReadOptions, ReadPath } from './read-
 import { type DeletionListener, type DeletionOutcome, RecordDeletion } from './record-deletion.ts'
 import { type FailureListener, ReplicaFailures, reportLost } from './replica-failures.ts'
 import { enforceRetention, reportLogStateChange, scrubReplica, trimLog } from './replica-maintenance.ts'
+import { ReplicaRepairer } from './replica-repairer.ts'
 import { RestorePath, type StoredRange } from './restore-path.ts'
 import { PartitionTraffic } from './traffic.ts'
 import { isTransactionalEntry, TransactionPath } from './transaction-path.ts'
@@ -79,6 +82,8 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   readonly #readPath: ReadPath
   readonly #listeners = new Listeners()
   readonly #failures: ReplicaFailures
+  /** Null until corruption is found. */
+  #repairer: ReplicaRepairer | null = null
   /** The term in which the batches that await acknowledgement were proposed. */
   #leaderTerm = 0
   /** {@link committedEnd} when the listeners were last called. */
@@ -129,8 +134,8 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
    * Opens the replica, recovers it if necessary, and starts its Raft group. A single-replica group is serving when this
    * resolves, unless a disk problem prevents it.
    * @param failed the result of {@link failedReplica} if this replica failed earlier in this process; else null.
-   * Errors: LogError, StoreError, PARTITION_DAMAGED (also reported as a lost replica), STORAGE_ERROR; the broker
-   * continues without the partition.
+   * Errors: LogError, StoreError, PARTITION_DAMAGED, STORAGE_ERROR; the broker continues without the partition. A
+   * corrupt replica is reported as lost, unless its repair is pending.
    */
   static async open(
     spec: PartitionSpec,
@@ -142,6 +147,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
       await partition.#start()
       return partition
     } catch (error) {
+      if (error instanceof LogRepairPendingError) throw error
       const reported = publicError(error, spec)
       if (reported.code === 'PARTITION_DAMAGED') reportLost(spec, context, nodeIdOf(spec, context), reported)
       throw error
@@ -250,7 +256,8 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
 
   /** This replica's current problem, for operators, on leaders and followers alike; else null. */
   problem(): StratalogError | null {
-    return this.#errors.problem()
+    const unrepaired = this.#errors.terminalError === null ? this.#repairer?.problem() : null
+    return unrepaired ?? this.#errors.problem()
   }
 
   /** See ReplicaFailures.stateForReopen. */
@@ -352,8 +359,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   }
 
   /**
-   * Verifies one chunk of the log files; see {@link scrubReplica}. A corrupt replica stops serving, as when a read
-   * finds corruption.
+   * Verifies one chunk of the log files; see {@link scrubReplica}. Corruption is handled as when a read finds it.
    */
   async scrub(from: ScrubCursor | null, buffer: Buffer): Promise<ScrubStep> {
     return this.#errors.terminalError === null ? scrubReplica(this.#parts, from, buffer) : SCRUB_ENDED
@@ -375,6 +381,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
    */
   async stop(reason: StratalogError): Promise<void> {
     this.#errors.terminalError ??= reason
+    this.#repairer?.stop()
     this.#notify()
     await this.#group.close()
     if (this.#appendPath === null) return
@@ -494,6 +501,17 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
       this.#appendPath?.failAllInPlace(publicError(state.error, this))
     }
     this.#notify()
+  }
+
+  async repair(error: LogSegmentCorruptError): Promise<boolean> {
+    const { repairPeers, logger } = this.#context
+    if (repairPeers === undefined) return false
+    this.#repairer ??= new ReplicaRepairer(this.#parts, new BatchRepair(this.#spec, repairPeers, logger), {
+      mayBeCompacted: () => isCompacted(this.#config),
+      onRepaired: () => this.#notify(),
+      onCorruption: (corruption) => this.onCorruption(corruption),
+    })
+    return await this.#repairer.repair(error)
   }
 
   onCorruption(error: unknown): void {

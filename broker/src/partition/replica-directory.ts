@@ -170,6 +170,20 @@ export async function removeStaleReplicas(
   }
 }
 
+/** The names of a partition's directories in `parent`: the replica in use first, then abandoned ones. */
+export async function replicaDirectoryNames(
+  fileSystem: FileSystem,
+  parent: string,
+  { topic, topicId, partition }: { readonly topic: string; readonly topicId: string; readonly partition: number },
+): Promise<string[]> {
+  const names: string[] = []
+  for (const name of await listDirectory(fileSystem, parent)) {
+    if (withoutStaleSuffix(name) !== topicPartitionKey(topic, partition)) continue
+    if ((await directoryTopicId(fileSystem, join(parent, name))) === topicId) names.push(name)
+  }
+  return names
+}
+
 /** The name without the suffix of an abandoned replica. */
 export function withoutStaleSuffix(name: string): string {
   return name.replace(STALE_SUFFIX, '')

@@ -1,7 +1,7 @@
 /** Maintenance of one replica's log: retention, trimming, scrubbing, and logging of state changes. */
 import { InvariantError, type Offset } from '@stratalog/proto'
 import type { LogState } from '../log/log-core.ts'
-import { LogClosedError, LogSegmentCorruptError } from '../log/log-errors.ts'
+import { LogClosedError, LogRepairPendingError, LogSegmentCorruptError } from '../log/log-errors.ts'
 import { SCRUB_ENDED, type ScrubCursor, type ScrubStep } from '../log/log-scrub.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import { type PartitionName, publicError } from './partition-errors.ts'
@@ -53,7 +53,8 @@ export async function scrubReplica(
     return await log.scrub(from, buffer)
   } catch (error) {
     if (error instanceof InvariantError) throw error
-    if (!(error instanceof LogSegmentCorruptError || error instanceof LogClosedError)) {
+    const isReported = error instanceof LogSegmentCorruptError || error instanceof LogRepairPendingError
+    if (!isReported && !(error instanceof LogClosedError)) {
       context.logger.error({ topic, partition, err: error }, 'the segments could not be checked')
     }
     return SCRUB_ENDED

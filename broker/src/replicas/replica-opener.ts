@@ -1,5 +1,6 @@
 /** Opens one assigned replica, and classifies the error if it cannot be opened. */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { LogRepairPendingError } from '../log/log-errors.ts'
 import type { FailedReplica } from '../partition/open-replica.ts'
 import { Partition } from '../partition/partition.ts'
 import { openingError } from '../partition/partition-errors.ts'
@@ -57,7 +58,8 @@ export async function openAssignedReplica(
     return opened
   } catch (error) {
     const openError = openingError(error, name)
-    const isTransient = openError.code === 'STORAGE_ERROR' && !isStratalogError(error)
+    const isTransient =
+      error instanceof LogRepairPendingError || (openError.code === 'STORAGE_ERROR' && !isStratalogError(error))
     context.logger.error({ ...name, err: error, hint: openError.hint }, 'the partition could not be opened')
     const isOnlyReplica = replicas.length === 1 && target === null
     const notLeader = new StratalogError('NOT_LEADER_OR_FOLLOWER', undefined, { ...name, cause: openError })

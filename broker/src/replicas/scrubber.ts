@@ -1,8 +1,8 @@
 /**
  * Verifies the segments of all replicas in the background, chunk by chunk and within a byte-rate limit, so that
  * corruption is found while other replicas are intact.
- * Invariant: one chunk is read at a time, into one buffer. A corrupt replica stops serving; the others are still
- * checked.
+ * Invariant: one chunk is read at a time, into one buffer. Corruption in one replica does not stop the checks of
+ * the others.
  */
 import type { ScrubCursor, ScrubStep } from '../log/log-scrub.ts'
 import type { Clock } from '../runtime/clock.ts'

@@ -31,9 +31,9 @@ import type {
   Snapshot,
   Term,
 } from 'raft-ts'
-import { LogClosedError, LogOffsetOutOfRangeError } from '../log/log-errors.ts'
+import { LogClosedError, LogOffsetOutOfRangeError, LogRepairPendingError } from '../log/log-errors.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
-import type { Clock } from '../runtime/clock.ts'
+import { type Clock, sleepOn } from '../runtime/clock.ts'
 import type { TokenBucket } from '../runtime/token-bucket.ts'
 import { BatchBoundaries } from './batch-boundaries.ts'
 import { CatchUpCache, entriesWithinLimits } from './catch-up-cache.ts'
@@ -60,6 +60,8 @@ export interface StorageListener {
 
 /** Limit on pending reads, of which there is about one per lagging follower. */
 const PENDING_READS_MAX = 8
+/** Delay before the Raft core retries a read of batches that wait for their repair. */
+const REPAIR_WAIT_MS = 500
 
 interface PendingRead {
   readonly from: Position
@@ -231,8 +233,9 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
         entriesStartingAt(from, entriesIn(bytes)).filter(({ end }) => end <= this.#truncationOffsetDuringLoad),
       )
     } catch (error) {
-      // Retention or a truncation removed the entries during the read. The Raft core retries.
-      if (!(error instanceof LogOffsetOutOfRangeError || error instanceof LogClosedError)) throw error
+      // The Raft core retries if the entries await repair, or if retention or a truncation has removed them.
+      if (error instanceof LogRepairPendingError) await sleepOn(this.#clock, REPAIR_WAIT_MS)
+      else if (!(error instanceof LogOffsetOutOfRangeError || error instanceof LogClosedError)) throw error
     }
     this.#pendingReads.shift()
     this.#node.onLoaded()

@@ -26,6 +26,7 @@ const RAFT_TICK_MS = 100
 export interface PartitionContextParts
   extends Pick<PartitionContext, 'groupStates' | 'onReplicaLost' | 'onLeadership'> {
   readonly transactionalReplicas: NonNullable<PartitionContext['transactionalReplicas']>
+  readonly repairPeers: NonNullable<PartitionContext['repairPeers']>
   readonly resources: HostResources
   /** Returns the cluster's current feature level. */
   readonly featureLevel: () => number
@@ -64,6 +65,7 @@ export function createPartitionContext(options: BrokerCoreOptions, parts: Partit
     persistBacklog: persistBacklogBytesMax === undefined ? undefined : new PersistBacklog(persistBacklogBytesMax),
     catchUpThrottle: new TokenBucket(clock, limits.catchUpBytesPerSecond),
     onReplicaLost,
+    repairPeers: parts.repairPeers,
     onLeadership,
     transactionalReplicas,
     traffic: new BrokerTraffic(),

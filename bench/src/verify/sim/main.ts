@@ -7,6 +7,7 @@
  * - `--partitions N`: uses N partitions.
  * - `--transactions`: clients also write transactions.
  * - `--hanging-disks`: every seed has disks that hang and then fail.
+ * - `--repairs`: different batches are corrupted on several replicas of a partition.
  */
 import { parseArgs } from 'node:util'
 import { runSimCommand } from '@stratalog/broker/simulation'
@@ -18,6 +19,7 @@ import {
   powerLossSimulator,
   withHangingDisks,
   withPartitions,
+  withRepairs,
   withTransactions,
 } from './simulator.ts'
 
@@ -27,6 +29,7 @@ const OPTIONS = {
   partitions: { type: 'string' },
   transactions: { type: 'boolean' },
   'hanging-disks': { type: 'boolean' },
+  repairs: { type: 'boolean' },
 } as const
 
 /** Separates this command's options from the remaining arguments. */
@@ -49,7 +52,8 @@ function integerOption(name: keyof typeof OPTIONS, value: unknown, min: number):
 const { values, rest: remainingArgs } = parse(process.argv.slice(2).filter((each) => each !== '--'))
 const { partitions, transactions, 'power-losses': powerLosses, 'every-fault': everyFault } = values
 const withCommandLineOptions = (base: BrokerSimulator): BrokerSimulator => {
-  const simulator = values['hanging-disks'] ? withHangingDisks(base) : base
+  const withDisks = values['hanging-disks'] ? withHangingDisks(base) : base
+  const simulator = values.repairs ? withRepairs(withDisks) : withDisks
   const withPartitionCount =
     partitions === undefined
       ? simulator

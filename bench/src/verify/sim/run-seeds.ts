@@ -5,6 +5,7 @@ import {
   everyFaultSimulator,
   powerLossSimulator,
   withHangingDisks,
+  withRepairs,
   withTransactions,
 } from './simulator.ts'
 
@@ -14,6 +15,7 @@ const SIMULATORS = {
   everyFault: everyFaultSimulator,
   hangingDisks: withHangingDisks(brokerSimulator),
   powerLosses: powerLossSimulator,
+  repairs: withRepairs(brokerSimulator),
   transactions: withTransactions(everyFaultSimulator),
 }
 

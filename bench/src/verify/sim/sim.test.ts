@@ -56,3 +56,8 @@ test('no acknowledged write is lost when a disk hangs, then fails, and reports t
 test('transactions are atomic under all broker faults', async () => {
   await run({ seeds: [0, 1], faults: 'transactions' })
 })
+
+test('replicas that are corrupt in different batches repair each other', async () => {
+  const reports = await run({ seeds: fixedSeeds(3), faults: 'repairs' })
+  assert.ok(reports.some(({ faults }) => faults.has('scattered-flips')))
+})

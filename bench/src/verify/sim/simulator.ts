@@ -4,6 +4,7 @@
  */
 import {
   BROKER_FAULT_KINDS,
+  type BrokerFaultKind,
   type BrokerSimOptions,
   type BrokerSimReport,
   drawBrokerOptions,
@@ -93,6 +94,25 @@ export function withHangingDisks(simulator: BrokerSimulator): BrokerSimulator {
     const otherFaults = options.faults.filter((kind) => kind !== 'hanging-disk')
     const hangs = Array.from({ length: Math.ceil(otherFaults.length / 2) || 1 }, () => 'hanging-disk' as const)
     return { ...options, faults: [...otherFaults, ...hangs], partitionsPerTopic: 3 }
+  })
+}
+
+/** Faults that destroy or remove a whole replica, which may be the only one with an intact copy of a batch. */
+const REPLICA_LOSSES: ReadonlySet<BrokerFaultKind> = new Set([
+  'wipe',
+  'old-copy',
+  'bit-flip',
+  'cut-file',
+  'move',
+  'balance',
+])
+
+/** Runs the same seeds, but half of the faults corrupt different batches on several replicas of a partition. */
+export function withRepairs(simulator: BrokerSimulator): BrokerSimulator {
+  return withChangedOptions(simulator, '--repairs', (options) => {
+    const otherFaults = options.faults.filter((kind) => !REPLICA_LOSSES.has(kind))
+    const flips = Array.from({ length: otherFaults.length || 1 }, () => 'scattered-flips' as const)
+    return { ...options, faults: [...otherFaults, ...flips], balance: { ...options.balance, lostBrokerMs: 0 } }
   })
 }
 

@@ -57,12 +57,15 @@ export function* brokerReadings(sources: BrokerSources): Generator<Reading> {
   yield* partitionActivityReadings(environment)
 }
 
-function* partitionActivityReadings({ traffic, meters, flusher, openFiles }: PartitionContext): Generator<Reading> {
+function* partitionActivityReadings(context: PartitionContext): Generator<Reading> {
+  const { traffic, meters, flusher, openFiles, repairPeers } = context
   yield reading('stratalog_produce_duration_seconds', traffic.produceLatency)
   yield reading('stratalog_fetch_duration_seconds', traffic.readLatency)
   yield reading('stratalog_replication_duration_seconds', meters.commitLatency)
   yield reading('stratalog_elections_total', meters.campaignCount)
   yield reading('stratalog_elections_won_total', meters.winCount)
+  yield reading('stratalog_replica_repairs_total', repairPeers?.totals.repairCount ?? 0)
+  yield reading('stratalog_replica_repair_bytes_total', repairPeers?.totals.fetchedBytes ?? 0)
   if (flusher.times !== null) yield reading('stratalog_fsync_duration_seconds', flusher.times)
   yield reading('stratalog_log_files_open', openFiles.openCount)
 }

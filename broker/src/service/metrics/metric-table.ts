@@ -89,8 +89,10 @@ export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDesc
   'Partitions and replication': {
     stratalog_replicas: gauge('Partition replicas that are open on this broker.'),
     stratalog_replicas_failed: gauge(
-      'Replicas that cannot be served because of corruption or a failed disk. A corrupt one counts until it is rebuilt.',
+      'Replicas that cannot be served because of corruption or a failed disk. A corrupt one counts until it is repaired or rebuilt.',
     ),
+    stratalog_replica_repairs_total: counter('Repairs of corrupt batches with copies from another replica.'),
+    stratalog_replica_repair_bytes_total: counter('Bytes of batches that this broker has fetched for repairs.'),
     stratalog_compaction_max_delay_seconds: gauge(
       "Longest time by which a replica on this broker has exceeded its topic's max.compaction.lag.ms without being compacted. Up to log.cleaner.backoff.ms is normal.",
     ),

@@ -1,11 +1,11 @@
-/** A corrupt replica is reported while another broker is down, until it is rebuilt. */
+/** A corrupt replica is reported while another broker is down, until it is repaired or rebuilt. */
 import assert from 'node:assert/strict'
-import { open } from 'node:fs/promises'
+import { open, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { TestBroker } from '../../testing/test-broker.ts'
-import { startTestCluster } from '../../testing/test-cluster.ts'
+import { startTestCluster, type TestCluster } from '../../testing/test-cluster.ts'
 
 const DEADLINE_MS = 60_000
 const FIRST_SEGMENT = `${'0'.repeat(20)}.log`
@@ -30,18 +30,57 @@ async function flipBit(path: string, position: number): Promise<void> {
   await file.write(Buffer.of(buffer[0]! ^ 4), 0, 1, position)
 }
 
-test('corrupt replicas of a partition and of the metadata log are reported until they are rebuilt', async () => {
-  await using cluster = await startTestCluster({ topics: [{ name: 't', partitionCount: 1 }], settings: SETTINGS })
-  const [one, two, three] = cluster.brokers as [TestBroker, TestBroker, TestBroker]
+/** Starts three brokers that all hold one record in the partition t-0. */
+async function startClusterWithRecord(): Promise<TestCluster> {
+  const cluster = await startTestCluster({ topics: [{ name: 't', partitionCount: 1 }], settings: SETTINGS })
   const body = JSON.stringify({ records: [{ value: 'x' }] })
   const headers = { 'content-type': 'application/json' }
-  const produced = await fetch(`http://${one.bootstrap}/v1/topics/t/records`, { method: 'POST', headers, body })
+  const url = `http://${cluster.brokers[0]!.bootstrap}/v1/topics/t/records`
+  const produced = await fetch(url, { method: 'POST', headers, body })
   assert.ok(produced.ok, await produced.text())
-  await until(two, '/metrics', /^stratalog_topic_log_bytes\{topic="t"\} [1-9]/m)
-  await three.stop()
+  for (const broker of cluster.brokers)
+    await until(broker, '/metrics', /^stratalog_topic_log_bytes\{topic="t"\} [1-9]/m)
+  return cluster
+}
 
-  await flipBit(join(two.dataDir, 'topics', 't-0', FIRST_SEGMENT), 30)
-  await until(one, '/v1/cluster', /replica of t-0 on broker 2 is not served because of corruption.*being rebuilt.*CRC/)
+const partitionFile = ({ dataDir }: TestBroker): string => join(dataDir, 'topics', 't-0', FIRST_SEGMENT)
+const metadataFile = ({ dataDir }: TestBroker): string =>
+  join(dataDir, 'metadata', '__cluster_metadata-0', FIRST_SEGMENT)
+
+test('a batch that is corrupt on two brokers is reported until the third returns, and is then repaired', async () => {
+  await using cluster = await startClusterWithRecord()
+  const [one, two, three] = cluster.brokers as [TestBroker, TestBroker, TestBroker]
+  await three.stop()
+  await Promise.all(
+    [one, two].flatMap((broker) => [flipBit(partitionFile(broker), 30), flipBit(metadataFile(broker), 30)]),
+  )
+  await until(one, '/v1/cluster', /t-0 is damaged.*CRC.*the repair waits for other replicas/)
+  await until(one, '/v1/cluster', /__cluster_metadata-0.*because of corruption/)
+  await until(one, '/v1/topics/t/partitions', /"damaged"/)
+  await until(two, '/metrics', /^stratalog_replicas_failed 2$/m)
+
+  await three.restart()
+  await until(one, '/v1/cluster', /"problems": ?\[\]/)
+  for (const broker of [one, two]) {
+    await until(broker, '/metrics', /^stratalog_replica_repairs_total 2$/m)
+    const [repaired, intact] = await Promise.all([readFile(partitionFile(broker)), readFile(partitionFile(three))])
+    assert.deepEqual(repaired.subarray(0, 61), intact.subarray(0, 61))
+  }
+  assert.doesNotMatch(await get(one, '/v1/topics/t/partitions'), /"generation": ?[1-9]/)
+})
+
+test('a replica whose directory is lost is reported until it is rebuilt, also after a restart', async () => {
+  await using cluster = await startClusterWithRecord()
+  const [one, two, three] = cluster.brokers as [TestBroker, TestBroker, TestBroker]
+  await three.stop()
+  await two.stop()
+  await rm(join(two.dataDir, 'topics', 't-0'), { recursive: true })
+  await two.restart()
+  await until(
+    one,
+    '/v1/cluster',
+    /replica of t-0 on broker 2 is not served because of corruption.*being rebuilt.*missing/,
+  )
   await until(one, '/v1/topics/t/partitions', /"damaged"/)
   await until(two, '/metrics', /^stratalog_replicas_failed 1$/m)
   await two.restart()
@@ -49,9 +88,4 @@ test('corrupt replicas of a partition and of the metadata log are reported until
 
   await three.restart()
   await until(one, '/v1/cluster', /"problems": ?\[\]/)
-  await three.stop()
-  await flipBit(join(two.dataDir, 'metadata', '__cluster_metadata-0', FIRST_SEGMENT), 30)
-  await until(one, '/v1/cluster', /replica of __cluster_metadata-0 on broker 2 is not served because of corruption/)
-  await three.restart()
-  await until(one, '/v1/cluster', /corruption/, false)
 })

@@ -4,12 +4,13 @@
  *
  * Invariant: the cluster must survive every fault. Disks lose only unsynced data, except on one chosen broker, whose
  * synced data may be corrupted too. That broker holds a minority of every partition's replicas, and its disk is not
- * corrupted again until the corrupt replicas have been replaced.
+ * corrupted again until the corrupt replicas have been repaired or replaced. `scattered-flips` is the exception.
  */
 import { lastOffsetOf, sizeOf } from '@stratalog/proto/records'
 import { bridge, halves, isolate, oneWay, type Random, ring } from 'raft-ts/testing'
 import type { Operator } from './operator.ts'
 import type { BrokerFaultKind, PeerLink } from './options.ts'
+import { flipScatteredBits } from './scattered-corruption.ts'
 import type { SimBroker } from './sim-broker.ts'
 import type { SimCluster } from './sim-cluster.ts'
 import type { DiskCopy } from './sim-disk.ts'
@@ -77,6 +78,8 @@ export class Nemesis {
       case 'bit-flip':
       case 'cut-file':
         return this.#injectDiskFault(kind)
+      case 'scattered-flips':
+        return flipScatteredBits(this.#cluster, this.#random)
       case 'loss':
         return this.#degradeLinks({ loss: this.#random.pick([0.05, 0.2, 0.5]) })
       case 'delay':
@@ -225,12 +228,12 @@ export class Nemesis {
         const file = this.#pickLogFile(broker)
         if (file === null) return false
         const { fileSystem } = broker.disk
-        broker.markCorrupt(file.group)
         const { length } = file
         if (kind === 'bit-flip') {
-          fileSystem.flipBit(file.path, random.below(length), random.below(8))
+          broker.flipBit(file.group, file.path, random.below(length), random.below(8), 'any')
           if (random.chance(0.5)) return true
         } else {
+          broker.markCorrupt(file.group)
           // A file can be truncated only while no process has it open.
           broker.kill()
           fileSystem.truncateDurably(file.path, random.below(length))

@@ -4,7 +4,7 @@
  *
  * After each event, only the partitions that reported a change are checked, so idle partitions cost nothing. The set of
  * open replicas is refreshed when a broker reports a change, or when an unknown replica sends a message. A deliberately
- * corrupted replica is skipped until it is replaced.
+ * corrupted replica is skipped until it is repaired or replaced.
  *
  * In this file, *group* means a partition's Raft group. A *ledger* lists the batches known to be committed in a group.
  * A *log image* lists the batches in a replica's files.
@@ -37,6 +37,8 @@ export interface ObservedBroker {
   directoryOf(group: string): string | null
   /** Called when the observer finds a newly opened replica. */
   onReplicaOpened(partition: Partition): void
+  /** Called after each of the broker's events. */
+  clearRepaired(): void
   isCorrupt(group: string): boolean
   wasCorrupted(group: string, generation: number): boolean
   logStartOf(group: string): number
@@ -270,6 +272,7 @@ export class Observer {
       const [first] = broker.partitions()
       if (first !== undefined && !this.#watched.has(first)) this.#changedBrokers.add(broker)
       this.#checkMetadataIfChanged(broker)
+      broker.clearRepaired()
     }
     for (const broker of this.#changedBrokers) this.#refreshWatchedReplicas(broker)
     this.#changedBrokers.clear()

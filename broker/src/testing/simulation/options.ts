@@ -42,8 +42,11 @@ export const BROKER_FAULT_KINDS = [
   'hanging-disk',
 ] as const
 
-/** One of {@link BROKER_FAULT_KINDS}. */
-export type BrokerFaultKind = (typeof BROKER_FAULT_KINDS)[number]
+/**
+ * One of {@link BROKER_FAULT_KINDS}, or `scattered-flips`. That fault is never drawn at random, because a cluster cannot
+ * survive it together with the loss of a disk.
+ */
+export type BrokerFaultKind = (typeof BROKER_FAULT_KINDS)[number] | 'scattered-flips'
 
 /** The conditions on the links between brokers while no fault is active. */
 export interface PeerLink {

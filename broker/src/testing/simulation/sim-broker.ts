@@ -9,6 +9,7 @@ import { METADATA_TOPIC } from '../../metadata/metadata-topic.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { GroupStateRow } from '../../replication/raft-group-state-store.ts'
 import type { SyncQueueOptions } from '../../storage/sync-queue.ts'
+import { FlippedBits } from './flipped-bits.ts'
 import type { Observer } from './observer.ts'
 import { groupOf } from './observer.ts'
 import { type CoreHost, openCore, type SimEnvironment } from './open-core.ts'
@@ -16,7 +17,7 @@ import { HostClock } from './sim-clock.ts'
 import { METADATA_DIRECTORY, TOPICS_DIRECTORY } from './sim-directories.ts'
 import { SimDisk } from './sim-disk.ts'
 import { SimProcess } from './sim-process.ts'
-import { InvariantViolation } from './violation.ts'
+import { assertInvariant, InvariantViolation } from './violation.ts'
 import { isProgrammingError } from './world.ts'
 
 export type { BrokerCore } from '../../broker-core.ts'
@@ -53,6 +54,9 @@ export class SimBroker implements CoreHost {
   readonly #generations = new Map<string, number>()
   /** For each Raft group, the latest generation of this broker's replica that was deliberately corrupted. */
   readonly #corruptGenerations = new Map<string, number>()
+  readonly #flippedBits: FlippedBits
+  /** Raft groups whose corrupt replica here must be repaired in place, because the others may be corrupt too. */
+  readonly #repairableGroups = new Set<string>()
   #stopping = false
 
   constructor(cluster: SimEnvironment, observer: Observer, id: number) {
@@ -62,6 +66,7 @@ export class SimBroker implements CoreHost {
     this.observer = observer
     this.disk = new SimDisk(world, world.random(1000 + id), world.random(2000 + id), options.disk)
     this.clock = new HostClock(world)
+    this.#flippedBits = new FlippedBits(this.disk)
     observer.add(this)
   }
 
@@ -172,11 +177,19 @@ export class SimBroker implements CoreHost {
     const { generation } = partition.describe()
     const parent = partition.topic === METADATA_TOPIC ? METADATA_DIRECTORY : TOPICS_DIRECTORY
     this.#directories.set(group, join(parent, `${partition.topic}-${partition.partition}`))
-    if (generation > (this.#generations.get(group) ?? -1)) this.#corruptGroups.delete(group)
+    if (generation > (this.#generations.get(group) ?? -1)) {
+      assertInvariant(
+        !this.#repairableGroups.has(group),
+        'repaired-in-place',
+        () => `broker ${this.id} has rebuilt ${group}, although each of its corrupt batches had an intact copy`,
+      )
+      this.#corruptGroups.delete(group)
+      this.#flippedBits.forget(group)
+    }
     this.#generations.set(group, generation)
   }
 
-  /** Whether the replica was deliberately corrupted and has not been replaced since. */
+  /** Whether the replica was deliberately corrupted and has not been repaired or replaced since. */
   isCorrupt(group: string): boolean {
     return this.#corruptGroups.has(group)
   }
@@ -190,6 +203,28 @@ export class SimBroker implements CoreHost {
   markCorrupt(group: string): void {
     this.#corruptGroups.add(group)
     this.#corruptGenerations.set(group, this.#generations.get(group) ?? 0)
+  }
+
+  /**
+   * Flips a bit of a replica's segment file. The replica counts as corrupt until the bit is repaired.
+   * @param kind `repairable` if the replica must not be rebuilt.
+   */
+  flipBit(group: string, path: string, position: number, bit: number, kind: 'repairable' | 'any'): void {
+    this.#corruptGroups.add(group)
+    if (kind === 'repairable') this.#repairableGroups.add(group)
+    this.#corruptGenerations.set(group, this.#generations.get(group) ?? 0)
+    this.#flippedBits.flip(group, path, position, bit)
+  }
+
+  /** Clears the marks of replicas whose flipped bits were repaired, so that they are checked again. */
+  clearRepaired(): void {
+    for (const group of this.#flippedBits.takeRepaired()) {
+      this.cluster.world.addTrace(this.id, () => `has repaired ${group}`)
+      this.#corruptGroups.delete(group)
+      this.#repairableGroups.delete(group)
+      const generation = this.#generations.get(group) ?? 0
+      if (this.#corruptGenerations.get(group) === generation) this.#corruptGenerations.set(group, generation - 1)
+    }
   }
 
   markAllCorrupt(): void {

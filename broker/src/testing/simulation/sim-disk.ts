@@ -2,7 +2,7 @@
  * The disk of a simulated broker: files and key-value store on one device, its speed, and its faults.
  *
  * Invariant: a power loss keeps all synced data, and an arbitrary part of the unsynced data. If a fault destroys synced
- * bytes, the affected replicas count as corrupt, and are not checked until they are replaced.
+ * bytes, the affected replicas count as corrupt, and are not checked until they are repaired or replaced.
  */
 import type { Random } from 'raft-ts/testing'
 import type { SyncQueueOptions } from '../../storage/sync-queue.ts'

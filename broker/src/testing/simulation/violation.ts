@@ -18,6 +18,7 @@ export type InvariantName =
   | 'sequence-consecutive'
   | 'served-within-flushed'
   | 'replicas-identical'
+  | 'repaired-in-place'
   | 'last-values-kept'
   | 'metadata-agrees'
   | 'progress-after-healing'

@@ -143,7 +143,7 @@ test('a stale copy of a data directory is detected', async () => {
   await cluster.assertNoRecordLost(TOPIC)
 })
 
-test('a replica with corruption at any position is rebuilt while the others serve', async () => {
+test('a flipped bit is repaired, and a truncated or missing log is rebuilt, while the others serve', async () => {
   await using cluster = await TestCluster.start()
   await cluster.createTopic(TOPIC)
   await cluster.send(TOPIC, 2000)
@@ -154,26 +154,28 @@ test('a replica with corruption at any position is rebuilt while the others serv
     (segment) => truncateSync(segment, Math.floor(readFileSync(segment).length / 2)),
     (segment) => rmSync(join(segment, '..'), { recursive: true }),
   ]
+  const flippedSegment = segmentOf(directoryOf(cluster, victim, 0))
+  const intactBytes = readFileSync(flippedSegment)
   for (const [partition, damage] of damages.entries()) damage(segmentOf(directoryOf(cluster, victim, partition)))
   await cluster.send(TOPIC, 100)
   await cluster.brokers.restart(victim)
   await cluster.assertNoRecordLost(TOPIC)
   await cluster.until(
     async () => {
-      const copies = await generations(cluster, victim)
-      if (copies.every((generation) => generation === 1)) return true
+      const isRepaired = readFileSync(flippedSegment).subarray(0, intactBytes.length).equals(intactBytes)
+      if (isRepaired && (await generations(cluster, victim)).join() === '0,1,1') return true
       // A flipped bit is found when it is read, which clients do at the leader.
-      if (copies[0] === 0) await cluster.client.admin.transferLeader(TOPIC, 0, victim)
+      if (!isRepaired) await cluster.client.admin.transferLeader(TOPIC, 0, victim)
       await cluster.assertNoRecordLost(TOPIC)
       return false
     },
-    () => 'the damaged copies were not replaced',
+    () => 'the corrupt replicas were not repaired or rebuilt',
   )
   await cluster.waitUntilHealthy()
   await cluster.assertNoRecordLost(TOPIC)
 })
 
-test('the broker detects a flipped bit in an unread replica, and rebuilds the replica', async () => {
+test('the broker detects a flipped bit in an unread replica, and repairs it in place', async () => {
   await using cluster = await TestCluster.start(3, {
     'log.scrub.interval.ms': '500',
     'log.scrub.bytes.per.second': '100000000',
@@ -185,17 +187,14 @@ test('the broker detects a flipped bit in an unread replica, and rebuilds the re
   const victim = [1, 2, 3].find((id) => id !== leader)!
   flipBit(segmentOf(directoryOf(cluster, victim, 0)), 0.5)
   await cluster.until(
-    async () => (await generations(cluster, victim))[0] === 1,
-    () => `the copy on broker ${victim} was not replaced`,
-  )
-  await cluster.waitUntilHealthy()
-  await cluster.until(
     async () => {
       const logs = [1, 2, 3].map((id) => readFileSync(segmentOf(directoryOf(cluster, id, 0))))
       return logs.every((log) => log.equals(logs[0]!))
     },
     () => 'the replicas differ',
   )
+  await cluster.waitUntilHealthy()
+  assert.deepEqual(await generations(cluster, victim), [0, 0, 0])
   assert.equal(await leaderOf(cluster, 0), leader)
   await cluster.assertNoRecordLost(TOPIC)
 })

@@ -214,7 +214,7 @@ function describeFlip(flipped: FlippedBit | null): string {
   return flipped === null ? 'nothing to flip' : `bit ${flipped.bit} of byte ${flipped.position} of ${flipped.path}`
 }
 
-/** Waits until the flipped byte is gone, because the corrupt replica was replaced or its log was truncated. */
+/** Waits until the flipped byte is gone, because the replica was repaired or rebuilt, or its log was truncated. */
 async function waitUntilRepaired(flipped: FlippedBit | null): Promise<void> {
   if (flipped === null) return
   const deadlineMs = performance.now() + DETECTION_TIMEOUT_MS

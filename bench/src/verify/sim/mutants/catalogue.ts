@@ -5,6 +5,7 @@
  */
 import type { BrokerFaultKind } from '@stratalog/broker/simulation'
 import { defineMutant, type Mutant } from './mutant.ts'
+import { REPAIR_MUTANTS } from './repair-mutants.ts'
 import { TRANSACTION_MUTANTS } from './transaction-mutants.ts'
 
 // The constants below are `focus` values: simulation options that make a mutant's bug more likely to occur.
@@ -369,6 +370,7 @@ export const MUTANTS: readonly Mutant[] = [
     MANY_GROUPS,
   ),
   ...TRANSACTION_MUTANTS,
+  ...REPAIR_MUTANTS,
 ]
 
 /** Mutants that are caught within seconds, for CI. */

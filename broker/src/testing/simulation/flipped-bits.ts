@@ -1,0 +1,62 @@
+/** Records the bits that the simulation has flipped on one disk, and detects when the broker has repaired them. */
+import { baseOffsetOf, lastOffsetOf, sizeOf } from '@stratalog/proto/records'
+import type { SimDisk } from './sim-disk.ts'
+
+/** A batch in a segment file. */
+export interface StoredBatch {
+  readonly path: string
+  readonly baseOffset: number
+  readonly position: number
+  readonly sizeBytes: number
+}
+
+interface Flip {
+  readonly path: string
+  readonly position: number
+  readonly originalByte: number
+}
+
+export class FlippedBits {
+  readonly #disk: SimDisk
+  /** By Raft group. */
+  readonly #flips = new Map<string, Flip[]>()
+
+  constructor(disk: SimDisk) {
+    this.#disk = disk
+  }
+
+  flip(group: string, path: string, position: number, bit: number): void {
+    const { fileSystem } = this.#disk
+    const flip = { path, position, originalByte: fileSystem.contentOf(path)[position]! }
+    this.#flips.set(group, [...(this.#flips.get(group) ?? []), flip])
+    fileSystem.flipBit(path, position, bit)
+  }
+
+  /** Stops tracking a replica, because it was replaced or has other corruption too. */
+  forget(group: string): void {
+    this.#flips.delete(group)
+  }
+
+  /** Returns the groups whose flipped bits are all durably repaired, and stops tracking them. */
+  takeRepaired(): string[] {
+    const isRepaired = ({ path, position, originalByte }: Flip): boolean =>
+      this.#disk.fileSystem.inode(path)?.durable[position] === originalByte
+    const groups = [...this.#flips].filter(([, flips]) => flips.every(isRepaired)).map(([group]) => group)
+    for (const group of groups) this.#flips.delete(group)
+    return groups
+  }
+}
+
+/** Lists the batches of an intact replica that end at or below `endOffset`. */
+export function storedBatches({ fileSystem }: SimDisk, directory: string, endOffset: number): StoredBatch[] {
+  const batches: StoredBatch[] = []
+  for (const name of fileSystem.namesIn(directory).filter((each) => each.endsWith('.log'))) {
+    const path = `${directory}/${name}`
+    const bytes = fileSystem.contentOf(path)
+    for (let position = 0; position < bytes.length; position += sizeOf(bytes, position)) {
+      if (lastOffsetOf(bytes, position) >= endOffset) return batches
+      batches.push({ path, baseOffset: baseOffsetOf(bytes, position), position, sizeBytes: sizeOf(bytes, position) })
+    }
+  }
+  return batches
+}
