@@ -146,12 +146,13 @@ export class TransactionApi {
   }
 
   /**
-   * Lists the transactions of the whole cluster, with an error for each coordinator that does not respond.
+   * Lists the transactions of the whole cluster, with an error for each coordinator that is unavailable.
    * Errors: CLUSTER_AUTHORIZATION_FAILED.
    */
   async list(context: RequestContext): Promise<Results<TransactionSummary>> {
     const { access, transactionLocator, requests } = this.#options
     access.assert(context, 'describe', 'cluster', CLUSTER)
+    const leaderlessErrors = transactionLocator.leaderlessErrors()
     const lists = transactionLocator.coordinatorIds().map(async (brokerId): Promise<Results<TransactionSummary>> => {
       try {
         return await requests.send(brokerId, LIST_TRANSACTIONS, null)
@@ -160,7 +161,7 @@ export class TransactionApi {
         throw error
       }
     })
-    return (await Promise.all(lists)).flat()
+    return [...(await Promise.all(lists)).flat(), ...leaderlessErrors]
   }
 
   /** Errors: CLUSTER_AUTHORIZATION_FAILED, UNKNOWN_PRODUCER_ID, INVALID_TXN_STATE, COORDINATOR_NOT_AVAILABLE. */

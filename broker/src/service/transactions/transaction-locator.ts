@@ -38,6 +38,18 @@ export class TransactionLocator {
     return [...new Set(ids.filter((id) => id !== null))]
   }
 
+  /** A COORDINATOR_NOT_AVAILABLE error for each partition of the transaction state topic that has no leader. */
+  leaderlessErrors(): readonly StratalogError[] {
+    const { topic } = this
+    if (topic === null) return []
+    return topic.partitions
+      .filter(({ partition }) => this.#options.cluster.leaderOf(topic.topicId, partition).leaderId === null)
+      .map(({ partition }) => {
+        const text = `${TRANSACTIONS_TOPIC}-${partition} currently has no leader, so its transactions are not listed`
+        return new StratalogError('COORDINATOR_NOT_AVAILABLE', text, { topic: TRANSACTIONS_TOPIC, partition })
+      })
+  }
+
   /**
    * Returns the id of the broker that coordinates a producer's transactions.
    * Errors: UNKNOWN_PRODUCER_ID before the cluster's first transaction; COORDINATOR_NOT_AVAILABLE.

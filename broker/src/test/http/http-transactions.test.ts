@@ -6,6 +6,7 @@ import { ApiClient } from '../../testing/clients/api-client.ts'
 import { openTransaction } from '../../testing/clients/open-transaction.ts'
 import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
 import { startTestBroker } from '../../testing/test-broker.ts'
+import { startTestCluster } from '../../testing/test-cluster.ts'
 
 const topic = 'orders'
 const TOPICS = [{ name: topic, partitionCount: 1 }]
@@ -45,4 +46,19 @@ test('a committed, unknown or invalid transaction is not aborted', async () => {
   assert.deepEqual([unknown.status, unknown.code], [409, 'UNKNOWN_PRODUCER_ID'])
   const invalid = await api.callExpectingError('abortTransaction', { ...transaction, producerEpoch: 32_767 })
   assert.deepEqual([invalid.status, invalid.details?.['field']], [400, 'producerEpoch'])
+})
+
+test('the list has an error while a partition of the transaction state topic has no leader', async () => {
+  await using cluster = await startTestCluster()
+  const [survivor, ...others] = cluster.brokers
+  using wire = new WireClient(survivor!.bootstrap)
+  const api = new ApiClient(survivor!.bootstrap)
+  await wire.call(TransactionsService.init, { count: 1 })
+  await Promise.all(others.map((broker) => broker.stop()))
+  await waitFor(async () => {
+    const { partitions } = await api.call('describeCluster')
+    return partitions.leaderless === partitions.total
+  }, 'no partition has a leader')
+  const { errors } = await api.call('listTransactions')
+  assert.deepEqual(new Set(errors.map(({ code }) => code)), new Set(['COORDINATOR_NOT_AVAILABLE']))
 })

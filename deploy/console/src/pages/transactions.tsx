@@ -2,11 +2,10 @@
 import type { Transaction, TransactionList } from '@stratalog/proto/http-api'
 import { openAbortTransaction, transactionName } from '../actions/transaction-actions.tsx'
 import { callApi } from '../api/client.ts'
-import { useCluster } from '../api/cluster.ts'
 import { mayAlterCluster } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { groupPageUrl, pageUrl, topicPageUrl } from '../frame/router.ts'
-import { Duration, PageHead, Pairs, SectionHead, StatusMessage } from '../parts/basics.tsx'
+import { Duration, PageHead, Pairs, SectionHead } from '../parts/basics.tsx'
 import { ErrorList, Section } from '../parts/section.tsx'
 import { Table } from '../parts/table.tsx'
 
@@ -36,15 +35,10 @@ export function Transactions({ selectedName }: { readonly selectedName: string |
 }
 
 function TransactionTable({ list: { transactions, errors } }: { readonly list: TransactionList }) {
-  // A partition of the transaction state topic that has no leader has no coordinator to report an error.
-  const mayLackCoordinator = (useCluster().data.value?.partitions.leaderless ?? 0) > 0
   return (
     <>
       <ErrorList errors={errors} />
-      {mayLackCoordinator && (
-        <StatusMessage tone="warn">Some partitions have no leader, so this list may be incomplete.</StatusMessage>
-      )}
-      {transactions.length + errors.length === 0 && !mayLackCoordinator && <p class="empty">No transactions.</p>}
+      {transactions.length + errors.length === 0 && <p class="empty">No transactions.</p>}
       {transactions.length > 0 && (
         <Table label="Transactions" columns={COLUMNS}>
           {transactions.map((transaction) => {
