@@ -29,6 +29,8 @@ import { MetadataFreshness } from './cluster/metadata-freshness.ts'
 import { OwnRemovalDetector } from './cluster/own-removal.ts'
 import { LEADERS } from './cluster/peer-requests.ts'
 import { QuorumMember } from './cluster/quorum-member.ts'
+import { createRecoveryParts } from './cluster/recovery/recovery-parts.ts'
+import { recoveryProblems } from './cluster/recovery/recovery-problems.ts'
 import { ClusterRepairPeers } from './cluster/repair-peers.ts'
 import { ReplicaAssigner } from './cluster/replica-assigner.ts'
 import { ReplicaProblems } from './cluster/replica-problems.ts'
@@ -188,7 +190,7 @@ export class BrokerCore {
    * Waits indefinitely for a controller majority. Errors: StratalogError if the cluster rejects this broker, or
    * SHUTTING_DOWN if `signal` aborts; MetadataError and StoreError for stored state. A failed start stops whatever it
    * had started.
-   * @param onCreated called before the core starts; for simulations.
+   * @param onCreated called before the core starts, for simulations and disaster recovery.
    */
   static async start(options: BrokerCoreOptions, onCreated?: (core: BrokerCore) => void): Promise<BrokerCore> {
     const teardown = new Teardown(options.logger)
@@ -284,6 +286,7 @@ export class BrokerCore {
         this.#rebuildNotice.update()
       }),
     )
+    this.#teardown.add('recovery', () => this.clients.recovery.cluster.close())
     await this.#founding.recover()
     network.begin(this.#router, this.#options.peerAddress)
     network.setPeers(this.#brokerDirectory.addresses())
@@ -479,6 +482,7 @@ export class BrokerCore {
         others: [
           ...this.freshness.problems(),
           ...this.#foreignBrokers.problems(),
+          ...recoveryProblems(this.image, this.#context.brokerId, this.#quorumMember.partitionIfOpen),
           ...this.#resources.shortages(),
           ...this.#coordinators.problems(),
           ...storeProblems(this.#options.store),
@@ -508,6 +512,12 @@ export class BrokerCore {
       settings: clients,
       controller: () => this.controller,
       cluster: this.status,
+      recoveryParts: createRecoveryParts(this.#context, {
+        ...this.#options,
+        quorumMember: this.#quorumMember,
+        environment: this.environment,
+        addresses: () => this.#brokerDirectory.addresses(),
+      }),
       freshness: this.freshness,
       coordinator: this.#coordinators.groups,
       transactions: this.#coordinators.transactions,

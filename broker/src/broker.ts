@@ -9,7 +9,7 @@
  */
 
 import { randomBytes, randomUUID } from 'node:crypto'
-import { type InvariantError, invariant, type StratalogError, VERSION } from '@stratalog/proto'
+import { type InvariantError, invariant, isStratalogError, type StratalogError, VERSION } from '@stratalog/proto'
 import { BrokerCore } from './broker-core.ts'
 import { type ClientAddresses, createBrokerServer, createClientPort, listenForClients } from './client-server.ts'
 import type { ProcessInfo } from './cluster/broker-report.ts'
@@ -36,6 +36,7 @@ import type { ClientPort } from './server/port/client-port.ts'
 import { unmigratedClientNotices } from './server/port/unmigrated-clients.ts'
 import type { ClientSettings } from './service/client-services.ts'
 import { needsStoredUsers, prepareAuthentication } from './startup/authentication-rules.ts'
+import type { BrokerCoreOptions } from './startup/broker-core-options.ts'
 import type { BrokerDependencies, Embedding, StartupDependencies } from './startup/broker-dependencies.ts'
 import { openClientTls } from './startup/client-tls.ts'
 import { clientSettings, coreSettings } from './startup/core-settings.ts'
@@ -301,7 +302,7 @@ async function startComponents(
   })
   isStopping = () => !server.isServing
   teardown.add('server', () => server.stop(0))
-  server.startServing()
+  if (dependencies.onRecoveryAvailable === undefined) server.startServing()
   const { foundingId } = directory.properties
   logger.info({ ...address, clusterId, foundingId, tookMs: Math.round(performance.now() - startedMs) }, 'ready')
   return createBroker(addresses, clusterId, server, core)
@@ -389,7 +390,6 @@ async function startCore(
   const { settings } = config
   const { clock = SYSTEM_CLOCK, random = Math.random, logger, certificates, dynamicSettings, removal } = dependencies
   const signal = AbortSignal.any([removal.signal, ...(dependencies.signal === undefined ? [] : [dependencies.signal])])
-  const brokerId = settings['broker.id']
   /** The metadata log offset at which this broker's registration was applied. */
   let registrationOffset: number | null = null
   const identity = (): PeerIdentity => peerIdentityOf(config, parts, registrationOffset)
@@ -402,7 +402,7 @@ async function startCore(
   })
   teardown.add('peers', () => network.close())
   const peerAddress = settings['peer.advertised'] === '' ? network.address : parseHostPort(settings['peer.advertised'])
-  const core = await BrokerCore.start({
+  const options: BrokerCoreOptions = {
     identity,
     rack: settings['broker.rack'],
     ...initialContacts(settings, peerAddress),
@@ -429,7 +429,7 @@ async function startCore(
     },
     storeFoundingId: (foundingId) => directory.storeFoundingId(foundingId),
     onFatal: dependencies.onFatal ?? ((error) => failStop(logger, error)),
-    onRemoved: (error) => removal.abort(error),
+    onRemoved: (error) => fenceAndStop(error, parts, dependencies),
     process: parts.process,
     problems: () => certificateProblems(peerCertificate(), dependencies),
     peerCertificate,
@@ -442,9 +442,30 @@ async function startCore(
     onInvariantBroken: parts.onInvariantBroken,
     logger,
     signal,
-  }).catch((error: unknown) => {
-    throw toStartupError(removal.signal.reason ?? error, brokerId)
-  })
+  }
+  const core = await startOrExplain(options, dependencies, settings['broker.id'])
   teardown.add('core', () => core.close())
   return core
+}
+
+/** Starts the core, and converts a failure into a StartupError. */
+async function startOrExplain(
+  options: BrokerCoreOptions,
+  { onRecoveryAvailable, removal }: StartupDependencies,
+  brokerId: number,
+): Promise<BrokerCore> {
+  try {
+    return await BrokerCore.start(options, ({ clients }) => onRecoveryAvailable?.(clients.recovery.cluster))
+  } catch (error) {
+    if (isStratalogError(error, 'BROKER_DECOMMISSIONED')) options.onRemoved?.(error)
+    throw toStartupError(removal.signal.reason ?? error, brokerId)
+  }
+}
+
+/** Stops a broker that the cluster has removed, and prevents later starts on its data directory. */
+function fenceAndStop(reason: Error, { directory }: CoreParts, { logger, removal }: StartupDependencies): void {
+  directory
+    .fence?.(reason.message)
+    .catch((err: unknown) => logger.error({ err }, 'the data directory could not be fenced'))
+  removal.abort(reason)
 }

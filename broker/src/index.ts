@@ -54,5 +54,6 @@ export {
   issueClientCertificate,
 } from './security/certificates/identities.ts'
 export { checkInitialTopics, type InitialTopic } from './startup/initial-topics.ts'
+export { type StoppedBrokerRecovery, withStoppedBroker } from './stopped-broker-recovery.ts'
 export { StoreError, type StoreErrorCode } from './storage/key-value-store.ts'
 export { verifyStore } from './storage/store-check.ts'

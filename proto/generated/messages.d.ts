@@ -8161,6 +8161,775 @@ export namespace stratalog {
         }
 
         /**
+         * Properties of a RecoveryScope.
+         * @deprecated Use stratalog.v1.RecoveryScope.$Properties instead.
+         */
+        interface IRecoveryScope extends stratalog.v1.RecoveryScope.$Properties {
+        }
+
+        /** Represents a RecoveryScope. */
+        class RecoveryScope {
+
+            /**
+             * Constructs a new RecoveryScope.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.RecoveryScope.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** RecoveryScope includesControllers. */
+            includesControllers: boolean;
+
+            /** RecoveryScope topic. */
+            topic: string;
+
+            /** RecoveryScope partitions. */
+            partitions: number[];
+
+            /**
+             * Creates a new RecoveryScope instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns RecoveryScope instance
+             */
+            static create(properties: stratalog.v1.RecoveryScope.$Shape): stratalog.v1.RecoveryScope & stratalog.v1.RecoveryScope.$Shape;
+            static create(properties?: stratalog.v1.RecoveryScope.$Properties): stratalog.v1.RecoveryScope;
+
+            /**
+             * Encodes the specified RecoveryScope message. Does not implicitly {@link stratalog.v1.RecoveryScope.verify|verify} messages.
+             * @param message RecoveryScope message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.RecoveryScope.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RecoveryScope message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.RecoveryScope & stratalog.v1.RecoveryScope.$Shape} RecoveryScope
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.RecoveryScope & stratalog.v1.RecoveryScope.$Shape;
+        }
+
+        namespace RecoveryScope {
+
+            /** Properties of a RecoveryScope. */
+            interface $Properties {
+
+                /** RecoveryScope includesControllers */
+                includesControllers?: (boolean|null);
+
+                /** RecoveryScope topic */
+                topic?: (string|null);
+
+                /** RecoveryScope partitions */
+                partitions?: (number[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a RecoveryScope. */
+            type $Shape = stratalog.v1.RecoveryScope.$Properties;
+        }
+
+        /**
+         * Properties of a PlanRecoveryRequest.
+         * @deprecated Use stratalog.v1.PlanRecoveryRequest.$Properties instead.
+         */
+        interface IPlanRecoveryRequest extends stratalog.v1.PlanRecoveryRequest.$Properties {
+        }
+
+        /** Represents a PlanRecoveryRequest. */
+        class PlanRecoveryRequest {
+
+            /**
+             * Constructs a new PlanRecoveryRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.PlanRecoveryRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** PlanRecoveryRequest scope. */
+            scope?: (stratalog.v1.RecoveryScope.$Properties|null);
+
+            /**
+             * Creates a new PlanRecoveryRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns PlanRecoveryRequest instance
+             */
+            static create(properties: stratalog.v1.PlanRecoveryRequest.$Shape): stratalog.v1.PlanRecoveryRequest & stratalog.v1.PlanRecoveryRequest.$Shape;
+            static create(properties?: stratalog.v1.PlanRecoveryRequest.$Properties): stratalog.v1.PlanRecoveryRequest;
+
+            /**
+             * Encodes the specified PlanRecoveryRequest message. Does not implicitly {@link stratalog.v1.PlanRecoveryRequest.verify|verify} messages.
+             * @param message PlanRecoveryRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.PlanRecoveryRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a PlanRecoveryRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.PlanRecoveryRequest & stratalog.v1.PlanRecoveryRequest.$Shape} PlanRecoveryRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.PlanRecoveryRequest & stratalog.v1.PlanRecoveryRequest.$Shape;
+        }
+
+        namespace PlanRecoveryRequest {
+
+            /** Properties of a PlanRecoveryRequest. */
+            interface $Properties {
+
+                /** PlanRecoveryRequest scope */
+                scope?: (stratalog.v1.RecoveryScope.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a PlanRecoveryRequest. */
+            type $Shape = stratalog.v1.PlanRecoveryRequest.$Properties;
+        }
+
+        /** RecoverySource enum. */
+        enum RecoverySource {
+
+            /** RECOVERY_SOURCE_NONE value */
+            RECOVERY_SOURCE_NONE = 0,
+
+            /** RECOVERY_SOURCE_INTACT value */
+            RECOVERY_SOURCE_INTACT = 1,
+
+            /** RECOVERY_SOURCE_CORRUPT value */
+            RECOVERY_SOURCE_CORRUPT = 2,
+
+            /** RECOVERY_SOURCE_UNUSABLE value */
+            RECOVERY_SOURCE_UNUSABLE = 3
+        }
+
+        /**
+         * Properties of a PartitionRecoveryPlan.
+         * @deprecated Use stratalog.v1.PartitionRecoveryPlan.$Properties instead.
+         */
+        interface IPartitionRecoveryPlan extends stratalog.v1.PartitionRecoveryPlan.$Properties {
+        }
+
+        /** Represents a PartitionRecoveryPlan. */
+        class PartitionRecoveryPlan {
+
+            /**
+             * Constructs a new PartitionRecoveryPlan.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.PartitionRecoveryPlan.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** PartitionRecoveryPlan topic. */
+            topic: string;
+
+            /** PartitionRecoveryPlan partition. */
+            partition: number;
+
+            /** PartitionRecoveryPlan brokerId. */
+            brokerId: number;
+
+            /** PartitionRecoveryPlan source. */
+            source: stratalog.v1.RecoverySource;
+
+            /** PartitionRecoveryPlan endOffset. */
+            endOffset: number;
+
+            /** PartitionRecoveryPlan knownEndOffset. */
+            knownEndOffset: number;
+
+            /** PartitionRecoveryPlan lastTimestampMs. */
+            lastTimestampMs: number;
+
+            /**
+             * Creates a new PartitionRecoveryPlan instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns PartitionRecoveryPlan instance
+             */
+            static create(properties: stratalog.v1.PartitionRecoveryPlan.$Shape): stratalog.v1.PartitionRecoveryPlan & stratalog.v1.PartitionRecoveryPlan.$Shape;
+            static create(properties?: stratalog.v1.PartitionRecoveryPlan.$Properties): stratalog.v1.PartitionRecoveryPlan;
+
+            /**
+             * Encodes the specified PartitionRecoveryPlan message. Does not implicitly {@link stratalog.v1.PartitionRecoveryPlan.verify|verify} messages.
+             * @param message PartitionRecoveryPlan message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.PartitionRecoveryPlan.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a PartitionRecoveryPlan message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.PartitionRecoveryPlan & stratalog.v1.PartitionRecoveryPlan.$Shape} PartitionRecoveryPlan
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.PartitionRecoveryPlan & stratalog.v1.PartitionRecoveryPlan.$Shape;
+        }
+
+        namespace PartitionRecoveryPlan {
+
+            /** Properties of a PartitionRecoveryPlan. */
+            interface $Properties {
+
+                /** PartitionRecoveryPlan topic */
+                topic?: (string|null);
+
+                /** PartitionRecoveryPlan partition */
+                partition?: (number|null);
+
+                /** PartitionRecoveryPlan brokerId */
+                brokerId?: (number|null);
+
+                /** PartitionRecoveryPlan source */
+                source?: (stratalog.v1.RecoverySource|null);
+
+                /** PartitionRecoveryPlan endOffset */
+                endOffset?: (number|null);
+
+                /** PartitionRecoveryPlan knownEndOffset */
+                knownEndOffset?: (number|null);
+
+                /** PartitionRecoveryPlan lastTimestampMs */
+                lastTimestampMs?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a PartitionRecoveryPlan. */
+            type $Shape = stratalog.v1.PartitionRecoveryPlan.$Properties;
+        }
+
+        /**
+         * Properties of a ControllerRecoveryPlan.
+         * @deprecated Use stratalog.v1.ControllerRecoveryPlan.$Properties instead.
+         */
+        interface IControllerRecoveryPlan extends stratalog.v1.ControllerRecoveryPlan.$Properties {
+        }
+
+        /** Represents a ControllerRecoveryPlan. */
+        class ControllerRecoveryPlan {
+
+            /**
+             * Constructs a new ControllerRecoveryPlan.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ControllerRecoveryPlan.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ControllerRecoveryPlan brokerId. */
+            brokerId: number;
+
+            /** ControllerRecoveryPlan lastTimestampMs. */
+            lastTimestampMs: number;
+
+            /**
+             * Creates a new ControllerRecoveryPlan instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ControllerRecoveryPlan instance
+             */
+            static create(properties: stratalog.v1.ControllerRecoveryPlan.$Shape): stratalog.v1.ControllerRecoveryPlan & stratalog.v1.ControllerRecoveryPlan.$Shape;
+            static create(properties?: stratalog.v1.ControllerRecoveryPlan.$Properties): stratalog.v1.ControllerRecoveryPlan;
+
+            /**
+             * Encodes the specified ControllerRecoveryPlan message. Does not implicitly {@link stratalog.v1.ControllerRecoveryPlan.verify|verify} messages.
+             * @param message ControllerRecoveryPlan message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ControllerRecoveryPlan.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ControllerRecoveryPlan message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ControllerRecoveryPlan & stratalog.v1.ControllerRecoveryPlan.$Shape} ControllerRecoveryPlan
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ControllerRecoveryPlan & stratalog.v1.ControllerRecoveryPlan.$Shape;
+        }
+
+        namespace ControllerRecoveryPlan {
+
+            /** Properties of a ControllerRecoveryPlan. */
+            interface $Properties {
+
+                /** ControllerRecoveryPlan brokerId */
+                brokerId?: (number|null);
+
+                /** ControllerRecoveryPlan lastTimestampMs */
+                lastTimestampMs?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ControllerRecoveryPlan. */
+            type $Shape = stratalog.v1.ControllerRecoveryPlan.$Properties;
+        }
+
+        /**
+         * Properties of a PlanRecoveryResponse.
+         * @deprecated Use stratalog.v1.PlanRecoveryResponse.$Properties instead.
+         */
+        interface IPlanRecoveryResponse extends stratalog.v1.PlanRecoveryResponse.$Properties {
+        }
+
+        /** Represents a PlanRecoveryResponse. */
+        class PlanRecoveryResponse {
+
+            /**
+             * Constructs a new PlanRecoveryResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.PlanRecoveryResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** PlanRecoveryResponse planId. */
+            planId: string;
+
+            /** PlanRecoveryResponse clusterId. */
+            clusterId: string;
+
+            /** PlanRecoveryResponse survivorIds. */
+            survivorIds: number[];
+
+            /** PlanRecoveryResponse lostBrokerIds. */
+            lostBrokerIds: number[];
+
+            /** PlanRecoveryResponse controllers. */
+            controllers?: (stratalog.v1.ControllerRecoveryPlan.$Properties|null);
+
+            /** PlanRecoveryResponse partitions. */
+            partitions: stratalog.v1.PartitionRecoveryPlan.$Properties[];
+
+            /** PlanRecoveryResponse resumedCount. */
+            resumedCount: number;
+
+            /** PlanRecoveryResponse unaffectedCount. */
+            unaffectedCount: number;
+
+            /** PlanRecoveryResponse featureLevel. */
+            featureLevel: number;
+
+            /**
+             * Creates a new PlanRecoveryResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns PlanRecoveryResponse instance
+             */
+            static create(properties: stratalog.v1.PlanRecoveryResponse.$Shape): stratalog.v1.PlanRecoveryResponse & stratalog.v1.PlanRecoveryResponse.$Shape;
+            static create(properties?: stratalog.v1.PlanRecoveryResponse.$Properties): stratalog.v1.PlanRecoveryResponse;
+
+            /**
+             * Encodes the specified PlanRecoveryResponse message. Does not implicitly {@link stratalog.v1.PlanRecoveryResponse.verify|verify} messages.
+             * @param message PlanRecoveryResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.PlanRecoveryResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a PlanRecoveryResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.PlanRecoveryResponse & stratalog.v1.PlanRecoveryResponse.$Shape} PlanRecoveryResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.PlanRecoveryResponse & stratalog.v1.PlanRecoveryResponse.$Shape;
+        }
+
+        namespace PlanRecoveryResponse {
+
+            /** Properties of a PlanRecoveryResponse. */
+            interface $Properties {
+
+                /** PlanRecoveryResponse planId */
+                planId?: (string|null);
+
+                /** PlanRecoveryResponse clusterId */
+                clusterId?: (string|null);
+
+                /** PlanRecoveryResponse survivorIds */
+                survivorIds?: (number[]|null);
+
+                /** PlanRecoveryResponse lostBrokerIds */
+                lostBrokerIds?: (number[]|null);
+
+                /** PlanRecoveryResponse controllers */
+                controllers?: (stratalog.v1.ControllerRecoveryPlan.$Properties|null);
+
+                /** PlanRecoveryResponse partitions */
+                partitions?: (stratalog.v1.PartitionRecoveryPlan.$Properties[]|null);
+
+                /** PlanRecoveryResponse resumedCount */
+                resumedCount?: (number|null);
+
+                /** PlanRecoveryResponse unaffectedCount */
+                unaffectedCount?: (number|null);
+
+                /** PlanRecoveryResponse featureLevel */
+                featureLevel?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a PlanRecoveryResponse. */
+            type $Shape = stratalog.v1.PlanRecoveryResponse.$Properties;
+        }
+
+        /**
+         * Properties of a RunRecoveryRequest.
+         * @deprecated Use stratalog.v1.RunRecoveryRequest.$Properties instead.
+         */
+        interface IRunRecoveryRequest extends stratalog.v1.RunRecoveryRequest.$Properties {
+        }
+
+        /** Represents a RunRecoveryRequest. */
+        class RunRecoveryRequest {
+
+            /**
+             * Constructs a new RunRecoveryRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.RunRecoveryRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** RunRecoveryRequest scope. */
+            scope?: (stratalog.v1.RecoveryScope.$Properties|null);
+
+            /** RunRecoveryRequest planId. */
+            planId: string;
+
+            /**
+             * Creates a new RunRecoveryRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns RunRecoveryRequest instance
+             */
+            static create(properties: stratalog.v1.RunRecoveryRequest.$Shape): stratalog.v1.RunRecoveryRequest & stratalog.v1.RunRecoveryRequest.$Shape;
+            static create(properties?: stratalog.v1.RunRecoveryRequest.$Properties): stratalog.v1.RunRecoveryRequest;
+
+            /**
+             * Encodes the specified RunRecoveryRequest message. Does not implicitly {@link stratalog.v1.RunRecoveryRequest.verify|verify} messages.
+             * @param message RunRecoveryRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.RunRecoveryRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RunRecoveryRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.RunRecoveryRequest & stratalog.v1.RunRecoveryRequest.$Shape} RunRecoveryRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.RunRecoveryRequest & stratalog.v1.RunRecoveryRequest.$Shape;
+        }
+
+        namespace RunRecoveryRequest {
+
+            /** Properties of a RunRecoveryRequest. */
+            interface $Properties {
+
+                /** RunRecoveryRequest scope */
+                scope?: (stratalog.v1.RecoveryScope.$Properties|null);
+
+                /** RunRecoveryRequest planId */
+                planId?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a RunRecoveryRequest. */
+            type $Shape = stratalog.v1.RunRecoveryRequest.$Properties;
+        }
+
+        /**
+         * Properties of a LoweredOffset.
+         * @deprecated Use stratalog.v1.LoweredOffset.$Properties instead.
+         */
+        interface ILoweredOffset extends stratalog.v1.LoweredOffset.$Properties {
+        }
+
+        /** Represents a LoweredOffset. */
+        class LoweredOffset {
+
+            /**
+             * Constructs a new LoweredOffset.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.LoweredOffset.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** LoweredOffset group. */
+            group: string;
+
+            /** LoweredOffset topic. */
+            topic: string;
+
+            /** LoweredOffset partition. */
+            partition: number;
+
+            /** LoweredOffset from. */
+            from: number;
+
+            /** LoweredOffset to. */
+            to: number;
+
+            /**
+             * Creates a new LoweredOffset instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns LoweredOffset instance
+             */
+            static create(properties: stratalog.v1.LoweredOffset.$Shape): stratalog.v1.LoweredOffset & stratalog.v1.LoweredOffset.$Shape;
+            static create(properties?: stratalog.v1.LoweredOffset.$Properties): stratalog.v1.LoweredOffset;
+
+            /**
+             * Encodes the specified LoweredOffset message. Does not implicitly {@link stratalog.v1.LoweredOffset.verify|verify} messages.
+             * @param message LoweredOffset message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.LoweredOffset.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a LoweredOffset message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.LoweredOffset & stratalog.v1.LoweredOffset.$Shape} LoweredOffset
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.LoweredOffset & stratalog.v1.LoweredOffset.$Shape;
+        }
+
+        namespace LoweredOffset {
+
+            /** Properties of a LoweredOffset. */
+            interface $Properties {
+
+                /** LoweredOffset group */
+                group?: (string|null);
+
+                /** LoweredOffset topic */
+                topic?: (string|null);
+
+                /** LoweredOffset partition */
+                partition?: (number|null);
+
+                /** LoweredOffset from */
+                from?: (number|null);
+
+                /** LoweredOffset to */
+                to?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a LoweredOffset. */
+            type $Shape = stratalog.v1.LoweredOffset.$Properties;
+        }
+
+        /**
+         * Properties of a ResolvedTransaction.
+         * @deprecated Use stratalog.v1.ResolvedTransaction.$Properties instead.
+         */
+        interface IResolvedTransaction extends stratalog.v1.ResolvedTransaction.$Properties {
+        }
+
+        /** Represents a ResolvedTransaction. */
+        class ResolvedTransaction {
+
+            /**
+             * Constructs a new ResolvedTransaction.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ResolvedTransaction.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ResolvedTransaction producerId. */
+            producerId: number;
+
+            /** ResolvedTransaction transactionalId. */
+            transactionalId: string;
+
+            /** ResolvedTransaction isCommitted. */
+            isCommitted: boolean;
+
+            /** ResolvedTransaction isIncomplete. */
+            isIncomplete: boolean;
+
+            /** ResolvedTransaction partitions. */
+            partitions: string[];
+
+            /** ResolvedTransaction reason. */
+            reason: string;
+
+            /**
+             * Creates a new ResolvedTransaction instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ResolvedTransaction instance
+             */
+            static create(properties: stratalog.v1.ResolvedTransaction.$Shape): stratalog.v1.ResolvedTransaction & stratalog.v1.ResolvedTransaction.$Shape;
+            static create(properties?: stratalog.v1.ResolvedTransaction.$Properties): stratalog.v1.ResolvedTransaction;
+
+            /**
+             * Encodes the specified ResolvedTransaction message. Does not implicitly {@link stratalog.v1.ResolvedTransaction.verify|verify} messages.
+             * @param message ResolvedTransaction message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ResolvedTransaction.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ResolvedTransaction message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ResolvedTransaction & stratalog.v1.ResolvedTransaction.$Shape} ResolvedTransaction
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ResolvedTransaction & stratalog.v1.ResolvedTransaction.$Shape;
+        }
+
+        namespace ResolvedTransaction {
+
+            /** Properties of a ResolvedTransaction. */
+            interface $Properties {
+
+                /** ResolvedTransaction producerId */
+                producerId?: (number|null);
+
+                /** ResolvedTransaction transactionalId */
+                transactionalId?: (string|null);
+
+                /** ResolvedTransaction isCommitted */
+                isCommitted?: (boolean|null);
+
+                /** ResolvedTransaction isIncomplete */
+                isIncomplete?: (boolean|null);
+
+                /** ResolvedTransaction partitions */
+                partitions?: (string[]|null);
+
+                /** ResolvedTransaction reason */
+                reason?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ResolvedTransaction. */
+            type $Shape = stratalog.v1.ResolvedTransaction.$Properties;
+        }
+
+        /**
+         * Properties of a RunRecoveryResponse.
+         * @deprecated Use stratalog.v1.RunRecoveryResponse.$Properties instead.
+         */
+        interface IRunRecoveryResponse extends stratalog.v1.RunRecoveryResponse.$Properties {
+        }
+
+        /** Represents a RunRecoveryResponse. */
+        class RunRecoveryResponse {
+
+            /**
+             * Constructs a new RunRecoveryResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.RunRecoveryResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** RunRecoveryResponse loweredOffsets. */
+            loweredOffsets: stratalog.v1.LoweredOffset.$Properties[];
+
+            /** RunRecoveryResponse transactions. */
+            transactions: stratalog.v1.ResolvedTransaction.$Properties[];
+
+            /**
+             * Creates a new RunRecoveryResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns RunRecoveryResponse instance
+             */
+            static create(properties: stratalog.v1.RunRecoveryResponse.$Shape): stratalog.v1.RunRecoveryResponse & stratalog.v1.RunRecoveryResponse.$Shape;
+            static create(properties?: stratalog.v1.RunRecoveryResponse.$Properties): stratalog.v1.RunRecoveryResponse;
+
+            /**
+             * Encodes the specified RunRecoveryResponse message. Does not implicitly {@link stratalog.v1.RunRecoveryResponse.verify|verify} messages.
+             * @param message RunRecoveryResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.RunRecoveryResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a RunRecoveryResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.RunRecoveryResponse & stratalog.v1.RunRecoveryResponse.$Shape} RunRecoveryResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.RunRecoveryResponse & stratalog.v1.RunRecoveryResponse.$Shape;
+        }
+
+        namespace RunRecoveryResponse {
+
+            /** Properties of a RunRecoveryResponse. */
+            interface $Properties {
+
+                /** RunRecoveryResponse loweredOffsets */
+                loweredOffsets?: (stratalog.v1.LoweredOffset.$Properties[]|null);
+
+                /** RunRecoveryResponse transactions */
+                transactions?: (stratalog.v1.ResolvedTransaction.$Properties[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a RunRecoveryResponse. */
+            type $Shape = stratalog.v1.RunRecoveryResponse.$Properties;
+        }
+
+        /**
          * Properties of an ExportGroupsRequest.
          * @deprecated Use stratalog.v1.ExportGroupsRequest.$Properties instead.
          */
@@ -24929,4 +25698,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 3a43cfcd0a660b3d67fca1d2109c4f077cb4dd68c50895279c59c604f3a6d355
+// Seal: 112c81fc887b1271f5f2edb45696c76af7529edac18b440cf2a19bdcc018e0f2

@@ -11054,6 +11054,1074 @@ return message;
 };
 return PartitionInfo;
 })();
+v1.RecoveryScope = (function() {
+const RecoveryScope = function (properties) {
+this.partitions = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+RecoveryScope.prototype.includesControllers = false;
+RecoveryScope.prototype.topic = "";
+RecoveryScope.prototype.partitions = $util.emptyArray;
+RecoveryScope.create = function(properties) {
+return new RecoveryScope(properties);
+};
+RecoveryScope.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.includesControllers != null && $Object.hasOwnProperty.call(message, "includesControllers") && message.includesControllers !== false)
+writer.uint32(/* id 1, wireType 0 =*/8).bool(message.includesControllers);
+if (message.topic != null && $Object.hasOwnProperty.call(message, "topic") && message.topic !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.topic);
+if (message.partitions != null && message.partitions.length)
+writer.uint32(/* id 3, wireType 2 =*/26).int32s(message.partitions);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+RecoveryScope.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.RecoveryScope();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.includesControllers = value;
+else
+delete message.includesControllers;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.topic = value;
+else
+delete message.topic;
+continue;
+}
+case 3: {
+if (wireType === 2) {
+if (!(message.partitions && message.partitions.length))
+message.partitions = [];
+reader.int32s(message.partitions);
+continue;
+}
+if (wireType !== 0)
+break;
+if (!(message.partitions && message.partitions.length))
+message.partitions = [];
+message.partitions.push(reader.int32());
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return RecoveryScope;
+})();
+v1.PlanRecoveryRequest = (function() {
+const PlanRecoveryRequest = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+PlanRecoveryRequest.prototype.scope = null;
+PlanRecoveryRequest.create = function(properties) {
+return new PlanRecoveryRequest(properties);
+};
+PlanRecoveryRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.scope != null && $Object.hasOwnProperty.call(message, "scope"))
+$root.stratalog.v1.RecoveryScope.encode(message.scope, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+PlanRecoveryRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.PlanRecoveryRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+message.scope = $root.stratalog.v1.RecoveryScope.decode(reader, reader.size(), $undefined, _depth + 1, message.scope);
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return PlanRecoveryRequest;
+})();
+v1.RecoverySource = (function() {
+const valuesById = $Object.create(null), values = $Object.create(valuesById);
+values[valuesById[0] = "RECOVERY_SOURCE_NONE"] = 0;
+values[valuesById[1] = "RECOVERY_SOURCE_INTACT"] = 1;
+values[valuesById[2] = "RECOVERY_SOURCE_CORRUPT"] = 2;
+values[valuesById[3] = "RECOVERY_SOURCE_UNUSABLE"] = 3;
+return values;
+})();
+v1.PartitionRecoveryPlan = (function() {
+const PartitionRecoveryPlan = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+PartitionRecoveryPlan.prototype.topic = "";
+PartitionRecoveryPlan.prototype.partition = 0;
+PartitionRecoveryPlan.prototype.brokerId = 0;
+PartitionRecoveryPlan.prototype.source = 0;
+PartitionRecoveryPlan.prototype.endOffset = 0;
+PartitionRecoveryPlan.prototype.knownEndOffset = 0;
+PartitionRecoveryPlan.prototype.lastTimestampMs = 0;
+PartitionRecoveryPlan.create = function(properties) {
+return new PartitionRecoveryPlan(properties);
+};
+PartitionRecoveryPlan.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.topic != null && $Object.hasOwnProperty.call(message, "topic") && message.topic !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.topic);
+if (message.partition != null && $Object.hasOwnProperty.call(message, "partition") && message.partition !== 0)
+writer.uint32(/* id 2, wireType 0 =*/16).int32(message.partition);
+if (message.brokerId != null && $Object.hasOwnProperty.call(message, "brokerId") && message.brokerId !== 0)
+writer.uint32(/* id 3, wireType 0 =*/24).int32(message.brokerId);
+if (message.source != null && $Object.hasOwnProperty.call(message, "source") && message.source !== 0)
+writer.uint32(/* id 4, wireType 0 =*/32).int32(message.source);
+if (message.endOffset != null && $Object.hasOwnProperty.call(message, "endOffset") && (typeof message.endOffset === "object" ? message.endOffset.low || message.endOffset.high : message.endOffset !== 0))
+writer.uint32(/* id 5, wireType 0 =*/40).int64(message.endOffset);
+if (message.knownEndOffset != null && $Object.hasOwnProperty.call(message, "knownEndOffset") && (typeof message.knownEndOffset === "object" ? message.knownEndOffset.low || message.knownEndOffset.high : message.knownEndOffset !== 0))
+writer.uint32(/* id 6, wireType 0 =*/48).int64(message.knownEndOffset);
+if (message.lastTimestampMs != null && $Object.hasOwnProperty.call(message, "lastTimestampMs") && (typeof message.lastTimestampMs === "object" ? message.lastTimestampMs.low || message.lastTimestampMs.high : message.lastTimestampMs !== 0))
+writer.uint32(/* id 7, wireType 0 =*/56).int64(message.lastTimestampMs);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+PartitionRecoveryPlan.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.PartitionRecoveryPlan();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.topic = value;
+else
+delete message.topic;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.partition = value;
+else
+delete message.partition;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.brokerId = value;
+else
+delete message.brokerId;
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.source = value;
+else
+delete message.source;
+continue;
+}
+case 5: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.endOffset = value;
+else
+delete message.endOffset;
+continue;
+}
+case 6: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.knownEndOffset = value;
+else
+delete message.knownEndOffset;
+continue;
+}
+case 7: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.lastTimestampMs = value;
+else
+delete message.lastTimestampMs;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return PartitionRecoveryPlan;
+})();
+v1.ControllerRecoveryPlan = (function() {
+const ControllerRecoveryPlan = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ControllerRecoveryPlan.prototype.brokerId = 0;
+ControllerRecoveryPlan.prototype.lastTimestampMs = 0;
+ControllerRecoveryPlan.create = function(properties) {
+return new ControllerRecoveryPlan(properties);
+};
+ControllerRecoveryPlan.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.brokerId != null && $Object.hasOwnProperty.call(message, "brokerId") && message.brokerId !== 0)
+writer.uint32(/* id 1, wireType 0 =*/8).int32(message.brokerId);
+if (message.lastTimestampMs != null && $Object.hasOwnProperty.call(message, "lastTimestampMs") && (typeof message.lastTimestampMs === "object" ? message.lastTimestampMs.low || message.lastTimestampMs.high : message.lastTimestampMs !== 0))
+writer.uint32(/* id 2, wireType 0 =*/16).int64(message.lastTimestampMs);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ControllerRecoveryPlan.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ControllerRecoveryPlan();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.brokerId = value;
+else
+delete message.brokerId;
+continue;
+}
+case 2: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.lastTimestampMs = value;
+else
+delete message.lastTimestampMs;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ControllerRecoveryPlan;
+})();
+v1.PlanRecoveryResponse = (function() {
+const PlanRecoveryResponse = function (properties) {
+this.survivorIds = [];
+this.lostBrokerIds = [];
+this.partitions = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+PlanRecoveryResponse.prototype.planId = "";
+PlanRecoveryResponse.prototype.clusterId = "";
+PlanRecoveryResponse.prototype.survivorIds = $util.emptyArray;
+PlanRecoveryResponse.prototype.lostBrokerIds = $util.emptyArray;
+PlanRecoveryResponse.prototype.controllers = null;
+PlanRecoveryResponse.prototype.partitions = $util.emptyArray;
+PlanRecoveryResponse.prototype.resumedCount = 0;
+PlanRecoveryResponse.prototype.unaffectedCount = 0;
+PlanRecoveryResponse.prototype.featureLevel = 0;
+PlanRecoveryResponse.create = function(properties) {
+return new PlanRecoveryResponse(properties);
+};
+PlanRecoveryResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.planId != null && $Object.hasOwnProperty.call(message, "planId") && message.planId !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.planId);
+if (message.clusterId != null && $Object.hasOwnProperty.call(message, "clusterId") && message.clusterId !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.clusterId);
+if (message.survivorIds != null && message.survivorIds.length)
+writer.uint32(/* id 3, wireType 2 =*/26).int32s(message.survivorIds);
+if (message.lostBrokerIds != null && message.lostBrokerIds.length)
+writer.uint32(/* id 4, wireType 2 =*/34).int32s(message.lostBrokerIds);
+if (message.controllers != null && $Object.hasOwnProperty.call(message, "controllers"))
+$root.stratalog.v1.ControllerRecoveryPlan.encode(message.controllers, writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
+if (message.partitions != null && message.partitions.length)
+for (let i = 0; i < message.partitions.length; ++i)
+$root.stratalog.v1.PartitionRecoveryPlan.encode(message.partitions[i], writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
+if (message.resumedCount != null && $Object.hasOwnProperty.call(message, "resumedCount") && message.resumedCount !== 0)
+writer.uint32(/* id 7, wireType 0 =*/56).int32(message.resumedCount);
+if (message.unaffectedCount != null && $Object.hasOwnProperty.call(message, "unaffectedCount") && message.unaffectedCount !== 0)
+writer.uint32(/* id 8, wireType 0 =*/64).int32(message.unaffectedCount);
+if (message.featureLevel != null && $Object.hasOwnProperty.call(message, "featureLevel") && message.featureLevel !== 0)
+writer.uint32(/* id 9, wireType 0 =*/72).int32(message.featureLevel);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+PlanRecoveryResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.PlanRecoveryResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.planId = value;
+else
+delete message.planId;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.clusterId = value;
+else
+delete message.clusterId;
+continue;
+}
+case 3: {
+if (wireType === 2) {
+if (!(message.survivorIds && message.survivorIds.length))
+message.survivorIds = [];
+reader.int32s(message.survivorIds);
+continue;
+}
+if (wireType !== 0)
+break;
+if (!(message.survivorIds && message.survivorIds.length))
+message.survivorIds = [];
+message.survivorIds.push(reader.int32());
+continue;
+}
+case 4: {
+if (wireType === 2) {
+if (!(message.lostBrokerIds && message.lostBrokerIds.length))
+message.lostBrokerIds = [];
+reader.int32s(message.lostBrokerIds);
+continue;
+}
+if (wireType !== 0)
+break;
+if (!(message.lostBrokerIds && message.lostBrokerIds.length))
+message.lostBrokerIds = [];
+message.lostBrokerIds.push(reader.int32());
+continue;
+}
+case 5: {
+if (wireType !== 2)
+break;
+message.controllers = $root.stratalog.v1.ControllerRecoveryPlan.decode(reader, reader.size(), $undefined, _depth + 1, message.controllers);
+continue;
+}
+case 6: {
+if (wireType !== 2)
+break;
+if (!(message.partitions && message.partitions.length))
+message.partitions = [];
+message.partitions.push($root.stratalog.v1.PartitionRecoveryPlan.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 7: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.resumedCount = value;
+else
+delete message.resumedCount;
+continue;
+}
+case 8: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.unaffectedCount = value;
+else
+delete message.unaffectedCount;
+continue;
+}
+case 9: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.featureLevel = value;
+else
+delete message.featureLevel;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return PlanRecoveryResponse;
+})();
+v1.RunRecoveryRequest = (function() {
+const RunRecoveryRequest = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+RunRecoveryRequest.prototype.scope = null;
+RunRecoveryRequest.prototype.planId = "";
+RunRecoveryRequest.create = function(properties) {
+return new RunRecoveryRequest(properties);
+};
+RunRecoveryRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.scope != null && $Object.hasOwnProperty.call(message, "scope"))
+$root.stratalog.v1.RecoveryScope.encode(message.scope, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.planId != null && $Object.hasOwnProperty.call(message, "planId") && message.planId !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.planId);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+RunRecoveryRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.RunRecoveryRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+message.scope = $root.stratalog.v1.RecoveryScope.decode(reader, reader.size(), $undefined, _depth + 1, message.scope);
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.planId = value;
+else
+delete message.planId;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return RunRecoveryRequest;
+})();
+v1.LoweredOffset = (function() {
+const LoweredOffset = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+LoweredOffset.prototype.group = "";
+LoweredOffset.prototype.topic = "";
+LoweredOffset.prototype.partition = 0;
+LoweredOffset.prototype.from = 0;
+LoweredOffset.prototype.to = 0;
+LoweredOffset.create = function(properties) {
+return new LoweredOffset(properties);
+};
+LoweredOffset.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.group != null && $Object.hasOwnProperty.call(message, "group") && message.group !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.group);
+if (message.topic != null && $Object.hasOwnProperty.call(message, "topic") && message.topic !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.topic);
+if (message.partition != null && $Object.hasOwnProperty.call(message, "partition") && message.partition !== 0)
+writer.uint32(/* id 3, wireType 0 =*/24).int32(message.partition);
+if (message.from != null && $Object.hasOwnProperty.call(message, "from") && (typeof message.from === "object" ? message.from.low || message.from.high : message.from !== 0))
+writer.uint32(/* id 4, wireType 0 =*/32).int64(message.from);
+if (message.to != null && $Object.hasOwnProperty.call(message, "to") && (typeof message.to === "object" ? message.to.low || message.to.high : message.to !== 0))
+writer.uint32(/* id 5, wireType 0 =*/40).int64(message.to);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+LoweredOffset.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.LoweredOffset();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.group = value;
+else
+delete message.group;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.topic = value;
+else
+delete message.topic;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.partition = value;
+else
+delete message.partition;
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.from = value;
+else
+delete message.from;
+continue;
+}
+case 5: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.to = value;
+else
+delete message.to;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return LoweredOffset;
+})();
+v1.ResolvedTransaction = (function() {
+const ResolvedTransaction = function (properties) {
+this.partitions = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ResolvedTransaction.prototype.producerId = 0;
+ResolvedTransaction.prototype.transactionalId = "";
+ResolvedTransaction.prototype.isCommitted = false;
+ResolvedTransaction.prototype.isIncomplete = false;
+ResolvedTransaction.prototype.partitions = $util.emptyArray;
+ResolvedTransaction.prototype.reason = "";
+ResolvedTransaction.create = function(properties) {
+return new ResolvedTransaction(properties);
+};
+ResolvedTransaction.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.producerId != null && $Object.hasOwnProperty.call(message, "producerId") && (typeof message.producerId === "object" ? message.producerId.low || message.producerId.high : message.producerId !== 0))
+writer.uint32(/* id 1, wireType 0 =*/8).int64(message.producerId);
+if (message.transactionalId != null && $Object.hasOwnProperty.call(message, "transactionalId") && message.transactionalId !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.transactionalId);
+if (message.isCommitted != null && $Object.hasOwnProperty.call(message, "isCommitted") && message.isCommitted !== false)
+writer.uint32(/* id 3, wireType 0 =*/24).bool(message.isCommitted);
+if (message.isIncomplete != null && $Object.hasOwnProperty.call(message, "isIncomplete") && message.isIncomplete !== false)
+writer.uint32(/* id 4, wireType 0 =*/32).bool(message.isIncomplete);
+if (message.partitions != null && message.partitions.length)
+for (let i = 0; i < message.partitions.length; ++i)
+writer.uint32(/* id 5, wireType 2 =*/42).string(message.partitions[i]);
+if (message.reason != null && $Object.hasOwnProperty.call(message, "reason") && message.reason !== "")
+writer.uint32(/* id 6, wireType 2 =*/50).string(message.reason);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ResolvedTransaction.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ResolvedTransaction();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 0)
+break;
+if (typeof (value = $number(reader.int64())) === "object" ? value.low || value.high : value !== 0)
+message.producerId = value;
+else
+delete message.producerId;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.transactionalId = value;
+else
+delete message.transactionalId;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.isCommitted = value;
+else
+delete message.isCommitted;
+continue;
+}
+case 4: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.isIncomplete = value;
+else
+delete message.isIncomplete;
+continue;
+}
+case 5: {
+if (wireType !== 2)
+break;
+if (!(message.partitions && message.partitions.length))
+message.partitions = [];
+message.partitions.push(reader.stringVerify());
+continue;
+}
+case 6: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.reason = value;
+else
+delete message.reason;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ResolvedTransaction;
+})();
+v1.RunRecoveryResponse = (function() {
+const RunRecoveryResponse = function (properties) {
+this.loweredOffsets = [];
+this.transactions = [];
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+RunRecoveryResponse.prototype.loweredOffsets = $util.emptyArray;
+RunRecoveryResponse.prototype.transactions = $util.emptyArray;
+RunRecoveryResponse.create = function(properties) {
+return new RunRecoveryResponse(properties);
+};
+RunRecoveryResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.loweredOffsets != null && message.loweredOffsets.length)
+for (let i = 0; i < message.loweredOffsets.length; ++i)
+$root.stratalog.v1.LoweredOffset.encode(message.loweredOffsets[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.transactions != null && message.transactions.length)
+for (let i = 0; i < message.transactions.length; ++i)
+$root.stratalog.v1.ResolvedTransaction.encode(message.transactions[i], writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+RunRecoveryResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.RunRecoveryResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if (!(message.loweredOffsets && message.loweredOffsets.length))
+message.loweredOffsets = [];
+message.loweredOffsets.push($root.stratalog.v1.LoweredOffset.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if (!(message.transactions && message.transactions.length))
+message.transactions = [];
+message.transactions.push($root.stratalog.v1.ResolvedTransaction.decode(reader, reader.size(), $undefined, _depth + 1));
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return RunRecoveryResponse;
+})();
 v1.ExportGroupsRequest = (function() {
 const ExportGroupsRequest = function (properties) {
 if (properties)
@@ -33835,4 +34903,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: aeae200684abda6a1e0ba573ea5e481f6590e6927f9a90f1aeb3c332863a1dc9
+// Seal: e98ce03678682e8159c1dc97ae8f4d51a73a145515337e7037f62859cea8af3e

@@ -1,6 +1,7 @@
 /** Builds this broker's status reports: one on the broker itself, and one on the partitions that it leads. */
 import { topicPartitionKey } from '@stratalog/proto'
 import type { MetadataImage, PartitionImage } from '../metadata/metadata-image.ts'
+import { requiredReplicaCount } from '../metadata/recovery-state.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { PartitionProblem, ReplicaRegistry } from '../replicas/replica-registry.ts'
 import type { ReplicaState } from '../replication/group-members.ts'
@@ -107,7 +108,7 @@ export function ledPartitionStatuses(
     if (filter.topics !== undefined && !filter.topics.has(partition.topic)) continue
     if (!partition.isServing) continue
     const partitionImage = partitionImageOf(image, partition)
-    if (partitionImage !== null) statuses.push(statusAtLeader(partition, partitionImage))
+    if (partitionImage !== null) statuses.push(statusAtLeader(partition, partitionImage, image))
   }
   return statuses
 }
@@ -149,7 +150,7 @@ export function replicaStatuses(
   return [...members, ...absent].sort((a, b) => rank(a) - rank(b) || a.generation - b.generation)
 }
 
-function statusAtLeader(partition: Partition, partitionImage: PartitionImage): PartitionStatus {
+function statusAtLeader(partition: Partition, partitionImage: PartitionImage, image: MetadataImage): PartitionStatus {
   const { topic, topicId, partition: id } = partition
   const { logStartOffset, highWatermark, visibleEnd, logEndOffset } = partition.bounds()
   const { leaderId, leaderEpoch, diskFull, hasDiskSpace, ...log } = partition.describe()
@@ -158,7 +159,7 @@ function statusAtLeader(partition: Partition, partitionImage: PartitionImage): P
   const replicas = replicaStatuses(partition.replicaStates(), replicasOf(partitionImage), { brokerId, logEndOffset })
   const problems: PartitionProblemKind[] = []
   const inSyncCount = replicas.filter(({ role, isLive, isCaughtUp }) => isVoter(role) && isLive && isCaughtUp).length
-  if (inSyncCount < partitionImage.replicas.length) problems.push('under-replicated')
+  if (inSyncCount < requiredReplicaCount(image, topic, partitionImage)) problems.push('under-replicated')
   if (diskFull || !hasDiskSpace) problems.push('disk-full')
   return {
     topic,

@@ -132,7 +132,7 @@ export interface ReplicaStatus {
 /**
  * The kinds of partition problems.
  * - `leaderless`: the partition has no leader; none can be elected without a majority of its replicas.
- * - `under-replicated`: the number of live, caught-up voters is below the number of replicas in the metadata.
+ * - `under-replicated`: the number of live, caught-up voters is below the number of replicas that it should have.
  * - `damaged`: a replica is corrupt.
  * - `disk-full`: the leader's disk is full.
  */

@@ -108,6 +108,12 @@ export class ControllerDuties {
       this.#tryStep('the cluster could not be founded', () => this.bootstrapCluster())
       return
     }
+    // During a recovery this broker leads before the metadata names its replica, and still lists the lost controllers.
+    if (
+      metadataReplica().describe().generation >
+      (image.brokers.get(this.#options.identity().brokerId)?.metadataGeneration ?? 0)
+    )
+      return
     const { voters, learners } = metadataMembers(image)
     const isQuorumReconciled = metadataReplica().reconcile(voters, learners) === 'done'
     if (this.#roundCount++ % ROUNDS_PER_REMOVAL !== 0) return

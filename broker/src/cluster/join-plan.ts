@@ -9,6 +9,8 @@
  *        │ yes                                  assigned generation
  *  known to the others with another data directory? ── yes ──> join (its disk was lost); fail if too few controllers
  *        │ no                                                  still have their data to form a majority
+ *  no longer a controller, according to the others? ── yes ──> join
+ *        │ no
  *  found (bootstrap) the cluster: start as a voter of the initial configuration
  * ```
  * A replica's generation distinguishes it from earlier replicas on the same broker.
@@ -60,8 +62,15 @@ export async function planJoin(inputs: JoinPlanInputs): Promise<JoinPlan> {
     checkMajorityHasData(identity, previousRecord, responses)
     return { kind: 'join' }
   }
+  if ([...responses.values()].some((response) => isControllerSetOutdated(response, identity.brokerId)))
+    return { kind: 'join' }
   const brokerIds = [...controllers.keys()].sort((a, b) => a - b)
   return { kind: 'found', voters: brokerIds.map((brokerId) => ({ brokerId, generation: 0 })) }
+}
+
+/** Whether the cluster exists and no longer has this broker as a controller, as after a recovery that removed it. */
+function isControllerSetOutdated(response: WhoAmIResponse | null, brokerId: number): boolean {
+  return response !== null && response.controllerIds.length > 0 && !response.controllerIds.includes(brokerId)
 }
 
 /**
@@ -92,6 +101,6 @@ function checkMajorityHasData(
   const text =
     `broker ${brokerId} has a new data directory, ${directoryId}, in place of ${previousRecord.directoryId}, and too few ` +
     `controllers still have their data: ${idsWithoutData.join(', ')} of ${controllerIds.join(', ')} have lost it. Mount their disks ` +
-    'and start them again'
+    'and start them again. If the disks are lost, run `stratalog cluster recover` first'
   throw new StratalogError('QUORUM_WOULD_BE_LOST', text)
 }

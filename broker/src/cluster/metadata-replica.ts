@@ -66,6 +66,14 @@ export class MetadataReplica {
     return this.#partition
   }
 
+  /** Reopens the log as the only voter of a later generation; see PartitionSpec.recoveryTerm. Can be retried. */
+  async takeOver(generation: number, recoveryTerm: number): Promise<Partition> {
+    await this.#partition.close(new StratalogError('SHUTTING_DOWN', 'the metadata log is being recovered'))
+    this.#partition = await openPartition(this.#options, generation, null, null, recoveryTerm)
+    this.#generation = generation
+    return this.#partition
+  }
+
   /**
    * Reopens the replica after a failure, discarding its unflushed data. Can be retried.
    * Errors: any error of Partition.open.
@@ -87,6 +95,7 @@ async function openPartition(
   generation: number,
   initialVoters: readonly ReplicaId[] | null,
   failed: FailedReplica | null = null,
+  recoveryTerm?: number,
 ): Promise<Partition> {
   await environment.fileSystem.makeDirectory(directory)
   const spec = {
@@ -96,6 +105,7 @@ async function openPartition(
     partition: METADATA_PARTITION,
     generation,
     initialVoters,
+    recoveryTerm,
     config: METADATA_PARTITION_CONFIG,
     directory: partitionDirectory(directory, METADATA_TOPIC, METADATA_PARTITION),
     announcesCommitsImmediately: true,

@@ -33,6 +33,8 @@ import type { FoundingIdStore } from './founding-id-store.ts'
 import { isDrainedOrDecommissioning } from './leader-balancer.ts'
 import { MetadataReplica } from './metadata-replica.ts'
 import type { PeerRegistrationResponse } from './peer-requests.ts'
+import { METADATA_GENERATION } from './recovery/peer-requests.ts'
+import { RedundancyRestorer } from './recovery/redundancy-restorer.ts'
 
 const METADATA_PARTITION_NAME = { topic: METADATA_TOPIC, partition: METADATA_PARTITION }
 const REPAIR_RETRY_MS = 500
@@ -74,6 +76,7 @@ export class QuorumMember {
   #controller: ControllerClient | null = null
   #duties: ControllerDuties | null = null
   #balancer: ClusterBalancer | null = null
+  #restorer: RedundancyRestorer | null = null
   #cancelReason: StratalogError | null = null
   /** Serializes replacing and reopening the replica. */
   #replacing: Promise<void> = Promise.resolve()
@@ -84,6 +87,11 @@ export class QuorumMember {
     this.#reopenSchedule = new ReopenSchedule(options.random)
     this.#join = new ClusterJoiner(context, options, () => this.controller)
     context.requests.serve(CONTROLLER_REQUEST, (request, from) => this.controller.receive(request, from))
+    context.requests.serve(METADATA_GENERATION, (generation) => {
+      requireStarted(this.#controller)
+      this.#replaceReplica(generation).catch(options.onFatal)
+      return null
+    })
   }
 
   /** The cluster metadata that this broker has applied so far. */
@@ -156,6 +164,20 @@ export class QuorumMember {
     } else await this.controller.renewReplica(topicId, partition, { brokerId, generation })
   }
 
+  /**
+   * Makes this broker's replica the only voter of the metadata log, in a new generation and term. Only a disaster
+   * recovery may call this. Errors: any error of Partition.open, after which the broker stops.
+   */
+  takeOverMetadata(generation: number, term: number): Promise<void> {
+    const replica = requireStarted(this.#replica)
+    const takenOver = this.#replacing.then(async () => {
+      if (generation > replica.generation)
+        this.metadataLog.useLog(new PartitionReplicatedLog(await replica.takeOver(generation, term)))
+    })
+    this.#replacing = takenOver.catch(this.#options.onFatal)
+    return takenOver
+  }
+
   /** Reopens the replica after a disk error if the next attempt is due. Call every few seconds. */
   reopenIfFailed(): Promise<void> {
     this.#replacing = this.#replacing.catch(() => undefined).then(() => this.#reopenIfFailed())
@@ -167,6 +189,7 @@ export class QuorumMember {
     this.#join.close()
     this.#duties?.close()
     this.#balancer?.close()
+    this.#restorer?.close()
     this.#controller?.close()
     await this.#metadataLog?.close()
     await this.#replacing
@@ -267,6 +290,7 @@ export class QuorumMember {
       cluster,
       limits,
     })
+    this.#restorer = new RedundancyRestorer(this.#context, { controller, metadataReplica: () => replica.partition })
     this.#duties = new ControllerDuties(this.#context, {
       ...this.#options,
       controller,

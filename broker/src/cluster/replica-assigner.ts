@@ -96,6 +96,7 @@ export class ReplicaAssigner implements MetadataSubscriber {
         case 'reassignment-completed':
         case 'reassignment-cancelled':
         case 'replica-renewed':
+        case 'partition-recovered':
           changedTopicIds.add(record.topicId)
           break
         case 'broker-registered':
@@ -152,6 +153,9 @@ export class ReplicaAssigner implements MetadataSubscriber {
       partitions: topic.partitions
         .filter(({ replicas, target }) => replicas.some(isLocal) || target?.some(isLocal))
         .map(({ partition, replicas, target, moved }) => ({ partition, replicas, target, isOnInitialBrokers: !moved })),
+      recoveries: new Map(
+        topic.partitions.flatMap(({ partition, recovery }) => (recovery ? [[partition, recovery]] : [])),
+      ),
     }
   }
 }

@@ -40,6 +40,7 @@ export type Feature =
   | 'kafka-settings'
   | 'lowercase-underscored-topics'
   | 'topic-undelete'
+  | 'recovery'
 
 /** The required level and a human-readable description of each feature. */
 export const FEATURES: Readonly<Record<Feature, { readonly level: number; readonly description: string }>> = {
@@ -56,6 +57,7 @@ export const FEATURES: Readonly<Record<Feature, { readonly level: number; readon
   'late-folders': { level: 2, description: 'partitions whose directory is created with the first record' },
   transactions: { level: 2, description: 'transactions' },
   'take-cancellation': { level: 3, description: 'cancelling a forwarded wait for jobs' },
+  recovery: { level: 3, description: 'recovery from a lost majority' },
   'follower-fetch': { level: 3, description: 'redirecting a consumer to a follower in its rack' },
   'merged-batches': { level: 2, description: 'merging the empty batches of compacted topics' },
   'underscored-topics': { level: 2, description: 'client topics whose names begin with __' },

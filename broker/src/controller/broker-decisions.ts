@@ -14,6 +14,7 @@ import {
   type TopicImage,
 } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
+import { isFenced } from '../metadata/recovery-state.ts'
 import { BROKER_ID_MAX, GENERATION_MAX, type ReplicaId } from '../replication/raft-ids.ts'
 import { balancingRequestRecords } from './balance-decisions.ts'
 import {
@@ -92,6 +93,10 @@ export function decideRegisterBroker(
   }
   const known = image.brokers.get(brokerId)
   if (known === undefined) return withRebalanceRequest(acceptRegistration(null, registration, false), image)
+  if (isFenced(image, known)) {
+    const text = `the lost broker ${brokerId} still has replicas assigned; its id is free once they have been replaced`
+    return new StratalogError('NOT_ENOUGH_REPLICAS', text)
+  }
   if (known.formerRuns.includes(runs.at(-1)!)) {
     const text = `broker ${brokerId} has been started again since this registration was sent`
     return new StratalogError('DUPLICATE_BROKER_REGISTRATION', text)
@@ -145,6 +150,7 @@ export function decideDecommissionBroker(
   if (broker instanceof StratalogError) return broker
   const remainingCount = partitionCountOn(image, brokerId)
   if (broker.isDecommissioning === decommissioning) return accepted([], { remainingCount })
+  if (isFenced(image, broker)) return invalid(`a recovery has declared broker ${brokerId} lost, which cannot be undone`)
   const record: MetadataRecord = { type: 'broker-decommissioned', brokerId, decommissioning }
   if (!decommissioning) return accepted([record, ...cancelMovesOffBroker(image, brokerId)], { remainingCount })
   const quorumError = checkDecommission(image, brokerId, context)

@@ -6,7 +6,7 @@
  */
 import { StratalogError } from '@stratalog/proto'
 import type { BrokerImage, MetadataImage, PartitionImage, TopicImage } from '../metadata/metadata-image.ts'
-import type { CommandResult, GracePeriod, MetadataRecord } from '../metadata/metadata-records.ts'
+import type { CommandResult, GracePeriod, MetadataRecord, PartitionRecovery } from '../metadata/metadata-records.ts'
 import { OFFSETS_TOPIC } from '../metadata/offsets-topic.ts'
 import type { SecurityRecord } from '../metadata/security-image.ts'
 import { TRANSACTIONS_TOPIC } from '../metadata/transactions-topic.ts'
@@ -72,6 +72,27 @@ export interface PartitionStep {
   readonly partition: number
   readonly from: readonly number[]
   readonly to: readonly number[]
+}
+
+/** The commands of a disaster recovery. They are safe to repeat. */
+export type RecoveryCommand =
+  | {
+      readonly type: 'recover-controllers'
+      /** The broker that has made itself the only voter of the metadata log. */
+      readonly controllerId: number
+      /** The new replicas of the metadata log, one for each surviving broker. */
+      readonly survivors: readonly ReplicaId[]
+      readonly lostBrokerIds: readonly number[]
+    }
+  | { readonly type: 'recover-partitions'; readonly partitions: readonly RecoveryStep[] }
+  | { readonly type: 'complete-recovery' }
+  | { readonly type: 'restore-redundancy' }
+
+/** Forces a partition onto its replica on one broker; see PartitionRecovery. */
+export interface RecoveryStep extends Pick<PartitionRecovery, 'sourceGeneration' | 'endOffset' | 'leaderEpoch'> {
+  readonly topicId: string
+  readonly partition: number
+  readonly brokerId: number
 }
 
 export type Command =
@@ -182,6 +203,7 @@ export type Command =
       readonly set: Readonly<Record<string, string>>
       readonly unset: readonly string[]
     }
+  | RecoveryCommand
   /** Changes nothing. The response carries the current log offset. */
   | { readonly type: 'barrier' }
 

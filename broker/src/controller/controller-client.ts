@@ -27,6 +27,7 @@ import {
   findTopic,
   type PartitionStep,
   PRODUCER_EPOCH_MAX,
+  type RecoveryCommand,
 } from './commands.ts'
 import type { ControllerRequest, ControllerResponse } from './peer-requests.ts'
 
@@ -442,6 +443,11 @@ export class ControllerClient {
   async changeBrokerSettings(broker: number | 'all', change: SettingsChange, validateOnly = false): Promise<void> {
     const { set, unset } = change
     await this.#execute({ type: 'change-broker-settings', broker, set, unset }, validateOnly)
+  }
+
+  /** Executes one step of a disaster recovery. Errors: FEATURE_UPDATE_FAILED, BROKER_ID_NOT_REGISTERED. */
+  async recover(command: RecoveryCommand): Promise<void> {
+    await this.#execute(command)
   }
 
   /** Resolves when this broker has applied everything that was committed before the call. */

@@ -25,6 +25,12 @@ import { accepted, type Command, type CommandOf, type Decision, type DecisionCon
 import { decideEnsureOffsetsTopic, decideEnsureTransactionsTopic } from './coordinator-topics.ts'
 import { checkRecordFeatures, decideUpgradeCluster } from './feature-decisions.ts'
 import { decideCancelMove, decideCompleteReassignment, decideRenewReplica } from './move-decisions.ts'
+import {
+  decideCompleteRecovery,
+  decideRecoverControllers,
+  decideRecoverPartitions,
+  decideRestoreRedundancy,
+} from './recovery/recovery-decisions.ts'
 import { decideChangeReplicationFactor } from './replication-factor.ts'
 import {
   decidePurgeTopic,
@@ -94,5 +100,9 @@ const DECISIONS: { readonly [Type in Command['type']]: Decide<Type> } = {
   'balance-partitions': decideBalancePartitions,
   'complete-balancing': decideCompleteBalancing,
   'change-broker-settings': decideChangeBrokerSettings,
+  'recover-controllers': decideRecoverControllers,
+  'recover-partitions': decideRecoverPartitions,
+  'complete-recovery': decideCompleteRecovery,
+  'restore-redundancy': decideRestoreRedundancy,
   barrier: () => accepted([]),
 }

@@ -156,6 +156,11 @@ function featuresOf(record: MetadataRecord): readonly Feature[] {
     case 'retained-replicas-reclaimed':
     case 'topic-undeleted':
       return ['topic-undelete']
+    case 'broker-fenced':
+    case 'partition-recovered':
+    case 'recovery-completed':
+    case 'replica-count-accepted':
+      return ['recovery']
     case 'topic-config-changed':
       return settingFeatures(record.set)
     default:

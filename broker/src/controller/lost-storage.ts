@@ -104,8 +104,8 @@ function quorumLostError(situation: string, { lost, alsoWithoutStorage }: Affect
       : `, ${formatBrokers(alsoWithoutStorage)} ${alsoWithoutStorage.size === 1 ? 'has' : 'have'} also lost data`
   const text =
     `${situation}${alsoLost}, and the other brokers cannot rebuild its replicas of ${formatList(lost)}: ` +
-    'mount the disk with that data and restart the broker. If that disk is permanently lost, delete these topics first, or ' +
-    'start the broker under another id'
+    'mount the disk with that data and restart the broker. If that disk is permanently lost, first run ' +
+    '`stratalog partition recover` or delete these topics'
   return new StratalogError('QUORUM_WOULD_BE_LOST', text)
 }
 
@@ -114,7 +114,7 @@ function retryLaterError(situation: string, { waiting, down }: AffectedPartition
     down.size > 0
       ? `start ${formatBrokers(down)}, or mount its previous disk`
       : 'all brokers with other replicas are up, so a leader should be elected shortly. If not, they lack data from its previous ' +
-        'disk: mount that disk, or delete these topics if it is permanently lost'
+        'disk: mount that disk, or run `stratalog partition recover` if it is permanently lost'
   const text =
     `${situation}. Its replicas can be rebuilt once ${formatList(waiting)} ` +
     `${waiting.length === 1 ? 'has a leader' : 'have leaders'}: ${remedy}`

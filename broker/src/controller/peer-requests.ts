@@ -129,6 +129,27 @@ const commandSchema: v.Type<RemoteCommand> = v.union(
     set: stringRecord,
     unset: list(text),
   }),
+  v.object({
+    type: v.literal('recover-controllers'),
+    controllerId: number,
+    survivors: list(replicaSchema),
+    lostBrokerIds: list(number),
+  }),
+  v.object({
+    type: v.literal('recover-partitions'),
+    partitions: list(
+      v.object({
+        topicId: text,
+        partition: wholeNumber(0),
+        brokerId: number,
+        sourceGeneration: wholeNumber(0).nullable(),
+        endOffset: wholeNumber(0),
+        leaderEpoch: wholeNumber(0, 2 ** 31 - 1),
+      }),
+    ),
+  }),
+  v.object({ type: v.literal('complete-recovery') }),
+  v.object({ type: v.literal('restore-redundancy') }),
   v.object({ type: v.literal('barrier') }),
 )
 
@@ -170,6 +191,10 @@ const LEVEL_3_COMMANDS: ReadonlySet<Command['type']> = new Set<Command['type']>(
   'purge-topic',
   'reclaim-retained-replicas',
   'change-replication-factor',
+  'recover-controllers',
+  'recover-partitions',
+  'complete-recovery',
+  'restore-redundancy',
 ])
 
 /**

@@ -3,6 +3,7 @@ import { StratalogError } from '@stratalog/proto'
 import type { MetadataImage, PartitionImage, TopicImage } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
 import { OFFSETS_REPLICATION_FACTOR } from '../metadata/offsets-topic.ts'
+import { isFenced } from '../metadata/recovery-state.ts'
 import { isInternalTopic } from '../metadata/topic-name.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext, findTopic } from './commands.ts'
 import { targetReplicasOf } from './move-decisions.ts'
@@ -24,7 +25,14 @@ export function decideChangeReplicationFactor(
   const placer = ReplicaPlacer.onLiveBrokers(image, context)
   placer.beginTopic(topic)
   const { topicId } = topic
-  const records: MetadataRecord[] = []
+  const isBeingRestored = topic.partitions.some(({ wantedReplicaCount }) => wantedReplicaCount !== undefined)
+  // The replicas on fenced brokers are replaced only in partitions that have a wanted replica count.
+  const hasFencedBroker = [...image.brokers.values()].some((broker) => isFenced(image, broker))
+  if (isBeingRestored && hasFencedBroker) {
+    const text = `the replicas of lost brokers are still being replaced in topic ${name}`
+    return new StratalogError('REASSIGNMENT_IN_PROGRESS', text, { topic: name })
+  }
+  const records: MetadataRecord[] = isBeingRestored ? [{ type: 'replica-count-accepted', topicId }] : []
   for (const partition of topic.partitions) {
     if ((partition.target ?? partition.replicas).length === replicationFactor) continue
     const brokerIds = chooseBrokers(name, partition, replicationFactor, placer)

@@ -28,6 +28,13 @@ import {
 } from './metadata-image.ts'
 import type { MetadataRecord, PartitionRecord, RecordOf } from './metadata-records.ts'
 import { METADATA_TOPIC_ID } from './metadata-topic.ts'
+import {
+  withBrokerLost,
+  withoutMetReplicaCount,
+  withoutWantedReplicaCount,
+  withRecovery,
+  withRecoveryCompleted,
+} from './recovery-state.ts'
 import { isSecurityRecord, SecurityDraft } from './security-image.ts'
 
 /**
@@ -131,6 +138,33 @@ function applyRecord(draft: Draft, record: MetadataRecord): void {
       removeBroker(draft, record.brokerId)
       return
     case 'partition-reassigned':
+    case 'reassignment-completed':
+    case 'reassignment-cancelled':
+    case 'replica-renewed':
+      applyReplicaRecord(draft, record)
+      return
+    case 'broker-fenced':
+    case 'partition-recovered':
+    case 'recovery-completed':
+    case 'replica-count-accepted':
+      applyRecoveryRecord(draft, record)
+      return
+    case 'broker-settings-changed':
+      changeSettings(draft, record)
+      return
+    case 'command-executed':
+      recordCommand(draft, record)
+      return
+  }
+}
+
+type ReplicaRecord = RecordOf<
+  'partition-reassigned' | 'reassignment-completed' | 'reassignment-cancelled' | 'replica-renewed'
+>
+
+function applyReplicaRecord(draft: Draft, record: ReplicaRecord): void {
+  switch (record.type) {
+    case 'partition-reassigned':
       changePartition(draft, record, (partition) => withMoveStarted(draft, partition, record.target))
       return
     case 'reassignment-completed':
@@ -142,12 +176,6 @@ function applyRecord(draft: Draft, record: MetadataRecord): void {
     case 'replica-renewed':
       if (record.topicId === METADATA_TOPIC_ID) renewMetadataReplica(draft, record)
       else changePartition(draft, record, (partition) => withReplicaRenewed(draft, partition, record))
-      return
-    case 'broker-settings-changed':
-      changeSettings(draft, record)
-      return
-    case 'command-executed':
-      recordCommand(draft, record)
       return
   }
 }
@@ -207,6 +235,34 @@ function applyRetentionRecord(draft: Draft, record: RetentionRecord): void {
   putTopic(draft, { ...retained.topic, name, partitions })
 }
 
+type RecoveryRecord = RecordOf<
+  'broker-fenced' | 'partition-recovered' | 'recovery-completed' | 'replica-count-accepted'
+>
+
+function applyRecoveryRecord(draft: Draft, record: RecoveryRecord): void {
+  const changeAll = (topics: Iterable<TopicImage>, change: (partition: PartitionImage) => PartitionImage): void => {
+    for (const topic of topics) {
+      const partitions = topic.partitions.map(change)
+      if (partitions.some((each, index) => each !== topic.partitions[index])) putTopic(draft, { ...topic, partitions })
+    }
+  }
+  switch (record.type) {
+    case 'broker-fenced':
+      putBroker(draft, { ...brokerOf(draft, record.brokerId), isDecommissioning: true })
+      banDirectory(draft, record.brokerId, { controllerCount: record.controllerCount })
+      changeAll(draft.topicsById.values(), (partition) => withBrokerLost(partition, record.brokerId))
+      return
+    case 'partition-recovered':
+      changePartition(draft, record, (partition) => withRecovery(partition, record.recovery))
+      return
+    case 'recovery-completed':
+      changeAll(draft.topicsById.values(), withRecoveryCompleted)
+      return
+    case 'replica-count-accepted':
+      changeAll([topicOf(draft, record.topicId)], withoutWantedReplicaCount)
+  }
+}
+
 function markReplicasLost(draft: Draft, retained: RetainedTopic, brokerId: number): void {
   if (!hasRetainedReplicas(retained, brokerId)) return
   const lostBrokerIds = [...retained.lostBrokerIds, brokerId]
@@ -255,16 +311,22 @@ function firstMetadataGeneration(draft: Draft, brokerId: number): number {
 }
 
 function removeBroker(draft: Draft, brokerId: number): void {
-  const { metadataGeneration, directoryId } = brokerOf(draft, brokerId)
   invariant(
     replicaOnBroker(draft.controllers, brokerId) === undefined,
     () => `broker ${brokerId} is still a controller`,
   )
+  banDirectory(draft, brokerId, {})
   draft.brokers.delete(brokerId)
-  for (const retained of draft.retainedTopics.values()) markReplicasLost(draft, retained, brokerId)
-  const directoryIds = [...(draft.removedBrokers.get(brokerId)?.directoryIds ?? []), directoryId]
-  draft.removedBrokers.set(brokerId, { brokerId, metadataGeneration, directoryIds })
   if (draft.brokerSettings.has(brokerId)) putSettings(draft, brokerId, new Map())
+}
+
+/** Prevents the broker's data directory from connecting or registering again. */
+function banDirectory(draft: Draft, brokerId: number, loss: Pick<RemovedBroker, 'controllerCount'>): void {
+  const { metadataGeneration, directoryId } = brokerOf(draft, brokerId)
+  for (const retained of draft.retainedTopics.values()) markReplicasLost(draft, retained, brokerId)
+  const previous = draft.removedBrokers.get(brokerId)
+  const directoryIds = [...new Set([...(previous?.directoryIds ?? []), directoryId])]
+  draft.removedBrokers.set(brokerId, { ...previous, brokerId, metadataGeneration, directoryIds, ...loss })
 }
 
 function changeSettings(draft: Draft, { broker, set, unset }: RecordOf<'broker-settings-changed'>): void {
@@ -300,13 +362,13 @@ function withMoveStarted(draft: Draft, partition: PartitionImage, target: readon
 function withMoveCompleted(partition: PartitionImage): PartitionImage {
   const { target } = partition
   invariant(target !== null, 'only a move in progress can complete')
-  return {
+  return withoutMetReplicaCount({
     ...partition,
     replicas: target,
     target: null,
     moved: true,
     retiredGeneration: retiredGenerationAfter(partition, target),
-  }
+  })
 }
 
 function withMoveCancelled(partition: PartitionImage): PartitionImage {

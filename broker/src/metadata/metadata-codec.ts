@@ -7,7 +7,7 @@
 import * as v from '@badrap/valita'
 import { MetadataError } from './metadata-error.ts'
 import type { TopicImage } from './metadata-image.ts'
-import type { CommandResult, MetadataRecord, PartitionRecord } from './metadata-records.ts'
+import type { CommandResult, MetadataRecord, PartitionRecord, PartitionRecovery } from './metadata-records.ts'
 import { securityRecordSchema } from './security-schema.ts'
 
 /** The only version that any release has written. */
@@ -42,6 +42,14 @@ export const replicaSchema: v.Type<PartitionRecord['replicas'][number]> = v.obje
 })
 const replicas = list(replicaSchema, 1)
 
+const recovery: v.Type<PartitionRecovery> = v.object({
+  replica: replicaSchema,
+  sourceGeneration: count.nullable(),
+  endOffset: count,
+  leaderEpoch: wholeNumber(0, 2 ** 31 - 1),
+  isPending: v.boolean(),
+})
+
 /** Release 0.1.0 requires the fields `lineage` and `fork`, which have always been null. */
 const partitions: v.Type<readonly PartitionRecord[]> = list(
   v
@@ -51,6 +59,8 @@ const partitions: v.Type<readonly PartitionRecord[]> = list(
       target: replicas.nullable(),
       moved: v.boolean(),
       retiredGeneration: wholeNumber(-1),
+      wantedReplicaCount: count.optional(),
+      recovery: recovery.optional(),
       lineage: v.null(),
       fork: v.null(),
     })
@@ -111,6 +121,10 @@ const recordSchema: v.Type<MetadataRecord> = v.union(
   v.object({ type: v.literal('reassignment-completed'), ...partitionFields }),
   v.object({ type: v.literal('reassignment-cancelled'), ...partitionFields }),
   v.object({ type: v.literal('replica-renewed'), ...partitionFields, brokerId, generation: wholeNumber(0, 0x7fff) }),
+  v.object({ type: v.literal('broker-fenced'), brokerId, controllerCount: count }),
+  v.object({ type: v.literal('partition-recovered'), ...partitionFields, recovery }),
+  v.object({ type: v.literal('recovery-completed') }),
+  v.object({ type: v.literal('replica-count-accepted'), topicId }),
   v.object({ type: v.literal('balancing-requested') }),
   v.object({ type: v.literal('balancing-completed') }),
   v.object({ type: v.literal('balancing-paused'), paused: v.boolean() }),

@@ -57,6 +57,8 @@ export interface RemovedBroker {
   readonly metadataGeneration: number
   /** Data directories that may not register again. */
   readonly directoryIds: readonly string[]
+  /** If a recovery has declared the broker lost, the number of controllers before that recovery. */
+  readonly controllerCount?: number | undefined
 }
 
 export interface ExecutedCommand {

@@ -253,7 +253,8 @@ export class MetadataLog implements ReplicatedState {
   }
 }
 
-function* decodeRecords({ baseOffset, records }: DecodedBatch): Generator<MetadataRecord> {
+/** Errors: MetadataError. */
+export function* decodeRecords({ baseOffset, records }: DecodedBatch): Generator<MetadataRecord> {
   const where = `the metadata log at offset ${baseOffset}`
   for (const { value } of records) {
     if (value === null) throw new MetadataError('METADATA_CORRUPT', `${where} holds a record without a value`)

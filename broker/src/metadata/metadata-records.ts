@@ -24,6 +24,24 @@ export interface PartitionRecord {
    * distinguishes a replica from earlier replicas of the partition on the same broker.
    */
   readonly retiredGeneration: number
+  /** The number of replicas that the partition had before it lost some in a disaster. Absent once it is restored. */
+  readonly wantedReplicaCount?: number | undefined
+  /** The partition's last disaster recovery. Absent if it never had one. */
+  readonly recovery?: PartitionRecovery | undefined
+}
+
+/** The decision to continue a partition from one replica, because it has lost its majority. */
+export interface PartitionRecovery {
+  /** The only voter after the recovery. Its generation is higher than that of every earlier replica. */
+  readonly replica: ReplicaId
+  /** The generation of the replica on the same broker whose log it takes over; null if it starts empty. */
+  readonly sourceGeneration: number | null
+  /** The end of that log. Offsets from here on are reused. */
+  readonly endOffset: number
+  /** The Raft term in which the replica starts, higher than any term before the recovery. */
+  readonly leaderEpoch: number
+  /** Whether the recovery has not resolved the partition's transactions yet. */
+  readonly isPending: boolean
 }
 
 /** The period during which a deleted topic can be undeleted. Times are ms since 1970. */
@@ -94,6 +112,16 @@ export type MetadataRecord =
   | ({ readonly type: 'reassignment-cancelled' } & PartitionName)
   /** Replaces a lost replica by an empty one of this generation. */
   | ({ readonly type: 'replica-renewed'; readonly brokerId: number; readonly generation: number } & PartitionName)
+  /**
+   * Declares a broker lost: its data directory may not connect again, and it is decommissioned. `controllerCount` is the
+   * number of controllers to restore.
+   */
+  | { readonly type: 'broker-fenced'; readonly brokerId: number; readonly controllerCount: number }
+  | ({ readonly type: 'partition-recovered'; readonly recovery: PartitionRecovery } & PartitionName)
+  /** Marks all pending partition recoveries as complete. */
+  | { readonly type: 'recovery-completed' }
+  /** Stops restoring the replicas that a topic has lost in a disaster. */
+  | { readonly type: 'replica-count-accepted'; readonly topicId: string }
   /** Changes dynamic settings. Names in `unset` are reset to each broker's startup value. */
   | {
       readonly type: 'broker-settings-changed'

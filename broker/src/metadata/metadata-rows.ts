@@ -98,6 +98,7 @@ const removedSchema: v.Type<RemovedBroker> = v.object({
   brokerId: count,
   metadataGeneration: count,
   directoryIds: list(text),
+  controllerCount: count.optional(),
 })
 const retainedSchema: v.Type<RetainedTopic> = v.object({
   topic: topicSchema,

@@ -1,5 +1,5 @@
 /** Inspects one replica for operators: its state, leader history and newest segments. */
-import type { Offset } from '@stratalog/proto'
+import { type Offset, toOffset } from '@stratalog/proto'
 import { decodeBatchSync, decodeControlRecord, isControl } from '@stratalog/proto/records'
 import type { PartitionConfig } from '../config/partition-config.ts'
 import { logConfigOf } from '../log/log-config.ts'
@@ -8,6 +8,7 @@ import { brokerOfNode } from '../replication/raft-ids.ts'
 import { hasDiskSpace } from './append-path.ts'
 import { publicError } from './partition-errors.ts'
 import type { PartitionDescription, PartitionSpec, ReplicaParts } from './partition-types.ts'
+import { type PartitionRead, readData } from './read-path.ts'
 
 /** A period during which one broker led the partition. */
 export interface Leadership {
@@ -94,6 +95,22 @@ export class ReplicaInspection {
 
   get segmentCount(): number {
     return this.#parts.log.segments.length
+  }
+
+  /** The leader epoch at an offset below the log end. */
+  epochAt(offset: number): number {
+    return this.#parts.log.epochs.epochAt(offset)
+  }
+
+  /** Reads data batches below `endOffset`, committed or not. Errors: see {@link publicError}. */
+  async readUncommitted(offset: number, endOffset: number, maxBytes: number): Promise<PartitionRead> {
+    try {
+      return await readData(this.#parts.log, toOffset(offset), toOffset(endOffset), maxBytes, {
+        isolation: 'uncommitted',
+      })
+    } catch (error) {
+      throw publicError(error, this.#parts)
+    }
   }
 
   /** Errors: see {@link publicError}. */

@@ -13,7 +13,7 @@ import type { PartitionContext, PartitionSpec } from './partition-types.ts'
  */
 export async function openRepairedLog(
   options: PartitionLogOptions,
-  spec: PartitionSpec,
+  spec: Pick<PartitionSpec, 'topic' | 'topicId' | 'partition' | 'config'>,
   { repairPeers, logger }: PartitionContext,
 ): Promise<PartitionLog> {
   for (;;) {

@@ -79,6 +79,7 @@ export async function openReplica<T extends LogEventHandler>(
       generation: spec.generation,
       nodeId: nodeIdOf(spec, context),
       initialVoters: spec.initialVoters?.map(nodeOfReplica) ?? null,
+      recoveryTerm: spec.recoveryTerm,
       boot: fileSystem.boot,
       isUnwritten: !hasDirectory,
       acksBeforeSync: spec.config.flushPolicy === 'replicated',

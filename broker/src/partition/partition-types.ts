@@ -110,6 +110,13 @@ export interface PartitionSpec {
   readonly generation: number
   /** Voters of a new Raft group, the preferred leader first; null for a replica that joins an existing group. */
   readonly initialVoters: readonly ReplicaId[] | null
+  /**
+   * Set if a disaster recovery has made this replica the only voter. At its first start it takes over the log of the
+   * stored replica, whatever generation that has, and begins in this Raft term.
+   */
+  readonly recoveryTerm?: number | undefined
+  /** The leader epoch at which the partition's last disaster recovery began. Default 0, for none. */
+  readonly recoveryEpoch?: number | undefined
   /** Default: the first of the initial voters. */
   readonly preferredLeaderId?: number | undefined
   readonly config: PartitionConfig

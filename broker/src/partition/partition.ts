@@ -49,6 +49,7 @@ import { type DeletionListener, type DeletionOutcome, RecordDeletion } from './r
 import { type FailureListener, ReplicaFailures, reportLost } from './replica-failures.ts'
 import { enforceRetention, reportLogStateChange, scrubReplica, trimLog } from './replica-maintenance.ts'
 import { ReplicaRepairer } from './replica-repairer.ts'
+import { type ReplicaSurvey, surveyOf } from './replica-survey.ts'
 import { RestorePath, type StoredRange } from './restore-path.ts'
 import { PartitionTraffic } from './traffic.ts'
 import { isTransactionalEntry, TransactionPath } from './transaction-path.ts'
@@ -328,6 +329,14 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     return this.#readPath.checkEpoch(lastEpoch, offset)
   }
 
+  /**
+   * Identifies the partition's last disaster recovery; 0 if it had none. State that was derived from the log under
+   * another value is invalid.
+   */
+  get recoveryEpoch(): number {
+    return this.#spec.recoveryEpoch ?? 0
+  }
+
   /** Total size of the segment files. */
   get logBytes(): number {
     return this.#log.sizeBytes
@@ -335,6 +344,20 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
 
   describe(): PartitionDescription {
     return describeReplica(this.#spec, this.#parts)
+  }
+
+  /**
+   * Describes the replica for the planning of a recovery; null if its stored state is gone.
+   * Errors: STORAGE_ERROR while its disk fails.
+   */
+  survey(): ReplicaSurvey | null {
+    const { groupStates, fileSystem } = this.#context
+    const row = groupStates.get(this.#group.key)
+    if (row === null) return null
+    if (this.#errors.terminalError?.code === 'STORAGE_ERROR') throw this.#errors.terminalError
+    const survey = surveyOf(this.#spec, row, this.#log, fileSystem.boot)
+    const knownCommit = Math.max(survey.knownCommit, this.#group.highWatermark, this.#group.leaderCommit)
+    return { ...survey, knownCommit, condition: this.problem()?.code === 'PARTITION_DAMAGED' ? 'corrupt' : 'intact' }
   }
 
   updateConfig(config: PartitionConfig): void {

@@ -121,7 +121,7 @@ export function isUnwritten(row: GroupStateRow | null): boolean {
 
 /**
  * Ensures that the directory belongs to the generation in `spec`. The directory of an older generation is renamed, and
- * that generation's stored Raft state is deleted.
+ * that generation's stored Raft state is deleted, unless a recovery takes it over.
  *
  * Safe to repeat after a crash. Fails as {@link claimDirectory} does, or with STORAGE_ERROR if a newer generation has
  * run here.
@@ -140,7 +140,8 @@ export async function claimReplica(spec: PartitionSpec, context: PartitionContex
       hint: 'The metadata is older than the last rebuild of this replica: was it restored from an old copy of the data directory?',
     })
   }
-  if (generation > 0 && stored?.generation !== generation) {
+  const takesOverLog = spec.recoveryTerm !== undefined && stored !== null
+  if (generation > 0 && stored?.generation !== generation && !takesOverLog) {
     await renameAsStale(fileSystem, directory, topicId, stored?.generation ?? null, generation)
     if (stored !== null) await groupStates.put(key, null)
   }

@@ -4,12 +4,12 @@ import { LogRepairPendingError } from '../log/log-errors.ts'
 import type { FailedReplica } from '../partition/open-replica.ts'
 import { Partition } from '../partition/partition.ts'
 import { openingError } from '../partition/partition-errors.ts'
-import { forInternalTopic, type PartitionContext } from '../partition/partition-types.ts'
+import { forInternalTopic, type PartitionContext, type PartitionSpec } from '../partition/partition-types.ts'
 import { partitionDirectory } from '../partition/replica-directory.ts'
-import type { ReplicaId } from '../replication/raft-ids.ts'
+import { nodeOfReplica, type ReplicaId } from '../replication/raft-ids.ts'
 import { initialVotersFor } from './own-replica.ts'
 import { restoreReplica } from './retained-replicas.ts'
-import type { PartitionAssignment, TopicAssignment } from './topic-assignment.ts'
+import type { PartitionAssignment, RecoveryAssignment, TopicAssignment } from './topic-assignment.ts'
 
 /** A replica that is not open. */
 export interface ClosedReplica {
@@ -52,7 +52,8 @@ export async function openAssignedReplica(
     if (wasRetained) await restoreReplica({ ...name, topicId }, { fileSystem: context.fileSystem, topicsDirectory })
     const location = { directory, ...(hasDirectory !== undefined && !wasRetained && { hasDirectory }) }
     const leader = { initialVoters, preferredLeaderId: replicas[0]?.brokerId }
-    const spec = { ...name, ...location, topicId, topicIdBytes, generation, ...leader, config }
+    const recovery = recoverySpec(assignment.recoveries?.get(partition), localReplica)
+    const spec = { ...name, ...location, topicId, topicIdBytes, generation, ...leader, ...recovery, config }
     const opened = await Partition.open(spec, context, failed?.generation === generation ? failed : null)
     if (failed !== null) context.logger.info(name, 'a failed replica was reopened')
     return opened
@@ -65,6 +66,15 @@ export async function openAssignedReplica(
     const notLeader = new StratalogError('NOT_LEADER_OR_FOLLOWER', undefined, { ...name, cause: openError })
     return { error: openError, clientError: isOnlyReplica ? openError : notLeader, isTransient }
   }
+}
+
+function recoverySpec(
+  recovery: RecoveryAssignment | undefined,
+  localReplica: ReplicaId,
+): Pick<PartitionSpec, 'recoveryEpoch' | 'recoveryTerm'> {
+  if (recovery === undefined) return {}
+  const isChosen = nodeOfReplica(recovery.replica) === nodeOfReplica(localReplica)
+  return { recoveryEpoch: recovery.leaderEpoch, recoveryTerm: isChosen ? recovery.leaderEpoch : undefined }
 }
 
 export function canBeReopened(replica: Partition | ClosedReplica): boolean {

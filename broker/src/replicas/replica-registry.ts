@@ -11,7 +11,8 @@ import { invariant, StratalogError, topicPartitionKey } from '@stratalog/proto'
 import type { FailedReplica } from '../partition/open-replica.ts'
 import { Partition } from '../partition/partition.ts'
 import type { PartitionContext } from '../partition/partition-types.ts'
-import { isUnwritten, listDirectory } from '../partition/replica-directory.ts'
+import { isUnwritten, listDirectory, partitionDirectory } from '../partition/replica-directory.ts'
+import { type ReplicaSurvey, surveyClosedReplica } from '../partition/replica-survey.ts'
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
 import { sleepOn } from '../runtime/clock.ts'
 import { KeyedQueue } from '../runtime/keyed-queue.ts'
@@ -32,6 +33,7 @@ import {
   reportStrayDirectories,
 } from './replica-cleanup.ts'
 import { type ClosedReplica, canBeReopened, openAssignedReplica } from './replica-opener.ts'
+import { setAsideSuperseded, supersededPartitions } from './superseded-replicas.ts'
 import type { PartitionAssignment, TopicAssignment } from './topic-assignment.ts'
 
 /** Limit on concurrent opens across all topics: enough to keep a disk busy, few enough for the thread pool. */
@@ -173,6 +175,7 @@ export class ReplicaRegistry {
   async #start(assignments: readonly TopicAssignment[]): Promise<ReadonlySet<string>> {
     const { topicsDirectory, context } = this.#options
     await context.fileSystem.makeDirectory(topicsDirectory)
+    for (const assignment of assignments) await this.#setAsideSuperseded(assignment)
     for (const topicId of await finishDeletions(assignments, this.#options)) this.#retainedIds.add(topicId)
     const deferredTopicIds = await this.#openAll(assignments, UNWRITTEN_AT_START_MAX)
     this.#strayDirectories = await reportStrayDirectories(assignments, this.#retainedIds, this.#options)
@@ -249,6 +252,30 @@ export class ReplicaRegistry {
     })
   }
 
+  /**
+   * Describes the stored replicas of these partitions for a recovery. Works before {@link start} too.
+   * Errors: disk errors.
+   */
+  survey(
+    topic: Pick<TopicAssignment, 'topic' | 'topicId' | 'config'>,
+    partitions: readonly number[],
+  ): Promise<ReplicaSurvey[]> {
+    const { topicsDirectory, context } = this.#options
+    return this.#changes.run(topic.topic, async () => {
+      const surveys: ReplicaSurvey[] = []
+      for (const partition of partitions) {
+        const open = this.get(topic.topic, partition, Buffer.from(topic.topicId, 'hex'))
+        const directory = partitionDirectory(topicsDirectory, topic.topic, partition)
+        const survey =
+          open instanceof Partition
+            ? open.survey()
+            : await surveyClosedReplica({ ...topic, partition, directory }, context)
+        if (survey !== null) surveys.push(survey)
+      }
+      return surveys
+    })
+  }
+
   /** Resolves when all requested changes of the topic are done, or have failed. */
   whenIdle(topic: string): Promise<void> {
     return this.#changes.settled(topic)
@@ -257,6 +284,7 @@ export class ReplicaRegistry {
   async #converge(assignment: TopicAssignment): Promise<void> {
     const { brokerId } = this.#options.context
     const { replicasByPartition, generations } = this.#entryOf(assignment)
+    await this.#setAsideSuperseded(assignment)
     const assignedGenerations = new Map(
       assignment.partitions.flatMap(({ partition, replicas, target }) => {
         const localReplica = replicaOn(brokerId, replicas, target)
@@ -289,8 +317,21 @@ export class ReplicaRegistry {
     await this.#logOnFailure(name, NOT_REMOVED_WARNING, () => cleanUpReplica(name, cleanUpContext(this.#options)))
   }
 
+  /** Rejects if that fails, because the replicas would otherwise be deleted as unassigned or outdated. */
+  async #setAsideSuperseded(assignment: TopicAssignment): Promise<void> {
+    for (const partition of supersededPartitions(assignment, this.#options)) {
+      await this.#closeOutdated(assignment, partition)
+      await setAsideSuperseded(assignment, partition, this.#options)
+    }
+  }
+
   /** Closes a replica that the metadata has replaced with a newer generation, and opens that generation. */
   async #replaceReplica(assignment: TopicAssignment, partition: number): Promise<void> {
+    await this.#closeOutdated(assignment, partition)
+    await this.#openAll([assignment])
+  }
+
+  async #closeOutdated(assignment: TopicAssignment, partition: number): Promise<void> {
     const { topic } = assignment
     const entry = this.#entryOf(assignment)
     const replica = entry.replicasByPartition.get(partition)
@@ -304,7 +345,6 @@ export class ReplicaRegistry {
     }
     this.#options.committedOffsets?.onReplicasRemoved(topic, new Set([partition]))
     entry.replicasByPartition.delete(partition)
-    await this.#openAll([assignment])
   }
 
   /**

@@ -14,6 +14,15 @@ export interface TopicAssignment {
   readonly partitionCount: number
   /** Partitions without a replica on this broker are ignored. */
   readonly partitions: readonly PartitionAssignment[]
+  /** The last recovery of each partition that had one, whether or not it has a replica here. Default: none. */
+  readonly recoveries?: ReadonlyMap<number, RecoveryAssignment>
+}
+
+/** See PartitionRecovery in the metadata records. */
+export interface RecoveryAssignment {
+  readonly replica: ReplicaId
+  readonly sourceGeneration: number | null
+  readonly leaderEpoch: number
 }
 
 export interface PartitionAssignment {

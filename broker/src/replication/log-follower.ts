@@ -273,7 +273,8 @@ function isLargeRead({ chunks }: LogRead): boolean {
   return chunks.reduce((sum, { length }) => sum + length, 0) >= READ_BYTES_MAX / 2
 }
 
-function* decodeBatches(chunk: Buffer): Generator<DecodedBatch> {
+/** Errors: CORRUPT_MESSAGE. */
+export function* decodeBatches(chunk: Buffer): Generator<DecodedBatch> {
   for (const { position, header } of iterateBatches(chunk)) {
     const { baseOffset, lastOffset, sizeBytes } = header
     if (!verifyBatchCrc(chunk, position, sizeBytes)) {

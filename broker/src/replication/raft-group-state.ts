@@ -26,6 +26,8 @@ export interface OpenGroupStateOptions {
   readonly nodeId: NodeId
   /** Voters of a new group; null for a replica that joins an existing one. */
   readonly initialVoters: readonly NodeId[] | null
+  /** See PartitionSpec.recoveryTerm. */
+  readonly recoveryTerm?: number | undefined
   /** Boot id of the host, see FileSystem; default: unknown. */
   readonly boot?: string | undefined
   /** Whether entries are acknowledged before they are synced. Default false. */
@@ -70,12 +72,15 @@ export class RaftGroupState {
     const stored = store.get(key)
     if (stored === null) checkLogWithoutState(options)
     const conf = stored?.conf ?? initialConf(options)
-    const before: GroupStateRow = { ...(stored ?? { generation, hardState: null, flushedEnd: 0, resetTo: null }), conf }
-    if (before.resetTo !== null) await resetLogTo(log, before.resetTo.position, before.resetTo.term)
+    const found: GroupStateRow = { ...(stored ?? { generation, hardState: null, flushedEnd: 0, resetTo: null }), conf }
+    if (found.resetTo !== null) await resetLogTo(log, found.resetTo.position, found.resetTo.term)
     else if (stored !== null) checkNothingLost(log, stored)
+    const { recoveryTerm } = options
+    const isTakenOver = recoveryTerm !== undefined && stored?.generation !== generation
+    const before = isTakenOver ? asSoleVoter(found, recoveryTerm, options) : found
     const row = {
       ...before,
-      conf: reconcileMembership(conf, log, before),
+      conf: reconcileMembership(before.conf, log, before),
       flushedEnd: log.flushedEndOffset,
       resetTo: null,
       ...((before.isUnwritten || options.isUnwritten) && { isUnwritten: options.isUnwritten === true }),
@@ -185,8 +190,32 @@ export class RaftGroupState {
   }
 }
 
+/**
+ * Returns the row of a replica that a recovery has made the only voter. Its whole log counts as committed, and the
+ * membership changes in it no longer apply, also on replicas that copy the log later.
+ */
+function asSoleVoter(
+  row: GroupStateRow,
+  term: number,
+  { generation, nodeId, log }: OpenGroupStateOptions,
+): GroupStateRow {
+  const end = positionAt(log.logEndOffset)
+  return {
+    ...row,
+    generation,
+    hardState: { term: Math.max(term, row.hardState?.term ?? 0), vote: null, commit: end },
+    conf: { confState: confStateOf([nodeId]), confPosition: end, pending: [] },
+    memoryBoot: null,
+  }
+}
+
+/** Whether the host has lost power since the replica acknowledged entries that it had not synced. */
+export function mayLackAcknowledged(row: GroupStateRow, boot: string | undefined): boolean {
+  return isFromEarlierBoot(row, bootIdOf({ boot }))
+}
+
 /** The host's boot id, or `unknown`, which {@link isFromEarlierBoot} treats as a different boot. */
-function bootIdOf({ boot }: OpenGroupStateOptions): string {
+function bootIdOf({ boot }: Pick<OpenGroupStateOptions, 'boot'>): string {
   return boot || 'unknown'
 }
 

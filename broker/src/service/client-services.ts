@@ -2,6 +2,7 @@
 
 import { type InvariantError, isStratalogError, StratalogError, VERSION } from '@stratalog/proto'
 import type { ClusterView } from '../cluster/cluster-view.ts'
+import type { RecoveryParts } from '../cluster/recovery/recovery-parts.ts'
 import type { DescribedSetting } from '../config/described-setting.ts'
 import type { TopicDefaults } from '../config/topic-config.ts'
 import type { ControllerClient } from '../controller/controller-client.ts'
@@ -57,7 +58,7 @@ import { QueueTopics } from './queues/queue-topics.ts'
 import { RedriveApi } from './queues/redrive-api.ts'
 import { RedriveHost } from './queues/redrive-host.ts'
 import { ScheduleOwners } from './queues/schedule-owners.ts'
-import { RecoveryEffects } from './recovery/recovery-effects.ts'
+import { RecoveryServices } from './recovery/recovery-services.ts'
 import { AuthenticationApi, type AuthenticationRules } from './security/authentication-api.ts'
 import { ConsoleSessions } from './security/console-sessions.ts'
 import { Quotas } from './security/quotas.ts'
@@ -123,6 +124,7 @@ export interface ClientServicesOptions {
   readonly controller: () => ControllerClient
   readonly registry: ReplicaRegistry
   readonly cluster: ClusterView
+  readonly recoveryParts: RecoveryParts
   /** Reports whether this broker's metadata is stale. */
   readonly freshness: Freshness
   readonly coordinator: GroupCoordinator
@@ -181,7 +183,7 @@ export class ClientServices {
   readonly shares: ShareApi
   readonly transactions: TransactionServices
   /** Adjusts groups and transactions to recovered partitions. */
-  readonly recoveryEffects: RecoveryEffects
+  readonly recovery: RecoveryServices
   readonly security: SecurityApi
   readonly addresses: BrokerAddresses
   readonly topicNames: TopicNames
@@ -261,7 +263,7 @@ export class ClientServices {
     this.shares = new ShareApi({ ...shared, ...withQueues, host: shareHost })
     this.queueAdmin = this.#createQueueAdmin(options, { ...withQueues, host: queueHost, read, queueTopics })
     this.transactions = new TransactionServices({ ...metadata, locator: this.groups.locator, queues: queueHost })
-    this.recoveryEffects = new RecoveryEffects({ ...options, queues: queueHost })
+    this.recovery = new RecoveryServices({ ...options, ...readiness, access, queues: queueHost })
     this.statistics = new Statistics({ ...options, ...settings })
     const withStatistics = { ...withTopics, statistics: this.statistics }
     this.topicList = new TopicList({ ...withStatistics, groups: this.groups })

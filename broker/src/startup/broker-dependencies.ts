@@ -6,6 +6,7 @@ import type { PeerNetwork } from '../peer/peer-network.ts'
 import type { CertificateFiles } from '../runtime/certificate-files.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { Logger } from '../runtime/logger.ts'
+import type { ClusterRecovery } from '../service/recovery/cluster-recovery.ts'
 import type { DropPages, FileSystem } from '../storage/file-system.ts'
 import type { SyncFileSystem } from '../storage/shared-sync.ts'
 
@@ -32,6 +33,11 @@ export interface BrokerDependencies {
   readonly signal?: AbortSignal
   /** Directory of the built web console. Without it no console is served. */
   readonly consoleDirectory?: string
+  /**
+   * Starts the broker only for a disaster recovery: it never serves clients. Called before the broker has joined its
+   * cluster.
+   */
+  readonly onRecoveryAvailable?: (recovery: ClusterRecovery) => void
   /** For tests: wraps the peer network. */
   readonly aroundNetwork?: (network: PeerNetwork) => PeerNetwork
   /** Runs a standalone broker inside the calling program, without a peer port. */

@@ -24,7 +24,7 @@ import {
   writeFile,
 } from 'node:fs/promises'
 import { join } from 'node:path'
-import { messageOf } from '@stratalog/proto'
+import { messageOf, StratalogError } from '@stratalog/proto'
 import { StartupError } from '../runtime/startup-error.ts'
 import { type KeyValueStore, StoreError } from './key-value-store.ts'
 import { LevelStore } from './level-store.ts'
@@ -38,7 +38,12 @@ const DATA_FORMAT_VERSION = 1
  * identifies the data. A wiped disk gets a new directory id, so that the broker is never mistaken for the voter that it
  * was before (Kafka KIP-853).
  */
-const META_PROPERTIES_FILE = 'meta.properties'
+export const META_PROPERTIES_FILE = 'meta.properties'
+/**
+ * Marks a directory that the cluster has removed, and holds the reason. Without it, lost controllers that return while
+ * the recovered cluster is unreachable would revive the old cluster.
+ */
+const FENCED_FILE = 'fenced'
 const PID_FILE = 'broker.pid'
 const STORE_DIRECTORY = 'level'
 /** Real paths of the directories that this process has open. */
@@ -96,7 +101,8 @@ export class DataDirectory {
 
   /**
    * Checks the directory, initialises it if it is empty or missing, and locks it.
-   * Errors: StartupError `DATA_DIRECTORY_FOREIGN`, `_MISMATCH`, `_UNUSABLE`, `_IN_USE`.
+   * Errors: StartupError `DATA_DIRECTORY_FOREIGN`, `_MISMATCH`, `_UNUSABLE`, `_IN_USE`; `REGISTRATION_REFUSED` if it is
+   * fenced.
    */
   static async open(options: DataDirectoryOptions): Promise<DataDirectory> {
     const { path } = options
@@ -109,6 +115,7 @@ export class DataDirectory {
       OPEN_DIRECTORIES.add(realPath)
       claimedPath = realPath
       const properties = checkIdentity(options, (await readProperties(path)) ?? (await initialise(options)))
+      await assertNotFenced(path)
       const store = await openStore(options)
       const directory = new DataDirectory(path, realPath, properties, store)
       await restrictAccess([join(path, STORE_DIRECTORY), directory.metadataPath])
@@ -141,6 +148,16 @@ export class DataDirectory {
   /** Updates `properties` immediately. Durability: synced when it resolves. */
   storeFoundingId(foundingId: string): Promise<void> {
     return this.#update({ foundingId })
+  }
+
+  /** Prevents every later start on this directory. {@link close} waits until that is durable. */
+  fence(reason: string): Promise<void> {
+    const written = this.#lastWrite.then(async () => {
+      await writeSynced(join(this.path, FENCED_FILE), `${reason}\n`)
+      await syncDirectory(this.path)
+    })
+    this.#lastWrite = written.catch(() => undefined)
+    return written
   }
 
   #update(change: Partial<MetaProperties>): Promise<void> {
@@ -206,6 +223,14 @@ function checkIdentity(options: DataDirectoryOptions, properties: MetaProperties
     throw mismatchError(path, `belongs to cluster ${properties.clusterId}, not to cluster ${clusterId}`)
   }
   return properties
+}
+
+async function assertNotFenced(path: string): Promise<void> {
+  if (!(await readdir(path)).includes(FENCED_FILE)) return
+  const reason = (await readFile(join(path, FENCED_FILE), 'utf8')).trim()
+  const { hint } = new StratalogError('BROKER_DECOMMISSIONED')
+  const text = `data directory ${path} is fenced: BROKER_DECOMMISSIONED: ${reason}`
+  throw new StartupError('REGISTRATION_REFUSED', text, { details: { path }, hint })
 }
 
 /** Restricts access, because these directories hold the users' password verifiers. */

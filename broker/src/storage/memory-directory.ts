@@ -13,6 +13,8 @@ export interface BrokerStorage
   > {
   /** The directory's file system, if it is not on disk. */
   readonly fileSystem?: FileSystem
+  /** Absent if the directory does not outlive the process. */
+  readonly fence?: DataDirectory['fence']
 }
 
 export class MemoryDirectory implements BrokerStorage {

@@ -25,7 +25,7 @@ before(async () => {
     settings: { 'offsets.topic.partitions': 3 },
   })
   services = begin.mock.calls.map((call) => call.this as ClientServices)
-  effects = services[0]!.recoveryEffects
+  effects = services[0]!.recovery.effects
   client = new WireClient(cluster.brokers[0]!.bootstrap)
 })
 after(async () => {
@@ -79,7 +79,7 @@ test('the groups of all coordinators are lowered, once', async () => {
     await retried(() => effects.lowerOffsets([end])),
     groupIds.slice(1).map((group, index) => ({ group, topic: 'orders', partition: 0, from: 81 + index, to: 80 })),
   )
-  assert.deepEqual(await services[1]!.recoveryEffects.lowerOffsets([end]), [])
+  assert.deepEqual(await services[1]!.recovery.effects.lowerOffsets([end]), [])
 })
 
 test('a job at a reused offset is delivered, cannot be finished by the lost job, and gets its own dead letter', async () => {
@@ -131,8 +131,8 @@ test('transactions that are unfinished at the end are ended and reported, also w
     { ...common, producerId: committed!.producerId, outcome: 'committed', isIncomplete: true },
     { ...common, producerId: open!.producerId, outcome: 'aborted', isIncomplete: false },
   ].sort((left, right) => left.producerId - right.producerId)
-  for (const { recoveryEffects } of services) {
-    const resolved = await retried(() => recoveryEffects.resolveTransactions(ends))
+  for (const { recovery } of services) {
+    const resolved = await retried(() => recovery.effects.resolveTransactions(ends))
     assert.deepEqual(
       resolved.map(({ reason: _, ...rest }) => rest),
       expected,

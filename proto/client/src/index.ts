@@ -57,6 +57,16 @@ export {
   type BalanceState,
   type BrokerBalance,
 } from './admin/balance-admin.ts'
+export type {
+  LoweredOffset,
+  PartitionRecoveryPlan,
+  RecoveryAdmin,
+  RecoveryPlan,
+  RecoveryReport,
+  RecoveryScope,
+  RecoverySource,
+  ResolvedTransaction,
+} from './admin/recovery-admin.ts'
 export { SecurityAdmin } from './admin/security-admin.ts'
 export type {
   Acl,

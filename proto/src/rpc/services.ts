@@ -75,6 +75,8 @@ export const AdminService = {
   upgradeCluster: admin('UpgradeCluster', v1.UpgradeClusterRequest, v1.UpgradeClusterResponse),
   describeBalance: admin('DescribeBalance', v1.DescribeBalanceRequest, v1.DescribeBalanceResponse),
   changeBalance: admin('ChangeBalance', v1.ChangeBalanceRequest, v1.ChangeBalanceResponse),
+  planRecovery: admin('PlanRecovery', v1.PlanRecoveryRequest, v1.PlanRecoveryResponse),
+  runRecovery: admin('RunRecovery', v1.RunRecoveryRequest, v1.RunRecoveryResponse),
   setPassword: admin('SetPassword', v1.SetPasswordRequest, v1.SetPasswordResponse),
   removeUser: admin('RemoveUser', v1.RemoveUserRequest, v1.RemoveUserResponse),
   listUsers: admin('ListUsers', v1.ListUsersRequest, v1.ListUsersResponse),

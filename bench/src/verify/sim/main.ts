@@ -8,6 +8,7 @@
  * - `--transactions`: clients also write transactions.
  * - `--hanging-disks`: every seed has disks that hang and then fail.
  * - `--repairs`: different batches are corrupted on several replicas of a partition.
+ * - `--disasters`: a majority of the controllers or of some partitions is lost, and the cluster is recovered.
  */
 import { parseArgs } from 'node:util'
 import { runSimCommand } from '@stratalog/broker/simulation'
@@ -17,6 +18,7 @@ import {
   DRAWN_PARTITIONS_MAX,
   everyFaultSimulator,
   powerLossSimulator,
+  withDisasters,
   withHangingDisks,
   withPartitions,
   withRepairs,
@@ -30,6 +32,7 @@ const OPTIONS = {
   transactions: { type: 'boolean' },
   'hanging-disks': { type: 'boolean' },
   repairs: { type: 'boolean' },
+  disasters: { type: 'boolean' },
 } as const
 
 /** Separates this command's options from the remaining arguments. */
@@ -53,7 +56,8 @@ const { values, rest: remainingArgs } = parse(process.argv.slice(2).filter((each
 const { partitions, transactions, 'power-losses': powerLosses, 'every-fault': everyFault } = values
 const withCommandLineOptions = (base: BrokerSimulator): BrokerSimulator => {
   const withDisks = values['hanging-disks'] ? withHangingDisks(base) : base
-  const simulator = values.repairs ? withRepairs(withDisks) : withDisks
+  const withFlips = values.repairs ? withRepairs(withDisks) : withDisks
+  const simulator = values.disasters ? withDisasters(withFlips) : withFlips
   const withPartitionCount =
     partitions === undefined
       ? simulator

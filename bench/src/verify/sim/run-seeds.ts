@@ -4,6 +4,7 @@ import {
   brokerSimulator,
   everyFaultSimulator,
   powerLossSimulator,
+  withDisasters,
   withHangingDisks,
   withRepairs,
   withTransactions,
@@ -16,6 +17,7 @@ const SIMULATORS = {
   hangingDisks: withHangingDisks(brokerSimulator),
   powerLosses: powerLossSimulator,
   repairs: withRepairs(brokerSimulator),
+  disasters: withDisasters(brokerSimulator),
   transactions: withTransactions(everyFaultSimulator),
 }
 

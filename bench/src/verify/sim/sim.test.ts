@@ -61,3 +61,8 @@ test('replicas that are corrupt in different batches repair each other', async (
   const reports = await run({ seeds: fixedSeeds(3), faults: 'repairs' })
   assert.ok(reports.some(({ faults }) => faults.has('scattered-flips')))
 })
+
+test('a cluster that has lost a majority is recovered, and keeps what the plan promised', async () => {
+  const reports = await run({ seeds: fixedSeeds(3), faults: 'disasters' })
+  assert.equal(reports.length, 3)
+})

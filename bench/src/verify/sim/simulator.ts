@@ -116,6 +116,21 @@ export function withRepairs(simulator: BrokerSimulator): BrokerSimulator {
   })
 }
 
+/** Faults that destroy data on one broker. A disaster would turn them into the loss of the only good copy. */
+const DATA_LOSSES: ReadonlySet<BrokerFaultKind> = new Set(['wipe', 'old-copy', 'bit-flip', 'cut-file'])
+const FAULTS_BEFORE_DISASTER_MS = 10_000
+
+/** Runs the same seeds on 3 to 5 brokers, and ends a short fault phase with the loss of a majority and its recovery. */
+export function withDisasters(simulator: BrokerSimulator): BrokerSimulator {
+  return withChangedOptions(simulator, '--disasters', (options) => ({
+    ...options,
+    hasDisaster: true,
+    brokerCount: [3, 5, 4, 5][options.seed % 4]!,
+    faults: [...options.faults.filter((kind) => !DATA_LOSSES.has(kind)), 'isolate'],
+    faultyMs: FAULTS_BEFORE_DISASTER_MS,
+  }))
+}
+
 function withChangedOptions(
   simulator: BrokerSimulator,
   flags: string,
@@ -148,7 +163,8 @@ export async function simulateAndCheck(
       : (timeMs, source, text) =>
           log(`${(timeMs / 1000).toFixed(3).padStart(8)}s ${source === null ? '' : `${source} `}${text}`)
   const report = await simulateBroker(options, { trace, history: (event) => checker.add(event) })
-  if (report.violation !== null) return report
+  // A disaster loses acknowledged records, so the simulation checks the recovery's promises instead of the history.
+  if (report.violation !== null || options.hasDisaster) return report
   const { valid, anomalies } = checker.finish()
   if (valid) return report
   const found = anomalies

@@ -205,11 +205,13 @@ export class GroupCoordinator {
 
   async #open({ topic, topicId }: HostedReplicas, partition: number, replica: Partition): Promise<void> {
     const { config, features, checkpointBytesMin, clock, logger, store, onFatal } = this.#options
+    const rows = new GroupRecordStore(store, topicId, partition)
+    await rows.clearIfRecovered(replica.recoveryEpoch)
     const coordinator = await GroupCoordinatorPartition.open({
       topic,
       partition,
       log: new PartitionReplicatedLog(replica),
-      store: new GroupRecordStore(store, topicId, partition),
+      store: rows,
       config,
       features,
       checkpointBytesMin,

@@ -88,10 +88,25 @@ export interface DueJobs {
 export class GroupRecordStore {
   readonly #store: KeyValueStore
   readonly #prefix: string
+  /** The key of the recovery epoch. It is outside the prefix, so that {@link clear} keeps it. */
+  readonly #recoveryKey: string
 
   constructor(store: KeyValueStore, topicId: string, partition: number) {
     this.#store = store
     this.#prefix = partitionPrefix(topicId, partition)
+    this.#recoveryKey = `local/group-recovery/${topicId}-${partition}`
+  }
+
+  /**
+   * Removes the rows if they predate the log's last disaster recovery, because they may then reflect records that the
+   * log has lost. Errors: StoreError.
+   * @param recoveryEpoch see Partition.recoveryEpoch.
+   */
+  async clearIfRecovered(recoveryEpoch: number): Promise<void> {
+    if (recoveryEpoch === 0 || Number((await this.#store.get(this.#recoveryKey))?.toString()) === recoveryEpoch) return
+    await this.clear()
+    const value = Buffer.from(String(recoveryEpoch))
+    await this.#store.batch([{ kind: 'put', key: this.#recoveryKey, value }], { sync: true })
   }
 
   /** Returns the applied log position; null when nothing is applied. Errors: StoreError. */

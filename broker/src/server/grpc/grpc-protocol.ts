@@ -27,6 +27,7 @@ import { bindProduceCalls } from './produce-calls.ts'
 import { ProduceStreamHandler } from './produce-stream-handler.ts'
 import { bindQueueControls } from './queue-controls.ts'
 import { bindQueues } from './queues.ts'
+import { bindRecovery } from './recovery.ts'
 import { addReflection } from './reflection.ts'
 import { bindSecurity } from './security.ts'
 import { bindSettings } from './settings.ts'
@@ -91,6 +92,7 @@ export class GrpcProtocol implements ProtocolServer {
     bindDeletedTopics(server, services.deletedTopics)
     bindBackup(server, services.backup, settings['limits.message.bytes.max'])
     bindBalance(server, services.balance)
+    bindRecovery(server, services.recovery.api)
     bindSecurity(server, services.security)
     bindSettings(server, services.configs)
     this.#watches = bindMetadata(server, services)

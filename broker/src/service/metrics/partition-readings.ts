@@ -9,6 +9,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
+import { requiredReplicaCount } from '../../metadata/recovery-state.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import { type Reading, reading } from './reading.ts'
@@ -76,7 +77,7 @@ export class PartitionReadings {
     let ledCount = 0
     let underReplicatedCount = 0
     let compactionDelayMs = 0
-    const { topicsByName } = image()
+    const metadata = image()
     for (const [index, partition] of partitions.entries()) {
       if (index % PARTITIONS_PER_TURN === PARTITIONS_PER_TURN - 1) await this.#yieldToEventLoop()
       const { topic, partition: id } = partition
@@ -84,8 +85,9 @@ export class PartitionReadings {
       compactionDelayMs = Math.max(compactionDelayMs, partition.compaction.overdueMs)
       if (!partition.isServing) continue
       ledCount++
-      const assignment = topicsByName.get(topic)?.partitions[id]
-      if (assignment !== undefined && isUnderReplicated(partition, assignment.replicas.length)) underReplicatedCount++
+      const assignment = metadata.topicsByName.get(topic)?.partitions[id]
+      if (assignment === undefined) continue
+      if (isUnderReplicated(partition, requiredReplicaCount(metadata, topic, assignment))) underReplicatedCount++
     }
     return [
       reading('stratalog_replicas', partitions.length),

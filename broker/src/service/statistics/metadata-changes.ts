@@ -114,6 +114,12 @@ export class MetadataChanges {
             brokerResourceOf(record),
           ],
         ]
+      case 'broker-fenced':
+        return [[`Broker ${record.brokerId} was declared lost and fenced`]]
+      case 'partition-recovered':
+        return [this.#recoveryText(record)]
+      case 'recovery-completed':
+        return [['The recovery is complete']]
       case 'broker-removed':
         return [[`Broker ${record.brokerId} has left the cluster`]]
       case 'partition-reassigned':
@@ -130,11 +136,18 @@ export class MetadataChanges {
       case 'balancing-paused':
         return [[`Balancing ${record.paused ? 'paused' : 'resumed'}`]]
       case 'balancing-excluded':
+      case 'replica-count-accepted':
       case 'reassignment-completed':
       case 'producer-ids-allocated':
       case 'command-executed':
         return []
     }
+  }
+
+  #recoveryText({ topicId, partition, recovery }: RecordOf<'partition-recovered'>): ChangeText {
+    const topic = this.#topicState(topicId)?.name ?? topicId
+    const text = `recovered on broker ${recovery.replica.brokerId} up to offset ${recovery.endOffset}`
+    return [`${topic}-${partition}: ${text}`, { topic }]
   }
 
   #addPartitionChange(

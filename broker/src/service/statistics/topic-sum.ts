@@ -1,5 +1,6 @@
 /** Sums the traffic, size and health of one topic's partitions on a broker. */
 import type { MetadataImage, PartitionImage } from '../../metadata/metadata-image.ts'
+import { requiredReplicaCount } from '../../metadata/recovery-state.ts'
 import type { Partition } from '../../partition/partition.ts'
 import { roundForDisplay, type TopicRow } from './peer-requests.ts'
 import type { Rates } from './traffic-rates.ts'
@@ -7,7 +8,7 @@ import type { Rates } from './traffic-rates.ts'
 export class TopicSum {
   readonly topic: string
   readonly #topicId: Buffer
-  /** The number of replicas that each partition should have. */
+  readonly #image: MetadataImage
   readonly #partitions: readonly PartitionImage[]
   #leaderCount = 0
   #logBytes = 0
@@ -19,6 +20,7 @@ export class TopicSum {
   constructor({ topic, topicId }: Pick<Partition, 'topic' | 'topicId'>, image: MetadataImage) {
     this.topic = topic
     this.#topicId = topicId
+    this.#image = image
     this.#partitions = image.topicsByName.get(topic)?.partitions ?? []
   }
 
@@ -36,7 +38,8 @@ export class TopicSum {
     this.#leaderCount++
     this.#logBytes += logBytes
     const assigned = this.#partitions[partition.partition]
-    const replicaCount = Math.min(assigned?.replicas.length ?? 0, assigned?.target?.length ?? Number.POSITIVE_INFINITY)
+    const requiredCount = assigned === undefined ? 0 : requiredReplicaCount(this.#image, this.topic, assigned)
+    const replicaCount = Math.min(requiredCount, assigned?.target?.length ?? Number.POSITIVE_INFINITY)
     if (underReplicated || diskFull || !hasDiskSpace || replicas.length < replicaCount) this.#unhealthyPartitionCount++
   }
 

@@ -136,6 +136,8 @@ const ADMIN: readonly GrpcRow[] = [
   row([AdminService.describeQuorum], {}, NEEDS_DESCRIBE_CLUSTER),
   row([AdminService.describeBalance], {}, NEEDS_DESCRIBE_CLUSTER),
   row([AdminService.changeBalance], { action: stratalog.v1.BalanceAction.BALANCE_ACTION_RESUME }, NEEDS_ALTER_CLUSTER),
+  row([AdminService.planRecovery], {}, NEEDS_ALTER_CLUSTER),
+  row([AdminService.runRecovery], { planId: 'outdated' }, NEEDS_ALTER_CLUSTER),
 ]
 
 const ACL = {

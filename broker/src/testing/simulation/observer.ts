@@ -123,6 +123,20 @@ export class Observer {
     this.#changedBrokers.add(broker)
   }
 
+  /**
+   * Forgets which batches of a group were committed, because a recovery may lose some. The replicas that are open
+   * report theirs again.
+   */
+  forgetHistory(group: string, isMetadata: boolean): void {
+    this.ledgers.delete(group)
+    if (isMetadata) this.#metadata.clear()
+    for (const [partition, watched] of [...this.#watched].filter(([, each]) => each.group === group)) {
+      watched.unsubscribe()
+      this.#changedReplicas.delete(watched)
+      this.#watch(watched.broker, partition)
+    }
+  }
+
   /** Called when the leader acknowledges a batch as durable. */
   onAcknowledged(brokerId: number, partition: Partition, outcome: ProduceSuccess, bytes: Buffer): void {
     const group = groupOf(partition)

@@ -43,6 +43,8 @@ export interface SimEnvironment {
 export interface CoreHost extends NetworkHost {
   readonly cluster: SimEnvironment
   readonly clock: HostClock
+  /** The broker through which this one joins the cluster; null if it relies on the list of controllers. */
+  readonly joinId: number | null
   log(level: string, fields: object, message: string): void
 }
 
@@ -57,7 +59,7 @@ export async function openCore(
   process: SimProcess,
   onCreated: (core: BrokerCore) => void,
 ): Promise<BrokerCore> {
-  const { id, disk, clock, cluster, startCount } = broker
+  const { id, disk, clock, cluster, startCount, joinId } = broker
   const { world, options: sim } = cluster
   const { fileSystem, store } = disk
   const random = world.random(10_000 * id + startCount)
@@ -78,12 +80,12 @@ export async function openCore(
     version: 'simulated',
     featureLevelMax: FEATURE_LEVEL_MAX,
   })
-  const controllerIds = Array.from({ length: sim.controllerCount }, (_, i) => i + 1)
+  const controllerIds = joinId === null ? Array.from({ length: sim.controllerCount }, (_, i) => i + 1) : []
   const options: BrokerCoreOptions = {
     identity,
     rack: '',
     controllers: new Map(controllerIds.map((each) => [each, peerAddressOf(each)])),
-    join: [],
+    join: joinId === null ? [] : [peerAddressOf(joinId)],
     clientAddress: { host: 'sim', port: CLIENT_PORT + id },
     peerAddress: peerAddressOf(id),
     network: cluster.network.open(broker, process, identity),

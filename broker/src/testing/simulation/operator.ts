@@ -147,12 +147,15 @@ export class Operator {
     }
     const offsets = new Set(cores.map((core) => core.image.metadataOffset))
     if (offsets.size > 1) return `the brokers show metadata of ${[...offsets].join(', ')}`
-    const { topicsById, brokers: known } = cores[0]!.controller.image
+    const { topicsById, controllers, brokers: known } = cores[0]!.controller.image
     for (const { brokerId, isDrained } of known.values()) if (isDrained) return `broker ${brokerId} is drained`
+    if (controllers.length !== this.#cluster.options.controllerCount)
+      return `there are ${controllers.length} controllers`
     for (const topic of topicsById.values()) {
       for (const [partition, partitionImage] of topic.partitions.entries()) {
         const name = `${topic.name}-${partition}`
         if (partitionImage.target !== null) return `${name} is being moved`
+        if (partitionImage.wantedReplicaCount !== undefined) return `${name} lacks replicas after a recovery`
         const partitionProblem = this.#partitionProblem(topic, partition, partitionImage.replicas)
         if (partitionProblem !== null) return `${name}: ${partitionProblem}`
       }

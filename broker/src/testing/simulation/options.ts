@@ -100,6 +100,8 @@ export interface BrokerSimOptions {
   readonly faults: readonly BrokerFaultKind[]
   /** Mean time between faults, ms. */
   readonly faultEveryMs: number
+  /** Whether the fault phase ends with the loss of a majority and its recovery; see disaster.ts. Default false. */
+  readonly hasDisaster?: boolean
 }
 
 const UNLIMITED = Number.POSITIVE_INFINITY

@@ -41,6 +41,10 @@ export class SimBroker implements CoreHost {
   #startingCore: BrokerCore | null = null
   /** Whether the host has lost power. In that case, peers are not notified that the process is gone. */
   isPoweredOff = false
+  /** Whether the host is lost, so that {@link start} has no effect. */
+  isHeldDown = false
+  /** The broker through which this one joins the cluster; null if it relies on the list of controllers. */
+  joinId: number | null = null
   /** Number of times that the broker was started. */
   startCount = 0
   /** Number of shared syncs that reported an error, across all restarts. */
@@ -57,6 +61,10 @@ export class SimBroker implements CoreHost {
   readonly #flippedBits: FlippedBits
   /** Raft groups whose corrupt replica here must be repaired in place, because the others may be corrupt too. */
   readonly #repairableGroups = new Set<string>()
+  /** The replicas that a recovery has excluded. They may continue the old history, which the observer ignores. */
+  readonly #supersededGenerations = new Map<string, number>()
+  /** Whether a recovery has fenced this broker. It may continue the old cluster, which the observer ignores. */
+  #isExiled = false
   #stopping = false
 
   constructor(cluster: SimEnvironment, observer: Observer, id: number) {
@@ -71,7 +79,7 @@ export class SimBroker implements CoreHost {
   }
 
   start(): void {
-    if (this.process !== null) return
+    if (this.process !== null || this.isHeldDown) return
     const { world } = this.cluster
     const process = new SimProcess(world, this.id, (error) => this.#onExit(process, error))
     this.process = process
@@ -148,12 +156,54 @@ export class SimBroker implements CoreHost {
 
   /** Open replicas, including that of the metadata log. */
   partitions(): Iterable<Partition> {
-    return this.#startingCore?.partitions() ?? []
+    const open = this.#isExiled ? [] : (this.#startingCore?.partitions() ?? [])
+    if (this.#supersededGenerations.size === 0) return open
+    return [...open].filter(
+      (each) => each.describe().generation > (this.#supersededGenerations.get(groupOf(each)) ?? -1),
+    )
+  }
+
+  /** The core, also while it is still starting; null while the broker is down. */
+  get startingCore(): BrokerCore | null {
+    return this.#startingCore
+  }
+
+  /** Whether it has an open replica in this Raft group. */
+  holds(group: string): boolean {
+    return [...this.partitions()].some((partition) => groupOf(partition) === group)
+  }
+
+  /** Whether its store has a replica of this Raft group, so that the group's directory is in use. */
+  isAssigned(group: string): boolean {
+    return this.disk.store.durableValue(group) !== null
+  }
+
+  /** Hides the current replica of a Raft group from the observer. */
+  supersede(group: string): void {
+    if (!this.#generations.has(group)) return
+    this.markCorrupt(group)
+    this.#supersededGenerations.set(group, this.#generations.get(group)!)
+    this.observer.replicasChanged(this)
+  }
+
+  /** Hides the broker from the observer until {@link replaceHost}. */
+  exile(): void {
+    this.#isExiled = true
+  }
+
+  /** Gives a broker that is down an empty disk. */
+  replaceHost(joinId: number | null): void {
+    this.markAllCorrupt()
+    this.#corruptGroups.clear()
+    this.#supersededGenerations.clear()
+    this.disk.wipe()
+    this.joinId = joinId
+    this.#isExiled = false
   }
 
   /** The broker's metadata image; null while it is down or has none. */
   image(): BrokerCore['image'] | null {
-    return this.#startingCore?.image ?? null
+    return this.#isExiled ? null : (this.#startingCore?.image ?? null)
   }
 
   /** Returns the number of partitions that this broker serves as leader. */
@@ -191,7 +241,7 @@ export class SimBroker implements CoreHost {
 
   /** Whether the replica was deliberately corrupted and has not been repaired or replaced since. */
   isCorrupt(group: string): boolean {
-    return this.#corruptGroups.has(group)
+    return this.#isExiled || this.#corruptGroups.has(group)
   }
 
   /** Raft groups whose replica here is corrupt. */

@@ -5,6 +5,7 @@
  * and the cluster must recover. The invariants are checked after every event.
  */
 import { Clients } from './clients.ts'
+import { Disaster } from './disaster.ts'
 import { Healing } from './healing.ts'
 import type { ClientHistory } from './history.ts'
 import { Nemesis } from './nemesis.ts'
@@ -48,6 +49,7 @@ export interface BrokerSimRun {
 }
 
 const BOOTSTRAP_TIMEOUT_MS = 60_000
+const WRITES_AFTER_DISASTER_MS = 3000
 
 /** Runs one seed, or one set of options. Violations are not thrown: see {@link BrokerSimReport.violation}. */
 export async function simulateBroker(
@@ -76,7 +78,11 @@ export async function simulateBroker(
     clients.stopProducing()
     nemesis.stop()
   }
-  if (world.violation === null) recoveryMs = await new Healing(cluster, operator, clients, observer).run()
+  if (world.violation === null) {
+    recoveryMs = options.hasDisaster
+      ? await recoverFromDisaster(cluster, clients, observer)
+      : await new Healing(cluster, operator, clients, observer).run()
+  }
   return {
     seed: options.seed,
     hash: world.hash.digest(),
@@ -92,4 +98,28 @@ export async function simulateBroker(
     recoveryMs: world.violation === null ? recoveryMs : null,
     violation: world.violation,
   }
+}
+
+/**
+ * Runs a disaster, and then the healing phase with new clients, because the old ones have lost acknowledged records.
+ * @returns how long the healing took, ms.
+ */
+async function recoverFromDisaster(cluster: SimCluster, oldClients: Clients, observer: Observer): Promise<number> {
+  const { world } = cluster
+  cluster.isHealed = true
+  oldClients.link.lossRate = 1
+  const disaster = new Disaster(cluster, observer)
+  await disaster.run()
+  const clients = new Clients(cluster, observer, null)
+  const image = [...cluster.brokers.values()].flatMap((broker) => broker.image() ?? []).at(0)
+  for (const { name, topicId, partitions } of image?.topicsById.values() ?? []) {
+    if (cluster.deletedTopicIds.has(topicId)) continue
+    const flags = { recorded: false, isIdle: false, isCompacted: false }
+    clients.addTopic({ name, topicId: Buffer.from(topicId, 'hex'), partitionCount: partitions.length, ...flags })
+  }
+  clients.start()
+  world.after(WRITES_AFTER_DISASTER_MS, () => clients.stopProducing())
+  const tookMs = await new Healing(cluster, new Operator(cluster, clients), clients, observer).run()
+  world.check(() => disaster.checkPromises())
+  return tookMs
 }

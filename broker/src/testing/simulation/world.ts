@@ -67,6 +67,11 @@ export class World {
     this.#end(new InvariantViolation(invariant, detail, cause === undefined ? {} : { cause }))
   }
 
+  /** Runs a check between events, unless the run has ended. A violation that it throws is recorded. */
+  check(act: () => void): void {
+    if (this.violation === null) this.#runCatching(act)
+  }
+
   /** Runs events until `done` returns true, a violation is found, or no events remain. */
   async run(done: () => boolean): Promise<void> {
     const onUncaught = (error: unknown): void => this.#handleUncaught(error)

@@ -4,7 +4,6 @@
  */
 
 import { existsSync } from 'node:fs'
-import { totalmem } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import {
@@ -17,12 +16,13 @@ import {
 } from '@stratalog/broker'
 import { isStratalogError } from '@stratalog/proto'
 import { parentExited, sendToParent } from '../cluster/broker-messages.ts'
-import { CommandError, usageError } from '../command-error.ts'
+import { CommandError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { ignoreOutputErrors } from '../output/closed-output.ts'
 import { describeFailure, type OutputFormat } from '../output/failure.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
+import { type ConfigOptions, configInputs } from './config-inputs.ts'
 import { dropPages } from './drop-pages.ts'
 import { tuneHeapForBroker } from './heap-tuning.ts'
 import { releaseMemoryWhenIdle } from './idle-memory.ts'
@@ -30,20 +30,13 @@ import { syncFileSystem } from './sync-file-system.ts'
 import { applyServingFlags, setOptimizingCompilerEnabled } from './v8-flags.ts'
 
 /** Command-line options. Other settings come from the environment, the configuration file and the defaults. */
-interface BrokerOptions {
-  readonly data?: string
-  readonly listen?: string
-  readonly config?: string
-  readonly set?: Readonly<Record<string, string>>
+interface BrokerOptions extends ConfigOptions {
   readonly printConfig?: true
   readonly output: OutputFormat
 }
 
 /** The built web console. The path is the same in a checkout and in the published package. */
 const CONSOLE_DIRECTORY = fileURLToPath(new URL('../../../console/dist', import.meta.url))
-
-/** Environment variables of `stratalog demo`. They are removed so that they are not read as broker settings. */
-const DEMO_VARIABLES = ['STRATALOG_DEMO_DATA', 'STRATALOG_DEMO_PORT'] as const
 
 /** Printed by `--print-config`, which cannot show the dynamic settings that a broker receives from its cluster. */
 const DYNAMIC_SETTINGS_NOTE =
@@ -66,7 +59,7 @@ export async function runBroker(options: BrokerOptions): Promise<void> {
 }
 
 async function serve(options: BrokerOptions): Promise<void> {
-  const config = readConfig(options)
+  const config = loadConfig(configInputs(options))
   if (options.printConfig === true) {
     writeOutput(`${renderEffectiveConfig(config)}\n${DYNAMIC_SETTINGS_NOTE}\n`)
     return
@@ -114,35 +107,4 @@ async function start(config: BrokerConfig, signal: AbortSignal): Promise<Broker 
     if (signal.aborted && isStratalogError(error, 'SHUTTING_DOWN')) return null
     throw error
   }
-}
-
-function readConfig(options: BrokerOptions): BrokerConfig {
-  const env = { ...process.env }
-  for (const name of DEMO_VARIABLES) delete env[name]
-  return loadConfig({
-    file: options.config ?? process.env['STRATALOG_CONFIG'],
-    env,
-    containerMemoryBytes: containerMemoryBytes(),
-    flags: {
-      ...options.set,
-      'data.dir': flagValue(options, 'data', 'data.dir'),
-      listen: flagValue(options, 'listen', 'listen'),
-    },
-  })
-}
-
-/** Returns the value of a setting that has both its own option and `--set`. Errors: USAGE if the two differ. */
-function flagValue(options: BrokerOptions, option: 'data' | 'listen', setting: string): string | undefined {
-  const [own, set] = [options[option], options.set?.[setting]]
-  if (own !== undefined && set !== undefined && own !== set) {
-    throw usageError(`--${option} and --set ${setting} give different values`, 'give only one of them')
-  }
-  return own ?? set
-}
-
-/** The memory limit of this process's control group; null if it has none. */
-function containerMemoryBytes(): number | null {
-  // Without a limit, Node returns 0 or a number near 2^64.
-  const limitBytes = process.constrainedMemory()
-  return limitBytes > 0 && limitBytes < totalmem() ? limitBytes : null
 }

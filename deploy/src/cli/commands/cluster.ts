@@ -1,8 +1,10 @@
 /** `stratalog cluster`: cluster information, health, balancing and upgrades. */
 import { Command, Option } from 'commander'
-import { durationArgument, integerArgument, lazyActions, withClusterOptions } from './shared-options.ts'
+import { withRecoveryOptions } from './recovery-options.ts'
+import { durationArgument, integerArgument, lazyActions, pairArgument, withClusterOptions } from './shared-options.ts'
 
 const run = lazyActions(() => import('../cluster/cluster-actions.ts'))
+const runRecovery = lazyActions(() => import('../cluster/recovery-actions.ts'))
 const runBalance = lazyActions(() => import('../cluster/balance-actions.ts'))
 const runReady = lazyActions(() => import('../cluster/check-ready.ts'))
 
@@ -39,5 +41,16 @@ export function clusterCommand(): Command {
     .option('--resume', 'resume balancing')
     .option('--wait', 'wait until the cluster is balanced')
     .action(runBalance('balanceCluster'))
+  withRecoveryOptions(
+    cluster.command('recover').description('rebuild the cluster from its surviving brokers after losing a majority'),
+  )
+    .addOption(new Option('--data <dir>', 'data directory of a stopped surviving broker').conflicts('bootstrap'))
+    .addOption(new Option('--config <file>', "that broker's configuration file").conflicts('bootstrap'))
+    .addOption(
+      new Option('--set <name=value>', 'a setting of that broker (repeatable)')
+        .argParser(pairArgument)
+        .conflicts('bootstrap'),
+    )
+    .action(runRecovery('recoverCluster'))
   return cluster
 }

@@ -1,9 +1,17 @@
 /** `stratalog partition`: shows partitions and replicas, and moves them. */
-import { Command, InvalidArgumentError } from 'commander'
-import { integerArgument, lazyActions, withClusterOptions } from './shared-options.ts'
+import { Command } from 'commander'
+import { withRecoveryOptions } from './recovery-options.ts'
+import {
+  brokerListArgument,
+  integerArgument,
+  integerListArgument,
+  lazyActions,
+  withClusterOptions,
+} from './shared-options.ts'
 
 const BROKER_ID_MAX = 65_535
 const run = lazyActions(() => import('../partition/partition-actions.ts'))
+const runRecovery = lazyActions(() => import('../cluster/recovery-actions.ts'))
 const partitionArgument = integerArgument(0, 2 ** 31 - 1)
 const brokerIdArgument = integerArgument(0, BROKER_ID_MAX)
 
@@ -37,11 +45,13 @@ export function partitionCommand(): Command {
     .argument('<partition>', 'partition number', partitionArgument)
     .option('--to <id>', 'new leader (default: the preferred replica, or any eligible one)', brokerIdArgument)
     .action(run('transferLeader'))
+  withRecoveryOptions(
+    partition
+      .command('recover')
+      .description('continue partitions that have lost their majority from a surviving replica'),
+  )
+    .argument('[topic]', 'default: all topics')
+    .argument('[partition...]', 'partition numbers (default: all)', integerListArgument(0, 2 ** 31 - 1))
+    .action(runRecovery('recoverPartitions'))
   return partition
-}
-
-function brokerListArgument(text: string): number[] {
-  const ids = text.split(',').map((id) => brokerIdArgument(id.trim()))
-  if (new Set(ids).size !== ids.length) throw new InvalidArgumentError('Broker ids must be unique.')
-  return ids
 }

@@ -123,3 +123,10 @@ export function choiceListArgument<Choice extends string>(
     return [...previous, choice]
   }
 }
+
+/** Parses broker ids that are separated by commas. */
+export function brokerListArgument(text: string): number[] {
+  const ids = text.split(',').map((id) => integerArgument(0, 0xffff)(id.trim()))
+  if (new Set(ids).size !== ids.length) throw new InvalidArgumentError('Broker ids must be unique.')
+  return ids
+}

@@ -95,6 +95,7 @@ import type {
 import { BalanceAdmin } from './balance-admin.ts'
 import { toProblem } from './cluster-problem.ts'
 import { fromDeletedTopic, toDeletedTopic } from './deleted-topic-messages.ts'
+import { RecoveryAdmin } from './recovery-admin.ts'
 import { SecurityAdmin } from './security-admin.ts'
 import { TransactionAdmin } from './transaction-admin.ts'
 
@@ -103,6 +104,7 @@ type AdminCaller = RpcCaller & { readonly groups: GroupCaller; readonly metadata
 export class AdminClient {
   readonly security: SecurityAdmin
   readonly balance: BalanceAdmin
+  readonly recovery: RecoveryAdmin
   readonly transactions: TransactionAdmin
   readonly #client: AdminCaller
 
@@ -110,6 +112,7 @@ export class AdminClient {
     this.#client = client
     this.security = new SecurityAdmin(client)
     this.balance = new BalanceAdmin(client)
+    this.recovery = new RecoveryAdmin(client)
     this.transactions = new TransactionAdmin(client)
   }
 

@@ -5,6 +5,7 @@
  */
 import type { BrokerFaultKind } from '@stratalog/broker/simulation'
 import { defineMutant, type Mutant } from './mutant.ts'
+import { RECOVERY_MUTANTS } from './recovery-mutants.ts'
 import { REPAIR_MUTANTS } from './repair-mutants.ts'
 import { TRANSACTION_MUTANTS } from './transaction-mutants.ts'
 
@@ -371,6 +372,7 @@ export const MUTANTS: readonly Mutant[] = [
   ),
   ...TRANSACTION_MUTANTS,
   ...REPAIR_MUTANTS,
+  ...RECOVERY_MUTANTS,
 ]
 
 /** Mutants that are caught within seconds, for CI. */

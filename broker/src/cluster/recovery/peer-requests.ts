@@ -1,0 +1,67 @@
+/** The requests between the surviving brokers during a disaster recovery. Releases before 0.3.0 support none of them. */
+import * as v from '@badrap/valita'
+import type { MetadataSurvey } from '../../controller/recovery/recovery-types.ts'
+import { list, wholeNumber } from '../../metadata/metadata-codec.ts'
+import type { ReplicaSurvey } from '../../partition/replica-survey.ts'
+import { EMPTY_BODY, jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
+
+/** A topic as the broker that plans the recovery knows it. The receiver's own metadata may be older. */
+export interface SurveyedTopic {
+  readonly topic: string
+  readonly topicId: string
+  readonly configs: Readonly<Record<string, string>>
+  /** The partitions to describe. */
+  readonly partitions: readonly number[]
+}
+
+const count = wholeNumber(0)
+const text = v.string()
+
+const replicaSurvey: v.Type<ReplicaSurvey> = v.object({
+  topicId: text,
+  partition: count,
+  generation: count,
+  condition: v.union(v.literal('intact'), v.literal('corrupt'), v.literal('unusable')),
+  endOffset: count,
+  lastEpoch: count,
+  term: count,
+  knownCommit: count,
+  lastTimestampMs: v.number(),
+  voters: list(count),
+  votersOutgoing: list(count),
+  mayLackRecords: v.boolean(),
+})
+
+/** Describes a broker's replica of the metadata log. The broker may still be starting. */
+export const SURVEY_METADATA: PeerRequestType<null, MetadataSurvey> = {
+  kind: 'survey-metadata',
+  timeoutMs: 5000,
+  request: EMPTY_BODY,
+  response: jsonBody(
+    v.object({
+      generation: count,
+      replica: replicaSurvey.nullable(),
+      appliedEnd: count,
+      appliedEpoch: count.nullable(),
+    }),
+  ),
+}
+
+/** Describes a broker's stored replicas. The timeout is long, because a starting broker must first open their logs. */
+export const SURVEY_REPLICAS: PeerRequestType<readonly SurveyedTopic[], readonly ReplicaSurvey[]> = {
+  kind: 'survey-replicas',
+  timeoutMs: 300_000,
+  request: jsonBody(list(v.object({ topic: text, topicId: text, configs: v.record(text), partitions: list(count) }))),
+  response: jsonBody(list(replicaSurvey)),
+}
+
+/**
+ * Reports the current generation of the receiver's replica of the metadata log. After a recovery its old replica is no
+ * member of the Raft group, so it cannot learn this from the log.
+ */
+export const METADATA_GENERATION: PeerRequestType<number, null> = {
+  kind: 'metadata-generation',
+  timeoutMs: 5000,
+  request: jsonBody(count),
+  response: EMPTY_BODY,
+}

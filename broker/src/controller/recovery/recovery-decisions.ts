@@ -1,0 +1,189 @@
+/**
+ * The controller's decisions during and after a disaster recovery. Each `decide` function is pure, and writes no records
+ * if its command has already taken effect.
+ */
+import { StratalogError } from '@stratalog/proto'
+import { FEATURES, releaseFor } from '../../config/feature-levels.ts'
+import {
+  type BrokerImage,
+  type MetadataImage,
+  type PartitionImage,
+  replicaOnBroker,
+} from '../../metadata/metadata-image.ts'
+import type { MetadataRecord } from '../../metadata/metadata-records.ts'
+import { METADATA_PARTITION, METADATA_TOPIC_ID } from '../../metadata/metadata-topic.ts'
+import { isFenced, wantedControllerCount, wantedReplicaCountOf } from '../../metadata/recovery-state.ts'
+import { GENERATION_MAX, type ReplicaId } from '../../replication/raft-ids.ts'
+import {
+  accepted,
+  type CommandOf,
+  type Decision,
+  type DecisionContext,
+  findBroker,
+  MOVE_COUNT_MAX,
+} from '../commands.ts'
+import { failureDomainOf, totalSharingCost } from '../failure-domains.ts'
+import { targetReplicasOf } from '../move-decisions.ts'
+import { acceptsNewReplicas, ReplicaPlacer } from '../placement.ts'
+
+/**
+ * The number of producer ids that a recovery skips. The lost end of the metadata log may have allocated ids, and records
+ * of a new producer with such an id would be dropped as duplicates.
+ */
+const SKIPPED_PRODUCER_ID_COUNT = 1_000_000_000
+
+/**
+ * Fences the lost brokers, and makes the broker that has taken over the metadata log the only controller. The other
+ * survivors get new replicas of that log, because their stored voters are those of the lost quorum.
+ */
+export function decideRecoverControllers(
+  image: MetadataImage,
+  { controllerId, survivors, lostBrokerIds }: CommandOf<'recover-controllers'>,
+  context: DecisionContext,
+): Decision {
+  const controller = replicaOnBroker(survivors, controllerId)
+  const known = findBroker(image, controllerId)
+  if (known instanceof StratalogError) return known
+  if (controller === undefined) return new StratalogError('INVALID_REQUEST', 'the new controller must be a survivor')
+  if (known.metadataGeneration >= controller.generation) return accepted([])
+  const levelRecords = featureLevelRecords(image, context)
+  if (levelRecords instanceof StratalogError) return levelRecords
+  const controllerCount = image.controllers.length
+  return accepted([
+    ...levelRecords,
+    ...survivors.flatMap((survivor) => metadataRenewals(image, survivor)),
+    { type: 'controllers-changed', controllers: [controller] },
+    ...lostBrokerIds
+      .filter((brokerId) => image.brokers.has(brokerId))
+      .map((brokerId): MetadataRecord => ({ type: 'broker-fenced', brokerId, controllerCount })),
+    { type: 'producer-ids-allocated', nextProducerId: image.nextProducerId + SKIPPED_PRODUCER_ID_COUNT },
+  ])
+}
+
+function metadataRenewals({ brokers }: MetadataImage, { brokerId, generation }: ReplicaId): MetadataRecord[] {
+  const current = brokers.get(brokerId)?.metadataGeneration ?? generation
+  return Array.from({ length: Math.max(0, generation - current) }, (_, index) => ({
+    type: 'replica-renewed',
+    topicId: METADATA_TOPIC_ID,
+    partition: METADATA_PARTITION,
+    brokerId,
+    generation: current + index + 1,
+  }))
+}
+
+/** Forces each partition onto one replica, whose new generation fences all others. Skips deleted topics. */
+export function decideRecoverPartitions(
+  image: MetadataImage,
+  { partitions }: CommandOf<'recover-partitions'>,
+  context: DecisionContext,
+): Decision {
+  const records: MetadataRecord[] = []
+  for (const { topicId, partition, brokerId, sourceGeneration, endOffset, leaderEpoch } of partitions) {
+    const current = image.topicsById.get(topicId)?.partitions[partition]
+    if (current === undefined || (current.recovery?.leaderEpoch ?? 0) >= leaderEpoch) continue
+    const broker = findBroker(image, brokerId)
+    if (broker instanceof StratalogError) return broker
+    const generations = [...current.replicas, ...(current.target ?? [])].map((replica) => replica.generation)
+    const generation = Math.max(current.retiredGeneration, ...generations) + 1
+    if (generation > GENERATION_MAX)
+      return new StratalogError('INVALID_REQUEST', `partition ${partition} has reached the limit of reassignments`)
+    const recovery = { replica: { brokerId, generation }, sourceGeneration, endOffset, leaderEpoch, isPending: true }
+    records.push({ type: 'partition-recovered', topicId, partition, recovery })
+  }
+  const levelRecords = records.length === 0 ? [] : featureLevelRecords(image, context)
+  return levelRecords instanceof StratalogError ? levelRecords : accepted([...levelRecords, ...records])
+}
+
+export function decideCompleteRecovery({ topicsById }: MetadataImage): Decision {
+  const isPending = [...topicsById.values()].some(({ partitions }) =>
+    partitions.some((each) => each.recovery?.isPending),
+  )
+  return accepted(isPending ? [{ type: 'recovery-completed' }] : [])
+}
+
+/**
+ * Raises the feature level if a recovery needs that. Unlike an ordinary upgrade it cannot wait for brokers that are
+ * down; they must run a release that supports the level before they can join again.
+ */
+function featureLevelRecords(image: MetadataImage, context: DecisionContext): MetadataRecord[] | StratalogError {
+  const featureLevel = FEATURES.recovery.level
+  if (image.featureLevel >= featureLevel) return []
+  const outdated = [...image.brokers.values()].find(
+    (broker) => (context.featureLevelMaxOf(broker) ?? featureLevel) < featureLevel,
+  )
+  if (outdated === undefined) return [{ type: 'feature-level-raised', featureLevel }]
+  const text = `a recovery needs ${releaseFor(featureLevel)} on every running broker: install it on broker ${outdated.brokerId}`
+  return new StratalogError('FEATURE_UPDATE_FAILED', text)
+}
+
+/** Replaces the replicas on fenced brokers, and adds the replicas and controllers that a recovery has removed. */
+export function decideRestoreRedundancy(
+  image: MetadataImage,
+  _: CommandOf<'restore-redundancy'>,
+  context: DecisionContext,
+): Decision {
+  return accepted([...addedControllers(image, context), ...restoringMoves(image, context)])
+}
+
+/** Whether {@link decideRestoreRedundancy} may have work, now or when another broker is up. */
+export function lacksRedundancy(image: MetadataImage): boolean {
+  if (image.controllers.length < wantedControllerCount(image)) return true
+  return [...image.topicsById.values()].some(({ partitions }) =>
+    partitions.some(({ wantedReplicaCount }) => wantedReplicaCount !== undefined),
+  )
+}
+
+/** Grows the quorum only to an odd size, because an even one tolerates no more failures than the next smaller one. */
+function addedControllers(image: MetadataImage, { isBrokerUp }: DecisionContext): MetadataRecord[] {
+  const { brokers } = image
+  const controllers = [...image.controllers]
+  const candidates = [...brokers.values()].filter(
+    (broker) => !replicaOnBroker(controllers, broker.brokerId) && acceptsNewReplicas(broker) && isBrokerUp(broker),
+  )
+  const reachableCount = Math.min(wantedControllerCount(image), controllers.length + candidates.length)
+  const count = reachableCount % 2 === 1 ? reachableCount : reachableCount - 1
+  if (count <= controllers.length) return []
+  while (controllers.length < count) {
+    const domains = controllers.flatMap(({ brokerId }) => brokers.get(brokerId) ?? []).map(failureDomainOf)
+    const costOf = (broker: BrokerImage): number => totalSharingCost(failureDomainOf(broker), domains)
+    const { brokerId, metadataGeneration } = candidates
+      .sort((a, b) => costOf(a) - costOf(b) || a.brokerId - b.brokerId)
+      .shift()!
+    controllers.push({ brokerId, generation: metadataGeneration })
+  }
+  return [{ type: 'controllers-changed', controllers }]
+}
+
+function restoringMoves(image: MetadataImage, context: DecisionContext): MetadataRecord[] {
+  const placer = ReplicaPlacer.onLiveBrokers(image, context)
+  const fencedIds = new Set(
+    [...image.brokers.values()].filter((broker) => isFenced(image, broker)).map(({ brokerId }) => brokerId),
+  )
+  const records: MetadataRecord[] = []
+  for (const topic of image.topicsById.values()) {
+    placer.beginTopic(topic)
+    for (const partition of topic.partitions) {
+      if (records.length >= MOVE_COUNT_MAX) return records
+      const brokerIds = restoredBrokerIds(partition, fencedIds, placer)
+      const target = brokerIds === null ? null : targetReplicasOf(partition, brokerIds)
+      if (target === null || target instanceof StratalogError) continue
+      records.push({ type: 'partition-reassigned', topicId: topic.topicId, partition: partition.partition, target })
+    }
+  }
+  return records
+}
+
+/** The brokers to move the partition to; null if it should stay as it is. */
+function restoredBrokerIds(
+  partition: PartitionImage,
+  fencedIds: ReadonlySet<number>,
+  placer: ReplicaPlacer,
+): readonly number[] | null {
+  if (partition.wantedReplicaCount === undefined) return null
+  const currentIds = (partition.target ?? partition.replicas).map(({ brokerId }) => brokerId)
+  const keptIds = currentIds.filter((brokerId) => !fencedIds.has(brokerId))
+  const hasFenced = keptIds.length < currentIds.length
+  if (!hasFenced && partition.target !== null) return null
+  const brokerIds = placer.addReplicas(keptIds, wantedReplicaCountOf(partition) - keptIds.length)
+  return brokerIds.length > 0 && (hasFenced || brokerIds.length > keptIds.length) ? brokerIds : null
+}

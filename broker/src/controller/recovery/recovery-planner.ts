@@ -1,0 +1,178 @@
+/**
+ * Decides which Raft groups have lost their majority, and which surviving replica each one is recovered from. Pure.
+ *
+ * The replica with the most up-to-date log is chosen, as in an election: the highest last epoch, then the highest end
+ * offset. By Raft's leader completeness, it has every committed record that any survivor has.
+ */
+import { StratalogError } from '@stratalog/proto'
+import { type MetadataImage, type PartitionImage, replicaOfPartition } from '../../metadata/metadata-image.ts'
+import type { ReplicaSurvey } from '../../partition/replica-survey.ts'
+import { nodeOfReplica } from '../../replication/raft-ids.ts'
+import { acceptsNewReplicas, ReplicaPlacer } from '../placement.ts'
+import type { MetadataSurvey, PartitionPlan } from './recovery-types.ts'
+
+/**
+ * The amount by which a recovery raises the leader epoch. Lost replicas may have held elections that no survivor has
+ * seen, and clients detect a truncation only if no epoch is used twice.
+ */
+export const EPOCH_GAP = 100_000
+
+/** A replica on a surviving broker. */
+export interface Survivor extends ReplicaSurvey {
+  readonly brokerId: number
+}
+
+/** Selects partitions by topic name and partition id. */
+export type PartitionFilter = (topic: string, partition: number) => boolean
+
+/** Returns the most up-to-date replica; null if there is none. Of equal ones, the first intact one is chosen. */
+export function mostUpToDate(replicas: readonly Survivor[]): Survivor | null {
+  const isIntact = ({ condition }: Survivor): number => Number(condition === 'intact')
+  const [best = null] = replicas
+    .filter(({ condition }) => condition !== 'unusable')
+    .sort((a, b) => b.lastEpoch - a.lastEpoch || b.endOffset - a.endOffset || isIntact(b) - isIntact(a))
+  return best
+}
+
+/**
+ * Whether these replicas can elect a leader.
+ * @param initialVoters the voters to assume if no replica has stored any.
+ */
+export function hasMajority(replicas: readonly Survivor[], initialVoters: readonly number[]): boolean {
+  const usable = replicas.filter(({ condition }) => condition !== 'unusable')
+  const configured = mostUpToDate(usable.filter(({ voters }) => voters.length > 0))
+  const isMajority = (nodes: readonly number[]): boolean => {
+    const present = usable.filter((replica) => nodes.includes(nodeOfReplica(replica)))
+    const trustedCount = present.filter(({ mayLackRecords }) => !mayLackRecords).length
+    return present.length === nodes.length || 2 * trustedCount > nodes.length
+  }
+  if (configured === null) return initialVoters.length > 0 && isMajority(initialVoters)
+  return isMajority(configured.voters) && isMajority(configured.votersOutgoing)
+}
+
+/** The replicas of the metadata log that are open, with that of `preferredId` first. */
+export function metadataSurvivors(surveys: ReadonlyMap<number, MetadataSurvey>, preferredId: number): Survivor[] {
+  return [...surveys]
+    .sort(([a], [b]) => Number(b === preferredId) - Number(a === preferredId) || a - b)
+    .flatMap(([brokerId, { replica }]) => (replica === null ? [] : [{ ...replica, brokerId }]))
+}
+
+/**
+ * Returns an error if a survivor has applied metadata that the chosen log lacks. It could never follow that log.
+ * @param epochAt the leader epoch of an offset in the chosen log.
+ */
+export function checkSurvivorsFollow(
+  surveys: ReadonlyMap<number, MetadataSurvey>,
+  chosen: Survivor,
+  epochAt: (offset: number) => number,
+): StratalogError | null {
+  for (const [brokerId, { appliedEnd, appliedEpoch }] of surveys) {
+    if (appliedEnd <= chosen.endOffset && (appliedEpoch === null || appliedEpoch === epochAt(appliedEnd - 1))) continue
+    const text = `broker ${brokerId} has applied metadata that the log of broker ${chosen.brokerId} lacks`
+    const hint = `Stop broker ${brokerId}, so that it counts as lost, and plan the recovery again.`
+    return new StratalogError('INVALID_REQUEST', text, { hint })
+  }
+  return null
+}
+
+/**
+ * Plans the recovery of the selected partitions that have no majority.
+ * @param surveys the stored replicas of each surviving broker.
+ */
+export function planPartitions(
+  image: MetadataImage,
+  surveys: ReadonlyMap<number, readonly ReplicaSurvey[]>,
+  isSelected: PartitionFilter,
+): PartitionPlan[] {
+  const stored = new Map<string, ReplicaSurvey>()
+  for (const [brokerId, replicas] of surveys) {
+    for (const replica of replicas) stored.set(`${brokerId}/${replica.topicId}/${replica.partition}`, replica)
+  }
+  const placer = survivorPlacer(image, surveys)
+  const plans: PartitionPlan[] = []
+  for (const topic of [...image.topicsById.values()].sort((a, b) => (a.name < b.name ? -1 : 1))) {
+    const { name, topicId } = topic
+    for (const partition of topic.partitions.filter((each) => isSelected(name, each.partition))) {
+      const storedOn = (brokerId: number): ReplicaSurvey | undefined =>
+        stored.get(`${brokerId}/${topicId}/${partition.partition}`)
+      const replicas = [...surveys.keys()]
+        .sort((a, b) => a - b)
+        .flatMap((brokerId) => assignedReplica(partition, topicId, brokerId, storedOn(brokerId)) ?? [])
+      if (hasMajority(replicas, initialVotersOf(partition))) continue
+      plans.push({ topic: name, topicId, partition: partition.partition, ...choose(partition, replicas, placer) })
+    }
+  }
+  return plans
+}
+
+function survivorPlacer(image: MetadataImage, surveys: ReadonlyMap<number, unknown>): ReplicaPlacer {
+  const placer = new ReplicaPlacer(image, (broker) => surveys.has(broker.brokerId) && acceptsNewReplicas(broker))
+  return placer.candidateCount > 0 ? placer : new ReplicaPlacer(image, ({ brokerId }) => surveys.has(brokerId))
+}
+
+function initialVotersOf({ replicas, moved }: PartitionImage): number[] {
+  return moved ? [] : replicas.map(({ brokerId }) => nodeOfReplica({ brokerId, generation: 0 }))
+}
+
+/**
+ * Returns the broker's replica as it will be once the broker has applied the metadata; null if none is assigned to it.
+ * A stored replica of an earlier generation was declared lost, so the assigned one is empty.
+ */
+function assignedReplica(
+  partition: PartitionImage,
+  topicId: string,
+  brokerId: number,
+  stored: ReplicaSurvey | undefined,
+): Survivor | null {
+  const assigned = replicaOfPartition(partition, brokerId)
+  if (assigned === undefined) return null
+  if (stored?.generation === assigned.generation) return { ...stored, brokerId }
+  const empty: Survivor = { ...EMPTY_REPLICA, topicId, partition: partition.partition, ...assigned }
+  const { recovery } = partition
+  if (recovery === undefined || nodeOfReplica(recovery.replica) !== nodeOfReplica(assigned)) return empty
+  // An earlier recovery has chosen this replica, and the broker has not acted on it yet.
+  const source = recovery.sourceGeneration === null || stored === undefined ? empty : { ...stored, ...assigned }
+  return { ...source, voters: [nodeOfReplica(assigned)], votersOutgoing: [], mayLackRecords: false }
+}
+
+const EMPTY_REPLICA = {
+  condition: 'intact',
+  endOffset: 0,
+  lastEpoch: 0,
+  term: 0,
+  knownCommit: 0,
+  lastTimestampMs: -1,
+  voters: [],
+  votersOutgoing: [],
+  mayLackRecords: false,
+} as const
+
+function choose(
+  { recovery }: PartitionImage,
+  replicas: readonly Survivor[],
+  placer: ReplicaPlacer,
+): Omit<PartitionPlan, 'topic' | 'topicId' | 'partition'> {
+  const leaderEpoch = Math.max(recovery?.leaderEpoch ?? 0, ...replicas.map(({ term }) => term)) + EPOCH_GAP
+  const knownCommit = Math.max(0, ...replicas.map((replica) => replica.knownCommit))
+  // An empty replica that is not a voter was created for a move or a rebuild, and says nothing about the partition.
+  const best = mostUpToDate(
+    replicas.filter((replica) => replica.endOffset > 0 || replica.voters.includes(nodeOfReplica(replica))),
+  )
+  const isAnyUnusable = replicas.some(({ condition }) => condition === 'unusable')
+  if (best === null || (best.endOffset === 0 && isAnyUnusable)) {
+    const source = isAnyUnusable ? 'unusable' : 'none'
+    const empty = { sourceGeneration: null, endOffset: 0, knownEndOffset: knownCommit, lastTimestampMs: -1 }
+    return { brokerId: placer.place(1)[0]!, source, ...empty, leaderEpoch }
+  }
+  const { brokerId, condition, generation, endOffset, lastTimestampMs } = best
+  const knownEndOffset = Math.max(knownCommit, endOffset)
+  return {
+    brokerId,
+    source: condition,
+    sourceGeneration: generation,
+    endOffset,
+    knownEndOffset,
+    lastTimestampMs,
+    leaderEpoch,
+  }
+}

@@ -1,0 +1,68 @@
+/** The input and the result of planning a disaster recovery. */
+import type { ReplicaSurvey } from '../../partition/replica-survey.ts'
+
+/** A surviving broker's replica of the metadata log. */
+export interface MetadataSurvey {
+  /** The stored generation, known even if the replica is not open. */
+  readonly generation: number
+  /** Null if the replica is not open. */
+  readonly replica: ReplicaSurvey | null
+  /** The end of the metadata that the broker has applied. */
+  readonly appliedEnd: number
+  /** The leader epoch just before {@link appliedEnd}; null if its log does not contain that offset. */
+  readonly appliedEpoch: number | null
+}
+
+/**
+ * The source of a recovered partition's records:
+ * - `intact`: a surviving replica.
+ * - `corrupt`: a surviving replica that has unreadable batches.
+ * - `unusable`: none, because no surviving replica opens. The partition restarts empty.
+ * - `none`: none, because no replica survives. The partition restarts empty.
+ */
+export type RecoverySource = 'intact' | 'corrupt' | 'unusable' | 'none'
+
+export interface PartitionPlan {
+  readonly topic: string
+  readonly topicId: string
+  readonly partition: number
+  /** The broker whose replica becomes the only one. */
+  readonly brokerId: number
+  readonly source: RecoverySource
+  /** The generation of the source replica; null if the partition starts from an empty log. */
+  readonly sourceGeneration: number | null
+  /** Records below this offset are kept. Any from it on are lost, and their offsets are reused. */
+  readonly endOffset: number
+  /** The highest offset known to have been committed. If it exceeds {@link endOffset}, records are certainly lost. */
+  readonly knownEndOffset: number
+  /** The greatest timestamp of the kept records, in ms since 1970; -1 if there is none. */
+  readonly lastTimestampMs: number
+  /** All leader epochs after the recovery are higher than this, and all earlier ones are lower. */
+  readonly leaderEpoch: number
+}
+
+export interface ControllerPlan {
+  /** The broker whose metadata log is used. */
+  readonly brokerId: number
+  /** The time of the last metadata change that is kept, in ms since 1970; -1 if it is unknown. */
+  readonly lastTimestampMs: number
+}
+
+export interface RecoveryPlan {
+  /** Identifies the decisions of the plan. A recovery runs only if they are still the same. */
+  readonly planId: string
+  readonly clusterId: string
+  readonly survivorIds: readonly number[]
+  /** The brokers that do not respond. If {@link controllers} is set, they are fenced and removed permanently. */
+  readonly lostBrokerIds: readonly number[]
+  /** Null if the controllers have a majority. */
+  readonly controllers: ControllerPlan | null
+  /** The partitions that have no majority. */
+  readonly partitions: readonly PartitionPlan[]
+  /** Partitions that an interrupted recovery has already forced onto one replica. */
+  readonly resumedCount: number
+  /** Partitions that keep their majority, and with it every acknowledged record. */
+  readonly unaffectedCount: number
+  /** The feature level to which the recovery raises the cluster; 0 if it stays the same. */
+  readonly featureLevel: number
+}

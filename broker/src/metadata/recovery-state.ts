@@ -1,0 +1,67 @@
+/** How the records of a disaster recovery change partitions in the metadata image, and queries of the result. Pure. */
+import type { BrokerImage, MetadataImage, PartitionImage } from './metadata-image.ts'
+import { isRemovedDirectory, replicaOfPartition } from './metadata-image.ts'
+import type { PartitionRecovery } from './metadata-records.ts'
+import { isInternalTopic } from './topic-name.ts'
+
+/** Makes the recovered replica the only one. All other replicas have a lower generation, and are retired. */
+export function withRecovery(partition: PartitionImage, recovery: PartitionRecovery): PartitionImage {
+  const { replica } = recovery
+  return withoutMetReplicaCount({
+    ...partition,
+    replicas: [replica],
+    target: null,
+    moved: true,
+    retiredGeneration: replica.generation - 1,
+    wantedReplicaCount: wantedReplicaCountOf(partition),
+    recovery,
+  })
+}
+
+export function withRecoveryCompleted(partition: PartitionImage): PartitionImage {
+  const { recovery } = partition
+  return recovery?.isPending ? { ...partition, recovery: { ...recovery, isPending: false } } : partition
+}
+
+/** Records the replica count of a partition that has a replica on a lost broker, so that it can be restored. */
+export function withBrokerLost(partition: PartitionImage, brokerId: number): PartitionImage {
+  if (replicaOfPartition(partition, brokerId) === undefined) return partition
+  return { ...partition, wantedReplicaCount: wantedReplicaCountOf(partition) }
+}
+
+/** Drops the wanted replica count if the partition has that many replicas. */
+export function withoutMetReplicaCount(partition: PartitionImage): PartitionImage {
+  const isMet = partition.replicas.length >= (partition.wantedReplicaCount ?? 0)
+  return isMet ? withoutWantedReplicaCount(partition) : partition
+}
+
+export function withoutWantedReplicaCount({ wantedReplicaCount: _, ...partition }: PartitionImage): PartitionImage {
+  return partition
+}
+
+/** The number of replicas that the partition should have. */
+export function wantedReplicaCountOf({ wantedReplicaCount = 0, replicas, target }: PartitionImage): number {
+  return Math.max(wantedReplicaCount, (target ?? replicas).length)
+}
+
+/**
+ * The number of in-sync replicas below which the partition is under-replicated. An internal topic needs no more than
+ * there are brokers, because an operator cannot lower its replication factor.
+ */
+export function requiredReplicaCount(
+  { brokers }: Pick<MetadataImage, 'brokers'>,
+  topic: string,
+  { replicas, wantedReplicaCount = 0 }: PartitionImage,
+): number {
+  return Math.max(replicas.length, Math.min(wantedReplicaCount, isInternalTopic(topic) ? brokers.size : Infinity))
+}
+
+/** Whether a recovery has declared the broker lost. It stays in the image until none of its replicas is assigned. */
+export function isFenced(image: Pick<MetadataImage, 'removedBrokers'>, { directoryId }: BrokerImage): boolean {
+  return isRemovedDirectory(image, directoryId)
+}
+
+/** The number of controllers that the cluster had before it lost brokers; 0 if it has never lost any. */
+export function wantedControllerCount({ removedBrokers }: Pick<MetadataImage, 'removedBrokers'>): number {
+  return Math.max(0, ...Array.from(removedBrokers.values(), ({ controllerCount = 0 }) => controllerCount))
+}

@@ -1,0 +1,114 @@
+/** Describes a replica, open or closed, for the planning of a disaster recovery. */
+import { logConfigOf } from '../log/log-config.ts'
+import type { PartitionLogOptions } from '../log/log-core.ts'
+import { LogError, LogIoError } from '../log/log-errors.ts'
+import type { PartitionLog } from '../log/partition-log.ts'
+import { mayLackAcknowledged } from '../replication/raft-group-state.ts'
+import { type GroupStateRow, raftGroupKey } from '../replication/raft-group-state-store.ts'
+import { openRepairedLog } from './open-repaired-log.ts'
+import type { PartitionContext, PartitionSpec } from './partition-types.ts'
+import { ProducerStateUpdater } from './producer-state-updater.ts'
+import { directoryTopicId, isUnwritten } from './replica-directory.ts'
+
+/** The state of one replica on a surviving broker. */
+export interface ReplicaSurvey {
+  readonly topicId: string
+  readonly partition: number
+  readonly generation: number
+  /**
+   * - `intact`: no corruption is known.
+   * - `corrupt`: the log opens, but has batches that could not be repaired.
+   * - `unusable`: the log does not open. It is then described as empty.
+   */
+  readonly condition: 'intact' | 'corrupt' | 'unusable'
+  /** Exclusive end of the log on disk. */
+  readonly endOffset: number
+  /** Leader epoch of the last batch on disk. */
+  readonly lastEpoch: number
+  /** The highest Raft term that the replica has seen. */
+  readonly term: number
+  /** The highest commit position that the replica knows of, which may exceed its end offset. */
+  readonly knownCommit: number
+  /** The greatest record timestamp, in ms since 1970; -1 if there is none. */
+  readonly lastTimestampMs: number
+  /** The voters as Raft node ids; empty if the replica does not know them. */
+  readonly voters: readonly number[]
+  /** The previous voters during a membership change. */
+  readonly votersOutgoing: readonly number[]
+  /** Whether its host lost power with acknowledged records unsynced, in which case its vote does not count yet. */
+  readonly mayLackRecords: boolean
+}
+
+export type SurveyedReplica = Pick<PartitionSpec, 'topic' | 'topicId' | 'partition' | 'config' | 'directory'>
+
+/** @param log null if the replica has no usable log. */
+export function surveyOf(
+  { topicId, partition }: Pick<PartitionSpec, 'topicId' | 'partition'>,
+  row: GroupStateRow,
+  log: PartitionLog | null,
+  boot: string | undefined,
+): ReplicaSurvey {
+  const endOffset = log?.flushedEndOffset ?? 0
+  const { voters, votersOutgoing } = row.conf.confState
+  return {
+    topicId,
+    partition,
+    generation: row.generation,
+    condition: 'intact',
+    endOffset,
+    lastEpoch: log?.epochs.epochAt(endOffset - 1) ?? 0,
+    term: Math.max(row.hardState?.term ?? 0, log?.lastEpoch ?? 0),
+    knownCommit: row.hardState?.commit ?? 0,
+    lastTimestampMs: (log?.segments ?? []).reduce((greatest, { maxTimestamp }) => Math.max(greatest, maxTimestamp), -1),
+    voters,
+    votersOutgoing,
+    mayLackRecords: mayLackAcknowledged(row, boot),
+  }
+}
+
+/**
+ * Opens the log of a replica that is not open, describes it and closes it again. The caller must ensure that nothing
+ * else opens it meanwhile.
+ * @returns null if this broker has no such replica. Errors: LOG_IO_FAILED, file system errors.
+ */
+export async function surveyClosedReplica(
+  replica: SurveyedReplica,
+  context: PartitionContext,
+): Promise<ReplicaSurvey | null> {
+  const { groupStates, fileSystem } = context
+  const row = groupStates.get(raftGroupKey(replica.topicId, replica.partition))
+  if (row === null) return null
+  const withoutLog = surveyOf(replica, row, null, fileSystem.boot)
+  const unusable: ReplicaSurvey = { ...withoutLog, condition: 'unusable' }
+  // An interrupted reset discards the log when the replica is opened.
+  if (row.resetTo !== null) return withoutLog
+  if ((await directoryTopicId(fileSystem, replica.directory)) !== replica.topicId)
+    return isUnwritten(row) ? withoutLog : unusable
+  try {
+    const log = await openRepairedLog(logOptionsOf(replica, row, context), replica, context)
+    const survey = surveyOf(replica, row, log, fileSystem.boot)
+    await log.close()
+    return survey.endOffset < row.flushedEnd ? unusable : survey
+  } catch (error) {
+    if (error instanceof LogIoError || !(error instanceof LogError)) throw error
+    return unusable
+  }
+}
+
+function logOptionsOf(
+  { directory, config }: SurveyedReplica,
+  { flushedEnd }: GroupStateRow,
+  { fileSystem, flusher, openFiles, tailCaches, ticks, limits }: PartitionContext,
+): PartitionLogOptions {
+  return {
+    directory,
+    fileSystem,
+    config: logConfigOf(config),
+    flusher,
+    openFiles,
+    tailCacheBudget: tailCaches,
+    clock: ticks.clock,
+    knownFlushedEnd: flushedEnd,
+    derivedState: new ProducerStateUpdater(limits.producerCountMax, ticks.clock),
+  }
+}

@@ -1,0 +1,55 @@
+/**
+ * Sets aside the replicas that a disaster recovery did not choose. They may hold acknowledged records that the recovered
+ * partition has lost, so they are never deleted.
+ *
+ * ```
+ *  <data>/topics/<topic>-<partition>  ──>  <data>/set-aside/<topic id>-g<generation>/topics/<topic>-<partition>
+ * ```
+ * Each directory below `set-aside` has the layout of a data directory, so that `stratalog replay --data` reads it.
+ */
+import { dirname, join } from 'node:path'
+import { directoryTopicId, partitionDirectory } from '../partition/replica-directory.ts'
+import { raftGroupKey } from '../replication/raft-group-state-store.ts'
+import type { ReplicaCleanupOptions } from './replica-cleanup.ts'
+import { restoreReplica } from './retained-replicas.ts'
+import type { TopicAssignment } from './topic-assignment.ts'
+
+const SET_ASIDE_DIRECTORY = 'set-aside'
+
+/** The partitions whose stored replica on this broker is older than their last recovery, and was not its source. */
+export function supersededPartitions(
+  { topicId, recoveries }: TopicAssignment,
+  { context }: ReplicaCleanupOptions,
+): number[] {
+  return [...(recoveries ?? [])].flatMap(([partition, { replica, sourceGeneration }]) => {
+    const stored = context.groupStates.get(raftGroupKey(topicId, partition))
+    if (stored === null || stored.generation >= replica.generation) return []
+    return replica.brokerId === context.brokerId && sourceGeneration !== null ? [] : [partition]
+  })
+}
+
+/** Moves the directory of a closed replica, then drops its Raft state. Safe to repeat. Errors: disk and store errors. */
+export async function setAsideSuperseded(
+  { topic, topicId }: TopicAssignment,
+  partition: number,
+  { topicsDirectory, context }: ReplicaCleanupOptions,
+): Promise<void> {
+  const { fileSystem, groupStates, openFiles, logger } = context
+  const key = raftGroupKey(topicId, partition)
+  const directory = partitionDirectory(topicsDirectory, topic, partition)
+  await restoreReplica({ topic, topicId, partition }, { fileSystem, topicsDirectory })
+  if ((await directoryTopicId(fileSystem, directory)) === topicId) {
+    const dataDirectory = dirname(topicsDirectory)
+    const root = join(dataDirectory, SET_ASIDE_DIRECTORY, `${topicId}-g${groupStates.get(key)?.generation}`)
+    const parent = join(root, 'topics')
+    await fileSystem.makeDirectory(parent)
+    for (const created of [root, dirname(root), dataDirectory]) await fileSystem.syncDirectory(created)
+    openFiles.invalidateDirectory(directory)
+    await fileSystem.rename(directory, partitionDirectory(parent, topic, partition))
+    await fileSystem.syncDirectory(parent)
+    const hint = `Export its records with \`stratalog replay ${topic} --data ${root} --unsafe-to-log-end\`.`
+    logger.warn({ topic, partition, directory: root, hint }, 'a replica that a recovery did not use was set aside')
+  }
+  await fileSystem.syncDirectory(topicsDirectory)
+  await groupStates.put(key, null)
+}

@@ -1,0 +1,36 @@
+/** Authorizes and validates the client requests that plan and run a disaster recovery. */
+import type { AccessControl } from '../../security/access-control.ts'
+import { invalidField } from '../invalid-field.ts'
+import type { RequestContext } from '../request-context.ts'
+import { userOf } from '../user-of.ts'
+import type { ClusterRecovery, RecoveryPlan, RecoveryReport, RecoveryScope } from './cluster-recovery.ts'
+
+export class RecoveryApi {
+  readonly #access: AccessControl
+  readonly #recovery: ClusterRecovery
+
+  constructor(access: AccessControl, recovery: ClusterRecovery) {
+    this.#access = access
+    this.#recovery = recovery
+  }
+
+  /** Requires Alter on the cluster, because the plan names every affected topic. */
+  async plan(context: RequestContext, scope: RecoveryScope): Promise<RecoveryPlan> {
+    this.#check(context, scope)
+    return await this.#recovery.plan(scope)
+  }
+
+  /** Requires Alter on the cluster. */
+  async run(context: RequestContext, scope: RecoveryScope, planId: string): Promise<RecoveryReport> {
+    this.#check(context, scope)
+    if (planId === '') throw invalidField('plan_id', 'plan_id is empty; it must be the id of a plan')
+    return await this.#recovery.run(scope, planId, userOf(context))
+  }
+
+  #check(context: RequestContext, { includesControllers, topic, partitions }: RecoveryScope): void {
+    this.#access.assertOnCluster(context, 'alter')
+    if (topic === null && partitions.length > 0) throw invalidField('partitions', 'partitions need a topic')
+    if (topic !== null && includesControllers)
+      throw invalidField('topic', 'a recovery of the controllers includes all topics, so topic must be empty')
+  }
+}

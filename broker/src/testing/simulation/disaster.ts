@@ -1,0 +1,189 @@
+/**
+ * Simulates a disaster and its recovery, after the ordinary fault phase has left the replicas in different states.
+ *
+ * Brokers are lost until the controllers or some partitions have no majority. An operator plans and runs the recovery
+ * while survivors crash, and repeats it until it is complete. The lost brokers then return with their old disks.
+ * Finally the cluster must regain its redundancy, which the ordinary healing phase checks.
+ */
+import { isStratalogError } from '@stratalog/proto'
+import type { Random } from 'raft-ts/testing'
+import { isFenced } from '../../metadata/recovery-state.ts'
+import type { RecoveryPlan, RecoveryScope } from '../../service/recovery/cluster-recovery.ts'
+import type { Observer } from './observer.ts'
+import { RecoveryPromises } from './recovery-promises.ts'
+import type { SimBroker } from './sim-broker.ts'
+import type { SimCluster } from './sim-cluster.ts'
+
+/** Time for requests in flight to end, and for the survivors to elect the leaders that they can. */
+const SETTLE_MS = 8000
+const RECOVERY_MS_MAX = 180_000
+const RETRY_MS = 500
+const RETURN_MS = 10_000
+const CRASH_COUNT_MAX = 3
+
+export class Disaster {
+  readonly #cluster: SimCluster
+  readonly #random: Random
+  readonly #promises: RecoveryPromises
+  readonly #lost: readonly SimBroker[]
+  readonly #survivors: readonly SimBroker[]
+  /** Whether the controllers lose their majority. Otherwise only partitions do. */
+  readonly #includesControllers: boolean
+  #crashCount = 0
+  #isRecovered = false
+
+  constructor(cluster: SimCluster, observer: Observer) {
+    this.#cluster = cluster
+    this.#random = cluster.world.random(115)
+    const brokers = [...cluster.brokers.values()]
+    const { controllerCount } = cluster.options
+    const controllers = this.#random.shuffled(brokers.slice(0, controllerCount))
+    const others = this.#random.shuffled(brokers.slice(controllerCount))
+    this.#includesControllers = others.length === 0 || this.#random.chance(0.5)
+    const lostControllerCount = this.#includesControllers ? this.#random.between(2, others.length === 0 ? 2 : 3) : 1
+    const lostOtherCount = this.#includesControllers ? this.#random.below(Math.max(1, others.length)) : 1
+    this.#lost = [...controllers.slice(0, lostControllerCount), ...others.slice(0, lostOtherCount)]
+    this.#survivors = brokers.filter((broker) => !this.#lost.includes(broker))
+    this.#promises = new RecoveryPromises(observer, this.#survivors, this.#lost)
+  }
+
+  /** Runs until the recovery is complete, and the lost brokers have returned or were replaced. */
+  async run(): Promise<void> {
+    const { world } = this.#cluster
+    this.#loseBrokers()
+    await this.#runFor(SETTLE_MS)
+    for (const broker of this.#survivors.filter(() => this.#random.chance(0.3))) this.#restart(broker)
+    const deadlineMs = world.now + RECOVERY_MS_MAX
+    world.after(RETRY_MS, () => this.#attempt())
+    await world.run(() => {
+      if (world.now > deadlineMs) world.violate('recovery-completes', 'the recovery does not complete')
+      return this.#isRecovered
+    })
+    // The last crash may have left a survivor that has not applied the recovery yet.
+    await this.#runFor(SETTLE_MS)
+    await this.#returnLostBrokers()
+  }
+
+  /** Checks, once the cluster has healed, that it has kept everything that the plans promised. */
+  checkPromises(): void {
+    this.#promises.checkKept()
+    if (!this.#includesControllers) this.#promises.checkSetAside()
+  }
+
+  #loseBrokers(): void {
+    const { network, brokers, options } = this.#cluster
+    network.heal()
+    network.setConditions({ ...options.link, loss: 0 })
+    for (const broker of brokers.values()) broker.heal()
+    for (const broker of this.#survivors) broker.start()
+    for (const broker of this.#lost) {
+      // Brokers that are only cut off keep running, and can continue the partitions of which they are a majority.
+      if (this.#includesControllers || broker.core === null || this.#random.chance(0.5)) {
+        broker.isHeldDown = true
+        broker.losePower()
+      }
+      for (const { id } of this.#survivors) {
+        network.cut(id, broker.id)
+        network.cut(broker.id, id)
+      }
+    }
+  }
+
+  /** Plans the recovery on a random survivor, and runs it. Repeats until a plan finds nothing left to do. */
+  #attempt(): void {
+    const { world } = this.#cluster
+    const broker = this.#random.pick(this.#survivors)
+    const { process, startingCore: core } = broker
+    let isOver = false
+    const retry = (): void => {
+      if (!isOver) world.after(RETRY_MS, () => this.#attempt())
+      isOver = true
+    }
+    if (process === null || core === null) {
+      retry()
+      return
+    }
+    const stopWatching = process.onDeath(retry)
+    const scope: RecoveryScope = { includesControllers: this.#includesControllers, topic: null, partitions: [] }
+    const recover = async (): Promise<void> => {
+      const plan = await core.clients.recovery.cluster.plan(scope)
+      world.addTrace(broker.id, () => `plans ${JSON.stringify(plan)}`)
+      if (!this.#accepts(plan)) return
+      this.#promises.record(plan)
+      if (this.#crashCount < CRASH_COUNT_MAX && this.#random.chance(0.5)) this.#crashSurvivorSoon()
+      await core.clients.recovery.cluster.run(scope, plan.planId, null)
+    }
+    process.runEvent(() => {
+      void recover()
+        .catch((error: unknown) => {
+          if (!isStratalogError(error)) throw error
+          world.addTrace(broker.id, () => `fails to recover: ${error.message}`)
+        })
+        .then(() => {
+          stopWatching()
+          if (!this.#isRecovered) retry()
+        })
+    })
+  }
+
+  /** Whether to run the plan. A survivor that is restarting must not count as lost. */
+  #accepts({ survivorIds, controllers, partitions, resumedCount }: RecoveryPlan): boolean {
+    if (survivorIds.length < this.#survivors.length) return false
+    this.#isRecovered = controllers === null && partitions.length === 0 && resumedCount === 0
+    return !this.#isRecovered
+  }
+
+  #crashSurvivorSoon(): void {
+    this.#crashCount++
+    const delayMs = this.#random.below(this.#random.pick([30, 300, 1500]))
+    this.#cluster.world.after(delayMs, () => this.#restart(this.#random.pick(this.#survivors)))
+  }
+
+  #restart(broker: SimBroker): void {
+    if (this.#random.chance(0.5)) broker.kill()
+    else broker.losePower()
+    this.#cluster.world.after(this.#random.below(2000), () => broker.start())
+  }
+
+  /** Lost brokers rejoin if they were not fenced. Fenced ones must stay outside, and are then replaced. */
+  async #returnLostBrokers(): Promise<void> {
+    const { world, network } = this.#cluster
+    if (world.violation !== null) return
+    if (this.#includesControllers) for (const broker of this.#lost) broker.exile()
+    network.heal()
+    for (const broker of this.#lost) {
+      broker.isHeldDown = false
+      broker.start()
+    }
+    // A broker that was only cut off serves its old replicas until it has received the metadata.
+    await this.#runFor(RETURN_MS)
+    if (!this.#includesControllers) return
+    this.#checkFenced()
+    for (const broker of this.#lost) broker.kill()
+    const survivor = this.#survivors[0]!
+    // Without a surviving controller from the settings, new brokers can find the cluster only through `join`.
+    const needsJoin = survivor.id > this.#cluster.options.controllerCount
+    for (const broker of this.#lost) broker.replaceHost(needsJoin || this.#random.chance(0.5) ? survivor.id : null)
+  }
+
+  #checkFenced(): void {
+    for (const survivor of this.#survivors) {
+      const image = survivor.image()
+      for (const { id } of this.#lost) {
+        const known = image?.brokers.get(id)
+        if (image === null || known === undefined || isFenced(image, known)) continue
+        this.#cluster.world.violate(
+          'lost-brokers-fenced',
+          `broker ${survivor.id} counts the lost broker ${id} as a member`,
+        )
+      }
+    }
+  }
+
+  async #runFor(durationMs: number): Promise<void> {
+    const { world } = this.#cluster
+    const endMs = world.now + durationMs
+    world.after(durationMs, () => undefined)
+    await world.run(() => world.now >= endMs)
+  }
+}

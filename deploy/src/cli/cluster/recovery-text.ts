@@ -1,0 +1,89 @@
+/** Renders the plan and the report of a disaster recovery. */
+import type {
+  LoweredOffset,
+  PartitionRecoveryPlan,
+  RecoveryPlan,
+  RecoveryReport,
+  ResolvedTransaction,
+} from '@stratalog/client'
+import { pluralize } from '@stratalog/proto'
+import { leftColumn, renderPairs, renderTable, rightColumn } from '../output/table.ts'
+
+const PLAN_COLUMNS = [
+  leftColumn<PartitionRecoveryPlan>('PARTITION', ({ topic, partition }) => `${topic}-${partition}`),
+  rightColumn<PartitionRecoveryPlan>('BROKER', ({ brokerId }) => brokerId),
+  rightColumn<PartitionRecoveryPlan>('END', ({ endOffset }) => endOffset),
+  leftColumn<PartitionRecoveryPlan>('NEWEST RECORD', ({ lastTimestampMs }) => timeText(lastTimestampMs)),
+  leftColumn<PartitionRecoveryPlan>('LOSS', lossText),
+]
+
+const OFFSET_COLUMNS = [
+  leftColumn<LoweredOffset>('GROUP', ({ group }) => group),
+  leftColumn<LoweredOffset>('PARTITION', ({ topic, partition }) => `${topic}-${partition}`),
+  rightColumn<LoweredOffset>('FROM', ({ from }) => from),
+  rightColumn<LoweredOffset>('TO', ({ to }) => to),
+]
+
+const TRANSACTION_COLUMNS = [
+  leftColumn<ResolvedTransaction>('PRODUCER', ({ producerId, transactionalId }) => transactionalId ?? producerId),
+  leftColumn<ResolvedTransaction>(
+    'OUTCOME',
+    ({ outcome, isIncomplete }) => `${outcome}${isIncomplete ? ', INCOMPLETE' : ''}`,
+  ),
+  leftColumn<ResolvedTransaction>('PARTITIONS', ({ partitions }) => partitions.join(',')),
+  leftColumn<ResolvedTransaction>('REASON', ({ reason }) => reason),
+]
+
+/** Whether the partition loses all its records. */
+export function restartsEmpty({ source }: PartitionRecoveryPlan): boolean {
+  return source === 'none' || source === 'unusable'
+}
+
+export function renderPlan(plan: RecoveryPlan): string {
+  const { clusterId, survivorIds, lostBrokerIds, controllers, partitions, resumedCount, unaffectedCount } = plan
+  const lostEffect =
+    controllers === null
+      ? 'their replicas of these partitions are set aside if they return'
+      : 'fenced and removed permanently'
+  const pairs: (readonly [string, string])[] = [
+    ['cluster', clusterId],
+    ['surviving brokers', survivorIds.join(', ')],
+    ['lost brokers', lostBrokerIds.length === 0 ? 'none' : `${lostBrokerIds.join(', ')} (${lostEffect})`],
+    ['metadata', metadataText(plan)],
+    ['partitions', `${partitions.length} to recover, ${unaffectedCount} with a majority`],
+  ]
+  if (resumedCount > 0) pairs.push(['resumed', `the interrupted recovery of ${pluralize(resumedCount, 'partition')}`])
+  if (plan.featureLevel > 0) pairs.push(['feature level', `raised to ${plan.featureLevel}, which cannot be undone`])
+  return `${renderPairs(pairs)}${partitions.length === 0 ? '' : `\n${renderTable(PLAN_COLUMNS, partitions)}`}`
+}
+
+export function renderReport({ loweredOffsets, transactions }: RecoveryReport): string {
+  const incompleteCount = transactions.filter(({ isIncomplete }) => isIncomplete).length
+  return [
+    `\n${pluralize(loweredOffsets.length, 'group offset')} lowered\n`,
+    loweredOffsets.length === 0 ? '' : `${renderTable(OFFSET_COLUMNS, loweredOffsets)}\n`,
+    `${pluralize(transactions.length, 'transaction')} resolved, ${incompleteCount} incomplete\n`,
+    transactions.length === 0 ? '' : `${renderTable(TRANSACTION_COLUMNS, transactions)}\n`,
+  ].join('')
+}
+
+function metadataText({ controllers }: RecoveryPlan): string {
+  if (controllers === null) return 'unaffected: the controllers have a majority'
+  const { brokerId, lastTimestampMs } = controllers
+  return `from broker ${brokerId}; any change to topics, settings, users or ACLs after ${timeText(lastTimestampMs)} is lost`
+}
+
+function lossText({ source, endOffset, knownEndOffset }: PartitionRecoveryPlan): string {
+  if (source === 'none') return 'ALL RECORDS: no replica survives'
+  if (source === 'unusable') return 'ALL RECORDS: the surviving replicas cannot be opened, and are set aside'
+  const tail =
+    knownEndOffset > endOffset
+      ? `offsets ${endOffset} to ${knownEndOffset - 1}, and any later ones`
+      : `any records from offset ${endOffset} on`
+  return source === 'corrupt' ? `${tail}; corrupt batches stay unreadable` : tail
+}
+
+function timeText(timestampMs: number): string {
+  const date = new Date(timestampMs)
+  return timestampMs < 0 || Number.isNaN(date.getTime()) ? '-' : date.toISOString()
+}

@@ -1,0 +1,183 @@
+/**
+ * Disaster recovery: continues the controllers or partitions that have lost their majority from a surviving replica.
+ * Acknowledged records may be lost, so a recovery is planned first, and runs only if its plan still holds.
+ */
+import { AdminService, checkOptions, type OptionNames, StratalogError, stratalog } from '@stratalog/proto'
+import type { RpcCaller } from '../calls/rpc-caller.ts'
+import { sendChange } from '../calls/send-change.ts'
+import { checkedString } from '../option-check.ts'
+import type { CallOptions } from './admin-types.ts'
+
+export interface RecoveryScope {
+  /** Whether to recover the controllers too if they have no majority. Default false. */
+  readonly includesControllers?: boolean | undefined
+  /** Default: all topics. Cannot be combined with `includesControllers`. */
+  readonly topic?: string | undefined
+  /** Partitions of `topic`. Default: all. */
+  readonly partitions?: readonly number[] | undefined
+}
+
+/**
+ * - `intact`: the partition continues from a surviving replica.
+ * - `corrupt`: likewise, but that replica has batches that cannot be read.
+ * - `unusable`: it restarts empty, because no surviving replica can be opened.
+ * - `none`: it restarts empty, because no replica survives.
+ */
+export type RecoverySource = 'intact' | 'corrupt' | 'unusable' | 'none'
+
+export interface PartitionRecoveryPlan {
+  readonly topic: string
+  readonly partition: number
+  /** The broker whose replica becomes the only one. */
+  readonly brokerId: number
+  readonly source: RecoverySource
+  /** Records below this offset are kept. Any from it on are lost, and their offsets are reused. */
+  readonly endOffset: number
+  /** The highest offset known to have been committed. If it exceeds `endOffset`, records are certainly lost. */
+  readonly knownEndOffset: number
+  /** The greatest timestamp of the kept records, in ms since 1970; -1 if there is none. */
+  readonly lastTimestampMs: number
+}
+
+export interface RecoveryPlan {
+  /** Pass it to {@link RecoveryAdmin.run}. */
+  readonly planId: string
+  readonly clusterId: string
+  readonly survivorIds: readonly number[]
+  /** The brokers that do not respond. If `controllers` is set, they are fenced and removed permanently. */
+  readonly lostBrokerIds: readonly number[]
+  /** The broker whose metadata is used, and the time of its last change; `null` if the controllers have a majority. */
+  readonly controllers: { readonly brokerId: number; readonly lastTimestampMs: number } | null
+  /** The partitions that have no majority. */
+  readonly partitions: readonly PartitionRecoveryPlan[]
+  /** Partitions whose recovery was interrupted, and is completed by this one. */
+  readonly resumedCount: number
+  /** Partitions that keep their majority, and with it every acknowledged record. */
+  readonly unaffectedCount: number
+  /** The feature level to which the recovery raises the cluster; 0 if it stays the same. */
+  readonly featureLevel: number
+}
+
+/** A group's offset that was beyond the end of a recovered partition. */
+export interface LoweredOffset {
+  readonly group: string
+  readonly topic: string
+  readonly partition: number
+  readonly from: number
+  readonly to: number
+}
+
+/** A transaction that had not ended in the surviving logs. */
+export interface ResolvedTransaction {
+  readonly producerId: number
+  readonly transactionalId: string | null
+  readonly outcome: 'committed' | 'aborted'
+  /** Whether the transaction may have taken effect only in part. */
+  readonly isIncomplete: boolean
+  /** As `topic-partition`. */
+  readonly partitions: readonly string[]
+  readonly reason: string
+}
+
+export interface RecoveryReport {
+  readonly loweredOffsets: readonly LoweredOffset[]
+  readonly transactions: readonly ResolvedTransaction[]
+}
+
+const PARTITION_MAX = 2 ** 31 - 1
+const SCOPE_NAMES: OptionNames<RecoveryScope> = { includesControllers: true, topic: true, partitions: 'list' }
+/** Brokers that have restarted open every log for the plan, so these defaults exceed the client's request timeout. */
+const PLAN_TIMEOUT_MS = 360_000
+const RUN_TIMEOUT_MS = 1_800_000
+
+const SOURCES: ReadonlyMap<number, RecoverySource> = new Map([
+  [stratalog.v1.RecoverySource.RECOVERY_SOURCE_INTACT, 'intact'],
+  [stratalog.v1.RecoverySource.RECOVERY_SOURCE_CORRUPT, 'corrupt'],
+  [stratalog.v1.RecoverySource.RECOVERY_SOURCE_UNUSABLE, 'unusable'],
+])
+
+/** Both calls require Alter on the cluster. */
+export class RecoveryAdmin {
+  readonly #client: RpcCaller
+
+  constructor(client: RpcCaller) {
+    this.#client = client
+  }
+
+  /**
+   * Plans a recovery, and changes nothing. The default timeout is 6 minutes.
+   * Errors: INVALID_REQUEST if the controllers have no majority and are not included; UNKNOWN_TOPIC_OR_PARTITION.
+   */
+  async plan(scope: RecoveryScope = {}, options: CallOptions = {}): Promise<RecoveryPlan> {
+    const request = { scope: scopeMessage('plan', scope) }
+    const timeoutMs = options.timeoutMs ?? PLAN_TIMEOUT_MS
+    const plan = await this.#client.call(AdminService.planRecovery, request, { ...options, timeoutMs })
+    const { planId, clusterId, survivorIds, lostBrokerIds, controllers, resumedCount, unaffectedCount } = plan
+    return {
+      planId,
+      clusterId,
+      survivorIds,
+      lostBrokerIds,
+      controllers: controllers
+        ? { brokerId: controllers.brokerId ?? 0, lastTimestampMs: controllers.lastTimestampMs ?? 0 }
+        : null,
+      partitions: plan.partitions.map(toPartitionPlan),
+      resumedCount,
+      unaffectedCount,
+      featureLevel: plan.featureLevel,
+    }
+  }
+
+  /**
+   * Runs the recovery that {@link plan} returned for the same scope. It continues if this call fails; plan and run it
+   * again to resume. The default timeout is 30 minutes. Errors: INVALID_REQUEST if the plan no longer holds.
+   */
+  async run(scope: RecoveryScope, planId: string, options: CallOptions = {}): Promise<RecoveryReport> {
+    const request = { scope: scopeMessage('run', scope), planId: checkedString('planId', planId) }
+    const timeoutMs = options.timeoutMs ?? RUN_TIMEOUT_MS
+    const report = await sendChange(this.#client, AdminService.runRecovery, request, { ...options, timeoutMs })
+    return {
+      loweredOffsets: report.loweredOffsets.map(toLoweredOffset),
+      transactions: report.transactions.map(toTransaction),
+    }
+  }
+}
+
+function scopeMessage(method: string, scope: RecoveryScope): stratalog.v1.RecoveryScope.$Properties {
+  checkOptions(method, scope, SCOPE_NAMES)
+  const { includesControllers = false, topic, partitions = [] } = scope
+  // An empty name would select all topics.
+  if (topic === '') throw new StratalogError('INVALID_TOPIC', 'topic is empty; omit it to recover all topics')
+  for (const partition of partitions) {
+    if (Number.isInteger(partition) && partition >= 0 && partition <= PARTITION_MAX) continue
+    throw new StratalogError('INVALID_REQUEST', `partitions has ${partition}; each must be 0 to ${PARTITION_MAX}`)
+  }
+  return { includesControllers, topic: checkedString('topic', topic ?? ''), partitions: [...partitions] }
+}
+
+function toPartitionPlan(plan: stratalog.v1.PartitionRecoveryPlan.$Properties): PartitionRecoveryPlan {
+  return {
+    topic: plan.topic ?? '',
+    partition: plan.partition ?? 0,
+    brokerId: plan.brokerId ?? 0,
+    source: SOURCES.get(plan.source ?? 0) ?? 'none',
+    endOffset: plan.endOffset ?? 0,
+    knownEndOffset: plan.knownEndOffset ?? 0,
+    lastTimestampMs: plan.lastTimestampMs ?? 0,
+  }
+}
+
+function toLoweredOffset({ group, topic, partition, from, to }: stratalog.v1.LoweredOffset.$Properties): LoweredOffset {
+  return { group: group ?? '', topic: topic ?? '', partition: partition ?? 0, from: from ?? 0, to: to ?? 0 }
+}
+
+function toTransaction(transaction: stratalog.v1.ResolvedTransaction.$Properties): ResolvedTransaction {
+  return {
+    producerId: transaction.producerId ?? 0,
+    transactionalId: transaction.transactionalId || null,
+    outcome: transaction.isCommitted ? 'committed' : 'aborted',
+    isIncomplete: transaction.isIncomplete ?? false,
+    partitions: transaction.partitions ?? [],
+    reason: transaction.reason ?? '',
+  }
+}
