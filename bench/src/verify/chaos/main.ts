@@ -18,6 +18,7 @@ import { PROCESS_FAULTS } from './nemesis/process-faults.ts'
 import { queueFaults } from './queues/queue-faults.ts'
 import { renderQueueReport } from './queues/queues-report.ts'
 import { runQueues } from './queues/run-queues.ts'
+import { DISASTERS, runRecovery } from './recovery/run-recovery.ts'
 import { renderReport } from './report.ts'
 import { runChaos } from './run-chaos.ts'
 import { runServices } from './services/run-services.ts'
@@ -56,6 +57,7 @@ const SCENARIOS = [
   'queues',
   'transactions',
   'services',
+  'recovery',
 ] as const
 /** Default number of idle partitions in the scenario `partitions`. */
 const IDLE_PARTITION_COUNT = 10_000
@@ -98,7 +100,7 @@ const program = new Command('chaos')
   .option('--seed <n>', 'seed of the fault plan; random by default', parseNonNegativeInteger)
   .option(
     '--faults <list>',
-    `comma-separated, out of: ${joinNames(DEFAULT_FAULTS)}; groups: ${joinNames(groupFaults(SESSION_TIMEOUT_MS))}; queues: ${joinNames(queueFaults(QUEUE_OPTIONS.lockMs))}; transactions: ${joinNames(transactionFaults(SESSION_TIMEOUT_MS))}`,
+    `comma-separated, out of: ${joinNames(DEFAULT_FAULTS)}; groups: ${joinNames(groupFaults(SESSION_TIMEOUT_MS))}; queues: ${joinNames(queueFaults(QUEUE_OPTIONS.lockMs))}; transactions: ${joinNames(transactionFaults(SESSION_TIMEOUT_MS))}; recovery: ${joinNames(DISASTERS)}`,
   )
   .option('--brokers <n>', 'number of brokers', parsePositiveNumber, 3)
   .option(
@@ -107,13 +109,17 @@ const program = new Command('chaos')
     parseLibraryNames,
     ['stratalog'],
   )
-  .option('--rounds <n>', 'number of faults to inject; services: number of kills', parsePositiveNumber)
+  .option(
+    '--rounds <n>',
+    'number of faults to inject; services: number of kills; recovery: runs of each disaster',
+    parsePositiveNumber,
+  )
   .option('--rate <n>', 'values written per second', parsePositiveNumber, 2000)
   .option('--lossy <chance>', 'probability that a broker loses unsynced data at a power cut, 0..1', parseFraction)
   .addOption(
     new Option(
       '--scenario <name>',
-      'chaos: all faults; failover: write gaps after leader failures and planned transfers; full-disk: disks fill up and empty, and all brokers restart; partitions: brokers with thousands of idle partitions are killed, paused and restarted; groups: a consumer group under faults; queues: a work queue under faults; transactions: transactions over several partitions under faults; services: processes that read and write in transactions, killed 200 times',
+      'chaos: all faults; failover: write gaps after leader failures and planned transfers; full-disk: disks fill up and empty, and all brokers restart; partitions: brokers with thousands of idle partitions are killed, paused and restarted; groups: a consumer group under faults; queues: a work queue under faults; transactions: transactions over several partitions under faults; services: processes that read and write in transactions, killed 200 times; recovery: disasters that are resolved by following the runbook',
     )
       .choices(SCENARIOS)
       .default('chaos'),
@@ -142,6 +148,8 @@ async function main(): Promise<number> {
   const directory = resolve(flags.out)
   const log = (line: string): void => console.log(line)
   if (scenario === 'failover') return runFailover({ rounds: rounds ?? FAILOVER_ROUNDS, brokerCount, directory, log })
+  if (scenario === 'recovery')
+    return runRecovery(flags.faults?.split(',') ?? Object.keys(DISASTERS), rounds ?? 1, { directory, log })
   if (scenario === 'full-disk' && !hasMountNamespace()) {
     const reason = smallDiskSkipReason()
     if (reason === null) return await rerunInMountNamespace()

@@ -1,0 +1,170 @@
+/** Scenarios in which the controllers or some partitions lose their majority. */
+import assert from 'node:assert/strict'
+import { readdir, rename } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { RecoveryPlan } from '@stratalog/client'
+import { createState, verifyState } from './cluster-state.ts'
+import type { Host } from './host.ts'
+import { type AcknowledgedRecord, PARTITION_COUNT, type RecordLedger, TOPIC } from './record-ledger.ts'
+import type { Placeholders, RecoveryCluster } from './recovery-cluster.ts'
+import { type RunbookStep, runbookCommand } from './runbook.ts'
+import { segmentsDigest } from './segment-files.ts'
+
+const MAJORITY_LOST = 'A majority of the controllers is lost'
+const BROKER_RETURNS = 'A lost broker returns'
+const LEADERLESS = 'StratalogPartitionsLeaderless'
+const JSON_OUTPUT = ['--output', 'json']
+const FENCED_STATUS = 78
+
+/** Two of three hosts are destroyed under load. The survivor keeps running. */
+export async function twoHostsLost(cluster: RecoveryCluster, ledger: RecordLedger): Promise<void> {
+  await createState(cluster)
+  const countBefore = ledger.acknowledgedCount
+  await ledger.writeDuring(async () => {
+    await cluster.until('writes are acknowledged', async () => ledger.acknowledgedCount > countBefore + 100)
+    await Promise.all([1, 3].map((id) => cluster.host(id).destroy()))
+  })
+  cluster.log(await cluster.follow({ heading: MAJORITY_LOST, step: 3 }))
+  const plan = await recover(cluster, { heading: MAJORITY_LOST, step: 4 }, { IDS: '1,3' })
+  assert.deepEqual(plan.lostBrokerIds, [1, 3])
+  acceptLoss(cluster, ledger, plan)
+  assert.ok(ledger.acknowledgedCount >= countBefore, 'the plan gave up records that all replicas had')
+  await ledger.verify()
+  await verifyState(cluster)
+  await ledger.writeBatches(5)
+  // One replacement reuses the id of a lost broker.
+  for (const host of [await cluster.newHost(1), await cluster.newHost(4)]) startReplacement(cluster, host, 2)
+  await waitUntilRestored(cluster)
+  // The replacements must be able to continue without the survivor.
+  await cluster.host(2).destroy()
+  await cluster.updateBootstrap()
+  await ledger.writeBatches(5)
+  await ledger.verify()
+  await cluster.client.admin.createTopic({ name: 'created-later', replicationFactor: 1 })
+}
+
+/**
+ * Two of three hosts fail while the third is down, so that acknowledged records are lost. The recovery runs on the
+ * survivor's data directory. Then both hosts return with their data, first while the survivor is down.
+ */
+export async function lostHostsReturn(cluster: RecoveryCluster, ledger: RecordLedger): Promise<void> {
+  await createState(cluster)
+  const survivor = cluster.host(3)
+  const lostHosts = [cluster.host(1), cluster.host(2)]
+  const keptCount = ledger.acknowledgedCount
+  await survivor.kill()
+  await ledger.writeBatches(5)
+  await Promise.all(lostHosts.map((host) => host.kill()))
+  const values = { IDS: '1,2', FILE: survivor.configPath }
+  cluster.log(await cluster.follow({ heading: MAJORITY_LOST, step: 3, alternative: 1 }, values))
+  const plan = await recover(cluster, { heading: MAJORITY_LOST, step: 4, alternative: 1 }, values)
+  const lostRecords = acceptLoss(cluster, ledger, plan)
+  assert.equal(ledger.acknowledgedCount, keptCount)
+  survivor.start()
+  await cluster.waitForBrokers(1)
+  await ledger.writeBatches(5)
+  await verifyState(cluster)
+
+  const digests = await Promise.all(lostHosts.map(({ dataDir }) => segmentsDigest(join(dataDir, 'topics'))))
+  for (const [index, host] of lostHosts.entries()) {
+    host.start()
+    assert.equal(await host.exited, FENCED_STATUS)
+    assert.equal(await segmentsDigest(join(host.dataDir, 'topics')), digests[index], 'a fenced broker changed its logs')
+  }
+  // Together they are a majority of the old controllers, and must not revive the old cluster.
+  await survivor.kill('SIGTERM')
+  for (const host of lostHosts) host.start()
+  for (const host of lostHosts) assert.equal(await host.exited, FENCED_STATUS)
+  survivor.start()
+
+  await assertExported(cluster, [cluster.host(1).dataDir], plan, lostRecords)
+  for (const host of lostHosts) await rename(host.dataDir, `${host.dataDir}.fenced`)
+  for (const { brokerId } of lostHosts) startReplacement(cluster, await cluster.newHost(brokerId), survivor.brokerId)
+  await waitUntilRestored(cluster)
+  await ledger.writeBatches(5)
+  await ledger.verify()
+}
+
+/** Two of five hosts fail while the third replica of some partitions lags. One of them returns after the recovery. */
+export async function partitionMajorityLost(cluster: RecoveryCluster, ledger: RecordLedger): Promise<void> {
+  for (let partition = 0; partition < PARTITION_COUNT; partition++)
+    await cluster.run(['partition', 'move', TOPIC, String(partition), '--to', '4,5,3', '--wait'])
+  await createState(cluster)
+  const [lagging, returning, destroyed] = [cluster.host(3), cluster.host(4), cluster.host(5)]
+  await lagging.kill()
+  await ledger.writeBatches(5)
+  await Promise.all([returning.kill(), destroyed.destroy()])
+  lagging.start()
+  await cluster.waitForBrokers(3)
+  assert.match(await cluster.follow({ heading: LEADERLESS, step: 1 }), /orders.* leaderless/)
+  cluster.log(await cluster.follow({ heading: LEADERLESS, step: 4 }))
+  const plan = await recover(cluster, { heading: LEADERLESS, step: 4, alternative: 1 }, { IDS: '4,5' })
+  assert.equal(plan.controllers, null)
+  const lostRecords = acceptLoss(cluster, ledger, plan)
+  await ledger.writeBatches(5)
+  await verifyState(cluster)
+
+  returning.start()
+  await cluster.waitForBrokers(4)
+  await cluster.follow({ heading: LEADERLESS, step: 5 }, { ID: destroyed.brokerId }, ['--yes'])
+  await cluster.run(['cluster', 'ready', '--wait', '3m'])
+  const setAside = join(returning.dataDir, 'set-aside')
+  const directories: string[] = []
+  for (const name of await readdir(setAside)) {
+    const partitions = await readdir(join(setAside, name, 'topics'))
+    if (partitions.some((each) => each.startsWith(`${TOPIC}-`))) directories.push(join(setAside, name))
+  }
+  await assertExported(cluster, directories, plan, lostRecords)
+  await ledger.verify()
+}
+
+async function recover(cluster: RecoveryCluster, step: RunbookStep, values: Placeholders): Promise<RecoveryPlan> {
+  const { recovered, plan } = JSON.parse(await cluster.follow(step, values, ['--yes', ...JSON_OUTPUT]))
+  assert.equal(recovered, true)
+  return plan
+}
+
+function acceptLoss(cluster: RecoveryCluster, ledger: RecordLedger, plan: RecoveryPlan): AcknowledgedRecord[] {
+  const lost = ledger.acceptLoss(plan.partitions)
+  cluster.log(`the plan keeps ${ledger.acknowledgedCount} acknowledged records and gives up ${lost.length}`)
+  return lost
+}
+
+function startReplacement(cluster: RecoveryCluster, host: Host, survivorId: number): void {
+  const values = { FILE: host.configPath, SURVIVOR: cluster.host(survivorId).peerAddress }
+  const args = runbookCommand({ heading: MAJORITY_LOST, step: 6 }, values)
+  cluster.log(`$ stratalog ${args.join(' ')}`)
+  host.start(args)
+}
+
+/** Checks that `cluster ready` returns only once every partition and the controllers have three replicas again. */
+async function waitUntilRestored(cluster: RecoveryCluster): Promise<void> {
+  const { admin } = cluster.client
+  await cluster.follow({ heading: MAJORITY_LOST, step: 7 })
+  for (const { topic, partition, replicas } of await admin.describePartitions({ includeInternal: true }))
+    assert.equal(replicas.filter(({ role }) => role !== 'learner').length, 3, `voters of ${topic}-${partition}`)
+  assert.equal((await admin.describeQuorum()).voters.length, 3, 'controllers')
+}
+
+/** Checks that the runbook's export finds every acknowledged record that the recovery gave up. */
+async function assertExported(
+  cluster: RecoveryCluster,
+  directories: readonly string[],
+  plan: RecoveryPlan,
+  lostRecords: readonly AcknowledgedRecord[],
+): Promise<void> {
+  assert.ok(lostRecords.length > 0)
+  const exported = new Set<string>()
+  for (const { partition, endOffset } of plan.partitions.filter(({ topic }) => topic === TOPIC)) {
+    for (const directory of directories) {
+      if (!(await readdir(join(directory, 'topics'))).includes(`${TOPIC}-${partition}`)) continue
+      const values = { TOPIC, DATA: directory, N: partition, END: endOffset }
+      const lines = (await cluster.follow({ heading: BROKER_RETURNS, step: 1 }, values)).trim().split('\n')
+      for (const line of lines) exported.add(JSON.parse(line).value)
+    }
+  }
+  assert.deepEqual(
+    lostRecords.filter(({ value }) => !exported.has(value)),
+    [],
+  )
+}
