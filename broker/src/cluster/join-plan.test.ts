@@ -57,3 +57,8 @@ test('controllers without their disks do not wait for one another', async () => 
 test('a broker that is not a controller joins', async () => {
   assert.deepEqual(await plan({ identity: { ...identity, brokerId: 9 } }), { kind: 'join' })
 })
+
+test('a configured controller that a recovery has removed joins, instead of founding a cluster', async () => {
+  const recovered = { ...EMPTY, clusterId: 'c', controllerIds: [3] }
+  assert.deepEqual(await plan({}, { 2: EMPTY, 3: recovered }), { kind: 'join' })
+})

@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { requiredReplicaCount } from '../../metadata/recovery-state.ts'
+import { DecisionCluster } from '../../testing/decision-cluster.ts'
+import { lacksRedundancy } from './recovery-decisions.ts'
+
+const RECOVER_CONTROLLERS = {
+  type: 'recover-controllers',
+  controllerId: 3,
+  survivors: [{ brokerId: 3, generation: 1 }],
+  lostBrokerIds: [1, 2],
+} as const
+
+/** Recovers a cluster of three brokers on broker 3, and repeats every command as a resumed recovery would. */
+function recoveredCluster(featureLevel?: number): DecisionCluster {
+  const cluster = new DecisionCluster(['a', 'b', 'c'], featureLevel)
+  const topicId = cluster.createOn('orders', [[1, 2, 3]])
+  const partitions = [{ topicId, partition: 0, brokerId: 3, sourceGeneration: 0, endOffset: 7, leaderEpoch: 100_001 }]
+  cluster.downIds.add(1).add(2)
+  for (let attempt = 0; attempt < 2; attempt++) {
+    cluster.run(RECOVER_CONTROLLERS)
+    cluster.run({ type: 'recover-partitions', partitions })
+  }
+  cluster.run({ type: 'complete-recovery' })
+  return cluster
+}
+
+function requiredCount(cluster: DecisionCluster): number {
+  return requiredReplicaCount(cluster.image, 'orders', cluster.topic('orders').partitions[0]!)
+}
+
+test('the survivor becomes the only controller and replica once, and the feature level is raised', () => {
+  const cluster = recoveredCluster(2)
+  const { controllers, featureLevel, nextProducerId } = cluster.image
+  assert.deepEqual(controllers, [{ brokerId: 3, generation: 1 }])
+  assert.deepEqual(cluster.topic('orders').partitions[0]?.replicas, [{ brokerId: 3, generation: 1 }])
+  assert.equal(featureLevel, 3)
+  assert.equal(Math.floor(nextProducerId / 1e9), 1, 'producer ids are skipped once')
+})
+
+test('the data directory of a lost broker is refused', () => {
+  assert.throws(() => recoveredCluster().register(1), { code: 'BROKER_DECOMMISSIONED' })
+})
+
+test('a partition is under-replicated until its replicas are restored on new brokers', () => {
+  const cluster = recoveredCluster()
+  for (const brokerId of [4, 5]) {
+    assert.ok(lacksRedundancy(cluster.image))
+    assert.equal(requiredCount(cluster), 3)
+    cluster.register(brokerId)
+    cluster.run({ type: 'restore-redundancy' })
+    cluster.completeMoves('orders')
+  }
+  assert.deepEqual(cluster.brokerIdsOf('orders'), [[3, 4, 5]])
+  assert.ok(!lacksRedundancy(cluster.image))
+})
+
+test('an operator can accept fewer replicas', () => {
+  const cluster = recoveredCluster()
+  for (const brokerId of [1, 2]) cluster.run({ type: 'maybe-remove-broker', brokerId })
+  cluster.run({ type: 'change-replication-factor', name: 'orders', replicationFactor: 1 })
+  assert.equal(requiredCount(cluster), 1)
+})
