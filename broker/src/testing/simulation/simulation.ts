@@ -68,7 +68,9 @@ export async function simulateBroker(
   operator.createTopics()
   await world.run(() => {
     if (world.now > BOOTSTRAP_TIMEOUT_MS) world.violate('progress-after-healing', 'the cluster does not bootstrap')
-    return operator.hasTopics
+    // A broker that has never joined the cluster could not survive a disaster.
+    const isWaitingForJoins = options.hasDisaster && [...cluster.brokers.values()].some(({ core }) => core === null)
+    return operator.hasTopics && !isWaitingForJoins
   })
   if (world.violation === null) {
     clients.start()
