@@ -18,6 +18,7 @@ import { PROCESS_FAULTS } from './nemesis/process-faults.ts'
 import { queueFaults } from './queues/queue-faults.ts'
 import { renderQueueReport } from './queues/queues-report.ts'
 import { runQueues } from './queues/run-queues.ts'
+import { runLargeRepair } from './recovery/large-repair.ts'
 import { DISASTERS, runRecovery } from './recovery/run-recovery.ts'
 import { renderReport } from './report.ts'
 import { runChaos } from './run-chaos.ts'
@@ -43,6 +44,7 @@ interface Flags {
   readonly records: number
   readonly sessionTimeout: number
   readonly input?: string
+  readonly gib: number
   readonly out: string
   readonly keep: boolean
 }
@@ -58,6 +60,7 @@ const SCENARIOS = [
   'transactions',
   'services',
   'recovery',
+  'large-repair',
 ] as const
 /** Default number of idle partitions in the scenario `partitions`. */
 const IDLE_PARTITION_COUNT = 10_000
@@ -119,7 +122,7 @@ const program = new Command('chaos')
   .addOption(
     new Option(
       '--scenario <name>',
-      'chaos: all faults; failover: write gaps after leader failures and planned transfers; full-disk: disks fill up and empty, and all brokers restart; partitions: brokers with thousands of idle partitions are killed, paused and restarted; groups: a consumer group under faults; queues: a work queue under faults; transactions: transactions over several partitions under faults; services: processes that read and write in transactions, killed 200 times; recovery: disasters that are resolved by following the runbook',
+      'chaos: all faults; failover: write gaps after leader failures and planned transfers; full-disk: disks fill up and empty, and all brokers restart; partitions: brokers with thousands of idle partitions are killed, paused and restarted; groups: a consumer group under faults; queues: a work queue under faults; transactions: transactions over several partitions under faults; services: processes that read and write in transactions, killed 200 times; recovery: disasters that are resolved by following the runbook; large-repair: one flipped bit in a large partition',
     )
       .choices(SCENARIOS)
       .default('chaos'),
@@ -137,6 +140,7 @@ const program = new Command('chaos')
     '--input <dir>',
     'groups: directory of .log files whose lines are the records; default: the flights of the demo',
   )
+  .option('--gib <n>', 'large-repair: size of the partition in GiB', parsePositiveNumber, 10)
   .option('--out <dir>', 'directory for data, logs and histories', join(import.meta.dirname, '../../../out/chaos'))
   .option('--keep', 'keep the output directory even without a violation', false)
 
@@ -150,6 +154,7 @@ async function main(): Promise<number> {
   if (scenario === 'failover') return runFailover({ rounds: rounds ?? FAILOVER_ROUNDS, brokerCount, directory, log })
   if (scenario === 'recovery')
     return runRecovery(flags.faults?.split(',') ?? Object.keys(DISASTERS), rounds ?? 1, { directory, log })
+  if (scenario === 'large-repair') return runLargeRepair(flags.gib * 2 ** 30, { directory, log }).then(() => 0)
   if (scenario === 'full-disk' && !hasMountNamespace()) {
     const reason = smallDiskSkipReason()
     if (reason === null) return await rerunInMountNamespace()

@@ -44,8 +44,8 @@ export class Host {
     return this.#exited
   }
 
-  get isRunning(): boolean {
-    return this.#child !== null
+  get pid(): number | undefined {
+    return this.#child?.pid
   }
 
   /** Starts the broker without waiting for it, because it does not become ready without the controllers. */
