@@ -113,3 +113,10 @@ test('properties are read back as written; other text gives null', () => {
     assert.equal(parseMetaProperties(text), null)
   }
 })
+
+test('a fenced directory is refused with the reason, also if it is closed at once', async (t) => {
+  const path = await freshDirectory(t)
+  const directory = await DataDirectory.open({ path, brokerId: 1 })
+  await Promise.all([directory.fence('broker 1 was declared lost'), directory.close()])
+  assert.match((await refusal(path, 'REGISTRATION_REFUSED')).message, /broker 1 was declared lost/)
+})
