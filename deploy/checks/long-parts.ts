@@ -57,6 +57,7 @@ const PARTS: readonly LongPart[] = [
   { name: 'memory-limit', depth: 1, files: ['cluster/memory-limit'] },
   { name: 'languages', depth: 2, files: ['docs/other-languages'] },
   { name: 'platforms', depth: 1, files: ['packages/platforms'] },
+  { name: 'compat-recovery', depth: 1, files: ['compat/recovered-data'] },
   { name: 'compat-api', depth: 1, files: ['compat/api'] },
   { name: 'compat-mixed', depth: 1, files: ['compat/mixed-cluster'] },
 ]

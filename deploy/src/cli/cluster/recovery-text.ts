@@ -70,7 +70,8 @@ export function renderReport({ loweredOffsets, transactions }: RecoveryReport): 
 function metadataText({ controllers }: RecoveryPlan): string {
   if (controllers === null) return 'unaffected: the controllers have a majority'
   const { brokerId, lastTimestampMs } = controllers
-  return `from broker ${brokerId}; any change to topics, settings, users or ACLs after ${timeText(lastTimestampMs)} is lost`
+  const since = lastTimestampMs < 0 ? 'that it lacks' : `after ${timeText(lastTimestampMs)}`
+  return `from broker ${brokerId}; any change to topics, settings, users or ACLs ${since} is lost`
 }
 
 function lossText({ source, endOffset, knownEndOffset }: PartitionRecoveryPlan): string {

@@ -1,0 +1,37 @@
+/**
+ * The archived data of earlier releases.
+ *
+ * Each archive in `testdata/data` has the directories of three brokers that were stopped or killed (`data`), the results of
+ * observations.ts on that release (`expected`), a finished replay (`replay`, `plan.json`), and since 0.2.0 a backup (`backup`).
+ */
+import assert from 'node:assert/strict'
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { TemporaryDirectory } from '../temporary-directory.ts'
+import { type Cli, linesOf } from './cli.ts'
+import { OBSERVATIONS } from './observations.ts'
+
+export const ARCHIVES: string = join(import.meta.dirname, 'testdata', 'data')
+const HOUR_MS = 3_600_000
+
+/**
+ * Node flags that set a broker's clock to an hour after the archive was written. With the real clock its offsets and records would
+ * expire one day, and its schedules would fire.
+ */
+export function clockFlags(directory: TemporaryDirectory): string[] {
+  const { createdAtMs } = JSON.parse(readFileSync(directory.join('plan.json'), 'utf8')) as { createdAtMs: number }
+  const script = `const now = Date.now; Date.now = () => now() + ${createdAtMs + HOUR_MS - Date.now()}`
+  return [`--import=data:text/javascript,${encodeURIComponent(script)}`]
+}
+
+/** Asserts that clients observe what they did on the earlier release. */
+export async function compare(cli: Cli, expectedDir: string): Promise<void> {
+  for (const name of readdirSync(expectedDir)) {
+    const observe = OBSERVATIONS.get(name)
+    assert.ok(observe !== undefined, `observations.ts has no query for ${name}`)
+    const text = readFileSync(join(expectedDir, name), 'utf8')
+    const observed = await observe(cli)
+    if (name.endsWith('.json')) assert.deepEqual({ [name]: observed }, { [name]: JSON.parse(text) })
+    else assert.deepEqual({ [name]: (observed as string[]).toSorted() }, { [name]: linesOf(text).sort() })
+  }
+}

@@ -1,0 +1,44 @@
+/** One data directory of an earlier release is enough to recover its cluster, with every kind of state. */
+import { execFile } from 'node:child_process'
+import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { promisify } from 'node:util'
+import { extract } from 'tar'
+import { BrokerProcess } from '../../cli/cluster/broker-process.ts'
+import { planDevCluster } from '../../cli/cluster/dev-topology.ts'
+import { TemporaryDirectory } from '../temporary-directory.ts'
+import { ARCHIVES, clockFlags, compare } from './archives.ts'
+import { Cli } from './cli.ts'
+
+const MAIN_PATH = join(import.meta.dirname, '../../main.ts')
+const HOST = '127.0.0.1'
+
+for (const archive of readdirSync(ARCHIVES)) {
+  test(archive, async () => {
+    using directory = new TemporaryDirectory()
+    await extract({ file: join(ARCHIVES, archive), cwd: directory.path, strict: true })
+    const nodeFlags = clockFlags(directory)
+    const survivorDir = directory.join('data', 'broker-1')
+    const listeners = ['--set', `listen=${HOST}:0`, '--set', `peer.listen=${HOST}:0`]
+    const command = ['cluster', 'recover', '--data', survivorDir, ...listeners, '--lost', '2,3', '--yes']
+    const nodeArgs = ['--conditions=typescript-source', ...nodeFlags, MAIN_PATH]
+    await promisify(execFile)(process.execPath, [...nodeArgs, ...command])
+
+    // The replacements have the ids and settings of the lost brokers.
+    const brokers: BrokerProcess[] = []
+    try {
+      for (const broker of await planDevCluster({ brokerCount: 3, basePort: 0, host: HOST })) {
+        const dataDir = broker.brokerId === 1 ? survivorDir : directory.join(`replacement-${broker.brokerId}`)
+        brokers.push(
+          await BrokerProcess.start({ ...broker, host: HOST, dataDir, logPath: `${dataDir}.log`, nodeFlags }),
+        )
+      }
+      const cli = new Cli(brokers.map(({ address }) => address).join(','))
+      await cli.run(['cluster', 'ready', '--wait', '3m'])
+      await compare(cli, directory.join('expected'))
+    } finally {
+      await Promise.all(brokers.map((broker) => broker.stop()))
+    }
+  })
+}
