@@ -384,6 +384,19 @@ test('timestamps and epochs are looked up among committed data', async () => {
   await core.stop()
 })
 
+test('a log that has none of the epochs up to the one of a reader was truncated at its start', async () => {
+  const world = newWorld()
+  await (await startWithTopic(world)).stop()
+  const core = await BrokerCore.start(world)
+  const partition = core.partition('orders')
+  const earlierEpoch = partition.bounds().leaderEpoch - 1
+  assert.equal(partition.checkEpoch(earlierEpoch, 2)?.metadata['endOffset'], '0')
+  await core.produce('orders', clientBatch('a', { recordCount: 3 }))
+  assert.equal(partition.checkEpoch(earlierEpoch, 2)?.metadata['endOffset'], '0')
+  assert.equal(partition.checkEpoch(earlierEpoch, 0), null)
+  await core.stop()
+})
+
 test('an idle partition runs no timers, and a batch resumes them', async () => {
   const world = newWorld()
   const core = await startWithTopic(world)

@@ -83,7 +83,7 @@ export class ReadPath {
    * this broker does not know yet; OFFSET_OUT_OF_RANGE if the log was truncated below the offset.
    */
   checkEpoch(lastEpoch: number, offset: number): StratalogError | null {
-    const { topic, partition, log, group } = this.#parts
+    const { topic, partition, log, group, errors } = this.#parts
     const { leaderEpoch } = group
     if (lastEpoch > leaderEpoch) {
       const text = `leader epoch ${lastEpoch} is newer than this broker's ${leaderEpoch}`
@@ -91,8 +91,9 @@ export class ReadPath {
     }
     // If all epochs of this log are newer, the reader's epoch ends where they begin. That is so after a partition has
     // restarted empty. After retention, the reader's offset is not beyond that point.
-    const [oldest] = log.epochs.entries
-    const beforeOldest = oldest === undefined ? null : { epoch: lastEpoch, endOffset: oldest.startOffset }
+    const isNewLeader = lastEpoch < leaderEpoch && errors.current() === null
+    const oldestStart = log.epochs.entries[0]?.startOffset ?? (isNewLeader ? log.logEndOffset : null)
+    const beforeOldest = oldestStart === null ? null : { epoch: lastEpoch, endOffset: oldestStart }
     const epochEnd = log.epochs.endOffsetFor(lastEpoch, log.logEndOffset) ?? beforeOldest
     if (epochEnd === null || offset <= epochEnd.endOffset) return null
     const text = `offset ${offset} was read in leader epoch ${lastEpoch}, which ends at ${epochEnd.endOffset} here: the log was truncated`
