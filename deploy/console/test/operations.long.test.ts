@@ -187,3 +187,11 @@ test('differing replication factors are shown as a range, and changed to one', o
   await visitor.waitFor('2 partitions, 3 replicas')
   visitor.assertNoFaults('replication factor')
 })
+
+test('a change that needs no dialog shows its failure', options, async () => {
+  await visitor.open('/brokers', 'Balance')
+  await visitor.page.route('**/v1/balance/pause', (route) => route.abort())
+  await click('Pause')
+  await visitor.page.getByRole('dialog').getByText('the change may or may not be applied').waitFor()
+  await submit('Close')
+})

@@ -3,15 +3,15 @@
  * command, and a submit button. Irreversible changes require typing a name. The dialog closes when the broker has
  * confirmed.
  */
-import type { ApiError } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { ApiResponseError, UnreachableError } from '../api/client.ts'
+import { ApiResponseError } from '../api/client.ts'
 import { refreshAll } from '../api/source.ts'
 import { closeDialog, FormButtons } from '../frame/dialog.tsx'
 import { StatusMessage, type Tone } from '../parts/basics.tsx'
 import { ErrorMessage } from '../parts/section.tsx'
 import { CliCommand } from '../parts/shell.tsx'
+import { type ChangeError, ChangeFailure, toChangeError } from './change-failure.tsx'
 
 export interface Preview {
   readonly text: ComponentChildren
@@ -47,7 +47,7 @@ export function Action(props: ActionProps) {
   const { previewKey, preview, cliArgs, cliInput, submitLabel, onSubmit: applyChange, children } = props
   const { key: previewedKey, outcome } = usePreview(previewKey, preview)
   const [typedConfirmation, setTyped] = useState('')
-  const [failure, setFailure] = useState<ApiError | string | null>(null)
+  const [failure, setFailure] = useState<ChangeError | null>(null)
   const [isSubmitting, setIsSubmitting] = useState(false)
   const currentPreview = outcome instanceof ApiResponseError ? null : outcome
   const confirm = currentPreview?.confirm ?? null
@@ -64,9 +64,7 @@ export function Action(props: ActionProps) {
       closeDialog()
       await refreshAll()
     } catch (error) {
-      if (error instanceof ApiResponseError) setFailure(error.error)
-      else if (error instanceof UnreachableError) setFailure('No response: the change may or may not be applied.')
-      else throw error
+      setFailure(toChangeError(error))
     } finally {
       setIsSubmitting(false)
     }
@@ -95,8 +93,7 @@ export function Action(props: ActionProps) {
           />
         </p>
       )}
-      {typeof failure === 'string' && <StatusMessage tone="bad">{failure}</StatusMessage>}
-      {failure !== null && typeof failure === 'object' && <ErrorMessage error={failure} />}
+      {failure !== null && <ChangeFailure error={failure} />}
       <FormButtons
         submit={submitLabel}
         className={confirm === null ? 'main' : 'danger'}

@@ -1,9 +1,10 @@
 /** Shows the state of replica balancing, with buttons to start, pause and resume it. */
 import type { Balance } from '@stratalog/proto/http-api'
 import { openBalanceDialog } from '../actions/balance-actions.tsx'
+import { applyAtOnce } from '../actions/change-failure.tsx'
 import { callApi } from '../api/client.ts'
 import { mayAlterCluster } from '../api/session.ts'
-import { refreshAll, useSource } from '../api/source.ts'
+import { useSource } from '../api/source.ts'
 import { counted } from '../format/numbers.ts'
 import { SectionHead } from '../parts/basics.tsx'
 import { Section, toSentence } from '../parts/section.tsx'
@@ -36,10 +37,6 @@ export function BalanceSection() {
 }
 
 function Buttons({ isPaused, isIdle }: { readonly isPaused: boolean; readonly isIdle: boolean }) {
-  const change = async (id: 'pauseBalancing' | 'resumeBalancing'): Promise<void> => {
-    await callApi(id, {})
-    await refreshAll()
-  }
   return (
     <p class="buttons">
       {isIdle && (
@@ -48,11 +45,11 @@ function Buttons({ isPaused, isIdle }: { readonly isPaused: boolean; readonly is
         </button>
       )}
       {isPaused ? (
-        <button type="button" onClick={() => change('resumeBalancing')}>
+        <button type="button" onClick={() => applyAtOnce('Resume balancing', callApi('resumeBalancing', {}))}>
           Resume
         </button>
       ) : (
-        <button type="button" onClick={() => change('pauseBalancing')}>
+        <button type="button" onClick={() => applyAtOnce('Pause balancing', callApi('pauseBalancing', {}))}>
           Pause
         </button>
       )}

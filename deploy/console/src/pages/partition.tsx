@@ -1,9 +1,10 @@
 /** The page of a partition and its Raft group: leader history, replica progress and the committed offset. */
 import type { PartitionDetails, Replica, Topic } from '@stratalog/proto/http-api'
+import { applyAtOnce } from '../actions/change-failure.tsx'
 import { openDeleteRecords, openMove, openTransfer } from '../actions/partition-actions.tsx'
 import { callApi } from '../api/client.ts'
 import { mayAlterCluster, mayDoOnTopic } from '../api/session.ts'
-import { refreshAll, useSource } from '../api/source.ts'
+import { useSource } from '../api/source.ts'
 import { counted, integerOrUnknown } from '../format/numbers.ts'
 import { brokerPageUrl, topicPageUrl } from '../frame/router.ts'
 import { SectionHead, Time } from '../parts/basics.tsx'
@@ -160,10 +161,7 @@ function ReplicaTable({ details: { replicas, flushedEndOffsets } }: { readonly d
 function Buttons({ topic, details, topicInfo }: PartitionProps & { readonly topicInfo: Topic | null }) {
   const { partition, targetReplicas, replicas } = details
   const isMoving = targetReplicas !== null && targetReplicas.length > 0
-  const cancelMove = async (): Promise<void> => {
-    await callApi('cancelMove', { topic, partition })
-    await refreshAll()
-  }
+  const cancelMove = (): Promise<void> => applyAtOnce('Cancel the move', callApi('cancelMove', { topic, partition }))
   return (
     <p class="buttons">
       {mayAlterCluster() && replicas.length > 1 && (
