@@ -277,3 +277,15 @@ test('a leader whose log was truncated considers matching replicas caught up, ev
   )
   await set.close()
 })
+
+test('a new replica is not promoted before it has the records that were written just before an idle period', async () => {
+  const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], tailBytes: 0, catchUpBytesPerSecond: 200_000 })
+  const leader = await set.awaitLeader()
+  for (let i = 0; i < 20; i++) await set.produce(clientBatch(`b${i}`, { valueBytes: 150_000 }))
+  await set.run(15_000)
+  const { logEndOffset } = leader.bounds()
+  await set.add(4)
+  await reconciled(set, replicasOn(1, 2, 3, 4))
+  assert.ok(set.at(4).bounds().logEndOffset >= logEndOffset)
+  await set.close()
+})

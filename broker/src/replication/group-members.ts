@@ -149,6 +149,12 @@ export class ReplicaLiveness {
     return this.#senders.includes(node) || this.#previousSenders.includes(node)
   }
 
+  /** Call it instead of {@link tick} while the group is idle. A log then needs all of `end` to count as caught up. */
+  pauseAt(end: Position): void {
+    this.#logEndAtPeriodStart = end
+    this.#logEndAtPreviousPeriodStart = end
+  }
+
   /** Advances the time by one tick. `end` is the end of this node's log. */
   tick(end: Position): void {
     if (++this.#ticks % this.#periodTicks !== 0) return

@@ -347,7 +347,8 @@ export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candid
     this.#storage.tick()
     this.#diskSpaceGate.tick()
     // A node that is quiescent or about to be sends no heartbeats, so its peers' silence means nothing.
-    if (!this.#node.quiescing && !this.#node.quiescent) this.#liveness.tick(this.#node.endPosition)
+    if (this.#node.quiescing || this.#node.quiescent) this.#liveness.pauseAt(this.#node.endPosition)
+    else this.#liveness.tick(this.#node.endPosition)
     this.#campaignPolicy.tick()
     this.#drain()
     this.#isTicking = !this.#node.quiescent
