@@ -133,6 +133,8 @@ export class QuorumMember {
     network.setPeers(addresses())
     const generation = plan.kind === 'resume' ? plan.generation : (registration?.metadataGeneration ?? 0)
     await this.#startComponents(await this.#openReplica(generation, plan.kind === 'found' ? plan.voters : null))
+    // The stored metadata has the addresses of controllers that the settings do not list. An election needs them.
+    network.setPeers(addresses())
     // A sole initial controller can bootstrap the cluster now, without waiting for its periodic tasks to run.
     if (this.metadataLog.isLeader && this.image.clusterId === null) await this.#duties?.bootstrapCluster()
     registration ??= await this.#register(() => this.metadataLog.isLeader)
