@@ -54,8 +54,8 @@ test('a batch that is corrupt on two brokers is reported until the third returns
   await Promise.all(
     [one, two].flatMap((broker) => [flipBit(partitionFile(broker), 30), flipBit(metadataFile(broker), 30)]),
   )
-  await until(one, '/v1/cluster', /t-0 is damaged.*CRC.*the repair waits for other replicas/)
-  await until(one, '/v1/cluster', /__cluster_metadata-0.*because of corruption/)
+  await until(one, '/v1/cluster', /-0 is damaged.*CRC.*the repair waits for other replicas/)
+  await until(one, '/v1/cluster', /(__cluster_metadata-0 and t-0|t-0 and __cluster_metadata-0) because of corruption/)
   await until(one, '/v1/topics/t/partitions', /"damaged"/)
   await until(two, '/metrics', /^stratalog_replicas_failed 2$/m)
 
