@@ -4,12 +4,15 @@
  * The broker is started in this process and connects to the other survivors, but it never serves clients. Access to
  * its files therefore takes the place of authentication.
  */
+import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
+import { connect } from 'node:net'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { isStratalogError, messageOf, withResolvers } from '@stratalog/proto'
 import { Broker } from './broker.ts'
 import { type ConfigInputs, loadConfig } from './config/load-config.ts'
+import type { PeerAddress } from './peer/peer-network.ts'
 import { createLogger } from './runtime/logger.ts'
 import { StartupError } from './runtime/startup-error.ts'
 import type { ClusterRecovery, RecoveryPlan, RecoveryReport } from './service/recovery/cluster-recovery.ts'
@@ -17,6 +20,11 @@ import { META_PROPERTIES_FILE, parseMetaProperties } from './storage/data-direct
 
 export interface StoppedBrokerRecovery {
   plan(): Promise<RecoveryPlan>
+  /**
+   * Returns those of these brokers whose peer address accepts connections. They may be running, and reject this broker
+   * because it was started without its TLS settings.
+   */
+  listeningBrokers(brokerIds: readonly number[]): Promise<number[]>
   /** Runs the plan with this id, if it still holds. */
   run(planId: string): Promise<RecoveryReport>
 }
@@ -25,6 +33,7 @@ const WHOLE_CLUSTER = { includesControllers: true, topic: null, partitions: [] }
 /** How long planning is retried while this broker or another survivor opens its metadata log. */
 const START_TIMEOUT_MS = 30_000
 const RETRY_MS = 200
+const CONNECT_TIMEOUT_MS = 2000
 
 /**
  * Calls `use` while the broker runs, and then stops it.
@@ -49,6 +58,7 @@ export async function withStoppedBroker<Result>(
   const used = created.promise.then((recovery) =>
     use({
       plan: () => planWithRetries(recovery, stopping.signal),
+      listeningBrokers: (brokerIds) => listeningBrokers(recovery, brokerIds),
       run: (planId) => recovery.run(WHOLE_CLUSTER, planId, null),
     }),
   )
@@ -87,5 +97,23 @@ async function planWithRetries(recovery: ClusterRecovery, signal: AbortSignal): 
       if (!isStratalogError(error) || !error.retriable || performance.now() > deadlineMs) throw error
     }
     await delay(RETRY_MS, undefined, { signal })
+  }
+}
+
+async function listeningBrokers(recovery: ClusterRecovery, brokerIds: readonly number[]): Promise<number[]> {
+  const results = await Promise.all(brokerIds.map((brokerId) => acceptsConnections(recovery.peerAddressOf(brokerId))))
+  return brokerIds.filter((_, index) => results[index])
+}
+
+async function acceptsConnections(address: PeerAddress | null): Promise<boolean> {
+  if (address === null) return false
+  const socket = connect(address.port, address.host)
+  try {
+    await once(socket, 'connect', { signal: AbortSignal.timeout(CONNECT_TIMEOUT_MS) })
+    return true
+  } catch {
+    return false
+  } finally {
+    socket.destroy()
   }
 }

@@ -58,6 +58,7 @@ const PARTS: readonly LongPart[] = [
   { name: 'truncation', depth: 1, files: ['cluster/truncation', 'kafka-compat/recovery'] },
   { name: 'languages', depth: 2, files: ['docs/other-languages'] },
   { name: 'platforms', depth: 1, files: ['packages/platforms'] },
+  { name: 'disasters', depth: 1, files: ['chaos/test/disasters'] },
   { name: 'compat-recovery', depth: 1, files: ['compat/recovered-data'] },
   { name: 'compat-api', depth: 1, files: ['compat/api'] },
   { name: 'compat-mixed', depth: 1, files: ['compat/mixed-cluster'] },

@@ -68,7 +68,7 @@ export class MetadataReplica {
 
   /** Reopens the log as the only voter of a later generation; see PartitionSpec.recoveryTerm. Can be retried. */
   async takeOver(generation: number, recoveryTerm: number): Promise<Partition> {
-    await this.#partition.close(new StratalogError('SHUTTING_DOWN', 'the metadata log is being recovered'))
+    await this.#partition.closeForRecovery(new StratalogError('SHUTTING_DOWN', 'the metadata log is being recovered'))
     this.#partition = await openPartition(this.#options, generation, null, null, recoveryTerm)
     this.#generation = generation
     return this.#partition

@@ -276,9 +276,10 @@ export function findTopic(image: MetadataImage, name: string): TopicImage | Stra
 export function findPartition(topic: TopicImage, partition: number): PartitionImage | StratalogError {
   const count = topic.partitions.length
   const text = `topic ${topic.name} has no partition ${partition}; it has ${count}, numbered from 0`
+  const hint = 'Check the partition number with `stratalog topic describe`.'
   return (
     topic.partitions[partition] ??
-    new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', text, { topic: topic.name, partition })
+    new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', text, { topic: topic.name, partition, hint })
   )
 }
 

@@ -48,7 +48,8 @@ function checkRange({ brokers }: MetadataImage, { name }: TopicImage, factor: nu
   const min = isInternalTopic(name) ? Math.min(OFFSETS_REPLICATION_FACTOR, brokers.size) : 1
   if (Number.isInteger(factor) && factor >= min && factor <= brokers.size) return null
   const text = `replication factor is ${factor}; for topic ${name} it must be ${min} to ${brokers.size}, the number of brokers`
-  return new StratalogError('INVALID_REPLICATION_FACTOR', text, { topic: name })
+  const details = factor < min && min > 1 ? { hint: 'An internal topic cannot have fewer replicas.' } : {}
+  return new StratalogError('INVALID_REPLICATION_FACTOR', text, { topic: name, ...details })
 }
 
 function chooseBrokers(

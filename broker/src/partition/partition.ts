@@ -49,7 +49,7 @@ import { type DeletionListener, type DeletionOutcome, RecordDeletion } from './r
 import { type FailureListener, ReplicaFailures, reportLost } from './replica-failures.ts'
 import { enforceRetention, reportLogStateChange, scrubReplica, trimLog } from './replica-maintenance.ts'
 import { ReplicaRepairer } from './replica-repairer.ts'
-import { type ReplicaSurvey, surveyOf } from './replica-survey.ts'
+import { type ReplicaSurvey, surveyOf, verifiedCondition } from './replica-survey.ts'
 import { RestorePath, type StoredRange } from './restore-path.ts'
 import { PartitionTraffic } from './traffic.ts'
 import { isTransactionalEntry, TransactionPath } from './transaction-path.ts'
@@ -360,6 +360,13 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     return { ...survey, knownCommit, condition: this.problem()?.code === 'PARTITION_DAMAGED' ? 'corrupt' : 'intact' }
   }
 
+  /** Like {@link survey}, but first reads the whole log to find corruption. */
+  async verifiedSurvey(): Promise<ReplicaSurvey | null> {
+    const isCorrupt = (await verifiedCondition(this.#log)) === 'corrupt'
+    const survey = this.survey()
+    return survey !== null && isCorrupt ? { ...survey, condition: 'corrupt' } : survey
+  }
+
   updateConfig(config: PartitionConfig): void {
     this.#config = config
     this.#appendPath?.updateConfig(config)
@@ -416,6 +423,15 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   async close(reason: StratalogError): Promise<void> {
     await this.stop(reason)
     await this.#log.close()
+  }
+
+  /**
+   * Closes the replica so that a recovery can reopen it. The checkpoint keeps that from verifying the newest batches,
+   * where one corrupt batch without a copy would make the whole log unusable.
+   */
+  async closeForRecovery(reason: StratalogError): Promise<void> {
+    await this.stop(reason)
+    await this.#log.checkpoint().finally(() => this.#log.close())
   }
 
   /** Stops the replica and deletes its directory. The deletion of the topic must already be durable. */
@@ -531,6 +547,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     if (repairPeers === undefined) return false
     this.#repairer ??= new ReplicaRepairer(this.#parts, new BatchRepair(this.#spec, repairPeers, logger), {
       mayBeCompacted: () => isCompacted(this.#config),
+      isRecovered: () => this.#spec.recoveryTerm !== undefined,
       onRepaired: () => this.#notify(),
       onCorruption: (corruption) => this.onCorruption(corruption),
     })

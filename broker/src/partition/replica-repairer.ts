@@ -18,6 +18,8 @@ const PENDING_COUNT_MAX = 16
 export interface RepairListener {
   /** Whether the replicas may hold different versions of a batch. */
   mayBeCompacted(): boolean
+  /** Whether a recovery has left this replica as the only one. It must keep serving, so that others can copy it. */
+  isRecovered(): boolean
   /** Called when corruption was repaired or has been removed. */
   onRepaired(): void
   /** Called when the replica should be abandoned and rebuilt. */
@@ -70,7 +72,7 @@ export class ReplicaRepairer {
 
   async #attempt(corruption: LogSegmentCorruptError): Promise<boolean> {
     const { log, errors } = this.#parts
-    const canRepair = errors.terminalError === null && this.#repair.hasPeers
+    const canRepair = errors.terminalError === null && (this.#repair.hasPeers || this.#listener.isRecovered())
     const outcome = canRepair
       ? await this.#repair.attempt(log.repairTarget(corruption), this.#listener.mayBeCompacted())
       : 'rebuild'

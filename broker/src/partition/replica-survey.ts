@@ -1,7 +1,7 @@
 /** Describes a replica, open or closed, for the planning of a disaster recovery. */
 import { logConfigOf } from '../log/log-config.ts'
 import type { PartitionLogOptions } from '../log/log-core.ts'
-import { LogError, LogIoError } from '../log/log-errors.ts'
+import { LogError, LogIoError, LogRepairPendingError, LogSegmentCorruptError } from '../log/log-errors.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import { mayLackAcknowledged } from '../replication/raft-group-state.ts'
 import { type GroupStateRow, raftGroupKey } from '../replication/raft-group-state-store.ts'
@@ -9,6 +9,8 @@ import { openRepairedLog } from './open-repaired-log.ts'
 import type { PartitionContext, PartitionSpec } from './partition-types.ts'
 import { ProducerStateUpdater } from './producer-state-updater.ts'
 import { directoryTopicId, isUnwritten } from './replica-directory.ts'
+
+const VERIFY_CHUNK_BYTES = 1024 * 1024
 
 /** The state of one replica on a surviving broker. */
 export interface ReplicaSurvey {
@@ -39,7 +41,11 @@ export interface ReplicaSurvey {
   readonly mayLackRecords: boolean
 }
 
-export type SurveyedReplica = Pick<PartitionSpec, 'topic' | 'topicId' | 'partition' | 'config' | 'directory'>
+export interface SurveyedReplica
+  extends Pick<PartitionSpec, 'topic' | 'topicId' | 'partition' | 'config' | 'directory'> {
+  /** Whether to read the whole log, in order to find corruption that is not known yet. */
+  readonly verifiesLog: boolean
+}
 
 /** @param log null if the replica has no usable log. */
 export function surveyOf(
@@ -87,11 +93,25 @@ export async function surveyClosedReplica(
   try {
     const log = await openRepairedLog(logOptionsOf(replica, row, context), replica, context)
     const survey = surveyOf(replica, row, log, fileSystem.boot)
-    await log.close()
-    return survey.endOffset < row.flushedEnd ? unusable : survey
+    const verified = replica.verifiesLog ? verifiedCondition(log) : Promise.resolve(survey.condition)
+    const condition = await verified.finally(() => log.close())
+    return survey.endOffset < row.flushedEnd ? unusable : { ...survey, condition }
   } catch (error) {
     if (error instanceof LogIoError || !(error instanceof LogError)) throw error
     return unusable
+  }
+}
+
+/** Reads the whole log. Errors: LOG_IO_FAILED, file system errors. */
+export async function verifiedCondition(log: PartitionLog): Promise<'intact' | 'corrupt'> {
+  if (log.sizeBytes === 0) return 'intact'
+  const buffer = Buffer.allocUnsafe(Math.min(log.sizeBytes, VERIFY_CHUNK_BYTES))
+  try {
+    for (let step = await log.scrub(null, buffer); step.next !== null; ) step = await log.scrub(step.next, buffer)
+    return 'intact'
+  } catch (error) {
+    if (error instanceof LogSegmentCorruptError || error instanceof LogRepairPendingError) return 'corrupt'
+    throw error
   }
 }
 

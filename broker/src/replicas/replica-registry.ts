@@ -12,7 +12,7 @@ import type { FailedReplica } from '../partition/open-replica.ts'
 import { Partition } from '../partition/partition.ts'
 import type { PartitionContext } from '../partition/partition-types.ts'
 import { isUnwritten, listDirectory, partitionDirectory } from '../partition/replica-directory.ts'
-import { type ReplicaSurvey, surveyClosedReplica } from '../partition/replica-survey.ts'
+import { type ReplicaSurvey, type SurveyedReplica, surveyClosedReplica } from '../partition/replica-survey.ts'
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
 import { sleepOn } from '../runtime/clock.ts'
 import { KeyedQueue } from '../runtime/keyed-queue.ts'
@@ -257,7 +257,7 @@ export class ReplicaRegistry {
    * Errors: disk errors.
    */
   survey(
-    topic: Pick<TopicAssignment, 'topic' | 'topicId' | 'config'>,
+    topic: Omit<SurveyedReplica, 'partition' | 'directory'>,
     partitions: readonly number[],
   ): Promise<ReplicaSurvey[]> {
     const { topicsDirectory, context } = this.#options
@@ -268,7 +268,7 @@ export class ReplicaRegistry {
         const directory = partitionDirectory(topicsDirectory, topic.topic, partition)
         const survey =
           open instanceof Partition
-            ? open.survey()
+            ? await (topic.verifiesLog ? open.verifiedSurvey() : open.survey())
             : await surveyClosedReplica({ ...topic, partition, directory }, context)
         if (survey !== null) surveys.push(survey)
       }
@@ -341,7 +341,10 @@ export class ReplicaRegistry {
     entry.failed.delete(partition)
     this.#listeners.notify()
     if (replica instanceof Partition) {
-      await this.#logOnFailure({ topic }, 'an abandoned replica was not closed cleanly', () => replica.close(reason))
+      const isRecovered = (assignment.recoveries?.get(partition)?.leaderEpoch ?? 0) > replica.recoveryEpoch
+      await this.#logOnFailure({ topic }, 'an abandoned replica was not closed cleanly', () =>
+        isRecovered ? replica.closeForRecovery(reason) : replica.close(reason),
+      )
     }
     this.#options.committedOffsets?.onReplicasRemoved(topic, new Set([partition]))
     entry.replicasByPartition.delete(partition)

@@ -25,7 +25,7 @@ export function recoveryProblems(image: MetadataImage, brokerId: number, metadat
     problems.push('a recovery is not complete: if it was interrupted, run `stratalog cluster recover` again')
   if (shortCount > 0) {
     problems.push(
-      `${pluralize(shortCount, 'partition')} lost replicas in a disaster: they are restored as brokers join, unless you lower the topic's replication factor`,
+      `${pluralize(shortCount, 'partition')} ${shortCount === 1 ? 'has' : 'have'} fewer replicas since a recovery: replicas are added as brokers join, unless you lower the topic's replication factor`,
     )
   }
   return problems

@@ -6,6 +6,7 @@ import type { PartitionFilter } from '../../controller/recovery/recovery-planner
 import type { MetadataSurvey } from '../../controller/recovery/recovery-types.ts'
 import { type MetadataImage, replicaOfPartition } from '../../metadata/metadata-image.ts'
 import { isFenced } from '../../metadata/recovery-state.ts'
+import { isInternalTopic } from '../../metadata/topic-name.ts'
 import { openingError } from '../../partition/partition-errors.ts'
 import type { ReplicaSurvey } from '../../partition/replica-survey.ts'
 import { isUnknownRequest } from '../../peer/peer-requests.ts'
@@ -94,7 +95,9 @@ export class SurvivorSurvey {
     const surveys: ReplicaSurvey[][] = []
     await runBounded(topics, CONCURRENT_TOPICS_MAX, async ({ configs, partitions, ...name }) => {
       const config = resolveTopicConfig(new Map(Object.entries(configs)), this.#options.topicDefaults)
-      const described = this.#context.registry.survey({ ...name, config }, partitions).catch((error: unknown) => {
+      // A coordinator cannot start from a log with a corrupt batch. Other logs may be too large to verify.
+      const surveyed = { ...name, config, verifiesLog: isInternalTopic(name.topic) }
+      const described = this.#context.registry.survey(surveyed, partitions).catch((error: unknown) => {
         throw openingError(error, { topic: name.topic, partition: partitions[0] ?? 0 })
       })
       surveys.push(await described)

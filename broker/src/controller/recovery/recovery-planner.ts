@@ -6,6 +6,7 @@
  */
 import { StratalogError } from '@stratalog/proto'
 import { type MetadataImage, type PartitionImage, replicaOfPartition } from '../../metadata/metadata-image.ts'
+import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { ReplicaSurvey } from '../../partition/replica-survey.ts'
 import { nodeOfReplica } from '../../replication/raft-ids.ts'
 import { acceptsNewReplicas, ReplicaPlacer } from '../placement.ts'
@@ -99,10 +100,16 @@ export function planPartitions(
         .sort((a, b) => a - b)
         .flatMap((brokerId) => assignedReplica(partition, topicId, brokerId, storedOn(brokerId)) ?? [])
       if (hasMajority(replicas, initialVotersOf(partition))) continue
-      plans.push({ topic: name, topicId, partition: partition.partition, ...choose(partition, replicas, placer) })
+      const candidates = isInternalTopic(name) ? replicas.map(unusableIfCorrupt) : replicas
+      plans.push({ topic: name, topicId, partition: partition.partition, ...choose(partition, candidates, placer) })
     }
   }
   return plans
+}
+
+/** A coordinator must read its whole log, so a corrupt replica of an internal topic is of no use. */
+function unusableIfCorrupt(replica: Survivor): Survivor {
+  return replica.condition === 'corrupt' ? { ...replica, condition: 'unusable' } : replica
 }
 
 function survivorPlacer(image: MetadataImage, surveys: ReadonlyMap<number, unknown>): ReplicaPlacer {

@@ -17,7 +17,7 @@ export interface MetadataSurvey {
  * The source of a recovered partition's records:
  * - `intact`: a surviving replica.
  * - `corrupt`: a surviving replica that has unreadable batches.
- * - `unusable`: none, because no surviving replica opens. The partition restarts empty.
+ * - `unusable`: none, because no surviving replica opens, or a coordinator could not read it. The partition restarts empty.
  * - `none`: none, because no replica survives. The partition restarts empty.
  */
 export type RecoverySource = 'intact' | 'corrupt' | 'unusable' | 'none'

@@ -6,6 +6,7 @@ import { StratalogError } from '@stratalog/proto'
 import type { PlanningResult, RecoveryScope } from '../../cluster/recovery/recovery-planning.ts'
 import type { RecoveryPlan } from '../../controller/recovery/recovery-types.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
+import type { PeerAddress } from '../../peer/peer-network.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import { PLAN_RECOVERY, RUN_RECOVERY } from './forwarded-requests.ts'
 import { type RecoveryReport, RecoveryRun, type RecoveryRunOptions } from './recovery-run.ts'
@@ -70,6 +71,12 @@ export class ClusterRecovery {
     } finally {
       latest.isRunning = false
     }
+  }
+
+  /** The registered peer address of a broker; null if it is unknown. */
+  peerAddressOf(brokerId: number): PeerAddress | null {
+    const broker = this.#options.controller().image.brokers.get(brokerId)
+    return broker === undefined ? null : { host: broker.peerHost, port: broker.peerPort }
   }
 
   /** Ends a recovery in progress at its next step. */

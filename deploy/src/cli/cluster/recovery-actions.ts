@@ -1,6 +1,6 @@
 /** `stratalog cluster recover` and `stratalog partition recover`: print the plan, confirm it, and run it. */
 import type { RecoveryPlan, RecoveryReport, RecoveryScope } from '@stratalog/client'
-import { pluralize } from '@stratalog/proto'
+import { isStratalogError, pluralize, StratalogError } from '@stratalog/proto'
 import { type ConfigOptions, configInputs } from '../broker/config-inputs.ts'
 import { usageError } from '../command-error.ts'
 import { confirm } from '../confirm.ts'
@@ -21,6 +21,8 @@ interface RecoverOptions extends ClusterOptions {
 /** A recovery through a running broker, or through a stopped broker's data directory. */
 interface Recovery {
   plan(): Promise<RecoveryPlan>
+  /** Absent for a running broker, whose settings are known to be right. */
+  listeningBrokers?(brokerIds: readonly number[]): Promise<number[]>
   run(planId: string): Promise<RecoveryReport>
 }
 
@@ -50,13 +52,21 @@ function recoverThroughClient(scope: RecoveryScope, options: RecoverOptions): Pr
   const callOptions = { timeoutMs: options.timeout }
   return withClient(options, async ({ admin }) => {
     // This fails within the usual timeout if no broker serves clients. The recovery's own calls wait much longer.
-    await admin.listTopics()
+    await admin.listTopics().catch((error: unknown) => {
+      throw scope.includesControllers ? withStoppedBrokerHint(error) : error
+    })
     const recovery: Recovery = {
       plan: () => admin.recovery.plan(scope, callOptions),
       run: (planId) => admin.recovery.run(scope, planId, callOptions),
     }
     await recover(recovery, options, NEXT_STEPS)
   })
+}
+
+function withStoppedBrokerHint(error: unknown): unknown {
+  if (!isStratalogError(error) || !error.retriable) return error
+  const hint = `A broker that has restarted without the controllers serves no clients. Stop one, and run this command on its host with --config and --data. ${error.hint}`
+  return new StratalogError(error.code, error.message, { cause: error, hint })
 }
 
 async function recover(recovery: Recovery, options: RecoverOptions, nextSteps: string): Promise<void> {
@@ -67,6 +77,7 @@ async function recover(recovery: Recovery, options: RecoverOptions, nextSteps: s
     printDone(sentence, { recovered: false, plan }, output)
     return
   }
+  checkNoneListens((await recovery.listeningBrokers?.(plan.lostBrokerIds)) ?? [], options.lost)
   if (output === 'table') writeOutput(renderPlan(plan))
   checkLostBrokers(plan, options.lost)
   if (dryRun) {
@@ -83,11 +94,31 @@ async function recover(recovery: Recovery, options: RecoverOptions, nextSteps: s
   )
 }
 
-function checkLostBrokers({ lostBrokerIds }: RecoveryPlan, expectedIds: readonly number[] | undefined): void {
+/** A proxy may accept connections for a broker that is lost, so `--lost` overrides this check. */
+function checkNoneListens(listeningIds: readonly number[], expectedIds: readonly number[] = []): void {
+  const ids = listeningIds.filter((id) => !expectedIds.includes(id))
+  if (ids.length === 0) return
+  throw usageError(
+    `no response from ${brokersText(ids)}, whose peer port accepts connections`,
+    "give this broker's usual settings with --config, including those for TLS; if they are right, name the lost brokers with --lost",
+  )
+}
+
+function brokersText(ids: readonly number[]): string {
+  return `${ids.length === 1 ? 'broker' : 'brokers'} ${ids.join(', ')}`
+}
+
+function checkLostBrokers(
+  { lostBrokerIds, survivorIds }: RecoveryPlan,
+  expectedIds: readonly number[] | undefined,
+): void {
+  const runningIds = survivorIds.filter((id) => expectedIds?.includes(id))
+  if (runningIds.length > 0)
+    throw usageError(`--lost names the surviving ${brokersText(runningIds)}`, 'stop a broker that must count as lost')
   // A resumed recovery no longer lists the brokers that it has fenced, so expected brokers may be missing.
   const unexpectedIds = lostBrokerIds.filter((id) => expectedIds !== undefined && !expectedIds.includes(id))
   if (unexpectedIds.length === 0) return
-  const text = `${unexpectedIds.length === 1 ? 'broker' : 'brokers'} ${unexpectedIds.join(', ')} cannot be reached, but --lost does not name ${unexpectedIds.length === 1 ? 'it' : 'them'}`
+  const text = `${brokersText(unexpectedIds)} cannot be reached, but --lost does not name ${unexpectedIds.length === 1 ? 'it' : 'them'}`
   throw usageError(text, 'start every surviving broker, even if it only waits for the controllers')
 }
 

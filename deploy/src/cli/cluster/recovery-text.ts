@@ -76,7 +76,7 @@ function metadataText({ controllers }: RecoveryPlan): string {
 
 function lossText({ source, endOffset, knownEndOffset }: PartitionRecoveryPlan): string {
   if (source === 'none') return 'ALL RECORDS: no replica survives'
-  if (source === 'unusable') return 'ALL RECORDS: the surviving replicas cannot be opened, and are set aside'
+  if (source === 'unusable') return 'ALL RECORDS: the surviving replicas are too corrupt to use, and are set aside'
   const tail =
     knownEndOffset > endOffset
       ? `offsets ${endOffset} to ${knownEndOffset - 1}, and any later ones`

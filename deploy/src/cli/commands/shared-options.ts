@@ -126,6 +126,7 @@ export function choiceListArgument<Choice extends string>(
 
 /** Parses broker ids that are separated by commas. */
 export function brokerListArgument(text: string): number[] {
+  if (!/^[\d\s,-]+$/.test(text)) throw new InvalidArgumentError('It must be a list of broker ids, such as 2,3.')
   const ids = text.split(',').map((id) => integerArgument(0, 0xffff)(id.trim()))
   if (new Set(ids).size !== ids.length) throw new InvalidArgumentError('Broker ids must be unique.')
   return ids

@@ -20,7 +20,7 @@ export interface RecoveryScope {
 /**
  * - `intact`: the partition continues from a surviving replica.
  * - `corrupt`: likewise, but that replica has batches that cannot be read.
- * - `unusable`: it restarts empty, because no surviving replica can be opened.
+ * - `unusable`: it restarts empty, because the surviving replicas are too corrupt to use.
  * - `none`: it restarts empty, because no replica survives.
  */
 export type RecoverySource = 'intact' | 'corrupt' | 'unusable' | 'none'

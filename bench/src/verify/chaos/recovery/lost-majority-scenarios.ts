@@ -1,6 +1,8 @@
 /** Scenarios in which the controllers or some partitions lose their majority. */
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { readdir, rename } from 'node:fs/promises'
+import { createServer } from 'node:net'
 import { join } from 'node:path'
 import type { RecoveryPlan } from '@stratalog/client'
 import { createState, verifyState } from './cluster-state.ts'
@@ -8,12 +10,14 @@ import type { Host } from './host.ts'
 import { type AcknowledgedRecord, PARTITION_COUNT, type RecordLedger, TOPIC } from './record-ledger.ts'
 import type { Placeholders, RecoveryCluster } from './recovery-cluster.ts'
 import { type RunbookStep, runbookCommand } from './runbook.ts'
-import { segmentsDigest } from './segment-files.ts'
+import { flipBit, segmentPaths, segmentsDigest } from './segment-files.ts'
 
 const MAJORITY_LOST = 'A majority of the controllers is lost'
 const BROKER_RETURNS = 'A lost broker returns'
 const LEADERLESS = 'StratalogPartitionsLeaderless'
 const JSON_OUTPUT = ['--output', 'json']
+const OFFSETS_TOPIC = '__consumer_offsets'
+const USAGE_STATUS = 2
 const FENCED_STATUS = 78
 
 /** Two of three hosts are destroyed under load. The survivor keeps running. */
@@ -33,11 +37,14 @@ export async function twoHostsLost(cluster: RecoveryCluster, ledger: RecordLedge
   await verifyState(cluster)
   await ledger.writeBatches(5)
   // One replacement reuses the id of a lost broker.
-  for (const host of [await cluster.newHost(1), await cluster.newHost(4)]) startReplacement(cluster, host, 2)
+  const replacements = [await cluster.newHost(1), await cluster.newHost(4)]
+  for (const host of replacements) startReplacement(cluster, host, 2)
   await waitUntilRestored(cluster)
-  // The replacements must be able to continue without the survivor.
-  await cluster.host(2).destroy()
+  // The replacements must be able to restart without the survivor, although their settings name only that broker.
+  await Promise.all([cluster.host(2).destroy(), ...replacements.map((host) => host.kill())])
+  for (const host of replacements) startReplacement(cluster, host, 2)
   await cluster.updateBootstrap()
+  await cluster.waitForBrokers(2)
   await ledger.writeBatches(5)
   await ledger.verify()
   await cluster.client.admin.createTopic({ name: 'created-later', replicationFactor: 1 })
@@ -55,6 +62,7 @@ export async function lostHostsReturn(cluster: RecoveryCluster, ledger: RecordLe
   await survivor.kill()
   await ledger.writeBatches(5)
   await Promise.all(lostHosts.map((host) => host.kill()))
+  await assertMistakesRefused(cluster, survivor, lostHosts[0]!)
   const values = { IDS: '1,2', FILE: survivor.configPath }
   cluster.log(await cluster.follow({ heading: MAJORITY_LOST, step: 3, alternative: 1 }, values))
   const plan = await recover(cluster, { heading: MAJORITY_LOST, step: 4, alternative: 1 }, values)
@@ -116,6 +124,53 @@ export async function partitionMajorityLost(cluster: RecoveryCluster, ledger: Re
   }
   await assertExported(cluster, directories, plan, lostRecords)
   await ledger.verify()
+}
+
+/** Two of three hosts are destroyed, and the running survivor has corrupt batches that it has not detected. */
+export async function survivorCorrupt(cluster: RecoveryCluster, ledger: RecordLedger): Promise<void> {
+  const { admin } = cluster.client
+  const survivor = cluster.host(3)
+  for (let offset = 0; offset < 10; offset++)
+    await admin.commitOffsets('billing', [{ topic: TOPIC, partition: 1, offset }])
+  await cluster.run(['cluster', 'ready', '--wait', '3m'])
+  const partitions = await admin.describePartitions({ topics: [OFFSETS_TOPIC] })
+  const { partition } = partitions.toSorted((a, b) => b.logBytes - a.logBytes)[0]!
+  await Promise.all([1, 2].map((id) => cluster.host(id).destroy()))
+  for (const directory of [
+    survivor.partitionDirectory(TOPIC, 0),
+    survivor.partitionDirectory(OFFSETS_TOPIC, partition),
+  ])
+    await flipBit((await segmentPaths(directory))[0]!, 0.25)
+
+  const args = [...runbookCommand({ heading: MAJORITY_LOST, step: 4 }, { IDS: '1,2' }), '--yes']
+  assert.match(
+    await cluster.run(args, { expectedStatus: USAGE_STATUS }),
+    /__consumer_offsets-\d would lose all records/,
+  )
+  await cluster.run([...args, '--allow-empty'])
+  // The corrupt batch is in the first half of its partition.
+  const { offset: startOffset } = ledger.acceptDeletionOfHalf(0)
+  await admin.deleteRecords({ topic: TOPIC, partition: 0, beforeOffset: startOffset })
+  await admin.commitOffsets('billing', [{ topic: TOPIC, partition: 1, offset: 1 }])
+  for (const brokerId of [4, 5]) startReplacement(cluster, await cluster.newHost(brokerId), survivor.brokerId)
+  await waitUntilRestored(cluster)
+  await ledger.writeBatches(5)
+  await ledger.verify()
+}
+
+/** Checks the guards against declaring a running broker lost, and against omitting a lost one. */
+async function assertMistakesRefused(cluster: RecoveryCluster, survivor: Host, lost: Host): Promise<void> {
+  const refusal = (...options: string[]): Promise<string> =>
+    cluster.run(['cluster', 'recover', '--yes', '--config', survivor.configPath, ...options], {
+      expectedStatus: USAGE_STATUS,
+    })
+  assert.match(await refusal('--lost', '1'), /broker 2 cannot be reached/)
+  assert.match(await refusal('--lost', '1,2,3'), /names the surviving broker 3/)
+  // A broker that requires TLS closes a plaintext connection like this.
+  const { hostname, port } = new URL(`tcp://${lost.peerAddress}`)
+  await using server = createServer((socket) => socket.destroy()).listen(Number(port), hostname)
+  await once(server, 'listening')
+  assert.match(await refusal(), /broker 1, whose peer port accepts connections/)
 }
 
 async function recover(cluster: RecoveryCluster, step: RunbookStep, values: Placeholders): Promise<RecoveryPlan> {

@@ -63,6 +63,14 @@ export class RecordLedger {
     return lost
   }
 
+  /** Stops expecting the older half of a partition's records, and returns the first record that remains. */
+  acceptDeletionOfHalf(partition: number): AcknowledgedRecord {
+    const records = this.#acknowledged.filter((record) => record.partition === partition)
+    const deleted = new Set(records.splice(0, records.length / 2))
+    this.#acknowledged = this.#acknowledged.filter((record) => !deleted.has(record))
+    return records[0]!
+  }
+
   /** Throws unless every expected record is at its acknowledged offset, and no record occurs twice. */
   async verify(): Promise<void> {
     const places = new Map<string, string>()

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { inspect } from 'node:util'
 import { createTopic } from './cluster-state.ts'
 import { allReplicasCorrupt, hostLostAndBitFlipped } from './corruption-scenarios.ts'
-import { lostHostsReturn, partitionMajorityLost, twoHostsLost } from './lost-majority-scenarios.ts'
+import { lostHostsReturn, partitionMajorityLost, survivorCorrupt, twoHostsLost } from './lost-majority-scenarios.ts'
 import { RecordLedger } from './record-ledger.ts'
 import { RecoveryCluster, type RecoveryClusterOptions } from './recovery-cluster.ts'
 
@@ -20,6 +20,7 @@ export const DISASTERS: Readonly<Record<string, Disaster>> = {
   'all-replicas-corrupt': { brokerCount: 3, run: allReplicasCorrupt },
   'lost-hosts-return': { brokerCount: 3, run: lostHostsReturn },
   'partition-majority-lost': { brokerCount: 5, run: partitionMajorityLost },
+  'survivor-corrupt': { brokerCount: 3, run: survivorCorrupt },
 }
 
 const INITIAL_BATCH_COUNT = 40

@@ -1,4 +1,4 @@
-/** The shortest disaster of the failure suite, for CI. `npm run chaos -- --scenario recovery` runs all of them. */
+/** One disaster of the failure suite, for CI. `npm run chaos -- --scenario recovery` runs all of them. */
 import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
