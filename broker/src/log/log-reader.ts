@@ -247,7 +247,7 @@ export class LogReader {
   }
 
   async #readSegment(file: FileHandle, segment: Segment, query: Query): Promise<Buffer | null> {
-    if (await segment.lacksIndex()) await this.repairIndexes(segment)
+    if (await segment.lacksIndex()) await this.#repairIndexes(segment)
     const start = this.#takeContinuation(segment, query.from) ?? (await segment.locate(query.from))
     const { truncationCount } = this.#core
     const read = new SegmentRead(this.#core, file, segment, query)
@@ -257,7 +257,7 @@ export class LogReader {
       if (found !== null) this.#saveContinuation(read.end, { segment, position: read.endPosition, truncationCount })
       return found
     }
-    await this.repairIndexes(segment)
+    await this.#repairIndexes(segment)
     const retried = await new SegmentRead(this.#core, file, segment, query).run({ position: 0, anchorLastOffset: null })
     if (retried === 'anchor-mismatch')
       throw new InvariantError('a read from the segment start has no anchor, so it cannot have an anchor mismatch')
@@ -282,7 +282,7 @@ export class LogReader {
   }
 
   /** Rebuilds the indexes of a sealed segment, unless that was already done since the log was opened. */
-  async repairIndexes(segment: Segment): Promise<void> {
+  async #repairIndexes(segment: Segment): Promise<void> {
     if (segment.sealedAtMs === null || this.#repaired?.has(segment)) return
     this.#repaired ??= new Set()
     this.#repaired.add(segment)

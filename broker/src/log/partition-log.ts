@@ -56,7 +56,7 @@ export class PartitionLog {
     this.#core = core
     this.#checkpointer = checkpointer
     this.#reader = new LogReader(core)
-    this.transactions = new TransactionReads(core, (segment) => this.#reader.repairIndexes(segment))
+    this.transactions = new TransactionReads(core)
     this.#writer = new LogWriter(core, checkpointer)
   }
 

@@ -4,7 +4,6 @@
  */
 import { join } from 'node:path'
 import {
-  ABORTED_INDEX_ENTRY_BYTES,
   decodeEpochCheckpoint,
   decodeLogCheckpoint,
   decodeRecoveryPoints,
@@ -16,7 +15,6 @@ import {
   parseSegmentFileName,
   RECOVERY_POINT_FILE,
   type RecoveryPoint,
-  readAbortedIndexEntry,
   readTimeIndexEntry,
   type SealedSegment,
   TIME_INDEX_ENTRY_BYTES,
@@ -129,15 +127,14 @@ async function describeSealedFile(
   const count = Math.floor((timeIndex?.length ?? 0) / TIME_INDEX_ENTRY_BYTES)
   const maxTimestamp =
     count === 0 ? -1 : readTimeIndexEntry(timeIndex!, (count - 1) * TIME_INDEX_ENTRY_BYTES, baseOffset).timestamp
-  const abortedFrom = abortedFromOf(await readIfExists(fileSystem, segmentFilePath(directory, baseOffset, 'txnindex')))
-  return { baseOffset, endOffset, sizeBytes, maxTimestamp, sealedAtMs: 0, ...abortedFrom }
-}
-
-/** Returns the lowest first offset of the aborted transactions in a `.txnindex` file, if it lists any. */
-function abortedFromOf(index: Buffer | null): Pick<SealedSegment, 'abortedFrom'> {
-  let abortedFrom = Number.POSITIVE_INFINITY
-  for (let at = 0; at + ABORTED_INDEX_ENTRY_BYTES <= (index?.length ?? 0); at += ABORTED_INDEX_ENTRY_BYTES) {
-    abortedFrom = Math.min(abortedFrom, readAbortedIndexEntry(index!, at).firstOffset)
+  // Without a checkpoint the index cannot be verified, so its transactions may begin anywhere until it is rebuilt.
+  const hasAbortedIndex = await fileSystem.exists(segmentFilePath(directory, baseOffset, 'txnindex'))
+  return {
+    baseOffset,
+    endOffset,
+    sizeBytes,
+    maxTimestamp,
+    sealedAtMs: 0,
+    ...(hasAbortedIndex ? { abortedFrom: 0 } : {}),
   }
-  return Number.isFinite(abortedFrom) ? { abortedFrom } : {}
 }

@@ -1,6 +1,6 @@
 /**
- * The indexes of a segment. Each index is a file of fixed-size entries. Its newest entries (the tail) are only in
- * memory.
+ * The offset index and the time index of a segment. Each is a file of fixed-size entries. Its newest entries (the tail)
+ * are only in memory.
  *
  * ```
  *  file   [ entry 0 | entry 1 | ... | entry persisted-1 ]      read through the IndexCache
@@ -12,20 +12,15 @@
  * Invariant: keys ascend. The writer loop appends; readers may look up at the same time.
  */
 import { invariant } from '@stratalog/proto'
-import type { AbortedTransaction } from '@stratalog/proto/records'
 import {
-  ABORTED_INDEX_ENTRY_BYTES,
-  abortMarkerAt,
   indexedTimestampAt,
   OFFSET_INDEX_ENTRY_BYTES,
   type OffsetIndexEntry,
-  readAbortedIndexEntry,
   readOffsetIndexEntry,
   readTimeIndexEntry,
   type SegmentFileKind,
   TIME_INDEX_ENTRY_BYTES,
   type TimeIndexEntry,
-  writeAbortedIndexEntry,
   writeOffsetIndexEntry,
   writeTimeIndexEntry,
 } from '@stratalog/proto/segment-files'
@@ -223,14 +218,6 @@ const TIME_FORMAT: EntryFormat<TimeIndexEntry> = {
   write: writeTimeIndexEntry,
 }
 
-const ABORTED_FORMAT: EntryFormat<AbortedTransaction> = {
-  kind: 'txnindex',
-  sizeBytes: ABORTED_INDEX_ENTRY_BYTES,
-  keyOf: abortMarkerAt,
-  read: readAbortedIndexEntry,
-  write: (bytes, at, _, entry) => writeAbortedIndexEntry(bytes, at, entry),
-}
-
 const positionAt: FieldReader = (bytes, at) => bytes.readInt32BE(at + 4)
 
 /**
@@ -314,53 +301,5 @@ export class TimeIndex extends IndexFile<TimeIndexEntry> {
       await this.truncateToKey(last.timestamp)
     }
     this.#lastTimestamp = (await this.last())?.timestamp ?? -1
-  }
-}
-
-/**
- * Indexes the aborted transactions whose abort markers are in this segment. This is Kafka's `.txnindex` file, which
- * exists only if the segment has such markers.
- */
-export class AbortedIndex extends IndexFile<AbortedTransaction> {
-  /** The lowest offset at which any of the indexed transactions begins; Infinity if the index is empty. */
-  abortedFrom: number
-
-  /** @param persistedCount as for {@link OffsetIndex}. */
-  constructor(
-    directory: string,
-    baseOffset: number,
-    openFiles: OpenFileCache,
-    persistedCount: number | null,
-    abortedFrom: number,
-  ) {
-    super(directory, baseOffset, ABORTED_FORMAT, openFiles, persistedCount)
-    this.abortedFrom = abortedFrom
-  }
-
-  append(transaction: AbortedTransaction): void {
-    this.push(transaction)
-    this.abortedFrom = Math.min(this.abortedFrom, transaction.firstOffset)
-  }
-
-  /** The aborted transactions with offsets in `[from, end)`, in the order of their markers. */
-  async between(from: number, end: number): Promise<readonly AbortedTransaction[]> {
-    if (this.abortedFrom >= end) return []
-    const found: AbortedTransaction[] = []
-    const entryBytes = ABORTED_INDEX_ENTRY_BYTES
-    for (const bytes of await this.loadParts()) {
-      const first = lowerBound(0, bytes.length / entryBytes, (index) => abortMarkerAt(bytes, index * entryBytes) < from)
-      for (let at = first * entryBytes; at < bytes.length; at += entryBytes) {
-        const entry = readAbortedIndexEntry(bytes, at)
-        if (entry.firstOffset < end) found.push(entry)
-      }
-    }
-    return found
-  }
-
-  /** Drops entries whose marker is at or after `endOffset`. */
-  async truncateTo(endOffset: number): Promise<void> {
-    await this.truncateToKey(endOffset)
-    const kept = await this.between(0, Number.POSITIVE_INFINITY)
-    this.abortedFrom = kept.reduce((least, { firstOffset }) => Math.min(least, firstOffset), Number.POSITIVE_INFINITY)
   }
 }

@@ -3,13 +3,14 @@
  *
  * The checks of the `.log` file are: sizes, magic bytes, contiguous offsets, CRCs, and epochs against the checkpoint.
  * Nothing may be missing before the next segment, or before the offset up to which the log was fsynced. Every index
- * entry must refer to an existing batch, and the epoch file must match the batches. An incomplete last batch is
- * accepted if it may be a torn or ongoing write. No file is modified.
+ * entry must refer to an existing batch, and the `.txnindex` and the epoch file must match the batches. An incomplete
+ * last batch is accepted if it may be a torn or ongoing write. No file is modified.
  */
 import { basename, dirname, join } from 'node:path'
 import { toLeaderEpoch, toOffset } from '@stratalog/proto'
 import { lastOffsetOf, leaderEpochOf, maxTimestampOf, recordCountOf } from '@stratalog/proto/records'
 import {
+  AbortMarkerCollector,
   decodeEpochCheckpoint,
   findBatchFault,
   findCorruption,
@@ -21,6 +22,7 @@ import {
 } from '@stratalog/proto/segment-files'
 import { type FileHandle, type FileSystem, readIfExists } from '../storage/file-system.ts'
 import { NodeFileSystem } from '../storage/node-file-system.ts'
+import { findAbortedIndexFault } from './aborted-index-verify.ts'
 import { scanBatches, segmentBytes } from './batch-scan.ts'
 import { segmentFilePath } from './file-names.ts'
 import { segmentPaths } from './segment-dump.ts'
@@ -182,10 +184,14 @@ class SegmentCheck {
   async run(): Promise<SegmentVerdict> {
     // Indexes are loaded first, so that every entry refers to a batch that a running broker has already written.
     await this.#loadIndexes()
+    const abortedIndexPath = segmentFilePath(this.#directory, this.#baseOffset, 'txnindex')
+    const abortedIndex = await readIfExists(this.#fileSystem, abortedIndexPath)
+    const markers = new AbortMarkerCollector(abortedIndex ?? Buffer.alloc(0))
     const file = await this.#fileSystem.open(this.#path, { readonly: true })
     try {
       const sizeBytes = await file.size()
-      const end = await this.#checkLog(file, sizeBytes)
+      const end = await this.#checkLog(file, sizeBytes, markers)
+      if (abortedIndex !== null) this.#checkAbortedIndex(abortedIndexPath, abortedIndex, markers)
       this.#reportUnmatchedIndexEntries()
       return {
         path: this.#path,
@@ -203,15 +209,17 @@ class SegmentCheck {
   }
 
   /** @returns the position after the last valid batch. */
-  async #checkLog(file: FileHandle, sizeBytes: number): Promise<number> {
+  async #checkLog(file: FileHandle, sizeBytes: number, markers: AbortMarkerCollector): Promise<number> {
     let isCompleteButInvalid = false
     const { position, reason } = await scanBatches(file, 0, sizeBytes, (buffer, at, batchBytes, filePosition) => {
       const fault =
         findBatchFault(buffer, at, batchBytes, this.#endOffset, this.#epoch) ??
         this.#synced.checkEpoch(this.#endOffset, leaderEpochOf(buffer, at))
       isCompleteButInvalid = fault !== null
-      if (fault === null) this.#acceptBatch(buffer, at, filePosition)
-      return fault
+      if (fault !== null) return fault
+      this.#acceptBatch(buffer, at, filePosition)
+      markers.visit(buffer, at)
+      return null
     })
     // A whole but invalid batch is never a write in progress; nothing after it can be checked.
     if (reason !== null && (isCompleteButInvalid || !this.#isLast)) this.#addProblem(this.#path, position, reason)
@@ -275,6 +283,14 @@ class SegmentCheck {
       if (key <= previous) this.#addProblem(path, at, `${field} ${key} follows ${previous}`)
       previous = key
     }
+  }
+
+  #checkAbortedIndex(path: string, file: Buffer, markers: AbortMarkerCollector): void {
+    // The markers after a corrupt batch are unknown.
+    if (this.#problems.some((problem) => problem.path === this.#path)) return
+    const indexedEnd = this.#synced.indexedEndOffset ?? this.#nextBaseOffset ?? 0
+    const fault = findAbortedIndexFault(file, markers, indexedEnd)
+    if (fault !== null) this.#addProblem(path, fault.position, fault.reason)
   }
 
   #reportUnmatchedIndexEntries(): void {

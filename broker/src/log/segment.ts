@@ -8,16 +8,18 @@
 import { type Offset, toOffset } from '@stratalog/proto'
 import { abortedTransactionIn, isControl, lastOffsetOf, maxTimestampOf, sizeOf } from '@stratalog/proto/records'
 import type {
+  AbortedIndexSummary,
   CleanedSegment,
   ScanStart,
   SealedSegment,
   SegmentFileKind,
   SegmentReplacement,
 } from '@stratalog/proto/segment-files'
+import { AbortedIndex } from './aborted-index.ts'
 import { segmentFilePath } from './file-names.ts'
 import type { OpenFileCache } from './open-file-cache.ts'
 import { effectiveTimeMs } from './retention.ts'
-import { AbortedIndex, OffsetIndex, TimeIndex } from './segment-index.ts'
+import { OffsetIndex, TimeIndex } from './segment-index.ts'
 
 /** The byte position in a segment file at which a read starts, and what is known about the batch there. */
 export interface ReadStart {
@@ -35,11 +37,9 @@ export interface ReadStart {
 }
 
 /** The state from which a segment is restored. A null index count means that all entries of that file are trusted. */
-interface SegmentState
-  extends Omit<ScanStart, 'offsetIndexCount' | 'timeIndexCount' | 'abortedIndexCount' | 'newestMs'> {
+interface SegmentState extends Omit<ScanStart, 'offsetIndexCount' | 'timeIndexCount' | 'newestMs'> {
   readonly offsetIndexCount: number | null
   readonly timeIndexCount: number | null
-  readonly abortedIndexCount?: number | null
   readonly newestMs: number | null
   readonly oldestMs?: number | undefined
   readonly sealedAtMs?: number
@@ -93,10 +93,6 @@ export class Segment {
       timeIndexCount === 0
         ? null
         : new TimeIndex(directory, segmentBaseOffset, openFiles, timeIndexCount, lastIndexedTimestamp)
-    const { abortedFrom, abortedIndexCount = null } = state
-    if (abortedFrom !== undefined) {
-      this.#abortedIndex = new AbortedIndex(directory, segmentBaseOffset, openFiles, abortedIndexCount, abortedFrom)
-    }
     this.endOffset = toOffset(state.offset)
     this.sizeBytes = state.position
     this.maxTimestamp = state.maxTimestamp
@@ -108,6 +104,7 @@ export class Segment {
     this.cleaned = state.cleaned ?? null
     this.revision = revision
     this.#openFiles = openFiles
+    if (state.abortedFrom !== undefined) this.#openAbortedIndex(state)
   }
 
   /**
@@ -123,8 +120,9 @@ export class Segment {
    * @param nowMs used as `newestMs` if the checkpoint has neither `newestMs` nor a seal time.
    */
   static sealed(directory: string, sealed: SealedSegment, openFiles: OpenFileCache, nowMs: number): Segment {
-    const { baseOffset, endOffset, sizeBytes, maxTimestamp, sealedAtMs, cleaned } = sealed
+    const { baseOffset, endOffset, sizeBytes, maxTimestamp, sealedAtMs } = sealed
     const state: SegmentState = {
+      ...sealed,
       segmentBaseOffset: baseOffset,
       offset: endOffset,
       position: sizeBytes,
@@ -135,10 +133,6 @@ export class Segment {
       lastIndexedTimestamp: maxTimestamp,
       firstAppendMs: null,
       newestMs: sealed.newestMs ?? (sealedAtMs > 0 ? sealedAtMs : nowMs),
-      oldestMs: sealed.oldestMs,
-      sealedAtMs,
-      ...(cleaned === undefined ? {} : { cleaned }),
-      ...(sealed.abortedFrom === undefined ? {} : { abortedFrom: sealed.abortedFrom }),
     }
     return new Segment(directory, openFiles, state, 0)
   }
@@ -239,7 +233,8 @@ export class Segment {
   /** The position from which to search for `offset`, which must be in this segment. */
   async locate(offset: Offset): Promise<ReadStart> {
     const entry = await this.offsetIndex.floor(offset)
-    if (entry === null || entry.position >= this.sizeBytes || entry.lastOffset >= this.endOffset) return SEGMENT_START
+    if (entry === null || entry.position < 0) return SEGMENT_START
+    if (entry.position >= this.sizeBytes || entry.lastOffset >= this.endOffset) return SEGMENT_START
     return { position: entry.position, anchorLastOffset: entry.lastOffset }
   }
 
@@ -262,25 +257,16 @@ export class Segment {
     return (await this.offsetIndex.loadPersistedCount()) === 0 && (await this.offsetIndex.last()) === null
   }
 
-  /** Whether a sealed segment has lost its index of aborted transactions. */
-  async lacksAbortedIndex(): Promise<boolean> {
-    return (
-      this.sealedAtMs !== null && this.#abortedIndex !== null && (await this.#abortedIndex.loadPersistedCount()) === 0
-    )
-  }
-
-  /** Replaces the indexes with those of `rebuilt`, which was built from this segment's log file. */
+  /**
+   * Replaces the indexes with those of `rebuilt`, which was built from this segment's log file. An existing index of
+   * aborted transactions is kept, because it has its own check.
+   */
   async replaceIndexes(rebuilt: Segment): Promise<void> {
     await this.offsetIndex.replace(await rebuilt.offsetIndex.allBytes())
     await this.timeIndex.replace(await rebuilt.timeIndex.allBytes())
-    const aborted = rebuilt.#abortedIndex
-    if (aborted === null) {
-      this.#abortedIndex = null
-      return
-    }
-    const index = this.#openAbortedIndex()
-    await index.replace(await aborted.allBytes())
-    index.abortedFrom = aborted.abortedFrom
+    if (this.#abortedIndex !== null) return
+    await rebuilt.#abortedIndex?.persist()
+    this.#abortedIndex ??= rebuilt.#abortedIndex
   }
 
   async persistIndexes(): Promise<void> {
@@ -320,7 +306,7 @@ export class Segment {
       ...(oldestMs === null || cleaned !== null ? {} : { oldestMs }),
       ...(cleaned === null ? {} : { cleaned }),
       ...(replacement === null ? {} : { replacement }),
-      ...this.#describeAborted(),
+      ...this.#abortedIndex?.summarize(),
     }
   }
 
@@ -340,8 +326,7 @@ export class Segment {
       lastIndexedTimestamp: (await this.timeIndex.last())?.timestamp ?? -1,
       firstAppendMs: this.firstAppendMs,
       newestMs: this.newestMs,
-      ...(this.#abortedIndex === null ? {} : { abortedIndexCount: await this.#abortedIndex.loadPersistedCount() }),
-      ...this.#describeAborted(),
+      ...this.#abortedIndex?.summarize(),
     }
   }
 
@@ -378,15 +363,13 @@ export class Segment {
     this.#abortedIndex?.releaseFile()
   }
 
-  #openAbortedIndex(): AbortedIndex {
-    const { baseOffset } = this
-    this.#abortedIndex ??= new AbortedIndex(this.#directory, baseOffset, this.#openFiles, 0, Number.POSITIVE_INFINITY)
+  #openAbortedIndex(summary: AbortedIndexSummary = {}): AbortedIndex {
+    this.#abortedIndex ??= new AbortedIndex(
+      segmentFilePath(this.#directory, this.baseOffset, 'txnindex'),
+      this.#openFiles,
+      summary,
+    )
     return this.#abortedIndex
-  }
-
-  #describeAborted(): Pick<SealedSegment, 'abortedFrom'> {
-    const abortedFrom = this.#abortedIndex?.abortedFrom ?? Number.POSITIVE_INFINITY
-    return Number.isFinite(abortedFrom) ? { abortedFrom } : {}
   }
 }
 

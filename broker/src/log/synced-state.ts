@@ -42,6 +42,11 @@ export class SyncedState {
     return Math.max(this.#checkpoint?.flushedEndOffset ?? 0, this.#recoveryPoint?.flushedEndOffset ?? 0)
   }
 
+  /** The index files cover the log up to this offset (exclusive); null without a checkpoint. */
+  get indexedEndOffset(): number | null {
+    return this.#checkpoint?.scan.offset ?? null
+  }
+
   /**
    * Checks a batch's leader epoch, which its CRC does not cover, against the checkpoint. Returns a description of the
    * mismatch, or null.

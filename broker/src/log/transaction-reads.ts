@@ -3,18 +3,17 @@ import { type Offset, toOffset } from '@stratalog/proto'
 import type { AbortedTransaction } from '@stratalog/proto/records'
 import type { LogCore } from './log-core.ts'
 import type { OpenTransaction } from './log-transactions.ts'
+import { rebuildAbortedIndex } from './rebuild-aborted-index.ts'
+import { CorruptionHandler } from './repair/corruption-handler.ts'
 import type { Segment } from './segment.ts'
 
 const NONE: readonly never[] = []
 
 export class TransactionReads {
   readonly #core: LogCore
-  readonly #repair: (segment: Segment) => Promise<void>
 
-  /** @param repair rebuilds the indexes of a segment that has lost them. */
-  constructor(core: LogCore, repair: (segment: Segment) => Promise<void>) {
+  constructor(core: LogCore) {
     this.#core = core
-    this.#repair = repair
   }
 
   /** The open transactions, oldest first. */
@@ -55,13 +54,29 @@ export class TransactionReads {
     // Search all later segments too, because an abort marker may be in a later segment than the records it aborts.
     for (const segment of segments.slice(Math.max(0, this.#core.segmentIndexAt(from)))) {
       if ((segment.abortedIndex?.abortedFrom ?? Number.POSITIVE_INFINITY) >= end) continue
-      if (await segment.lacksAbortedIndex()) await this.#repair(segment)
-      for (const each of (await segment.abortedIndex?.between(from, end)) ?? NONE) found.set(each.lastOffset, each)
+      for (const each of await this.#abortedIn(segment, from, end)) found.set(each.lastOffset, each)
     }
     for (const each of transactions?.recentlyAborted() ?? NONE) {
       if (each.lastOffset >= from && each.firstOffset < end) found.set(each.lastOffset, each)
     }
     if (found.size === 0) return NONE
     return [...found.values()].sort((left, right) => left.firstOffset - right.firstOffset)
+  }
+
+  /** Looks up a segment's index, which is rebuilt first if it cannot be verified. */
+  async #abortedIn(segment: Segment, from: Offset, end: Offset): Promise<readonly AbortedTransaction[]> {
+    const core = this.#core
+    const index = segment.abortedIndex!
+    let handler: CorruptionHandler | null = null
+    for (;;) {
+      const found = await index.between(from, end)
+      if (found !== null) return found
+      // Readers notice that the segment was deleted or replaced, and read again.
+      if (!(await core.containsSegment(segment))) return NONE
+      const corruption = await rebuildAbortedIndex(core, segment, index)
+      if (corruption === null) continue
+      handler ??= new CorruptionHandler(core)
+      await handler.handle(corruption)
+    }
   }
 }

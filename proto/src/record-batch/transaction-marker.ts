@@ -43,7 +43,8 @@ export interface AbortedTransaction {
 export const TRANSACTION_EPOCH_MAX = 32_766
 
 const KEY_BYTES = 4
-const KAFKA_VALUE_BYTES = 6
+/** Size of the value of a marker that Kafka wrote. */
+export const KAFKA_VALUE_BYTES = 6
 const VALUE_BYTES = 14
 const INITIAL_BYTES = 128
 const NO_OFFSET = -1

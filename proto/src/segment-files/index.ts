@@ -2,6 +2,7 @@
  * `@stratalog/proto/segment-files`: the files of a partition's directory. Their format is described in
  * docs/log-format.md.
  */
+export { AbortMarkerCollector, decodeAbortedIndex, encodeAbortedIndex, verifiedAbortedIndex } from './aborted-index.ts'
 export { findBatchFault, findHeaderFault, nextBatch, reasonOf } from './batch-scan.ts'
 export {
   LEADER_EPOCH_CHECKPOINT_FILE,
@@ -39,6 +40,7 @@ export {
 } from './invalid-tail.ts'
 export { decodeEpochCheckpoint, type EpochEntry, encodeEpochCheckpoint } from './leader-epochs.ts'
 export {
+  type AbortedIndexSummary,
   type CleanedSegment,
   decodeLogCheckpoint,
   encodeLogCheckpoint,

@@ -15,8 +15,18 @@ import { crc32c } from '../record-batch/crc32c.ts'
 /** The format version. A checkpoint of any other version is ignored. */
 export const LOG_CHECKPOINT_VERSION = 1
 
+/** Describes a segment's `.txnindex`. All fields are missing if the segment has no abort markers. */
+export interface AbortedIndexSummary {
+  /** No transaction whose abort marker is in this segment begins below this offset. */
+  readonly abortedFrom?: number
+  /** The number of trusted entries. Before 0.3.0, only the scan start has it. */
+  readonly abortedIndexCount?: number
+  /** CRC-32C of those entries. If it is missing, as before 0.3.0, the entries must be taken from the log. */
+  readonly abortedIndexCrc?: number
+}
+
 /** A segment that is no longer written. */
-export interface SealedSegment {
+export interface SealedSegment extends AbortedIndexSummary {
   readonly baseOffset: number
   /** Exclusive; the next segment's base offset. */
   readonly endOffset: number
@@ -33,11 +43,6 @@ export interface SealedSegment {
   readonly cleaned?: CleanedSegment
   /** Set while the file is being replaced by a compacted one. After a crash, either version may be on disk. */
   readonly replacement?: SegmentReplacement
-  /**
-   * The lowest start offset among the transactions whose abort markers are in this segment. Missing if there are no
-   * such transactions, in which case the segment has no `.txnindex`.
-   */
-  readonly abortedFrom?: number
 }
 
 /** The properties that differ in the compacted file of a segment. */
@@ -66,7 +71,7 @@ export interface StoredDeletionRequests {
 }
 
 /** The position at which the startup scan begins, and the state of that segment up to there. */
-export interface ScanStart {
+export interface ScanStart extends AbortedIndexSummary {
   /** The first segment that is not sealed. */
   readonly segmentBaseOffset: number
   readonly offset: number
@@ -90,12 +95,6 @@ export interface ScanStart {
    * first releases.
    */
   readonly newestMs?: number | null
-  /**
-   * The number of trusted transaction index entries, and `abortedFrom` as in {@link SealedSegment}; missing if there
-   * are none.
-   */
-  readonly abortedIndexCount?: number
-  readonly abortedFrom?: number
 }
 
 /**

@@ -102,7 +102,7 @@ export class Compaction {
     this.#checkpointer = checkpointer
     this.#writer = writer
     this.#reader = reader
-    this.#transactions = new TransactionReads(core, (segment) => reader.repairIndexes(segment))
+    this.#transactions = new TransactionReads(core)
     this.#round = round
     this.#resetCount = core.resetCount
   }

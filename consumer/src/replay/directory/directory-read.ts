@@ -10,7 +10,7 @@ import { throwIfAborted } from '@stratalog/client'
 import { batchCorrupt, rangeDeleted, sourceEndsEarly, topicRecreated } from '../errors.ts'
 import type { ReplaySplit } from '../manifest.ts'
 import type { SourceChunk, SourceReadOptions } from '../source.ts'
-import { AbortedTransactionFilter } from './aborted-transactions.ts'
+import { AbortedTransactionFilter, type ScannedSegments } from './aborted-transactions.ts'
 import type { DataDirectory, FoundPartition } from './data-directory.ts'
 import { findBatch } from './header-walk.ts'
 import { openIfExists, type PartitionState, partitionState } from './partition-bounds.ts'
@@ -33,6 +33,7 @@ export async function* readDirectory(
   let offset = options.fromOffset
   let minEpoch = 0
   let attempts = 0
+  const scanned: ScannedSegments = new Map()
   while (offset < split.endOffset) {
     throwIfAborted(options.signal)
     const state = await readCheckedState(dataDir, split, unsafeToLogEnd)
@@ -59,7 +60,7 @@ export async function* readDirectory(
         nextBaseOffset,
         minEpoch,
       }
-      const aborted = new AbortedTransactionFilter(state, offset, nextBaseOffset)
+      const aborted = new AbortedTransactionFilter(state, offset, nextBaseOffset, scanned)
       for await (const chunk of readSegment(file, split, { ...state, aborted }, range, offset, options)) {
         offset = chunk.nextOffset
         minEpoch = chunk.leaderEpoch

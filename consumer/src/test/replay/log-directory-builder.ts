@@ -11,6 +11,8 @@ import {
   compressSync,
   crc32c,
   encodeLeaderChange,
+  encodeTransactionMarker,
+  RecordBatchBuilder,
   stampAppendTime,
   stampBatch,
 } from '@stratalog/proto/records'
@@ -127,6 +129,18 @@ export class LogDirectoryBuilder implements AsyncDisposable {
   appendControl(): void {
     this.leaderEpoch++
     this.#write(encodeLeaderChange({ leaderId: 1, voterIds: [1], grantingVoterIds: [], timestamp: 0 }), 1, true)
+  }
+
+  /** Appends a transaction of one record, and its marker. */
+  appendTransaction(producerId: number, isCommit: boolean): void {
+    const offset = this.endOffset
+    const record = { timestamp: offset * 1_000, key: null, value: String(offset) }
+    const builder = new RecordBatchBuilder({ codec: 'none' })
+    builder.append(record)
+    this.#write(builder.buildSync({ producerId, producerEpoch: 0, baseSequence: 0, transactional: true }), 1, false)
+    const marker = { producerId, producerEpoch: 1, isCommit, coordinatorEpoch: 1, firstOffset: offset, timestamp: 0 }
+    this.#write(encodeTransactionMarker(marker), 1, true)
+    if (isCommit) this.records.push({ offset, ...record })
   }
 
   /** Appends arbitrary bytes to the segment, for example to simulate a torn write. */
