@@ -107,6 +107,7 @@ function checkPartition(
   check.assert(partition.partition === index, `${field}.partition`, partition.partition)
   check.integer(partition.logStartOffset, `${field}.logStartOffset`)
   check.integer(partition.endOffset, `${field}.endOffset`)
+  if (partition.leaderEpoch !== undefined) check.integer(partition.leaderEpoch, `${field}.leaderEpoch`)
   if (partition.lastBatch !== null) {
     const { baseOffset, leaderEpoch } = check.object(partition.lastBatch, `${field}.lastBatch`)
     check.integer(baseOffset, `${field}.lastBatch.baseOffset`)

@@ -118,6 +118,11 @@ export interface BackupPartition {
   endOffset: number
   /** The last saved batch. A later run uses it to verify that it continues the same log. */
   lastBatch: BatchPosition | null
+  /**
+   * The partition's leader epoch when a run last read the end of its log. No offset below that end has a higher epoch,
+   * unless the log has been truncated since. Absent before the first read, and in backups of release 0.2.0.
+   */
+  leaderEpoch?: number
   /** Sorted by offset. A gap between two files means that those offsets were deleted before they were saved. */
   readonly files: BackupFile[]
   /**

@@ -10,6 +10,8 @@
  * A file that is missing or corrupt is dropped, and its partition is copied again too.
  */
 import { randomBytes } from 'node:crypto'
+import type { Client } from '@stratalog/client'
+import { readLogEnds } from './log-ends.ts'
 import {
   type BackupFile,
   type BackupPartition,
@@ -27,12 +29,12 @@ const ROUNDS_MAX = 8
  * @returns false if compaction changed the log during every round. Errors: as {@link PartitionCopy.run}.
  */
 export async function backUpPartition(
+  client: Client,
   context: CopyContext,
   topic: BackupTopic,
   partition: BackupPartition,
   end: number,
 ): Promise<boolean> {
-  const { source, signal } = context
   dropLostFiles(context, partition)
   let targetEnd = end
   let previousRecordCount = -1
@@ -50,8 +52,9 @@ export async function backUpPartition(
       previousRecordCount = count
       context.onFile()
     }
-    const [bounds] = await source.bounds([{ topic: topic.name, partition: partition.partition }], { signal })
-    targetEnd = bounds!.visibleEnd
+    const [logEnd] = await readLogEnds(client, [{ topic, partition }], context.signal)
+    if (logEnd!.error !== null) throw logEnd!.error
+    targetEnd = logEnd!.visibleEnd
     if (targetEnd <= partition.endOffset) return !partition.hasStaleKeys
   }
   return false
@@ -76,8 +79,9 @@ function dropLostFiles({ backupDirectory, onLostFile }: CopyContext, partition: 
  * @returns the number of records in that copy.
  */
 async function copyAgain(context: CopyContext, topic: BackupTopic, partition: BackupPartition): Promise<number> {
-  const { endOffset } = partition
+  const { endOffset, leaderEpoch } = partition
   const copy = { ...newPartition(partition.partition), logStartOffset: Math.min(partition.logStartOffset, endOffset) }
+  if (leaderEpoch !== undefined) copy.leaderEpoch = leaderEpoch
   const options = {
     directory: `${partitionDirectory(topic, partition.partition)}/compacted-${randomBytes(4).toString('hex')}`,
     tombstonesSafeUntilMs: tombstonesSafeUntilMs(topic),

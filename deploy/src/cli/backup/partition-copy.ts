@@ -6,16 +6,18 @@
  *  cluster           [L . .  . . . . . .]
  *                           ^ endOffset  ^ end, as of the start of the run
  * ```
- * L is the last saved batch. It is read again to verify that the cluster still has the same log.
+ * L is the last saved batch. It is read again to notice a log that differs although its leader epochs match, as in a
+ * cluster that was started from old copies of its data directories. log-ends.ts compares the epochs.
  *
  * Batches are stored as the broker sends them. Invariant: the partition's manifest entry references only complete
  * files.
  */
-import { isStratalogError, StratalogError } from '@stratalog/client'
+import { isStratalogError, type StratalogError } from '@stratalog/client'
 import type { ReplaySource, SourceChunk } from '@stratalog/consumer'
 import type { RateLimiter } from '@stratalog/consumer/output'
 import { type BatchView, lacksTombstones } from '@stratalog/proto/records'
 import type { BackupDirectory } from './backup-directory.ts'
+import { divergenceError } from './log-ends.ts'
 import {
   type BackupFile,
   type BackupPartition,
@@ -168,6 +170,8 @@ export class PartitionCopy {
   #isUnseen({ header }: BatchView): boolean {
     const last = this.#lastBatch
     const { baseOffset, lastOffset, leaderEpoch, recordCount } = header
+    // A batch of a later leader means that the log was truncated after its end was read.
+    if (leaderEpoch > (this.#partition.leaderEpoch ?? leaderEpoch)) throw this.#logMismatchError(baseOffset)
     const isUnseen = lastOffset >= this.#position
     if (last === null) return isUnseen
     const coversLast = baseOffset <= last.baseOffset && lastOffset >= last.baseOffset
@@ -259,17 +263,7 @@ export class PartitionCopy {
   }
 
   #logMismatchError(offset: number): StratalogError {
-    const { partition } = this.#partition
-    const topic = this.#topic.name
-    const text = `the log of ${topic}-${partition} is not the one that was saved: it differs at offset ${offset}`
-    const hint =
-      'The cluster has lost records that the backup has. Keep this backup, and start another one in a new directory.'
-    return new StratalogError('OFFSET_OUT_OF_RANGE', text, {
-      topic,
-      partition,
-      hint,
-      metadata: { reason: 'rewritten' },
-    })
+    return divergenceError(this.#topic.name, this.#partition.partition, offset)
   }
 }
 

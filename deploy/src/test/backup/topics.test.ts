@@ -94,7 +94,7 @@ test('a key is saved although compaction replaces it with a record beyond the pl
     skipCorrupt: false,
     ...events,
   }
-  assert.equal(await backUpPartition(context, topic, topic.partitions[0]!, plannedEnd), true)
+  assert.equal(await backUpPartition(source.client, context, topic, topic.partitions[0]!, plannedEnd), true)
   backupDirectory.save(manifest)
   await target.run('restore', directory.path)
   assert.deepEqual(await contents(target, 'hot'), ['tea=new'])

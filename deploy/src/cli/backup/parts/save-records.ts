@@ -15,9 +15,9 @@ import {
   nonFatalError,
 } from '../backup-run.ts'
 import { forEachConcurrently, REQUESTS_IN_FLIGHT_MAX } from '../for-each-concurrently.ts'
+import { readLogEnds, type SavedPartition } from '../log-ends.ts'
 import {
   type BackupOffset,
-  type BackupPartition,
   type BackupTopic,
   effectiveConfig,
   firstUnfinishedOffset,
@@ -31,11 +31,6 @@ import { saveTopicConfigs } from './topic-configs.ts'
 /** Minimum interval between manifest writes while records are copied, because a manifest can be megabytes in size. */
 const SAVE_INTERVAL_MS = 5_000
 const TRANSACTION_POLL_MS = 50
-
-interface SavedPartition {
-  readonly topic: BackupTopic
-  readonly partition: BackupPartition
-}
 
 interface PartitionTask extends SavedPartition {
   /** The offset up to which records are copied (exclusive). */
@@ -64,7 +59,7 @@ export async function saveRecords(run: BackupRun, pass: BackupPass, directory: B
   const context = copyContext(run, directory)
   try {
     await forEachConcurrently(tasks, run.options.parallelism, async (each) => {
-      await copyPartition(context, pass, each)
+      await copyPartition(run, context, pass, each)
       addProgress(run, { donePartitionCount: 1 })
     })
   } catch (error) {
@@ -125,7 +120,12 @@ function addProgress(run: BackupRun, added: Partial<BackupProgress>): void {
   run.options.onProgress(run.progress)
 }
 
-async function copyPartition(context: CopyContext, pass: BackupPass, task: PartitionTask): Promise<void> {
+async function copyPartition(
+  run: BackupRun,
+  context: CopyContext,
+  pass: BackupPass,
+  task: PartitionTask,
+): Promise<void> {
   const { topic, partition, end } = task
   const { topicId } = topic
   const name = `${topic.name}-${partition.partition}`
@@ -135,7 +135,7 @@ async function copyPartition(context: CopyContext, pass: BackupPass, task: Parti
     if (!deletesDoneJobs || missed.cause !== 'deleted') context.onMissed(missed)
   }
   try {
-    if (!(await backUpPartition({ ...context, onMissed }, topic, partition, end))) {
+    if (!(await backUpPartition(run.client, { ...context, onMissed }, topic, partition, end))) {
       const message = `${name} was compacted faster than it was read, so some keys may be missing or outdated`
       pass.omissions.push({ code: 'OVERTAKEN', topicId, message, hint: 'raise min.compaction.lag.ms of the topic' })
     }
@@ -244,14 +244,14 @@ function mergeTopics(saved: readonly BackupTopic[], chosen: readonly TopicMetada
 async function planTasks(run: BackupRun, pass: BackupPass, topics: readonly BackupTopic[]): Promise<PartitionTask[]> {
   const { signal, transactionWaitMs } = run.options
   const saved = topics.flatMap((topic) => topic.partitions.map((partition) => ({ topic, partition })))
-  const initialEnds = await readEnds(run, saved)
+  const initialEnds = await readLogEnds(run.client, saved, signal)
   const isBlockedByTransaction = ({ lastStableOffset }: OffsetResult, index: number): boolean =>
     lastStableOffset !== undefined && lastStableOffset < initialEnds[index]!.highWatermark
   const deadlineMs = performance.now() + transactionWaitMs
   let ends = initialEnds
   while (ends.some(isBlockedByTransaction) && performance.now() < deadlineMs) {
     await delay(TRANSACTION_POLL_MS, signal)
-    ends = await readEnds(run, saved)
+    ends = await readLogEnds(run.client, saved, signal)
   }
   return saved.flatMap(({ topic, partition }, index) => {
     const { logStartOffset, visibleEnd, error } = ends[index]!
@@ -272,11 +272,4 @@ async function planTasks(run: BackupRun, pass: BackupPass, topics: readonly Back
     partition.logStartOffset = logStartOffset
     return [{ topic, partition, end: visibleEnd, previousLogStartOffset }]
   })
-}
-
-function readEnds({ client, options }: BackupRun, saved: readonly SavedPartition[]): Promise<OffsetResult[]> {
-  const queries = saved.map(({ topic, partition }) => {
-    return { topic: topic.name, partition: partition.partition, position: 'latest' as const }
-  })
-  return client.admin.listOffsets(queries, { signal: options.signal })
 }
