@@ -55,7 +55,7 @@ const PARTS: readonly LongPart[] = [
     files: ['cluster/security-procedures', 'cluster/expired-certificates.long', 'systemd-keys'],
   },
   { name: 'memory-limit', depth: 1, files: ['cluster/memory-limit'] },
-  { name: 'truncation', depth: 1, files: ['cluster/truncation', 'kafka-compat/recovery'] },
+  { name: 'truncation', depth: 1, files: ['cluster/truncation', 'cluster/backup-truncation', 'kafka-compat/recovery'] },
   { name: 'languages', depth: 2, files: ['docs/other-languages'] },
   { name: 'platforms', depth: 1, files: ['packages/platforms'] },
   { name: 'disasters', depth: 1, files: ['chaos/test/disasters'] },

@@ -6,6 +6,7 @@
  */
 import { type Client, isStratalogError, StratalogError, type TopicMetadata } from '@stratalog/client'
 import { type BackupPart, STATE_KINDS } from '@stratalog/proto'
+import { isDivergence } from './log-ends.ts'
 import type {
   BackupAccess,
   BackupGroup,
@@ -100,7 +101,7 @@ const FATAL_ERROR_CODES: ReadonlySet<string> = new Set([
 
 /** Returns the error if it affects only one topic or group, so that the run can continue. Throws any other error. */
 export function nonFatalError(error: unknown): StratalogError {
-  if (!isStratalogError(error) || FATAL_ERROR_CODES.has(error.code)) throw error
+  if (!isStratalogError(error) || FATAL_ERROR_CODES.has(error.code) || isDivergence(error)) throw error
   return error
 }
 

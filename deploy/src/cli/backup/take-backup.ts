@@ -9,12 +9,13 @@
  * Until the last step, the manifest keeps the groups and delayed jobs of the previous run. The saved records cover
  * that older state too, so an interrupted run leaves a valid backup.
  */
-import type { Client, StratalogError } from '@stratalog/client'
+import { type Client, isStratalogError, type StratalogError } from '@stratalog/client'
 import { type BackupPart, VERSION } from '@stratalog/proto'
 import { CommandError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import type { BackupDirectory } from './backup-directory.ts'
 import { type BackupOptions, BackupPass, type BackupProgress, type BackupRun } from './backup-run.ts'
+import { isDivergence } from './log-ends.ts'
 import { BACKUP_FORMAT, BACKUP_VERSION, type BackupManifest, type Omission } from './manifest.ts'
 import { mergePass, pruneManifest } from './merge-manifest.ts'
 import { saveAccess } from './parts/access.ts'
@@ -57,7 +58,10 @@ const NO_PROGRESS: BackupProgress = {
   donePartitionCount: 0,
 }
 
-/** Errors: BACKUP_MISMATCH for a backup of another cluster; cluster and directory errors. */
+/**
+ * Errors: BACKUP_MISMATCH for a backup of another cluster, or of records that the cluster has lost; cluster and
+ * directory errors.
+ */
 export async function takeBackup(
   client: Client,
   directory: BackupDirectory,
@@ -67,19 +71,33 @@ export async function takeBackup(
   const { clusterId, foundingId = null } = await client.admin.describeCluster({ signal: options.signal })
   const initialManifest = beginManifest(directory, { clusterId, foundingId }, startedAt)
   // Saved before any other file, so that the next run recognises the directory even if this run fails.
-  directory.save(initialManifest)
+  if (initialManifest.topics.length === 0) directory.save(initialManifest)
   const run: BackupRun = { client, store: directory, options, manifest: initialManifest, progress: NO_PROGRESS }
-  let pass: BackupPass
-  let passCount = 0
-  do {
-    pass = new BackupPass()
-    for (const save of Object.values(PART_SAVERS)) await save(run, pass, directory)
-  } while (pass.needsAnotherPass && ++passCount < PASSES_MAX)
+  const pass = await runPasses(run, directory)
   const merged = { ...mergePass(run.manifest, pass, options.topics.length === 0), asOf: startedAt }
   const manifest = options.prune ? pruneManifest(merged) : merged
   directory.save(manifest)
   directory.removeUnreferenced(manifest)
   return { ...run.progress, manifest, failures: pass.failures, omissions: pass.omissions }
+}
+
+/** @returns the last pass. */
+async function runPasses(run: BackupRun, directory: BackupDirectory): Promise<BackupPass> {
+  let pass: BackupPass
+  let passCount = 0
+  try {
+    do {
+      pass = new BackupPass()
+      for (const save of Object.values(PART_SAVERS)) await save(run, pass, directory)
+    } while (pass.needsAnotherPass && ++passCount < PASSES_MAX)
+  } catch (error) {
+    if (!isStratalogError(error) || !isDivergence(error)) throw error
+    // The state that this run has read belongs to another history than the saved records, so it is discarded.
+    directory.removeUnreferenced(directory.read())
+    const hint = 'the cluster has lost records; keep this backup, and start another one in a new directory'
+    throw new CommandError('BACKUP_MISMATCH', error.message, hint, EXIT_STATUS.unhealthy)
+  }
+  return pass
 }
 
 function beginManifest(directory: BackupDirectory, cluster: ClusterIdentity, createdAt: string): BackupManifest {

@@ -37,7 +37,7 @@ const MUTANTS: readonly MutantDefinition<object>[] = [
     name: 'refuses-the-directory-of-a-failed-first-run',
     source: RELEASED,
     edits: [
-      { file: 'take-backup.ts', find: '  directory.save(initialManifest)\n', replace: '' },
+      { file: 'take-backup.ts', find: 'directory.save(initialManifest)', replace: '{}' },
       { file: 'backup-directory.ts', find: '!TOP_LEVEL_FILE.test(name) &&', replace: "name !== 'backup.json.tmp' &&" },
     ],
   },

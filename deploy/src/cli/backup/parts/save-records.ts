@@ -15,7 +15,7 @@ import {
   nonFatalError,
 } from '../backup-run.ts'
 import { forEachConcurrently, REQUESTS_IN_FLIGHT_MAX } from '../for-each-concurrently.ts'
-import { readLogEnds, type SavedPartition } from '../log-ends.ts'
+import { isDivergence, readLogEnds, type SavedPartition } from '../log-ends.ts'
 import {
   type BackupOffset,
   type BackupTopic,
@@ -63,7 +63,7 @@ export async function saveRecords(run: BackupRun, pass: BackupPass, directory: B
       addProgress(run, { donePartitionCount: 1 })
     })
   } catch (error) {
-    if (!isStratalogError(error, 'OUTPUT_FAILED')) directory.save(run.manifest)
+    if (!isStratalogError(error, 'OUTPUT_FAILED') && !isDivergence(error)) directory.save(run.manifest)
     throw error
   }
   await advanceToLogStarts(run, pass, tasks)
