@@ -7974,6 +7974,9 @@ export namespace stratalog {
             /** TopicInfo internal. */
             internal: boolean;
 
+            /** TopicInfo wantedReplicationFactor. */
+            wantedReplicationFactor: number;
+
             /**
              * Creates a new TopicInfo instance using the specified properties.
              * @param [properties] Properties to set
@@ -8026,6 +8029,9 @@ export namespace stratalog {
 
                 /** TopicInfo internal */
                 internal?: (boolean|null);
+
+                /** TopicInfo wantedReplicationFactor */
+                wantedReplicationFactor?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -25698,4 +25704,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 112c81fc887b1271f5f2edb45696c76af7529edac18b440cf2a19bdcc018e0f2
+// Seal: afa6c20edfe026166e421eef79a3ffd867201fa8c27ee5d82dbb2fd085b14b9f

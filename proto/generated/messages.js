@@ -10681,6 +10681,7 @@ TopicInfo.prototype.partitions = $util.emptyArray;
 TopicInfo.prototype.configs = $util.emptyObject;
 TopicInfo.prototype.replicationFactor = 0;
 TopicInfo.prototype.internal = false;
+TopicInfo.prototype.wantedReplicationFactor = 0;
 TopicInfo.create = function(properties) {
 return new TopicInfo(properties);
 };
@@ -10707,6 +10708,8 @@ if (message.replicationFactor != null && $Object.hasOwnProperty.call(message, "r
 writer.uint32(/* id 6, wireType 0 =*/48).int32(message.replicationFactor);
 if (message.internal != null && $Object.hasOwnProperty.call(message, "internal") && message.internal !== false)
 writer.uint32(/* id 7, wireType 0 =*/56).bool(message.internal);
+if (message.wantedReplicationFactor != null && $Object.hasOwnProperty.call(message, "wantedReplicationFactor") && message.wantedReplicationFactor !== 0)
+writer.uint32(/* id 8, wireType 0 =*/64).int32(message.wantedReplicationFactor);
 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
 for (let i = 0; i < message.$unknowns.length; ++i)
 writer.raw(message.$unknowns[i]);
@@ -10823,6 +10826,15 @@ if (value = reader.bool())
 message.internal = value;
 else
 delete message.internal;
+continue;
+}
+case 8: {
+if (wireType !== 0)
+break;
+if (value = reader.int32())
+message.wantedReplicationFactor = value;
+else
+delete message.wantedReplicationFactor;
 continue;
 }
 }
@@ -34903,4 +34915,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: e98ce03678682e8159c1dc97ae8f4d51a73a145515337e7037f62859cea8af3e
+// Seal: ed52406ce33cc49cb558466ffd374ef08fdb18c74973e5d96f836ce04a34cb2c

@@ -22,6 +22,11 @@ export interface TopicMetadata {
   readonly configs: Readonly<Record<string, string>>
   /** The number of replicas of partition 0. Other partitions may have a different number. */
   readonly replicationFactor: number
+  /**
+   * The number of replicas that partition 0 should have. Present only if it differs from `replicationFactor`: during a
+   * move, or after a recovery until the lost replicas are replaced.
+   */
+  readonly wantedReplicationFactor?: number
   readonly internal: boolean
 }
 
@@ -36,6 +41,7 @@ export function toTopicMetadata(info: stratalog.v1.TopicInfo.$Properties): Topic
     partitions,
     configs: { ...info.configs },
     replicationFactor: info.replicationFactor ?? 0,
+    ...(info.wantedReplicationFactor ? { wantedReplicationFactor: info.wantedReplicationFactor } : {}),
     internal: info.internal ?? false,
   }
 }

@@ -11,6 +11,7 @@ import type { ControllerClient } from '../../controller/controller-client.ts'
 import { acceptsNewReplicas } from '../../controller/placement.ts'
 import type { PartitionImage, TopicImage } from '../../metadata/metadata-image.ts'
 import type { GracePeriod } from '../../metadata/metadata-records.ts'
+import { wantedReplicaCountOf } from '../../metadata/recovery-state.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
@@ -91,6 +92,11 @@ export interface TopicDescription {
   readonly configs: Record<string, string>
   /** The number of replicas of partition 0. Other partitions may have a different number. */
   readonly replicationFactor: number
+  /**
+   * The number of replicas that partition 0 should have. Present only if it differs from `replicationFactor`: during a
+   * move, or after a recovery until the lost replicas are replaced.
+   */
+  readonly wantedReplicationFactor?: number
   readonly internal: boolean
 }
 
@@ -476,13 +482,17 @@ export class TopicApi {
     const { cluster, access } = this.#options
     const liveness = cluster.liveness()
     const mayDescribeConfigs = access.allows(context, 'describe-configs', 'topic', name)
+    const [first] = partitions
+    const replicationFactor = first?.replicas.length ?? 0
+    const wantedReplicationFactor = first === undefined ? 0 : wantedReplicaCountOf(first)
     return {
       name,
       topicId: Buffer.from(topicId, 'hex'),
       error: null,
       partitions: described.map((partition) => this.#describePartition(context, topic, partition, liveness)),
       configs: Object.fromEntries(mayDescribeConfigs ? configs : [...configs].filter(([key]) => key === PUBLIC_CONFIG)),
-      replicationFactor: partitions[0]?.replicas.length ?? 0,
+      replicationFactor,
+      ...(wantedReplicationFactor === replicationFactor ? {} : { wantedReplicationFactor }),
       internal: isInternalTopic(name),
     }
   }

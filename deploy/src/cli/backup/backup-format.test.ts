@@ -187,6 +187,18 @@ test('a re-created log is not mixed with the saved one', async () => {
   assert.ok(savedBytes(path).equals(Buffer.concat(log.batches)))
 })
 
+test('batches of a leader that was elected after the end of the log was read are not saved', async () => {
+  using place = new TemporaryDirectory()
+  const manifest = newManifest()
+  manifest.topics[0]!.partitions[0]!.leaderEpoch = 1
+  new BackupDirectory(place.path).save(manifest)
+  const log = new FakeLog()
+  log.append([3, 2])
+  stampBatch(log.batches[1]!, 0, 3, 100_001)
+  await assert.rejects(run(log, place.path, BACKUP_FILES), { metadata: { reason: 'rewritten' } })
+  assert.ok(savedBytes(place.path).equals(log.batches[0]!))
+})
+
 test('property: any change of the manifest or of a record file is noticed', async () => {
   using place = new TemporaryDirectory()
   const path = place.join('backup')

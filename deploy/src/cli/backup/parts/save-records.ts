@@ -217,8 +217,10 @@ async function markMissingTopics(run: BackupRun, pass: BackupPass, chosen: reado
  */
 function mergeTopics(saved: readonly BackupTopic[], chosen: readonly TopicMetadata[]): BackupTopic[] {
   const topics = new Map(saved.map((topic) => [topic.topicId, topic]))
-  for (const { name, topicId: idBytes, configs, replicationFactor, partitions } of chosen) {
-    const topicId = idBytes.toString('hex')
+  for (const metadata of chosen) {
+    const { name, configs, partitions } = metadata
+    const topicId = metadata.topicId.toString('hex')
+    const replicationFactor = metadata.wantedReplicationFactor ?? metadata.replicationFactor
     const entry: BackupTopic = topics.get(topicId) ?? {
       name,
       topicId,

@@ -1,0 +1,58 @@
+/** Backups after `cluster recover`, before replacements join. cluster/backup-truncation.long.test.ts has more cases. */
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { after, before, test } from 'node:test'
+import { createProducer } from '@stratalog/producer'
+import { BackupDirectory } from '../../cli/backup/backup-directory.ts'
+import { runCommand } from '../run-command.ts'
+import { TemporaryDirectory } from '../temporary-directory.ts'
+import { BackupTestCluster } from './backup-test-cluster.ts'
+
+const directory = new TemporaryDirectory()
+let site: BackupTestCluster
+
+/** Writes each record in its own transaction, so that every other offset has a marker. */
+async function write(topic: string, count: number): Promise<void> {
+  await using producer = createProducer(site.client)
+  for (let index = 0; index < count; index++) await producer.transaction((tx) => tx.send({ topic, value: 'x' }))
+}
+
+before(async () => {
+  site = await BackupTestCluster.start(3)
+  for (const name of ['kept', 'emptied']) {
+    await site.client.admin.createTopic({ name, partitionCount: 1, replicationFactor: 3 })
+  }
+  await site.run('partition', 'move', 'emptied', '0', '--to', '2,3', '--wait')
+  await write('emptied', 2)
+  await site.run('consume', 'emptied', '--group', 'readers', '--quiet')
+  await site.run('backup', directory.path)
+  await Promise.all(site.brokers.slice(1).map((broker) => broker.close({ timeoutMs: 0 })))
+  await site.run('cluster', 'recover', '--lost', '2,3', '--allow-empty', '--yes')
+})
+after(async () => {
+  await site?.[Symbol.asyncDispose]()
+  directory[Symbol.dispose]()
+})
+
+test('a log that has reused saved offsets is rejected, and the backup stays as it was', async () => {
+  await write('emptied', 8)
+  const manifest = readFileSync(directory.join('backup.json'), 'utf8')
+  const { status, stderr } = await runCommand(['backup', directory.path], { bootstrap: site.bootstrap })
+  assert.equal(status, 6, stderr)
+  assert.match(stderr, /BACKUP_MISMATCH: the log of emptied-0 [\s\S]*new directory/)
+  assert.equal(readFileSync(directory.join('backup.json'), 'utf8'), manifest)
+  assert.equal((await site.run('backup', 'verify', directory.path)).stderr, '')
+})
+
+test('the saved replication factor counts the replicas that have not been replaced yet', async () => {
+  using fresh = new TemporaryDirectory()
+  await site.run('backup', fresh.path)
+  const { topics } = new BackupDirectory(fresh.path).read()
+  assert.deepEqual(
+    topics.map(({ name, replicationFactor }) => [name, replicationFactor]),
+    [
+      ['emptied', 2],
+      ['kept', 3],
+    ],
+  )
+})
