@@ -28,6 +28,7 @@ const CASES: readonly Case[] = [
   { topic: 'plain', survivor: 'lagging', lostCount: 5, freshCount: 15 },
   { topic: 'transactional', survivor: 'lagging', lostCount: 5, freshCount: 15, isTransactional: true },
   { topic: 'one-lost', survivor: 'lagging', lostCount: 1, freshCount: 15 },
+  { topic: 'one-transaction-lost', survivor: 'lagging', lostCount: 1, freshCount: 15, isTransactional: true },
   { topic: 'compacted', survivor: 'lagging', lostCount: 5, freshCount: 15, isCompacted: true },
   { topic: 'shorter', survivor: 'lagging', lostCount: 10, freshCount: 0 },
   { topic: 'empty', survivor: 'none', lostCount: 5, freshCount: 0 },
