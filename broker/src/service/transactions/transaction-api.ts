@@ -168,7 +168,14 @@ export class TransactionApi {
   async abort(context: RequestContext, transaction: TransactionId): Promise<void> {
     const { access, transactionLocator, requests } = this.#options
     access.assert(context, 'alter', 'cluster', CLUSTER)
-    await requests.send(transactionLocator.coordinatorOf(transaction.producerId), ABORT_TRANSACTION, transaction)
+    try {
+      await requests.send(transactionLocator.coordinatorOf(transaction.producerId), ABORT_TRANSACTION, transaction)
+    } catch (cause) {
+      if (!isStratalogError(cause, 'UNKNOWN_PRODUCER_ID')) throw cause
+      // The code's usual hint is for producers.
+      const hint = 'Check the producer id with `stratalog transaction list`.'
+      throw new StratalogError(cause.code, cause.message, { cause, hint })
+    }
   }
 
   /** Returns the topic's name, or an empty string if the topic was deleted. */

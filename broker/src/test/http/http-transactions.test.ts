@@ -44,6 +44,7 @@ test('a committed, unknown or invalid transaction is not aborted', async () => {
   assert.deepEqual([committed.status, committed.code], [409, 'INVALID_TXN_STATE'])
   const unknown = await api.callExpectingError('abortTransaction', { producerId: 987_654_321, producerEpoch: 0 })
   assert.deepEqual([unknown.status, unknown.code], [409, 'UNKNOWN_PRODUCER_ID'])
+  assert.match(unknown.hint, /transaction list/)
   const invalid = await api.callExpectingError('abortTransaction', { ...transaction, producerEpoch: 32_767 })
   assert.deepEqual([invalid.status, invalid.details?.['field']], [400, 'producerEpoch'])
 })
