@@ -80,7 +80,7 @@ async function openAndRead(
     } catch (error) {
       if (!(error instanceof LogSegmentCorruptError)) throw error
       const target = log?.repairTarget(error) ?? new ClosedLogTarget(fixture.fileSystem, DIRECTORY, error, 0)
-      const outcome = await repair.attempt(target, mayBeCompacted)
+      const outcome = await repair.attempt(target, mayBeCompacted, error)
       if (outcome !== 'repaired') return outcome
     }
   }
@@ -169,7 +169,7 @@ test('a truncation just after a corrupt batch waits for its repair', async () =>
   const fixture = await replicaWith(sampleBatches(), SMALL_SEGMENTS)
   const { repair } = repairFrom([source])
   const log: PartitionLog = await fixture.open(SMALL_SEGMENTS, {
-    listener: { repair: async (error) => (await repair.attempt(log.repairTarget(error), false)) === 'repaired' },
+    listener: { repair: async (error) => (await repair.attempt(log.repairTarget(error), false, error)) === 'repaired' },
   })
   fixture.fileSystem.flipBit(LOG_FILE, sampleBatches()[0]!.length + 10)
   await log.truncateTo(toOffset(4))

@@ -81,8 +81,9 @@ export class BatchRepair {
   /**
    * Makes one attempt to repair one corrupt range. Errors: those of `target`.
    * @param mayBeCompacted whether the replicas may hold different versions of a batch.
+   * @param cause the detected corruption. It is logged, because it names the file and the failed check.
    */
-  async attempt(target: RepairTarget, mayBeCompacted: boolean): Promise<RepairOutcome> {
+  async attempt(target: RepairTarget, mayBeCompacted: boolean, cause: Error): Promise<RepairOutcome> {
     let range = await target.findRange()
     if (range === null) return 'not-found'
     let isAnyRepaired = false
@@ -93,7 +94,13 @@ export class BatchRepair {
       if (!(await target.write(replacement.batches, range.position))) return 'not-found'
       this.#peers.totals.repairCount++
       const { topic, partition } = this.#partition
-      const fields = { topic, partition, offset: range.offset, repairedBytes: replacement.batches.length }
+      const fields = {
+        topic,
+        partition,
+        offset: range.offset,
+        repairedBytes: replacement.batches.length,
+        reason: cause.message,
+      }
       this.#logger.warn(fields, 'corrupt batches were repaired from another replica')
       isAnyRepaired = true
       range = replacement.rest

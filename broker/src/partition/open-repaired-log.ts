@@ -24,7 +24,7 @@ export async function openRepairedLog(
       const repair = new BatchRepair(spec, repairPeers, logger)
       if (!repair.hasPeers) throw error
       const target = new ClosedLogTarget(options.fileSystem, options.directory, error, options.knownFlushedEnd ?? 0)
-      const attempted = await repair.attempt(target, isCompacted(spec.config))
+      const attempted = await repair.attempt(target, isCompacted(spec.config), error)
       const outcome = attempted === 'not-found' ? await repair.assessRebuild() : attempted
       if (outcome === 'rebuild') throw error
       if (outcome !== 'repaired') throw new LogRepairPendingError(error, outcome !== 'no-copy')

@@ -74,7 +74,7 @@ export class ReplicaRepairer {
     const { log, errors } = this.#parts
     const canRepair = errors.terminalError === null && (this.#repair.hasPeers || this.#listener.isRecovered())
     const outcome = canRepair
-      ? await this.#repair.attempt(log.repairTarget(corruption), this.#listener.mayBeCompacted())
+      ? await this.#repair.attempt(log.repairTarget(corruption), this.#listener.mayBeCompacted(), corruption)
       : 'rebuild'
     if (outcome === 'rebuild') {
       this.#listener.onCorruption(corruption)
