@@ -516,7 +516,6 @@ export class BrokerCore {
         ...this.#options,
         quorumMember: this.#quorumMember,
         environment: this.environment,
-        addresses: () => this.#brokerDirectory.addresses(),
       }),
       freshness: this.freshness,
       coordinator: this.#coordinators.groups,

@@ -1,7 +1,7 @@
 /** Connects the components with which a broker plans a disaster recovery, and takes over the metadata log. */
 import type { TopicDefaults } from '../../config/topic-config.ts'
 import type { PartitionContext } from '../../partition/partition-types.ts'
-import type { PeerNetwork, PeerRoute } from '../../peer/peer-network.ts'
+import type { PeerNetwork } from '../../peer/peer-network.ts'
 import type { BrokerContext } from '../broker-context.ts'
 import { MetadataReplica } from '../metadata-replica.ts'
 import type { QuorumMember } from '../quorum-member.ts'
@@ -17,14 +17,12 @@ export interface RecoveryParts {
 export interface RecoveryPartsOptions {
   readonly quorumMember: QuorumMember
   readonly environment: PartitionContext
-  readonly network: Pick<PeerNetwork, 'isUp' | 'setPeers'>
+  readonly network: Pick<PeerNetwork, 'isUp'>
   readonly topicDefaults: TopicDefaults
-  /** The addresses of all other brokers. */
-  readonly addresses: () => ReadonlyMap<number, PeerRoute>
 }
 
 export function createRecoveryParts(context: BrokerContext, options: RecoveryPartsOptions): RecoveryParts {
-  const { quorumMember, environment, network, topicDefaults, addresses } = options
+  const { quorumMember, environment, network, topicDefaults } = options
   const metadata = new LocalMetadata({
     image: context.image,
     replica: () => quorumMember.partitionIfOpen,
@@ -33,7 +31,6 @@ export function createRecoveryParts(context: BrokerContext, options: RecoveryPar
   const survey = new SurvivorSurvey(context, {
     topicDefaults,
     surveyMetadata: () => metadata.survey(),
-    connect: () => network.setPeers(addresses()),
     isUp: (brokerId) => network.isUp(brokerId),
   })
   const planning = new RecoveryPlanning(context, { survey, metadata, controller: () => quorumMember.controller })

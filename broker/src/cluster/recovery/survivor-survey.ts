@@ -24,22 +24,20 @@ export interface SurvivorSurveyOptions {
   readonly topicDefaults: TopicDefaults
   /** Describes this broker's replica of the metadata log. */
   readonly surveyMetadata: () => MetadataSurvey
-  /** Connects to every broker in the metadata. A starting broker connects only to those in its settings. */
-  readonly connect: () => void
   readonly isUp: (brokerId: number) => boolean
 }
 
 export class SurvivorSurvey {
   readonly #context: BrokerContext
   readonly #options: SurvivorSurveyOptions
-  /** When this broker was first asked to connect to all others. */
-  #connectingSinceMs: number | null = null
+  /** When this broker first took part in a survey. */
+  #firstSurveyAtMs: number | null = null
 
   constructor(context: BrokerContext, options: SurvivorSurveyOptions) {
     this.#context = context
     this.#options = options
     context.requests.serve(SURVEY_METADATA, () => {
-      this.#connect()
+      this.#startWaiting()
       return options.surveyMetadata()
     })
     context.requests.serve(SURVEY_REPLICAS, (topics) => this.#surveyLocal(topics))
@@ -54,7 +52,7 @@ export class SurvivorSurvey {
     const isUp = (id: number): boolean => id === brokerId || this.#options.isUp(id)
     const memberIds = (): number[] =>
       [...image().brokers.values()].filter((broker) => !isFenced(image(), broker)).map((broker) => broker.brokerId)
-    const deadlineMs = this.#connect() + CONNECT_WAIT_MS
+    const deadlineMs = this.#startWaiting() + CONNECT_WAIT_MS
     while (!memberIds().every(isUp) && clock.monotonicMs() < deadlineMs) await sleepOn(clock, CONNECT_POLL_MS)
     return await collect(memberIds().filter(isUp), (id) =>
       requests.send(id, SURVEY_METADATA, null).catch((error: unknown) => {
@@ -84,11 +82,10 @@ export class SurvivorSurvey {
     })
   }
 
-  /** Returns the time since which this broker has been connecting. */
-  #connect(): number {
-    this.#options.connect()
-    this.#connectingSinceMs ??= this.#context.clock.monotonicMs()
-    return this.#connectingSinceMs
+  /** Returns the time since which this broker has been waiting for the others to connect. */
+  #startWaiting(): number {
+    this.#firstSurveyAtMs ??= this.#context.clock.monotonicMs()
+    return this.#firstSurveyAtMs
   }
 
   async #surveyLocal(topics: readonly SurveyedTopic[]): Promise<ReplicaSurvey[]> {
