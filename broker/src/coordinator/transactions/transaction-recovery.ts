@@ -48,7 +48,7 @@ export class TransactionRecovery {
   /** Not durable. The commits that a recovered participant had not confirmed. */
   readonly #interruptedCommits = new Map<string, Participation>()
   /**
-   * Not durable. The transactions that a group was told to abort although they may have been committed. A recovered
+   * Not durable. The transactions that were aborted in a group although they may have been committed. A recovered
    * group queries them before {@link prepare} can resend their commits.
    */
   readonly #lostMarkers = new Map<string, Participation>()

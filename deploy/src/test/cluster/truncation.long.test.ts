@@ -185,7 +185,7 @@ scenario('a replay does not mix the old log with the new one', async function* (
   await assert.rejects(readAll(), { code: 'OFFSET_OUT_OF_RANGE', message: /truncated/ })
 })
 
-scenario('a Kafka consumer is told where the log diverges', async function* (topic, survivor) {
+scenario('a Kafka consumer receives the diverging epoch and its end offset', async function* (topic, survivor) {
   await world.write(topic, KEPT)
   yield
   await world.write(topic, LOST)
