@@ -11,12 +11,22 @@ import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -70,12 +80,18 @@ public final class KafkaLoad {
             case "paced-produce" -> producePaced();
             case "consume" -> consume();
             case "timed-consume" -> consumeTimed();
+            case "single-produce" -> produceSingleRecords();
+            case "round-trip" -> roundTrip();
             default -> throw new IllegalArgumentException(options.get("kind"));
         }
     }
 
     private int number(String name) {
         return Integer.parseInt(options.get(name));
+    }
+
+    private long nanoseconds(String name) {
+        return (long) (Double.parseDouble(options.get(name)) * NS_PER_SECOND);
     }
 
     private void produce() throws Exception {
@@ -90,7 +106,7 @@ public final class KafkaLoad {
 
     /** Returns the number after the last record written: `end`, or less when the time was over. */
     private int writeRange(KafkaProducer<byte[], byte[]> producer, byte[][] values, int first, int end) throws Exception {
-        long deadlineNs = System.nanoTime() + (long) (Double.parseDouble(options.get("secondsMax")) * NS_PER_SECOND);
+        long deadlineNs = System.nanoTime() + nanoseconds("secondsMax");
         Callback onAnswer = (metadata, error) -> {
             if (error != null) failure = error;
         };
@@ -132,15 +148,101 @@ public final class KafkaLoad {
             }
             producer.flush();
             if (failure != null) throw failure;
-            writeLatencies("produce", answered);
-            writeLatencies("sendDelay", delayed);
+            writeLatencies("produce", withoutWarmUp(answered));
+            writeLatencies("sendDelay", withoutWarmUp(delayed));
             done(recordCount - warmUpCount, recordCount, measuredFromNs);
         }
     }
 
+    /** Runs producers that each send their next record when the previous one is acknowledged. */
+    private void produceSingleRecords() throws Exception {
+        byte[][] values = readValues();
+        List<KafkaProducer<byte[], byte[]>> producers = new ArrayList<>();
+        for (int i = 0; i < number("producerCount"); i++) producers.add(newProducer());
+        // A callback runs on the producer's I/O thread, so its send must never wait for metadata.
+        for (var producer : producers) producer.partitionsFor(topic);
+        AtomicInteger written = new AtomicInteger();
+        new SingleRecords(values, written, "warmUpSeconds").run(producers);
+        long startNs = measure();
+        double[] latencies = new SingleRecords(values, written, "secondsMax").run(producers);
+        writeLatencies("produce", latencies);
+        done(latencies.length, written.get(), startNs);
+        for (var producer : producers) producer.close();
+    }
+
+    /** One phase of `produceSingleRecords`: the warm-up or the measurement. */
+    private final class SingleRecords {
+        private final ConcurrentLinkedQueue<Long> latencies = new ConcurrentLinkedQueue<>();
+        private final byte[][] values;
+        private final AtomicInteger written;
+        private final long endNs;
+
+        private SingleRecords(byte[][] values, AtomicInteger written, String durationOption) {
+            this.values = values;
+            this.written = written;
+            endNs = System.nanoTime() + nanoseconds(durationOption);
+        }
+
+        private double[] run(List<KafkaProducer<byte[], byte[]>> producers) throws Exception {
+            List<CompletableFuture<Void>> ends = new ArrayList<>();
+            for (var producer : producers) ends.add(sendNext(producer, new CompletableFuture<>()));
+            for (CompletableFuture<Void> end : ends) end.get();
+            return latencies.stream().mapToDouble(Long::doubleValue).toArray();
+        }
+
+        private CompletableFuture<Void> sendNext(KafkaProducer<byte[], byte[]> producer, CompletableFuture<Void> ended) {
+            int sequence = written.getAndIncrement();
+            // The value is copied, because the producers run on different threads.
+            byte[][] value = {values[sequence % values.length].clone()};
+            long sentNs = System.nanoTime();
+            producer.send(record(value, sequence), (metadata, error) -> {
+                latencies.add(System.nanoTime() - sentNs);
+                if (error != null) ended.completeExceptionally(error);
+                else if (System.nanoTime() - endNs < 0) sendNext(producer, ended);
+                else ended.complete(null);
+            });
+            return ended;
+        }
+    }
+
+    /** Sends each record once the previous one was acknowledged and consumed. */
+    private void roundTrip() throws Exception {
+        byte[][] values = readValues();
+        try (var producer = newProducer(); var consumer = openConsumer()) {
+            int sequence = 0;
+            for (long endNs = System.nanoTime() + nanoseconds("warmUpSeconds"); System.nanoTime() - endNs < 0; sequence++) {
+                sendAndConsume(producer, consumer, record(values, sequence));
+            }
+            DoubleStream.Builder latencies = DoubleStream.builder();
+            int measuredFrom = sequence;
+            long startNs = measure();
+            for (long endNs = startNs + nanoseconds("secondsMax"); System.nanoTime() - endNs < 0; sequence++) {
+                latencies.add(sendAndConsume(producer, consumer, record(values, sequence)));
+            }
+            writeLatencies("endToEnd", latencies.build().toArray());
+            done(sequence - measuredFrom, sequence, startNs);
+        }
+    }
+
+    /** Returns the latency in ns. Throws unless the consumer receives exactly this record. */
+    private long sendAndConsume(
+        KafkaProducer<byte[], byte[]> producer, KafkaConsumer<byte[], byte[]> consumer, ProducerRecord<byte[], byte[]> record
+    ) throws Exception {
+        long sentNs = System.nanoTime();
+        producer.send(record).get();
+        var records = consumer.poll(Duration.ofNanos(STALL_NS));
+        long latencyNs = System.nanoTime() - sentNs;
+        if (records.count() == 1 && Arrays.equals(records.iterator().next().value(), record.value())) return latencyNs;
+        throw new IllegalStateException("received " + records.count() + " records instead of the one that was sent");
+    }
+
+    private KafkaProducer<byte[], byte[]> newProducer() {
+        return new KafkaProducer<>(clientOptions, new ByteArraySerializer(), new ByteArraySerializer());
+    }
+
     /** Connects and finds the leaders with the first record, which is acknowledged when this returns. */
     private KafkaProducer<byte[], byte[]> openProducer(byte[][] values) throws Exception {
-        var producer = new KafkaProducer<>(clientOptions, new ByteArraySerializer(), new ByteArraySerializer());
+        var producer = newProducer();
         ProducerRecord<byte[], byte[]> first = record(values, 0);
         littleEndian(first.value()).putDouble(DUE_AT, System.nanoTime());
         producer.send(first).get();
@@ -174,17 +276,43 @@ public final class KafkaLoad {
         }
     }
 
+    /** Reads with one consumer without a group, or with `groupCount` groups of one member, each on its own thread. */
     private void consumeTimed() throws Exception {
+        int groupCount = number("groupCount");
+        AtomicLong startNs = new AtomicLong();
+        List<KafkaConsumer<byte[], byte[]>> consumers = groupCount == 0
+            ? List.of(openConsumer())
+            : IntStream.range(0, groupCount).mapToObj(index -> joinGroup(topic + "-" + index)).toList();
+        List<Callable<double[]>> readers = new ArrayList<>();
+        for (var consumer : consumers) readers.add(() -> readTimed(consumer, startNs));
+        ExecutorService threads = Executors.newCachedThreadPool();
+        List<Future<double[]>> results = threads.invokeAll(readers);
+        threads.shutdown();
+        DoubleStream.Builder latencies = DoubleStream.builder();
+        for (Future<double[]> result : results) Arrays.stream(result.get()).forEach(latencies);
+        writeLatencies("endToEnd", latencies.build().toArray());
+        done(recordCount - warmUpCount, recordCount, startNs.get());
+        for (var consumer : consumers) consumer.close();
+    }
+
+    /** Returns the measured latencies. The first consumer to pass the warm-up sets `startNs`. */
+    private double[] readTimed(KafkaConsumer<byte[], byte[]> consumer, AtomicLong startNs) {
         double[] latencies = new double[recordCount];
-        long[] startNs = {0};
-        try (KafkaConsumer<byte[], byte[]> consumer = openConsumer()) {
-            read(consumer, new Check(), (record, sequence) -> {
-                latencies[sequence] = System.nanoTime() - littleEndian(record.value()).getDouble(DUE_AT);
-                if (sequence >= warmUpCount && startNs[0] == 0) startNs[0] = measure();
-            });
-            writeLatencies("endToEnd", latencies);
-            done(recordCount - warmUpCount, recordCount, startNs[0]);
-        }
+        read(consumer, new Check(), (record, sequence) -> {
+            long nowNs = System.nanoTime();
+            latencies[sequence] = nowNs - littleEndian(record.value()).getDouble(DUE_AT);
+            if (sequence >= warmUpCount && startNs.compareAndSet(0, nowNs)) measure();
+        });
+        return withoutWarmUp(latencies);
+    }
+
+    private KafkaConsumer<byte[], byte[]> joinGroup(String groupId) {
+        Map<String, Object> settings = new HashMap<>(clientOptions);
+        settings.put("group.id", groupId);
+        settings.put("auto.offset.reset", "earliest");
+        var consumer = new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+        consumer.subscribe(List.of(topic));
+        return consumer;
     }
 
     /** Assigns all partitions, and returns once their start offsets are resolved. */
@@ -218,6 +346,7 @@ public final class KafkaLoad {
     private final class Check {
         private final BitSet seen = new BitSet(recordCount);
         private final int[] last = new int[partitionCount];
+        private final boolean isOrdered = Boolean.parseBoolean(options.get("isOrdered"));
         private int count = 0;
 
         private Check() {
@@ -229,7 +358,7 @@ public final class KafkaLoad {
             int sequence = littleEndian(record.value()).getInt(0);
             boolean isPlaced = !inTurn || sequence % partitionCount == partition;
             boolean isNew = sequence < recordCount && !seen.get(sequence);
-            if (!isPlaced || !isNew || sequence <= last[partition] || record.value().length != valueBytes) {
+            if (!isPlaced || !isNew || (isOrdered && sequence <= last[partition]) || record.value().length != valueBytes) {
                 throw new IllegalStateException("record " + sequence + " of " + record.value().length + " B in partition "
                     + partition + " at offset " + record.offset() + " came after " + last[partition]);
             }
@@ -244,9 +373,13 @@ public final class KafkaLoad {
         return ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
     }
 
+    private double[] withoutWarmUp(double[] latencies) {
+        return Arrays.copyOfRange(latencies, warmUpCount, recordCount);
+    }
+
     private void writeLatencies(String name, double[] latencies) throws IOException {
-        ByteBuffer bytes = ByteBuffer.allocate((recordCount - warmUpCount) * Double.BYTES).order(ByteOrder.LITTLE_ENDIAN);
-        bytes.asDoubleBuffer().put(latencies, warmUpCount, recordCount - warmUpCount);
+        ByteBuffer bytes = ByteBuffer.allocate(latencies.length * Double.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        bytes.asDoubleBuffer().put(latencies);
         Files.write(Path.of(options.get("latencies") + name), bytes.array());
     }
 

@@ -46,3 +46,23 @@ test('every contender produces figures and leaves no data behind', async (t) => 
   for (const { figures } of throughput.samples) ok(figures.writeMegabytesPerSecond! > 0)
   deepEqual(await readdir(outDirectory), [])
 })
+
+test('every kind of case with default client settings produces its figures', async (t) => {
+  const outDirectory = await mkdtemp(join(tmpdir(), 'stratalog-bench-'))
+  t.after(() => rm(outDirectory, { recursive: true, force: true }))
+  const cells = [
+    { name: 'bulk', kind: 'bulk', valueBytes: 100, warmUpCount: 1000, measuredCount: 10_000 },
+    { name: 'round-trip', kind: 'round-trip', valueBytes: 100 },
+    { name: 'single-records', kind: 'single-records', valueBytes: 100, producerCount: 3 },
+    { name: 'tail', kind: 'tail', valueBytes: 100, ratePerSecond: 200, groupCount: 2 },
+  ]
+  const { samples } = await runWorkload(
+    { ...WORKLOAD, scenario: 'default-clients', contenders: ['stratalog@D2'], parameters: { cells } },
+    { scale: 0.03, only: [], outDirectory, brokerSettings: {}, nodeFlags: [] },
+  )
+  const [bulk, roundTrip, singleRecords, tail] = samples.map(({ figures }) => figures)
+  ok(bulk!.readRecordsPerSecond! > 0)
+  ok(roundTrip!.endToEndMeanMicroseconds! > 0)
+  ok(singleRecords!.writeRecordsPerSecond! > 0)
+  ok(tail!.endToEndP99Microseconds! > 0)
+})

@@ -17,6 +17,8 @@ export interface ClientTarget {
   readonly topic: string
   readonly partitionCount: number
   readonly batching: Batching
+  /** The consumer group that a reader joins. Only Stratalog's client supports it. */
+  readonly group?: string
 }
 
 /** The buffers of a record are reused once `enqueue` has returned or `send` has resolved. */

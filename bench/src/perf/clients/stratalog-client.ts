@@ -5,9 +5,9 @@ import type { Client, ClientTarget, LoadRecord, ValueHandler, Writer } from './c
 
 export const stratalogClient: Client = {
   openWriter: async (target) => new StratalogWriter(target),
-  openReader: async ({ address, topic }) => {
-    const consumer = createConsumer({ bootstrap: address })
-    return { read: (onValue) => read(consumer, topic, onValue), [Symbol.asyncDispose]: () => consumer.close() }
+  openReader: async (target) => {
+    const consumer = createConsumer({ bootstrap: target.address })
+    return { read: (onValue) => read(consumer, target, onValue), [Symbol.asyncDispose]: () => consumer.close() }
   },
 }
 
@@ -61,8 +61,9 @@ class StratalogWriter implements Writer {
   }
 }
 
-async function read(consumer: Consumer, topic: string, onValue: ValueHandler): Promise<void> {
-  const subscription = await consumer.assign({ topics: [topic], from: 'earliest' })
+async function read(consumer: Consumer, { topic, group }: ClientTarget, onValue: ValueHandler): Promise<void> {
+  const source = { topics: [topic], from: 'earliest' } as const
+  const subscription = await (group === undefined ? consumer.assign(source) : consumer.subscribe({ ...source, group }))
   for await (const { partition, records } of subscription.batches()) {
     for (const { value } of records) {
       if (value === null || !onValue(partition, value)) return

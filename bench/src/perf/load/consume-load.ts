@@ -36,19 +36,23 @@ export async function timedConsumeLoad(
   target: ClientTarget,
   meter: Meter,
 ): Promise<Record<string, LatencySummary>> {
-  const check = new SequenceCheck(job)
   const endToEnd = new LatencyHistogram()
   let isMeasuring = false
-  await using reader = await client.openReader(target)
-  await read(reader, check, (partition, value) => {
-    if (check.checkRecord(partition, value) >= (job.warmUpCount ?? 0)) {
-      endToEnd.record(nowNs() - dueTimeOf(value))
-      if (!isMeasuring) meter.start()
-      isMeasuring = true
-    }
-    return !check.isComplete
-  })
-  check.assertComplete()
+  const readTimed = async (readerTarget: ClientTarget): Promise<void> => {
+    const check = new SequenceCheck(job)
+    await using reader = await client.openReader(readerTarget)
+    await read(reader, check, (partition, value) => {
+      if (check.checkRecord(partition, value) >= (job.warmUpCount ?? 0)) {
+        endToEnd.record(nowNs() - dueTimeOf(value))
+        if (!isMeasuring) meter.start()
+        isMeasuring = true
+      }
+      return !check.isComplete
+    })
+    check.assertComplete()
+  }
+  const groups = Array.from({ length: job.groupCount ?? 0 }, (_, index) => `${job.topic}-${index}`)
+  await Promise.all(groups.length === 0 ? [readTimed(target)] : groups.map((group) => readTimed({ ...target, group })))
   return { endToEnd: endToEnd.summary() }
 }
 

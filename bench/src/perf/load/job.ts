@@ -23,6 +23,8 @@ export interface LoadJob {
     | 'consume'
     | 'paced-produce'
     | 'timed-consume'
+    | 'single-produce'
+    | 'round-trip'
     | 'probe'
     | 'sweep'
     | 'audit'
@@ -50,6 +52,14 @@ export interface LoadJob {
   readonly warmUpCount?: number
   /** Produce: time limit for the warm-up and, separately, for the measurement. Default: no limit. */
   readonly secondsMax?: number
+  /** Single-produce and round-trip: duration of the warm-up; default 0. */
+  readonly warmUpSeconds?: number
+  /** Single-produce: number of producers, each with its own connections; default 1. */
+  readonly producerCount?: number
+  /** Timed-consume: number of consumer groups, which all read every record. Default: one consumer without a group. */
+  readonly groupCount?: number
+  /** Consume: whether each writer's records must be in the order of their numbers; default true. */
+  readonly isOrdered?: boolean
   /** Produce: number of the first record; default 0. */
   readonly firstRecord?: number
   /**
@@ -65,6 +75,8 @@ export interface LoadJob {
   readonly placement?: Placement
   /** Default {@link DEFAULT_BATCHING}. */
   readonly batching?: Batching
+  /** If given, Kafka's Java client runs with these settings and otherwise its own defaults, instead of `batching`. */
+  readonly kafkaSettings?: Readonly<Record<string, string>>
   /** Bare-write and floor: number of replicas; default 1. */
   readonly copyCount?: number
   /** Bare-write and floor: whether each write is synced; default true. */

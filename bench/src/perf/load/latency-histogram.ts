@@ -5,6 +5,7 @@ import { createHistogram } from 'node:perf_hooks'
 export interface LatencySummary {
   readonly count: number
   readonly min: number
+  readonly mean: number
   readonly p50: number
   readonly p90: number
   readonly p99: number
@@ -25,11 +26,12 @@ export class LatencyHistogram {
 
   summary(): LatencySummary {
     const histogram = this.#histogram
-    if (histogram.count === 0) return { count: 0, min: 0, p50: 0, p90: 0, p99: 0, p999: 0, max: 0 }
+    if (histogram.count === 0) return { count: 0, min: 0, mean: 0, p50: 0, p90: 0, p99: 0, p999: 0, max: 0 }
     const percentile = (percent: number): number => histogram.percentile(percent) / NS_PER_US
     return {
       count: histogram.count,
       min: histogram.min / NS_PER_US,
+      mean: histogram.mean / NS_PER_US,
       p50: percentile(50),
       p90: percentile(90),
       p99: percentile(99),

@@ -14,6 +14,7 @@ import { pacedProduceLoad } from './paced-produce-load.ts'
 import { probeLoad } from './probe-load.ts'
 import { produceLoad } from './produce-load.ts'
 import { queueLoad } from './queue-load.ts'
+import { roundTripLoad, singleProduceLoad } from './single-record-loads.ts'
 import { sweepLoad } from './sweep-load.ts'
 import { transactionLoad } from './transaction-load.ts'
 
@@ -69,6 +70,10 @@ async function runLoadOfKind(job: LoadJob, meter: Meter): Promise<KindSpecificRe
       return { latencies: await pacedProduceLoad(job, await client(), target, meter) }
     case 'timed-consume':
       return { latencies: await timedConsumeLoad(job, await client(), target, meter) }
+    case 'single-produce':
+      return await singleProduceLoad(job, await client(), target, meter)
+    case 'round-trip':
+      return await roundTripLoad(job, await client(), target, meter)
     case 'probe':
       return { outage: await probeLoad(job, await client(), target) }
     case 'sweep':

@@ -9,6 +9,8 @@ import { sequenceOf } from './payload.ts'
 export interface SequenceCheckOptions extends Numbering {
   readonly valueBytes: number
   readonly recordCount: number
+  /** Whether the order is checked; default true. */
+  readonly isOrdered?: boolean
 }
 
 export class SequenceCheck {
@@ -43,7 +45,9 @@ export class SequenceCheck {
     if (expected !== null && expected !== partition) throw new Error(`record ${sequence} is in partition ${partition}`)
     const slot = partition * this.#writerCount + writerOf(sequence, this.#options)
     const last = this.#lastSequences[slot] ?? Number.NaN
-    if (!(sequence > last)) throw new Error(`record ${sequence} of partition ${partition} came after ${last}`)
+    if (this.#options.isOrdered !== false && !(sequence > last)) {
+      throw new Error(`record ${sequence} of partition ${partition} came after ${last}`)
+    }
     this.#lastSequences[slot] = sequence
     this.#markSeen(sequence)
     return sequence

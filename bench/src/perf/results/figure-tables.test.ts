@@ -23,3 +23,9 @@ test('with several clients, each contender is compared with the preceding Strata
   const samples = [sample('stratalog/java', 30), sample('kafka', 10), sample('stratalog/kafkajs', 8)]
   deepEqual(ratiosBeside(...samples, sample('kafka/kafkajs', 4)), ['', '3.00', '', '2.00'])
 })
+
+test('a contender without fsync is compared with Stratalog with fsync, but never the reverse', () => {
+  const withoutFsync = (each: Sample): Sample => ({ ...each, durabilityClass: 'D3' })
+  deepEqual(ratiosBeside(sample('stratalog', 30), withoutFsync(sample('kafka', 10))), ['3.00', ''])
+  deepEqual(figureTables([withoutFsync(sample('stratalog', 30)), sample('kafka', 10)])[0]!.head.length, 4)
+})

@@ -84,16 +84,15 @@ function medianCell(values: readonly number[], figure: FigureName): string {
 }
 
 /**
- * Returns the Stratalog row to compare with `over`: the nearest one before it, or else the first. Null if `over` is
- * itself Stratalog.
+ * Returns the Stratalog row to compare with `over`: the nearest one before it, or else the first. If Stratalog was
+ * not measured in D3, its first row in D4 is used, whose guarantee is stronger. Null if `over` is itself Stratalog.
  */
 function stratalogKeyFor(keys: readonly SampleKey[], competitor: SampleKey): SampleKey | null {
   if (isStratalog(competitor)) return null
-  const matchingStratalogKeys = (candidates: readonly SampleKey[]): SampleKey[] =>
-    candidates.filter(
-      (key) => isStratalog(key) && key.cell === competitor.cell && key.durabilityClass === competitor.durabilityClass,
-    )
-  return matchingStratalogKeys(keys.slice(0, keys.indexOf(competitor))).at(-1) ?? matchingStratalogKeys(keys)[0] ?? null
+  const stratalogKeys = keys.filter((key) => isStratalog(key) && key.cell === competitor.cell)
+  const sameClass = stratalogKeys.filter((key) => key.durabilityClass === competitor.durabilityClass)
+  const stronger = stratalogKeys.find((key) => competitor.durabilityClass === 'D3' && key.durabilityClass === 'D4')
+  return sameClass.findLast((key) => keys.indexOf(key) < keys.indexOf(competitor)) ?? sameClass[0] ?? stronger ?? null
 }
 
 /** Whether the contender is Stratalog, through its own client or another one, such as `stratalog/java`. */

@@ -3,6 +3,7 @@ import { appendScenario } from './append.ts'
 import { backlogScenario } from './backlog.ts'
 import { commitsScenario } from './commits.ts'
 import { compactionScenario } from './compaction.ts'
+import { defaultClientsScenario } from './default-clients.ts'
 import { failoverScenario } from './failover.ts'
 import { groupsScenario } from './groups.ts'
 import { idleScenario } from './idle.ts'
@@ -23,6 +24,7 @@ export const KNOWN_SCENARIOS: Readonly<Record<string, Scenario>> = {
   backlog: backlogScenario,
   commits: commitsScenario,
   compaction: compactionScenario,
+  'default-clients': defaultClientsScenario,
   failover: failoverScenario,
   groups: groupsScenario,
   idle: idleScenario,

@@ -1,4 +1,5 @@
 /** Runs a write load and a read load against a system at the same time. */
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { LoadResult } from '../load/job.ts'
 import type { RunningSystem, SystemLoad } from '../systems/system.ts'
 
@@ -8,22 +9,27 @@ export interface WriteAndReadResults {
   readonly read: LoadResult | null
 }
 
-/** If one load fails, the other is aborted. The reader is also aborted if the client cannot write. */
+/**
+ * If one load fails, the other is aborted. The reader is also aborted if the client cannot write.
+ * @param writerDelayMs the time that the reader gets to connect before the writer starts.
+ */
 export async function writeAndRead(
   system: RunningSystem,
   writer: SystemLoad,
   reader: SystemLoad,
+  writerDelayMs = 0,
 ): Promise<WriteAndReadResults> {
   const stop = new AbortController()
-  const runOrAbortBoth = async (load: SystemLoad): Promise<LoadResult | null> => {
+  const runOrAbortBoth = async (load: SystemLoad, delayMs = 0): Promise<LoadResult | null> => {
     try {
+      if (delayMs > 0) await sleep(delayMs, undefined, { signal: stop.signal })
       return await system.runLoad(load, stop.signal)
     } catch (error) {
       stop.abort(error)
       throw error
     }
   }
-  const writing = runOrAbortBoth(writer).then((written) => {
+  const writing = runOrAbortBoth(writer, writerDelayMs).then((written) => {
     if (written === null) stop.abort(NOTHING_WRITTEN)
     return written
   })

@@ -65,3 +65,9 @@ test('a target is not measured if its durability class or its competitors have n
   equal(judge({ ...target, class: 'D3' }, [sample('stratalog', 1, 1)]).status, 'not measured')
   equal(judge(target, [sample('stratalog', 1, 1)]).status, 'not measured')
 })
+
+test('a target can compare with another durability class', () => {
+  const samples = [sample('stratalog', 1, 20), { ...sample('kafka', 1, 10), durabilityClass: 'D3' as const }]
+  equal(judge(target, samples).status, 'not measured')
+  equal(judge({ ...target, over: { contenders: ['kafka'], class: 'D3' } }, samples).status, 'met')
+})

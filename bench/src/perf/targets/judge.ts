@@ -40,7 +40,11 @@ function judgedValues({ of, over, figure, ...target }: Target, samples: readonly
   const key = { contender: of, durabilityClass: target.class, cell: caseName }
   if (over === undefined) return valuesOf(samples, key, figure)
   if (typeof over === 'number') return valuesOf(samples, key, figure).map((value) => value / over)
-  const divisorKeys = (over.contenders ?? [of]).map((contender) => ({ ...key, contender, cell: over.case ?? caseName }))
+  const divisorKeys = (over.contenders ?? [of]).map((contender) => ({
+    contender,
+    durabilityClass: over.class ?? target.class,
+    cell: over.case ?? caseName,
+  }))
   return [...new Set(samples.map(({ round }) => round))].flatMap((round) => {
     const roundSamples = samples.filter((sample) => sample.round === round)
     const [value] = valuesOf(roundSamples, key, figure)

@@ -21,12 +21,16 @@ const targetSchema = z.strictObject({
   /**
    * An optional divisor, which turns the figure into a ratio. A number is a constant divisor. With an object, the
    * divisor is the best value of the same figure in the same round, among `contenders` (default: the contender being
-   * judged) in `case` (default: the case being judged).
+   * judged) in `case` and `class` (default: those being judged).
    */
   over: z
     .union([
       z.number().positive(),
-      z.strictObject({ contenders: z.array(z.string()).min(1).optional(), case: z.string().optional() }),
+      z.strictObject({
+        contenders: z.array(z.string()).min(1).optional(),
+        case: z.string().optional(),
+        class: z.enum(DURABILITY_CLASSES).optional(),
+      }),
     ])
     .optional(),
   direction: z.enum(['at least', 'at most']),

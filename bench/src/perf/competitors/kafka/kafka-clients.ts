@@ -45,6 +45,7 @@ export async function runKafkaLoad(
   options: Omit<ProgramLoadOptions, 'usesTls'> & { readonly nodeFlags: readonly string[] },
 ): Promise<LoadResult | null> {
   const client = CLIENTS[name]
+  if (load.kafkaSettings !== undefined && !('program' in client && client.program === 'java')) return null
   if ('program' in client) return await runProgramLoad(client.program, load, { ...options, usesTls: usesTls(name) })
   const { address, serverPids, nodeFlags, signal } = options
   return await runLoad({ ...load, client: client.library, address, serverPids }, [...nodeFlags, ...NODE_FLAGS], signal)

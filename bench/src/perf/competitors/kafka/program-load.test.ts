@@ -1,6 +1,6 @@
-import { equal } from 'node:assert/strict'
+import { deepEqual, equal } from 'node:assert/strict'
 import { test } from 'node:test'
-import { producerSettings } from './program-load.ts'
+import { clientSettings, producerSettings } from './program-load.ts'
 
 const BATCHING = { batchBytesMax: 65_536, lingerMs: 5, inFlightMax: 3, compression: 'lz4' } as const
 
@@ -14,4 +14,11 @@ test("every producer gets the workload's batching and waits for all replicas", (
     equal(settings['client.max.in.flight.requests.per.connection'], 3)
     equal(settings['client.compression.type'], 'lz4')
   }
+})
+
+test("a load with its own Kafka settings leaves all others at the client's defaults", () => {
+  const load = { topic: 't', partitionCount: 1, directory: '', valueBytes: 100, recordCount: 1 }
+  deepEqual(clientSettings('java', { ...load, kind: 'produce', kafkaSettings: {} }), {})
+  const kafkaSettings = { 'linger.ms': '0' }
+  deepEqual(clientSettings('java', { ...load, kind: 'round-trip', kafkaSettings }), { 'client.linger.ms': '0' })
 })

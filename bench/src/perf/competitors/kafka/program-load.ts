@@ -36,6 +36,8 @@ const LATENCY_NAMES: Readonly<Record<ClientProgram, Readonly<Partial<Record<Syst
       consume: [],
       'paced-produce': ['produce', 'sendDelay'],
       'timed-consume': ['endToEnd'],
+      'single-produce': ['produce'],
+      'round-trip': ['endToEnd'],
       'queue-put': [],
       'queue-take': [],
       'queue-work': [],
@@ -56,15 +58,12 @@ export async function runProgramLoad(
 ): Promise<LoadResult | null> {
   const latencyNames = LATENCY_NAMES[program][load.kind]
   if (latencyNames === undefined || (load.writerCount ?? 1) > 1 || (load.keyCount ?? 0) > 0) return null
-  const isQueue = load.workQueue !== undefined
-  const isWriter = load.kind.endsWith('produce') || load.kind === 'queue-put' || load.kind === 'transactions'
+  const isWriter = writes(load)
   const prefix = join(directory, `${load.topic}-${load.kind}-`)
   const valuesPath = `${prefix}values`
   if (isWriter) await writeFile(valuesPath, (await makePayloadPool(load.valueBytes, load.valueKind)).joined())
-  const batching = load.batching ?? (isQueue ? QUEUE_BATCHING : DEFAULT_BATCHING)
   const programName = programNameOf(load)
-  const readerSettings = programName === 'load' ? consumerSettings(program) : {}
-  const settings = isWriter ? producerSettings(program, batching) : readerSettings
+  const settings = clientSettings(program, load)
   const target = { 'client.bootstrap.servers': address, ...(usesTls ? tlsSettings(directory) : {}) }
   const args = { ...loadArguments(load), values: valuesPath, latencies: prefix, ...target, ...settings }
   const { command, env } = await programCommand(program, programName)
@@ -95,6 +94,20 @@ export async function runProgramLoad(
   return { ...result, latencies }
 }
 
+function writes({ kind }: SystemLoad): boolean {
+  return kind.endsWith('produce') || kind === 'round-trip' || kind === 'queue-put' || kind === 'transactions'
+}
+
+/** The settings of the load's producers and consumers, as arguments of the program. */
+export function clientSettings(program: ClientProgram, load: SystemLoad): Record<string, string | number | boolean> {
+  const { kafkaSettings, batching, workQueue } = load
+  if (kafkaSettings !== undefined) {
+    return Object.fromEntries(Object.entries(kafkaSettings).map(([name, value]) => [`client.${name}`, value]))
+  }
+  if (!writes(load)) return programNameOf(load) === 'load' ? consumerSettings(program) : {}
+  return producerSettings(program, batching ?? (workQueue === undefined ? DEFAULT_BATCHING : QUEUE_BATCHING))
+}
+
 function programNameOf({ workQueue, commits, transactions }: SystemLoad): string {
   if (transactions !== undefined) return 'transactionLoad'
   if (commits !== undefined) return 'commits'
@@ -105,11 +118,16 @@ function programNameOf({ workQueue, commits, transactions }: SystemLoad): string
  * The program's arguments for a load. `lanes` is the number of concurrent calls or jobs, and `uncountedReadings` is the
  * number of warm-up passes over the topic.
  */
-function loadArguments(load: SystemLoad): Record<string, string | number> {
+function loadArguments(load: SystemLoad): Record<string, string | number | boolean> {
   const { kind, topic, partitionCount, valueBytes, recordCount, warmUpCount = 0, placement = 'in-turn' } = load
   const { secondsMax = Number.MAX_SAFE_INTEGER / 1e9, ratePerSecond = 1, uncountedReadings = 0 } = load
   const { firstRecord = 0, workQueue, commits, transactions } = load
+  const { warmUpSeconds = 0, producerCount = 1, groupCount = 0, isOrdered = true } = load
   return {
+    warmUpSeconds,
+    producerCount,
+    groupCount,
+    isOrdered,
     ...commits,
     ...transactions,
     ...(workQueue && { firstRecord, lanes: workQueue.lanes, warmUpSeconds: workQueue.warmUpSeconds }),
