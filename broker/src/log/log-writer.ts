@@ -215,7 +215,7 @@ export class LogWriter {
     if (core.activeSegment.sizeBytes === 0) await this.#checkpointer.createFiles()
     const { group, sizeBytes } = this.#nextGroup()
     const active = core.activeSegment
-    this.#activeLease ??= await core.openFiles.acquire(active.logPath)
+    this.#activeLease ??= core.openFiles.acquireIfOpen(active.logPath) ?? (await core.openFiles.acquire(active.logPath))
     const { file } = this.#activeLease
     this.#isWriting = true
     try {

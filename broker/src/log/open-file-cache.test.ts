@@ -52,3 +52,17 @@ test('forgetting a file, or failing to open one, preserves the LRU order of the 
   cache.closeIdle()
   assert.equal(cache.openCount, 0)
 })
+
+test('a file that is already open is leased synchronously, and stays open during that lease', async () => {
+  const cache = await cacheOf(1)
+  const opening = handleOf(cache, 'a')
+  assert.equal(cache.acquireIfOpen('/d/a'), null)
+  const a = await opening
+  const lease = cache.acquireIfOpen('/d/a')!
+  assert.equal(lease.file, a)
+  await handleOf(cache, 'b')
+  assert.equal(await handleOf(cache, 'a'), a)
+  lease.release()
+  await handleOf(cache, 'b')
+  assert.equal(cache.acquireIfOpen('/d/a'), null)
+})

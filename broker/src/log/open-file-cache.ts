@@ -20,6 +20,8 @@ export interface OpenFileCacheOptions {
 interface Entry {
   readonly path: string
   readonly opening: Promise<FileHandle>
+  /** Null until the file is open. */
+  file: FileHandle | null
   leaseCount: number
   /** Whether the file is closed when its last lease is released. */
   isInvalidated: boolean
@@ -60,18 +62,20 @@ export class OpenFileCache {
     const entry = cached ?? this.#open(path, options.create ?? false)
     if (cached !== undefined && cached.leaseCount++ === 0) this.#idle.remove(cached)
     try {
-      const file = await entry.opening
-      let released = false
-      const release = (): void => {
-        if (released) return
-        released = true
-        this.#release(entry)
-      }
-      return { file, release }
+      entry.file = await entry.opening
+      return this.#leaseOf(entry, entry.file)
     } catch (error) {
       if (this.#entries.get(path) === entry) this.#entries.delete(path)
       throw error
     }
+  }
+
+  /** Leases the file if it is already open, which needs no promise. Returns null otherwise. */
+  acquireIfOpen(path: string): FileLease | null {
+    const entry = this.#entries.get(path)
+    if (entry === undefined || entry.file === null) return null
+    if (entry.leaseCount++ === 0) this.#idle.remove(entry)
+    return this.#leaseOf(entry, entry.file)
   }
 
   /** Creates the file unless it exists. Does not sync the file or its directory. */
@@ -126,10 +130,20 @@ export class OpenFileCache {
 
   #open(path: string, create: boolean): Entry {
     const opening = this.#fileSystem.open(path, { create })
-    const entry: Entry = { path, opening, leaseCount: 1, isInvalidated: false, older: null, newer: null }
+    const entry: Entry = { path, opening, file: null, leaseCount: 1, isInvalidated: false, older: null, newer: null }
     this.#entries.set(path, entry)
     this.#evict()
     return entry
+  }
+
+  #leaseOf(entry: Entry, file: FileHandle): FileLease {
+    let released = false
+    const release = (): void => {
+      if (released) return
+      released = true
+      this.#release(entry)
+    }
+    return { file, release }
   }
 
   #release(entry: Entry): void {

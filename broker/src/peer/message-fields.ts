@@ -65,8 +65,11 @@ function payloadlessMessageOf(fields: RaftFields, envelope: Envelope): Message<B
   // `flag` is a boolean protobuf field whose meaning depends on the message type.
   const { type, flag } = fields
   switch (type) {
-    case Type.RAFT_MESSAGE_TYPE_APPEND_ACCEPTED:
-      return { type: 'append-accepted', ...envelope, end: position(fields.end) }
+    case Type.RAFT_MESSAGE_TYPE_APPEND_ACCEPTED: {
+      // Avoid a spread, because this runs for every batch.
+      const { group, from, to } = envelope
+      return { type: 'append-accepted', group, from, to, term: envelope.term, end: position(fields.end) }
+    }
     case Type.RAFT_MESSAGE_TYPE_APPEND_REJECTED: {
       const hint = { hint: position(fields.end), hintTerm: term(fields.positionTerm) }
       const round = position(fields.recoveryRound)

@@ -18,6 +18,28 @@ export interface GroupFields {
   partition?: number | null
 }
 
+/**
+ * The topic id that was converted last, in both forms. Most frames are small and belong to the same topic as the
+ * previous one, and converting between hex digits and bytes is the slowest step of encoding them.
+ */
+let lastTopicId: { readonly hex: string; readonly bytes: Buffer } = { hex: '', bytes: Buffer.alloc(0) }
+
+function bytesOfTopicId(hex: string): Buffer {
+  if (hex !== lastTopicId.hex) lastTopicId = { hex, bytes: Buffer.from(hex, 'hex') }
+  return lastTopicId.bytes
+}
+
+function hexOfTopicId(topicId: Uint8Array): string {
+  const known = lastTopicId.bytes
+  let isKnown = known.length === topicId.length
+  for (let i = 0; isKnown && i < known.length; i++) isKnown = known[i] === topicId[i]
+  if (!isKnown) {
+    const bytes = Buffer.from(topicId)
+    lastTopicId = { hex: bytes.toString('hex'), bytes }
+  }
+  return lastTopicId.hex
+}
+
 /** Encodes the group keys of one frame. */
 export class GroupKeyWriter {
   #topicId = ''
@@ -36,7 +58,7 @@ export class GroupKeyWriter {
     )
     fields.partition = partition
     if (topicId === this.#topicId) return
-    const bytes = Buffer.from(topicId, 'hex')
+    const bytes = bytesOfTopicId(topicId)
     invariant(bytes.length === TOPIC_ID_BYTES, () => `topic id ${topicId} is not 32 hex digits`)
     this.#topicId = topicId
     fields.topicId = bytes
@@ -51,8 +73,7 @@ export class GroupKeyReader {
   read(topicId: Uint8Array, partition: number): string | null {
     if (topicId.length !== 0) {
       if (topicId.length !== TOPIC_ID_BYTES) return null
-      const { buffer, byteOffset, byteLength } = topicId
-      this.#prefix = `${PREFIX}${Buffer.from(buffer, byteOffset, byteLength).toString('hex')}-`
+      this.#prefix = `${PREFIX}${hexOfTopicId(topicId)}-`
     }
     return this.#prefix === null || !isPartition(partition) ? null : this.#prefix + partition
   }

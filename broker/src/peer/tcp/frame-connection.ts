@@ -121,9 +121,13 @@ export class FrameConnection {
     }
     flushSmallBuffers()
     if (pieces.length === 0) return
-    writeFrame(this.#socket, pieces, (error) => {
-      if (!error) onWritten?.()
-    })
+    // A write without a callback saves a task in Node's tick queue, and most writes are one small piece.
+    if (pieces.length === 1 && onWritten === undefined) this.#socket.write(pieces[0]!)
+    else {
+      writeFrame(this.#socket, pieces, (error) => {
+        if (!error) onWritten?.()
+      })
+    }
   }
 
   /** Sends a frame and closes. */

@@ -86,13 +86,10 @@ export class BatchFetcher {
    * Errors are reported per partition.
    * @param interruption ends the wait early, for example when the client loses its permission.
    */
-  async fetch(
-    { connection, signal }: RequestContext,
-    request: BatchRequest,
-    interruption?: Interruption,
-  ): Promise<BatchResponse> {
+  async fetch(context: RequestContext, request: BatchRequest, interruption?: Interruption): Promise<BatchResponse> {
     const { clock, find, errorOf } = this.#options
     const { queries, minBytes, maxWaitMs, idle, rack = '' } = request
+    const { connection } = context
     const { memory } = connection.fetchAccount
     const reservation = connection.fetchAccount.open()
     const costOf = socketCost(connection.isEncrypted)
@@ -121,7 +118,7 @@ export class BatchFetcher {
       if (!needsMemory && reads.some(({ needsImmediateResponse }) => needsImmediateResponse)) break
       if (wait === null) {
         const waitMs = needsMemory ? Math.max(maxWaitMs, MEMORY_WAIT_MS_MIN) : maxWaitMs
-        wait = new FetchWait(clock, waitMs, signal, interruption)
+        wait = new FetchWait(clock, waitMs, context.signal, interruption)
         for (const read of reads) wait.watch(read)
         if (idle !== undefined) wait.watchIdle(idle)
         this.#waits.add(wait)
@@ -179,7 +176,8 @@ export class BatchFetcher {
       const isEmpty = isResponseEmpty && bytes === 0
       const charges = concurrentReads.map((_, index) => new ReadCharge(reservation, isEmpty && index === 0, costOf))
       throttle.onLiveReadStart()
-      await Promise.all(concurrentReads.map((read, index) => read.read(remainingBytes, charges[index]!)))
+      const reading = concurrentReads.map((read, index) => read.read(remainingBytes, charges[index]!))
+      await (reading.length === 1 ? reading[0] : Promise.all(reading))
       throttle.onLiveReadEnd()
       isRefused = charges.some((charge) => charge.isRefused)
       let isLimitReached = false
