@@ -29,8 +29,8 @@ import {
   type RedoOperation,
   type ScanStart,
 } from '@stratalog/proto/segment-files'
-import { runBounded } from '../runtime/run-bounded.ts'
 import { shortageOf } from '../storage/file-system.ts'
+import { writeNewFile } from '../storage/new-file.ts'
 import type { LogCore } from './log-core.ts'
 import type { RecoveryInputs } from './recovery-inputs.ts'
 import { type Segment, scanStartAtBase } from './segment.ts'
@@ -124,7 +124,8 @@ export class Checkpointer {
   async writeRecoveryPoint(): Promise<void> {
     const core = this.#core
     try {
-      const lease = await core.openFiles.acquire(this.#recoveryPointPath, { create: true })
+      const path = this.#recoveryPointPath
+      const lease = core.openFiles.acquireIfOpen(path) ?? (await core.openFiles.acquire(path, { create: true }))
       const { firstAppendMs, newestMs } = core.activeSegment
       try {
         const position = encodeRecoveryPoint(RECOVERY_POINT_BUFFER, ++this.#recoverySequence, {
@@ -186,8 +187,8 @@ export class Checkpointer {
     const core = this.#core
     invariant(segments.at(-1)?.baseOffset === scan.segmentBaseOffset, 'the scan segment is not the last')
     await this.#createDirectory()
-    const isNew = !this.#hasFiles
-    if (!isNew) await this.#writeEpochs()
+    // Recovery does not need the epoch file of a new log, and writing it would delay the first record.
+    if (this.#hasFiles) await this.#writeEpochs()
     const checkpoint = encodeLogCheckpoint({
       version: LOG_CHECKPOINT_VERSION,
       generation: this.#generation + 1,
@@ -206,14 +207,16 @@ export class Checkpointer {
       ...describeTransactions(core, scan.offset),
       redo,
     })
-    const writes = [() => core.fileSystem.writeFileAtomic(join(core.directory, LOG_CHECKPOINT_FILE), checkpoint)]
-    // Recovery does not need the epoch file of a new log.
-    if (isNew) writes.push(() => this.#writeEpochs())
-    await runBounded(writes, writes.length, (write) => write())
+    const path = join(core.directory, LOG_CHECKPOINT_FILE)
+    // The checkpoint of an empty log need not be written atomically, because recovery can do without it.
+    const isEmptyLog = !this.#hasFiles && redo === null && scan.offset === 0
+    await (isEmptyLog
+      ? writeNewFile(core.fileSystem, path, checkpoint)
+      : core.fileSystem.writeFileAtomic(path, checkpoint))
     this.#generation++
     this.#scanStart = scan
     this.#hasFiles = true
-    // At startup, a recovery point of this generation proves that the rename of the checkpoint is durable.
+    // At startup, a recovery point of this generation proves that the checkpoint is durable.
     await this.writeRecoveryPoint()
   }
 

@@ -159,9 +159,12 @@ class Recovery {
    */
   async #mustCheckpoint(): Promise<boolean> {
     const { redo, generation } = this.#checkpoint
+    // The first checkpoint is written in place, so only a recovery point proves that its content was synced.
+    const mayBeUnsynced = generation === 1 && this.#inputs.recoveryPoint === null
     if (
       redo !== null ||
       generation === 0 ||
+      mayBeUnsynced ||
       this.#directoryEntriesChanged ||
       this.#isAgeUnknown ||
       this.#hasInterruptedRoll()

@@ -7,6 +7,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { decodeBatchSync, iterateBatches, type LogRecord } from '@stratalog/proto/records'
+import { decodeLogCheckpoint, LOG_CHECKPOINT_FILE } from '@stratalog/proto/segment-files'
 import { BrokerCore } from '../testing/broker-core.ts'
 import { clientBatch } from '../testing/client-batches.ts'
 import type { CrashLoss } from '../testing/disk/fake-disk.ts'
@@ -107,4 +108,41 @@ test('after a crash at any disk operation acknowledged batches remain, and retri
     if (!stopped) break
   }
   t.diagnostic(`${step} crash points, ${runs} recoveries`)
+})
+
+/** @returns whether the process was killed before its first batch was acknowledged. */
+async function killThenLosePower(step: number, loss: CrashLoss): Promise<boolean> {
+  const fileSystem = new FakeFileSystem()
+  const store = new MemoryStore()
+  const core = await BrokerCore.start({ fileSystem, store, clock: new ManualClock() })
+  await core.createTopic('orders', 1)
+  const acknowledged = new Map<number, number>()
+  fileSystem.stopAtOperation(fileSystem.counters.mutations + step)
+  await send(core, fileSystem, acknowledged)
+  await settled()
+  const wasFirstWrite = acknowledged.size === 0
+
+  const afterKill = { fileSystem: fileSystem.kill(), store: store.kill() }
+  await send(await BrokerCore.start({ ...afterKill, clock: new ManualClock() }), afterKill.fileSystem, acknowledged)
+  await settled()
+  assert.equal(acknowledged.size, BATCH_COUNT)
+
+  const survivor = afterKill.fileSystem.crash(loss)
+  const checkpoint = await survivor.readFile(`/data/topics/orders-0/${LOG_CHECKPOINT_FILE}`)
+  assert.notEqual(decodeLogCheckpoint(checkpoint), null, `the checkpoint is torn after a kill at step ${step}`)
+  const again = await BrokerCore.start({
+    fileSystem: survivor,
+    store: afterKill.store.crash(),
+    clock: new ManualClock(),
+  })
+  assert.deepEqual(await sequencesOf(again), acknowledged)
+  await again.stop()
+  return wasFirstWrite
+}
+
+test("the files of a partition's first write are durable even if the process was killed while it created them", async () => {
+  let step = 1
+  while (await killThenLosePower(step, { keep: 'none' }))
+    await killThenLosePower(step, { keep: 'random', seed: step++ })
+  assert.ok(step > 8, `only ${step} steps`)
 })

@@ -26,6 +26,7 @@ import { DELETED_DIRECTORY_SUFFIX } from '../log/file-names.ts'
 import { type GroupStateRow, raftGroupKey } from '../replication/raft-group-state-store.ts'
 import { runBounded } from '../runtime/run-bounded.ts'
 import { type FileSystem, fileErrorCode } from '../storage/file-system.ts'
+import { writeNewFile } from '../storage/new-file.ts'
 import type { PartitionContext, PartitionSpec } from './partition-types.ts'
 
 /** `<topic>-<partition>`. */
@@ -58,7 +59,11 @@ export async function claimDirectory(
   const { topic, partition, topicId, directory } = location
   if (isNew && !(await fileSystem.exists(directory))) return await createDirectory(fileSystem, directory, topicId)
   const foundTopicId = await directoryTopicId(fileSystem, directory)
-  if (foundTopicId === topicId) return
+  if (foundTopicId === topicId) {
+    // The first segment is created after the id is synced. Without one, the id may be only in the page cache.
+    if (isNew && !(await hasSegments(fileSystem, directory))) await createDirectory(fileSystem, directory, topicId)
+    return
+  }
   const where = { topic, partition, metadata: { directory } }
   if (foundTopicId !== null) {
     throw new StratalogError('STORAGE_ERROR', `${directory} belongs to another topic, with id ${foundTopicId}`, {
@@ -66,8 +71,7 @@ export async function claimDirectory(
       hint: 'Move the directory away; the next start creates an empty partition.',
     })
   }
-  const names = await listDirectory(fileSystem, directory)
-  if (names.some((name) => parseSegmentFileName(name) !== null)) {
+  if (await hasSegments(fileSystem, directory)) {
     const text = `${directory} contains segments but no ${PARTITION_METADATA_FILE} that identifies their topic`
     const hint = 'Restore the file from a backup, or move the directory away.'
     throw new StratalogError('STORAGE_ERROR', text, { ...where, hint })
@@ -76,10 +80,14 @@ export async function claimDirectory(
   await createDirectory(fileSystem, directory, topicId)
 }
 
+async function hasSegments(fileSystem: FileSystem, directory: string): Promise<boolean> {
+  return (await listDirectory(fileSystem, directory)).some((name) => parseSegmentFileName(name) !== null)
+}
+
 async function createDirectory(fileSystem: FileSystem, directory: string, topicId: string): Promise<void> {
   await fileSystem.makeDirectory(directory)
   const steps = [
-    () => fileSystem.writeFileAtomic(join(directory, PARTITION_METADATA_FILE), encodePartitionMetadata(topicId)),
+    () => writeNewFile(fileSystem, join(directory, PARTITION_METADATA_FILE), encodePartitionMetadata(topicId)),
     () => fileSystem.syncDirectory(dirname(directory)),
   ]
   await runBounded(steps, steps.length, (step) => step())

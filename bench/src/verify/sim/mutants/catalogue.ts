@@ -114,6 +114,22 @@ export const MUTANTS: readonly Mutant[] = [
     { faults: ['kill', 'power-loss'], disk: SLOW_DISK, produceEveryMs: 40, recordsMax: 10, valueBytesMax: 60_000 },
   ),
   defineMutant(
+    'new-file-content-not-synced',
+    'this project (new-file.ts)',
+    'storage/new-file.ts',
+    '[() => file.datasync(), () =>',
+    '[() =>',
+    POWER_LOSSES,
+  ),
+  defineMutant(
+    'new-file-name-not-synced',
+    'Pillai et al. 2014',
+    'storage/new-file.ts',
+    ', () => fileSystem.syncDirectory(dirname(path))]',
+    ']',
+    POWER_LOSSES,
+  ),
+  defineMutant(
     'joins-a-shared-sync-that-runs',
     'this project (sync-queue.ts)',
     'storage/sync-queue.ts',
