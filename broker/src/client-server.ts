@@ -186,6 +186,7 @@ function kafkaLimits({ settings }: BrokerConfig): KafkaProtocolOptions['limits']
     arrivingBytesMax: () => settings['limits.produce.unanswered.bytes'],
     idleMs: settings['connections.max.idle.ms'],
     stallMs: settings['limits.write.stall.ms'],
+    produceGatherMs: settings['produce.gather.ms'],
   }
 }
 

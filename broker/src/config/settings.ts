@@ -75,6 +75,7 @@ export interface Settings extends SecuritySettings, HttpSettings {
   readonly 'limits.write.stall.ms': number
   readonly 'socket.request.max.bytes': number
   readonly 'connections.max.idle.ms': number
+  readonly 'produce.gather.ms': number
   readonly 'fetch.heartbeat.ms': number
   readonly 'offsets.topic.partitions': number
   readonly 'offsets.topic.checkpoint.bytes': number
@@ -293,6 +294,9 @@ export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Nam
   ),
   'connections.max.idle.ms': integer({ default: 600_000, min: 1000, max: 24 * HOUR_MS }).describe(
     'Idle time after which a Kafka connection is closed. Clients reconnect on demand.',
+  ),
+  'produce.gather.ms': integer({ default: 5, min: 0, max: 100 }).describe(
+    'Longest time for which a Produce request of a backlogged Kafka producer waits for its other requests in flight, so that they share one fsync. Other producers are not delayed. 0 disables the wait.',
   ),
   'fetch.heartbeat.ms': integer({ default: 3000, min: 10, max: HOUR_MS }).describe(
     'Idle time on a fetch stream after which the broker reports the state of each partition.',

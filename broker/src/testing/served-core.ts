@@ -76,6 +76,7 @@ export async function startServedCore(
       arrivingBytesMax: 16 * MIB,
       idleMs: 600_000,
       stallMs: 60_000,
+      produceGatherMs: 5,
     },
   })
   const address = await port.listen({ host: '127.0.0.1', port: 0 })

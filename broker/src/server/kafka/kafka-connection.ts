@@ -2,7 +2,7 @@
  * One connection of a Kafka client.
  *
  * ```
- *  socket ──► RequestReader ──► RequestQueue ──► handler ──► RequestQueue ──► socket
+ *  socket ──► RequestReader ──► ProduceGatherer ──► RequestQueue ──► handler ──► RequestQueue ──► socket
  * ```
  * Reading pauses while a request is waiting to start, too many requests are in flight, a memory limit is reached, or
  * the client does not read its responses.
@@ -20,6 +20,7 @@ import { endConnection } from '../port/end-connection.ts'
 import type { ApiTable } from './api-table.ts'
 import { KafkaAuthenticator, type KafkaAuthenticatorOptions } from './kafka-authenticator.ts'
 import { KafkaRequest } from './kafka-request.ts'
+import { ProduceGatherer } from './produce-gatherer.ts'
 import { QuotaPause } from './quota-pause.ts'
 import { type ArrivingRequest, COUNTED_BYTES_MIN, type RequestMemory } from './request-memory.ts'
 import type { RequestOutcome } from './request-outcome.ts'
@@ -32,6 +33,8 @@ export interface KafkaLimits extends RequestSizeLimits {
   readonly idleMs: number
   /** Timeout for a client that reads no responses or stalls within a request. */
   readonly stallMs: number
+  /** The longest time for which a Produce request waits for those that follow it; see {@link ProduceGatherer}. */
+  readonly produceGatherMs: number
 }
 
 export interface KafkaConnectionOptions extends Omit<KafkaAuthenticatorOptions, 'connection'> {
@@ -74,6 +77,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
   readonly #options: KafkaConnectionOptions
   readonly #reader: RequestReader
   readonly #queue: RequestQueue
+  readonly #gatherer: ProduceGatherer<KafkaRequest>
   readonly #authenticator: KafkaAuthenticator
   readonly #shareSessions = new ShareSessions()
   #isPreAuth: boolean
@@ -102,6 +106,16 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     const { limits, requestMemory, clock, toClientError } = options
     this.#quotaPause = new QuotaPause(clock, () => this.#advance())
     this.#queue = new RequestQueue(this, toClientError)
+    this.#gatherer = new ProduceGatherer({
+      waitMs: limits.produceGatherMs,
+      clock,
+      inFlightCount: () => this.#queue.length,
+      start: (request) => {
+        // An earlier request of the same window may have ended the connection.
+        if (!this.#isEnding) this.#queue.add(request)
+      },
+      onTimeout: () => this.#advance(),
+    })
     const canPreallocate = (): boolean => !requestMemory.isOverLimit
     this.#authenticator = new KafkaAuthenticator({ ...options, connection })
     this.#isPreAuth = this.#authenticator.needsAuthentication
@@ -195,6 +209,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
    * client has disconnected.
    */
   drain(): Promise<void> {
+    this.#gatherer.flush()
     if (this.#isEnding) return Promise.resolve()
     this.#stopReading()
     this.#drained ??= new Promise((resolve) => {
@@ -255,8 +270,14 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     } else {
       request.undecoded = { handler, reader, bytes: bytes.length }
     }
-    this.#queue.add(request)
+    if (handler?.isPipelined && this.canPipeline) this.#gatherer.add(request, bytes.length)
+    else this.#enqueue(request)
     return !this.#isDraining
+  }
+
+  #enqueue(request: KafkaRequest): void {
+    this.#gatherer.flush()
+    if (!this.#isEnding) this.#queue.add(request)
   }
 
   /** Handles a SASL message without a header, as the oldest clients send it. */
@@ -271,7 +292,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     this.#authenticator.handleRawSaslToken(bytes).then(complete, (error: unknown) => {
       complete({ closeReason: this.#options.toClientError(error, 'a login').message })
     })
-    this.#queue.add(request)
+    this.#enqueue(request)
     return true
   }
 
@@ -280,7 +301,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     this.#stopReading()
     const request = new KafkaRequest(this.#connection, this.#authenticator, this.#shareSessions, NO_HEADER)
     request.outcome = { closeReason, isExpected }
-    this.#queue.add(request)
+    this.#enqueue(request)
     return false
   }
 
@@ -339,7 +360,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
   }
 
   #reportMemoryUsage(): void {
-    const heldBytes = this.#reader.heldBytes + this.#queue.waitingBytes
+    const heldBytes = this.#reader.heldBytes + this.#gatherer.heldBytes + this.#queue.waitingBytes
     const counted = heldBytes < COUNTED_BYTES_MIN ? 0 : heldBytes
     if (counted === this.#reportedBytes) return
     this.#reportedBytes = counted
@@ -368,6 +389,8 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
   }
 
   #releaseResources(): void {
+    // A client with acks=0 may close the connection right after its last request.
+    this.#gatherer.flush()
     this.#isDraining = true
     this.#isEnding = true
     this.#authenticator.authorization.release()

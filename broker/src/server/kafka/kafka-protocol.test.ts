@@ -37,6 +37,7 @@ async function start(
       arrivingBytesMax: 64 * MIB,
       idleMs: IDLE_MS,
       stallMs: 60_000,
+      produceGatherMs: 5,
       ...limits,
     },
     authentication: disabledAuthentication(),
@@ -347,4 +348,65 @@ test('a connection is not read while its batches are unacknowledged', async (t) 
     gate.open(String(opened))
   }
   await Promise.all(responses)
+})
+
+/** Returns a connection on which the request `p3` is held for a minute, unless something starts it earlier. */
+async function withGatheredRequest(t: TestContext) {
+  const gate = new Gate()
+  const produce = kafkaHandler(
+    Produce,
+    [3, 13],
+    async (_, { topicData }) => {
+      await gate.pass(topicData[0]!.name)
+      return {}
+    },
+    { isPipelined: true },
+  )
+  const { connect, protocol } = await start(t, [produce], { produceGatherMs: 60_000 })
+  const client = await connect()
+  const send = (name: string) => client.call(Produce, PRODUCE_VERSION, produceOf(name, 16 * 1024))
+  const window = ['p0', 'p1', 'p2'].map(send)
+  await waitFor(() => gate.begun.length === 3, 'a full window')
+  gate.open('p0')
+  await window[0]
+  const held = send('p3')
+  held.catch(() => undefined)
+  // Other connections are served meanwhile. The round trip also ensures that the broker has read the request.
+  await (await connect()).call(ApiVersions, 0, {})
+  gate.open('p1')
+  gate.open('p2')
+  await Promise.all(window)
+  assert.deepEqual(gate.begun, ['p0', 'p1', 'p2'])
+  return { gate, client, protocol, held, send }
+}
+
+test('a gathered Produce request starts with the rest of its window', async (t) => {
+  const { gate, held, send } = await withGatheredRequest(t)
+  const rest = ['p4', 'p5'].map(send)
+  await waitFor(() => gate.begun.length === 6, 'the second window')
+  assert.deepEqual(gate.begun.slice(3), ['p3', 'p4', 'p5'])
+  for (const name of gate.begun.slice(3)) gate.open(name)
+  await Promise.all([held, ...rest])
+})
+
+test('a gathered Produce request starts before a later request of another kind', async (t) => {
+  const { gate, client, held } = await withGatheredRequest(t)
+  const later = client.call(ApiVersions, 0, {})
+  await waitFor(() => gate.begun.includes('p3'), 'the gathered request')
+  gate.open('p3')
+  await Promise.all([held, later])
+})
+
+test('a gathered Produce request is handled if the client closes the connection, as with acks=0', async (t) => {
+  const { gate, client } = await withGatheredRequest(t)
+  client.socket.end()
+  await waitFor(() => gate.begun.includes('p3'), 'the gathered request')
+})
+
+test('a gathered Produce request gets its response when the broker shuts down', async (t) => {
+  const { gate, protocol, held } = await withGatheredRequest(t)
+  const drained = protocol.drain(60_000)
+  gate.open('p3')
+  await held
+  assert.equal(await drained, true)
 })

@@ -47,6 +47,7 @@ async function start(t: TestContext, rules: Partial<AuthenticationRules> = {}, n
       arrivingBytesMax: 64 * MIB,
       idleMs: 60_000,
       stallMs: 60_000,
+      produceGatherMs: 5,
     },
     onInvariantBroken: (error) => {
       throw error

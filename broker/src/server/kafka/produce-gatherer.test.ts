@@ -1,0 +1,149 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { seededRandom } from '../../testing/disk/fake-disk.ts'
+import { ManualClock } from '../../testing/manual-clock.ts'
+import { GATHER_PAUSE_MS, ProduceGatherer } from './produce-gatherer.ts'
+
+const WAIT_MS = 5
+const FULL_BATCH_BYTES = 16 * 1024
+
+/** A connection whose requests are their arrival times. */
+class Connection {
+  readonly clock = new ManualClock(0)
+  readonly gatherer: ProduceGatherer<{ readonly number: number; readonly arrivalMs: number }>
+  /** The delay of each started request, in ms. */
+  readonly delays: number[] = []
+  sentCount = 0
+  inFlightCount = 0
+
+  constructor(waitMs = WAIT_MS) {
+    this.gatherer = new ProduceGatherer({
+      waitMs,
+      clock: this.clock,
+      inFlightCount: () => this.inFlightCount,
+      start: ({ number, arrivalMs }) => {
+        assert.equal(number, this.delays.length, 'requests start in order')
+        this.delays.push(this.clock.monotonicMs() - arrivalMs)
+        this.inFlightCount++
+      },
+      onTimeout: () => undefined,
+    })
+  }
+
+  get heldCount(): number {
+    return this.sentCount - this.delays.length
+  }
+
+  send(count: number, sizeBytes = FULL_BATCH_BYTES): void {
+    for (let i = 0; i < count; i++) {
+      this.gatherer.add({ number: this.sentCount++, arrivalMs: this.clock.monotonicMs() }, sizeBytes)
+    }
+  }
+
+  /** Fills a window, receives one response, and fills the window again, as a backlogged client does. */
+  saturate(window: number, sizeBytes = FULL_BATCH_BYTES): void {
+    this.send(window, sizeBytes)
+    this.inFlightCount--
+    this.send(1, sizeBytes)
+  }
+
+  wait(ms: number): Promise<void> {
+    return this.clock.advance(ms, async () => undefined)
+  }
+}
+
+test('the requests of a backlogged client start together, without waiting for the timeout', () => {
+  const connection = new Connection()
+  connection.saturate(5)
+  assert.equal(connection.heldCount, 1)
+  for (const missingCount of [4, 5, 5]) {
+    connection.inFlightCount = 0
+    connection.send(missingCount - 1)
+    assert.deepEqual([connection.heldCount, connection.gatherer.heldBytes], [4, 4 * FULL_BATCH_BYTES])
+    connection.send(1)
+    assert.deepEqual([connection.heldCount, connection.gatherer.heldBytes, connection.clock.timerCount], [0, 0, 0])
+  }
+})
+
+for (const [client, window, sizeBytes, waitMs] of [
+  ['waits for each response', 1, FULL_BATCH_BYTES, WAIT_MS],
+  ['has two requests in flight', 2, FULL_BATCH_BYTES, WAIT_MS],
+  ['sends small requests', 5, 1024, WAIT_MS],
+  ['sends large requests', 5, 1024 * 1024, WAIT_MS],
+  ['has many requests in flight', 100, FULL_BATCH_BYTES, WAIT_MS],
+  ['is backlogged, with gathering disabled', 5, FULL_BATCH_BYTES, 0],
+] as const) {
+  test(`a client that ${client} is not delayed`, () => {
+    const connection = new Connection(waitMs)
+    connection.saturate(window, sizeBytes)
+    assert.equal(connection.heldCount, 0)
+  })
+}
+
+test('a small request starts the requests that are held before it', () => {
+  const connection = new Connection()
+  connection.saturate(5)
+  connection.inFlightCount = 0
+  connection.send(1, 100)
+  assert.equal(connection.heldCount, 0)
+})
+
+test('after a backlog of any length, at most four single requests are delayed', async () => {
+  const connection = new Connection()
+  connection.saturate(5)
+  for (let round = 0; round < 100; round++) {
+    connection.inFlightCount = 0
+    connection.send(5 - connection.heldCount)
+  }
+  for (let count = 0; count < 100; count++) {
+    connection.inFlightCount = 0
+    connection.send(1)
+    await connection.wait(20)
+  }
+  assert.deepEqual(
+    connection.delays.filter((ms) => ms > 0),
+    [WAIT_MS, WAIT_MS, WAIT_MS, WAIT_MS],
+  )
+})
+
+test('gathering pauses if the window never arrives together, and is tried again later', async () => {
+  const connection = new Connection()
+  connection.saturate(5)
+  const refillOne = async (): Promise<void> => {
+    await connection.wait(2 * WAIT_MS)
+    connection.inFlightCount--
+    connection.send(1)
+  }
+  for (let count = 0; connection.heldCount > 0; count++) {
+    assert.ok(count < 10, 'gathering has not paused')
+    await refillOne()
+  }
+  await refillOne()
+  assert.equal(connection.heldCount, 0)
+  await connection.wait(GATHER_PAUSE_MS)
+  await refillOne()
+  assert.equal(connection.heldCount, 1)
+})
+
+test('in random histories, every request starts once, in order and in time, and little memory is held', async () => {
+  let delayedCount = 0
+  for (let seed = 1; seed <= 200; seed++) {
+    const random = seededRandom(seed)
+    const below = (limit: number): number => Math.floor(random() * limit)
+    const connection = new Connection()
+    const window = 1 + below(12)
+    for (let step = 0; step < 300; step++) {
+      const event = below(10)
+      if (event < 6 && connection.inFlightCount + connection.heldCount < window) {
+        connection.send(1, random() < 0.9 ? FULL_BATCH_BYTES : below(300_000))
+      } else if (event === 6) connection.inFlightCount -= below(connection.inFlightCount + 1)
+      else if (event === 7) await connection.wait(below(2 * WAIT_MS))
+      assert.ok(connection.gatherer.heldBytes <= 512 * 1024, `seed ${seed}`)
+    }
+    await connection.wait(WAIT_MS)
+    assert.equal(connection.heldCount, 0, `seed ${seed}`)
+    assert.ok(Math.max(...connection.delays) <= WAIT_MS, `seed ${seed}`)
+    delayedCount += connection.delays.filter((ms) => ms > 0).length
+  }
+  assert.ok(delayedCount > 1000, `only ${delayedCount} requests were delayed`)
+})

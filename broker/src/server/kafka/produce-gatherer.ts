@@ -1,0 +1,104 @@
+/**
+ * Starts the Produce requests of a backlogged client together, so that they share one write, one sync and one
+ * replication round trip.
+ *
+ * A client's *window* is the number of requests that it keeps in flight: five for Kafka's Java client, with 16 KiB per
+ * partition in each. If every request starts on arrival, it is acknowledged alone, the client sends the next one alone,
+ * and nearly every batch needs its own sync on every replica. If a full window starts together, its responses arrive
+ * together, and the client refills the window immediately.
+ *
+ * Gathering begins when a client has filled its window, and pauses when the window repeatedly fails to arrive in time.
+ * A client that waits for each response, or sends only a few records at a time, is never delayed.
+ *
+ * Invariant: requests start in the order of their arrival, each at most `waitMs` after it.
+ */
+import type { Clock } from '../../runtime/clock.ts'
+
+/** A smaller window has too little to gain, and would lose the overlap between client and broker. */
+const WINDOW_MIN = 3
+/** A smaller request does not hold a full batch, so its client has no backlog. */
+const REQUEST_BYTES_MIN = 8 * 1024
+/** A larger window keeps the disk busy without gathering. This also bounds the bytes that are held. */
+const WINDOW_BYTES_MAX = 512 * 1024
+/** Each complete window earns one credit, and each timeout costs one. Gathering pauses at 0. */
+const CREDIT_INITIAL = 8
+const CREDIT_MAX = 16
+/** The cost of a timeout with only one request outstanding, which suggests that the backlog is gone. */
+const LONE_REQUEST_COST = 4
+export const GATHER_PAUSE_MS = 250
+
+export interface ProduceGathererOptions<Request> {
+  /** The longest delay of a request; 0 disables gathering. */
+  readonly waitMs: number
+  readonly clock: Pick<Clock, 'monotonicMs' | 'schedule'>
+  /** The number of requests that have started and have no response yet. */
+  readonly inFlightCount: () => number
+  readonly start: (request: Request) => void
+  /** Called after a timeout has started the held requests. */
+  readonly onTimeout: () => void
+}
+
+export class ProduceGatherer<Request> {
+  readonly #options: ProduceGathererOptions<Request>
+  #held: Request[] = []
+  #heldBytes = 0
+  /** The most requests that the client has had outstanding. */
+  #window = 0
+  /** Positive while gathering. */
+  #credit = 0
+  #pausedUntilMs = Number.NEGATIVE_INFINITY
+  #cancelTimer: (() => void) | null = null
+
+  constructor(options: ProduceGathererOptions<Request>) {
+    this.#options = options
+  }
+
+  get heldBytes(): number {
+    return this.#heldBytes
+  }
+
+  /** Starts a Produce request now, or with the rest of its window. */
+  add(request: Request, sizeBytes: number): void {
+    const { waitMs, clock, inFlightCount } = this.#options
+    this.#held.push(request)
+    this.#heldBytes += sizeBytes
+    const outstandingCount = inFlightCount() + this.#held.length
+    const isWindowFull = outstandingCount === this.#window
+    this.#window = Math.max(this.#window, outstandingCount)
+    const isEligible = waitMs > 0 && this.#isWorthGathering(sizeBytes)
+    if (isEligible && isWindowFull && this.#credit === 0 && clock.monotonicMs() >= this.#pausedUntilMs) {
+      this.#credit = CREDIT_INITIAL
+    }
+    if (!isEligible || this.#credit === 0) {
+      this.flush()
+    } else if (this.#held.length === this.#window) {
+      this.#credit = Math.min(CREDIT_MAX, this.#credit + 1)
+      this.flush()
+    } else {
+      this.#cancelTimer ??= clock.schedule(waitMs, () => this.#onTimeout())
+    }
+  }
+
+  /** Starts the held requests. Call it before any other request is queued, and before the connection closes. */
+  flush(): void {
+    const held = this.#held
+    if (held.length === 0) return
+    this.#held = []
+    this.#heldBytes = 0
+    this.#cancelTimer?.()
+    this.#cancelTimer = null
+    for (const request of held) this.#options.start(request)
+  }
+
+  #isWorthGathering(sizeBytes: number): boolean {
+    return this.#window >= WINDOW_MIN && sizeBytes >= REQUEST_BYTES_MIN && sizeBytes * this.#window <= WINDOW_BYTES_MAX
+  }
+
+  #onTimeout(): void {
+    const isLoneRequest = this.#held.length + this.#options.inFlightCount() === 1
+    this.#credit = Math.max(0, this.#credit - (isLoneRequest ? LONE_REQUEST_COST : 1))
+    if (this.#credit === 0) this.#pausedUntilMs = this.#options.clock.monotonicMs() + GATHER_PAUSE_MS
+    this.flush()
+    this.#options.onTimeout()
+  }
+}
