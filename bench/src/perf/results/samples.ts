@@ -7,7 +7,7 @@ import type { FigureName } from './figures.ts'
 
 /**
  * The figures (measured values) of one contender for one case of a workload in one round. Ratios are computed only
- * between samples with the same round, case and durability class.
+ * between samples of the same round.
  */
 export interface Sample {
   /** Name in the workload file, without the durability class: `stratalog`, `kafka/java`. */

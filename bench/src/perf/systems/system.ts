@@ -9,7 +9,7 @@
 import type { Recipe } from '../competitors/install.ts'
 import type { LoadJob, LoadResult } from '../load/job.ts'
 
-/** What an acknowledgement guarantees; see {@link DURABILITY_GUARANTEES}. Figures are compared only within a class. */
+/** What an acknowledgement guarantees; see {@link DURABILITY_GUARANTEES}. */
 export type DurabilityClass = (typeof DURABILITY_CLASSES)[number]
 export const DURABILITY_CLASSES = ['D0', 'D1', 'D2', 'D3', 'D4'] as const
 
