@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { seededRandom } from '../../testing/disk/fake-disk.ts'
 import { ManualClock } from '../../testing/manual-clock.ts'
-import { GATHER_PAUSE_MS, ProduceGatherer } from './produce-gatherer.ts'
+import { PAUSE_MS_MIN, ProduceGatherer } from './produce-gatherer.ts'
 
 const WAIT_MS = 5
 const FULL_BATCH_BYTES = 16 * 1024
@@ -88,7 +88,7 @@ test('a small request starts the requests that are held before it', () => {
   assert.equal(connection.heldCount, 0)
 })
 
-test('after a backlog of any length, at most four single requests are delayed', async () => {
+test('after a backlog of any length, at most six single requests are delayed', async () => {
   const connection = new Connection()
   connection.saturate(5)
   for (let round = 0; round < 100; round++) {
@@ -102,7 +102,7 @@ test('after a backlog of any length, at most four single requests are delayed', 
   }
   assert.deepEqual(
     connection.delays.filter((ms) => ms > 0),
-    [WAIT_MS, WAIT_MS, WAIT_MS, WAIT_MS],
+    Array(6).fill(WAIT_MS),
   )
 })
 
@@ -120,9 +120,39 @@ test('gathering pauses if the window never arrives together, and is tried again 
   }
   await refillOne()
   assert.equal(connection.heldCount, 0)
-  await connection.wait(GATHER_PAUSE_MS)
+  await connection.wait(PAUSE_MS_MIN)
   await refillOne()
   assert.equal(connection.heldCount, 1)
+})
+
+for (const bursts of [
+  [5, 4],
+  [5, 5, 3],
+]) {
+  test(`a client that flushes bursts of ${bursts.join(', ')} requests is rarely delayed`, async () => {
+    const connection = new Connection()
+    const burstCount = 3000
+    let delayedCount = 0
+    for (let burst = 0; burst < burstCount; burst++) {
+      connection.inFlightCount = 0
+      connection.send(bursts[burst % bursts.length]!)
+      if (connection.heldCount > 0) delayedCount++
+      await connection.wait(10)
+    }
+    assert.ok(delayedCount < burstCount / 30, `${delayedCount} bursts were delayed`)
+  })
+}
+
+test('gathering adapts to a client whose window has shrunk', () => {
+  const connection = new Connection()
+  connection.send(40)
+  for (let round = 0; round < 30; round++) {
+    connection.inFlightCount = 0
+    connection.send(5 - connection.heldCount)
+  }
+  connection.inFlightCount = 0
+  connection.send(4 - connection.heldCount)
+  assert.equal(connection.heldCount, 4)
 })
 
 test('in random histories, every request starts once, in order and in time, and little memory is held', async () => {

@@ -8,7 +8,7 @@
  * together, and the client refills the window immediately.
  *
  * Gathering begins when a client has filled its window, and pauses when the window repeatedly fails to arrive in time.
- * A client that waits for each response, or sends only a few records at a time, is never delayed.
+ * A client that always waits for each response is never delayed, and neither is a small request.
  *
  * Invariant: requests start in the order of their arrival, each at most `waitMs` after it.
  */
@@ -20,12 +20,16 @@ const WINDOW_MIN = 3
 const REQUEST_BYTES_MIN = 8 * 1024
 /** A larger window keeps the disk busy without gathering. This also bounds the bytes that are held. */
 const WINDOW_BYTES_MAX = 512 * 1024
-/** Each complete window earns one credit, and each timeout costs one. Gathering pauses at 0. */
+/** The window is estimated again after this many requests, because a client's pipelining depth may fall. */
+const ESTIMATE_REQUEST_COUNT = 64
+/** Each complete window earns one credit, and each timeout costs at least one. Gathering pauses at 0. */
 const CREDIT_INITIAL = 8
 const CREDIT_MAX = 16
-/** The cost of a timeout with only one request outstanding, which suggests that the backlog is gone. */
-const LONE_REQUEST_COST = 4
-export const GATHER_PAUSE_MS = 250
+/** The cost of a timeout with no request in flight: the client had no more to send, and waited for nothing. */
+const IDLE_TIMEOUT_COST = 3
+/** Pauses double in length until gathering succeeds, because each attempt delays some requests. */
+export const PAUSE_MS_MIN = 250
+const PAUSE_MS_MAX = 4000
 
 export interface ProduceGathererOptions<Request> {
   /** The longest delay of a request; 0 disables gathering. */
@@ -42,11 +46,14 @@ export class ProduceGatherer<Request> {
   readonly #options: ProduceGathererOptions<Request>
   #held: Request[] = []
   #heldBytes = 0
-  /** The most requests that the client has had outstanding. */
+  /** The most requests that the client has recently had outstanding. */
   #window = 0
+  /** The requests since the last estimate of the window, and the most that were outstanding among them. */
+  #sample = { requestCount: 0, outstandingMax: 0 }
   /** Positive while gathering. */
   #credit = 0
   #pausedUntilMs = Number.NEGATIVE_INFINITY
+  #nextPauseMs = PAUSE_MS_MIN
   #cancelTimer: (() => void) | null = null
 
   constructor(options: ProduceGathererOptions<Request>) {
@@ -64,7 +71,7 @@ export class ProduceGatherer<Request> {
     this.#heldBytes += sizeBytes
     const outstandingCount = inFlightCount() + this.#held.length
     const isWindowFull = outstandingCount === this.#window
-    this.#window = Math.max(this.#window, outstandingCount)
+    this.#estimateWindow(outstandingCount)
     const isEligible = waitMs > 0 && this.#isWorthGathering(sizeBytes)
     if (isEligible && isWindowFull && this.#credit === 0 && clock.monotonicMs() >= this.#pausedUntilMs) {
       this.#credit = CREDIT_INITIAL
@@ -73,6 +80,7 @@ export class ProduceGatherer<Request> {
       this.flush()
     } else if (this.#held.length === this.#window) {
       this.#credit = Math.min(CREDIT_MAX, this.#credit + 1)
+      if (this.#credit === CREDIT_MAX) this.#nextPauseMs = PAUSE_MS_MIN
       this.flush()
     } else {
       this.#cancelTimer ??= clock.schedule(waitMs, () => this.#onTimeout())
@@ -90,14 +98,26 @@ export class ProduceGatherer<Request> {
     for (const request of held) this.#options.start(request)
   }
 
+  #estimateWindow(outstandingCount: number): void {
+    const sample = this.#sample
+    sample.outstandingMax = Math.max(sample.outstandingMax, outstandingCount)
+    this.#window = Math.max(this.#window, outstandingCount)
+    if (++sample.requestCount < ESTIMATE_REQUEST_COUNT) return
+    this.#window = sample.outstandingMax
+    this.#sample = { requestCount: 0, outstandingMax: 0 }
+  }
+
   #isWorthGathering(sizeBytes: number): boolean {
     return this.#window >= WINDOW_MIN && sizeBytes >= REQUEST_BYTES_MIN && sizeBytes * this.#window <= WINDOW_BYTES_MAX
   }
 
   #onTimeout(): void {
-    const isLoneRequest = this.#held.length + this.#options.inFlightCount() === 1
-    this.#credit = Math.max(0, this.#credit - (isLoneRequest ? LONE_REQUEST_COST : 1))
-    if (this.#credit === 0) this.#pausedUntilMs = this.#options.clock.monotonicMs() + GATHER_PAUSE_MS
+    const { clock, inFlightCount } = this.#options
+    this.#credit = Math.max(0, this.#credit - (inFlightCount() === 0 ? IDLE_TIMEOUT_COST : 1))
+    if (this.#credit === 0) {
+      this.#pausedUntilMs = clock.monotonicMs() + this.#nextPauseMs
+      this.#nextPauseMs = Math.min(PAUSE_MS_MAX, 2 * this.#nextPauseMs)
+    }
     this.flush()
     this.#options.onTimeout()
   }
