@@ -1,5 +1,6 @@
 packages:
   - proto
+  - proto/bucket
   - proto/client
   - proto/kafka
   - broker

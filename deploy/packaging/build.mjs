@@ -20,7 +20,17 @@ const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc')
 /** Holds a hash of the sources of `dist/`. It avoids a second build, as npm runs `prepare` twice for a git URL. */
 const stampFile = join(out, '.built-from')
 /** Directories of the included packages. */
-const PACKAGES = ['proto', 'proto/client', 'proto/kafka', 'broker/raft-ts', 'broker', 'producer', 'consumer', 'deploy']
+const PACKAGES = [
+  'proto',
+  'proto/bucket',
+  'proto/client',
+  'proto/kafka',
+  'broker/raft-ts',
+  'broker',
+  'producer',
+  'consumer',
+  'deploy',
+]
 /** The directory of the web console, whose static files are built by a separate script. */
 const CONSOLE = 'deploy/console'
 

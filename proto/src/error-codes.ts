@@ -396,6 +396,19 @@ export const ERRORS = {
   HANDLER_TIMED_OUT: { code: 1120, scope: 'client', grpcStatus: 'DEADLINE_EXCEEDED', retriable: true,
     text: 'The handler of a job did not finish within the timeoutMs of run. The attempt counts as failed.',
     whatToDo: "Stop the work when the job's signal aborts. Find out what the handler waits for, or raise timeoutMs." },
+  BUCKET_UNAVAILABLE: { code: 1121, scope: 'client', grpcStatus: 'UNAVAILABLE', retriable: true,
+    text: 'The object store cannot be reached, or failed temporarily.',
+    whatToDo: "Check the endpoint and the state of the store, then retry. The message has the store's own error." },
+  BUCKET_REQUEST_REJECTED: { code: 1122, scope: 'client', grpcStatus: 'FAILED_PRECONDITION', retriable: false,
+    text: 'The object store rejected the request.',
+    whatToDo:
+      "Check the bucket's name, the credentials, their permissions and the free space. The message has the store's own error." },
+  OBJECT_NOT_FOUND: { code: 1123, scope: 'client', grpcStatus: 'NOT_FOUND', retriable: false,
+    text: 'An object does not exist in the bucket.',
+    whatToDo: 'Check the URL, and that no lifecycle rule deletes objects.' },
+  OBJECT_CORRUPT: { code: 1124, scope: 'client', grpcStatus: 'DATA_LOSS', retriable: false,
+    text: 'An object in the bucket does not have the content that was written.',
+    whatToDo: 'Restore the object from an earlier version or from a copy of the bucket.' },
 } as const satisfies Record<string, ErrorEntry>
 
 /** Stable name of an error. */

@@ -1,0 +1,68 @@
+/** History in object storage: the stores, the format, and the protocol by which leaders write it. */
+export { type HistoryPiece, type HistoryReadOptions, readHistory } from './format/history-reader.ts'
+export {
+  directAccess,
+  findGreatestTimestamp,
+  findOffsetForTime,
+  type HistoryAccess,
+  type HistorySplit,
+  splitHistory,
+} from './format/history-search.ts'
+export { type PageLoader, walkObjects } from './format/history-walk.ts'
+export { manifestKey, parseKey, partitionDirectory, type TopicLocation, topicDirectory } from './format/keys.ts'
+export {
+  type Block,
+  type Entry,
+  type History,
+  isPage,
+  type Manifest,
+  type ObjectEntry,
+  type PageEntry,
+  type Pointer,
+  type ReadableObject,
+} from './format/manifest.ts'
+export { decodeManifest, decodePage, sha256Of } from './format/manifest-codec.ts'
+export { type BuiltObject, FORMAT_LIMITS, type FormatLimits, ObjectBuilder } from './format/object-builder.ts'
+export { openVerifiedObject } from './format/object-pieces.ts'
+export { epochOfStamp, type Stamp } from './format/stamp.ts'
+export {
+  type BlockedObject,
+  blockEndOffset,
+  blockIndexAt,
+  readBlocks,
+  readCurrentManifest,
+  readManifest,
+  readPage,
+} from './format/verified-reads.ts'
+export { isExpired } from './protocol/history-draft.ts'
+export { HistoryWriter, type RoundResult } from './protocol/history-writer.ts'
+export type { HistoryPolicy, LeaderLog, MemoryLease, UploadBudget } from './protocol/leader-log.ts'
+export { deleteKeys } from './protocol/sweep.ts'
+export {
+  type BucketLocation,
+  displayUrl,
+  isUrl,
+  parseBucketUrl,
+  parsePathOrUrl,
+  type S3Options,
+} from './store/bucket-location.ts'
+export { type CheckResult, checkStore } from './store/check-store.ts'
+export {
+  type ByteRange,
+  type GetOptions,
+  type ListedObject,
+  type ListOptions,
+  type ListPage,
+  listDirectories,
+  listObjects,
+  listPages,
+  type ObjectStore,
+  type PutOptions,
+  type RequestKind,
+  type RequestOptions,
+} from './store/object-store.ts'
+export { type OpenStoreOptions, openStore } from './store/open-store.ts'
+export { type AttemptReport, type RequestOutcome, RetryingStore } from './store/retrying-store.ts'
+export { isLostObject } from './store/store-errors.ts'
+export { SubdirectoryStore } from './store/subdirectory-store.ts'
+export { openThreadedStore } from './store/threaded-store.ts'

@@ -1,0 +1,220 @@
+/**
+ * Writes a partition's history during one leader epoch, in *rounds*:
+ *
+ * ```
+ *  find the base ─> upload objects ─> apply retention ─> write pages ─> write the manifest ─> confirm leadership ─> pointer
+ * ```
+ * Raft fences writers; the store does not. If leadership is confirmed after a manifest's PUT, every later leader is
+ * elected after that PUT, and so lists this manifest or a descendant. A deposed leader may still write, but only under
+ * its own, lower stamps, and only committed records.
+ *
+ * Invariant: nothing is trimmed or swept on the basis of a manifest that this leader has not written and confirmed.
+ * Invariant: a manifest names only keys whose PUT has succeeded, with its own stamp or named by its base.
+ */
+import { invariant } from '@stratalog/proto'
+import { type PageLoader, walkObjects, withLastPageCache } from '../format/history-walk.ts'
+import { manifestKey } from '../format/keys.ts'
+import type { Manifest, Mark, PartitionIdentity, Pointer } from '../format/manifest.ts'
+import { encodeManifest, sha256Of } from '../format/manifest-codec.ts'
+import { epochOfStamp, type Stamp, sequenceOfStamp, stampOf } from '../format/stamp.ts'
+import { findCurrentStamp, readManifest, readPage } from '../format/verified-reads.ts'
+import { isLostObject } from '../store/store-errors.ts'
+import { conflictError, continuedHistory } from './base-check.ts'
+import {
+  emptyHistory,
+  expiredEnd,
+  foldPages,
+  type HistoryDraft,
+  lastObjectOf,
+  withObjects,
+  withoutLastObject,
+  withStartAt,
+} from './history-draft.ts'
+import type { HistoryPolicy } from './leader-log.ts'
+import { type SweepResult, sweepPartition } from './sweep.ts'
+import { type UploadContext, uploadObjects } from './upload-objects.ts'
+
+export interface HistoryWriterOptions extends UploadContext {
+  readonly identity: PartitionIdentity
+  readonly leaderEpoch: number
+  readonly nowMs: () => number
+  /**
+   * Reads one of this writer's manifests, for example through a cache. The writer keeps only the pointer between
+   * rounds, so that its memory does not grow with the number of partitions. Default: from the store.
+   */
+  readonly loadManifest?: ((pointer: Pointer) => Promise<Manifest>) | undefined
+}
+
+export interface RoundResult {
+  readonly pointer: Pointer
+  readonly manifest: Manifest
+}
+
+export class HistoryWriter {
+  readonly #options: HistoryWriterOptions
+  #nextSequence = 0
+  /** The last manifest that this writer has confirmed. */
+  #confirmed: Pointer | null = null
+  /** The mark for the next manifest, if a sweep has advanced it. */
+  #nextMark: Mark | null = null
+  #isInRound = false
+
+  /** There must be only one writer per partition and leader epoch. */
+  constructor(options: HistoryWriterOptions) {
+    this.#options = options
+  }
+
+  get leaderEpoch(): number {
+    return this.#options.leaderEpoch
+  }
+
+  /**
+   * Runs one round. The caller stores and publishes the pointer.
+   * Errors: the store's and the log's; see also {@link continuedHistory}. A failed round changes nothing.
+   * @param mustWrite whether to write a manifest even if the history is unchanged, as a sweep requires.
+   */
+  async runRound(policy: HistoryPolicy, mustWrite = false): Promise<RoundResult> {
+    invariant(!this.#isInRound, 'two concurrent rounds')
+    this.#isInRound = true
+    try {
+      return await this.#runRound(policy, mustWrite)
+    } finally {
+      this.#isInRound = false
+    }
+  }
+
+  /**
+   * Deletes unreferenced keys; see sweep.ts. Later rounds may run meanwhile.
+   * @param manifest from a round that has just ended.
+   * @returns the result, and the current pointer with the time of the next sweep.
+   */
+  async sweep(manifest: Manifest, delayMs: number): Promise<SweepResult & { readonly pointer: Pointer }> {
+    const { store, signal } = this.#options
+    const result = await sweepPartition(store, manifest, delayMs, { signal })
+    invariant(this.#confirmed !== null, 'a sweep before the first round')
+    if (result.kind === 'swept') {
+      this.#nextMark = { stamp: manifest.stamp, writtenAtMs: manifest.writtenAtMs }
+      const isFinished = result.isClean && this.#confirmed.stamp === manifest.stamp
+      this.#confirmed = { ...this.#confirmed, sweepFromMs: isFinished ? null : manifest.writtenAtMs }
+    }
+    return { ...result, pointer: this.#confirmed }
+  }
+
+  async #runRound(policy: HistoryPolicy, mustWrite: boolean): Promise<RoundResult> {
+    const { store, log, signal } = this.#options
+    const base = await this.#findBase(policy)
+    const stamp = stampOf(this.leaderEpoch, this.#nextSequence++)
+    const loadPage = withLastPageCache((page) => readPage(store, page, { signal }))
+    let history = emptyHistory(0)
+    if (policy.mode !== 'delete') {
+      history = continuedHistory(base, log, store.url)
+      if (policy.mode === 'copy') history = await this.#upload(history, stamp)
+      history = await this.#applyRetention(history, policy, loadPage)
+    }
+    const confirmed = this.#confirmed
+    if (!mustWrite && base !== null && base.stamp === confirmed?.stamp && hasSameRange(base, history)) {
+      return { pointer: confirmed, manifest: base }
+    }
+    const result = await this.#writeManifest(history, stamp, base, loadPage)
+    await log.confirmLeadership()
+    this.#confirmed = result.pointer
+    return result
+  }
+
+  async #findBase({ mode }: HistoryPolicy): Promise<Manifest | null> {
+    const { store, signal, loadManifest = (pointer) => readManifest(store, pointer, { signal }) } = this.#options
+    const load = async (): Promise<Manifest | null> => {
+      if (this.#confirmed !== null) return await loadManifest(this.#confirmed)
+      const stamp = await findCurrentStamp(store, { signal })
+      if (stamp === null) return null
+      if (epochOfStamp(stamp) > this.leaderEpoch) {
+        throw conflictError(
+          'superseded',
+          `${store.url} has manifest ${stamp}, and this leader has epoch ${this.leaderEpoch}`,
+        )
+      }
+      if (epochOfStamp(stamp) === this.leaderEpoch) {
+        this.#nextSequence = Math.max(this.#nextSequence, sequenceOfStamp(stamp) + 1)
+      }
+      return await readManifest(store, { stamp }, { signal })
+    }
+    return await load().catch((error: unknown) => {
+      if (!isLostObject(error)) throw error
+      // The next round lists the manifests again, and checks the result against the replica's pointer.
+      this.#confirmed = null
+      if (mode === 'delete') return null
+      throw error
+    })
+  }
+
+  async #upload(history: HistoryDraft, stamp: Stamp): Promise<HistoryDraft> {
+    const { log, limits } = this.#options
+    const { decidedEnd } = log
+    if (decidedEnd <= history.endOffset) return history
+    const last = lastObjectOf(history)
+    // Without this, a slow partition would leave thousands of tiny objects.
+    const replacesLast =
+      last !== null && last.bytes < limits.replaceBelowBytes && last.startOffset >= log.localStartOffset
+    const from = replacesLast ? last.startOffset : history.endOffset
+    const { objects, endOffset } = await uploadObjects(this.#options, stamp, from, decidedEnd)
+    return withObjects(replacesLast ? withoutLastObject(history) : history, objects, endOffset)
+  }
+
+  async #applyRetention(uploaded: HistoryDraft, policy: HistoryPolicy, loadPage: PageLoader): Promise<HistoryDraft> {
+    const { log, nowMs } = this.#options
+    const history = await withStartAt(uploaded, loadPage, log.deletedEnd)
+    const wantedEnd = await expiredEnd(history, loadPage, policy, nowMs(), log.bytesFrom(history.endOffset))
+    if (wantedEnd <= history.startOffset) return history
+    return await withStartAt(history, loadPage, (await policy.expirableEnd?.(wantedEnd)) ?? wantedEnd)
+  }
+
+  async #writeManifest(
+    draft: HistoryDraft,
+    stamp: Stamp,
+    base: Manifest | null,
+    loadPage: PageLoader,
+  ): Promise<RoundResult> {
+    const { store, log, signal, identity, limits, nowMs } = this.#options
+    const { value: oldest } = await walkObjects(draft, loadPage).next()
+    const { history, pages } = foldPages(draft, stamp, limits.pageEntryCount)
+    for (const { key, body } of pages) await store.put(key, body, { signal })
+    const { startOffset, endOffset, bytes, objectCount } = history
+    const writtenAtMs = Math.floor(nowMs())
+    const manifest: Manifest = {
+      ...identity,
+      stamp,
+      writtenAtMs,
+      ...history,
+      endEpoch: endOffset === 0 ? 0 : log.epochAt(endOffset - 1),
+      mark: this.#markAfter(base) ?? { stamp, writtenAtMs },
+    }
+    const body = encodeManifest(manifest)
+    await store.put(manifestKey(stamp), body, { signal })
+    const pointer: Pointer = {
+      stamp,
+      sha256: sha256Of(body),
+      startOffset,
+      endOffset,
+      bytes,
+      objectCount,
+      oldest: oldest ? { endOffset: oldest.endOffset, bytes: oldest.bytes, newestMs: oldest.newestMs } : null,
+      sweepFromMs: manifest.mark.writtenAtMs,
+    }
+    return { pointer, manifest }
+  }
+
+  /** Returns an ancestor of the next manifest; null if it has none. */
+  #markAfter(base: Manifest | null): Mark | null {
+    const { pointer } = this.#options.log
+    if (base === null || base.stamp < (pointer?.stamp ?? '')) return null
+    if (this.#nextMark !== null && this.#confirmed !== null) return this.#nextMark
+    // The pointer shows that an earlier leader has swept after it wrote the base.
+    const isSwept = pointer?.stamp === base.stamp && pointer.sweepFromMs !== base.mark.writtenAtMs
+    return isSwept ? { stamp: base.stamp, writtenAtMs: base.writtenAtMs } : base.mark
+  }
+}
+
+/** Objects never change while the offsets stay the same, so this compares two versions of one history. */
+function hasSameRange(left: HistoryDraft, right: HistoryDraft): boolean {
+  return left.startOffset === right.startOffset && left.endOffset === right.endOffset
+}

@@ -1,0 +1,153 @@
+/**
+ * Adds deadlines and retries to an object store. A retry sends the same key and bytes, so it is harmless if an earlier
+ * attempt takes effect late.
+ */
+import { isStratalogError, StratalogError } from '@stratalog/proto'
+import type { GetOptions, ListOptions, ListPage, ObjectStore, RequestKind, RequestOptions } from './object-store.ts'
+import { requestCancelled } from './store-errors.ts'
+
+export type RequestOutcome = 'ok' | 'not-found' | 'unavailable' | 'rejected'
+
+/** One attempt of a request. */
+export interface AttemptReport {
+  readonly kind: RequestKind
+  readonly outcome: RequestOutcome
+  /** The size of the body that was transferred; 0 if the attempt failed. */
+  readonly bytes: number
+}
+
+export interface RetryOptions {
+  /**
+   * How long a request is retried, in ms. Until the store has responded once, a request has only
+   * {@link ATTEMPTS_MIN} attempts, so that a wrong address fails quickly.
+   */
+  readonly retryTimeoutMs: number
+  readonly clock: {
+    monotonicMs(): number
+    /** Returns a function that cancels the timer. */
+    schedule(delayMs: number, task: () => void): () => void
+  }
+  /** Returns a number in [0, 1). */
+  readonly random: () => number
+  readonly onAttempt?: ((report: AttemptReport) => void) | undefined
+}
+
+const ATTEMPTS_MIN = 3
+const BACKOFF_MS = { initial: 100, max: 5000 }
+/** An attempt may take this long, plus the time for its body at the minimum rate. */
+const DEADLINE_MS = 60_000
+const BYTES_PER_MS_MIN = 32
+
+export class RetryingStore implements ObjectStore {
+  readonly url: string
+  readonly #store: ObjectStore
+  readonly #options: RetryOptions
+  #hasResponded = false
+  #isClosed = false
+
+  constructor(store: ObjectStore, options: RetryOptions) {
+    this.url = store.url
+    this.#store = store
+    this.#options = options
+  }
+
+  put(key: string, body: Buffer, options: RequestOptions = {}): Promise<void> {
+    return this.#retry('put', key, body.length, options, (signal) => this.#store.put(key, body, { signal }))
+  }
+
+  get(key: string, options: GetOptions = {}): Promise<Buffer> {
+    const { range } = options
+    return this.#retry('get', key, range?.length ?? 0, options, (signal) => this.#store.get(key, { range, signal }))
+  }
+
+  list(prefix: string, options: ListOptions = {}): Promise<ListPage> {
+    return this.#retry('list', prefix, 0, options, (signal) => this.#store.list(prefix, { ...options, signal }))
+  }
+
+  delete(key: string, options: RequestOptions = {}): Promise<void> {
+    return this.#retry('delete', key, 0, options, (signal) => this.#store.delete(key, { signal }))
+  }
+
+  close(): Promise<void> {
+    this.#isClosed = true
+    return this.#store.close()
+  }
+
+  async #retry<Result>(
+    kind: RequestKind,
+    key: string,
+    bytes: number,
+    { signal }: RequestOptions,
+    send: (signal: AbortSignal) => Promise<Result>,
+  ): Promise<Result> {
+    const { clock, random, retryTimeoutMs, onAttempt } = this.#options
+    const startMs = clock.monotonicMs()
+    for (let attemptCount = 1; ; attemptCount++) {
+      if (signal?.aborted || this.#isClosed) throw requestCancelled()
+      try {
+        const result = await this.#attempt(kind, key, DEADLINE_MS + bytes / BYTES_PER_MS_MIN, signal, send)
+        this.#hasResponded = true
+        onAttempt?.({ kind, outcome: 'ok', bytes: Buffer.isBuffer(result) ? result.length : bytes })
+        return result
+      } catch (error) {
+        if (!isStratalogError(error) || error.code === 'CANCELLED') throw error
+        const outcome = outcomeOf(error)
+        onAttempt?.({ kind, outcome, bytes: 0 })
+        this.#hasResponded ||= outcome === 'not-found'
+        const isWithinTimeout = this.#hasResponded && clock.monotonicMs() - startMs < retryTimeoutMs
+        if (outcome !== 'unavailable' || (attemptCount >= ATTEMPTS_MIN && !isWithinTimeout)) throw error
+      }
+      const backoffMs = Math.min(BACKOFF_MS.max, BACKOFF_MS.initial * 2 ** (attemptCount - 1))
+      await this.#sleep(Math.ceil(backoffMs * (0.5 + random() / 2)), signal)
+    }
+  }
+
+  /** Settles at the deadline even if the store ignores the abort, as a hung network file system does. */
+  #attempt<Result>(
+    kind: RequestKind,
+    key: string,
+    deadlineMs: number,
+    signal: AbortSignal | undefined,
+    send: (signal: AbortSignal) => Promise<Result>,
+  ): Promise<Result> {
+    const controller = new AbortController()
+    const sending = send(controller.signal)
+    return new Promise((resolve, reject) => {
+      const cleanUp = (): void => {
+        cancelTimer()
+        signal?.removeEventListener('abort', cancel)
+      }
+      const abandon = (error: StratalogError): void => {
+        cleanUp()
+        controller.abort()
+        reject(error)
+      }
+      const cancel = (): void => abandon(requestCancelled())
+      const cancelTimer = this.#options.clock.schedule(Math.ceil(deadlineMs), () => {
+        const url = `${this.url}/${key}`
+        const message = `${kind.toUpperCase()} ${url} did not complete within ${Math.ceil(deadlineMs)} ms`
+        abandon(new StratalogError('BUCKET_UNAVAILABLE', message, { metadata: { url } }))
+      })
+      signal?.addEventListener('abort', cancel, { once: true })
+      sending.finally(cleanUp).then(resolve, reject)
+    })
+  }
+
+  /** Resolves after the delay, or as soon as the signal aborts. */
+  #sleep(delayMs: number, signal: AbortSignal | undefined): Promise<void> {
+    return new Promise((resolve) => {
+      const wake = (): void => {
+        cancelTimer()
+        signal?.removeEventListener('abort', wake)
+        resolve()
+      }
+      const cancelTimer = this.#options.clock.schedule(delayMs, wake)
+      signal?.addEventListener('abort', wake, { once: true })
+    })
+  }
+}
+
+function outcomeOf({ code }: StratalogError): RequestOutcome {
+  if (code === 'BUCKET_UNAVAILABLE') return 'unavailable'
+  return code === 'OBJECT_NOT_FOUND' ? 'not-found' : 'rejected'
+}

@@ -1,0 +1,245 @@
+/**
+ * An object store on S3 or a compatible server. Each call makes one attempt; retrying-store.ts adds retries.
+ *
+ * The AWS SDK is loaded by the first request. It waits indefinitely for a stalled body, so each request has a watchdog
+ * that aborts it when no bytes move. Uploads carry `Content-MD5`, the only checksum that all common servers verify.
+ */
+import { createHash } from 'node:crypto'
+import { Readable } from 'node:stream'
+import type { GetObjectCommandOutput, S3Client } from '@aws-sdk/client-s3'
+import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { displayUrl, type Environment, type S3Location } from './bucket-location.ts'
+import type {
+  ByteRange,
+  GetOptions,
+  ListOptions,
+  ListPage,
+  ObjectStore,
+  RequestKind,
+  RequestOptions,
+} from './object-store.ts'
+import { credentialsProvider } from './s3-credentials.ts'
+import { fromSdkError, statusOf } from './s3-errors.ts'
+import { assertKey, assertPrefix, objectCorrupt, rangeExceedsObject, requestCancelled } from './store-errors.ts'
+
+type Sdk = typeof import('@aws-sdk/client-s3')
+
+export interface S3StoreOptions {
+  /** A request is aborted after this many ms without progress. Default 20 s. */
+  readonly stallTimeoutMs?: number | undefined
+  /** The source of `env` credentials. Default: the process's environment. */
+  readonly env?: Environment | undefined
+}
+
+/** The state of one request. */
+interface Attempt {
+  readonly sdk: Sdk
+  readonly client: S3Client
+  readonly abortSignal: AbortSignal
+  /** Resets the watchdog. */
+  readonly onProgress: () => void
+}
+
+const STALL_TIMEOUT_MS = 20_000
+const UPLOAD_CHUNK_BYTES = 256 * 1024
+/** Larger objects must be read in ranges. This bounds the memory that a wrong object can take. */
+const WHOLE_OBJECT_BYTES_MAX = 512 * 1024 * 1024
+const RANGE_NOT_SATISFIABLE = 416
+
+export class S3Store implements ObjectStore {
+  readonly url: string
+  readonly #location: S3Location
+  readonly #options: S3StoreOptions
+  #connecting: Promise<Pick<Attempt, 'sdk' | 'client'>> | null = null
+
+  constructor(location: S3Location, options: S3StoreOptions = {}) {
+    this.url = displayUrl(location)
+    this.#location = location
+    this.#options = options
+  }
+
+  put(key: string, body: Buffer, options: RequestOptions = {}): Promise<void> {
+    assertKey(key)
+    return this.#request('put', key, options, async ({ sdk, client, abortSignal, onProgress }) => {
+      const command = new sdk.PutObjectCommand({
+        ...this.#addressOf(key),
+        // A stream reports progress. The SDK also does not hash it for the signature, as it would a buffer.
+        Body:
+          body.length <= UPLOAD_CHUNK_BYTES ? body : Readable.from(chunksOf(body, onProgress), { objectMode: false }),
+        ContentLength: body.length,
+        ContentMD5: createHash('md5').update(body).digest('base64'),
+      })
+      await client.send(command, { abortSignal })
+    })
+  }
+
+  get(key: string, options: GetOptions = {}): Promise<Buffer> {
+    assertKey(key)
+    const { range } = options
+    const url = `${this.url}/${key}`
+    return this.#request('get', key, options, async (attempt) => {
+      const { sdk, client, abortSignal } = attempt
+      const header = range && `bytes=${range.start}-${range.start + range.length - 1}`
+      const command = new sdk.GetObjectCommand({ ...this.#addressOf(key), Range: header })
+      const response = await client.send(command, { abortSignal }).catch((error: unknown) => {
+        throw range !== undefined && statusOf(error) === RANGE_NOT_SATISFIABLE ? rangeExceedsObject(url, range) : error
+      })
+      const body = response.Body as Readable
+      const abort = (): void => void body.destroy(new Error('aborted'))
+      abortSignal.addEventListener('abort', abort, { once: true })
+      try {
+        if (range !== undefined) checkRange(url, range, response)
+        return await readBody(url, body, range?.length ?? response.ContentLength ?? null, attempt.onProgress)
+      } finally {
+        abortSignal.removeEventListener('abort', abort)
+        if (!body.readableEnded) body.destroy()
+      }
+    })
+  }
+
+  list(prefix: string, options: ListOptions = {}): Promise<ListPage> {
+    assertPrefix(prefix)
+    const { bucket, prefix: root } = this.#location
+    return this.#request('list', prefix, options, async ({ sdk, client, abortSignal }) => {
+      const command = new sdk.ListObjectsV2Command({
+        Bucket: bucket,
+        Prefix: root + prefix,
+        Delimiter: options.isShallow === true ? '/' : undefined,
+        ContinuationToken: options.token,
+      })
+      const page = await client.send(command, { abortSignal })
+      // An incomplete response must not pass for an empty or a final page.
+      if (page.IsTruncated === undefined || (page.IsTruncated && !page.NextContinuationToken)) {
+        throw unavailable('list', `${this.url}/${prefix}`, 'the response is not a complete S3 listing')
+      }
+      // Some tools create an empty object whose key ends in `/` to represent a directory.
+      const objects = (page.Contents ?? []).filter(({ Key }) => Key?.startsWith(root + prefix) && !Key.endsWith('/'))
+      return {
+        objects: objects.map(({ Key, Size, LastModified }) => ({
+          key: Key!.slice(root.length),
+          bytes: Size ?? 0,
+          modifiedMs: LastModified?.getTime() ?? 0,
+        })),
+        directories: (page.CommonPrefixes ?? []).map(({ Prefix }) => Prefix!.slice(root.length)),
+        nextToken: page.IsTruncated ? page.NextContinuationToken! : null,
+      }
+    })
+  }
+
+  async delete(key: string, options: RequestOptions = {}): Promise<void> {
+    assertKey(key)
+    try {
+      await this.#request('delete', key, options, ({ sdk, client, abortSignal }) =>
+        client.send(new sdk.DeleteObjectCommand(this.#addressOf(key)), { abortSignal }),
+      )
+    } catch (error) {
+      if (!isStratalogError(error, 'OBJECT_NOT_FOUND')) throw error
+    }
+  }
+
+  async close(): Promise<void> {
+    const connection = await this.#connecting?.catch(() => null)
+    connection?.client.destroy()
+  }
+
+  #addressOf(key: string): { readonly Bucket: string; readonly Key: string } {
+    return { Bucket: this.#location.bucket, Key: this.#location.prefix + key }
+  }
+
+  async #request<Result>(
+    kind: RequestKind,
+    key: string,
+    { signal }: RequestOptions,
+    run: (attempt: Attempt) => Promise<Result>,
+  ): Promise<Result> {
+    this.#connecting ??= connect(this.#location, this.#options.env ?? process.env)
+    const connection = await this.#connecting
+    if (signal?.aborted) throw requestCancelled()
+    const { stallTimeoutMs = STALL_TIMEOUT_MS } = this.#options
+    const controller = new AbortController()
+    const abort = (): void => controller.abort()
+    const watchdog = setTimeout(abort, stallTimeoutMs)
+    signal?.addEventListener('abort', abort, { once: true })
+    try {
+      return await run({ ...connection, abortSignal: controller.signal, onProgress: () => void watchdog.refresh() })
+    } catch (error) {
+      const url = `${this.url}/${key}`
+      if (signal?.aborted) throw requestCancelled()
+      if (controller.signal.aborted) throw unavailable(kind, url, `no progress for ${stallTimeoutMs} ms`)
+      // The store may have responded before the whole body was sent.
+      controller.abort()
+      throw isStratalogError(error) ? error : fromSdkError(error, kind, url)
+    } finally {
+      clearTimeout(watchdog)
+      signal?.removeEventListener('abort', abort)
+    }
+  }
+}
+
+async function connect(location: S3Location, env: Environment): Promise<Pick<Attempt, 'sdk' | 'client'>> {
+  const sdk = await import('@aws-sdk/client-s3').catch((cause: unknown) => {
+    const message = 's3:// URLs need the package @aws-sdk/client-s3, which is not installed'
+    const hint = 'Install Stratalog with its optional dependencies, or install that package.'
+    throw new StratalogError('INVALID_CONFIG', message, { cause, hint, metadata: { package: '@aws-sdk/client-s3' } })
+  })
+  const { endpoint, region } = location
+  const credentials = credentialsProvider(location.credentials, env)
+  const ignore = (): void => undefined
+  const client = new sdk.S3Client({
+    region,
+    ...(endpoint === null ? {} : { endpoint, forcePathStyle: true }),
+    ...(credentials === null ? {} : { credentials }),
+    maxAttempts: 1,
+    // Several compatible stores reject the checksums that the SDK adds by default.
+    requestChecksumCalculation: 'WHEN_REQUIRED',
+    responseChecksumValidation: 'WHEN_REQUIRED',
+    expectContinueHeader: false,
+    // The default, `auto` in some AWS profiles, would query the instance metadata service.
+    defaultsMode: 'standard',
+    requestHandler: { httpAgent: { maxSockets: 256 }, httpsAgent: { maxSockets: 256 } },
+    logger: { debug: ignore, info: ignore, warn: ignore, error: ignore },
+  })
+  return { sdk, client }
+}
+
+function* chunksOf(body: Buffer, onProgress: () => void): Generator<Buffer> {
+  for (let start = 0; start < body.length; start += UPLOAD_CHUNK_BYTES) {
+    onProgress()
+    yield body.subarray(start, start + UPLOAD_CHUNK_BYTES)
+  }
+}
+
+/** Verifies that the response has the requested range, because a proxy or a store may ignore the header. */
+function checkRange(url: string, range: ByteRange, { ContentRange, ContentLength }: GetObjectCommandOutput): void {
+  const [, first, last] = /^bytes (\d+)-(\d+)\//.exec(ContentRange ?? '') ?? []
+  const start = first === undefined ? 0 : Number(first)
+  const length = last === undefined ? ContentLength : Number(last) - start + 1
+  if (start === range.start && length === range.length) return
+  if (start === range.start && length !== undefined && length < range.length) throw rangeExceedsObject(url, range)
+  throw unavailable('get', url, `the response does not have the requested ${range.length} bytes from ${range.start}`)
+}
+
+/** @param length the expected number of bytes; null if unknown. */
+async function readBody(url: string, body: Readable, length: number | null, onProgress: () => void): Promise<Buffer> {
+  const tooLarge = (): StratalogError => objectCorrupt(url, `it is larger than ${WHOLE_OBJECT_BYTES_MAX} bytes`)
+  if ((length ?? 0) > WHOLE_OBJECT_BYTES_MAX) throw tooLarge()
+  const buffer = length === null ? null : Buffer.allocUnsafeSlow(length)
+  const chunks: Buffer[] = []
+  let receivedBytes = 0
+  for await (const chunk of body as AsyncIterable<Buffer>) {
+    onProgress()
+    if (receivedBytes + chunk.length > WHOLE_OBJECT_BYTES_MAX) throw tooLarge()
+    if (buffer === null) chunks.push(chunk)
+    else if (receivedBytes < buffer.length) chunk.copy(buffer, receivedBytes)
+    receivedBytes += chunk.length
+  }
+  if (buffer === null) return Buffer.concat(chunks)
+  if (receivedBytes !== buffer.length) throw unavailable('get', url, `the body has ${receivedBytes} of ${length} bytes`)
+  return buffer
+}
+
+function unavailable(kind: RequestKind, url: string, reason: string): StratalogError {
+  return new StratalogError('BUCKET_UNAVAILABLE', `${kind.toUpperCase()} ${url} failed: ${reason}`, {
+    metadata: { url },
+  })
+}
