@@ -41,6 +41,7 @@ export type Feature =
   | 'lowercase-underscored-topics'
   | 'topic-undelete'
   | 'recovery'
+  | 'snapshot-data'
 
 /** The required level and a human-readable description of each feature. */
 export const FEATURES: Readonly<Record<Feature, { readonly level: number; readonly description: string }>> = {
@@ -79,6 +80,10 @@ export const FEATURES: Readonly<Record<Feature, { readonly level: number; readon
   'queue-controls': {
     level: 3,
     description: 'pausing, rate limits and bindings of queues, and the management of single jobs',
+  },
+  'snapshot-data': {
+    level: 3,
+    description: 'sending producer state and deletions to a replica that starts after offset 0',
   },
   'topic-undelete': { level: 3, description: 'retaining a deleted topic so that it can be undeleted' },
 }

@@ -35,6 +35,22 @@ export interface StateSnapshot {
   readonly bytes: Buffer
 }
 
+/** The state at the start of a log that is reset, which the batches below that start had established. */
+export interface StartState {
+  /** The offset below which records were deleted on request. */
+  readonly deletedEnd: number
+  /** The end of the last batch below the start that readers see. Only control batches follow it. */
+  readonly visibleEnd: number
+  /** A snapshot of the derived state. */
+  readonly producers: Buffer
+}
+
+/** The offsets that a partition's bucket holds. The end is exclusive. */
+export interface RemoteRange {
+  readonly startOffset: number
+  readonly endOffset: number
+}
+
 /** Whether a log accepts appends, and if not, why. */
 export type LogState =
   | { readonly kind: 'open' }
@@ -139,6 +155,8 @@ export class LogCore {
   config: LogConfig
   segments: Segment[] = []
   logStartOffset: Offset = toOffset(0)
+  /** Set by the log's owner, which stores it. */
+  remoteRange: RemoteRange | null = null
   flushedEndOffset: Offset = toOffset(0)
   writtenEndOffset: Offset = toOffset(0)
   logEndOffset: Offset = toOffset(0)
@@ -175,9 +193,16 @@ export class LogCore {
     return this.#state
   }
 
-  /** First offset that clients can read: the log start, or higher after a deletion request; at most the log end. */
+  /** First offset that clients can read, from this log or from the bucket; at most the log end. */
   get readableFrom(): Offset {
-    return toOffset(Math.max(this.logStartOffset, Math.min(this.deletions.deletedEnd, this.logEndOffset)))
+    const { remoteRange, logStartOffset } = this
+    const isContiguous = remoteRange !== null && remoteRange.endOffset >= logStartOffset
+    return this.#skipDeleted(isContiguous ? Math.min(remoteRange.startOffset, logStartOffset) : logStartOffset)
+  }
+
+  /** First offset that clients can read from this log: the log start, or higher after a deletion request. */
+  get localReadableFrom(): Offset {
+    return this.#skipDeleted(this.logStartOffset)
   }
 
   get activeSegment(): Segment {
@@ -249,6 +274,10 @@ export class LogCore {
         await sleepOn(this.options.clock, this.config.diskFullRetryMs)
       }
     }
+  }
+
+  #skipDeleted(offset: number): Offset {
+    return toOffset(Math.max(offset, Math.min(this.deletions.deletedEnd, this.logEndOffset)))
   }
 
   checkInvariants(): void {

@@ -148,9 +148,9 @@ export class LogReader {
    * beyond `endOffset`.
    */
   async greatestTimestamp(endOffset: Offset): Promise<number> {
-    const { segments, activeSegment, readableFrom } = this.#core
+    const { segments, activeSegment, localReadableFrom } = this.#core
     // Start with the batches that are in no segment yet. Other replicas can commit them before this one writes them.
-    const unwrittenFrom = toOffset(Math.max(activeSegment.endOffset, readableFrom))
+    const unwrittenFrom = toOffset(Math.max(activeSegment.endOffset, localReadableFrom))
     let greatest = await this.#greatestBetween(unwrittenFrom, endOffset, Number.POSITIVE_INFINITY)
     for (const segment of segments.toSorted((a, b) => b.maxTimestamp - a.maxTimestamp)) {
       if (segment.maxTimestamp <= greatest) break
@@ -171,7 +171,7 @@ export class LogReader {
     for (let stepMs = FIRST_STEP_MS; greatest < bound; stepMs *= 4) {
       const threshold = Math.max(greatest, bound - stepMs)
       const indexed = await this.#timestampStart(segment, threshold, end)
-      const start = Math.max(segment.baseOffset, this.#core.readableFrom)
+      const start = Math.max(segment.baseOffset, this.#core.localReadableFrom)
       const from = toOffset(Math.max(indexed, start))
       greatest = Math.max(greatest, await this.#greatestBetween(from, end, bound))
       if (from === start) break
@@ -336,7 +336,7 @@ export class LogReader {
     const leaderEpoch = toLeaderEpoch(Math.max(0, leaderEpochOf(bytes, position)))
     try {
       for (const record of await decodeBatch(bytes, position)) {
-        if (record.timestamp < timestampMs || record.offset < this.#core.readableFrom) continue
+        if (record.timestamp < timestampMs || record.offset < this.#core.localReadableFrom) continue
         return { offset: toOffset(record.offset), timestamp: record.timestamp, leaderEpoch }
       }
       return null
@@ -344,7 +344,7 @@ export class LogReader {
       if (!isStratalogError(error)) throw error
       // The producer sent undecodable records, and the log does not validate records. Fall back to the batch's maximum
       // timestamp.
-      const offset = Math.max(baseOffsetOf(bytes, position), this.#core.readableFrom)
+      const offset = Math.max(baseOffsetOf(bytes, position), this.#core.localReadableFrom)
       return { offset: toOffset(offset), timestamp: maxTimestampOf(bytes, position), leaderEpoch }
     }
   }

@@ -8,7 +8,7 @@ import { invariant, type Offset, toOffset } from '@stratalog/proto'
 import { lastOffsetOf, RECORD_BATCH_OVERHEAD_BYTES, sizeOf } from '@stratalog/proto/records'
 import { type EpochEntry, findBatchFault, headerOrNull, nextBatch } from '@stratalog/proto/segment-files'
 import type { Checkpointer } from './checkpointer.ts'
-import type { LogCore } from './log-core.ts'
+import type { LogCore, StartState } from './log-core.ts'
 import { LogSegmentCorruptError } from './log-errors.ts'
 import { Segment, scanStartAtBase } from './segment.ts'
 
@@ -100,12 +100,14 @@ async function readKeptBatches(
 /**
  * Empties the log and resets it to `startOffset`.
  * @param previousEpoch the epoch of the batch before `startOffset`; null if unknown.
+ * @param state what the batches before `startOffset` had established; null if unknown.
  */
 export async function resetLog(
   core: LogCore,
   checkpointer: Checkpointer,
   startOffset: Offset,
   previousEpoch: EpochEntry | null,
+  state: StartState | null,
 ): Promise<void> {
   const removed = [...core.undeletedSegments.splice(0), ...core.segments]
   const newSegment = Segment.empty(core.directory, startOffset, core.openFiles)
@@ -113,7 +115,9 @@ export async function resetLog(
   core.tail.clear()
   core.epochs.reset(previousEpoch === null ? [] : [previousEpoch])
   core.controlRuns.truncateTo(toOffset(0))
+  if (state !== null && state.visibleEnd < startOffset) core.controlRuns.add(toOffset(state.visibleEnd), startOffset)
   core.deletions.truncateTo(0)
+  core.deletions.applyDeletion(state?.deletedEnd ?? 0)
   core.transactions = null
   core.segments = [newSegment]
   core.resetCount++
@@ -128,6 +132,7 @@ export async function resetLog(
   await checkpointer.snapshots.removeBeyond(-1)
   await core.retryWhileDiskFull(async () => {
     await core.openFiles.create(newSegment.logPath)
+    if (state !== null) await checkpointer.snapshots.save(startOffset, state.producers)
     await checkpointer.write(scan, core.segments, null)
   })
 }

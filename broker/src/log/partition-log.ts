@@ -19,7 +19,7 @@ import type { DeletionRequest } from './deletion-requests.ts'
 import { FollowerPageEviction } from './follower-page-eviction.ts'
 import type { LeaderEpochCache } from './leader-epoch-cache.ts'
 import type { LogConfig } from './log-config.ts'
-import { LogCore, type LogState, type PartitionLogOptions } from './log-core.ts'
+import { LogCore, type LogState, type PartitionLogOptions, type RemoteRange, type StartState } from './log-core.ts'
 import { LogError, LogIoError, LogOffsetOutOfRangeError, type LogSegmentCorruptError } from './log-errors.ts'
 import { LogReader, type ReadResult, type TimestampHit } from './log-reader.ts'
 import { recoverLog } from './log-recovery.ts'
@@ -90,14 +90,32 @@ export class PartitionLog {
     return this.#core.directory
   }
 
-  /** First offset of the log, always a batch boundary. Replication starts here. */
+  /** First offset on this disk, always a batch boundary. Replication starts here. */
   get logStartOffset(): Offset {
     return this.#core.logStartOffset
   }
 
-  /** First offset that clients can read: {@link logStartOffset}, or higher after a deletion request. */
+  /**
+   * First offset that clients can read: {@link logStartOffset}, lower if the bucket has the preceding records, or higher
+   * after a deletion request.
+   */
   get readableFrom(): Offset {
     return this.#core.readableFrom
+  }
+
+  /** Like {@link readableFrom}, but ignores the bucket. */
+  get localReadableFrom(): Offset {
+    return this.#core.localReadableFrom
+  }
+
+  /** The offset below which records were deleted on request. */
+  get deletedEnd(): Offset {
+    return this.#core.deletions.deletedEnd
+  }
+
+  /** Sets the offsets that readers can get from the bucket; null for none. Changes memory only. */
+  setRemoteRange(range: RemoteRange | null): void {
+    this.#core.remoteRange = range
   }
 
   /**
@@ -286,7 +304,8 @@ export class PartitionLog {
    * the high watermark are excluded. O(1); exact for any high watermark since the last few leader changes.
    */
   visibleEnd(endOffset: Offset): Offset {
-    return toOffset(Math.max(this.#core.logStartOffset, this.#core.controlRuns.visibleEnd(endOffset)))
+    const { logStartOffset, readableFrom, controlRuns } = this.#core
+    return toOffset(Math.max(Math.min(logStartOffset, readableFrom), controlRuns.visibleEnd(endOffset)))
   }
 
   /** Number of offsets from {@link readableFrom} to `endOffset`, excluding those of recent control batches. */
@@ -335,12 +354,15 @@ export class PartitionLog {
    * resolves.
    * @param previous the epoch of the batch before `startOffset`, and an offset within that epoch; null if there is no
    * such batch.
+   * @param state if given, it replaces the derived state. Otherwise the caller resets that state itself.
    */
-  async resetTo(startOffset: Offset, previous: EpochEntry | null): Promise<void> {
+  async resetTo(startOffset: Offset, previous: EpochEntry | null, state: StartState | null = null): Promise<void> {
     const core = this.#core
     await this.#withoutAppends(toOffset(0), async () => {
       await this.#writer.releaseFile({ syncsFirst: false })
-      await this.#writer.guardIo(() => resetLog(core, this.#checkpointer, startOffset, previous))
+      await this.#writer.guardIo(() => resetLog(core, this.#checkpointer, startOffset, previous, state))
+      if (state !== null)
+        core.options.derivedState?.onRecoveredSnapshot({ offset: startOffset, bytes: state.producers })
       return null
     })
   }

@@ -18,12 +18,13 @@ import type { LogSplit } from '../log/split-points.ts'
 import type { ReconcileResult, ReplicaState } from '../replication/group-members.ts'
 import { RaftGroup } from '../replication/raft-group.ts'
 import type { RaftGroupState } from '../replication/raft-group-state.ts'
-import type { RaftGroupListener } from '../replication/raft-group-types.ts'
+import type { CatchUpStart, RaftGroupListener } from '../replication/raft-group-types.ts'
 import { nodeOfReplica, type ReplicaId } from '../replication/raft-ids.ts'
 import { Listeners } from '../runtime/listeners.ts'
 import { awaitAcknowledged } from './acknowledged-writes.ts'
 import { AppendPath } from './append-path.ts'
 import { BatchRepair } from './batch-repair.ts'
+import { catchUpStartOf } from './catch-up-start.ts'
 import { FollowerPath, readableFollowers } from './follower-path.ts'
 import { KafkaReadPath } from './kafka-read-path.ts'
 import { describeReplica, ReplicaInspection } from './log-details.ts'
@@ -477,8 +478,12 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     this.#failWaiters()
   }
 
-  onReset(startOffset: number): void {
-    this.#producers.onReset(startOffset)
+  catchUpStart(): CatchUpStart {
+    return catchUpStartOf(this.#parts, null, 0)
+  }
+
+  onReset(startOffset: number, hasState: boolean): void {
+    this.#producers.onReset(startOffset, hasState)
     this.compaction.onReset(startOffset)
     this.#deletion.onTruncated(0)
   }

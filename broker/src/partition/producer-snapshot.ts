@@ -24,14 +24,22 @@ const OPEN_FROM_BYTES = 8
 const NOT_OPEN = -1
 const TRANSACTION_MARKER = -2
 
-/** Encodes the state. Batches at or beyond `endOffset` are left out, because a crash may lose them. */
-export function encodeProducerSnapshot(state: ProducerState, endOffset: number): Buffer {
+/**
+ * Encodes the state. Batches at or beyond `endOffset` are left out, because a crash may lose them.
+ * @param producerCountMax beyond this, the least recently active producers are left out. Default: no limit.
+ */
+export function encodeProducerSnapshot(
+  state: ProducerState,
+  endOffset: number,
+  producerCountMax: number = state.producerCount,
+): Buffer {
   const producers = [...state.entries()]
     .map((entry) => ({
       entry,
       batches: retriableBatches(entry.batches.filter((batch) => batch.lastOffset < endOffset)),
     }))
     .filter(({ batches }) => batches.length > 0)
+    .slice(-producerCountMax)
   const allBatches = producers.flatMap(({ batches }) => batches)
   const hasTransactions = allBatches.some(({ openFrom, isMarker }) => isMarker || openFrom !== null)
   const batchBytes = BATCH_BYTES + (hasTransactions ? OPEN_FROM_BYTES : 0)

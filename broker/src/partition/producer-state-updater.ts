@@ -16,7 +16,7 @@ import { decodeProducerSnapshot, encodeProducerSnapshot } from './producer-snaps
 import { ProducerState } from './producer-state.ts'
 
 interface PendingTruncation {
-  /** The new start offset if the whole log is discarded (a reset); null for an ordinary truncation. */
+  /** The new start offset if the whole log is discarded (a reset); null if the log restores the state itself. */
   readonly resetTo: number | null
 }
 
@@ -64,8 +64,9 @@ export class ProducerStateUpdater implements DerivedState {
     this.state.truncateTo(endOffset)
   }
 
-  onReset(startOffset: number): void {
-    this.#truncations.push({ resetTo: startOffset })
+  /** @param hasSnapshot whether the reset calls {@link onRecoveredSnapshot}. */
+  onReset(startOffset: number, hasSnapshot = false): void {
+    this.#truncations.push({ resetTo: hasSnapshot ? null : startOffset })
     this.state.isBeingRebuilt = true
     this.#bufferedHeaders = []
   }

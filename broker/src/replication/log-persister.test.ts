@@ -47,6 +47,7 @@ async function newPersister(waits = false) {
     batches: new EntryBatches({ nodeId: 1, members: state.row.conf.confState }),
     node: {
       durableCommit: () => commit.position,
+      onResetStored: () => undefined,
       onTruncationDone: () => undefined,
       onPersisted: (request) => persisted.push(request),
       onStorageFailed: (error) => failures.push(error),

@@ -15,13 +15,13 @@
  * before the request is reported. A restarted node therefore misses at most one committed change.
  */
 
-import { invariant } from '@stratalog/proto'
 import type { HardState, PersistRequest, Position } from 'raft-ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { EntryBatches } from './entry-codec.ts'
 import type { PersistBacklog } from './persist-backlog.ts'
 import { type RaftGroupState, resetLogTo } from './raft-group-state.ts'
 import { endOffsetAt } from './raft-ids.ts'
+import { decodeSnapshotData } from './snapshot-data.ts'
 
 export interface LogPersisterOptions {
   readonly log: PartitionLog
@@ -35,6 +35,8 @@ export interface LogPersisterOptions {
 export interface PersistedNode {
   /** End of the entries that are committed and that this node has persisted. */
   durableCommit(): Position
+  /** Called when the stored state has been updated from a snapshot, before the log is reset. */
+  onResetStored(): void
   /** Called after the log was truncated, or reset to `resetTo`, and before the request's entries are appended. */
   onTruncationDone(resetTo: Position | null): void
   /** Called when the request is durable, in the order of {@link LogPersister.submit}. */
@@ -280,11 +282,13 @@ export class LogPersister {
   async #reset(snapshot: NonNullable<PersistRequest<Buffer>['snapshot']>): Promise<void> {
     const [log, state] = [this.#log, this.#state]
     const { position, term, confState, confPosition, data } = snapshot
-    invariant(data === null, 'a snapshot of a partition must not have data')
     const conf = { confState, confPosition, pending: [] }
+    const resetTo = { position, term, ...(Buffer.isBuffer(data) && { data: data.toString('base64') }) }
+    const pointer = decodeSnapshotData(data)?.pointer
     // After a crash between these steps, startup empties the log, so the new membership never applies to the old log.
-    await state.update({ conf, resetTo: { position, term }, flushedEnd: 0 })
-    await resetLogTo(log, position, term)
+    await state.update({ conf, resetTo, flushedEnd: 0, ...(pointer && { remote: { pointer, isShared: true } }) })
+    this.#node.onResetStored()
+    await resetLogTo(log, resetTo)
     this.#node.onTruncationDone(position)
     await state.update({ resetTo: null, flushedEnd: position })
   }

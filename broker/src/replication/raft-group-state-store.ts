@@ -5,6 +5,7 @@
  * its value is JSON in format version 2.
  * Invariant: a put resolves only after its row, or a later one of the same group, is on disk.
  */
+import type { Pointer } from '@stratalog/bucket'
 import { invariant } from '@stratalog/proto'
 import type { ConfChange, ConfState, HardState, Position, Term } from 'raft-ts'
 import { type KeyValueStore, keysWithPrefix, type StoreOperation } from '../storage/key-value-store.ts'
@@ -31,6 +32,21 @@ export interface RaftMembership {
   readonly pending: readonly PendingChange[]
 }
 
+/** A reset of the log that has begun. */
+export interface PendingReset {
+  readonly position: Position
+  readonly term: Term
+  /** The snapshot's data in base64, if it has any; see snapshot-data.ts. */
+  readonly data?: string
+}
+
+/** What a replica knows of its partition's history in the bucket. */
+export interface RemoteState {
+  readonly pointer: Pointer
+  /** Whether other replicas have found this history too, which shows that they use the same bucket. */
+  readonly isShared: boolean
+}
+
 export interface GroupStateRow {
   /** Generation of the replica that wrote the row. It increases each time this broker's replica is lost. */
   readonly generation: number
@@ -40,7 +56,9 @@ export interface GroupStateRow {
   /** The log was flushed up to this position. A log that ends below it has lost data. */
   readonly flushedEnd: Position
   /** Set while the log is being emptied and reset to a position. */
-  readonly resetTo: { readonly position: Position; readonly term: Term } | null
+  readonly resetTo: PendingReset | null
+  /** Absent if the partition has never had history in a bucket. */
+  readonly remote?: RemoteState
   /**
    * The host's boot id (see FileSystem). It is set while this replica acknowledges entries before syncing them, and is
    * null or absent if all acknowledged entries are on disk. If the host has a different boot id now, it has rebooted,

@@ -14,8 +14,15 @@ import { StratalogError, toOffset } from '@stratalog/proto'
 import { type ConfState, changeMembership, confStateOf, type Entry, type InitialState, type NodeId } from 'raft-ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { WriteStall } from '../storage/recovering-store.ts'
-import type { GroupStateRow, PendingChange, RaftGroupStateStore, RaftMembership } from './raft-group-state-store.ts'
+import type {
+  GroupStateRow,
+  PendingChange,
+  PendingReset,
+  RaftGroupStateStore,
+  RaftMembership,
+} from './raft-group-state-store.ts'
 import { endOffsetAt, leaderEpochOfTerm, positionAt, termOfLeaderEpoch } from './raft-ids.ts'
+import { decodeSnapshotData } from './snapshot-data.ts'
 
 export interface OpenGroupStateOptions {
   readonly store: RaftGroupStateStore
@@ -73,7 +80,7 @@ export class RaftGroupState {
     if (stored === null) checkLogWithoutState(options)
     const conf = stored?.conf ?? initialConf(options)
     const found: GroupStateRow = { ...(stored ?? { generation, hardState: null, flushedEnd: 0, resetTo: null }), conf }
-    if (found.resetTo !== null) await resetLogTo(log, found.resetTo.position, found.resetTo.term)
+    if (found.resetTo !== null) await resetLogTo(log, found.resetTo)
     else if (stored !== null) checkNothingLost(log, stored)
     const { recoveryTerm } = options
     const isTakenOver = recoveryTerm !== undefined && stored?.generation !== generation
@@ -230,10 +237,11 @@ function memoryBootUpdate(before: GroupStateRow, options: OpenGroupStateOptions)
 }
 
 /** Empties the log and resets it to `position`, which follows an entry of `term`. */
-export async function resetLogTo(log: PartitionLog, position: number, term: number): Promise<void> {
+export async function resetLogTo(log: PartitionLog, { position, term, data }: PendingReset): Promise<void> {
   const startOffset = endOffsetAt(position)
   const previous = { epoch: leaderEpochOfTerm(term), startOffset: toOffset(Math.max(0, startOffset - 1)) }
-  await log.resetTo(startOffset, startOffset === 0 || term === 0 ? null : previous)
+  const state = data === undefined ? null : decodeSnapshotData(Buffer.from(data, 'base64'))
+  await log.resetTo(startOffset, startOffset === 0 || term === 0 ? null : previous, state)
 }
 
 function initialConf({ initialVoters }: OpenGroupStateOptions): RaftMembership {

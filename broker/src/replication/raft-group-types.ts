@@ -1,7 +1,7 @@
 /** The dependencies of a Raft group, and the events that it reports to its partition. */
 
 import type { Offset } from '@stratalog/proto'
-import type { Entry, NodeId } from 'raft-ts'
+import type { Entry, NodeId, Snapshot } from 'raft-ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { TickLoop } from '../runtime/tick-loop.ts'
 import type { TokenBucket } from '../runtime/token-bucket.ts'
@@ -15,6 +15,8 @@ import type { RaftGroupState } from './raft-group-state.ts'
 import type { RaftGroupTable } from './raft-group-table.ts'
 import type { RaftMeters } from './raft-meters.ts'
 
+export type CatchUpStart = Pick<Snapshot<Buffer>, 'position' | 'data'> | 'unavailable'
+
 export interface RaftGroupListener {
   /** The high watermark (exclusive end of the committed entries) advanced. */
   onCommitted(highWatermark: Offset): void
@@ -22,8 +24,15 @@ export interface RaftGroupListener {
   onAppended(entry: Entry<Buffer>): void
   /** The log is about to be truncated at `endOffset` (exclusive); called before the next append. */
   onTruncated(endOffset: Offset): void
-  /** The log is about to be emptied and reset to `startOffset`, the leader's log start. */
-  onReset(startOffset: Offset): void
+  /**
+   * The log is about to be emptied and reset to `startOffset`, which the leader has chosen.
+   * @param hasState whether the leader has sent the producer state, which the reset then restores.
+   */
+  onReset(startOffset: Offset, hasState: boolean): void
+  /** The stored Raft state has been updated from a snapshot, and the log is reset next. */
+  onResetStored?(): void
+  /** Chooses where a new or outdated replica begins; see snapshot-data.ts. Default: at the log start, without data. */
+  catchUpStart?(): CatchUpStart
   /** The oldest pending truncation or reset is done. */
   onTruncationDone(): void
   /**

@@ -42,12 +42,13 @@ import { LogPersister, type PersistedNode } from './log-persister.ts'
 import { LostLogDetector } from './lost-log-detector.ts'
 import type { RaftGroupState } from './raft-group-state.ts'
 import type { RoutableGroup } from './raft-group-table.ts'
-import type { RaftGroupContext, RaftGroupListener, RaftGroupOptions } from './raft-group-types.ts'
+import type { CatchUpStart, RaftGroupContext, RaftGroupListener, RaftGroupOptions } from './raft-group-types.ts'
 import { brokerOfNode, endOffsetAt, leaderEpochOfTerm } from './raft-ids.ts'
 import { ELECTION_TICKS, raftSettings } from './raft-settings.ts'
 import { type BoundaryLookup, positionsToLookUp, RaftStorage, type StorageListener } from './raft-storage.ts'
 import { ReadIndexWaiters } from './read-index-waiters.ts'
 import { ResignationNotice } from './resignation-notice.ts'
+import { decodeSnapshotData } from './snapshot-data.ts'
 
 /** Proposals of this many bytes are persisted immediately instead of at the end of the turn. */
 const IMMEDIATE_DRAIN_BYTES = 512 * 1024
@@ -244,7 +245,7 @@ export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candid
    */
   step(message: Message<Buffer>): StepResult | null {
     if (this.#isStopped) return { kind: 'refused', reason: 'wrong-group', detail: 'the group has stopped' }
-    const defect = message.type === 'append' ? entriesDefect(message.entries) : null
+    const defect = defectOf(message)
     if (defect !== null) return { kind: 'refused', reason: 'malformed', detail: defect }
     // Raft treats a dropped append as lost, and sends it again.
     if (this.#persister.isBacklogged && carriesRecords(message)) return null
@@ -507,7 +508,7 @@ export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candid
     }
     if (snapshot !== null) {
       this.#storage.onTruncated(0)
-      listener.onReset(endOffsetAt(snapshot.position))
+      listener.onReset(endOffsetAt(snapshot.position), snapshot.data !== null)
       listener.onMembershipChanged()
     }
     for (const entry of entries) {
@@ -519,6 +520,14 @@ export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candid
 
   durableCommit(): Position {
     return Math.min(this.#node.commit, this.#node.persistedPosition)
+  }
+
+  catchUpStart(): CatchUpStart {
+    return this.#listener.catchUpStart?.() ?? { position: this.#storage.startPosition(), data: null }
+  }
+
+  onResetStored(): void {
+    this.#listener.onResetStored?.()
   }
 
   onTruncationDone(resetTo: Position | null): void {
@@ -545,4 +554,11 @@ export class RaftGroup implements Tickable, RoutableGroup, RecordedGroup, Candid
     this.halt()
     this.#listener.onFailed(error)
   }
+}
+
+/** Describes what is wrong with the payload of a message; null if it is well-formed. */
+function defectOf(message: Message<Buffer>): string | null {
+  if (message.type === 'append') return entriesDefect(message.entries)
+  if (message.type !== 'snapshot' || message.snapshot.data === null) return null
+  return decodeSnapshotData(message.snapshot.data) === null ? 'the data of the snapshot is malformed' : null
 }

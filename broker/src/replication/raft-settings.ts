@@ -45,7 +45,7 @@ export function raftSettings({
     leaderEntry: 'unless-empty',
     // Raft reports only the range that was committed, so its entries are not read back from storage.
     committed: 'positions',
-    // A follower that is behind the start of the leader's log receives that start position instead of a snapshot.
+    // A follower that is behind the start of the leader's log receives a start position; see snapshot-data.ts.
     catchUp: 'start-position',
     // Whether followers receive a new commit position immediately, or with the next append or heartbeat.
     commitNews,

@@ -54,7 +54,7 @@ async function driverOn({ fileSystem, store }: Machine): Promise<StorageDriver<B
     state,
     catchUpThrottle: new TokenBucket(clock, 0),
     clock,
-    node: { onLoaded: () => undefined, onStorageFailed: fail },
+    node: { onLoaded: () => undefined, onStorageFailed: fail, catchUpStart: () => 'unavailable' },
   })
   const waiting: (() => void)[] = []
   let commit = 0
@@ -64,6 +64,7 @@ async function driverOn({ fileSystem, store }: Machine): Promise<StorageDriver<B
     batches: new EntryBatches({ nodeId: 1, members: confStateOf([1, 2, 3]) }),
     node: {
       durableCommit: () => Math.min(commit, log.flushedEndOffset),
+      onResetStored: () => undefined,
       onTruncationDone: () => undefined,
       onPersisted: () => waiting.shift()!(),
       onStorageFailed: fail,

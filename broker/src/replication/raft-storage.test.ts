@@ -59,6 +59,7 @@ async function storageOver(
     node: {
       onLoaded: options.onLoaded ?? (() => undefined),
       onStorageFailed: (error) => assert.fail(String(error)),
+      catchUpStart: () => 'unavailable',
     },
   })
   return { storage, clock }

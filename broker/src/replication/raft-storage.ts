@@ -39,6 +39,7 @@ import { BatchBoundaries } from './batch-boundaries.ts'
 import { CatchUpCache, entriesWithinLimits } from './catch-up-cache.ts'
 import { entriesIn, entriesStartingAt, isSplittable } from './entry-codec.ts'
 import type { RaftGroupState } from './raft-group-state.ts'
+import type { CatchUpStart } from './raft-group-types.ts'
 import { endOffsetAt, positionAt, termOfLeaderEpoch } from './raft-ids.ts'
 
 export interface RaftStorageOptions {
@@ -56,6 +57,8 @@ export interface StorageListener {
   onLoaded(): void
   /** Called when reading the log has failed. */
   onStorageFailed(error: unknown): void
+  /** See RaftGroupListener.catchUpStart. */
+  catchUpStart(): CatchUpStart
 }
 
 /** Limit on pending reads, of which there is about one per lagging follower. */
@@ -172,6 +175,10 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
     const position = this.startPosition()
     const { confState, confPosition } = this.#state.row.conf
     return { position, term: this.termAt(position) as Term, confState, confPosition, data: null }
+  }
+
+  catchUpStart(): CatchUpStart {
+    return this.#node.catchUpStart()
   }
 
   onAppended(endOffset: number): void {

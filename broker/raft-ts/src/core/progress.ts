@@ -42,8 +42,8 @@ export class Progress {
   /** Position of the snapshot in flight; 0 if there is none. */
   pendingSnapshot: Position = 0
   /**
-   * The leader's tick count when it sent a snapshot without data; otherwise Infinity. Only such a snapshot can time
-   * out, because for a snapshot with data the caller reports the delivery.
+   * The leader's tick count when it sent a start position; otherwise Infinity. Only such a snapshot can time
+   * out, because for any other the caller reports the delivery.
    */
   emptySnapshotSentTick: number = Number.POSITIVE_INFINITY
   /** Leader's tick count at the last append or heartbeat that was sent. */

@@ -136,7 +136,7 @@ function sendSnapshot<D>(raft: Raft<D>, peer: Progress): boolean {
 function sendGivenSnapshot<D>(raft: Raft<D>, peer: Progress, snapshot: Snapshot | 'unavailable'): boolean {
   if (snapshot === 'unavailable') return false
   peer.becomeSnapshot(snapshot.position)
-  if (snapshot.data === null) peer.emptySnapshotSentTick = raft.ticks
+  if (snapshot.data === null || raft.options.catchUp === 'start-position') peer.emptySnapshotSentTick = raft.ticks
   if (raft.tracing) raft.trace({ kind: 'snapshot-sent', peer: peer.id, position: snapshot.position })
   raft.send({ type: 'snapshot', group: raft.group, from: raft.id, to: peer.id, term: raft.term, snapshot })
   return true
@@ -161,10 +161,14 @@ function currentSnapshot<D>(raft: Raft<D>): Snapshot | 'unavailable' {
 }
 
 function logStartSnapshot<D>(raft: Raft<D>): Snapshot | 'unavailable' {
-  const position = raft.log.start()
-  const term = raft.log.termAt(position)
+  const { log } = raft
+  const chosen = raft.options.catchUp === 'start-position' ? log.storage.catchUpStart?.() : undefined
+  if (chosen === 'unavailable') return chosen
+  const { position, data } = chosen ?? { position: log.start(), data: null }
+  invariant(position <= log.committed, () => `a follower cannot start at ${position}, which is not committed`)
+  const term = log.termAt(position)
   if (term < 0) return 'unavailable'
-  return { position, term, confState: raft.confState, confPosition: raft.log.confPosition, data: null }
+  return { position, term, confState: raft.confState, confPosition: log.confPosition, data }
 }
 
 /** Sends a heartbeat to every peer that needs one. The heartbeat carries the position that the peer may commit. */

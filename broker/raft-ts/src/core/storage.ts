@@ -28,7 +28,7 @@ export interface Snapshot<D = unknown> {
   /** Term of the entry that ends at `position`. */
   readonly term: Term
   readonly confState: ConfState
-  /** End of the last config entry contained in `confState`; may be past `position` if `data` is null. */
+  /** End of the last config entry contained in `confState`; may be past `position` in a start-position catch-up. */
   readonly confPosition: Position
   /** The application's state, or a handle to it; null if the snapshot only marks the start of the log. */
   readonly data: D | null
@@ -93,4 +93,10 @@ export interface RaftStorage<D> {
    * `RawNode.applyConfChange`.
    */
   snapshot(): Snapshot | 'unavailable'
+  /**
+   * With `catchUp: 'start-position'`, chooses where the log of a new or outdated follower begins, and the state that it
+   * begins with. The position must be a committed boundary in this log. The data must be small enough to be resent
+   * after an election timeout, because its delivery is not reported. Default: the start of the log, without data.
+   */
+  catchUpStart?(): Pick<Snapshot, 'position' | 'data'> | 'unavailable'
 }

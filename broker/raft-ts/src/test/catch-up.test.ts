@@ -82,6 +82,25 @@ for (const catchUp of ['snapshot', 'start-position'] as const) {
   })
 }
 
+test('a follower starts where the storage chooses, with its data, and waits while that is unavailable', () => {
+  const group = new MemoryGroup({ voters: [1, 2, 3], raft: { catchUp: 'start-position' } })
+  group.elect(1)
+  group.isolate(3)
+  for (const data of ['a', 'b', 'c']) group.propose(1, data, 10)
+  group.settle()
+  const { storage } = group.at(1)
+  storage.saveSnapshot(11, null)
+  storage.compactTo(11)
+  Object.assign(storage, { catchUpStart: () => 'unavailable' })
+  group.heal()
+  group.tickAll(15)
+  assert.equal(group.at(3).storage.endPosition(), 1)
+  Object.assign(storage, { catchUpStart: () => ({ position: 21, data: 'chosen' }) })
+  group.tickAll(15)
+  assert.equal(spansOf(group, 3), '[21,31)@1')
+  assert.partialDeepStrictEqual(group.at(3).storage.snapshot(), { position: 21, data: 'chosen' })
+})
+
 test('a start-position catch-up carries the current configuration, and older changes are ignored', () => {
   const group = new MemoryGroup({ voters: [1, 2], spares: [3, 4], raft: { catchUp: 'start-position' } })
   group.elect(1)
