@@ -59,12 +59,14 @@ import type { GroupApi } from './service/groups/group-api.ts'
 import type { BrokerCoreOptions } from './startup/broker-core-options.ts'
 import { startLogMaintenance } from './startup/log-maintenance.ts'
 import { createPartitionContext } from './startup/partition-context.ts'
+import { diskPressureOf, missingBucketProblems } from './startup/tiered-storage.ts'
 import {
   createRecoveringStore,
   isCausedByStore,
   type RecoveringStore,
   storeProblems,
 } from './storage/recovering-store.ts'
+import type { Tiering } from './tiering/tiering.ts'
 
 /** Interval at which failed replicas are checked and, if recoverable, reopened. */
 const REPAIR_INTERVAL_MS = 2000
@@ -81,6 +83,8 @@ export class BrokerCore {
   readonly freshness: MetadataFreshness
   /** The dependencies that all partitions of this broker share. */
   readonly environment: PartitionContext
+  /** Null if the broker has no bucket. */
+  readonly tiering: Tiering | null
   readonly #options: CoreOptions
   readonly #teardown: Teardown
   readonly #leaders = new LeaderTable()
@@ -127,6 +131,7 @@ export class BrokerCore {
     this.registry = this.#newRegistry()
     const image = () => this.image
     this.#context = { brokerId, clock, logger, image, registry: this.registry, requests }
+    this.tiering = this.#newTiering()
     this.#expiredCertificates = new ExpiredCertificates(this.#context)
     this.#leaderships = this.#newLeaderships()
     this.#announcements = new LeaderAnnouncements({
@@ -154,7 +159,10 @@ export class BrokerCore {
       cluster: this.status,
       founding: this.#founding,
       foundingIdOf: (id) => this.#router.foundingIdOf(id),
-      extraWrites: (records, before) => this.#assigner.extraWrites(records, before),
+      extraWrites: (...change) => [
+        ...this.#assigner.extraWrites(...change),
+        ...(this.tiering?.extraWrites(...change) ?? []),
+      ],
       addresses: () => this.#brokerDirectory.addresses(),
       isUpWithRun: (id, run) => this.#router.isUpWithRun(id, run),
       hasLeader: (...partition) => survey.hasLeader(...partition),
@@ -304,6 +312,7 @@ export class BrokerCore {
       logger.warn({ departed }, 'the controllers setting lists brokers that have left the cluster')
     this.#leaderships.reportTopic(null)
     this.#startCoordinators()
+    this.#teardown.add('tiered storage', () => this.tiering?.close())
     this.#teardown.add('clients', () => this.clients.close())
     this.clients.begin()
     this.#startMaintenance()
@@ -343,6 +352,7 @@ export class BrokerCore {
       },
     })
     this.#teardown.add('retention', () => retention.stop())
+    this.tiering?.start()
     const logs = {
       replicas: () => this.partitions(),
       partitions: () => this.registry.all(),
@@ -362,6 +372,21 @@ export class BrokerCore {
     this.#teardown.add('leader balancer', () => balancer.close())
     this.#teardown.add('reconciler', () => this.#reconciler.close())
     this.#teardown.add('lost replicas', () => this.#replicaReplacer.close())
+  }
+
+  #newTiering(): Tiering | null {
+    const { createTiering, store, random, randomBytes, network, onFatal } = this.#options
+    const tiering = createTiering?.({
+      ...this.#context,
+      store,
+      random,
+      randomBytes,
+      isUp: (brokerId) => network.isUp(brokerId),
+      diskPressure: () => diskPressureOf(this.#resources.diskSpace),
+      finishedEnd: (partition, wantedEnd) => this.clients.doneJobs.finishedEnd(partition, wantedEnd),
+      onFatal,
+    })
+    return tiering ?? null
   }
 
   #newFreshness(): MetadataFreshness {
@@ -486,6 +511,7 @@ export class BrokerCore {
           ...this.#resources.shortages(),
           ...this.#coordinators.problems(),
           ...storeProblems(this.#options.store),
+          ...(this.tiering?.problems() ?? missingBucketProblems(this.registry.all())),
           ...(this.#options.problems?.() ?? []),
         ],
       }),
@@ -518,6 +544,7 @@ export class BrokerCore {
         environment: this.environment,
       }),
       freshness: this.freshness,
+      tiering: this.tiering,
       coordinator: this.#coordinators.groups,
       transactions: this.#coordinators.transactions,
       transactionalReplicas: this.#replicasWithTransactions,
@@ -552,6 +579,7 @@ export class BrokerCore {
       resources: this.#resources,
       groupStates,
       repairPeers,
+      coldReads: () => this.tiering?.coldReads,
       featureLevel: () => this.image.featureLevel,
       onReplicaLost: (lost) => {
         this.#options.onReplicaLost?.(lost)

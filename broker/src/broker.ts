@@ -45,6 +45,7 @@ import { openDataDirectory, openFileSystem, warnIfThreadPoolIsSmall } from './st
 import { openCompactionEngine } from './startup/log-maintenance.ts'
 import { certificateProblems, initialContacts, metadataAgeLimit, startNetwork } from './startup/peer-network.ts'
 import { toStartupError } from './startup/registration-error.ts'
+import { loadTiering } from './startup/tiered-storage.ts'
 import { newIncarnation } from './storage/incarnations.ts'
 import type { BrokerStorage } from './storage/memory-directory.ts'
 
@@ -135,6 +136,7 @@ export class Broker {
       dynamicSettings,
       revoked,
       removal: new AbortController(),
+      createTiering: await loadTiering(settings, dependencies.aroundBucket),
     }
     try {
       return await startComponents(config, startupDependencies, teardown, (addresses, clusterId, server, core) => {
@@ -437,6 +439,7 @@ async function startCore(
     hasExpiredCertificate: certificates.length === 0 ? undefined : () => certificates.some(({ isValid }) => !isValid),
     metadataAgeMsMax: metadataAgeLimit(settings, peerCertificate, dependencies),
     compactionEngine: openCompactionEngine(teardown),
+    createTiering: dependencies.createTiering,
     ...coreSettings(dynamicSettings, config.memoryLimitBytes),
     clients: parts.clients,
     onInvariantBroken: parts.onInvariantBroken,

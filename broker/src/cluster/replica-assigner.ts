@@ -4,6 +4,7 @@
  * Changes arrive in metadata log order, and the registry preserves that order within each topic. Changes made while the
  * broker was down are found by comparing its directories with the image.
  */
+import { REMOTE_STORAGE_ENABLE } from '../config/remote-storage-rules.ts'
 import { resolveTopicConfig, TOPIC_DEFAULTS_PREFIX, type TopicDefaults } from '../config/topic-config.ts'
 import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
 import type { MetadataChange, MetadataSubscriber } from '../metadata/metadata-log.ts'
@@ -147,7 +148,10 @@ export class ReplicaAssigner implements MetadataSubscriber {
     return {
       topic: topic.name,
       topicId: topic.topicId,
-      config: resolveTopicConfig(topic.configs, topicDefaults),
+      config: resolveTopicConfig(
+        isInternalTopic(topic.name) ? neverTiered(topic.configs) : topic.configs,
+        topicDefaults,
+      ),
       usesDiskReserve: isInternalTopic(topic.name),
       partitionCount: topic.partitions.length,
       partitions: topic.partitions
@@ -158,6 +162,10 @@ export class ReplicaAssigner implements MetadataSubscriber {
       ),
     }
   }
+}
+
+function neverTiered(configs: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+  return new Map([...configs, [REMOTE_STORAGE_ENABLE, 'false']])
 }
 
 function changesTopicDefaults({ set, unset }: RecordOf<'broker-settings-changed'>): boolean {

@@ -42,6 +42,7 @@ export type Feature =
   | 'topic-undelete'
   | 'recovery'
   | 'snapshot-data'
+  | 'remote-storage'
 
 /** The required level and a human-readable description of each feature. */
 export const FEATURES: Readonly<Record<Feature, { readonly level: number; readonly description: string }>> = {
@@ -85,6 +86,7 @@ export const FEATURES: Readonly<Record<Feature, { readonly level: number; readon
     level: 3,
     description: 'sending producer state and deletions to a replica that starts after offset 0',
   },
+  'remote-storage': { level: 3, description: 'tiered storage' },
   'topic-undelete': { level: 3, description: 'retaining a deleted topic so that it can be undeleted' },
 }
 

@@ -11,7 +11,7 @@ export const MIN_INSYNC_REPLICAS = 'min.insync.replicas'
 /** Kafka reports this config only if it is set. */
 export const INTERNAL_SEGMENT_BYTES = 'internal.segment.bytes'
 
-const NO_TIERED_STORAGE_REASON = 'there is no tiered storage, so brokers keep all retained data'
+const UPLOAD_LAG_REASON = 'remote.upload.interval.ms limits how long records wait for their upload'
 const THROTTLE_REASON = 'the broker setting replication.catch.up.bytes.per.second throttles all reassignments'
 
 const THROTTLED_REPLICAS = listOf('a list of PARTITION:BROKER of up to 32767 characters, or *', (items) =>
@@ -32,14 +32,9 @@ export const INERT_TOPIC_KEYS: readonly TopicConfigKey[] = [
   inert('follower.replication.throttled.replicas', THROTTLED_REPLICAS, '', THROTTLE_REASON),
   inert(INTERNAL_SEGMENT_BYTES, int32(), '', 'segment.bytes sets the size of segments'),
   inert('leader.replication.throttled.replicas', THROTTLED_REPLICAS, '', THROTTLE_REASON),
-  inert('local.retention.bytes', int64(-2), '-2', NO_TIERED_STORAGE_REASON),
-  inert('local.retention.ms', int64(-2), '-2', NO_TIERED_STORAGE_REASON),
   inert('preallocate', BOOLEAN, 'false', 'segment files grow as they are written'),
-  inert('remote.copy.lag.bytes', int64(-1), '-1', NO_TIERED_STORAGE_REASON),
-  inert('remote.copy.lag.ms', int64(-1), '0', NO_TIERED_STORAGE_REASON),
-  inert('remote.log.copy.disable', BOOLEAN, 'false', NO_TIERED_STORAGE_REASON),
-  inert('remote.log.delete.on.disable', BOOLEAN, 'false', NO_TIERED_STORAGE_REASON),
-  inert('remote.storage.enable', BOOLEAN, 'false', NO_TIERED_STORAGE_REASON),
+  inert('remote.copy.lag.bytes', int64(-1), '-1', UPLOAD_LAG_REASON),
+  inert('remote.copy.lag.ms', int64(-1), '0', UPLOAD_LAG_REASON),
   inert('segment.index.bytes', int32(4), '10485760', 'indexes grow with their segment'),
   inert('segment.jitter.ms', int64(0), '0', 'segments roll at segment.ms exactly'),
 ]

@@ -28,7 +28,6 @@ const CONSTANT_SETTINGS: readonly (readonly [name: string, value: string, type: 
     ['log.cleaner.enable', 'true', 'boolean', 'Compaction is always available.'],
     ['offset.metadata.max.bytes', '4096', 'int', 'Maximum length of the metadata of a committed offset.'],
     ['process.roles', 'broker', 'list', 'Clients reach every node as a broker.'],
-    ['remote.log.storage.system.enable', 'false', 'boolean', 'There is no tiered storage.'],
     [
       'transaction.two.phase.commit.enable',
       'false',
@@ -53,6 +52,7 @@ export function kafkaBrokerView(
       describeReadOnlySetting(name, value, 'default', type, documentation),
     ),
     ...described,
+    remoteStorageSetting(nativeSettings),
     ...replicationSettings(nativeSettings, context),
     ...listenerSettings(nativeSettings, context),
   ]
@@ -109,6 +109,19 @@ function replicationSettings(
 }
 
 /** Derives Kafka's listener and authorizer settings. The main listener is named after its security protocol. */
+function remoteStorageSetting(nativeSettings: Settings): DescribedSetting {
+  const isEnabled = Boolean(nativeSettings.get('remote.storage.url')?.value)
+  const documentation = 'Whether the broker has a remote.storage.url.'
+  const source = isEnabled ? 'broker' : 'default'
+  return describeReadOnlySetting(
+    'remote.log.storage.system.enable',
+    String(isEnabled),
+    source,
+    'boolean',
+    documentation,
+  )
+}
+
 function listenerSettings(nativeSettings: Settings, { address }: BrokerViewContext): DescribedSetting[] {
   const textOf = (name: string): string => nativeSettings.get(name)?.value ?? ''
   const transport = textOf('tls') === 'required' ? 'SSL' : 'PLAINTEXT'

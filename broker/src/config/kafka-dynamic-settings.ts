@@ -17,7 +17,6 @@ export interface InertSetting {
 type Row = readonly [name: string, type: ValueType, defaultValue: string | null]
 
 const INT32_MAX = '2147483647'
-const INT64_MAX = '9223372036854775807'
 /** Connection limits per address. 0 is rejected, because in Kafka it bans the address and here it would not. */
 const ADDRESS_LIMITS = restricted(ANY_TEXT, 'a list of HOST:COUNT with counts above 0', (value) =>
   value === '' ? true : value.split(',').every((entry) => /:\s*0*[1-9]\d*\s*$/.test(entry)),
@@ -64,15 +63,12 @@ export const INERT_BROKER_SETTINGS: ReadonlyMap<string, InertSetting> = new Map(
     ['errors.deadletterqueue.auto.create.topics.enable', BOOLEAN, 'false'],
     ['errors.deadletterqueue.topic.name.prefix', ANY_TEXT, 'dlq.'],
   ]),
-  ...inert('there is no tiered storage', [
-    ['follower.fetch.last.tiered.offset.enable', BOOLEAN, 'false'],
+  ...inert("it tunes Kafka's tiered storage; remote.storage.memory.bytes limits uploads and caches", [
     ['remote.fetch.max.wait.ms', int32(1), '500'],
     ['remote.list.offsets.request.timeout.ms', int64(1), '30000'],
     ['remote.log.index.file.cache.total.size.bytes', int64(1), '1073741824'],
     ['remote.log.manager.copier.thread.pool.size', int32(1), '10'],
-    ['remote.log.manager.copy.max.bytes.per.second', int64(1), INT64_MAX],
     ['remote.log.manager.expiration.thread.pool.size', int32(1), '10'],
-    ['remote.log.manager.fetch.max.bytes.per.second', int64(1), INT64_MAX],
     ['remote.log.manager.follower.thread.pool.size', int32(1), '2'],
     ['remote.log.reader.threads', int32(1), '10'],
   ]),
@@ -116,4 +112,6 @@ export const WIDER_KAFKA_RANGES: ReadonlyMap<string, ValueType> = new Map([
   ['log.cleaner.dedupe.buffer.size', int64(1)],
   ['log.cleaner.io.max.bytes.per.second', restricted(decimal(0), 'a number from 0', (value) => value !== 'NaN')],
   ['producer.id.expiration.ms', int32(1)],
+  ['remote.log.manager.copy.max.bytes.per.second', int64(0)],
+  ['remote.log.manager.fetch.max.bytes.per.second', int64(0)],
 ])

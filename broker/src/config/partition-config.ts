@@ -54,6 +54,16 @@ export interface PartitionConfig {
   readonly recordCountMax: number
   /** `keep`: retention and compaction stop at the first job that a queue group has not finished. */
   readonly unfinishedJobs: 'expire' | 'keep'
+  /** Whether tiered storage is enabled. Use `historyModeOf` for the effect of this and the next two values. */
+  readonly remoteStorage: 'true' | 'false'
+  readonly remoteCopyDisabled: 'true' | 'false'
+  readonly remoteDeleteOnDisable: 'true' | 'false'
+  /** How long uploaded records stay on disk; -1 = no limit; -2 = `retentionMs`. */
+  readonly localRetentionMs: number
+  /** Bytes of a partition on disk above which uploaded segments are removed; -1 = no limit; -2 = `retentionBytes`. */
+  readonly localRetentionBytes: number
+  /** The longest time for which a committed record waits for its upload. */
+  readonly remoteUploadIntervalMs: number
 }
 
 /** The configuration of a topic that is a work queue, as the coordinators of its groups use it. */

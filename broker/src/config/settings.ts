@@ -10,6 +10,7 @@
  */
 import { HOST_PORT_PATTERN } from './host-port.ts'
 import { HTTP_SETTINGS, type HttpSettings } from './http-settings.ts'
+import { REMOTE_STORAGE_SETTINGS, type RemoteStorageSettings } from './remote-storage-settings.ts'
 import { SECURITY_SETTINGS, type SecuritySettings } from './security-settings.ts'
 import { boolean, choice, integer, type Setting, text } from './setting.ts'
 
@@ -20,7 +21,7 @@ const HOUR_MS = 60 * MINUTE_MS
 const RACK_AWARE_SELECTOR = 'org.apache.kafka.common.replica.RackAwareReplicaSelector'
 
 /** The values of all settings. Sizes are bytes, times are milliseconds. */
-export interface Settings extends SecuritySettings, HttpSettings {
+export interface Settings extends SecuritySettings, HttpSettings, RemoteStorageSettings {
   readonly 'broker.id': number
   readonly 'broker.rack': string
   readonly 'data.dir': string
@@ -115,6 +116,7 @@ const CONTROLLER_LIST = new RegExp(`^$|^\\d{1,5}@${HOST_PORT}(,\\d{1,5}@${HOST_P
 export const SETTINGS: { readonly [Name in keyof Settings]: Setting<Settings[Name]> } = {
   ...SECURITY_SETTINGS,
   ...HTTP_SETTINGS,
+  ...REMOTE_STORAGE_SETTINGS,
   'broker.id': integer({ default: 1, min: 0, max: 65_535 }).describe(
     'Unique id of this broker in its cluster. It is stored in the data directory at the first start and cannot change afterwards.',
   ),

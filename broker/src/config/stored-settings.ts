@@ -21,6 +21,9 @@ export interface SettingsChange {
 
 /** Settings that release 0.2.0 either lacks or cannot change at runtime. Changing them requires feature level 3. */
 const DYNAMIC_FROM_LEVEL_3: ReadonlySet<string> = new Set([
+  'follower.fetch.last.tiered.offset.enable',
+  'remote.log.manager.copy.max.bytes.per.second',
+  'remote.log.manager.fetch.max.bytes.per.second',
   'log.cleaner.backoff.ms',
   'retention.deleted.topics.ms',
   'transaction.max.timeout.ms',

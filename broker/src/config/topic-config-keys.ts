@@ -5,7 +5,7 @@
 import type { Feature } from './feature-levels.ts'
 import { INT64_MAX } from './kafka-values.ts'
 import type { PartitionConfig, QueueConfig } from './partition-config.ts'
-import { decimal, int32, int64, listOf, oneOf, restricted, type ValueType } from './value-type.ts'
+import { BOOLEAN, decimal, int32, int64, listOf, oneOf, restricted, type ValueType } from './value-type.ts'
 
 /** The parsed configs of a topic. Integers beyond the safe range are capped at `Number.MAX_SAFE_INTEGER`. */
 export interface TopicConfig extends PartitionConfig, QueueConfig {
@@ -59,7 +59,7 @@ export const EFFECTIVE_TOPIC_KEYS: readonly TopicConfigKey[] = [
     'Partition size in bytes above which the oldest segments are deleted; negative for no limit. Ignored if cleanup.policy is compact.',
   ),
   config('segment.bytes', 'segmentBytesMax', int32(MEBIBYTE), String(1024 * MEBIBYTE)).describe(
-    'Size at which a segment is rolled. Retention deletes whole segments.',
+    'Size at which a segment is rolled. Retention deletes whole segments. With remote storage, the default is 128 MiB.',
   ),
   config('segment.ms', 'segmentMaxAgeMs', int64(1), String(7 * DAY_MS)).describe(
     'Age in milliseconds at which a segment is rolled, even if it is not full.',
@@ -118,7 +118,28 @@ export const EFFECTIVE_TOPIC_KEYS: readonly TopicConfigKey[] = [
     config('flush.ms', 'flushMs', int64(0), UNLIMITED).describe(
       'Maximum time that a record stays unsynced, in milliseconds. A value below 1000 makes flush.policy=replicated act as fsync.',
     ),
+    config('remote.storage.enable', 'remoteStorage', BOOLEAN, 'false').describe(
+      "Whether committed records are uploaded to the brokers' bucket, so that local.retention.ms and local.retention.bytes can remove them from disk. Not for compacted topics.",
+    ),
+    config('local.retention.ms', 'localRetentionMs', int64(-2), '-2').describe(
+      'With remote storage, how long uploaded records stay on disk, in milliseconds; -2 for retention.ms. A broker that is short of disk space removes them earlier.',
+    ),
+    config('local.retention.bytes', 'localRetentionBytes', int64(-2), '-2').describe(
+      'With remote storage, partition size on disk above which uploaded segments are removed; -2 for retention.bytes.',
+    ),
+    config('remote.log.copy.disable', 'remoteCopyDisabled', BOOLEAN, 'false').describe(
+      'Stops uploads. Records in the bucket stay readable until they expire.',
+    ),
+    config('remote.log.delete.on.disable', 'remoteDeleteOnDisable', BOOLEAN, 'false').describe(
+      "Whether remote.storage.enable=false deletes the topic's records from the bucket. Required to disable remote storage.",
+    ),
   ].map((entry): TopicConfigKey => ({ ...entry, feature: 'kafka-settings' })),
+  {
+    ...config('remote.upload.interval.ms', 'remoteUploadIntervalMs', int64(1000), String(15 * 60_000)).describe(
+      'With remote storage, the longest time for which a committed record waits for its upload, in milliseconds. Each upload costs three requests.',
+    ),
+    feature: 'remote-storage',
+  },
   queueConfig(
     config('queue.max.records', 'recordCountMax', int64(-1), '-1').describe(
       'Maximum number of records per partition before producers must wait, as in a bounded queue; -1 for no limit. With queue.done.jobs=delete, finished jobs free capacity.',

@@ -23,6 +23,8 @@ const INDEX_INTERVAL_BYTES = { min: 512, max: 16 * MEBIBYTE }
 const MESSAGE_BYTES_MAX = Math.min(BATCH_BYTES_MAX, 60 * MEBIBYTE)
 /** `flush.policy=replicated` syncs after about 100 ms, which satisfies any `flush.ms` of at least this value. */
 const REPLICATED_FLUSH_MS_MIN = 1000
+/** Smaller than the usual default, because local retention removes whole segments. */
+const TIERED_SEGMENT_BYTES = 128 * MEBIBYTE
 /** Maximum length of a value quoted in an error. */
 const QUOTED_CHARS_MAX = 100
 
@@ -110,6 +112,10 @@ export function resolveTopicConfig(configs: ReadonlyMap<string, string>, brokerD
   // An empty policy neither deletes nor compacts.
   if (parsed['cleanupPolicy'] === '')
     Object.assign(parsed, { cleanupPolicy: 'delete', retentionMs: -1, retentionBytes: -1 })
+  // A default must not apply to compacted topics, which cannot be tiered.
+  if (parsed['cleanupPolicy'] !== 'delete' && !configs.has('remote.storage.enable')) parsed['remoteStorage'] = 'false'
+  const hasSegmentBytes = (configs.get('segment.bytes') ?? brokerDefaults.get('segment.bytes')) !== undefined
+  if (parsed['remoteStorage'] === 'true' && !hasSegmentBytes) parsed['segmentBytesMax'] = TIERED_SEGMENT_BYTES
   return clampToLogLimits(parsed as unknown as TopicConfig)
 }
 

@@ -3,10 +3,12 @@
  * returns either an error or the metadata records to write. The functions have no side effects.
  */
 import { StratalogError } from '@stratalog/proto'
+import { checkRemoteStorageChange, concernsRemoteStorage } from '../config/remote-storage-rules.ts'
 import {
   checkCompactionLags,
   checkTopicConfig,
   checkTopicConfigKey,
+  resolveTopicConfig,
   TOPIC_DEFAULTS_PREFIX,
 } from '../config/topic-config.ts'
 import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
@@ -36,6 +38,7 @@ export function decideCreateTopic(
     checkNameUnused(image, name) ??
     checkConfigs(configs) ??
     checkCompactionLagConflict(image, new Map(Object.entries(configs)), Object.keys(configs)) ??
+    checkRemoteStorage(image, null, new Map(Object.entries(configs)), Object.keys(configs)) ??
     checkPartitionCount(name, partitionCount)
   if (error !== null) return error
   const spec = { name, from: 0, to: partitionCount, replicationFactor, assignments }
@@ -76,7 +79,10 @@ export function decideAlterTopicConfig(image: MetadataImage, command: CommandOf<
   if (error !== null) return error
   const { topicId, configs } = topic
   const resultingConfigs = new Map([...configs, ...Object.entries(set)].filter(([key]) => !unset.includes(key)))
-  const conflict = checkCompactionLagConflict(image, resultingConfigs, [...Object.keys(set), ...unset])
+  const changedKeys = [...Object.keys(set), ...unset]
+  const conflict =
+    checkCompactionLagConflict(image, resultingConfigs, changedKeys) ??
+    checkRemoteStorage(image, configs, resultingConfigs, changedKeys)
   if (conflict !== null) return conflict
   const changed = Object.entries(set).filter(([key, value]) => configs.get(key) !== value)
   const removed = unset.filter((key) => configs.has(key))
@@ -231,6 +237,23 @@ function checkCompactionLagConflict(
   if (!changedKeys.some((key) => key.endsWith('.compaction.lag.ms'))) return null
   const defaults = image.brokerSettings.get('all')
   return checkCompactionLags((key) => configs.get(key) ?? defaults?.get(TOPIC_DEFAULTS_PREFIX + key))
+}
+
+/**
+ * Checks the tiered storage configs if one of them changes. A cluster-wide default of `remote.storage.enable` does not
+ * prevent compacted topics; those are not tiered.
+ * @param before null for a new topic.
+ */
+function checkRemoteStorage(
+  image: MetadataImage,
+  before: ReadonlyMap<string, string> | null,
+  after: ReadonlyMap<string, string>,
+  changedKeys: readonly string[],
+): StratalogError | null {
+  if (!changedKeys.some(concernsRemoteStorage)) return null
+  const stored = image.brokerSettings.get('all')
+  const defaults = { get: (key: string) => stored?.get(TOPIC_DEFAULTS_PREFIX + key) }
+  return checkRemoteStorageChange(before && resolveTopicConfig(before, defaults), resolveTopicConfig(after, defaults))
 }
 
 function checkUnset(set: Readonly<Record<string, string>>, unset: readonly string[]): StratalogError | null {

@@ -6,7 +6,7 @@ import type { LogCore } from './log-core.ts'
 import { LogDiskFullError } from './log-errors.ts'
 import { removeIndexes, removeSegment } from './log-truncation.ts'
 import type { LogWriter } from './log-writer.ts'
-import { logStartAfterRetention, type RetentionResult } from './retention.ts'
+import { logStartAfterRetention, type RetentionLimits, type RetentionResult } from './retention.ts'
 
 export class LogTrimming {
   readonly #core: LogCore
@@ -60,6 +60,17 @@ export class LogTrimming {
       const tooOld = firstAppendMs !== null && nowMs - firstAppendMs >= core.config.segmentMaxAgeMs
       if (tooOld || start === core.writtenEndOffset) await this.#rollUnlessDiskFull()
       return this.#deleteBelowIfNeeded(toOffset(Math.min(start ?? core.logStartOffset, core.activeSegment.baseOffset)))
+    })
+  }
+
+  /** Deletes the segments that exceed the limits and end at or below `uploadedEnd`. */
+  enforceLocalRetention(limits: RetentionLimits, nowMs: number, uploadedEnd: Offset): Promise<RetentionResult> {
+    const core = this.#core
+    return core.steps.run(async () => {
+      core.assertReadable()
+      const start = logStartAfterRetention(core.segments, limits, nowMs, uploadedEnd) ?? core.logStartOffset
+      if (start === core.writtenEndOffset) await this.#rollUnlessDiskFull()
+      return this.#deleteBelowIfNeeded(toOffset(Math.min(start, core.activeSegment.baseOffset)))
     })
   }
 

@@ -31,14 +31,15 @@ import { LogWriter } from './log-writer.ts'
 import type { RepairTarget } from './repair/corrupt-range.ts'
 import { CorruptionHandler } from './repair/corruption-handler.ts'
 import { OpenLogTarget } from './repair/open-log-target.ts'
-import { expiredBytes, logStartAfterRetention, type RetentionResult } from './retention.ts'
+import { expiredBytes, logStartAfterRetention, type RetentionLimits, type RetentionResult } from './retention.ts'
 import type { Segment } from './segment.ts'
 import type { ReadOptions } from './segment-read.ts'
 import { type LogSplit, splitPoints } from './split-points.ts'
 import { TransactionReads } from './transaction-reads.ts'
 import { writtenBytesPerSecond } from './write-rate.ts'
 
-export interface SegmentInfo extends Pick<Segment, 'baseOffset' | 'endOffset' | 'sizeBytes' | 'maxTimestamp'> {
+export interface SegmentInfo
+  extends Pick<Segment, 'baseOffset' | 'endOffset' | 'sizeBytes' | 'maxTimestamp' | 'newestMs'> {
   readonly active: boolean
 }
 
@@ -113,6 +114,11 @@ export class PartitionLog {
     return this.#core.deletions.deletedEnd
   }
 
+  /** Exclusive end of the offsets that readers can get from the bucket; 0 for none. */
+  get remoteEndOffset(): number {
+    return this.#core.remoteRange?.endOffset ?? 0
+  }
+
   /** Sets the offsets that readers can get from the bucket; null for none. Changes memory only. */
   setRemoteRange(range: RemoteRange | null): void {
     this.#core.remoteRange = range
@@ -180,6 +186,7 @@ export class PartitionLog {
       endOffset: segment.endOffset,
       sizeBytes: segment.sizeBytes,
       maxTimestamp: segment.maxTimestamp,
+      newestMs: segment.newestMs,
       active: segment === this.#core.activeSegment,
     }))
   }
@@ -413,6 +420,16 @@ export class PartitionLog {
   /** The log start after retention, or null if nothing expires. See {@link logStartAfterRetention}. */
   startAfterRetention(nowMs: number, highWatermark: Offset, leaderStart: number): Offset | null {
     return logStartAfterRetention(this.#core.segments, this.#core.config, nowMs, highWatermark, leaderStart)
+  }
+
+  /** Deletes the segments that exceed these limits and end at or below `uploadedEnd`, which must be committed. */
+  enforceLocalRetention(limits: RetentionLimits, nowMs: number, uploadedEnd: Offset): Promise<RetentionResult> {
+    return this.#trimming().enforceLocalRetention(limits, nowMs, uploadedEnd)
+  }
+
+  /** The log start after {@link enforceLocalRetention}, or null if it would delete nothing. */
+  startAfterLocalRetention(limits: RetentionLimits, nowMs: number, uploadedEnd: Offset): Offset | null {
+    return logStartAfterRetention(this.#core.segments, limits, nowMs, uploadedEnd)
   }
 
   /** The additional bytes that retention would delete now with `config`, compared with the current settings. */

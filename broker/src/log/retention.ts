@@ -13,6 +13,9 @@ export interface RetentionSegment {
   readonly newestMs: number | null
 }
 
+/** -1 for no limit. */
+export type RetentionLimits = Pick<LogConfig, 'retentionMs' | 'retentionBytes'>
+
 export interface RetentionResult {
   readonly logStartOffset: Offset
   readonly segmentCount: number
@@ -43,7 +46,7 @@ export function effectiveTimeMs(timestamp: number, arrivedMs: number): number {
  */
 export function logStartAfterRetention(
   segments: readonly RetentionSegment[],
-  config: Pick<LogConfig, 'retentionMs' | 'retentionBytes'>,
+  config: RetentionLimits,
   nowMs: number,
   highWatermark: Offset,
   leaderStart = 0,
@@ -66,7 +69,7 @@ export function logStartAfterRetention(
 /** Bytes of the segments that retention would delete now with these settings; see {@link logStartAfterRetention}. */
 export function expiredBytes(
   segments: readonly RetentionSegment[],
-  config: Pick<LogConfig, 'retentionMs' | 'retentionBytes'>,
+  config: RetentionLimits,
   nowMs: number,
   highWatermark: Offset,
 ): number {

@@ -232,7 +232,8 @@ function applyRetentionRecord(draft: Draft, record: RetentionRecord): void {
   invariant(!draft.topicsByName.has(name), () => `topic ${name} is undeleted although its name is in use`)
   checkPartitionNumbers(partitions, 0)
   draft.retainedTopics.delete(topicId)
-  putTopic(draft, { ...retained.topic, name, partitions })
+  const { originalName = retained.topic.name, ...topic } = retained.topic
+  putTopic(draft, { ...topic, name, partitions, ...(name === originalName ? {} : { originalName }) })
 }
 
 type RecoveryRecord = RecordOf<

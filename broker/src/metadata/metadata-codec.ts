@@ -73,12 +73,12 @@ function storedPartitions(records: readonly PartitionRecord[]): readonly object[
 
 /** A topic as stored in a row and sent between brokers. */
 export const topicSchema: v.Type<TopicImage> = v
-  .object({ name: text, topicId: text, partitions, configs: stringMap })
+  .object({ name: text, topicId: text, partitions, configs: stringMap, originalName: text.optional() })
   .map(({ configs, ...topic }) => ({ ...topic, configs: new Map(Object.entries(configs)) }))
 
 /** Converts a topic to the form that {@link topicSchema} reads. */
-export function topicRow({ name, topicId, partitions, configs }: TopicImage): object {
-  return { name, topicId, partitions: storedPartitions(partitions), configs: Object.fromEntries(configs) }
+export function topicRow({ name, topicId, partitions, configs, originalName }: TopicImage): object {
+  return { name, topicId, partitions: storedPartitions(partitions), configs: Object.fromEntries(configs), originalName }
 }
 
 /** The result of a command. */

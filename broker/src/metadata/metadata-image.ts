@@ -31,6 +31,8 @@ export interface TopicImage {
   readonly partitions: readonly PartitionImage[]
   /** Only the configs set on the topic itself, validated and stored as given. */
   readonly configs: ReadonlyMap<string, string>
+  /** The name at its creation, which its directory in the bucket keeps. Absent unless it was undeleted under another. */
+  readonly originalName?: string | undefined
 }
 
 /** A deleted topic that can still be undeleted. Its name is free for other topics. */

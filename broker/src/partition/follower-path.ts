@@ -19,8 +19,9 @@ import {
   type RecordReadOptions,
   type RecordReads,
 } from './kafka-read-path.ts'
+import type { PartitionRead } from './partition-read.ts'
 import type { Isolation, ReplicaParts } from './partition-types.ts'
-import type { PartitionRead, PartitionReadOptions, ReadPath } from './read-path.ts'
+import type { PartitionReadOptions, ReadPath } from './read-path.ts'
 
 export type FetchedRecords = Pick<
   RecordReads,
@@ -125,7 +126,7 @@ export function readableFollowers({ log, group, errors, context }: ReplicaParts,
   if (errors.terminalError !== null || !group.isServing) return []
   // Followers of release 0.2.0 would redirect every client back to the leader.
   if (!context.features.allows('follower-fetch')) return []
-  if (offset < log.readableFrom || offset > group.highWatermark) return []
+  if (offset < log.localReadableFrom || offset > group.highWatermark) return []
   return group
     .replicaStates()
     .filter(({ role, isCaughtUp, matchOffset }) => role === 'voter' && isCaughtUp && matchOffset >= offset)

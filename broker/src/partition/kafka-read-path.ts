@@ -9,24 +9,29 @@
  * Commit markers are hidden as well. Abort markers are returned, because clients filter out aborted records themselves.
  * Offsets without a batch are gaps, as after compaction. A reader's position may be anywhere from the log start to the
  * high watermark.
- * Errors of all reads: OFFSET_OUT_OF_RANGE, PARTITION_DAMAGED, and any error from {@link ServingErrors}.
+ * Errors of all reads: OFFSET_OUT_OF_RANGE, PARTITION_DAMAGED, STORAGE_ERROR, and any error from {@link ServingErrors}.
  */
 import { type Offset, StratalogError, toOffset } from '@stratalog/proto'
 import {
   type AbortedTransaction,
   abortedTransactionIn,
   baseOffsetOf,
+  encodeTransactionMarker,
   isControl,
   isTransactional,
+  NO_TIMESTAMP,
   recordCountOf,
   sizeOf,
+  stampBatch,
 } from '@stratalog/proto/records'
+import { LogOffsetOutOfRangeError } from '../log/log-errors.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { ReadOptions } from '../log/segment-read.ts'
 import type { Listeners } from '../runtime/listeners.ts'
+import type { ColdReadOptions } from './cold-path.ts'
 import { outOfRange, publicError } from './partition-errors.ts'
+import { PartitionRead, visibleSlicesOf, withoutDeleted } from './partition-read.ts'
 import type { Isolation, ReplicaParts } from './partition-types.ts'
-import { PartitionRead, visibleSlicesOf, withoutDeleted } from './read-path.ts'
 
 export interface RecordRange {
   /** The offset of the first record; the end if there is none. */
@@ -38,7 +43,9 @@ export interface RecordRange {
   readonly leaderEpoch: number
 }
 
-export interface RecordReadOptions extends Pick<ReadOptions, 'memory' | 'admission'> {
+export interface RecordReadOptions
+  extends Pick<ReadOptions, 'memory' | 'admission'>,
+    Pick<ColdReadOptions, 'waitsForBucket'> {
   /** Default `uncommitted`, as in Kafka. */
   readonly isolation?: Isolation
 }
@@ -51,10 +58,10 @@ export class RecordRead extends PartitionRead {
   readonly aborted: readonly AbortedTransaction[]
 
   constructor(
-    { chunks, nextOffset }: Pick<PartitionRead, 'chunks' | 'nextOffset'>,
+    { chunks, nextOffset, source }: Pick<PartitionRead, 'chunks' | 'nextOffset' | 'source'>,
     aborted: readonly AbortedTransaction[],
   ) {
-    super(chunks, nextOffset)
+    super(chunks, nextOffset, source)
     this.aborted = aborted
   }
 }
@@ -144,35 +151,45 @@ export class KafkaReadPath {
    * Reads committed, non-empty batches, starting with the one that contains `offset`: at most `maxBytes`, but at least
    * one batch if there is any. The next read continues at the result's `nextOffset`.
    */
-  async read(
-    offset: number,
-    maxBytes: number,
-    { isolation = 'uncommitted', memory = null, admission = null }: RecordReadOptions = {},
-  ): Promise<RecordRead> {
-    const { log, group, errors, context } = this.#replica
+  async read(offset: number, maxBytes: number, options: RecordReadOptions = {}): Promise<RecordRead> {
+    const { log, group, errors } = this.#replica
     const servingError = this.fault()
     if (servingError !== null) throw servingError
-    const from = log.resumeOffset(offset)
-    if (from < log.readableFrom || from > group.highWatermark) throw this.#outOfRange(offset)
-    const { clock } = context.ticks
-    const startMs = clock.monotonicMs()
-    try {
-      for (;;) {
-        const { replacementCount } = log
-        const end = this.#endFor(isolation)
-        const read = await readRecordBatches(log, toOffset(from), end, maxBytes, { memory, admission })
-        const hasTransactions = isolation === 'committed' && read.chunks.some(hasTransactionalBatch)
-        const aborted = hasTransactions
-          ? await log.transactions.abortedTransactions(toOffset(from), toOffset(read.nextOffset))
-          : NO_ABORTED_TRANSACTIONS
-        if (hasTransactions && from < log.logStartOffset) throw this.#outOfRange(offset)
-        // Read again if compaction ran meanwhile, because it may have removed the record of which batches are aborted.
-        if (hasTransactions && log.replacementCount !== replacementCount) continue
-        context.traffic.readLatency.observe((clock.monotonicMs() - startMs) / 1000)
-        return new RecordRead(read, aborted)
+    for (let from = log.resumeOffset(offset); ; ) {
+      if (from < log.readableFrom || from > group.highWatermark) throw this.#outOfRange(offset)
+      const { cold } = this.#replica
+      if (cold?.has(from)) {
+        const read = await cold.read(from, maxBytes, options)
+        if (read === null) continue
+        const chunks = visibleSlicesOf(read.chunks, isVisibleToClients)
+        if (chunks.length > 0 || read.nextOffset === from) {
+          return new RecordRead({ chunks, nextOffset: read.nextOffset, source: read.source }, NO_ABORTED_TRANSACTIONS)
+        }
+        const { end, stableEnd } = this.range()
+        if (from < end && read.nextOffset >= stableEnd) return this.#markerBelow(Math.min(end, read.nextOffset))
+        from = read.nextOffset
+        continue
       }
-    } catch (error) {
-      throw errors.terminalErrorForClients() ?? publicError(error, this.#replica)
+      try {
+        return await this.#readLocal(toOffset(from), maxBytes, options)
+      } catch (error) {
+        if (!(error instanceof LogOffsetOutOfRangeError)) {
+          throw errors.terminalErrorForClients() ?? publicError(error, this.#replica)
+        }
+        // Local retention may have removed the segment during the read.
+        if (this.#replica.cold?.has(from) !== true) throw errors.terminalErrorForClients() ?? this.#outOfRange(offset)
+      }
+    }
+  }
+
+  /** The offsets for ListOffsets that delimit the bucket's part of the log. `remoteEnd` is null if it has none. */
+  tiers(): { readonly localStart: number; readonly remoteEnd: number | null } {
+    const { log } = this.#replica
+    const { start, end } = this.range()
+    const remoteEnd = log.remoteEndOffset
+    return {
+      localStart: Math.max(start, Math.min(log.logStartOffset, end)),
+      remoteEnd: remoteEnd > start ? Math.min(remoteEnd, end) : null,
     }
   }
 
@@ -186,18 +203,64 @@ export class KafkaReadPath {
     const { log, group } = this.#replica
     if (epoch === -1 || epoch > group.leaderEpoch) return null
     const known = log.epochs.endOffsetFor(epoch, log.logEndOffset)
-    if (known === null) return { epoch, endOffset: this.range().start }
+    // With the log start instead of the local start, a reader in the bucket would see a truncation and rewind.
+    if (known === null) return { epoch, endOffset: this.#oldestEpochEnd() }
     if (known.endOffset >= group.highWatermark) return { epoch: known.epoch, endOffset: group.highWatermark }
-    const from = Math.max(known.endOffset, log.readableFrom)
+    const from = Math.max(known.endOffset, log.localReadableFrom)
     const { chunks, nextOffset } = await this.#replica.context.lookups.run(() => this.read(from, EPOCH_END_READ_BYTES))
     const [first] = chunks
     return { epoch: known.epoch, endOffset: first === undefined ? nextOffset : baseOffsetOf(first, 0) }
   }
 
-  /** Leader epoch of the batch at `offset`, or the current epoch if `offset` is not below the high watermark. */
+  /**
+   * Leader epoch of the batch at `offset`, or the current epoch if `offset` is not below the high watermark. Returns -1
+   * (unknown) for a batch in the bucket whose epoch this log has dropped.
+   */
   epochAt(offset: number): number {
-    const { log, group } = this.#replica
-    return offset < group.highWatermark ? log.epochs.epochAt(offset) : group.leaderEpoch
+    const { log, group, cold } = this.#replica
+    if (offset >= group.highWatermark) return group.leaderEpoch
+    const epoch = log.epochs.epochAt(offset)
+    return epoch === 0 && cold?.has(offset) ? -1 : epoch
+  }
+
+  async #readLocal(from: Offset, maxBytes: number, options: RecordReadOptions): Promise<RecordRead> {
+    const { log, context } = this.#replica
+    const { isolation = 'uncommitted', memory = null, admission = null } = options
+    const { clock } = context.ticks
+    const startMs = clock.monotonicMs()
+    for (;;) {
+      const { replacementCount } = log
+      const read = await readRecordBatches(log, from, this.#endFor(isolation), maxBytes, { memory, admission })
+      const hasTransactions = isolation === 'committed' && read.chunks.some(hasTransactionalBatch)
+      const aborted = hasTransactions
+        ? await log.transactions.abortedTransactions(from, toOffset(read.nextOffset))
+        : NO_ABORTED_TRANSACTIONS
+      if (hasTransactions && from < log.logStartOffset) {
+        throw new LogOffsetOutOfRangeError(from, log.logStartOffset, log.logEndOffset)
+      }
+      // Read again if compaction ran meanwhile, because it may have removed the record of which batches are aborted.
+      if (hasTransactions && log.replacementCount !== replacementCount) continue
+      context.traffic.readLatency.observe((clock.monotonicMs() - startMs) / 1000)
+      return new RecordRead(read, aborted)
+    }
+  }
+
+  /**
+   * Returns an abort marker that moves a client to `endOffset`. The bucket has no aborted records or markers, so a
+   * client could otherwise not reach the end of a log that ends with an aborted transaction.
+   */
+  #markerBelow(endOffset: number): RecordRead {
+    const { log } = this.#replica
+    const fields = { producerId: 0, producerEpoch: 0, coordinatorEpoch: 0, firstOffset: null, timestamp: NO_TIMESTAMP }
+    const marker = encodeTransactionMarker({ ...fields, isCommit: false })
+    stampBatch(marker, 0, endOffset - 1, log.epochs.epochAt(Math.max(endOffset, log.logStartOffset) - 1))
+    return new RecordRead({ chunks: [marker], nextOffset: endOffset, source: 'bucket' }, NO_ABORTED_TRANSACTIONS)
+  }
+
+  /** The end of an epoch that is older than all that this log knows. */
+  #oldestEpochEnd(): number {
+    const { log } = this.#replica
+    return log.readableFrom < log.logStartOffset ? log.logStartOffset : this.range().start
   }
 
   #endFor(isolation: Isolation): Offset {

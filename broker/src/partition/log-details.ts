@@ -7,8 +7,9 @@ import type { PartitionLog } from '../log/partition-log.ts'
 import { brokerOfNode } from '../replication/raft-ids.ts'
 import { hasDiskSpace } from './append-path.ts'
 import { publicError } from './partition-errors.ts'
+import type { PartitionRead } from './partition-read.ts'
 import type { PartitionDescription, PartitionSpec, ReplicaParts } from './partition-types.ts'
-import { type PartitionRead, readData } from './read-path.ts'
+import { readData } from './read-path.ts'
 
 /** A period during which one broker led the partition. */
 export interface Leadership {

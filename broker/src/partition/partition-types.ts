@@ -15,6 +15,7 @@ import type { EventLog } from '../runtime/event-log.ts'
 import type { Semaphore } from '../runtime/semaphore.ts'
 import type { FileSystem } from '../storage/file-system.ts'
 import type { RepairPeers } from './batch-repair.ts'
+import type { ColdPath, ColdReads } from './cold-path.ts'
 import type { PartitionName, ServingErrors } from './partition-errors.ts'
 import type { ProducerState } from './producer-state.ts'
 import type { BrokerTraffic, PartitionTraffic } from './traffic.ts'
@@ -37,6 +38,8 @@ export interface PartitionContext extends RaftGroupContext {
   readonly onReplicaLost: (lost: LostReplica) => void
   /** The source of copies of corrupt batches. Without it, a corrupt replica is always reported as lost. */
   readonly repairPeers?: RepairPeers
+  /** Returns the access to history in the bucket; undefined if the broker has no bucket. */
+  readonly coldReads?: () => ColdReads | undefined
   /** Called when the role, leader or readiness of a local partition changes. Must not throw. */
   readonly onLeadership: (partition: PartitionIdentity) => void
   /**
@@ -70,7 +73,8 @@ export interface CommittedReplica extends PartitionIdentity {
    * Exclusive end of the records that are committed, durable on this replica, and not part of an undecided transaction.
    */
   readonly lastStableOffset: number
-  committedBounds(): { readonly logStartOffset: number }
+  /** The first offset that clients can read from this replica's disk. */
+  readonly localStartOffset: number
 }
 
 export interface PartitionIdentity {
@@ -189,4 +193,6 @@ export interface ReplicaParts extends PartitionName {
   readonly errors: ServingErrors
   readonly traffic: PartitionTraffic
   readonly context: PartitionContext
+  /** Null while the partition has never been tiered. Set by the partition. */
+  cold: ColdPath | null
 }

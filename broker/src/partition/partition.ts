@@ -25,6 +25,7 @@ import { awaitAcknowledged } from './acknowledged-writes.ts'
 import { AppendPath } from './append-path.ts'
 import { BatchRepair } from './batch-repair.ts'
 import { catchUpStartOf } from './catch-up-start.ts'
+import { ColdPath } from './cold-path.ts'
 import { FollowerPath, readableFollowers } from './follower-path.ts'
 import { KafkaReadPath } from './kafka-read-path.ts'
 import { describeReplica, ReplicaInspection } from './log-details.ts'
@@ -33,6 +34,7 @@ import type { ProduceCallback } from './offset-waiters.ts'
 import { type FailedReplica, type LogEventHandler, nodeIdOf, openReplica } from './open-replica.ts'
 import { PartitionCompaction } from './partition-compaction.ts'
 import { type PartitionName, publicError, ServingErrors } from './partition-errors.ts'
+import type { PartitionRead } from './partition-read.ts'
 import {
   checkBounds,
   type Isolation,
@@ -45,9 +47,10 @@ import {
 } from './partition-types.ts'
 import type { ProduceOptions } from './produce-outcome.ts'
 import type { ProducerStateUpdater } from './producer-state-updater.ts'
-import { type PartitionRead, type PartitionReadOptions, ReadPath } from './read-path.ts'
+import { type PartitionReadOptions, ReadPath } from './read-path.ts'
 import { type DeletionListener, type DeletionOutcome, RecordDeletion } from './record-deletion.ts'
 import { type FailureListener, ReplicaFailures, reportLost } from './replica-failures.ts'
+import { ReplicaHistory } from './replica-history.ts'
 import { enforceRetention, reportLogStateChange, scrubReplica, trimLog } from './replica-maintenance.ts'
 import { ReplicaRepairer } from './replica-repairer.ts'
 import { type ReplicaSurvey, surveyOf, verifiedCondition } from './replica-survey.ts'
@@ -75,6 +78,8 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   readonly #log: PartitionLog
   readonly #logSettings: LogSettings
   readonly #group: RaftGroup
+  readonly #state: RaftGroupState
+  #history: ReplicaHistory | null = null
   readonly #producers: ProducerStateUpdater
   #config: PartitionConfig
   /** Null until the first produce request, because most partitions of a large cluster are idle. */
@@ -106,6 +111,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     this.#spec = spec
     this.#context = context
     this.#log = log
+    this.#state = state
     this.#config = config
     this.#logSettings = new LogSettings(log, state)
     this.#producers = producers
@@ -122,7 +128,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     this.#errors = new ServingErrors(this.#name, context.brokerId, log, this.#group)
     this.traffic = new PartitionTraffic(context.traffic)
     const [group, errors, traffic] = [this.#group, this.#errors, this.traffic]
-    this.#parts = { topic, partition, log, group, producers: producers.state, errors, traffic, context }
+    this.#parts = { topic, partition, log, group, producers: producers.state, errors, traffic, context, cold: null }
     this.#failures = new ReplicaFailures(spec, this.#parts, this)
     this.inspection = new ReplicaInspection(this.#parts)
     this.#readPath = new ReadPath(this.#parts)
@@ -130,6 +136,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     this.transactions = new TransactionPath(this.#parts, this.#listeners)
     this.compaction = new PartitionCompaction(this.#parts, this.#readPath, config, this)
     this.#deletion = new RecordDeletion(this.#parts, this.#readPath, this.#listeners, this)
+    this.#createHistoryIfNeeded()
   }
 
   /**
@@ -211,6 +218,16 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   /** The last stable offset: like {@link committedEnd}, but stops at the first undecided transaction. */
   get lastStableOffset(): Offset {
     return this.#readPath.lastStableOffset
+  }
+
+  /** The first offset that clients can read from this replica's disk. */
+  get localStartOffset(): Offset {
+    return this.#log.localReadableFrom
+  }
+
+  /** This replica's side of tiered storage; null if the partition has never been tiered. */
+  get history(): ReplicaHistory | null {
+    return this.#history
   }
 
   /** The current offsets of the log, for a reader with this isolation level (default `committed`). */
@@ -373,6 +390,8 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     this.#appendPath?.updateConfig(config)
     this.compaction.updateConfig(config)
     this.#logSettings.update(config)
+    this.#history?.updateConfig(config)
+    this.#createHistoryIfNeeded()
   }
 
   /**
@@ -479,7 +498,14 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   }
 
   catchUpStart(): CatchUpStart {
-    return catchUpStartOf(this.#parts, null, 0)
+    const history = this.#history
+    const skippedEnd = this.#context.coldReads?.()?.copiesOnlyTail === true ? (history?.uploadedEnd ?? 0) : 0
+    return catchUpStartOf(this.#parts, history?.pointer ?? null, skippedEnd)
+  }
+
+  onResetStored(): void {
+    this.#history?.onResetStored()
+    this.#createHistoryIfNeeded()
   }
 
   onReset(startOffset: number, hasState: boolean): void {
@@ -570,6 +596,13 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
 
   onRecordsDeleted(): void {
     this.#notify()
+  }
+
+  #createHistoryIfNeeded(): void {
+    if (this.#history !== null || !ReplicaHistory.isNeeded(this.#state, this.#config)) return
+    const history = new ReplicaHistory(this.#parts, this.#state, this.#listeners, this.#config, () => this.#notify())
+    this.#history = history
+    this.#parts.cold = new ColdPath(this.#parts, this.#spec.topicId, this.#listeners, () => history.pointer)
   }
 
   /** Fails pending batches with an error that makes producers look up the leader. */

@@ -3,26 +3,30 @@
  *
  * Control batches are skipped, as are aborted batches unless the reader requests all records; `nextOffset` points past
  * them. Records from the start of an undecided transaction onwards are withheld. If records were deleted up to the
- * middle of a batch, the reader gets a new batch with the remaining records.
+ * middle of a batch, the reader gets a new batch with the remaining records. Offsets below the local start are read from
+ * the bucket; see cold-path.ts.
  */
-import { isStratalogError, type Offset, StratalogError, toOffset } from '@stratalog/proto'
-import { AbortedBatches, baseOffsetOf, filterBatch, isControl, isTransactional, sizeOf } from '@stratalog/proto/records'
+import { type Offset, StratalogError, toOffset } from '@stratalog/proto'
+import { AbortedBatches, isControl, isTransactional } from '@stratalog/proto/records'
+import { LogOffsetOutOfRangeError } from '../log/log-errors.ts'
 import type { TimestampHit } from '../log/log-reader.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { ReadOptions } from '../log/segment-read.ts'
-import type { LogSplit } from '../log/split-points.ts'
+import { type LogSplit, SPLIT_COUNT_MAX } from '../log/split-points.ts'
+import type { ColdReadOptions } from './cold-path.ts'
 import { outOfRange, publicError } from './partition-errors.ts'
+import { PartitionRead, visibleSlicesOf, withoutDeleted } from './partition-read.ts'
 import type { Isolation, PartitionBounds, ReplicaParts } from './partition-types.ts'
 
 /** Maximum number of concurrent lookups by timestamp or epoch on one broker; see `PartitionContext.lookups`. */
 export const CONCURRENT_LOOKUPS_MAX = 4
 
-export interface PartitionReadOptions extends ReadOptions {
+export interface PartitionReadOptions extends ReadOptions, ColdReadOptions {
   /** Default `committed`. */
   readonly isolation?: Isolation
 }
 
-/** All reads may fail with OFFSET_OUT_OF_RANGE, PARTITION_DAMAGED, or any error from {@link ServingErrors}. */
+/** All reads may fail with OFFSET_OUT_OF_RANGE, PARTITION_DAMAGED, STORAGE_ERROR, or any error from {@link ServingErrors}. */
 export class ReadPath {
   readonly #parts: ReplicaParts
 
@@ -96,6 +100,8 @@ export class ReadPath {
     const beforeOldest = oldestStart === null ? null : { epoch: lastEpoch, endOffset: oldestStart }
     const epochEnd = log.epochs.endOffsetFor(lastEpoch, log.logEndOffset) ?? beforeOldest
     if (epochEnd === null || offset <= epochEnd.endOffset) return null
+    // This log has dropped the epochs of the records in the bucket. Those records are committed.
+    if (offset <= log.logStartOffset && log.readableFrom < log.logStartOffset) return null
     const text = `offset ${offset} was read in leader epoch ${lastEpoch}, which ends at ${epochEnd.endOffset} here: the log was truncated`
     const { logStartOffset, visibleEnd } = this.bounds()
     const metadata = {
@@ -110,17 +116,20 @@ export class ReadPath {
 
   /** The first committed record whose timestamp is at least `timestampMs`, or null. */
   offsetForTimestamp(timestampMs: number): Promise<TimestampHit | null> {
-    return this.#search(() => this.#parts.log.offsetForTimestamp(timestampMs, toOffset(this.bounds().highWatermark)))
+    return this.#search(() => this.#offsetForTimestamp(timestampMs, toOffset(this.bounds().highWatermark)))
   }
 
   /** The first committed record with the greatest timestamp, or null. */
   maxTimestamp(): Promise<TimestampHit | null> {
-    const { log } = this.#parts
+    const { log, context } = this.#parts
     return this.#search(async () => {
       for (;;) {
         const { replacementCount, readableFrom } = log
         const end = toOffset(this.bounds().highWatermark)
-        const hit = await log.offsetForTimestamp(await log.greatestTimestamp(end), end)
+        // Records move from the disk to the bucket, so this order misses none.
+        const local = await context.lookups.run(() => log.greatestTimestamp(end))
+        const greatest = Math.max(local, (await this.#parts.cold?.greatestTimestamp()) ?? local)
+        const hit = await this.#offsetForTimestamp(greatest, end)
         // Compaction or deletion may have removed the record between the two searches.
         if (hit !== null || (log.replacementCount === replacementCount && log.readableFrom === readableFrom)) return hit
       }
@@ -129,12 +138,34 @@ export class ReadPath {
 
   /** Splits `[start, end)` into ranges of about `targetBytes`; see PartitionLog.splits. */
   splits(start: number, end: number, targetBytes: number): Promise<readonly LogSplit[]> {
-    return this.#search(() => {
+    const { log, context } = this.#parts
+    return this.#search(async () => {
       const { logStartOffset, visibleEnd, highWatermark } = this.bounds()
       const isWithin = (offset: number): boolean => offset >= logStartOffset && offset <= highWatermark
-      if (isWithin(start) && isWithin(end)) return this.#parts.log.splits(start, end, targetBytes)
-      throw outOfRange(this.#parts, isWithin(start) ? end : start, logStartOffset, visibleEnd)
+      if (!isWithin(start) || !isWithin(end)) {
+        throw outOfRange(this.#parts, isWithin(start) ? end : start, logStartOffset, visibleEnd)
+      }
+      const { cold } = this.#parts
+      if (cold === null || !cold.has(start)) return await context.lookups.run(() => log.splits(start, end, targetBytes))
+      const localStart = Math.min(end, log.logStartOffset)
+      const local = localStart === end ? [] : await log.splits(localStart, end, targetBytes)
+      const all = [...(await cold.splits(start, localStart, targetBytes)), ...local]
+      return mergeSplits(all, targetBytes === 0 ? 1 : SPLIT_COUNT_MAX)
     })
+  }
+
+  /** Searches of the bucket do not take a lookup permit, because they would hold it for a network round trip. */
+  async #offsetForTimestamp(timestampMs: number, end: Offset): Promise<TimestampHit | null> {
+    const { log, context } = this.#parts
+    for (;;) {
+      const { cold } = this.#parts
+      const localStart = log.logStartOffset
+      const hit =
+        (cold === null ? null : await cold.offsetForTimestamp(timestampMs)) ??
+        (await context.lookups.run(() => log.offsetForTimestamp(timestampMs, end)))
+      // Segments that were removed between the two searches were seen by neither.
+      if (cold === null || log.logStartOffset === localStart || (hit !== null && hit.offset < localStart)) return hit
+    }
   }
 
   async #read(
@@ -143,27 +174,36 @@ export class ReadPath {
     maxBytes: number,
     options: PartitionReadOptions = {},
   ): Promise<PartitionRead> {
-    const { readableFrom } = this.#parts.log
-    const from = this.#parts.log.resumeOffset(offset)
-    if (from < readableFrom || from > endOffset) {
-      throw outOfRange(this.#parts, offset, readableFrom, Math.min(this.bounds().visibleEnd, endOffset))
-    }
     const { log, context } = this.#parts
     const { clock } = context.ticks
-    const startMs = clock.monotonicMs()
-    try {
-      const read = await readData(log, toOffset(from), endOffset, maxBytes, options)
-      context.traffic.readLatency.observe((clock.monotonicMs() - startMs) / 1000)
-      return read
-    } catch (error) {
-      throw this.#clientError(error)
+    for (let from = log.resumeOffset(offset); ; ) {
+      if (from < log.readableFrom || from > endOffset) {
+        throw outOfRange(this.#parts, offset, log.readableFrom, Math.min(this.bounds().visibleEnd, endOffset))
+      }
+      const { cold } = this.#parts
+      if (cold?.has(from)) {
+        const read = await cold.read(from, maxBytes, options)
+        if (read === null) continue
+        if (read.sizeBytes > 0 || read.nextOffset === from || read.nextOffset > endOffset) return read
+        from = read.nextOffset
+        continue
+      }
+      const startMs = clock.monotonicMs()
+      try {
+        const read = await readData(log, toOffset(from), endOffset, maxBytes, options)
+        context.traffic.readLatency.observe((clock.monotonicMs() - startMs) / 1000)
+        return read
+      } catch (error) {
+        // Local retention may have removed the segment during the read.
+        if (!(error instanceof LogOffsetOutOfRangeError && this.#parts.cold?.has(from))) throw this.#clientError(error)
+      }
     }
   }
 
   async #search<Found>(search: () => Promise<Found>): Promise<Found> {
     this.#assertReadable()
     try {
-      return await this.#parts.context.lookups.run(search)
+      return await search()
     } catch (error) {
       throw this.#clientError(error)
     }
@@ -179,24 +219,16 @@ export class ReadPath {
   }
 }
 
-export class PartitionRead {
-  /** Whole data batches in order, one or more per chunk; empty if nothing more is committed. Must not be modified. */
-  readonly chunks: readonly Buffer[]
-  readonly sizeBytes: number
-  /** The offset to continue from, after the returned batches and any hidden ones that follow. */
-  readonly nextOffset: number
-
-  constructor(chunks: readonly Buffer[], nextOffset: number) {
-    this.chunks = chunks
-    this.nextOffset = nextOffset
-    this.sizeBytes = chunks.reduce((sum, chunk) => sum + chunk.length, 0)
+/** Merges neighbouring splits until there are at most `countMax`. */
+function mergeSplits(splits: readonly LogSplit[], countMax: number): LogSplit[] {
+  const groupSize = Math.ceil(splits.length / countMax)
+  const merged: LogSplit[] = []
+  for (let first = 0; first < splits.length; first += groupSize) {
+    const group = splits.slice(first, first + groupSize)
+    const sizeBytes = group.reduce((sum, split) => sum + split.sizeBytes, 0)
+    merged.push({ ...group[0]!, endOffset: group.at(-1)!.endOffset, sizeBytes })
   }
-
-  /** The batches in one buffer, copied if there are several chunks; null if there are none. */
-  get bytes(): Buffer | null {
-    if (this.chunks.length === 0) return null
-    return this.chunks.length === 1 ? this.chunks[0]! : Buffer.concat(this.chunks)
-  }
+  return merged
 }
 
 /**
@@ -234,50 +266,4 @@ export async function readData(
     if (visible.length > 0) return withoutDeleted(new PartitionRead(visible, nextOffset), log.readableFrom)
     next = nextOffset
   }
-}
-
-/** Removes records below `readableFrom`. Only the first batch can contain any. */
-export function withoutDeleted(read: PartitionRead, readableFrom: Offset): PartitionRead {
-  const first = read.chunks[0]!
-  if (baseOffsetOf(first, 0) >= readableFrom) return read
-  const trimmedBatch = trimFirstBatch(first, readableFrom)
-  if (trimmedBatch === null) return read
-  const remainingChunks = [first.subarray(sizeOf(first, 0)), ...read.chunks.slice(1)].filter(({ length }) => length > 0)
-  return new PartitionRead([trimmedBatch, ...remainingChunks], read.nextOffset)
-}
-
-/**
- * The first batch without its deleted records. Null if it has no deleted records or cannot be decoded; it is then
- * served unchanged.
- */
-function trimFirstBatch(chunk: Buffer, readableFrom: Offset): Buffer | null {
-  try {
-    return filterBatch(chunk, 0, ({ offset }) => offset >= readableFrom)
-  } catch (error) {
-    if (isStratalogError(error)) return null
-    throw error
-  }
-}
-
-/** The batches that `isVisible` accepts, in as few contiguous slices as possible. */
-export function visibleSlicesOf(
-  chunks: readonly Buffer[],
-  isVisible: (chunk: Buffer, at: number) => boolean,
-): Buffer[] {
-  const pieces: Buffer[] = []
-  for (const chunk of chunks) {
-    let start = 0
-    let at = 0
-    while (at < chunk.length) {
-      const end = at + sizeOf(chunk, at)
-      if (!isVisible(chunk, at)) {
-        if (at > start) pieces.push(chunk.subarray(start, at))
-        start = end
-      }
-      at = end
-    }
-    if (start === 0) pieces.push(chunk)
-    else if (at > start) pieces.push(chunk.subarray(start))
-  }
-  return pieces
 }

@@ -12,7 +12,7 @@ import { StratalogError } from '@stratalog/proto'
 import { encodeRecordsDeleted, isControl, isTransactional, NO_TIMESTAMP } from '@stratalog/proto/records'
 import type { Entry } from 'raft-ts'
 import { type DeletionRequest, decodeDeletionRequest } from '../log/deletion-requests.ts'
-import { LogClosedError } from '../log/log-errors.ts'
+import { LogClosedError, LogOffsetOutOfRangeError } from '../log/log-errors.ts'
 import type { Listeners } from '../runtime/listeners.ts'
 import { outOfRange, proposalError, publicError } from './partition-errors.ts'
 import type { ReplicaParts } from './partition-types.ts'
@@ -142,10 +142,12 @@ export class RecordDeletion {
     }
   }
 
+  /** Returns 0, which removes no segment, for an offset that is only in the bucket. */
   async #batchOffsetAt(offset: number): Promise<number> {
     try {
       return await this.#parts.log.batchOffsetAt(offset)
     } catch (error) {
+      if (error instanceof LogOffsetOutOfRangeError && this.#parts.cold?.has(offset)) return 0
       throw publicError(error, this.#parts)
     }
   }

@@ -24,7 +24,7 @@ export async function enforceRetention(
   const { highWatermark } = group
   const nowMs = ticks.clock.nowMs()
   producers.expire(nowMs - limits.producerIdExpirationMs)
-  const previousStart = log.readableFrom
+  const previousStart = log.localReadableFrom
   try {
     const leaderStartOffset = log.retentionDependsOnLeader(nowMs, highWatermark) ? await queryLeaderStart() : 0
     const expiredEnd = (): Offset =>
@@ -37,7 +37,7 @@ export async function enforceRetention(
     if (error instanceof LogClosedError) return false
     logger.error({ topic, partition, err: error }, 'retention failed')
   }
-  return log.readableFrom !== previousStart
+  return log.localReadableFrom !== previousStart
 }
 
 /**

@@ -26,8 +26,8 @@ class FakeReplica implements CommittedReplica {
     file.onReplicaAdvanced(this)
   }
 
-  committedBounds(): { readonly logStartOffset: number } {
-    return { logStartOffset: this.logStartOffset }
+  get localStartOffset(): number {
+    return this.logStartOffset
   }
 
   moveTo(lastStableOffset: number, logStartOffset = this.logStartOffset): void {

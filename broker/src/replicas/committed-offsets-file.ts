@@ -114,7 +114,7 @@ export class CommittedOffsetsFile {
 
   #updateLine(replica: CommittedReplica): void {
     const { topic, topicId, partition, lastStableOffset: committedEnd } = replica
-    const logStartOffset = Math.min(replica.committedBounds().logStartOffset, committedEnd)
+    const logStartOffset = Math.min(replica.localStartOffset, committedEnd)
     const offsets = { topic, topicId: topicId.toString('hex'), partition, logStartOffset, committedEnd }
     const key = keyOf(offsets)
     const line = encodeCommittedOffsetsLine(offsets)

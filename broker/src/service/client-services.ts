@@ -24,6 +24,7 @@ import type { FetchMemory } from '../runtime/fetch-memory.ts'
 import type { Live } from '../runtime/live.ts'
 import { AccessControl, type AuthorizerSettings } from '../security/access-control.ts'
 import { AuditLog } from '../security/audit-log.ts'
+import type { Tiering } from '../tiering/tiering.ts'
 import { BackupApi } from './backup/backup-api.ts'
 import { serveBackupRequests } from './backup/backup-host.ts'
 import { BalanceApi } from './cluster/balance-api.ts'
@@ -127,6 +128,8 @@ export interface ClientServicesOptions {
   readonly recoveryParts: RecoveryParts
   /** Reports whether this broker's metadata is stale. */
   readonly freshness: Freshness
+  /** Null if the broker has no bucket. */
+  readonly tiering: Tiering | null
   readonly coordinator: GroupCoordinator
   readonly transactions: TransactionCoordinator
   /** Replicas that may have open transactions. */

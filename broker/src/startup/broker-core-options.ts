@@ -17,6 +17,7 @@ import type { Live } from '../runtime/live.ts'
 import type { ClientSettings } from '../service/client-services.ts'
 import type { FileSystem } from '../storage/file-system.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
+import type { TieringFactory } from './tiered-storage.ts'
 
 /** A `Live` limit can change at runtime: it is either a constant or a function that returns the current value. */
 export interface BrokerCoreLimits {
@@ -122,6 +123,8 @@ export interface BrokerCoreOptions {
   readonly balance?: BalanceLimits
   /** Runs compaction rounds. */
   readonly compactionEngine: CompactionEngine
+  /** Creates tiered storage. Undefined if the broker has no bucket. */
+  readonly createTiering?: TieringFactory | undefined
   readonly groups: GroupCoordinatorSettings
   readonly clients: ClientSettings
   readonly logger: EventLog

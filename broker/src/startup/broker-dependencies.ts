@@ -1,4 +1,5 @@
 /** The dependencies that a caller can inject into a broker, and the state that its startup steps share. */
+import type { ObjectStore } from '@stratalog/bucket'
 import type { InvariantError } from '@stratalog/proto'
 import type { DynamicSettings } from '../config/dynamic-settings.ts'
 import type { RevokedCertificates } from '../config/revoked-certificates.ts'
@@ -9,6 +10,7 @@ import type { Logger } from '../runtime/logger.ts'
 import type { ClusterRecovery } from '../service/recovery/cluster-recovery.ts'
 import type { DropPages, FileSystem } from '../storage/file-system.ts'
 import type { SyncFileSystem } from '../storage/shared-sync.ts'
+import type { TieringFactory } from './tiered-storage.ts'
 
 /** Injectable dependencies of a broker. The defaults suit production. */
 export interface BrokerDependencies {
@@ -40,6 +42,8 @@ export interface BrokerDependencies {
   readonly onRecoveryAvailable?: (recovery: ClusterRecovery) => void
   /** For tests: wraps the peer network. */
   readonly aroundNetwork?: (network: PeerNetwork) => PeerNetwork
+  /** For tests: wraps the bucket, outside of its retries. */
+  readonly aroundBucket?: (bucket: ObjectStore) => ObjectStore
   /** Runs a standalone broker inside the calling program, without a peer port. */
   readonly embedding?: Embedding
 }
@@ -60,4 +64,5 @@ export type StartupDependencies = BrokerDependencies & {
   readonly revoked: RevokedCertificates
   /** Aborted with BROKER_DECOMMISSIONED when the cluster has removed this broker. */
   readonly removal: AbortController
+  readonly createTiering: TieringFactory | undefined
 }

@@ -5,6 +5,7 @@ import type { HostResources } from '../cluster/host-resources.ts'
 import { featureGate } from '../config/feature-levels.ts'
 import { OpenFileCache } from '../log/open-file-cache.ts'
 import { TailCacheBudget } from '../log/tail-cache.ts'
+import type { ColdReads } from '../partition/cold-path.ts'
 import type { PartitionContext } from '../partition/partition-types.ts'
 import { CONCURRENT_LOOKUPS_MAX } from '../partition/read-path.ts'
 import { BrokerTraffic } from '../partition/traffic.ts'
@@ -28,6 +29,8 @@ export interface PartitionContextParts
   readonly transactionalReplicas: NonNullable<PartitionContext['transactionalReplicas']>
   readonly repairPeers: NonNullable<PartitionContext['repairPeers']>
   readonly resources: HostResources
+  /** Returns undefined if the broker has no bucket. */
+  readonly coldReads: () => ColdReads | undefined
   /** Returns the cluster's current feature level. */
   readonly featureLevel: () => number
 }
@@ -66,6 +69,7 @@ export function createPartitionContext(options: BrokerCoreOptions, parts: Partit
     catchUpThrottle: new TokenBucket(clock, limits.catchUpBytesPerSecond),
     onReplicaLost,
     repairPeers: parts.repairPeers,
+    coldReads: parts.coldReads,
     onLeadership,
     transactionalReplicas,
     traffic: new BrokerTraffic(),

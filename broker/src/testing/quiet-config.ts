@@ -24,6 +24,12 @@ export function quietConfig(config: Partial<PartitionConfig> = {}): PartitionCon
     minCleanableDirtyRatio: 0.5,
     recordCountMax: -1,
     unfinishedJobs: 'expire',
+    remoteStorage: 'false',
+    remoteCopyDisabled: 'false',
+    remoteDeleteOnDisable: 'false',
+    localRetentionMs: -2,
+    localRetentionBytes: -2,
+    remoteUploadIntervalMs: 900_000,
     ...config,
   }
 }

@@ -40,6 +40,7 @@ class MemoryRecords implements FetchablePartition, RecordReads {
     offset > this.sizes.length ? new StratalogError('OFFSET_OUT_OF_RANGE') : null
   endOfEpoch = async () => this.epochEnd
   epochAt = () => 3
+  tiers = () => ({ localStart: 0, remoteEnd: null })
 
   async read(offset: number, maxBytes: number, { admission }: RecordReadOptions = {}): Promise<RecordRead> {
     this.readCount++
@@ -52,8 +53,8 @@ class MemoryRecords implements FetchablePartition, RecordReads {
       bytes += size
       next++
     }
-    if (admission?.admit(bytes) === false) return new RecordRead({ chunks: [], nextOffset: offset }, [])
-    return new RecordRead({ chunks, nextOffset: next }, [])
+    if (admission?.admit(bytes) === false) return new RecordRead({ chunks: [], nextOffset: offset, source: 'disk' }, [])
+    return new RecordRead({ chunks, nextOffset: next, source: 'disk' }, [])
   }
 }
 

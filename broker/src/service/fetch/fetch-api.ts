@@ -154,6 +154,7 @@ export class FetchApi {
       limit: new ReadLimit(context, quotas.readMeters, clock),
       follower: redirectEpoch === undefined || anyReplica ? null : found.asFollower(redirectEpoch),
       selectReplica: (offset) => (anyReplica ? null : this.#selector.select(found, client, offset)),
+      waitsForBucket: false,
     })
     return reader.startFault() ?? reader
   }

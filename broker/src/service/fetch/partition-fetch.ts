@@ -4,6 +4,7 @@ import type { AbortedTransaction } from '@stratalog/proto/records'
 import type { FetchedRecords } from '../../partition/follower-path.ts'
 import type { EpochEnd, RecordRange, RecordRead } from '../../partition/kafka-read-path.ts'
 import type { Partition } from '../../partition/partition.ts'
+import type { PendingLoad, ReadSource } from '../../partition/partition-read.ts'
 import type { Isolation } from '../../partition/partition-types.ts'
 import { type BufferPool, PooledMemory } from '../../runtime/buffer-pool.ts'
 import type { ReadCharge } from '../../runtime/read-charge.ts'
@@ -68,6 +69,10 @@ export class PartitionFetch {
   #isFull = false
   /** Whether the last read found nothing, and the partition has not changed since. */
   #isCaughtUp = false
+  /** The download that the last read waits for. It may end before this fetch listens for changes. */
+  #pendingLoad: PendingLoad | null = null
+  /** The source of the chunks. */
+  #source: ReadSource | null = null
   #aborted: readonly AbortedTransaction[] = []
   /** The current read's result, buffers and memory reservation. They are kept from {@link read} to {@link accept}. */
   #readResult: RecordRead | null = null
@@ -108,7 +113,8 @@ export class PartitionFetch {
 
   /** Whether a read may return data. */
   get hasMore(): boolean {
-    const mayRead = !this.needsImmediateResponse && !this.#isFull && !this.#isCaughtUp
+    const isWaiting = this.#isCaughtUp && this.#pendingLoad?.isDone !== true
+    const mayRead = !this.needsImmediateResponse && !this.#isFull && !isWaiting
     return mayRead && this.#partition!.records.hasRecordsAt(this.#position, this.#query.isolation)
   }
 
@@ -143,7 +149,7 @@ export class PartitionFetch {
     this.#allowedBytes = Math.min(this.wantedBytes, bytesMax)
     this.#memory = new PooledMemory(this.#pool)
     this.#charge = charge
-    const options = { isolation: this.#query.isolation, memory: this.#memory, admission: charge }
+    const options = { isolation: this.#query.isolation, memory: this.#memory, admission: charge, waitsForBucket: false }
     try {
       this.#readResult = await this.#partition!.records.read(this.#position, this.#allowedBytes, options)
     } catch (error) {
@@ -159,7 +165,7 @@ export class PartitionFetch {
    * @returns the bytes added; null if the data does not fit, or if no memory could be reserved for it.
    */
   accept(isFirst: boolean): number | null {
-    const readResult = this.#readResult
+    const readResult = this.#mixesSources(this.#readResult) ? null : this.#readResult
     const memory = this.#memory!
     const charge = this.#charge!
     this.#readResult = null
@@ -176,8 +182,10 @@ export class PartitionFetch {
       return fits ? 0 : null
     }
     this.#isCaughtUp = readResult.nextOffset === this.#position
+    this.#pendingLoad = typeof readResult.source === 'object' ? readResult.source : null
     this.#position = readResult.nextOffset
     if (readResult.sizeBytes === 0) return 0
+    this.#source = readResult.source
     this.#memories.push(memory)
     this.#chunks = this.#bytes === 0 ? readResult.chunks : [...this.#chunks, ...readResult.chunks]
     if (readResult.aborted.length > 0) this.#addAborted(readResult.aborted)
@@ -217,6 +225,14 @@ export class PartitionFetch {
   /** Releases the chunks' memory once they are no longer in use. */
   release(): void {
     for (const memory of this.#memories) memory.release()
+  }
+
+  /**
+   * Whether the read would put batches from the disk and from the bucket into one response. The bucket has no abort
+   * markers, so the aborted transactions of the former would hide committed records of the latter.
+   */
+  #mixesSources(read: RecordRead | null): boolean {
+    return read !== null && read.sizeBytes > 0 && this.#source !== null && read.source !== this.#source
   }
 
   /** Adds aborted transactions without duplicates. One transaction can span several reads of the same response. */

@@ -3,8 +3,9 @@ import { StratalogError } from '@stratalog/proto'
 import type { ReadOptions } from '../../log/segment-read.ts'
 import type { FollowerPath } from '../../partition/follower-path.ts'
 import type { Partition } from '../../partition/partition.ts'
+import type { PartitionRead } from '../../partition/partition-read.ts'
 import type { Isolation, PartitionBounds } from '../../partition/partition-types.ts'
-import type { PartitionRead, PartitionReadOptions } from '../../partition/read-path.ts'
+import type { PartitionReadOptions } from '../../partition/read-path.ts'
 import type { Interruption } from '../../security/call-authorization.ts'
 import type { NamedPartition } from '../produce/batch-appender.ts'
 import type { ReadLimit } from './read-limit.ts'
@@ -69,6 +70,8 @@ export interface ReaderOptions {
   readonly follower?: Pick<FollowerPath, 'fault' | 'rangeFault' | 'readData'> | null
   /** Returns the broker id of the follower to which a read at `offset` should be redirected; null if there is none. */
   readonly selectReplica?: (offset: number) => number | null
+  /** Whether a read waits for the bucket. Default true. Otherwise it returns nothing, and `onAdvance` reports the data. */
+  readonly waitsForBucket?: boolean
 }
 
 const UNRESTRICTED: ReadPermission = { authorizationError: () => null, onLost: () => () => undefined }
@@ -81,6 +84,7 @@ export class PartitionReader {
   readonly #limit: ReadLimit | null
   readonly #follower: NonNullable<ReaderOptions['follower']> | null
   readonly #selectReplica: ReaderOptions['selectReplica']
+  readonly #waitsForBucket: boolean
   /** Next offset to be read. */
   position: number
   #isReading = false
@@ -91,8 +95,9 @@ export class PartitionReader {
     start: FetchPosition,
     partition: ReadablePartition,
     throttle: ReplayThrottle,
-    { permission = UNRESTRICTED, limit, follower = null, selectReplica }: ReaderOptions = {},
+    { permission = UNRESTRICTED, limit, follower = null, selectReplica, waitsForBucket = true }: ReaderOptions = {},
   ) {
+    this.#waitsForBucket = waitsForBucket
     this.#limit = limit ?? null
     this.#follower = follower
     this.#selectReplica = selectReplica
@@ -196,7 +201,14 @@ export class PartitionReader {
     try {
       this.#assertPermitted()
       const { checksCrc = false, isolation = 'committed' } = this.#start
-      const options = { memory, admission, enoughBytes, skipsCrc: checksCrc, isolation }
+      const options = {
+        memory,
+        admission,
+        enoughBytes,
+        skipsCrc: checksCrc,
+        isolation,
+        waitsForBucket: this.#waitsForBucket,
+      }
       const read = await this.#readBatches(this.position, bytesMax, options)
       this.#assertPermitted()
       bytes = read.bytes

@@ -16,12 +16,14 @@ interface EpochAwareQuery extends NamedPartition {
   readonly leaderEpoch: number
 }
 
+type TierPosition = 'earliest-local' | 'latest-tiered' | 'earliest-pending'
+
 export interface RecordOffsetQuery extends EpochAwareQuery {
   /**
-   * A number is a time in ms since 1970, and selects the first record at or after it. `tiered` is any position in
-   * tiered storage, which is always empty.
+   * A number is a time in ms since 1970, and selects the first record at or after it. `earliest-local` is the first
+   * offset on the leader's disk, `latest-tiered` the last in the bucket, and `earliest-pending` the one after that.
    */
-  readonly position: 'earliest' | 'latest' | 'max-timestamp' | 'tiered' | number
+  readonly position: 'earliest' | 'latest' | 'max-timestamp' | TierPosition | number
   /** With `committed`, no offset is found beyond the last stable offset, where the oldest open transaction begins. */
   readonly isolation: Isolation
 }
@@ -91,7 +93,9 @@ async function offsetAt(
   { position, isolation }: RecordOffsetQuery,
 ): Promise<RecordOffset> {
   const { records } = partition
-  if (position === 'tiered') return NOT_FOUND
+  if (position === 'earliest-local' || position === 'latest-tiered' || position === 'earliest-pending') {
+    return tierOffset(records, position)
+  }
   if (position !== 'earliest') await partition.awaitAcknowledged()
   const { start, end, stableEnd, leaderEpoch } = records.range()
   const latest = isolation === 'committed' ? stableEnd : end
@@ -101,4 +105,12 @@ async function offsetAt(
   const hit = isMax ? await partition.maxTimestamp() : await partition.offsetForTimestamp(position)
   if (hit === null || (isolation === 'committed' && hit.offset >= records.range().stableEnd)) return NOT_FOUND
   return { offset: hit.offset, timestampMs: hit.timestamp, leaderEpoch: hit.leaderEpoch }
+}
+
+function tierOffset(records: RecordReads, position: TierPosition): RecordOffset {
+  const { localStart, remoteEnd } = records.tiers()
+  const at = (offset: number): RecordOffset => ({ offset, timestampMs: -1, leaderEpoch: records.epochAt(offset) })
+  if (position === 'earliest-local') return at(localStart)
+  if (remoteEnd === null) return NOT_FOUND
+  return at(position === 'latest-tiered' ? remoteEnd - 1 : remoteEnd)
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { baseOffsetOf } from '@stratalog/proto/records'
-import { PartitionRead } from '../../partition/read-path.ts'
+import { PartitionRead } from '../../partition/partition-read.ts'
 import { FetchAccount, FetchMemory } from '../../runtime/fetch-memory.ts'
 import { ReadCharge, socketCost } from '../../runtime/read-charge.ts'
 import { dataBatch } from '../../testing/batches.ts'

@@ -1,4 +1,5 @@
 /** Creates, alters, deletes and describes topics. Any broker serves these requests for all topics. */
+
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { BrokerLiveness, PartitionLeader } from '../../cluster/cluster-types.ts'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
@@ -18,6 +19,7 @@ import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import { current, type Live } from '../../runtime/live.ts'
 import { type AccessControl, creationPermissions } from '../../security/access-control.ts'
+import type { Tiering } from '../../tiering/tiering.ts'
 import type { BrokerAddresses, BrokerEndpoint, LeaderEndpoint } from '../cluster/broker-addresses.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { LeaderErrors } from '../leader-errors.ts'
@@ -26,6 +28,7 @@ import type { RequestContext } from '../request-context.ts'
 import type { Quotas } from '../security/quotas.ts'
 import { TopicAuthorizer } from '../security/topic-authorizer.ts'
 import { userOf } from '../user-of.ts'
+import { assertBucketUsable } from './remote-storage-check.ts'
 import type { TopicLookup } from './topic-lookup.ts'
 import { authorizationErrorById } from './topic-names.ts'
 
@@ -133,6 +136,8 @@ export interface TopicApiOptions {
   readonly controller: () => ControllerClient
   readonly cluster: ClusterView
   readonly registry: ReplicaRegistry
+  /** Null if the broker has no bucket. */
+  readonly tiering: Pick<Tiering, 'probeCluster'> | null
   readonly lookup: TopicLookup
   readonly addresses: BrokerAddresses
   readonly errors: LeaderErrors
@@ -189,6 +194,7 @@ export class TopicApi {
       assignments,
     }
     this.#options.deadLetterAccess.assertConfigurable(context, name, command.configs)
+    await assertBucketUsable(this.#options.tiering, this.#options.brokerId, new Map(), command.configs)
     const newPartitionCount = validateOnly ? 0 : command.partitionCount
     const create = (): Promise<TopicImage> =>
       this.#changeAsUser(context, () => controller().createTopic(command, validateOnly, commandId))
@@ -300,9 +306,10 @@ export class TopicApi {
     const { name, validateOnly, commandId } = request
     const { access, lookup } = this.#options
     access.assert(context, 'alter-configs', 'topic', name)
-    const { partitions } = await lookup.topic(name)
+    const { partitions, configs } = await lookup.topic(name)
     const command = { name, ...this.#toStorableChange(request, partitions[0]!.replicas.length) }
     this.#options.deadLetterAccess.assertConfigurable(context, name, command.set)
+    await assertBucketUsable(this.#options.tiering, this.#options.brokerId, configs, command.set)
     const { controller } = this.#options
     const alter = () => controller().alterTopicConfig(command, validateOnly, commandId)
     const topic = await this.#changeAsUser(context, alter)

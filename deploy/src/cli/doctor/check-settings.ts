@@ -29,12 +29,6 @@ const INEFFECTIVE_SETTINGS: readonly IneffectiveSetting[] = [
     description: 'unclean.leader.election.enable=true',
     consequence: 'a partition without a majority of its replicas stays unavailable instead of losing records',
   },
-  {
-    key: 'remote.storage.enable',
-    isIneffective: (value) => value === 'true',
-    description: 'remote.storage.enable=true',
-    consequence: "there is no tiered storage, so the brokers' disks must hold the whole retention",
-  },
 ]
 
 /** Checks the topic settings and the brokers' topic defaults, as far as the user is authorized to describe them. */

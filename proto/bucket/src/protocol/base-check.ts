@@ -13,7 +13,7 @@ export type ConflictReason = 'behind' | 'diverged' | 'superseded'
 
 const HINTS: Readonly<Record<ConflictReason, string>> = {
   behind:
-    'Check that all brokers have the same remote.storage.url, and that no objects were removed. To give up the missing records, delete them with `stratalog topic truncate`.',
+    'Check that all brokers have the same remote.storage.url, and that no objects were removed. To give up the missing records, delete them with `stratalog topic delete-records`.',
   diverged:
     'After a recovery, the bucket may have the only copy of lost records. Export them with `stratalog replay`, then disable and enable remote storage for the topic.',
   superseded:

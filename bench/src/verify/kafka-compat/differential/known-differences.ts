@@ -70,10 +70,6 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   { docPhrase: 'DeleteRecords may also leave a gap', matches: isAfterProduceFollowingDeleteRecords },
   { docPhrase: 'a first commit whose partitions are all rejected', matches: isAfterRejectedFirstCommit },
   {
-    docPhrase: 'accepted although there is no tiered storage',
-    matches: acceptedOnlyByStratalog('topic', /^remote\.storage\.enable$/),
-  },
-  {
     docPhrase: 'session timeouts and heartbeat intervals of groups have wider ranges',
     matches: acceptedOnlyByStratalog(
       'group',

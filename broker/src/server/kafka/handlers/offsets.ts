@@ -32,11 +32,9 @@ const SPECIAL_TIMESTAMPS: ReadonlyMap<number, readonly [Position, number]> = new
   [-1, ['latest', 1]],
   [-2, ['earliest', 1]],
   [-3, ['max-timestamp', 7]],
-  // The earliest local offset, which is the earliest overall because there is no tiered storage.
-  [-4, ['earliest', 8]],
-  // The latest offset in tiered storage, and the first one pending upload.
-  [-5, ['tiered', 9]],
-  [-6, ['tiered', 11]],
+  [-4, ['earliest-local', 8]],
+  [-5, ['latest-tiered', 9]],
+  [-6, ['earliest-pending', 11]],
 ])
 /** The first ListOffsets version whose clients know the error OFFSET_NOT_AVAILABLE. */
 const OFFSET_NOT_AVAILABLE_VERSION_MIN = 5

@@ -1,0 +1,184 @@
+/**
+ * One replica's side of tiered storage: its pointer to the history in the bucket, and the removal of uploaded segments.
+ *
+ * ```
+ *  log start              local start         remote end          decided end
+ *  |----- bucket only -----|-- bucket and disk --|---- disk only ----|
+ * ```
+ * The pointer is stored with the Raft state. The replica never accesses the bucket itself; `tiering` does.
+ * Invariant: local retention removes only segments below the end of a pointer that is durable and shared.
+ */
+import type { HistoryPolicy, LeaderLog, Pointer } from '@stratalog/bucket'
+import { type Offset, toOffset } from '@stratalog/proto'
+import type { PartitionConfig } from '../config/partition-config.ts'
+import { historyModeOf, SAME_AS_TOTAL } from '../config/remote-storage-rules.ts'
+import type { RetentionLimits } from '../log/retention.ts'
+import type { RaftGroupState } from '../replication/raft-group-state.ts'
+import type { RemoteState } from '../replication/raft-group-state-store.ts'
+import type { Listeners } from '../runtime/listeners.ts'
+import { publicError } from './partition-errors.ts'
+import type { ReplicaParts } from './partition-types.ts'
+import { UploadSource } from './upload-source.ts'
+
+/**
+ * How urgently a broker needs disk space. At `tight` it removes sealed segments as soon as they are uploaded, whatever
+ * the local retention. At `low` it also uploads and removes active segments.
+ */
+export type DiskPressure = 'none' | 'tight' | 'low'
+
+export class ReplicaHistory {
+  readonly #parts: ReplicaParts
+  readonly #state: RaftGroupState
+  readonly #changes: Listeners
+  readonly #onStartMoved: () => void
+  #config: PartitionConfig
+  /** The last state whose write has completed. */
+  #durable: RemoteState | null
+
+  /** @param onStartMoved called when the log start or the local start may have moved. */
+  constructor(
+    parts: ReplicaParts,
+    state: RaftGroupState,
+    changes: Listeners,
+    config: PartitionConfig,
+    onStartMoved: () => void,
+  ) {
+    this.#parts = parts
+    this.#state = state
+    this.#changes = changes
+    this.#onStartMoved = onStartMoved
+    this.#config = config
+    this.#durable = state.row.remote ?? null
+    this.#updateLog()
+  }
+
+  /** Whether a replica with this state and config needs an instance. */
+  static isNeeded(state: RaftGroupState, config: PartitionConfig): boolean {
+    return config.remoteStorage === 'true' || state.row.remote !== undefined
+  }
+
+  get config(): PartitionConfig {
+    return this.#config
+  }
+
+  get mode(): HistoryPolicy['mode'] {
+    return historyModeOf(this.#config)
+  }
+
+  get pointer(): Pointer | null {
+    return this.#state.row.remote?.pointer ?? null
+  }
+
+  get isShared(): boolean {
+    return this.#state.row.remote?.isShared ?? false
+  }
+
+  /** The offset below which this replica need not keep the log, once it has read the pointer's manifest. */
+  get uploadedEnd(): number {
+    const durable = this.#durable
+    if (durable === null || !durable.isShared || this.mode !== 'copy') return 0
+    return Math.min(durable.pointer.endOffset, this.pointer!.endOffset)
+  }
+
+  get localStartOffset(): number {
+    return this.#parts.log.logStartOffset
+  }
+
+  get logStartOffset(): number {
+    return this.#parts.log.readableFrom
+  }
+
+  get deletedEnd(): number {
+    return this.#parts.log.deletedEnd
+  }
+
+  get decidedEnd(): Offset {
+    const { log, group } = this.#parts
+    return log.transactions.lastStableOffset(toOffset(Math.min(group.highWatermark, log.flushedEndOffset)))
+  }
+
+  /** An estimate of the bytes that wait for their upload; 0 exactly if no record waits. */
+  get pendingBytes(): number {
+    const { log } = this.#parts
+    const from = Math.max(this.pointer?.endOffset ?? 0, log.localReadableFrom)
+    const end = log.visibleEnd(this.decidedEnd)
+    if (end <= from) return 0
+    let bytes = 0
+    for (const { baseOffset, endOffset, sizeBytes } of log.segments) {
+      const overlap = Math.min(end, endOffset) - Math.max(from, baseOffset)
+      if (overlap > 0) bytes += (sizeBytes * overlap) / (endOffset - baseOffset)
+    }
+    return Math.max(1, Math.round(bytes))
+  }
+
+  /** The size of the segments that begin at or after `offset`. */
+  bytesFrom(offset: number): number {
+    return this.#parts.log.segments.reduce((sum, each) => (each.baseOffset >= offset ? sum + each.sizeBytes : sum), 0)
+  }
+
+  /** The log as the upload protocol sees it, for the leader of this epoch. */
+  leaderLog(leaderEpoch: number): LeaderLog {
+    return new UploadSource(this.#parts, this.#changes, this, leaderEpoch)
+  }
+
+  /** Stores a pointer, which readers use immediately. Errors: SHUTTING_DOWN, STORAGE_ERROR. */
+  async storePointer(pointer: Pointer, isShared: boolean): Promise<void> {
+    const remote = { pointer, isShared }
+    const stored = this.#state.update({ remote })
+    this.#updateLog()
+    this.#onStartMoved()
+    await stored.catch((error: unknown) => {
+      throw publicError(error, this.#parts)
+    })
+    if (this.#state.row.remote === remote) this.#durable = remote
+  }
+
+  /** Called when a snapshot has replaced the stored pointer, durably. */
+  onResetStored(): void {
+    this.#durable = this.#state.row.remote ?? null
+    this.#updateLog()
+  }
+
+  updateConfig(config: PartitionConfig): void {
+    this.#config = config
+    this.#updateLog()
+  }
+
+  /** Returns the local start that local retention would set if the bucket held the log below `uploadedEnd`. */
+  wantedLocalStart(pressure: DiskPressure, uploadedEnd: number): number {
+    const { log, context } = this.#parts
+    const end = toOffset(Math.min(uploadedEnd, this.decidedEnd))
+    return (
+      log.startAfterLocalRetention(this.#localLimits(pressure), context.ticks.clock.nowMs(), end) ?? log.logStartOffset
+    )
+  }
+
+  /**
+   * Applies local retention below `verifiedEnd`, the end of a manifest that this broker has read or written itself.
+   * Errors: disk errors such as STORAGE_ERROR; SHUTTING_DOWN.
+   */
+  async trim(pressure: DiskPressure, verifiedEnd: number): Promise<void> {
+    const { log, context } = this.#parts
+    const end = toOffset(Math.min(verifiedEnd, this.uploadedEnd, this.decidedEnd))
+    try {
+      await log.enforceLocalRetention(this.#localLimits(pressure), context.ticks.clock.nowMs(), end)
+    } catch (error) {
+      throw publicError(error, this.#parts)
+    }
+    this.#onStartMoved()
+  }
+
+  #localLimits(pressure: DiskPressure): RetentionLimits {
+    const { localRetentionMs, localRetentionBytes } = this.#config
+    // The total retention is applied anyway.
+    const limitOf = (local: number): number => (local === SAME_AS_TOTAL ? -1 : local)
+    return {
+      retentionMs: pressure === 'low' ? 0 : limitOf(localRetentionMs),
+      retentionBytes: pressure === 'none' ? limitOf(localRetentionBytes) : 0,
+    }
+  }
+
+  #updateLog(): void {
+    this.#parts.log.setRemoteRange(this.mode === 'delete' ? null : this.pointer)
+  }
+}

@@ -1,0 +1,96 @@
+/** Presents a leader's log to the upload protocol of `@stratalog/bucket`, for one leader epoch. */
+import type { LeaderLog, Pointer } from '@stratalog/bucket'
+import { toOffset } from '@stratalog/proto'
+import type { Listeners } from '../runtime/listeners.ts'
+import { publicError } from './partition-errors.ts'
+import type { ReplicaParts } from './partition-types.ts'
+import { readData } from './read-path.ts'
+
+type HistoryView = Pick<LeaderLog, 'pointer' | 'decidedEnd' | 'bytesFrom'>
+
+const READ_BYTES = 1024 * 1024
+const CONFIRMATION_TIMEOUT_MS = 10_000
+
+export class UploadSource implements LeaderLog {
+  readonly #parts: ReplicaParts
+  readonly #changes: Listeners
+  readonly #history: HistoryView
+  readonly #leaderEpoch: number
+
+  constructor(parts: ReplicaParts, changes: Listeners, history: HistoryView, leaderEpoch: number) {
+    this.#parts = parts
+    this.#changes = changes
+    this.#history = history
+    this.#leaderEpoch = leaderEpoch
+  }
+
+  get localStartOffset(): number {
+    return this.#parts.log.logStartOffset
+  }
+
+  get logStartOffset(): number {
+    return this.#parts.log.readableFrom
+  }
+
+  get deletedEnd(): number {
+    return this.#parts.log.deletedEnd
+  }
+
+  get decidedEnd(): number {
+    return this.#history.decidedEnd
+  }
+
+  get logEndOffset(): number {
+    return this.#parts.log.logEndOffset
+  }
+
+  get pointer(): Pointer | null {
+    return this.#history.pointer
+  }
+
+  epochAt(offset: number): number {
+    return this.#parts.log.epochs.epochAt(offset)
+  }
+
+  newestMsAt(offset: number): number {
+    const { log, context } = this.#parts
+    const segment = log.segments.find(({ endOffset }) => endOffset > offset)
+    return Math.ceil(segment?.newestMs ?? context.ticks.clock.nowMs())
+  }
+
+  bytesFrom(offset: number): number {
+    return this.#history.bytesFrom(offset)
+  }
+
+  async read(from: number, endOffset: number): ReturnType<LeaderLog['read']> {
+    try {
+      return await readData(this.#parts.log, toOffset(from), toOffset(endOffset), READ_BYTES)
+    } catch (error) {
+      throw publicError(error, this.#parts)
+    }
+  }
+
+  /** Errors: NOT_LEADER_OR_FOLLOWER, also if this replica leads again in a later epoch. */
+  confirmLeadership(): Promise<void> {
+    const { group, errors, context } = this.#parts
+    if (!this.#isLeading) return Promise.reject(errors.notLeader())
+    return new Promise((resolve, reject) => {
+      const settle = (isConfirmed: boolean): void => {
+        stopListening()
+        cancelTimer()
+        if (isConfirmed) resolve()
+        else reject(errors.notLeader())
+      }
+      const cancelTimer = context.ticks.clock.schedule(CONFIRMATION_TIMEOUT_MS, () => settle(false))
+      const stopListening = this.#changes.add(() => {
+        if (!this.#isLeading) settle(false)
+      })
+      group.confirmLeadership(() => settle(this.#isLeading))
+    })
+  }
+
+  get #isLeading(): boolean {
+    const { group, errors } = this.#parts
+    return errors.terminalError === null && group.isServing && group.leaderEpoch === this.#leaderEpoch
+  }
+}

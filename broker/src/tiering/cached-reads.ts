@@ -1,0 +1,176 @@
+/**
+ * Serves reads of history from the cache, without ever waiting: a miss starts a download and returns it.
+ *
+ * A seek loads one block. Once a reader reaches the end of a block, the following ones are requested ahead, several per
+ * request, so that the store's latency does not limit its rate.
+ */
+import {
+  blockEndOffset,
+  blockIndexAt,
+  type Entry,
+  findGreatestTimestamp,
+  findOffsetForTime,
+  type HistoryAccess,
+  type HistorySplit,
+  isPage,
+  type Manifest,
+  type ObjectEntry,
+  type ObjectStore,
+  type PageEntry,
+  type Pointer,
+  splitHistory,
+} from '@stratalog/bucket'
+import { isStratalogError } from '@stratalog/proto'
+import { baseOffsetOf, lastOffsetOf, sizeOf } from '@stratalog/proto/records'
+import type { TopicIdPartition } from '../cluster/cluster-types.ts'
+import { SPLIT_COUNT_MAX } from '../log/split-points.ts'
+import type { ColdRange, ColdReads } from '../partition/cold-path.ts'
+import type { PendingLoad } from '../partition/partition-read.ts'
+import { withDecompressionLimit } from '../runtime/decompression-limit.ts'
+import { current, type Live } from '../runtime/live.ts'
+import type { HistoryCache } from './history-cache.ts'
+
+export interface CachedReadsOptions {
+  readonly cache: HistoryCache
+  /** Errors: UNKNOWN_TOPIC_ID. */
+  readonly storeOf: (partition: TopicIdPartition) => ObjectStore
+  readonly copiesOnlyTail: Live<boolean>
+}
+
+interface BlockPosition {
+  readonly object: ObjectEntry
+  readonly index: number
+}
+
+const BLOCKS_PER_REQUEST = 4
+/** Requests ahead of a reader that has finished one block, and of one that has finished several. */
+const REQUESTS_AHEAD = { initial: 1, max: 6 }
+
+export class CachedReads implements ColdReads {
+  readonly #options: CachedReadsOptions
+
+  constructor(options: CachedReadsOptions) {
+    this.#options = options
+  }
+
+  get copiesOnlyTail(): boolean {
+    return current(this.#options.copiesOnlyTail)
+  }
+
+  tryRead(range: ColdRange, maxBytes: number): ReturnType<ColdReads['tryRead']> {
+    const { cache, storeOf } = this.#options
+    const store = storeOf(range)
+    const chunks: Buffer[] = []
+    let bytes = 0
+    let nextOffset = range.startOffset
+    while (nextOffset < range.endOffset && (bytes === 0 || bytes < maxBytes)) {
+      // Once there is something to return, a miss or an error only ends the read.
+      const position =
+        bytes === 0 ? this.#locate(store, range, nextOffset) : this.#locateIfCached(store, range, nextOffset)
+      if (position === null) return { chunks, nextOffset: bytes === 0 ? range.endOffset : nextOffset }
+      if ('done' in position) return position
+      const { object, index } = position
+      const found =
+        bytes === 0 ? cache.lookUpBlock(store, object, index) : { value: cache.peekBlock(store, object, index) }
+      if ('done' in found) return found
+      if (found.value === undefined) break
+      const slice = sliceOf(found.value, nextOffset, range.endOffset, maxBytes - bytes, bytes === 0)
+      if (slice.batches.length > 0) chunks.push(slice.batches)
+      bytes += slice.batches.length
+      nextOffset = Math.min(range.endOffset, slice.nextOffset ?? blockEndOffset(object, index))
+      if (slice.nextOffset !== null) break
+      this.#readAhead(store, range, position)
+      cache.releaseBlock(store, object, index)
+    }
+    return { chunks, nextOffset }
+  }
+
+  async offsetForTimestamp(range: ColdRange, timestampMs: number): ReturnType<ColdReads['offsetForTimestamp']> {
+    return await findOffsetForTime(...(await this.#open(range)), range, timestampMs)
+  }
+
+  async greatestTimestamp(range: ColdRange): Promise<number> {
+    return await findGreatestTimestamp(...(await this.#open(range)), range)
+  }
+
+  async splits(range: ColdRange, targetBytes: number): Promise<readonly HistorySplit[]> {
+    const stepBytes = targetBytes === 0 ? 0 : Math.max(targetBytes, Math.ceil(range.pointer.bytes / SPLIT_COUNT_MAX))
+    return await splitHistory(...(await this.#open(range)), range, stepBytes)
+  }
+
+  async #open(range: ColdRange): Promise<[HistoryAccess, Manifest]> {
+    const { cache, storeOf } = this.#options
+    const store = storeOf(range)
+    const access: HistoryAccess = {
+      store,
+      loadPage: (page) => cache.page(store, page),
+      loadBlock: (object, index) => cache.block(store, object, index),
+      guardDecoding: withDecompressionLimit,
+    }
+    return [access, await cache.manifest(store, range.pointer)]
+  }
+
+  /** Finds the first block that may have batches from `offset` on; null if none lies in the range. */
+  #locate(store: ObjectStore, range: ColdRange, offset: number): BlockPosition | PendingLoad | null {
+    for (let parent: Pointer | PageEntry = range.pointer; ; ) {
+      const found = this.#options.cache.lookUpEntries(store, parent)
+      if ('done' in found) return found
+      const entry: Entry | undefined = found.value.entries.find(({ endOffset }) => endOffset > offset)
+      if (entry === undefined || entry.startOffset >= range.endOffset) return null
+      if (!isPage(entry)) return { object: entry, index: blockIndexAt(entry, offset) }
+      parent = entry
+    }
+  }
+
+  /** Like {@link #locate}, but returns null if a page is not cached yet, or cannot be read. */
+  #locateIfCached(store: ObjectStore, range: ColdRange, offset: number): BlockPosition | null {
+    try {
+      const position = this.#locate(store, range, offset)
+      return position === null || 'done' in position ? null : position
+    } catch (error) {
+      if (isStratalogError(error)) return null
+      throw error
+    }
+  }
+
+  /** Requests the blocks that follow one which a reader has finished. */
+  #readAhead(store: ObjectStore, range: ColdRange, finished: BlockPosition): void {
+    const { cache } = this.#options
+    const isSequential = finished.index === 0 || cache.hasBlock(store, finished.object, finished.index - 1)
+    let offset = blockEndOffset(finished.object, finished.index)
+    for (let count = 0; count < REQUESTS_AHEAD[isSequential ? 'max' : 'initial'] && offset < range.endOffset; count++) {
+      const position = this.#locateIfCached(store, range, offset)
+      if (position === null) return
+      const { object, index } = position
+      // Requests are aligned, so that successive calls do not split the window into single blocks.
+      const alignedEnd = (Math.floor(index / BLOCKS_PER_REQUEST) + 1) * BLOCKS_PER_REQUEST
+      const end = Math.min(alignedEnd, blockIndexAt(object, range.endOffset - 1) + 1)
+      let first = end
+      while (first > index && !cache.hasBlock(store, object, first - 1)) first--
+      if (first < end && !cache.prefetchBlocks(store, object, first, end)) return
+      offset = blockEndOffset(object, end - 1)
+    }
+  }
+}
+
+/**
+ * Returns the batches of a block that lie in `[from, endOffset)` and fit into `maxBytes`.
+ * @returns a `nextOffset` of null if the block has no further batches.
+ */
+function sliceOf(
+  block: Buffer,
+  from: number,
+  endOffset: number,
+  maxBytes: number,
+  needsOneBatch: boolean,
+): { readonly batches: Buffer; readonly nextOffset: number | null } {
+  let start = 0
+  while (start < block.length && lastOffsetOf(block, start) < from) start += sizeOf(block, start)
+  let end = start
+  while (end < block.length && baseOffsetOf(block, end) < endOffset) {
+    const fits = end + sizeOf(block, end) - start <= maxBytes || (needsOneBatch && end === start)
+    if (!fits) break
+    end += sizeOf(block, end)
+  }
+  return { batches: block.subarray(start, end), nextOffset: end < block.length ? baseOffsetOf(block, end) : null }
+}

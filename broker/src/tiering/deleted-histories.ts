@@ -1,0 +1,65 @@
+/**
+ * Deletes the history of topics that were deleted permanently.
+ *
+ * Every broker stores a row `local/deleted-history/<topic id>` atomically with the topic's deletion, and removes it
+ * once the topic's directory in the bucket is empty. The deletion therefore outlasts restarts, outages of the bucket and
+ * the loss of brokers. A directory is never deleted merely because its topic is unknown.
+ */
+import { deleteKeys, listPages, type ObjectStore, type TopicLocation, topicDirectory } from '@stratalog/bucket'
+import { isTopicStored, type MetadataImage } from '../metadata/metadata-image.ts'
+import type { MetadataRecord } from '../metadata/metadata-records.ts'
+import { keysWithPrefix, type StoreOperation } from '../storage/key-value-store.ts'
+import { topicLocation } from './history-directories.ts'
+import type { TieringHost } from './tiering-types.ts'
+
+interface DeletedHistory extends TopicLocation {
+  /** By this broker's clock, when it applied the deletion. */
+  readonly deletedAtMs: number
+}
+
+const PREFIX = 'local/deleted-history/'
+/** Each broker waits longer than the one before it by this fraction of the delay, so that usually only one deletes. */
+const STAGGER_FRACTION = 0.02
+
+/** Returns the rows for the topics that these records delete permanently. */
+export function deletedHistoryRows(
+  records: readonly MetadataRecord[],
+  before: MetadataImage,
+  nowMs: number,
+): StoreOperation[] {
+  return records.flatMap((record): StoreOperation[] => {
+    if (record.type !== 'topic-deleted') return []
+    const topic = before.topicsById.get(record.topicId) ?? before.retainedTopics.get(record.topicId)?.topic
+    if (topic === undefined) return []
+    const deleted: DeletedHistory = { ...topicLocation(before, topic), deletedAtMs: nowMs }
+    return [{ kind: 'put', key: PREFIX + topic.topicId, value: Buffer.from(JSON.stringify(deleted)) }]
+  })
+}
+
+/** Empties the directories whose delay has passed. Errors: the bucket's and the key-value store's. */
+export async function deleteDueHistories(
+  { store, clock, image, brokerId }: Pick<TieringHost, 'store' | 'clock' | 'image' | 'brokerId'>,
+  bucket: ObjectStore,
+  delayMs: number,
+  signal: AbortSignal,
+): Promise<void> {
+  const rank = [...image().brokers.keys()].filter((id) => id < brokerId).length
+  const dueBeforeMs = clock.nowMs() - delayMs * (1 + rank * STAGGER_FRACTION)
+  const due: DeletedHistory[] = []
+  for await (const [, value] of store.iterate(keysWithPrefix(PREFIX))) {
+    const deleted = JSON.parse(value.toString()) as DeletedHistory
+    if (deleted.deletedAtMs <= dueBeforeMs) due.push(deleted)
+  }
+  for (const deleted of due) {
+    // A recovery of the metadata may have undone the deletion.
+    if (!isTopicStored(image(), deleted.topicId)) await emptyDirectory(bucket, topicDirectory(deleted), signal)
+    await store.batch([{ kind: 'delete', key: PREFIX + deleted.topicId }], { sync: false })
+  }
+}
+
+async function emptyDirectory(bucket: ObjectStore, directory: string, signal: AbortSignal): Promise<void> {
+  for await (const { objects } of listPages(bucket, `${directory}/`, { signal })) {
+    const keys = objects.map(({ key }) => key)
+    await deleteKeys(bucket, keys, { signal })
+  }
+}

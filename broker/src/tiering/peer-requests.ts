@@ -1,0 +1,30 @@
+/** The requests between brokers for tiered storage. A broker without a bucket does not serve them. */
+import * as v from '@badrap/valita'
+import type { Pointer } from '@stratalog/bucket'
+import type { TopicIdPartition } from '../cluster/cluster-types.ts'
+import { list, wholeNumber } from '../metadata/metadata-codec.ts'
+import { jsonBody, type PeerRequestType } from '../peer/peer-requests.ts'
+import { pointerSchema } from '../replication/snapshot-data.ts'
+
+export interface PartitionPointer extends TopicIdPartition {
+  readonly pointer: Pointer
+}
+
+/** Sends a leader's pointers to a follower. The response has, for each, whether the follower has stored it. */
+export const BUCKET_POINTERS: PeerRequestType<readonly PartitionPointer[], readonly boolean[]> = {
+  kind: 'bucket-pointers',
+  timeoutMs: 5000,
+  request: jsonBody(list(v.object({ topicId: v.string(), partition: wholeNumber(0), pointer: pointerSchema }))),
+  response: jsonBody(list(v.boolean())),
+}
+
+/**
+ * Makes a broker test its bucket, and read the object that the sender has written under this id. It responds with the
+ * store's error if either fails.
+ */
+export const BUCKET_PROBE: PeerRequestType<{ readonly probeId: string }, null> = {
+  kind: 'bucket-probe',
+  timeoutMs: 10_000,
+  request: jsonBody(v.object({ probeId: v.string().assert((id) => /^[0-9a-f]{32}$/.test(id)) })),
+  response: jsonBody(v.null()),
+}

@@ -1,0 +1,49 @@
+/** Decides when a partition's leader runs a round. An idle partition never does, so it causes no requests. */
+import { type HistoryPolicy, isExpired, type Pointer } from '@stratalog/bucket'
+
+export interface RoundInputs extends Pick<HistoryPolicy, 'mode' | 'retentionMs' | 'retentionBytes'> {
+  /** In ms since 1970. */
+  readonly nowMs: number
+  readonly pointer: Pointer | null
+  /** The committed bytes that are not uploaded yet, and how long the oldest of them has waited. */
+  readonly pendingBytes: number
+  readonly pendingAgeMs: number
+  readonly uploadIntervalMs: number
+  /** Whether local retention would remove a segment if the bucket held the whole log. */
+  readonly isTrimBlocked: boolean
+  readonly isDiskShort: boolean
+  readonly deletedEnd: number
+  /** A lower bound of the bytes on disk beyond the pointer's end. */
+  readonly localBytes: number
+  /** The time from which a sweep is due, in ms since 1970; null if none is. */
+  readonly sweepDueMs: number | null
+  /** The time since the last round began; infinite before the first. */
+  readonly sinceLastRoundMs: number
+}
+
+export interface RoundLimits {
+  readonly objectBytesMax: number
+  /** The minimum time between two rounds, unless the second is urgent. */
+  readonly intervalMs: number
+}
+
+/** A backlog of this many objects makes a round urgent. One suffices if the disk is short. */
+const URGENT_OBJECT_COUNT = 4
+
+export function isRoundDue(inputs: RoundInputs, { objectBytesMax, intervalMs }: RoundLimits): boolean {
+  const { mode, pointer, pendingBytes, nowMs } = inputs
+  if (mode === 'copy') {
+    const urgentObjectCount = inputs.isTrimBlocked && inputs.isDiskShort ? 1 : URGENT_OBJECT_COUNT
+    const isOverdue = pendingBytes > 0 && inputs.pendingAgeMs >= inputs.uploadIntervalMs
+    if (isOverdue || pendingBytes >= urgentObjectCount * objectBytesMax) return true
+  }
+  if (mode === 'delete' && pointer !== null && pointer.endOffset > 0) return true
+  if (inputs.sinceLastRoundMs < intervalMs) return false
+  if (mode === 'copy' && (pendingBytes >= objectBytesMax || inputs.isTrimBlocked)) return true
+  if (inputs.sweepDueMs !== null && nowMs >= inputs.sweepDueMs) return true
+  if (pointer === null || pointer.oldest === null) return false
+  return (
+    inputs.deletedEnd > pointer.startOffset ||
+    isExpired(pointer.oldest, pointer.bytes + inputs.localBytes, inputs, nowMs)
+  )
+}

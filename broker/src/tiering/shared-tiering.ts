@@ -1,0 +1,31 @@
+/** The resources that all tiered replicas of a broker share. */
+import type { FormatLimits, ObjectStore, UploadBudget } from '@stratalog/bucket'
+import type { StratalogError } from '@stratalog/proto'
+import type { TopicIdPartition } from '../cluster/cluster-types.ts'
+import type { Partition } from '../partition/partition.ts'
+import type { Semaphore } from '../runtime/semaphore.ts'
+import type { HistoryCache } from './history-cache.ts'
+import type { RoundLimits } from './round-schedule.ts'
+import type { TieringHost } from './tiering-types.ts'
+
+export interface SharedTiering {
+  readonly host: TieringHost
+  readonly cache: HistoryCache
+  readonly budget: UploadBudget
+  readonly limits: FormatLimits
+  readonly roundLimits: RoundLimits
+  readonly deleteDelayMs: number
+  readonly roundSlots: Semaphore
+  readonly sweepSlots: Semaphore
+  readonly verificationSlots: Semaphore
+  /** Aborted when the broker stops. */
+  readonly signal: AbortSignal
+  /** Errors: UNKNOWN_TOPIC_ID if the topic was deleted. */
+  readonly storeOf: (partition: TopicIdPartition) => ObjectStore
+  /** Makes a shutdown wait for the task, which must not reject. Returns it. */
+  readonly track: (task: Promise<void>) => Promise<void>
+  /** Logs a failure. Repetitions are suppressed, because an outage affects all partitions. */
+  readonly warn: (fields: object, message: string, error: StratalogError) => void
+  /** Called when a leader has stored a pointer that its followers need. */
+  readonly onPointerChanged: (replica: { readonly partition: Partition }) => void
+}

@@ -1,0 +1,298 @@
+/**
+ * Drives tiered storage for one replica. As the leader it runs rounds and sweeps. In any role it applies local
+ * retention, but only after this broker has itself written or read the manifest that covers the segments.
+ *
+ * ```
+ *  leader:    round ─> pointer stored ─> a majority accepts it ─> trim
+ *  follower:                             pointer received ─> stored ─> manifest read ─> trim
+ * ```
+ */
+import {
+  epochOfStamp,
+  type HistoryPolicy,
+  HistoryWriter,
+  type Manifest,
+  type ObjectStore,
+  type Pointer,
+  readManifest,
+} from '@stratalog/bucket'
+import { invariant, isStratalogError, StratalogError } from '@stratalog/proto'
+import { bestSuccessor } from '../cluster/eligible-leaders.ts'
+import type { Partition } from '../partition/partition.ts'
+import type { DiskPressure, ReplicaHistory } from '../partition/replica-history.ts'
+import { ReplicaTask } from './replica-task.ts'
+import { isRoundDue } from './round-schedule.ts'
+import type { SharedTiering } from './shared-tiering.ts'
+import type { TieredReplicaStatus } from './tiering-types.ts'
+
+/** A leader that cannot continue the history transfers its leadership at most this often. */
+const TRANSFER_INTERVAL_MS = 60_000
+
+export class TieredReplica {
+  readonly partition: Partition
+  readonly history: ReplicaHistory
+  readonly #shared: SharedTiering
+  readonly #store: ObjectStore
+  readonly #topicId: string
+  readonly #rounds: ReplicaTask
+  readonly #sweeps: ReplicaTask
+  readonly #trims: ReplicaTask
+  /** Null unless this replica has run a round as the leader. */
+  #writer: HistoryWriter | null = null
+  /** Cancels the writer's requests. */
+  #writerAbort: AbortController | null = null
+  /** The newest pointer whose manifest this broker has written or read. */
+  #verified: Pointer | null = null
+  /** In monotonic time. */
+  #pendingSinceMs: number | null = null
+  #lastRoundMs = Number.NEGATIVE_INFINITY
+  #lastTransferMs = Number.NEGATIVE_INFINITY
+  /** In ms since 1970. Set if the store's clock did not allow the last sweep yet. */
+  #sweepNotBeforeMs = 0
+  /** The number of objects that the last sweep did not find. */
+  #missingCount = 0
+
+  constructor(partition: Partition, history: ReplicaHistory, shared: SharedTiering) {
+    this.partition = partition
+    this.history = history
+    this.#shared = shared
+    this.#topicId = partition.topicId.toString('hex')
+    this.#store = shared.storeOf({ topicId: this.#topicId, partition: partition.partition })
+    this.#rounds = new ReplicaTask('uploading', partition, shared)
+    this.#sweeps = new ReplicaTask('deleting unreferenced objects', partition, shared)
+    this.#trims = new ReplicaTask('removing uploaded segments', partition, shared)
+  }
+
+  /** Starts the work that is due. */
+  tick(pressure: DiskPressure): void {
+    const { history, partition } = this
+    const pendingBytes = history.mode === 'copy' ? history.pendingBytes : 0
+    if (pendingBytes === 0) this.#pendingSinceMs = null
+    else this.#pendingSinceMs ??= this.#shared.host.clock.monotonicMs()
+    if (!partition.isServing) this.stopLeading()
+    else if (this.#rounds.isReady && this.#isRoundDue(pendingBytes, pressure))
+      this.#rounds.start(() => this.#runRound())
+    this.#trimIfDue(pressure)
+  }
+
+  /**
+   * Uploads all records that are decided now. Errors: NOT_LEADER_OR_FOLLOWER; those of a round.
+   * @returns the end of the history.
+   */
+  async sync(): Promise<number> {
+    const { history } = this
+    const { decidedEnd } = history
+    const endOffset = (): number => history.pointer?.endOffset ?? 0
+    while (history.mode === 'copy' && history.pendingBytes > 0 && endOffset() < decidedEnd) {
+      await this.#rounds.run(() => this.#runRound())
+    }
+    return endOffset()
+  }
+
+  /**
+   * Stores a pointer from the leader. The first one of each leader is accepted only if its manifest is in this broker's
+   * bucket, so that a broker with another bucket cannot make others trim.
+   * @returns whether this replica now has this pointer or a later one. Errors: the store's.
+   */
+  async accept(pointer: Pointer): Promise<boolean> {
+    const { history } = this
+    const hasSameWriter = history.isShared && epochOfStamp(history.pointer!.stamp) === epochOfStamp(pointer.stamp)
+    if (!hasSameWriter && pointer.stamp > (history.pointer?.stamp ?? '')) await this.#verify(pointer)
+    const own = history.pointer
+    if (own !== null && own.stamp > pointer.stamp) return true
+    if (own?.stamp === pointer.stamp && own.sweepFromMs === pointer.sweepFromMs && history.isShared) return true
+    // While a leader uploads the log again, this replica's older pointer is the only one that covers its removed segments.
+    const hasRemoteOnly = history.logStartOffset < history.localStartOffset
+    if (hasRemoteOnly && pointer.endOffset > 0 && pointer.endOffset < history.localStartOffset) return false
+    await history.storePointer(pointer, true)
+    this.#pendingSinceMs = null
+    this.#trimIfDue(this.#shared.host.diskPressure())
+    return true
+  }
+
+  /** Records that a majority of the replicas has accepted this leader's pointer. Errors: those of the Raft state. */
+  async markShared(): Promise<void> {
+    const { history } = this
+    if (history.pointer === null || history.isShared) return
+    await history.storePointer(history.pointer, true)
+    this.#trimIfDue(this.#shared.host.diskPressure())
+  }
+
+  /** Cancels the requests of rounds and sweeps. */
+  stopLeading(): void {
+    this.#writerAbort?.abort()
+    this.#rounds.reset()
+    this.#sweeps.reset()
+    this.#missingCount = 0
+  }
+
+  status(): TieredReplicaStatus {
+    const { history, partition } = this
+    const { pointer, mode, logStartOffset } = history
+    const missing = `${this.#missingCount} objects that the manifest names are missing from ${this.#store.url}`
+    const problem = this.#rounds.problem ?? this.#trims.problem ?? this.#sweeps.problem
+    return {
+      topic: partition.topic,
+      topicId: this.#topicId,
+      partition: partition.partition,
+      isLeader: partition.isServing,
+      mode,
+      logStartOffset,
+      localStartOffset: partition.localStartOffset,
+      remoteEndOffset: pointer?.endOffset ?? null,
+      remoteBytes: pointer?.bytes ?? 0,
+      objectCount: pointer?.objectCount ?? 0,
+      pendingBytes: mode === 'copy' ? history.pendingBytes : 0,
+      pendingAgeMs: this.#pendingAgeMs,
+      uploadIntervalMs: history.config.remoteUploadIntervalMs,
+      problem: problem ?? (this.#missingCount > 0 ? missing : null),
+    }
+  }
+
+  get #pendingAgeMs(): number {
+    return this.#pendingSinceMs === null ? 0 : Math.round(this.#shared.host.clock.monotonicMs() - this.#pendingSinceMs)
+  }
+
+  get #sweepDueMs(): number | null {
+    const fromMs = this.history.pointer?.sweepFromMs ?? null
+    if (fromMs === null || !this.#sweeps.isReady) return null
+    return Math.max(fromMs + this.#shared.deleteDelayMs, this.#sweepNotBeforeMs)
+  }
+
+  #isRoundDue(pendingBytes: number, pressure: DiskPressure): boolean {
+    const { history } = this
+    const { pointer, mode, config } = history
+    const { host, roundLimits } = this.#shared
+    const endOffset = pointer?.endOffset ?? 0
+    const inputs = {
+      ...this.#retention(),
+      mode,
+      nowMs: host.clock.nowMs(),
+      pointer,
+      pendingBytes,
+      pendingAgeMs: this.#pendingAgeMs,
+      uploadIntervalMs: config.remoteUploadIntervalMs,
+      isTrimBlocked:
+        history.wantedLocalStart(pressure, history.decidedEnd) > Math.max(endOffset, history.localStartOffset),
+      isDiskShort: pressure !== 'none',
+      deletedEnd: history.deletedEnd,
+      localBytes: history.bytesFrom(endOffset),
+      sweepDueMs: this.#sweepDueMs,
+      sinceLastRoundMs: host.clock.monotonicMs() - this.#lastRoundMs,
+    }
+    return isRoundDue(inputs, roundLimits)
+  }
+
+  #retention(): Pick<HistoryPolicy, 'retentionMs' | 'retentionBytes'> {
+    const { cleanupPolicy, retentionMs, retentionBytes } = this.history.config
+    return cleanupPolicy === 'compact' ? { retentionMs: -1, retentionBytes: -1 } : { retentionMs, retentionBytes }
+  }
+
+  async #runRound(): Promise<void> {
+    const { history } = this
+    const { host, cache, roundSlots, onPointerChanged } = this.#shared
+    await roundSlots.run(async () => {
+      const writer = this.#currentWriter()
+      const isSweepDue = host.clock.nowMs() >= (this.#sweepDueMs ?? Number.POSITIVE_INFINITY)
+      const { decidedEnd } = history
+      const startMs = host.clock.monotonicMs()
+      this.#lastRoundMs = startMs
+      const { pointer, manifest } = await writer.runRound(this.#policy(), isSweepDue).catch((error: unknown) => {
+        if (isStratalogError(error) && error.metadata['conflict'] === 'behind') this.#transferLeadership()
+        throw error
+      })
+      cache.addManifest(this.#store, pointer, manifest)
+      this.#verified = pointer
+      if (pointer.endOffset >= decidedEnd) this.#pendingSinceMs = startMs
+      await this.#storeOwnPointer(pointer)
+      if (isSweepDue) this.#sweeps.start(() => this.#sweep(writer, manifest))
+    })
+    onPointerChanged(this)
+  }
+
+  #policy(): HistoryPolicy {
+    const { mode, config } = this.history
+    const name = { topicId: this.#topicId, partition: this.partition.partition }
+    const finishedEnd = (wantedEnd: number): Promise<number> => this.#shared.host.finishedEnd(name, wantedEnd)
+    return { mode, ...this.#retention(), expirableEnd: config.unfinishedJobs === 'keep' ? finishedEnd : undefined }
+  }
+
+  /** Errors: the error for clients if this replica does not lead. */
+  #currentWriter(): HistoryWriter {
+    const { partition, history } = this
+    const { host, cache, budget, limits, signal } = this.#shared
+    const state = partition.state()
+    if (state.kind === 'unavailable') throw state.error
+    if (signal.aborted) throw new StratalogError('SHUTTING_DOWN')
+    const { leaderEpoch } = partition.bounds()
+    if (this.#writer?.leaderEpoch === leaderEpoch) return this.#writer
+    const { clusterId } = host.image()
+    invariant(clusterId !== null, 'a partition exists before its cluster')
+    this.#writerAbort?.abort()
+    this.#writerAbort = new AbortController()
+    this.#writer = new HistoryWriter({
+      store: this.#store,
+      log: history.leaderLog(leaderEpoch),
+      budget,
+      limits,
+      signal: this.#writerAbort.signal,
+      identity: { clusterId, topic: partition.topic, topicId: this.#topicId, partition: partition.partition },
+      leaderEpoch,
+      nowMs: () => host.clock.nowMs(),
+      loadManifest: (pointer) => cache.manifest(this.#store, pointer),
+    })
+    return this.#writer
+  }
+
+  /** Stores a pointer that this replica's writer has confirmed, unless a later leader's has arrived meanwhile. */
+  async #storeOwnPointer(pointer: Pointer): Promise<void> {
+    const { history } = this
+    const before = history.pointer
+    if (before === pointer || (before !== null && before.stamp > pointer.stamp)) return
+    const hasSameWriter = before !== null && epochOfStamp(before.stamp) === epochOfStamp(pointer.stamp)
+    await history.storePointer(pointer, hasSameWriter && history.isShared)
+  }
+
+  async #sweep(writer: HistoryWriter, manifest: Manifest): Promise<void> {
+    const { host, deleteDelayMs, sweepSlots, onPointerChanged } = this.#shared
+    const result = await sweepSlots.run(() => writer.sweep(manifest, deleteDelayMs))
+    if (result.kind === 'early') {
+      this.#sweepNotBeforeMs = host.clock.nowMs() + result.remainingMs
+      return
+    }
+    this.#missingCount = result.missingCount
+    await this.#storeOwnPointer(result.pointer)
+    onPointerChanged(this)
+  }
+
+  /** Lets a replica lead that may still have the records which the bucket lacks. */
+  #transferLeadership(): void {
+    const { clock, brokerId } = this.#shared.host
+    if (clock.monotonicMs() - this.#lastTransferMs < TRANSFER_INTERVAL_MS) return
+    this.#lastTransferMs = clock.monotonicMs()
+    const successor = bestSuccessor(this.partition, brokerId, () => true)
+    if (successor !== null) this.partition.transferLeadership(successor)
+  }
+
+  #trimIfDue(pressure: DiskPressure): void {
+    const { history } = this
+    const wantedStart = history.wantedLocalStart(pressure, history.uploadedEnd)
+    if (!this.#trims.isReady) return
+    if (wantedStart <= history.localStartOffset) {
+      this.#trims.reset()
+      return
+    }
+    this.#trims.start(async () => {
+      const { pointer } = history
+      if (this.#verified?.stamp !== pointer!.stamp) await this.#verify(pointer!)
+      await history.trim(pressure, pointer!.endOffset)
+    })
+  }
+
+  /** Reads the pointer's manifest from the bucket, not from the cache. */
+  async #verify(pointer: Pointer): Promise<void> {
+    const { verificationSlots, signal } = this.#shared
+    await verificationSlots.run(() => readManifest(this.#store, pointer, { signal }))
+    this.#verified = pointer
+  }
+}

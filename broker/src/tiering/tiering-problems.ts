@@ -1,0 +1,73 @@
+/** Logs the failures of tiered storage, and summarizes them for the cluster's health. */
+import { isStratalogError, messageOf, pluralize } from '@stratalog/proto'
+import type { Clock } from '../runtime/clock.ts'
+import type { EventLog } from '../runtime/event-log.ts'
+import type { TieredReplicaStatus } from './tiering-types.ts'
+
+/** A message is logged at most this often, and a failure that does not recur is reported for this long. */
+const WINDOW_MS = 60_000
+/** Uploads count as stalled after this many upload intervals, but not before the minimum. */
+const STALL_INTERVAL_COUNT = 2
+const STALL_MS_MIN = 60_000
+
+export class TieringProblems {
+  readonly #clock: Pick<Clock, 'monotonicMs'>
+  readonly #logger: EventLog
+  readonly #loggedAtMs = new Map<string, number>()
+  /** Failures that do not belong to one replica, by activity. */
+  readonly #failures = new Map<string, { readonly message: string; readonly atMs: number }>()
+
+  constructor(clock: Pick<Clock, 'monotonicMs'>, logger: EventLog) {
+    this.#clock = clock
+    this.#logger = logger
+  }
+
+  warn(fields: object, message: string, error: unknown): void {
+    const nowMs = this.#clock.monotonicMs()
+    if (nowMs - (this.#loggedAtMs.get(message) ?? Number.NEGATIVE_INFINITY) < WINDOW_MS) return
+    this.#loggedAtMs.set(message, nowMs)
+    this.#logger.warn({ ...fields, err: error, ...(isStratalogError(error) && { hint: error.hint }) }, message)
+  }
+
+  /**
+   * Records the outcome of broker-wide work.
+   * @param error null if it succeeded.
+   */
+  record(activity: string, error: unknown): void {
+    if (error === null) this.#failures.delete(activity)
+    if (error === null || isStratalogError(error, 'CANCELLED')) return
+    this.#failures.set(activity, { message: messageOf(error), atMs: this.#clock.monotonicMs() })
+    this.warn({}, `tiered storage: ${activity} fails`, error)
+  }
+
+  /** Returns a few sentences, however many partitions are affected. */
+  describe(replicas: readonly TieredReplicaStatus[], exchangeProblem: string | null): string[] {
+    const nowMs = this.#clock.monotonicMs()
+    const failing = replicas.filter(({ problem }) => problem !== null)
+    const stalled = replicas.filter((replica) => replica.problem === null && isStalled(replica))
+    const recent = [...this.#failures].filter(([, { atMs }]) => nowMs - atMs < 2 * WINDOW_MS)
+    return [
+      ...summarize(failing, ({ problem }) => problem!),
+      ...summarize(
+        stalled,
+        ({ pendingAgeMs }) => `records have waited ${Math.round(pendingAgeMs / 1000)} s for their upload`,
+      ),
+      ...(exchangeProblem === null ? [] : [exchangeProblem]),
+      ...recent.map(([activity, { message }]) => `${activity} fails: ${message}`),
+    ].map((sentence) => `tiered storage: ${sentence}`)
+  }
+}
+
+function isStalled({ isLeader, pendingAgeMs, uploadIntervalMs }: TieredReplicaStatus): boolean {
+  return isLeader && pendingAgeMs > Math.max(STALL_MS_MIN, STALL_INTERVAL_COUNT * uploadIntervalMs)
+}
+
+function summarize(
+  replicas: readonly TieredReplicaStatus[],
+  describe: (first: TieredReplicaStatus) => string,
+): string[] {
+  const [first] = replicas
+  if (first === undefined) return []
+  const others = replicas.length === 1 ? '' : ` and ${pluralize(replicas.length - 1, 'other partition')}`
+  return [`${first.topic}-${first.partition}${others}: ${describe(first)}`]
+}

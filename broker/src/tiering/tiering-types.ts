@@ -1,0 +1,60 @@
+/** The settings and dependencies of tiered storage, and the status that it reports. */
+import type { FormatLimits, ObjectStore } from '@stratalog/bucket'
+import type { BrokerContext } from '../cluster/broker-context.ts'
+import type { DiskPressure } from '../partition/replica-history.ts'
+import type { Live } from '../runtime/live.ts'
+import type { KeyValueStore } from '../storage/key-value-store.ts'
+import type { BucketRequests } from './bucket-requests.ts'
+
+export interface TieringOptions {
+  /** The root of the bucket, with deadlines and retries. Tiering closes it. */
+  readonly bucket: ObjectStore
+  /** Counts the requests to `bucket`. */
+  readonly bucketRequests: BucketRequests
+  readonly deleteDelayMs: number
+  readonly memoryBytes: number
+  /** 0 = no limit. */
+  readonly uploadBytesPerSecond: Live<number>
+  readonly downloadBytesPerSecond: Live<number>
+  /** Whether new replicas skip the part of a log that the bucket has. */
+  readonly copiesOnlyTail: Live<boolean>
+  /** Simulations use small objects and short intervals. Default: FORMAT_LIMITS. */
+  readonly limits?: FormatLimits
+  /** The minimum time between two rounds of a partition, unless they are urgent. Default 10 s. */
+  readonly roundIntervalMs?: number
+}
+
+/** What the broker core provides. */
+export interface TieringHost extends BrokerContext {
+  readonly store: KeyValueStore
+  /** Returns numbers in [0, 1). */
+  readonly random: () => number
+  readonly randomBytes: (count: number) => Buffer
+  readonly isUp: (brokerId: number) => boolean
+  readonly diskPressure: () => DiskPressure
+  /** Returns the offset, at most `wantedEnd`, below which all queue jobs are finished; 0 if that is unknown. */
+  readonly finishedEnd: (partition: { topicId: string; partition: number }, wantedEnd: number) => Promise<number>
+  readonly onFatal: (error: unknown) => void
+}
+
+/** The tiered storage state of one replica. End offsets are exclusive. */
+export interface TieredReplicaStatus {
+  readonly topic: string
+  readonly topicId: string
+  readonly partition: number
+  readonly isLeader: boolean
+  readonly mode: 'copy' | 'keep' | 'delete'
+  readonly logStartOffset: number
+  readonly localStartOffset: number
+  /** Null before the first upload. */
+  readonly remoteEndOffset: number | null
+  readonly remoteBytes: number
+  readonly objectCount: number
+  /** An estimate of the committed bytes that are not uploaded yet. */
+  readonly pendingBytes: number
+  /** How long the oldest of those has waited, as far as this broker has seen; 0 if there are none. */
+  readonly pendingAgeMs: number
+  readonly uploadIntervalMs: number
+  /** Why uploads, trimming or sweeps fail on this replica; null if they work. */
+  readonly problem: string | null
+}

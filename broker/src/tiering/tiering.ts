@@ -1,0 +1,225 @@
+/**
+ * Tiered storage on one broker: uploads, local retention, reads from the bucket, and the deletion of history. It exists
+ * only if the broker has a bucket, and its code is not loaded otherwise.
+ *
+ * Invariant: acknowledgement, replication, elections and the start of a broker never wait for the bucket.
+ */
+import { FORMAT_LIMITS } from '@stratalog/bucket'
+import { isStratalogError, StratalogError } from '@stratalog/proto'
+import type { TopicIdPartition } from '../cluster/cluster-types.ts'
+import { featureGate } from '../config/feature-levels.ts'
+import type { MetadataImage } from '../metadata/metadata-image.ts'
+import type { MetadataRecord } from '../metadata/metadata-records.ts'
+import type { ColdReads } from '../partition/cold-path.ts'
+import type { Partition } from '../partition/partition.ts'
+import { Semaphore } from '../runtime/semaphore.ts'
+import type { StoreOperation } from '../storage/key-value-store.ts'
+import { type BrokerProbe, BucketProbe } from './bucket-probe.ts'
+import type { RequestCount } from './bucket-requests.ts'
+import { CachedReads } from './cached-reads.ts'
+import { deleteDueHistories, deletedHistoryRows } from './deleted-histories.ts'
+import { HistoryCache } from './history-cache.ts'
+import { partitionStore } from './history-directories.ts'
+import { PointerExchange } from './pointer-exchange.ts'
+import { RateLimit } from './rate-limit.ts'
+import type { SharedTiering } from './shared-tiering.ts'
+import { TieredReplica } from './tiered-replica.ts'
+import { TieringProblems } from './tiering-problems.ts'
+import type { TieredReplicaStatus, TieringHost, TieringOptions } from './tiering-types.ts'
+import { UploadMemory } from './upload-memory.ts'
+
+const TICK_MS = 500
+const ROUND_INTERVAL_MS = 10_000
+const DELETION_INTERVAL_MS_MAX = 60_000
+const IN_FLIGHT_MAX = { rounds: 32, sweeps: 2, verifications: 16 }
+/** The shares of `remote.storage.memory.bytes`. */
+const MEMORY_SHARES = { uploads: 1 / 4, index: 1 / 8, blocks: 5 / 8 }
+
+export class Tiering {
+  readonly coldReads: ColdReads
+  readonly #host: TieringHost
+  readonly #options: TieringOptions
+  readonly #shared: SharedTiering
+  readonly #uploadMemory: UploadMemory
+  readonly #exchange: PointerExchange
+  readonly #probe: BucketProbe
+  readonly #problems: TieringProblems
+  readonly #replicas = new Map<Partition, TieredReplica>()
+  readonly #tasks = new Set<Promise<void>>()
+  readonly #abort = new AbortController()
+  #cancelTimers: readonly (() => void)[] = []
+  #isDeletingHistories = false
+
+  constructor(host: TieringHost, options: TieringOptions) {
+    this.#host = host
+    this.#options = options
+    this.#problems = new TieringProblems(host.clock, host.logger)
+    this.#uploadMemory = new UploadMemory(options.memoryBytes * MEMORY_SHARES.uploads)
+    this.#shared = this.#newShared()
+    const { cache, storeOf } = this.#shared
+    this.coldReads = new CachedReads({ cache, storeOf, copiesOnlyTail: options.copiesOnlyTail })
+    this.#exchange = new PointerExchange(this.#shared, (partition) => this.#find(partition))
+    this.#probe = new BucketProbe(host, options.bucket)
+  }
+
+  /** The bucket's location, without credentials. */
+  get url(): string {
+    return this.#options.bucket.url
+  }
+
+  get requestCounts(): readonly RequestCount[] {
+    return this.#options.bucketRequests.counts
+  }
+
+  /** The memory that upload buffers and caches use now. */
+  get memoryBytes(): number {
+    return this.#uploadMemory.usedBytes + this.#shared.cache.usedBytes
+  }
+
+  /** Starts the background work. Call it once the partitions are open. */
+  start(): void {
+    const { clock } = this.#host
+    const deletionIntervalMs = Math.min(DELETION_INTERVAL_MS_MAX, this.#options.deleteDelayMs / 2)
+    this.#cancelTimers = [
+      clock.every(TICK_MS, () => this.#tick()),
+      clock.every(deletionIntervalMs, () => this.#deleteHistories()),
+    ]
+  }
+
+  /** Cancels all requests, and waits for the background work to end. */
+  async close(): Promise<void> {
+    for (const cancel of this.#cancelTimers) cancel()
+    this.#abort.abort()
+    for (const replica of this.#replicas.values()) replica.stopLeading()
+    await this.#options.bucket.close()
+    while (this.#tasks.size > 0) await Promise.all(this.#tasks)
+  }
+
+  /** Returns the key-value rows that must be written atomically with these metadata records. */
+  extraWrites(records: readonly MetadataRecord[], before: MetadataImage): readonly StoreOperation[] {
+    return deletedHistoryRows(records, before, this.#host.clock.nowMs())
+  }
+
+  /** The status of this broker's replicas that are or were tiered. */
+  statuses(): TieredReplicaStatus[] {
+    return Array.from(this.#replicas.values(), (replica) => replica.status())
+  }
+
+  /** Describes this broker's current failures, one sentence each. */
+  problems(): readonly string[] {
+    return this.#problems.describe(this.statuses(), this.#exchange.problem)
+  }
+
+  /**
+   * Uploads the committed records of a partition that this broker leads.
+   * @returns the end of its history. Errors: NOT_LEADER_OR_FOLLOWER; the bucket's.
+   */
+  async sync(partition: TopicIdPartition): Promise<number> {
+    const replica = this.#find(partition)
+    if (replica === null || !replica.partition.isServing) throw new StratalogError('NOT_LEADER_OR_FOLLOWER')
+    return await replica.sync()
+  }
+
+  /** Tests the bucket from every live broker. */
+  probeCluster(): Promise<readonly BrokerProbe[]> {
+    return this.#probe.probeCluster()
+  }
+
+  #tick(): void {
+    const { registry, image, diskPressure } = this.#host
+    this.#shared.cache.tick()
+    if (!featureGate(() => image().featureLevel).allows('remote-storage')) return
+    const open = new Set<Partition>()
+    for (const partition of registry.all()) if (this.#replicaOf(partition) !== null) open.add(partition)
+    const pressure = diskPressure()
+    for (const [partition, replica] of this.#replicas) {
+      if (open.has(partition)) replica.tick(pressure)
+      else {
+        replica.stopLeading()
+        this.#replicas.delete(partition)
+      }
+    }
+    this.#exchange.publish(this.#replicas.values())
+  }
+
+  #find({ topicId, partition }: TopicIdPartition): TieredReplica | null {
+    const { image, registry } = this.#host
+    const topic = image().topicsById.get(topicId)
+    const found = topic === undefined ? null : registry.get(topic.name, partition, Buffer.from(topicId, 'hex'))
+    return found === null || isStratalogError(found) ? null : this.#replicaOf(found)
+  }
+
+  /** Returns null for a partition that was never tiered, has failed, or whose topic is being deleted. */
+  #replicaOf(partition: Partition): TieredReplica | null {
+    const { history } = partition
+    if (history === null || this.#abort.signal.aborted || partition.anyReplicaState().kind !== 'serving') return null
+    const known = this.#replicas.get(partition)
+    if (known !== undefined) return known
+    if (!this.#host.image().topicsById.has(partition.topicId.toString('hex'))) return null
+    const replica = new TieredReplica(partition, history, this.#shared)
+    this.#replicas.set(partition, replica)
+    return replica
+  }
+
+  #deleteHistories(): void {
+    if (this.#isDeletingHistories) return
+    this.#isDeletingHistories = true
+    const { bucket, deleteDelayMs } = this.#options
+    const deleting = deleteDueHistories(this.#host, bucket, deleteDelayMs, this.#abort.signal).then(
+      () => this.#problems.record('deleting the history of deleted topics', null),
+      (error: unknown) => this.#problems.record('deleting the history of deleted topics', error),
+    )
+    void this.#track(
+      deleting.finally(() => {
+        this.#isDeletingHistories = false
+      }),
+    )
+  }
+
+  #track(task: Promise<void>): Promise<void> {
+    this.#tasks.add(task)
+    void task.then(() => this.#tasks.delete(task))
+    return task
+  }
+
+  #newShared(): SharedTiering {
+    const host = this.#host
+    const { clock } = host
+    const {
+      bucket,
+      memoryBytes,
+      deleteDelayMs,
+      limits = FORMAT_LIMITS,
+      roundIntervalMs = ROUND_INTERVAL_MS,
+    } = this.#options
+    const { signal } = this.#abort
+    const uploadRate = new RateLimit(clock, this.#options.uploadBytesPerSecond, signal)
+    const cache = new HistoryCache({
+      indexBytes: memoryBytes * MEMORY_SHARES.index,
+      blockBytes: memoryBytes * MEMORY_SHARES.blocks,
+      clock,
+      rate: new RateLimit(clock, this.#options.downloadBytesPerSecond, signal),
+      signal,
+      onFailed: (error) => this.#problems.record('reading from the bucket', error),
+    })
+    return {
+      host,
+      cache,
+      budget: { reserve: (bytes) => this.#uploadMemory.reserve(bytes), pace: (bytes) => uploadRate.pace(bytes) },
+      limits,
+      roundLimits: { objectBytesMax: limits.objectBytesMax, intervalMs: roundIntervalMs },
+      deleteDelayMs,
+      roundSlots: new Semaphore(IN_FLIGHT_MAX.rounds),
+      sweepSlots: new Semaphore(IN_FLIGHT_MAX.sweeps),
+      verificationSlots: new Semaphore(IN_FLIGHT_MAX.verifications),
+      signal,
+      storeOf: (partition) => partitionStore(bucket, host.image(), partition),
+      track: (task) => this.#track(task),
+      warn: (fields, message, error) => this.#problems.warn(fields, message, error),
+      onPointerChanged: ({ partition }) => {
+        const replica = this.#replicas.get(partition)
+        if (replica !== undefined && !signal.aborted) this.#exchange.publish([replica])
+      },
+    }
+  }
+}

@@ -1,0 +1,114 @@
+/** Tiered storage with several replicas: elections, new replicas, and brokers that cannot use the bucket. */
+import assert from 'node:assert/strict'
+import { join } from 'node:path'
+import { suite, test } from 'node:test'
+import { pathToFileURL } from 'node:url'
+import { clientBatch } from '@stratalog/broker/testing'
+import { until } from '@stratalog/test-support'
+import { eventually } from '../backup/backup-test-cluster.ts'
+import { TemporaryDirectory } from '../temporary-directory.ts'
+import { produce } from './kafka-reads.ts'
+import { TieredCluster } from './tiered-cluster.ts'
+
+const BROKER_IDS = [1, 2, 3]
+
+async function lead(cluster: TieredCluster, topic: string, brokerId: number): Promise<void> {
+  await eventually(() => cluster.client.admin.transferLeader(topic, 0, brokerId))
+}
+
+suite('tiered replicas', { concurrency: true }, () => {
+  test('leadership moves back and forth during uploads; every replica trims, and every record is read once', async () => {
+    await using cluster = await TieredCluster.start({ brokerCount: 3 })
+    await cluster.createTopic('t')
+    const written: string[] = []
+    for (const held of ['.log', '.json', '.log']) {
+      const leaderId = await cluster.leaderId('t')
+      const isHeld = ({ brokerId, kind, key }: { brokerId: number; kind: string; key: string }): boolean =>
+        brokerId === leaderId && kind === 'put' && key.endsWith(held)
+      cluster.faults.requests.length = 0
+      const release = cluster.faults.hold(isHeld)
+      written.push(...(await cluster.write('t', 300, 5000)))
+      await until(() => cluster.faults.requests.some(isHeld))
+      await lead(cluster, 't', (leaderId % 3) + 1)
+      release()
+    }
+    const end = await cluster.offset('t', 'latest')
+    await until(() => BROKER_IDS.every((brokerId) => cluster.firstSegment(brokerId, 't')! >= end))
+    for (const brokerId of BROKER_IDS) {
+      await lead(cluster, 't', brokerId)
+      assert.deepEqual(await cluster.records('t'), written)
+    }
+  })
+
+  test('a new replica copies only the tail, and still knows producers and deletions', async () => {
+    await using cluster = await TieredCluster.start({ brokerCount: 2 })
+    await cluster.createTopic('t', { 'local.retention.ms': '-1' }, 1)
+    const source = await cluster.leaderId('t')
+    const target = 3 - source
+    const batch = (producerEpoch: number, baseSequence: number): Buffer =>
+      clientBatch('r', { recordCount: 10, producerId: 7, producerEpoch, baseSequence })
+    using first = await cluster.connectToLeader('t')
+    assert.deepEqual([await produce(first, 't', batch(0, 0)), await produce(first, 't', batch(1, 0))], [0, 10])
+    await until(async () => (await cluster.offset('t', 'pending')) === 20)
+    cluster.faults.hold(({ kind }) => kind === 'put')
+    await cluster.client.admin.deleteRecords({ topic: 't', partition: 0, beforeOffset: 5 })
+    await cluster.client.admin.movePartition({ topic: 't', partition: 0, replicas: [target] })
+    await until(() => cluster.firstSegment(source, 't') === null)
+    assert.equal(cluster.firstSegment(target, 't'), 20)
+    for (const restarts of [false, true]) {
+      if (restarts) await cluster.restart()
+      using kafka = await cluster.connectToLeader('t')
+      assert.equal(await produce(kafka, 't', batch(1, 0)), 10, 'a retry gets its first offset')
+      assert.equal(await produce(kafka, 't', batch(0, 10)), 'INVALID_PRODUCER_EPOCH')
+      assert.deepEqual([await cluster.offset('t', 'earliest'), await cluster.offset('t', 'latest')], [5, 20])
+      assert.equal((await cluster.records('t')).length, 15)
+    }
+  })
+
+  test('a broker with another bucket trims nothing, as follower or leader, and reports why', async () => {
+    using other = new TemporaryDirectory()
+    let strayId = 0
+    const strayUrl = pathToFileURL(join(other.path, 'bucket')).href
+    const settingsOf = (brokerId: number) => (brokerId === strayId ? { 'remote.storage.url': strayUrl } : {})
+    await using cluster = await TieredCluster.start({ brokerCount: 3, settingsOf })
+    await cluster.createTopic('t')
+    const leaderId = await cluster.leaderId('t')
+    strayId = (leaderId % 3) + 1
+    await cluster.brokers[strayId - 1]!.restart()
+    await assert.rejects(cluster.createTopic('u'), {
+      code: 'INVALID_CONFIG',
+      message: /does not see what another broker/,
+    })
+    const written = await cluster.write('t', 100)
+    await cluster.waitUntilOffloaded('t')
+    await until(async () => /cannot be read, so no segments are removed/.test(await cluster.problems()))
+
+    await lead(cluster, 't', strayId)
+    written.push(...(await cluster.write('t', 100)))
+    const end = await cluster.offset('t', 'latest')
+    await until(async () => (await cluster.offset('t', 'pending')) === end)
+    await lead(cluster, 't', leaderId)
+    await cluster.waitUntilOffloaded('t')
+    assert.equal(cluster.firstSegment(strayId, 't'), 0)
+    assert.deepEqual(await cluster.records('t'), written)
+  })
+
+  test('idle partitions cause no request, even after a restart and an election', async () => {
+    await using cluster = await TieredCluster.start({ brokerCount: 3 })
+    for (const topic of ['empty', 'uploaded', 'busy']) await cluster.createTopic(topic)
+    await cluster.write('uploaded', 10)
+    await until(() => BROKER_IDS.every((brokerId) => cluster.firstSegment(brokerId, 'uploaded')! >= 10))
+    cluster.faults.requests.length = 0
+    await cluster.restart()
+    await cluster.leaderId('uploaded')
+    // Two uploads of another topic take several ticks.
+    for (let count = 0; count < 2; count++) {
+      await cluster.write('busy', 1)
+      await cluster.waitUntilOffloaded('busy')
+    }
+    assert.deepEqual(
+      cluster.faults.requests.filter(({ key }) => !key.includes('/busy/')),
+      [],
+    )
+  })
+})
