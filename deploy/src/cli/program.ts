@@ -4,6 +4,7 @@ import { Command } from 'commander'
 import { aclCommand } from './commands/acl.ts'
 import { backupCommand, restoreCommand } from './commands/backup.ts'
 import { brokerCommand } from './commands/broker.ts'
+import { bucketCommand } from './commands/bucket.ts'
 import { clusterCommand } from './commands/cluster.ts'
 import { completionCommand } from './commands/completion.ts'
 import { consumeCommand } from './commands/consume.ts'
@@ -57,6 +58,7 @@ export function createProgram(): Command {
     topCommand(),
     partitionCommand(),
     segmentCommand(),
+    bucketCommand(),
     securityCommand(),
     profileCommand(),
     completionCommand(),
