@@ -20,6 +20,7 @@ import type { PartitionQueue } from './partition-queue.ts'
 import type { ProducerBatch } from './producer-batch.ts'
 import type { BatchAck } from './record-ack.ts'
 import type { SenderEnvironment, SenderQueues } from './sender-environment.ts'
+import { TopicRenames } from './topic-renames.ts'
 import type { LostRecords } from './unconfirmed-batches.ts'
 
 /**
@@ -66,6 +67,7 @@ export class Sender {
   /** The same streams by address object, to avoid formatting the address. */
   readonly #streamsByAddress = new WeakMap<BrokerAddress, LeaderStream>()
   readonly #lookups: LeaderLookups
+  readonly #renames = new TopicRenames()
   #isScanScheduled = false
   /** The queues are not scanned again before this time, in ms since 1970. */
   #nextScanMs = 0
@@ -192,7 +194,11 @@ export class Sender {
       if (stream.retryAtMs > nowMs) this.#lookups.request(queue)
       return false
     }
-    const identities = queue.identities ?? this.#options.idempotence
+    const { idempotence } = this.#options
+    if (idempotence?.current && this.#renames.isRenamed(queue.topic, leader.topicId)) {
+      idempotence.renew(idempotence.current)
+    }
+    const identities = queue.identities ?? idempotence
     const batch = queue.take(nowMs, identities?.current ?? null)
     if (batch === null) {
       identities?.renew(queue.identityToRenew)

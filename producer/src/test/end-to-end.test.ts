@@ -38,6 +38,16 @@ test('partitions that were added through the same client can be used immediately
   assert.equal((await producer.send({ topic: name, value: 'after', partition: 2 })).partition, 2)
 })
 
+test('a topic that was undeleted under another name does not take new records for duplicates', async () => {
+  const name = await topic('former', 1)
+  await using producer = createProducer(client)
+  await producer.send({ topic: name, value: 'first' })
+  await client.admin.deleteTopic(name)
+  await client.admin.undeleteTopic({ name, newName: 'renamed' })
+  await producer.send({ topic: 'renamed', value: 'second' })
+  assert.deepEqual(await valuesByPartition(client, 'renamed'), [['first', 'second']])
+})
+
 test('a record is read back as it was sent: key, value, headers, timestamp, nulls', async () => {
   const name = await topic('whole-records', 1)
   await using producer = createProducer(client)
