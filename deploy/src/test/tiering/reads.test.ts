@@ -1,9 +1,10 @@
 /** Clients of every protocol read a tiered topic as they would an untiered one. */
 import assert from 'node:assert/strict'
 import { suite, test } from 'node:test'
-import { clientBatch, requestHttp } from '@stratalog/broker/testing'
+import { clientBatch, openTransaction, requestHttp, WireClient } from '@stratalog/broker/testing'
 import { clusterSource, createQueue, planReplay, readSplit } from '@stratalog/consumer'
 import { kafkaErrorName } from '@stratalog/kafka'
+import { TransactionsService } from '@stratalog/proto'
 import { until } from '@stratalog/test-support'
 import { epochEnd, fetch, listOffset, produce, readCommitted, SPECIAL_TIMESTAMPS } from './kafka-reads.ts'
 import { TieredCluster } from './tiered-cluster.ts'
@@ -30,7 +31,7 @@ suite('reads from the bucket', { concurrency: true }, () => {
     using kafka = await cluster.connectToLeader('t')
     assert.deepEqual(await readCommitted(kafka, 't', 0), offsetsOf(written))
     assert.equal(await epochEnd(kafka, 't', 1), remoteEnd, 'a reader in an old epoch must not see a truncation')
-    const response = await requestHttp(cluster.bootstrap, '/v1/topics/t/partitions/0/records?offset=1500&limit=1')
+    const response = await requestHttp(cluster.bootstrap, '/v1/topics/t/records?partition=0&from=1500&limit=1')
     assert.match(response.text, /"k1500"/)
     const source = clusterSource(cluster.client)
     const { splits } = await planReplay(source, { topics: ['t'], splitBytes: 4 * 1024 * 1024 })
@@ -80,43 +81,40 @@ suite('reads from the bucket', { concurrency: true }, () => {
   test('aborted records stay hidden, and a Kafka client reaches the end of a log that ends with them', async () => {
     await using cluster = await TieredCluster.start()
     await cluster.createTopic('t')
-    const transact = (
-      key: string,
-      commits: boolean,
-      between = async (): Promise<void> => undefined,
-    ): Promise<unknown> =>
-      cluster.producer
-        .transaction(
-          async (tx) => {
-            for (let count = 0; count < 6; count++) await tx.send({ topic: 't', key, value: Buffer.alloc(400_000) })
-            await cluster.producer.flush()
-            await between()
-            if (!commits) throw new Error('abort')
-          },
-          { timeoutMs: 60_000 },
-        )
-        .catch((error: Error) => assert.equal(error.message, 'abort'))
-    await transact('committed', true)
-    await transact('aborted', false)
-    await transact('committed', true, async () => {
-      await until(async () => (await cluster.offset('t', 'earliestLocal')) > 0)
-      assert.ok((await cluster.offset('t', 'pending')) <= 14, 'an open transaction was uploaded')
-    })
-    await transact('aborted', false)
-    const check = async (): Promise<void> => {
-      const records = await cluster.records('t')
-      assert.deepEqual(
-        records.map((record) => record.split(' ')[1]),
-        Array(12).fill('committed'),
-      )
-      using kafka = await cluster.connectToLeader('t')
-      assert.deepEqual(await readCommitted(kafka, 't', 0), offsetsOf(records))
+    using wire = new WireClient(cluster.bootstrap)
+    const begin = async (): Promise<(commit: boolean) => Promise<void>> => {
+      const transaction = await openTransaction(wire, 't')
+      return async (commit) => {
+        const endings = [{ transaction, commit, partitions: [{ topic: 't', partition: 0 }] }]
+        assert.equal((await wire.call(TransactionsService.end, { endings })).ended[0]!.error ?? null, null)
+      }
     }
-    await until(async () => (await cluster.records('t')).length === 12)
-    await check()
-    await until(async () => (await cluster.offset('t', 'latest')) === 28)
+    const waitForMarkers = (): Promise<void> =>
+      until(async () => (await wire.call(TransactionsService.list, {})).transactions.length === 0)
+    const check = async (expected: readonly number[]): Promise<void> => {
+      assert.deepEqual(offsetsOf(await cluster.records('t')), expected)
+      using kafka = await cluster.connectToLeader('t')
+      assert.deepEqual(await readCommitted(kafka, 't', 0), expected)
+    }
+    const writeOne = async (): Promise<number> => offsetsOf(await cluster.write('t', 1))[0]!
+    const [endCommitted, endAborted] = [await begin(), await begin()]
+    const expected = [0, await writeOne()]
+    await endCommitted(true)
+    await until(async () => (await cluster.offset('t', 'pending')) > 0)
+    assert.equal(await cluster.offset('t', 'pending'), 1, 'an open transaction was uploaded')
+    await endAborted(false)
+    await waitForMarkers()
     await cluster.waitUntilOffloaded('t')
-    await check()
+
+    const release = cluster.faults.hold(({ kind }) => kind === 'put')
+    await (await begin())(false)
+    expected.push(await writeOne())
+    await (await begin())(false)
+    await waitForMarkers()
+    await check(expected)
+    release()
+    await cluster.waitUntilOffloaded('t')
+    await check(expected)
   })
 
   test('a slow download outlives its fetch, and does not delay another partition in it', async () => {
