@@ -41,6 +41,7 @@ export type Environment = Readonly<Record<string, string | undefined>>
 
 const PARAMETERS: readonly string[] = ['endpoint', 'region', 'credentials']
 const BUCKET_NAME = /^[a-zA-Z0-9][a-zA-Z0-9._-]{1,254}$/
+const DOT_SEGMENT = /^[^?]*\/(\.|%2e){1,2}([/?]|$)/i
 const URL_HINT = 'Use s3://BUCKET/PREFIX or file:///DIRECTORY.'
 
 /** Whether the text has a URL scheme, supported or not, and so is not a path. */
@@ -69,6 +70,8 @@ export function parseBucketUrl(text: string, options: S3Options = {}, env: Envir
   }
   if (url === null) return reject('it is not a URL')
   if (url.hash !== '') return reject('it has a fragment')
+  // URL parsing would resolve these segments silently. In S3 they are part of the key.
+  if (url.protocol === 's3:' && DOT_SEGMENT.test(text)) return reject('its prefix has a segment . or ..')
   if (url.protocol === 's3:') return s3LocationOf(url, options, env, reject)
   if (url.protocol !== 'file:') {
     const hint = `${URL_HINT} The address of an S3-compatible store is its endpoint.`
@@ -88,6 +91,8 @@ function s3LocationOf(url: URL, options: S3Options, env: Environment, reject: (r
   if (!BUCKET_NAME.test(url.host)) reject('a bucket name has 2 to 255 letters, digits, dots, hyphens or underscores')
   const unknown = [...url.searchParams.keys()].find((name) => !PARAMETERS.includes(name))
   if (unknown !== undefined) reject(`it has the parameter ${unknown}; allowed are ${PARAMETERS.join(', ')}`)
+  const repeated = PARAMETERS.find((name) => url.searchParams.getAll(name).length > 1)
+  if (repeated !== undefined) reject(`it has the parameter ${repeated} twice`)
   const path = decodePath(url.pathname)?.replace(/^\/|\/+$/g, '') ?? reject('it has an invalid percent-encoding')
   if (path !== '' && !isValidKey(path)) reject('its prefix has an empty segment or a backslash')
   const option = (name: keyof S3Options): string | undefined => url.searchParams.get(name) || options[name] || undefined
@@ -113,7 +118,7 @@ function decodePath(path: string): string | null {
 function checkEndpoint(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : null
   const isHttp = url?.protocol === 'http:' || url?.protocol === 'https:'
-  if (isHttp && url.username === '' && url.password === '' && url.search === '') return text.replace(/\/+$/, '')
+  if (isHttp && url.username === '' && url.password === '' && !/[?#]/.test(text)) return text.replace(/\/+$/, '')
   const message = 'the S3 endpoint must be an http:// or https:// address without credentials or parameters'
   throw invalid('endpoint', message, 'For example: http://127.0.0.1:9000')
 }

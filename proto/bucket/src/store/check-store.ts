@@ -17,6 +17,8 @@ type Step = readonly [name: string, run: () => Promise<boolean>]
 const OBJECT_BYTES = 512 * 1024
 const RANGE = { start: 1000, length: 3000 }
 const LISTED_COUNT = 5
+/** Bounds the deletions at the end, which also follow a failure or a cancellation. */
+const CLEANUP_TIMEOUT_MS = 2000
 
 /**
  * Runs the checks in order, and stops at the first that fails. Errors: CANCELLED.
@@ -38,7 +40,8 @@ export async function checkStore(
       if (error !== null) break
     }
   } finally {
-    await Promise.allSettled([...written].map((key) => store.delete(key)))
+    const signal = AbortSignal.timeout(CLEANUP_TIMEOUT_MS)
+    await Promise.allSettled([...written].map((key) => store.delete(key, { signal })))
   }
   return results
 }
@@ -64,8 +67,9 @@ function stepsOf(store: ObjectStore, prefix: string, written: Set<string>, optio
   }
   const remove = async (): Promise<boolean> => {
     await store.delete(key, options)
+    if (await isListed(key)) return false
     written.delete(key)
-    return !(await isListed(key))
+    return true
   }
   const isReportedMissing = (error: unknown): boolean => {
     if (isStratalogError(error, 'OBJECT_NOT_FOUND')) return true

@@ -6,7 +6,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import type { Dirent } from 'node:fs'
-import { mkdir, open, readdir, rename, rmdir, stat, unlink } from 'node:fs/promises'
+import { type FileHandle, mkdir, open, readdir, rename, rmdir, stat, unlink } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { isStratalogError, messageOf, StratalogError } from '@stratalog/proto'
 import type {
@@ -23,6 +23,8 @@ import { assertKey, assertPrefix, objectNotFound, rangeExceedsObject, requestCan
 export interface DirectoryStoreOptions {
   /** Whether only the owner may read new files and directories. Default false: the umask decides. */
   readonly isPrivate?: boolean | undefined
+  /** The most keys in one page of a listing. Default 10,000. */
+  readonly pageKeysMax?: number | undefined
 }
 
 /** Errors that an operator has to resolve. Others, such as EIO or ESTALE on a network file system, may pass. */
@@ -39,6 +41,7 @@ const PERMANENT_ERRORS: ReadonlySet<string> = new Set([
   'EPERM',
   'EROFS',
 ])
+const CREATE_ATTEMPTS_MAX = 100
 const PAGE_KEYS_MAX = 10_000
 /** Limit on concurrent `stat` calls, so that a listing does not occupy Node's thread pool. */
 const STATS_IN_FLIGHT_MAX = 4
@@ -47,12 +50,14 @@ export class DirectoryStore implements ObjectStore {
   readonly url: string
   readonly #fileMode: number
   readonly #directoryMode: number
+  readonly #pageKeysMax: number
 
   /** @param root an absolute path. The first PUT creates it. */
-  constructor(root: string, { isPrivate = false }: DirectoryStoreOptions = {}) {
+  constructor(root: string, { isPrivate = false, pageKeysMax = PAGE_KEYS_MAX }: DirectoryStoreOptions = {}) {
     this.url = root
     this.#fileMode = isPrivate ? 0o600 : 0o666
     this.#directoryMode = isPrivate ? 0o700 : 0o777
+    this.#pageKeysMax = pageKeysMax
   }
 
   put(key: string, body: Buffer, options: RequestOptions = {}): Promise<void> {
@@ -60,9 +65,8 @@ export class DirectoryStore implements ObjectStore {
     const path = join(this.url, key)
     const temporary = `${path}.${randomBytes(4).toString('hex')}.tmp`
     return this.#request('put', path, options, async () => {
-      await this.#makeDirectory(dirname(path))
+      const file = await this.#createFile(temporary)
       try {
-        const file = await open(temporary, 'wx', this.#fileMode)
         try {
           await file.writeFile(body)
           await file.sync()
@@ -107,7 +111,7 @@ export class DirectoryStore implements ObjectStore {
       const keys: string[] = []
       let nextToken: string | null = null
       for await (const key of this.#keysAfter(prefix, token, isShallow)) {
-        if (keys.length === PAGE_KEYS_MAX) {
+        if (keys.length === this.#pageKeysMax) {
           nextToken = keys.at(-1)!
           break
         }
@@ -159,6 +163,18 @@ export class DirectoryStore implements ObjectStore {
       }
     }
     return objects
+  }
+
+  /** Creates a file and its directory. A concurrent DELETE may remove that directory while it is empty. */
+  async #createFile(path: string): Promise<FileHandle> {
+    for (let attemptCount = 1; ; attemptCount++) {
+      try {
+        await this.#makeDirectory(dirname(path))
+        return await open(path, 'wx', this.#fileMode)
+      } catch (error) {
+        if (codeOf(error) !== 'ENOENT' || attemptCount === CREATE_ATTEMPTS_MAX) throw error
+      }
+    }
   }
 
   /** Creates a directory and its parents durably. */

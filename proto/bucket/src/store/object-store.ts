@@ -61,7 +61,7 @@ export interface ObjectStore {
   list(prefix: string, options?: ListOptions): Promise<ListPage>
   /** Succeeds if the object does not exist. */
   delete(key: string, options?: RequestOptions): Promise<void>
-  /** Releases connections and threads. Requests in flight may fail. */
+  /** Releases connections and threads. Requests in flight may fail with CANCELLED. */
   close(): Promise<void>
 }
 

@@ -18,8 +18,8 @@ export interface AttemptReport {
 
 export interface RetryOptions {
   /**
-   * How long a request is retried, in ms. Until the store has responded once, a request has only
-   * {@link ATTEMPTS_MIN} attempts, so that a wrong address fails quickly.
+   * How long a request is retried, in ms. Until one request has succeeded, each has only {@link ATTEMPTS_MIN}
+   * attempts, so that a wrong address fails quickly.
    */
   readonly retryTimeoutMs: number
   readonly clock: {
@@ -42,6 +42,8 @@ export class RetryingStore implements ObjectStore {
   readonly url: string
   readonly #store: ObjectStore
   readonly #options: RetryOptions
+  /** The functions that end the current attempts and backoff delays. */
+  readonly #interrupts = new Set<() => void>()
   #hasResponded = false
   #isClosed = false
 
@@ -68,8 +70,10 @@ export class RetryingStore implements ObjectStore {
     return this.#retry('delete', key, 0, options, (signal) => this.#store.delete(key, { signal }))
   }
 
+  /** Requests in flight fail with CANCELLED. */
   close(): Promise<void> {
     this.#isClosed = true
+    for (const interrupt of this.#interrupts) interrupt()
     return this.#store.close()
   }
 
@@ -115,35 +119,45 @@ export class RetryingStore implements ObjectStore {
     return new Promise((resolve, reject) => {
       const cleanUp = (): void => {
         cancelTimer()
-        signal?.removeEventListener('abort', cancel)
+        stopListening()
       }
       const abandon = (error: StratalogError): void => {
         cleanUp()
         controller.abort()
         reject(error)
       }
-      const cancel = (): void => abandon(requestCancelled())
       const cancelTimer = this.#options.clock.schedule(Math.ceil(deadlineMs), () => {
         const url = `${this.url}/${key}`
         const message = `${kind.toUpperCase()} ${url} did not complete within ${Math.ceil(deadlineMs)} ms`
         abandon(new StratalogError('BUCKET_UNAVAILABLE', message, { metadata: { url } }))
       })
-      signal?.addEventListener('abort', cancel, { once: true })
+      const stopListening = this.#onInterrupt(signal, () => abandon(requestCancelled()))
       sending.finally(cleanUp).then(resolve, reject)
     })
   }
 
-  /** Resolves after the delay, or as soon as the signal aborts. */
-  #sleep(delayMs: number, signal: AbortSignal | undefined): Promise<void> {
-    return new Promise((resolve) => {
+  /** Resolves after the delay, or as soon as the signal aborts or the store is closed. */
+  async #sleep(delayMs: number, signal: AbortSignal | undefined): Promise<void> {
+    if (signal?.aborted || this.#isClosed) return
+    await new Promise<void>((resolve) => {
       const wake = (): void => {
         cancelTimer()
-        signal?.removeEventListener('abort', wake)
+        stopListening()
         resolve()
       }
       const cancelTimer = this.#options.clock.schedule(delayMs, wake)
-      signal?.addEventListener('abort', wake, { once: true })
+      const stopListening = this.#onInterrupt(signal, wake)
     })
+  }
+
+  /** Calls `interrupt` when the signal aborts or the store is closed, until the returned function is called. */
+  #onInterrupt(signal: AbortSignal | undefined, interrupt: () => void): () => void {
+    this.#interrupts.add(interrupt)
+    signal?.addEventListener('abort', interrupt, { once: true })
+    return () => {
+      this.#interrupts.delete(interrupt)
+      signal?.removeEventListener('abort', interrupt)
+    }
   }
 }
 

@@ -57,9 +57,15 @@ function defaultProfileOf(text: string): Map<string, string> {
 }
 
 function credentialsOf(lookUp: (name: string) => string | undefined): S3Credentials | null {
-  const accessKeyId = lookUp('aws_access_key_id')
-  const secretAccessKey = lookUp('aws_secret_access_key')
-  const sessionToken = lookUp('aws_session_token')
+  const read = (name: string): string => {
+    // A secret that was created from a file often ends in a newline.
+    const value = lookUp(name)?.trim() ?? ''
+    if (/[^ -~]/.test(value)) throw invalidCredentials(`the S3 credential ${name} must be printable ASCII`)
+    return value
+  }
+  const accessKeyId = read('aws_access_key_id')
+  const secretAccessKey = read('aws_secret_access_key')
+  const sessionToken = read('aws_session_token')
   if (!accessKeyId || !secretAccessKey) return null
   return sessionToken ? { accessKeyId, secretAccessKey, sessionToken } : { accessKeyId, secretAccessKey }
 }

@@ -10,6 +10,7 @@ interface SdkError {
   readonly $metadata?: { readonly httpStatusCode?: number }
 }
 
+const NOT_FOUND = 404
 /** Errors with a 4xx status after which the same request may succeed. */
 const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   'BadDigest',
@@ -46,8 +47,8 @@ export function statusOf(error: unknown): number | null {
 /** @param url the object or prefix of the request. */
 export function fromSdkError(cause: unknown, kind: RequestKind, url: string): StratalogError {
   const { name = 'Error', code } = (cause ?? {}) as SdkError
-  if (name === 'NoSuchKey') return objectNotFound(url)
   const status = statusOf(cause)
+  if (name === 'NoSuchKey' && status === NOT_FOUND && (kind === 'get' || kind === 'delete')) return objectNotFound(url)
   const storeCode = status === null ? (code ?? name) : name
   const detail = messageOf(cause).split('\n')[0]!.slice(0, 300)
   const origin = status === null ? storeCode : `${storeCode} (HTTP ${status})`

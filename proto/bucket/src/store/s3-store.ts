@@ -20,6 +20,7 @@ import type {
 } from './object-store.ts'
 import { credentialsProvider } from './s3-credentials.ts'
 import { fromSdkError, statusOf } from './s3-errors.ts'
+import { listPageOf } from './s3-listing.ts'
 import { assertKey, assertPrefix, objectCorrupt, rangeExceedsObject, requestCancelled } from './store-errors.ts'
 
 type Sdk = typeof import('@aws-sdk/client-s3')
@@ -69,7 +70,10 @@ export class S3Store implements ObjectStore {
         ContentLength: body.length,
         ContentMD5: createHash('md5').update(body).digest('base64'),
       })
-      await client.send(command, { abortSignal })
+      const { ETag } = await client.send(command, { abortSignal })
+      // A proxy or a web server may respond with status 200 and store nothing.
+      if (!ETag)
+        throw unavailable('put', `${this.url}/${key}`, 'the response has no ETag, so it is not from an S3 store')
     })
   }
 
@@ -107,22 +111,9 @@ export class S3Store implements ObjectStore {
         Delimiter: options.isShallow === true ? '/' : undefined,
         ContinuationToken: options.token,
       })
-      const page = await client.send(command, { abortSignal })
-      // An incomplete response must not pass for an empty or a final page.
-      if (page.IsTruncated === undefined || (page.IsTruncated && !page.NextContinuationToken)) {
-        throw unavailable('list', `${this.url}/${prefix}`, 'the response is not a complete S3 listing')
-      }
-      // Some tools create an empty object whose key ends in `/` to represent a directory.
-      const objects = (page.Contents ?? []).filter(({ Key }) => Key?.startsWith(root + prefix) && !Key.endsWith('/'))
-      return {
-        objects: objects.map(({ Key, Size, LastModified }) => ({
-          key: Key!.slice(root.length),
-          bytes: Size ?? 0,
-          modifiedMs: LastModified?.getTime() ?? 0,
-        })),
-        directories: (page.CommonPrefixes ?? []).map(({ Prefix }) => Prefix!.slice(root.length)),
-        nextToken: page.IsTruncated ? page.NextContinuationToken! : null,
-      }
+      const page = listPageOf(await client.send(command, { abortSignal }), { root, prefix, token: options.token })
+      if (page === null) throw unavailable('list', `${this.url}/${prefix}`, 'the response is not a complete S3 listing')
+      return page
     })
   }
 
@@ -211,11 +202,12 @@ function* chunksOf(body: Buffer, onProgress: () => void): Generator<Buffer> {
 
 /** Verifies that the response has the requested range, because a proxy or a store may ignore the header. */
 function checkRange(url: string, range: ByteRange, { ContentRange, ContentLength }: GetObjectCommandOutput): void {
-  const [, first, last] = /^bytes (\d+)-(\d+)\//.exec(ContentRange ?? '') ?? []
+  const [, first, last, total] = /^bytes (\d+)-(\d+)\/(\d+|\*)$/.exec(ContentRange ?? '') ?? []
   const start = first === undefined ? 0 : Number(first)
   const length = last === undefined ? ContentLength : Number(last) - start + 1
   if (start === range.start && length === range.length) return
-  if (start === range.start && length !== undefined && length < range.length) throw rangeExceedsObject(url, range)
+  const objectBytes = Number(ContentRange === undefined ? ContentLength : total)
+  if (start === range.start && objectBytes < range.start + range.length) throw rangeExceedsObject(url, range)
   throw unavailable('get', url, `the response does not have the requested ${range.length} bytes from ${range.start}`)
 }
 

@@ -90,12 +90,20 @@ class ThreadedStore implements ObjectStore {
     } finally {
       signal?.removeEventListener('abort', cancel)
       this.#pending.delete(id)
-      if (this.#pending.size === 0) worker.unref()
+      // A thread that is being terminated must keep the process alive until `close` has resolved.
+      if (this.#pending.size === 0 && !this.#isClosed) worker.unref()
     }
   }
 
   #start(): Worker {
-    const worker = new Worker(this.#entry, { workerData: this.#workerData })
+    // A thread cannot start from a file if it inherits `--input-type`, so it imports the file.
+    const worker = new Worker(`import(${JSON.stringify(this.#entry.href)})`, {
+      eval: true,
+      name: 'stratalog-bucket',
+      workerData: this.#workerData,
+      // In Jest, `process.env` is a copy that the thread would not inherit.
+      env: process.env,
+    })
     let cause: unknown = null
     worker.on('message', (message: FromStoreThread) => this.#receive(message))
     worker.on('error', (error) => {

@@ -5,3 +5,4 @@ export { MemoryStore, type MemoryStoreOptions, type StoredObject } from './memor
 export type { FaultFilter, InjectedFault, S3Fault } from './s3-faults.ts'
 export type { S3Request } from './s3-messages.ts'
 export { S3_TEST_ENV, type S3TestServer, type S3TestServerOptions, startS3TestServer } from './s3-test-server.ts'
+export { type ConformanceOptions, type ConformanceTest, STORE_CONFORMANCE } from './store-conformance.ts'

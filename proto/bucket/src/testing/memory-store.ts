@@ -1,6 +1,6 @@
 /** An object store in memory, for tests and simulations. */
-import type { GetOptions, ListOptions, ListPage, ObjectStore } from '../store/object-store.ts'
-import { assertKey, assertPrefix, objectNotFound, rangeExceedsObject } from '../store/store-errors.ts'
+import type { GetOptions, ListOptions, ListPage, ObjectStore, RequestOptions } from '../store/object-store.ts'
+import { assertKey, assertPrefix, objectNotFound, rangeExceedsObject, requestCancelled } from '../store/store-errors.ts'
 
 export interface StoredObject {
   readonly body: Buffer
@@ -26,13 +26,15 @@ export class MemoryStore implements ObjectStore {
     this.#pageKeysMax = pageKeysMax
   }
 
-  async put(key: string, body: Buffer): Promise<void> {
+  async put(key: string, body: Buffer, { signal }: RequestOptions = {}): Promise<void> {
     assertKey(key)
+    if (signal?.aborted) throw requestCancelled()
     this.objects.set(key, { body: Buffer.from(body), modifiedMs: this.#nowMs() })
   }
 
-  async get(key: string, { range }: GetOptions = {}): Promise<Buffer> {
+  async get(key: string, { range, signal }: GetOptions = {}): Promise<Buffer> {
     assertKey(key)
+    if (signal?.aborted) throw requestCancelled()
     const body = this.objects.get(key)?.body
     if (body === undefined) throw objectNotFound(`${this.url}/${key}`)
     if (range === undefined) return Buffer.from(body)
@@ -40,8 +42,9 @@ export class MemoryStore implements ObjectStore {
     return Buffer.from(body.subarray(range.start, range.start + range.length))
   }
 
-  async list(prefix: string, { isShallow = false, token = '' }: ListOptions = {}): Promise<ListPage> {
+  async list(prefix: string, { isShallow = false, token = '', signal }: ListOptions = {}): Promise<ListPage> {
     assertPrefix(prefix)
+    if (signal?.aborted) throw requestCancelled()
     const names = new Set<string>()
     for (const key of this.objects.keys()) {
       if (!key.startsWith(prefix)) continue
@@ -58,8 +61,9 @@ export class MemoryStore implements ObjectStore {
     return { objects, directories, nextToken: remaining.length > page.length ? page.at(-1)! : null }
   }
 
-  async delete(key: string): Promise<void> {
+  async delete(key: string, { signal }: RequestOptions = {}): Promise<void> {
     assertKey(key)
+    if (signal?.aborted) throw requestCancelled()
     this.objects.delete(key)
   }
 

@@ -11,14 +11,16 @@ export type S3Fault =
   | { readonly type: 'delay'; readonly ms: number }
   /** Like `delay`, but waits for a promise. */
   | { readonly type: 'hold'; readonly until: Promise<unknown> }
-  /** Stops reading the body of a PUT, or sends half of the response's body, and leaves the connection open. */
-  | { readonly type: 'stalled-body' }
+  /** Sends only half of the response's body. For a PUT: does not read the request's body before `until`, if ever. */
+  | { readonly type: 'stalled-body'; readonly until?: Promise<unknown> }
   /** Sends half of the response's body, and closes the connection. */
   | { readonly type: 'short-body' }
   /** Flips a bit in the body of a PUT before its digest is checked, or in the body of the response. */
   | { readonly type: 'wrong-bytes' }
   /** Responds to a ranged GET with the whole object. */
   | { readonly type: 'ignored-range' }
+  /** Responds to a ranged GET with only the first byte of the range. */
+  | { readonly type: 'partial-range' }
   /** Lists in descending order. Inject it for all pages of a listing. */
   | { readonly type: 'unordered-list' }
   /** Sends the first half of the response's body as if it were complete. */

@@ -57,6 +57,11 @@ export function digestError({ contentMd5 }: S3Request, body: Buffer): S3Response
   return errorResponse(400, 'BadDigest', 'Content-MD5 does not match the body.')
 }
 
+export function storedResponse({ contentMd5 }: S3Request): S3Response {
+  const etag = `"${Buffer.from(contentMd5!, 'base64').toString('hex')}"`
+  return { ...NO_CONTENT, status: 200, headers: { etag } }
+}
+
 export function objectResponse(object: StoredObject | undefined, range: string | null): S3Response {
   if (object === undefined) return errorResponse(404, 'NoSuchKey', 'The key does not exist.')
   const { body } = object

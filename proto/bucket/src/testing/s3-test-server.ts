@@ -17,6 +17,7 @@ import {
   parseRequest,
   type S3Request,
   type S3Response,
+  storedResponse,
 } from './s3-messages.ts'
 
 export interface S3TestServerOptions {
@@ -106,7 +107,7 @@ export class S3TestServer {
     if (request === null) return send(outgoing, errorResponse(501, 'NotImplemented', 'Unsupported operation.'), null)
     this.requests.push(request)
     const fault = this.#faults.take(request)
-    if (fault?.type === 'stalled-body' && request.kind === 'put') return
+    if (fault?.type === 'stalled-body' && request.kind === 'put') await (fault.until ?? new Promise(() => undefined))
     if (fault?.type === 'error') {
       const code = fault.code ?? ERROR_CODES[fault.status] ?? 'InternalError'
       return send(outgoing, errorResponse(fault.status, code, 'Injected fault.'), null)
@@ -119,9 +120,9 @@ export class S3TestServer {
     if (body === null) return
     if (fault?.type === 'delay') await sleep(fault.ms, undefined, { ref: false })
     if (fault?.type === 'hold') await fault.until
-    const isUploadDamaged = fault?.type === 'wrong-bytes' && request.kind === 'put'
-    if (isUploadDamaged) send(outgoing, this.#execute(request, withFlippedBit(body), null), null)
-    else send(outgoing, this.#execute(request, body, fault), fault)
+    const isUploadFault = request.kind === 'put' && (fault?.type === 'wrong-bytes' || fault?.type === 'stalled-body')
+    const received = fault?.type === 'wrong-bytes' ? withFlippedBit(body) : body
+    send(outgoing, this.#execute(request, received, fault), isUploadFault ? null : fault)
   }
 
   #execute(request: S3Request, body: Buffer, fault: S3Fault | null): S3Response {
@@ -134,10 +135,10 @@ export class S3TestServer {
       case 'put': {
         const error = digestError(request, body)
         if (error === null) this.objects.set(request.key, { body, modifiedMs: nowMs() })
-        return error ?? { ...NO_CONTENT, status: 200 }
+        return error ?? storedResponse(request)
       }
       case 'get':
-        return objectResponse(this.objects.get(request.key), fault?.type === 'ignored-range' ? null : request.range)
+        return objectResponse(this.objects.get(request.key), servedRange(request, fault))
       case 'list':
         return listResponse(this.objects, request, { pageKeysMax, isDescending: fault?.type === 'unordered-list' })
       case 'delete':
@@ -145,6 +146,11 @@ export class S3TestServer {
         return NO_CONTENT
     }
   }
+}
+
+function servedRange({ range }: S3Request, fault: S3Fault | null): string | null {
+  if (range === null || fault?.type === 'ignored-range') return null
+  return fault?.type === 'partial-range' ? range.replace(/(\d+)-\d*/, '$1-$1') : range
 }
 
 function send(outgoing: ServerResponse, { status, headers, body }: S3Response, fault: S3Fault | null): void {
