@@ -89,19 +89,28 @@ export class NotASegmentError extends Error {
  * Returns `path` if it is a segment file, or else the directory's segment files, sorted by base offset with `.log`
  * first. Errors: NOT_A_SEGMENT, file system errors.
  */
-export async function segmentPaths(path: string, fileSystem: FileSystem): Promise<SegmentPath[]> {
-  const parsedName = parseSegmentFileName(basename(path))
+export async function segmentPaths(
+  path: string,
+  fileSystem: FileSystem,
+  parseName: typeof parseSegmentFileName = parseSegmentFileName,
+): Promise<SegmentPath[]> {
+  const parsedName = parseName(basename(path))
   if (parsedName !== null && parsedName.kind !== 'snapshot')
     return [{ path, baseOffset: parsedName.offset, kind: parsedName.kind }]
   const found: SegmentPath[] = []
   for (const name of await listDirectory(path, fileSystem)) {
-    const file = parseSegmentFileName(name)
+    const file = parseName(name)
     if (file === null || file.kind === 'snapshot') continue
     found.push({ path: join(path, name), baseOffset: file.offset, kind: file.kind })
   }
   if (found.length === 0) throw new NotASegmentError(path)
   const order = { log: 0, index: 1, timeindex: 2, txnindex: 3 }
   return found.sort((left, right) => left.baseOffset - right.baseOffset || order[left.kind] - order[right.kind])
+}
+
+/** Also accepts the record files of backups and tiered history, whose names have a hash or a stamp after the offset. */
+function parseDumpedFileName(name: string): ReturnType<typeof parseSegmentFileName> {
+  return parseSegmentFileName(name.replace(/\.[0-9a-f-]+\.log$/, '.log'))
 }
 
 async function listDirectory(path: string, fileSystem: FileSystem): Promise<string[]> {
@@ -115,7 +124,7 @@ async function listDirectory(path: string, fileSystem: FileSystem): Promise<stri
 
 export async function* dumpSegment(path: string, options: SegmentDumpOptions = {}): AsyncGenerator<SegmentDumpEntry> {
   const { fileSystem = new NodeFileSystem(), records = false } = options
-  const files = await segmentPaths(path, fileSystem)
+  const files = await segmentPaths(path, fileSystem, parseDumpedFileName)
   const directory = dirname(files[0]!.path)
   const synced = await SyncedState.read(directory, fileSystem)
   const names = await fileSystem.readDirectory(directory)
