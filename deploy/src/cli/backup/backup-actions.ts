@@ -11,9 +11,10 @@ import { ProgressLine } from '../output/progress.ts'
 import { formatBytes, formatRate } from '../output/quantity.ts'
 import { printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
-import { BackupDirectory } from './backup-directory.ts'
 import type { BackupProgress } from './backup-run.ts'
+import { BackupStorage } from './backup-storage.ts'
 import { countState, countsText, summarizeProblems } from './backup-summary.ts'
+import { BackupWriter } from './backup-writer.ts'
 import { currentFiles, recordFiles } from './manifest.ts'
 import type { MissedRange } from './partition-copy.ts'
 import { type BackupReport, takeBackup } from './take-backup.ts'
@@ -34,19 +35,24 @@ export interface BackupCommandOptions extends ClusterOptions {
   readonly quiet?: true
 }
 
+/** After Ctrl-C, the records that were read and the manifest may still be stored for this long. */
+const SHUTDOWN_GRACE_MS = 10_000
+
 /**
- * Backs up the cluster to the directory `path`. Errors: INCOMPLETE (exit status 6) if a partition or other state could
- * not be saved; INTERRUPTED; cluster and directory errors.
+ * Backs up the cluster to a directory or a bucket. Errors: INCOMPLETE (exit status 6) if a partition or other state could
+ * not be saved; INTERRUPTED; cluster and storage errors.
  */
-export async function runBackup(path: string, options: BackupCommandOptions): Promise<void> {
+export async function runBackup(pathOrUrl: string, options: BackupCommandOptions): Promise<void> {
+  await using storage = BackupStorage.open(pathOrUrl)
   const shutdown = new ShutdownSignal()
+  storage.cancelOn(shutdown.signal, SHUTDOWN_GRACE_MS)
   const progressLine = new ProgressLine(process.stderr, options.output)
   const startedMs = performance.now()
   let lastProgress: BackupProgress | null = null
   try {
-    using directory = new BackupDirectory(path)
+    await using writer = new BackupWriter(storage)
     const report = await withClient(options, (client) =>
-      takeBackup(client, directory, {
+      takeBackup(client, writer, {
         topics: options.topic ?? [],
         withAccess: options.access && options.topic === undefined,
         withSettings: options.settings && options.topic === undefined,
@@ -58,7 +64,8 @@ export async function runBackup(path: string, options: BackupCommandOptions): Pr
         signal: shutdown.signal,
         onMissed: (missed) => printWarning(missedWarning(missed), options.output),
         onLostFile: (problem) => {
-          const hint = 'check the disk of the backup; records that the cluster has deleted cannot be copied again'
+          const hint =
+            'check the disk or bucket of the backup; records that the cluster has deleted cannot be copied again'
           printWarning(
             { code: 'FILE_LOST', message: `${problem}, so its partition is copied again`, hint },
             options.output,
@@ -72,7 +79,7 @@ export async function runBackup(path: string, options: BackupCommandOptions): Pr
     )
     progressLine.stop()
     for (const omission of report.omissions) if (omission.code !== 'INCOMPLETE') printWarning(omission, options.output)
-    if (options.quiet !== true) printReport(report, path, performance.now() - startedMs, options.output)
+    if (options.quiet !== true) printReport(report, storage.url, performance.now() - startedMs, options.output)
     if (report.failures.length > 0) throw incompleteBackupError(report)
   } catch (error) {
     progressLine.stop()
@@ -89,7 +96,7 @@ function progressText(progress: BackupProgress, elapsedMs: number): string {
   return `${percent} %, ${partitions}, ${formatBytes(bytes)}, ${formatRate(recordCount, bytes, elapsedMs)}`
 }
 
-function printReport(report: BackupReport, path: string, elapsedMs: number, output: OutputFormat): void {
+function printReport(report: BackupReport, url: string, elapsedMs: number, output: OutputFormat): void {
   const { manifest, failures, recordCount, bytes } = report
   const { topics, groups, asOf, access } = manifest
   const files = topics.flatMap(({ partitions }) => partitions.flatMap(currentFiles))
@@ -117,7 +124,7 @@ function printReport(report: BackupReport, path: string, elapsedMs: number, outp
       ...countsText(counts),
     ]
     const users = access === null ? 'no users or ACLs' : 'users, ACLs and quotas'
-    return `${added}\n${path} has ${parts.join(', ')} and ${users}: ${formatBytes(total.bytes)}, as of ${asOf}\n`
+    return `${added}\n${url} has ${parts.join(', ')} and ${users}: ${formatBytes(total.bytes)}, as of ${asOf}\n`
   }
   printDocument(data, render, output)
 }

@@ -6,6 +6,8 @@
  */
 import { type Client, isStratalogError, StratalogError, type TopicMetadata } from '@stratalog/client'
 import { type BackupPart, STATE_KINDS } from '@stratalog/proto'
+import { isStorageError } from './backup-storage.ts'
+import type { BackupWriter } from './backup-writer.ts'
 import { isDivergence } from './log-ends.ts'
 import type {
   BackupAccess,
@@ -16,7 +18,6 @@ import type {
   Omission,
 } from './manifest.ts'
 import type { MissedRange } from './partition-copy.ts'
-import type { StateStore } from './state-store.ts'
 
 export interface BackupOptions {
   /** The topics to save; empty for all topics. */
@@ -84,7 +85,7 @@ export class BackupPass {
 
 export interface BackupRun {
   readonly client: Client
-  readonly store: StateStore
+  readonly writer: BackupWriter
   readonly options: BackupOptions
   /** The last committed manifest. During a pass, only the part that saves records changes it. */
   manifest: BackupManifest
@@ -92,16 +93,12 @@ export interface BackupRun {
 }
 
 /** Errors after which the next request would fail too. */
-const FATAL_ERROR_CODES: ReadonlySet<string> = new Set([
-  'OUTPUT_FAILED',
-  'CANCELLED',
-  'CLIENT_CLOSED',
-  'BROKER_NOT_AVAILABLE',
-])
+const FATAL_ERROR_CODES: ReadonlySet<string> = new Set(['CANCELLED', 'CLIENT_CLOSED', 'BROKER_NOT_AVAILABLE'])
 
 /** Returns the error if it affects only one topic or group, so that the run can continue. Throws any other error. */
 export function nonFatalError(error: unknown): StratalogError {
-  if (!isStratalogError(error) || FATAL_ERROR_CODES.has(error.code) || isDivergence(error)) throw error
+  if (!isStratalogError(error) || FATAL_ERROR_CODES.has(error.code) || isStorageError(error) || isDivergence(error))
+    throw error
   return error
 }
 

@@ -1,6 +1,5 @@
 /** Checks, before a restore writes anything, that each topic can be created or, if it exists, appended to. */
 import { isStratalogError, StratalogError, type TopicMetadata } from '@stratalog/client'
-import type { BackupDirectory } from './backup-directory.ts'
 import { formatNames } from './backup-summary.ts'
 import { forEachConcurrently } from './for-each-concurrently.ts'
 import { effectiveConfig, firstUnfinishedOffset } from './manifest.ts'
@@ -17,7 +16,7 @@ const RENAME_HINT = 'Restore it under another name with --rename, or delete the 
  * `run.existingEndOffsets`.
  * Errors: TOPIC_ALREADY_EXISTS; cluster errors.
  */
-export async function checkTopics(run: RestoreRun, directory: BackupDirectory): Promise<void> {
+export async function checkTopics(run: RestoreRun): Promise<void> {
   const { client, plan, options } = run
   const { signal } = options
   await forEachConcurrently(plan.topics, options.parallelism, async (planned) => {
@@ -27,7 +26,7 @@ export async function checkTopics(run: RestoreRun, directory: BackupDirectory): 
     })
     if (topic === undefined) return await checkCreation(run, planned)
     try {
-      run.existingEndOffsets.set(planned.name, await checkTopic(run, directory, planned, topic))
+      run.existingEndOffsets.set(planned.name, await checkTopic(run, planned, topic))
       run.targets.set(planned.name, topic)
     } catch (error) {
       if (!isCorruptBackupError(error)) throw error
@@ -60,13 +59,8 @@ async function checkCreation(run: RestoreRun, topic: PlannedTopic): Promise<void
  * Checks that the restore can append to an existing topic.
  * @returns for each partition, the offset up to which the topic already has the backup's records.
  */
-async function checkTopic(
-  run: RestoreRun,
-  directory: BackupDirectory,
-  planned: PlannedTopic,
-  topic: TopicMetadata,
-): Promise<number[]> {
-  const { client, options } = run
+async function checkTopic(run: RestoreRun, planned: PlannedTopic, topic: TopicMetadata): Promise<number[]> {
+  const { client, reader, options } = run
   const { signal } = options
   const { name, partitions } = planned
   const isOriginalTopic = topic.topicId.toString('hex') === planned.saved.topicId
@@ -76,7 +70,7 @@ async function checkTopic(
   }
   if (await hasDelayedJobImportBegun(run, planned)) return partitions.map(({ endOffset }) => endOffset)
   const queries = partitions.map(({ partition }) => ({ topic: name, partition, position: 'latest' as const }))
-  const context: RestoreContext = { client, directory, signal, limiter: null, onWritten: () => undefined }
+  const context: RestoreContext = { client, reader, signal, limiter: null, onWritten: () => undefined }
   // In a compacted topic, an earlier restore may have written keys that were deleted since. If this backup has neither
   // their values nor their tombstones, continuing would leave those keys in the topic.
   const mayHaveDeletedKeys =

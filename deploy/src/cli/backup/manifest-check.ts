@@ -7,6 +7,7 @@ import {
   partitionDirectory,
   recordFileName,
   usersFileName,
+  withoutContentHash,
 } from './manifest.ts'
 
 export type Reject = (reason: string) => never
@@ -88,7 +89,11 @@ function checkTopic(check: FieldCheck, topic: Fields, field: string): void {
   if (check.isCurrentVersion) check.textMap(topic['inheritedConfigs'], `${field}.inheritedConfigs`)
   if (check.isCurrentVersion && topic['delayedJobs'] !== null) {
     const file = check.object(topic['delayedJobs'], `${field}.delayedJobs`)
-    checkStoredFile(check, file, `${field}.delayedJobs`, (sha256) => delayedJobsPath(topicIdentity, sha256))
+    const pathOf = (sha256: string): string => delayedJobsPath(topicIdentity, sha256)
+    checkStoredFile(check, file, `${field}.delayedJobs`, pathOf)
+    for (const [at, part] of check.list(file['moreParts'] ?? [], `${field}.delayedJobs.moreParts`).entries()) {
+      checkStoredFile(check, part, `${field}.delayedJobs.moreParts[${at}]`, pathOf)
+    }
     for (const name of ['delayedJobCount', 'scheduleCount']) check.integer(file[name], `${field}.delayedJobs.${name}`)
   }
   for (const [index, value] of check.list(topic['partitions'], `${field}.partitions`).entries()) {
@@ -136,13 +141,18 @@ function checkRecordFiles(
     const name = `${field}.files[${at}]`
     const fields = check.object(file, name)
     for (const each of ['batchCount', 'recordCount', 'bytes']) check.integer(fields[each], `${name}.${each}`)
+    const { bytes, maxTimestamp = 0 } = fields
+    check.assert(bytes !== 0, `${name}.bytes`, bytes)
+    check.assert(Number.isFinite(maxTimestamp), `${name}.maxTimestamp`, maxTimestamp)
     const startOffset = check.integer(fields['startOffset'], `${name}.startOffset`)
     const endOffset = check.integer(fields['endOffset'], `${name}.endOffset`)
     check.assert(startOffset >= previousEndOffset, `${name}.startOffset`, startOffset)
     check.assert(endOffset > startOffset && endOffset <= copy.endOffset, `${name}.endOffset`, endOffset)
     check.matches(SHA256, fields['sha256'], `${name}.sha256`)
     const plainPath = String(fields['path']).replace(COMPACTED_DIRECTORY, '')
-    check.assert(isSameFile(plainPath, `${directory}/${recordFileName(startOffset)}`), `${name}.path`, fields['path'])
+    const expected = `${directory}/${recordFileName(startOffset, String(fields['sha256']))}`
+    const isExpected = isSameFile(plainPath, expected) || isSameFile(plainPath, withoutContentHash(expected))
+    check.assert(isExpected, `${name}.path`, fields['path'])
     previousEndOffset = endOffset
   }
 }

@@ -2,8 +2,8 @@
  * The backup manifest. docs/backup.md specifies the file format. A "run" is one execution of the backup command, which
  * updates the backup incrementally.
  *
- * Invariant: the manifest only references complete files with matching checksums. A file may be longer than recorded if
- * an interrupted run has appended batches.
+ * Invariant: the manifest only references complete files with matching checksums. A file that release 0.2.0 wrote may
+ * be longer than recorded, if an interrupted run has appended batches.
  * Invariant: no committed offset is beyond the saved end of its partition.
  *
  * End offsets are exclusive, times are ISO 8601 in UTC, and topic ids are 32 hexadecimal digits.
@@ -53,15 +53,21 @@ export interface BackupSettings {
 
 /** A file that the manifest names. */
 export interface StoredFile {
-  /** Relative to the backup directory. */
+  /** Relative to the backup's root. */
   readonly path: string
   readonly bytes: number
   /** Checksum of the first `bytes` bytes. */
   readonly sha256: string
 }
 
-/** The file of a topic's delayed jobs and schedules, with one {@link BackupJob} per line. */
-export interface DelayedJobsFile extends StoredFile {
+/** A text in one file, or in several if it is large. */
+export interface StoredText extends StoredFile {
+  /** The files that continue the first one, in order. */
+  readonly moreParts?: readonly StoredFile[]
+}
+
+/** A topic's delayed jobs and schedules, with one {@link BackupJob} per line. */
+export interface DelayedJobsFile extends StoredText {
   readonly delayedJobCount: number
   readonly scheduleCount: number
 }
@@ -156,6 +162,8 @@ export interface BackupFile extends StoredFile {
   readonly endOffset: number
   readonly batchCount: number
   readonly recordCount: number
+  /** The greatest timestamp of its records. Absent if it has none, and in files that release 0.2.0 wrote. */
+  readonly maxTimestamp?: number
 }
 
 export interface BackupGroup {
@@ -267,9 +275,21 @@ export function delayedJobsPath({ name, topicId }: TopicName, sha256: string): s
   return `${TOPICS_DIRECTORY}/${name}/${topicId}/delayed-jobs-${sha256.slice(0, 16)}.jsonl`
 }
 
-/** Names a record file like a Kafka segment, so that segment tools can read the file. */
-export function recordFileName(startOffset: number): string {
-  return `${String(startOffset).padStart(20, '0')}.log`
+/**
+ * Names a record file by its first offset, like a Kafka segment, and by its content, so that no name is written with two
+ * contents.
+ */
+export function recordFileName(startOffset: number, sha256: string): string {
+  return `${String(startOffset).padStart(20, '0')}.${sha256.slice(0, 16)}.log`
+}
+
+/** Returns a record file's path as release 0.2.0 would name it. A file and its longer replacement have the same one. */
+export function withoutContentHash(path: string): string {
+  return path.replace(/\.[0-9a-f]{16}\.log$/, '.log')
+}
+
+export function textParts(text: StoredText): readonly StoredFile[] {
+  return [text, ...(text.moreParts ?? [])]
 }
 
 export function usersFileName(sha256: string): string {

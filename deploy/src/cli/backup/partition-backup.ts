@@ -35,7 +35,7 @@ export async function backUpPartition(
   partition: BackupPartition,
   end: number,
 ): Promise<boolean> {
-  dropLostFiles(context, partition)
+  await dropLostFiles(context, partition)
   let targetEnd = end
   let previousRecordCount = -1
   for (let round = 0; round < ROUNDS_MAX; round++) {
@@ -50,7 +50,7 @@ export async function backUpPartition(
       // Compaction only removes records, so if two copies have equal record counts, the log did not change in between.
       if (attempt > 0 && count === previousRecordCount) partition.hasStaleKeys = false
       previousRecordCount = count
-      context.onFile()
+      await context.onFile()
     }
     const [logEnd] = await readLogEnds(client, [{ topic, partition }], context.signal)
     if (logEnd!.error !== null) throw logEnd!.error
@@ -61,15 +61,14 @@ export async function backUpPartition(
 }
 
 /** Drops missing and truncated files from the partition. Checks only sizes; `backup verify` reads the contents. */
-function dropLostFiles({ backupDirectory, onLostFile }: CopyContext, partition: BackupPartition): void {
-  const isIntact = ({ path, bytes }: BackupFile): boolean => {
-    const fullPath = backupDirectory.pathOf(path)
-    if (backupDirectory.files.exists(fullPath) && backupDirectory.files.sizeOf(fullPath) >= bytes) return true
-    partition.hasLostFiles = true
-    onLostFile(`${fullPath} is missing or truncated`)
-    return false
-  }
+async function dropLostFiles({ writer, onLostFile }: CopyContext, partition: BackupPartition): Promise<void> {
   const { files, compacted } = partition
+  const lost = new Set<BackupFile>()
+  for (const file of [...files, ...(compacted?.files ?? [])]) if (!(await writer.hasFile(file))) lost.add(file)
+  if (lost.size === 0) return
+  for (const { path } of lost) onLostFile(`${writer.storage.urlOf(path)} is missing or truncated`)
+  const isIntact = (file: BackupFile): boolean => !lost.has(file)
+  partition.hasLostFiles = true
   files.splice(0, files.length, ...files.filter(isIntact))
   if (compacted !== null) partition.compacted = { ...compacted, files: compacted.files.filter(isIntact) }
 }

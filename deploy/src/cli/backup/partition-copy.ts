@@ -16,7 +16,8 @@ import { isStratalogError, type StratalogError } from '@stratalog/client'
 import type { ReplaySource, SourceChunk } from '@stratalog/consumer'
 import type { RateLimiter } from '@stratalog/consumer/output'
 import { type BatchView, lacksTombstones } from '@stratalog/proto/records'
-import type { BackupDirectory } from './backup-directory.ts'
+import { isStorageError } from './backup-storage.ts'
+import type { BackupWriter } from './backup-writer.ts'
 import { divergenceError } from './log-ends.ts'
 import {
   type BackupFile,
@@ -24,17 +25,16 @@ import {
   type BackupTopic,
   type BatchPosition,
   partitionDirectory,
-  recordFileName,
 } from './manifest.ts'
 import { isCorruptBackupError } from './manifest-json.ts'
-import { APPENDABLE_BYTES_MAX, RecordFileWriter } from './record-file.ts'
+import { APPENDABLE_BYTES_MAX, FILE_BYTES_MAX, RecordFileBuilder } from './record-file.ts'
 import { replaySplitOf } from './split-of.ts'
 
 /** Read-ahead per partition. */
 const PREFETCH_BYTES = 4 * 1024 * 1024
 
 export interface CopyContext {
-  readonly backupDirectory: BackupDirectory
+  readonly writer: BackupWriter
   readonly source: ReplaySource
   readonly signal: AbortSignal
   readonly limiter: RateLimiter | null
@@ -42,7 +42,7 @@ export interface CopyContext {
   /** Reports read progress. */
   readonly onRead: (offsetCount: number, recordCount: number, bytes: number) => void
   /** Called when a file was added to the partition's entry. */
-  readonly onFile: () => void
+  readonly onFile: () => Promise<void>
   /** Reports records that could not be saved. */
   readonly onMissed: (missed: MissedRange) => void
   /** Called if a file was missing or corrupt, and has been dropped from the partition's entry. */
@@ -79,7 +79,8 @@ export class PartitionCopy {
   readonly #topic: BackupTopic
   readonly #partition: BackupPartition
   readonly #options: CopyOptions
-  #writer: RecordFileWriter | null = null
+  /** The batches that are not stored yet. */
+  #openFile: RecordFileBuilder | null = null
   /** The end offset of all batches written so far, including those in the open file. */
   #position: number
   /** The last batch that was written. */
@@ -102,13 +103,11 @@ export class PartitionCopy {
     const { logStartOffset } = this.#partition
     try {
       if (end < this.#position) throw this.#logMismatchError(end)
-      if (logStartOffset > this.#position) this.#skipTo(logStartOffset, 'deleted')
+      if (logStartOffset > this.#position) await this.#skipTo(logStartOffset, 'deleted')
       while (this.#position < end) await this.#readTo(end)
-      this.#completeFile()
+      await this.#completeFile()
     } catch (error) {
-      // After a write error the open file cannot be trusted. After any other error its batches are kept.
-      if (isStratalogError(error, 'OUTPUT_FAILED')) this.#discardOpenFile()
-      else this.#completeFile()
+      if (!isStorageError(error)) await this.#completeFile()
       throw error
     }
   }
@@ -125,7 +124,7 @@ export class PartitionCopy {
       const logStartOffset = logStartOffsetOf(error)
       if (logStartOffset === null) throw error
       this.#partition.logStartOffset = Math.max(this.#partition.logStartOffset, logStartOffset)
-      this.#skipTo(Math.min(logStartOffset, end), 'deleted')
+      await this.#skipTo(Math.min(logStartOffset, end), 'deleted')
     }
   }
 
@@ -139,7 +138,7 @@ export class PartitionCopy {
     const { limiter, signal, onRead } = this.#context
     const previousPosition = this.#position
     if (chunk.corrupt !== null) {
-      this.#skipTo(Math.min(chunk.nextOffset, end), 'corrupt')
+      await this.#skipTo(Math.min(chunk.nextOffset, end), 'corrupt')
       return
     }
     const unseen = chunk.batches.filter((batch) => batch.header.baseOffset < end && this.#isUnseen(batch))
@@ -149,15 +148,17 @@ export class PartitionCopy {
     const batches = unseen.filter(
       ({ header }) => header.recordCount > 0 || (header.baseOffset >= previousPosition && header.lastOffset < end),
     )
-    const last = batches.at(-1)
-    if (last !== undefined) {
-      this.#openWriter(batches[0]!.header.baseOffset).add(chunk.bytes, batches)
-      this.#lastBatch = { baseOffset: last.header.baseOffset, leaderEpoch: last.header.leaderEpoch }
+    for (const batch of batches) {
+      const { baseOffset, lastOffset, leaderEpoch } = batch.header
+      if (this.#openFile?.canAdd(batch) === false) await this.#completeFile()
+      this.#openFile ??= await this.#beginFile(batch)
+      this.#openFile.add(chunk.bytes, batch)
+      this.#lastBatch = { baseOffset, leaderEpoch }
+      this.#position = lastOffset + 1
     }
-    this.#position = Math.max(previousPosition, Math.min(chunk.nextOffset, end), (last?.header.lastOffset ?? -1) + 1)
+    this.#position = Math.max(this.#position, Math.min(chunk.nextOffset, end))
     const recordCount = batches.reduce((sum, { header }) => sum + header.recordCount, 0)
     onRead(this.#position - previousPosition, recordCount, chunk.bytes.length)
-    if (this.#writer?.isFull === true) this.#completeFile()
     if (limiter !== null) await limiter.pace(chunk.bytes.length, signal)
   }
 
@@ -196,21 +197,20 @@ export class PartitionCopy {
     return last?.endOffset === endOffset && last.startOffset >= (compacted?.endOffset ?? 0) ? last : null
   }
 
-  #openWriter(baseOffset: number): RecordFileWriter {
-    if (this.#writer !== null) return this.#writer
+  async #beginFile(firstBatch: BatchView): Promise<RecordFileBuilder> {
     const { endOffset, partition } = this.#partition
     // If the log start offset is inside the first batch, that batch begins before it.
-    const startOffset = Math.min(baseOffset, endOffset)
-    const path = `${this.#options.directory ?? partitionDirectory(this.#topic, partition)}/${recordFileName(startOffset)}`
-    this.#writer = this.#continueLastFile() ?? new RecordFileWriter(this.#context.backupDirectory, path, startOffset)
-    return this.#writer
+    const startOffset = Math.min(firstBatch.header.baseOffset, endOffset)
+    const directory = this.#options.directory ?? partitionDirectory(this.#topic, partition)
+    return (await this.#continueLastFile(firstBatch)) ?? new RecordFileBuilder(directory, startOffset)
   }
 
-  #continueLastFile(): RecordFileWriter | null {
+  async #continueLastFile({ header }: BatchView): Promise<RecordFileBuilder | null> {
     const last = this.#extensibleFile()
-    if (last === null || last.bytes >= APPENDABLE_BYTES_MAX) return null
+    if (last === null || last.bytes >= APPENDABLE_BYTES_MAX || last.bytes + header.sizeBytes > FILE_BYTES_MAX)
+      return null
     try {
-      return RecordFileWriter.appendingTo(this.#context.backupDirectory, last)
+      return await RecordFileBuilder.extending(this.#context.writer.reader, last)
     } catch (error) {
       if (!isCorruptBackupError(error)) throw error
       this.#partition.files.pop()
@@ -220,16 +220,18 @@ export class PartitionCopy {
     }
   }
 
-  /** Completes the open file, and records the batches read so far in the partition's manifest entry. */
-  #completeFile(): void {
-    const writer = this.#writer
-    this.#writer = null
+  /**
+   * Stores the open file, and records the batches read so far in the partition's manifest entry. If the file cannot be
+   * stored, nothing changes.
+   */
+  async #completeFile(): Promise<void> {
+    const file = await this.#openFile?.write(this.#context.writer, this.#position)
+    this.#openFile = null
     const partition = this.#partition
     const { files, endOffset } = partition
     const last = this.#extensibleFile()
-    if (writer !== null) {
-      const file = writer.complete(this.#position)
-      if (last?.path === file.path) files.pop()
+    if (file !== undefined) {
+      if (last?.startOffset === file.startOffset) files.pop()
       files.push(file)
     } else if (last !== null) {
       // Only control batches were read, and they are not saved.
@@ -237,18 +239,13 @@ export class PartitionCopy {
     }
     partition.lastBatch = this.#lastBatch
     partition.endOffset = this.#position
-    if (endOffset !== this.#position) this.#context.onFile()
-  }
-
-  #discardOpenFile(): void {
-    this.#writer?.discard()
-    this.#writer = null
+    if (endOffset !== this.#position) await this.#context.onFile()
   }
 
   /** Skips offsets that neither the cluster nor the backup has. */
-  #skipTo(offset: number, cause: MissedRange['cause']): void {
+  async #skipTo(offset: number, cause: MissedRange['cause']): Promise<void> {
     if (offset <= this.#position) return
-    this.#completeFile()
+    await this.#completeFile()
     const { files, partition, endOffset } = this.#partition
     // Records that were deleted before the first run are not reported as missed.
     if (files.length > 0 || endOffset > 0 || cause === 'corrupt') {

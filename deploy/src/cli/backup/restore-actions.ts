@@ -9,7 +9,8 @@ import { formatBytes, formatRate } from '../output/quantity.ts'
 import { type Column, leftColumn, renderTable, rightColumn } from '../output/table.ts'
 import { printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
-import { BackupDirectory } from './backup-directory.ts'
+import { BackupReader } from './backup-reader.ts'
+import { BackupStorage } from './backup-storage.ts'
 import { countState, countsText, summarizeProblems } from './backup-summary.ts'
 import type { BackupManifest } from './manifest.ts'
 import { executeRestore } from './restore.ts'
@@ -31,13 +32,19 @@ export interface RestoreCommandOptions extends ClusterOptions {
   readonly quiet?: true
 }
 
-/** Errors: INCOMPLETE (status 6) if some state could not be restored; INTERRUPTED; cluster and directory errors. */
-export async function runRestore(path: string, options: RestoreCommandOptions): Promise<void> {
-  const directory = new BackupDirectory(path)
-  const manifest = directory.read()
+/** Errors: INCOMPLETE (status 6) if some state could not be restored; INTERRUPTED; cluster and storage errors. */
+export async function runRestore(pathOrUrl: string, options: RestoreCommandOptions): Promise<void> {
+  await using storage = BackupStorage.open(pathOrUrl)
+  const reader = new BackupReader(storage)
+  const manifest = await reader.readManifest()
   if (manifest.asOf === null) {
     const hint = 'complete it with `stratalog backup`, which resumes where it stopped'
-    throw new CommandError('INCOMPLETE', `no run of the backup in ${path} has completed`, hint, EXIT_STATUS.unhealthy)
+    throw new CommandError(
+      'INCOMPLETE',
+      `no run of the backup in ${storage.url} has completed`,
+      hint,
+      EXIT_STATUS.unhealthy,
+    )
   }
   const { topic: topics = [], rename: renamed = {}, withDeleted = false } = options
   const { groups: withGroups, access: withAccess, settings: withSettings } = options
@@ -48,13 +55,14 @@ export async function runRestore(path: string, options: RestoreCommandOptions): 
   // A dry run connects to a cluster only if `--bootstrap` or `--profile` is given.
   if (isDryRun && options.bootstrap === undefined && options.profile === undefined) return
   const shutdown = new ShutdownSignal()
+  storage.cancelOn(shutdown.signal)
   const progressLine = new ProgressLine(process.stderr, options.output)
   try {
     await withClient(options, async (client) => {
       const startedMs = performance.now()
       const totalBytes = plan.topics.reduce((sum, { bytes }) => sum + bytes, 0)
       let writtenCount = 0
-      const { failures, access } = await executeRestore(client, directory, plan, {
+      const { failures, access } = await executeRestore(client, reader, plan, {
         replicationFactor: options.replicationFactor ?? null,
         isDryRun,
         parallelism: options.parallel,

@@ -21,14 +21,13 @@ import {
   recordCountOf,
   removeProducer,
 } from '@stratalog/proto/records'
-import type { BackupDirectory } from './backup-directory.ts'
+import type { BackupReader, BatchPiece } from './backup-reader.ts'
 import type { BackupFile } from './manifest.ts'
-import { type BatchPiece, checkRecordFile, readBatches } from './record-file-reader.ts'
 import { retryWhileThrottled } from './retry-while-throttled.ts'
 import { replaySplitOf } from './split-of.ts'
 
-/** Files are read and sent in pieces of about this size. A piece is a sequence of whole batches. */
-const PIECE_BYTES = 1024 * 1024
+/** Read-ahead when a partition is compared with the backup. */
+const PREFETCH_BYTES = 1024 * 1024
 /** The restore fails if requests keep failing for this long. */
 const RETRY_TIMEOUT_MS = 120_000
 /** Errors that are retried here in addition to the generally retriable ones. */
@@ -43,7 +42,7 @@ export interface RestoreTarget {
 
 export interface RestoreContext {
   readonly client: Client
-  readonly directory: BackupDirectory
+  readonly reader: BackupReader
   readonly limiter: RateLimiter | null
   readonly signal: AbortSignal
   readonly onWritten: (recordCount: number, bytes: number) => void
@@ -71,10 +70,7 @@ export class PartitionRestore {
   async run(endOffset: number): Promise<void> {
     for (const file of this.#files) {
       if (file.endOffset <= this.position) continue
-      const path = this.#context.directory.pathOf(file.path)
-      // Verified before writing, because a batch's CRC does not cover its offset and a restore cannot be undone.
-      checkRecordFile(path, file)
-      for (const piece of readBatches(path, file.bytes, PIECE_BYTES)) await this.#writePiece(piece)
+      for await (const piece of this.#context.reader.readBatches(file)) await this.#writePiece(piece)
     }
     await this.#write({ bytes: Buffer.alloc(0), batches: [] }, endOffset)
   }
@@ -136,14 +132,13 @@ export class PartitionRestore {
     const { client, signal } = this.#context
     const [bounds] = await clusterSource(client).bounds([{ topic, partition }], { signal })
     const { visibleEnd } = bounds!
-    return await this.#lastBatchMatches(visibleEnd, this.#batchesAround(visibleEnd).before)
+    return await this.#lastBatchMatches(visibleEnd, (await this.#batchesAround(visibleEnd)).before)
   }
 
   /** Sets `position` to the log's end. Errors: TOPIC_ALREADY_EXISTS unless the log matches the backup up to there. */
   async continueAt(logEndOffset: number): Promise<void> {
-    const { before, after } = this.#batchesAround(logEndOffset)
-    const endsInsideBatch = after !== null && after.header.baseOffset < logEndOffset
-    if (endsInsideBatch || !(await this.#lastBatchMatches(logEndOffset, before))) {
+    const { before, isInsideBatch } = await this.#batchesAround(logEndOffset)
+    if (isInsideBatch || !(await this.#lastBatchMatches(logEndOffset, before))) {
       throw this.#conflictError(
         `has records or control batches below offset ${logEndOffset} that are not in the backup`,
       )
@@ -160,51 +155,40 @@ export class PartitionRestore {
     return before === null ? found === null : found !== null && isSameBatch(before.bytes, found)
   }
 
-  /**
-   * Finds the backup's last non-empty batch below `offset` (`before`), and its first batch that ends at or after
-   * `offset` (`after`).
-   */
-  #batchesAround(offset: number): { before: BackupBatch | null; after: BackupBatch | null } {
+  /** Finds the backup's last non-empty batch below `offset`, and whether a batch has offsets on both sides of it. */
+  async #batchesAround(offset: number): Promise<{ before: BackupBatch | null; isInsideBatch: boolean }> {
     let before: BackupBatch | null = null
-    for (const file of this.#files) {
-      for (const { bytes, batches } of readBatches(
-        this.#context.directory.pathOf(file.path),
-        file.bytes,
-        PIECE_BYTES,
-      )) {
-        for (const batch of batches) {
-          if (batch.header.lastOffset >= offset)
-            return { before, after: { bytes: Buffer.alloc(0), header: batch.header } }
-          const { position, header } = batch
-          if (header.recordCount === 0) continue
-          before = { bytes: bytes.subarray(position, position + header.sizeBytes), header }
+    let isInsideBatch = false
+    for (const file of this.#files.filter(({ startOffset }) => startOffset < offset).reverse()) {
+      for await (const { bytes, batches } of this.#context.reader.readBatches(file)) {
+        for (const { position, header } of batches) {
+          if (header.lastOffset >= offset) isInsideBatch ||= header.baseOffset < offset
+          else if (header.recordCount > 0)
+            before = { bytes: bytes.subarray(position, position + header.sizeBytes), header }
         }
       }
+      if (before !== null) break
     }
-    return { before, after: null }
+    return { before, isInsideBatch }
   }
 
   /** Errors: TOPIC_ALREADY_EXISTS if the log has a record at an offset where the backup has none. */
   async assertNoOtherRecords(logEndOffset: number): Promise<void> {
     const backupOffsets = this.#backupOffsets()
     let nextBackupOffset = -1
-    try {
-      for await (const piece of this.#readCluster(0, logEndOffset)) {
-        for (const offset of recordOffsets(piece)) {
-          while (nextBackupOffset < offset) nextBackupOffset = backupOffsets.next().value ?? Number.POSITIVE_INFINITY
-          if (nextBackupOffset !== offset)
-            throw this.#conflictError(`has a record at offset ${offset} that compaction had removed before the backup`)
-        }
+    for await (const piece of this.#readCluster(0, logEndOffset)) {
+      for (const offset of recordOffsets(piece)) {
+        while (nextBackupOffset < offset)
+          nextBackupOffset = (await backupOffsets.next()).value ?? Number.POSITIVE_INFINITY
+        if (nextBackupOffset !== offset)
+          throw this.#conflictError(`has a record at offset ${offset} that compaction had removed before the backup`)
       }
-    } finally {
-      backupOffsets.return()
     }
   }
 
-  *#backupOffsets(): Generator<number, void, undefined> {
+  async *#backupOffsets(): AsyncGenerator<number, void, undefined> {
     for (const file of this.#files) {
-      for (const piece of readBatches(this.#context.directory.pathOf(file.path), file.bytes, PIECE_BYTES))
-        yield* recordOffsets(piece)
+      for await (const piece of this.#context.reader.readBatches(file)) yield* recordOffsets(piece)
     }
   }
 
@@ -228,7 +212,7 @@ export class PartitionRestore {
     const fromOffset = Math.max(startOffset, bounds!.logStartOffset)
     if (fromOffset >= endOffset) return
     const split = replaySplitOf({ topic, topicId: topicId.toString('hex'), partition }, fromOffset, endOffset)
-    yield* source.read(split, { fromOffset, skipCorrupt: false, prefetchBytes: PIECE_BYTES, signal })
+    yield* source.read(split, { fromOffset, skipCorrupt: false, prefetchBytes: PREFETCH_BYTES, signal })
   }
 
   #conflictError(reason: string): StratalogError {

@@ -8,9 +8,10 @@ import {
 } from '@stratalog/client'
 import type { CommandError } from '../command-error.ts'
 import type { Warning } from '../output/warning.ts'
+import type { BackupReader } from './backup-reader.ts'
+import { isStorageError } from './backup-storage.ts'
 import { isCorruptBackupError } from './manifest-json.ts'
 import type { PlannedTopic, RestorePlan } from './restore-plan.ts'
-import type { StateStore } from './state-store.ts'
 
 export interface RestoreOptions {
   /** Null keeps the topic's original replication factor. */
@@ -47,7 +48,7 @@ export interface RestoreFailure {
 
 export interface RestoreRun {
   readonly client: Client
-  readonly store: StateStore
+  readonly reader: BackupReader
   readonly plan: RestorePlan
   readonly options: RestoreOptions
   /** The restored topics, by their new names. */
@@ -82,6 +83,7 @@ export async function restoreItem(run: RestoreRun, subject: string, step: () => 
   try {
     await step()
   } catch (error) {
+    if (isStorageError(error)) throw error
     if (!isCorruptBackupError(error) && (!isStratalogError(error) || error.code === 'CANCELLED')) throw error
     addFailure(run, subject, error)
   }

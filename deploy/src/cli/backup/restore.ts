@@ -4,7 +4,7 @@
  */
 import type { Client } from '@stratalog/client'
 import type { BackupPart } from '@stratalog/proto'
-import type { BackupDirectory } from './backup-directory.ts'
+import type { BackupReader } from './backup-reader.ts'
 import { checkTopics } from './check-topics.ts'
 import { restoreAccess } from './parts/access.ts'
 import { restoreDelayedJobs } from './parts/delayed-jobs.ts'
@@ -19,7 +19,7 @@ import type { RestoreOptions, RestoreRun } from './restore-run.ts'
  * Records precede delayed jobs, because a due job is appended to its queue immediately. ACLs and quotas (`access`) come
  * last because they could block the restore itself.
  */
-const PARTS: Readonly<Record<BackupPart, (run: RestoreRun, directory: BackupDirectory) => Promise<void>>> = {
+const PARTS: Readonly<Record<BackupPart, (run: RestoreRun) => Promise<void>>> = {
   settings: restoreSettings,
   records: restoreRecords,
   groups: restoreGroups,
@@ -30,13 +30,13 @@ const PARTS: Readonly<Record<BackupPart, (run: RestoreRun, directory: BackupDire
 /** Checks the target topics, then restores every part. An error in restoring topics or users aborts the restore. */
 export async function executeRestore(
   client: Client,
-  directory: BackupDirectory,
+  reader: BackupReader,
   plan: RestorePlan,
   options: RestoreOptions,
 ): Promise<RestoreRun> {
   const run: RestoreRun = {
     client,
-    store: directory,
+    reader,
     plan,
     options,
     targets: new Map(),
@@ -45,8 +45,8 @@ export async function executeRestore(
     failures: [],
     access: null,
   }
-  await checkTopics(run, directory)
+  await checkTopics(run)
   if (options.isDryRun) return run
-  for (const restore of Object.values(PARTS)) await restore(run, directory)
+  for (const restore of Object.values(PARTS)) await restore(run)
   return run
 }

@@ -13,8 +13,8 @@ import { type Client, isStratalogError, type StratalogError } from '@stratalog/c
 import { type BackupPart, VERSION } from '@stratalog/proto'
 import { CommandError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
-import type { BackupDirectory } from './backup-directory.ts'
 import { type BackupOptions, BackupPass, type BackupProgress, type BackupRun } from './backup-run.ts'
+import type { BackupWriter } from './backup-writer.ts'
 import { isDivergence } from './log-ends.ts'
 import { BACKUP_FORMAT, BACKUP_VERSION, type BackupManifest, type Omission } from './manifest.ts'
 import { mergePass, pruneManifest } from './merge-manifest.ts'
@@ -36,9 +36,7 @@ export interface BackupReport extends BackupProgress {
 type ClusterIdentity = Pick<BackupManifest, 'clusterId' | 'foundingId'>
 
 /** The function that saves each part, in the order in which they run. */
-const PART_SAVERS: Readonly<
-  Record<BackupPart, (run: BackupRun, pass: BackupPass, directory: BackupDirectory) => Promise<void>>
-> = {
+const PART_SAVERS: Readonly<Record<BackupPart, (run: BackupRun, pass: BackupPass) => Promise<void>>> = {
   access: saveAccess,
   settings: saveSettings,
   groups: saveGroups,
@@ -60,49 +58,50 @@ const NO_PROGRESS: BackupProgress = {
 
 /**
  * Errors: BACKUP_MISMATCH for a backup of another cluster, or of records that the cluster has lost; cluster and
- * directory errors.
+ * storage errors.
  */
-export async function takeBackup(
-  client: Client,
-  directory: BackupDirectory,
-  options: BackupOptions,
-): Promise<BackupReport> {
+export async function takeBackup(client: Client, writer: BackupWriter, options: BackupOptions): Promise<BackupReport> {
   const startedAt = new Date().toISOString()
+  await writer.checkLocation()
   const { clusterId, foundingId = null } = await client.admin.describeCluster({ signal: options.signal })
-  const initialManifest = beginManifest(directory, { clusterId, foundingId }, startedAt)
-  // Saved before any other file, so that the next run recognises the directory even if this run fails.
-  if (initialManifest.topics.length === 0) directory.save(initialManifest)
-  const run: BackupRun = { client, store: directory, options, manifest: initialManifest, progress: NO_PROGRESS }
-  const pass = await runPasses(run, directory)
+  const initialManifest = await beginManifest(writer, { clusterId, foundingId }, startedAt)
+  // Saved before any other file, so that the next run recognises the backup even if this run fails.
+  if (initialManifest.topics.length === 0) await writer.save(initialManifest)
+  const run: BackupRun = { client, writer, options, manifest: initialManifest, progress: NO_PROGRESS }
+  const pass = await runPasses(run)
   const merged = { ...mergePass(run.manifest, pass, options.topics.length === 0), asOf: startedAt }
   const manifest = options.prune ? pruneManifest(merged) : merged
-  directory.save(manifest)
-  directory.removeUnreferenced(manifest)
+  await writer.save(manifest)
+  await writer.removeUnreferenced(manifest)
   return { ...run.progress, manifest, failures: pass.failures, omissions: pass.omissions }
 }
 
 /** @returns the last pass. */
-async function runPasses(run: BackupRun, directory: BackupDirectory): Promise<BackupPass> {
+async function runPasses(run: BackupRun): Promise<BackupPass> {
   let pass: BackupPass
   let passCount = 0
   try {
     do {
       pass = new BackupPass()
-      for (const save of Object.values(PART_SAVERS)) await save(run, pass, directory)
+      for (const save of Object.values(PART_SAVERS)) await save(run, pass)
     } while (pass.needsAnotherPass && ++passCount < PASSES_MAX)
   } catch (error) {
     if (!isStratalogError(error) || !isDivergence(error)) throw error
     // The state that this run has read belongs to another history than the saved records, so it is discarded.
-    directory.removeUnreferenced(directory.read())
-    const hint = 'the cluster has lost records; keep this backup, and start another one in a new directory'
+    await run.writer.removeUnreferenced(await run.writer.reader.readManifest())
+    const hint = 'the cluster has lost records; keep this backup, and start another one in a new directory or prefix'
     throw new CommandError('BACKUP_MISMATCH', error.message, hint, EXIT_STATUS.unhealthy)
   }
   return pass
 }
 
-function beginManifest(directory: BackupDirectory, cluster: ClusterIdentity, createdAt: string): BackupManifest {
-  const saved = directory.openForWriting()
-  // A first run that failed before it saved anything does not tie the directory to its cluster.
+async function beginManifest(
+  writer: BackupWriter,
+  cluster: ClusterIdentity,
+  createdAt: string,
+): Promise<BackupManifest> {
+  const saved = await writer.open()
+  // A first run that failed before it saved anything does not tie the backup to its cluster.
   if (saved === null || (saved.asOf === null && saved.topics.length === 0)) {
     const emptyState = { asOf: null, topics: [], groups: [], access: null, settings: null, omissions: [] }
     return { format: BACKUP_FORMAT, version: BACKUP_VERSION, release: VERSION, ...cluster, createdAt, ...emptyState }
@@ -114,6 +113,6 @@ function beginManifest(directory: BackupDirectory, cluster: ClusterIdentity, cre
   }
   const nameOf = ({ clusterId, foundingId }: ClusterIdentity): string =>
     saved.clusterId === cluster.clusterId ? `${clusterId} with the founding id ${foundingId}` : clusterId
-  const message = `${directory.path} is a backup of the cluster ${nameOf(saved)}, and this is the cluster ${nameOf(cluster)}`
-  throw new CommandError('BACKUP_MISMATCH', message, 'give each cluster its own directory', EXIT_STATUS.usage)
+  const message = `${writer.storage.url} is a backup of the cluster ${nameOf(saved)}, and this is the cluster ${nameOf(cluster)}`
+  throw new CommandError('BACKUP_MISMATCH', message, 'give each cluster its own directory or prefix', EXIT_STATUS.usage)
 }

@@ -9,9 +9,10 @@ import { formatBytes } from '../output/quantity.ts'
 import { type Column, leftColumn, renderTable, rightColumn } from '../output/table.ts'
 import { printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
-import { BackupDirectory } from './backup-directory.ts'
+import { BackupReader } from './backup-reader.ts'
+import { BackupStorage } from './backup-storage.ts'
 import { countsText, summarizeProblems } from './backup-summary.ts'
-import { type BackupVerdict, type VerifiedTopic, verifyBackupDirectory } from './verify-backup.ts'
+import { type BackupVerdict, type VerifiedTopic, verifyBackupContents } from './verify-backup.ts'
 import {
   type DataDirectoryReport,
   isDataDirectory,
@@ -25,15 +26,17 @@ export interface VerifyCommandOptions {
 }
 
 /** Errors: BACKUP_DAMAGED (exit status 6). */
-export async function verifyBackup(path: string, options: VerifyCommandOptions): Promise<void> {
+export async function verifyBackup(pathOrUrl: string, options: VerifyCommandOptions): Promise<void> {
+  await using storage = BackupStorage.open(pathOrUrl)
   const shutdown = new ShutdownSignal()
+  storage.cancelOn(shutdown.signal)
   const progressLine = new ProgressLine(process.stderr, options.output)
   try {
-    const directory = new BackupDirectory(path)
-    const isDataDirectoryCopy = isDataDirectory(directory)
+    const { location } = storage
+    const isDataDirectoryCopy = location.kind === 'directory' && isDataDirectory(location.path)
     const problems = isDataDirectoryCopy
-      ? await verifyDataDirectoryCopy(directory, shutdown.signal, progressLine, options)
-      : await verifyBackupFiles(directory, shutdown.signal, progressLine, options)
+      ? await verifyDataDirectoryCopy(location.path, shutdown.signal, progressLine, options)
+      : await verifyBackupFiles(new BackupReader(storage), progressLine, options)
     if (problems.length === 0) return
     const message = summarizeProblems(problems)
     const hint = isDataDirectoryCopy
@@ -52,12 +55,11 @@ export async function verifyBackup(path: string, options: VerifyCommandOptions):
 
 /** @returns the problems found. */
 async function verifyBackupFiles(
-  directory: BackupDirectory,
-  signal: AbortSignal,
+  reader: BackupReader,
   progressLine: ProgressLine,
   { output, quiet }: VerifyCommandOptions,
 ): Promise<readonly string[]> {
-  const verdict = await verifyBackupDirectory(directory, signal, (bytes, ofBytes) => {
+  const verdict = await verifyBackupContents(reader, (bytes, ofBytes) => {
     if (quiet !== true)
       progressLine.show(`checked ${formatBytes(bytes)} of ${formatBytes(ofBytes)}`, { bytes, ofBytes })
   })
@@ -69,7 +71,7 @@ async function verifyBackupFiles(
 
 /** @returns the problems found. */
 async function verifyDataDirectoryCopy(
-  directory: BackupDirectory,
+  directory: string,
   signal: AbortSignal,
   progressLine: ProgressLine,
   { output, quiet }: VerifyCommandOptions,

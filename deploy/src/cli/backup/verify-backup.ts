@@ -1,10 +1,10 @@
 /** Verifies every file that a backup's manifest lists. Needs no cluster. */
-import { CommandError } from '../command-error.ts'
 import type { Warning } from '../output/warning.ts'
-import type { BackupDirectory } from './backup-directory.ts'
+import type { BackupReader } from './backup-reader.ts'
 import { countState, type StateCounts } from './backup-summary.ts'
-import { type BackupTopic, currentFiles, recordFiles } from './manifest.ts'
-import { checkRecordFile } from './record-file-reader.ts'
+import { forEachConcurrently } from './for-each-concurrently.ts'
+import { type BackupFile, type BackupTopic, currentFiles, recordFiles } from './manifest.ts'
+import { corruptBackupError, isCorruptBackupError } from './manifest-json.ts'
 import { warningsOf } from './restore-plan.ts'
 
 export interface VerifiedTopic {
@@ -39,33 +39,32 @@ const NO_COMPLETE_RUN: Warning = {
   hint: 'complete it with `stratalog backup`',
 }
 
-/** Errors: BACKUP_DAMAGED for an unusable manifest; CANCELLED. Other problems are returned in the result. */
-export async function verifyBackupDirectory(
-  directory: BackupDirectory,
-  signal: AbortSignal,
+const FILES_IN_FLIGHT_MAX = 4
+
+/** Errors: BACKUP_DAMAGED for an unusable manifest; storage errors. Missing and corrupt files are in the result. */
+export async function verifyBackupContents(
+  reader: BackupReader,
   onFile: (bytes: number, totalBytes: number) => void,
 ): Promise<BackupVerdict> {
-  const manifest = directory.read()
+  const manifest = await reader.readManifest()
   const totalBytes = manifest.topics.reduce((sum, topic) => sum + totalOf(topic).bytes, 0)
   let bytes = 0
   const topics: VerifiedTopic[] = []
   for (const topic of manifest.topics) {
     const problems: string[] = []
-    for (const file of recordFiles(topic)) {
-      signal.throwIfAborted()
-      await collectProblem(problems, () => checkRecordFile(directory.pathOf(file.path), file))
+    await forEachConcurrently(recordFiles(topic), FILES_IN_FLIGHT_MAX, async (file) => {
+      await collectProblem(problems, () => checkRecordFile(reader, file))
       bytes += file.bytes
       onFile(bytes, totalBytes)
-      // Yield to the event loop, so that process signals are handled between files.
-      await new Promise((resolve) => setImmediate(resolve))
-    }
+    })
+    problems.sort()
     const { name, topicId, missingSince, delayedJobs } = topic
-    if (delayedJobs !== null) await collectProblem(problems, () => directory.verifyText(delayedJobs))
+    if (delayedJobs !== null) await collectProblem(problems, () => reader.verifyText(delayedJobs))
     topics.push({ topic: name, topicId, missingSince, ...totalOf(topic), problems })
   }
   const problems = topics.flatMap((topic) => topic.problems)
   const { clusterId, asOf, groups, access, settings } = manifest
-  if (access !== null) await collectProblem(problems, () => directory.verifyText(access.users))
+  if (access !== null) await collectProblem(problems, () => reader.verifyText(access.users))
   return {
     isSound: problems.length === 0,
     clusterId,
@@ -76,6 +75,31 @@ export async function verifyBackupDirectory(
     problems,
     warnings: asOf === null ? [NO_COMPLETE_RUN] : warningsOf(manifest, manifest.topics),
   }
+}
+
+/** Compares a file with the manifest: its checksums, offsets and counts. Errors: BACKUP_DAMAGED. */
+async function checkRecordFile(reader: BackupReader, file: BackupFile): Promise<void> {
+  const url = reader.storage.urlOf(file.path)
+  let batchCount = 0
+  let recordCount = 0
+  let nextOffset = file.startOffset
+  for await (const { batches } of reader.readBatches(file)) {
+    for (const { header } of batches) {
+      const { baseOffset, lastOffset } = header
+      if (baseOffset < nextOffset || lastOffset >= file.endOffset) {
+        const range = `${nextOffset} to ${file.endOffset - 1}`
+        throw corruptBackupError(
+          `${url}: a batch has offsets ${baseOffset} to ${lastOffset}, which are not in ${range}`,
+        )
+      }
+      nextOffset = lastOffset + 1
+      batchCount++
+      recordCount += header.recordCount
+    }
+  }
+  if (batchCount === file.batchCount && recordCount === file.recordCount) return
+  const counts = `${batchCount} batches with ${recordCount} records`
+  throw corruptBackupError(`${url} has ${counts}; the manifest says ${file.batchCount} with ${file.recordCount}`)
 }
 
 function totalOf(topic: BackupTopic): Pick<VerifiedTopic, 'partitionCount' | 'fileCount' | 'recordCount' | 'bytes'> {
@@ -93,7 +117,7 @@ async function collectProblem(problems: string[], check: () => unknown): Promise
   try {
     await check()
   } catch (error) {
-    if (!(error instanceof CommandError)) throw error
+    if (!isCorruptBackupError(error)) throw error
     problems.push(error.message)
   }
 }

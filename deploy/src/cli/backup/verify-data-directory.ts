@@ -2,8 +2,9 @@
  * Verifies a copy of a broker's data directory: checks that a broker could open every partition and the key-value
  * store.
  */
+import { existsSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
 import { type SegmentProblem, verifySegment, verifyStore } from '@stratalog/broker'
-import type { BackupDirectory } from './backup-directory.ts'
 
 export interface VerifiedPartition {
   /** Relative to the data directory, such as `topics/orders-0`. */
@@ -25,13 +26,13 @@ export interface DataDirectoryReport {
 const META_FILE = 'meta.properties'
 const PARTITION_PARENT_DIRECTORIES = ['metadata', 'topics']
 
-export function isDataDirectory(directory: BackupDirectory): boolean {
-  return directory.files.exists(directory.pathOf(META_FILE))
+export function isDataDirectory(directory: string): boolean {
+  return existsSync(join(directory, META_FILE))
 }
 
 /** Errors: CANCELLED; I/O errors. Other problems are returned in the result. */
 export async function verifyDataDirectory(
-  directory: BackupDirectory,
+  directory: string,
   signal: AbortSignal,
   onPartition: (partition: VerifiedPartition) => void,
 ): Promise<DataDirectoryReport> {
@@ -42,25 +43,23 @@ export async function verifyDataDirectory(
     partitions.push(partition)
     onPartition(partition)
   }
-  const storeProblem = await verifyStore(directory.path)
+  const storeProblem = await verifyStore(directory)
   const problems = partitions.flatMap((partition) => partition.problems)
   if (storeProblem !== null) problems.push(`the key-value store cannot be opened: ${storeProblem}`)
   return { isSound: problems.length === 0, partitions, problems }
 }
 
-function partitionDirectories(directory: BackupDirectory): string[] {
-  const { files } = directory
-  return PARTITION_PARENT_DIRECTORIES.filter((parent) => files.exists(directory.pathOf(parent))).flatMap((parent) =>
-    files
-      .list(directory.pathOf(parent))
+function partitionDirectories(directory: string): string[] {
+  return PARTITION_PARENT_DIRECTORIES.filter((parent) => existsSync(join(directory, parent))).flatMap((parent) =>
+    readdirSync(join(directory, parent), { withFileTypes: true })
       // Skip abandoned replicas such as `orders-0.stale-g1`, which a broker does not open either.
-      .filter(({ name, isFolder }) => isFolder && /-\d+$/.test(name))
+      .filter((entry) => entry.isDirectory() && /-\d+$/.test(entry.name))
       .map(({ name }) => `${parent}/${name}`),
   )
 }
 
-async function verifyPartition(directory: BackupDirectory, path: string): Promise<VerifiedPartition> {
-  const { segments, problems } = await verifySegment(directory.pathOf(path))
+async function verifyPartition(directory: string, path: string): Promise<VerifiedPartition> {
+  const { segments, problems } = await verifySegment(join(directory, path))
   return {
     path,
     endOffset: segments.at(-1)!.endOffset,

@@ -1,4 +1,4 @@
-/** `stratalog backup` and `stratalog restore`: save a cluster's records and state to a directory, and restore them. */
+/** `stratalog backup` and `stratalog restore`: save a cluster's records and state to a directory or a bucket, and restore them. */
 import { Command, InvalidArgumentError, Option } from 'commander'
 import {
   byteCountArgument,
@@ -11,15 +11,21 @@ import {
   withOutputOption,
 } from './shared-options.ts'
 
+const LOCATION_HELP = `A location is a directory, file:///DIRECTORY, or s3://BUCKET/PREFIX with the optional parameters endpoint, region and
+credentials (env, file:PATH or aws). By default, S3 keys come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.`
+
 const BACKUP_HELP = `
-The first run creates the directory, and later runs are incremental. If a run is interrupted, the next resumes it. Records and topics
+${LOCATION_HELP}
+
+The first run saves everything, and later runs are incremental. If a run is interrupted, the next resumes it. Records and topics
 that the cluster has deleted stay in the backup, unless --prune is given.
 
-The directory holds records and password verifiers, so only its owner can read it.
+A backup holds records and password verifiers. Only the owner can read its directory; restrict a bucket likewise.
 
 Examples:
   stratalog backup /backup/main
   stratalog backup /backup/orders --topic orders --topic payments --rate-limit 20MiB
+  stratalog backup 's3://vault/main?endpoint=https://minio.example:9000'
   stratalog backup verify /backup/main
 `
 const run = lazyActions(() => import('../backup/backup-actions.ts'))
@@ -27,9 +33,9 @@ const run = lazyActions(() => import('../backup/backup-actions.ts'))
 export function backupCommand(): Command {
   const backup = new Command('backup')
     .description(
-      'back up topics, groups, queues, users, ACLs, quotas and settings to a directory, while the cluster is online',
+      'back up topics, groups, queues, users, ACLs, quotas and settings to a directory or a bucket, while the cluster is online',
     )
-    .argument('<directory>', 'a new directory, or an existing backup to update')
+    .argument('<location>', 'a new directory or S3 prefix, or an existing backup to update')
     .option('--topic <name>', 'only this topic with its groups and delayed jobs (repeatable)', listArgument)
     .option('--no-access', 'skip users, ACLs and quotas; backing them up requires Alter on the cluster')
     .option('--no-settings', 'skip dynamic broker settings')
@@ -47,21 +53,25 @@ export function backupCommand(): Command {
   withClusterOptions(backup).action(run('runBackup'))
   withOutputOption(
     backup
-      .command('verify <directory>')
+      .command('verify <location>')
       .description("verify a backup, or a copy of a broker's data directory; exit status 6 if corrupt"),
   )
     .option('--quiet', 'no progress')
+    .addHelpText('after', `\n${LOCATION_HELP}\n`)
     .action(lazyActions(() => import('../backup/verify-actions.ts'))('verifyBackup'))
   return backup
 }
 
 const RESTORE_HELP = `
+${LOCATION_HELP}
+
 Records keep their original offsets, so committed group offsets remain valid. Each topic must be absent, empty, or left by an
 interrupted restore, which is then resumed. Stop producers, consumers and workers until the restore is complete.
 
 Examples:
   stratalog restore /backup/main --dry-run
   stratalog restore /backup/main
+  stratalog restore 's3://vault/main?region=eu-west-1'
   stratalog restore /backup/main --topic orders --rename orders=orders-before --no-groups
 `
 
@@ -75,7 +85,7 @@ function renameArgument(text: string, previous: Record<string, string> = {}): Re
 export function restoreCommand(): Command {
   const restore = new Command('restore')
     .description('restore the topics, groups, queues, users, ACLs, quotas and settings of a backup')
-    .argument('<directory>', 'a directory written by `stratalog backup`')
+    .argument('<location>', 'a directory or URL written by `stratalog backup`')
     .option('--topic <name>', 'only this topic with its groups and delayed jobs (repeatable)', listArgument)
     .option('--rename <old=new>', 'restore the topic under another name (repeatable)', renameArgument)
     .option('--with-deleted', 'include records that the cluster had deleted but the backup still has')

@@ -37,8 +37,12 @@ const MUTANTS: readonly MutantDefinition<object>[] = [
     name: 'refuses-the-directory-of-a-failed-first-run',
     source: RELEASED,
     edits: [
-      { file: 'take-backup.ts', find: 'directory.save(initialManifest)', replace: '{}' },
-      { file: 'backup-directory.ts', find: '!TOP_LEVEL_FILE.test(name) &&', replace: "name !== 'backup.json.tmp' &&" },
+      { file: 'take-backup.ts', find: 'await writer.save(initialManifest)', replace: '{}' },
+      {
+        file: 'backup-writer.ts',
+        find: '!TOP_LEVEL_FILE.test(name) &&',
+        replace: "!name.startsWith('backup.json.') &&",
+      },
     ],
   },
   defineMutant(

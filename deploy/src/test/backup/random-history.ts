@@ -6,14 +6,14 @@
  */
 import assert from 'node:assert/strict'
 import { QueuesService, type StateKind } from '@stratalog/proto'
-import { BackupDirectory } from '../../cli/backup/backup-directory.ts'
+import { BackupWriter } from '../../cli/backup/backup-writer.ts'
 import { takeBackup } from '../../cli/backup/take-backup.ts'
 import { TemporaryDirectory } from '../temporary-directory.ts'
 import { BackupTestCluster, eventually } from './backup-test-cluster.ts'
-import { filesKilledAtOperation } from './failing-files.ts'
 import { History, HOUR_MS, JOB_IDS, QUEUES } from './history.ts'
 import { observe, observeJobs } from './observations.ts'
 import { STEPS } from './steps.ts'
+import { directoryKilledAt } from './test-storage.ts'
 
 /** The kinds that are drawn most often, because their steps interact with earlier backups. All others occur too. */
 const FREQUENT_KINDS: readonly StateKind[] = ['topic', 'compacted-topic', 'queue', 'delayed-job']
@@ -28,10 +28,10 @@ export async function runRandomHistory(seed: number): Promise<void> {
     'topic.defaults.retention.ms': seed % 2 === 0 ? -1 : 1000 * HOUR_MS,
   })
   const history = new History(source, seed)
-  if (history.chance(0.5)) await runKilledBackup(history, path, history.between(0, 12))
+  if (history.chance(0.5)) await runKilledBackup(history, path, history.between(0, 5))
   for (const kind of drawKinds(history)) {
     await STEPS[kind](history)
-    if (history.chance(0.05)) await runKilledBackup(history, path, history.between(0, 80))
+    if (history.chance(0.05)) await runKilledBackup(history, path, history.between(0, 30))
     if (history.chance(kind === 'compacted-topic' ? 0.6 : 0.1)) await backUp(history, path)
   }
   await endTransaction(history)
@@ -74,9 +74,9 @@ async function endTransaction(history: History): Promise<void> {
   history.endTransaction = null
 }
 
-/** Runs a backup that is killed at file operation number `operation`. It completes if it needs fewer operations. */
-async function runKilledBackup({ cluster }: History, path: string, operation: number): Promise<void> {
-  using directory = new BackupDirectory(path, filesKilledAtOperation(operation))
+/** Runs a backup that is killed at kill point number `point`. It completes if it has fewer points. */
+async function runKilledBackup({ cluster }: History, path: string, point: number): Promise<void> {
+  await using writer = new BackupWriter(directoryKilledAt(point, path))
   const options = {
     topics: [],
     withAccess: true,
@@ -91,7 +91,7 @@ async function runKilledBackup({ cluster }: History, path: string, operation: nu
     onMissed: () => undefined,
     onLostFile: () => undefined,
   }
-  await takeBackup(cluster.client, directory, options).catch((error: unknown) => assert.match(String(error), /killed/))
+  await takeBackup(cluster.client, writer, options).catch((error: unknown) => assert.match(String(error), /killed/))
 }
 
 /**

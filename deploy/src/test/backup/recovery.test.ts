@@ -3,10 +3,10 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
 import { createProducer } from '@stratalog/producer'
-import { BackupDirectory } from '../../cli/backup/backup-directory.ts'
 import { runCommand } from '../run-command.ts'
 import { TemporaryDirectory } from '../temporary-directory.ts'
 import { BackupTestCluster } from './backup-test-cluster.ts'
+import { readManifest } from './test-storage.ts'
 
 const directory = new TemporaryDirectory()
 let site: BackupTestCluster
@@ -47,7 +47,7 @@ test('a log that has reused saved offsets is rejected, and the backup stays as i
 test('the saved replication factor counts the replicas that have not been replaced yet', async () => {
   using fresh = new TemporaryDirectory()
   await site.run('backup', fresh.path)
-  const { topics } = new BackupDirectory(fresh.path).read()
+  const { topics } = await readManifest(fresh.path)
   assert.deepEqual(
     topics.map(({ name, replicationFactor }) => [name, replicationFactor]),
     [

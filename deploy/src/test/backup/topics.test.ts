@@ -4,12 +4,14 @@ import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { clusterSource } from '@stratalog/consumer'
-import { BackupDirectory } from '../../cli/backup/backup-directory.ts'
+import { BackupStorage } from '../../cli/backup/backup-storage.ts'
+import { BackupWriter } from '../../cli/backup/backup-writer.ts'
 import { backUpPartition } from '../../cli/backup/partition-backup.ts'
 import { type CommandResult, runCommand } from '../run-command.ts'
 import { TemporaryDirectory } from '../temporary-directory.ts'
 import { BackupTestCluster, eventually } from './backup-test-cluster.ts'
 import { History } from './history.ts'
+import { readManifest } from './test-storage.ts'
 import { COMPACTED_TOPIC_CONFIGS, openTransaction } from './topic-steps.ts'
 
 let source: BackupTestCluster
@@ -80,14 +82,14 @@ test('a key is saved although compaction replaces it with a record beyond the pl
   const plannedEnd = 1
   await put('hot', 'tea', 'new')
   await compactTo('hot', ['tea=new'])
-  const backupDirectory = new BackupDirectory(directory.path)
-  const manifest = backupDirectory.read()
+  await using writer = new BackupWriter(BackupStorage.open(directory.path))
+  const manifest = (await writer.open())!
   const topic = manifest.topics[0]!
   const ignore = (): void => undefined
-  const events = { onRead: ignore, onFile: ignore, onMissed: ignore, onLostFile: ignore }
+  const events = { onRead: ignore, onFile: async () => undefined, onMissed: ignore, onLostFile: ignore }
   const { signal } = new AbortController()
   const context = {
-    backupDirectory,
+    writer,
     source: clusterSource(source.client),
     signal,
     limiter: null,
@@ -95,7 +97,7 @@ test('a key is saved although compaction replaces it with a record beyond the pl
     ...events,
   }
   assert.equal(await backUpPartition(source.client, context, topic, topic.partitions[0]!, plannedEnd), true)
-  backupDirectory.save(manifest)
+  await writer.save(manifest)
   await target.run('restore', directory.path)
   assert.deepEqual(await contents(target, 'hot'), ['tea=new'])
 })
@@ -208,7 +210,7 @@ for (const fault of ['missing', 'corrupt']) {
     const backUp = (): Promise<CommandResult> =>
       source.run('backup', directory.path, '--topic', broken, '--topic', intact)
     await backUp()
-    const file = directory.join(new BackupDirectory(directory.path).read().topics[0]!.partitions[0]!.files[0]!.path)
+    const file = directory.join((await readManifest(directory.path)).topics[0]!.partitions[0]!.files[0]!.path)
     if (fault === 'missing') rmSync(file)
     else writeFileSync(file, readFileSync(file).fill(1, 7, 8))
     const { status, stderr } = await runCommand(['restore', directory.path], { bootstrap: target.bootstrap })

@@ -5,7 +5,8 @@ import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
-import { BackupDirectory } from '../../cli/backup/backup-directory.ts'
+import { BackupStorage } from '../../cli/backup/backup-storage.ts'
+import { BackupWriter } from '../../cli/backup/backup-writer.ts'
 import { runCommand } from '../run-command.ts'
 import { TemporaryDirectory } from '../temporary-directory.ts'
 import { type Survivor, TruncatedCluster } from './truncated-cluster.ts'
@@ -70,10 +71,10 @@ async function takeFirstBackup({ topic, isOldBackup }: Case): Promise<void> {
   await world.run('consume', topic, '--group', `${topic}-readers`, '--quiet')
   await world.run('backup', directory.join(topic), '--topic', topic)
   if (!isOldBackup) return
-  const backup = new BackupDirectory(directory.join(topic))
-  const manifest = backup.read()
+  await using writer = new BackupWriter(BackupStorage.open(directory.join(topic)))
+  const manifest = (await writer.open())!
   delete manifest.topics[0]!.partitions[0]!.leaderEpoch
-  backup.save(manifest)
+  await writer.save(manifest)
 }
 
 before(async () => {

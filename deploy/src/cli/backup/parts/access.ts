@@ -11,7 +11,7 @@ import { type RestoreRun, restoreItem } from '../restore-run.ts'
 const ACLS_PER_REQUEST = 1_000
 
 /** Errors: CLUSTER_AUTHORIZATION_FAILED; INVALID_REQUEST from a broker of release 0.1.0. */
-export async function saveAccess({ client, store, options }: BackupRun, pass: BackupPass): Promise<void> {
+export async function saveAccess({ client, writer, options }: BackupRun, pass: BackupPass): Promise<void> {
   if (!options.withAccess) return
   const { signal } = options
   const { security } = client.admin
@@ -19,7 +19,7 @@ export async function saveAccess({ client, store, options }: BackupRun, pass: Ba
     const credentials = await readCredentials(client, signal)
     const acls = await security.listAcls({}, { signal })
     const quotas = await security.listQuotas({ signal })
-    const users = await store.writeText(usersFileName, [`${JSON.stringify(credentials, null, 1)}\n`])
+    const users = await writer.writeFile(usersFileName, Buffer.from(`${JSON.stringify(credentials, null, 1)}\n`))
     pass.access = { users, acls, quotas }
   } catch (error) {
     if (!isStratalogError(error, 'CLUSTER_AUTHORIZATION_FAILED') && !isStratalogError(error, 'INVALID_REQUEST'))
@@ -50,18 +50,20 @@ function base64(bytes: Uint8Array | null | undefined): string {
 
 /** Errors: CLUSTER_AUTHORIZATION_FAILED and other cluster errors. */
 export async function restoreAccess(run: RestoreRun): Promise<void> {
-  const { client, store, plan, options } = run
+  const { client, reader, plan, options } = run
   if (plan.access === null) return
   const { users, acls, quotas } = plan.access
   const { signal } = options
-  const lines: string[] = []
+  let savedCredentials: BackupCredential[] = []
   await restoreItem(run, 'the users', async () => {
-    for await (const line of store.readLines(users)) lines.push(line)
+    const lines: string[] = []
+    for await (const line of reader.readLines(users)) lines.push(line)
+    savedCredentials = JSON.parse(lines.join('')) as BackupCredential[]
   })
   const { security } = client.admin
   const existingUsers = new Set((await security.listUsers([], { signal })).map(({ name }) => name))
   const credentials = new Map<string, BackupCredential[]>()
-  for (const credential of JSON.parse(lines.join('') || '[]') as BackupCredential[]) {
+  for (const credential of savedCredentials) {
     credentials.set(credential.user, [...(credentials.get(credential.user) ?? []), credential])
   }
   for (const [user, userCredentials] of credentials) {

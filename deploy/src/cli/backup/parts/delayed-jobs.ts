@@ -1,7 +1,8 @@
 /**
- * Saves and restores delayed jobs, schedules, and the job ids that queues keep for deduplication. Only one page of jobs
- * is in memory at a time.
+ * Saves and restores delayed jobs, schedules, and the job ids that queues keep for deduplication. Only a few MiB of a
+ * queue's jobs are in memory at a time.
  */
+import { sha256Of } from '@stratalog/bucket'
 import { StratalogError, type TopicMetadata } from '@stratalog/client'
 import { BackupService, DEAD_SUFFIX, stratalog } from '@stratalog/proto'
 import {
@@ -13,7 +14,7 @@ import {
   nonFatalError,
 } from '../backup-run.ts'
 import { forEachConcurrently, REQUESTS_IN_FLIGHT_MAX } from '../for-each-concurrently.ts'
-import { type BackupJob, type DelayedJobsFile, delayedJobsPath } from '../manifest.ts'
+import { type BackupJob, type DelayedJobsFile, delayedJobsPath, textParts } from '../manifest.ts'
 import type { PlannedTopic } from '../restore-plan.ts'
 import { isOriginalTopicStillPresent, type RestoreRun, restoreItem } from '../restore-run.ts'
 import { retryWhileThrottled } from '../retry-while-throttled.ts'
@@ -55,7 +56,7 @@ async function saveQueue(run: BackupRun, pass: BackupPass, topic: TopicMetadata)
 }
 
 async function exportJobs(
-  { client, store, options }: BackupRun,
+  { client, writer, options }: BackupRun,
   name: string,
   topicId: string,
 ): Promise<DelayedJobsFile | null> {
@@ -79,7 +80,7 @@ async function exportJobs(
       if (page.nextAfterId === '') return
     }
   }
-  const file = await store.writeText((sha256) => delayedJobsPath({ name, topicId }, sha256), chunks())
+  const file = await writer.writeText((sha256) => delayedJobsPath({ name, topicId }, sha256), chunks())
   return { ...file, ...counts }
 }
 
@@ -110,7 +111,7 @@ async function importJobs(run: RestoreRun, queue: string, file: DelayedJobsFile)
     jobs = []
     chars = 0
   }
-  for await (const line of run.store.readLines(file)) {
+  for await (const line of run.reader.readLines(file)) {
     if (jobs.length >= PAGE_JOBS_MAX || chars + line.length > PAGE_CHARS_MAX) await flush()
     jobs.push(jobMessage(JSON.parse(line) as BackupJob))
     chars += line.length
@@ -121,16 +122,22 @@ async function importJobs(run: RestoreRun, queue: string, file: DelayedJobsFile)
 function importPage(
   { client, options, existingEndOffsets }: RestoreRun,
   queue: string,
-  { sha256: importId }: DelayedJobsFile,
+  file: DelayedJobsFile,
   firstIndex: number,
   jobs: JobMessage[],
 ): Promise<stratalog.v1.ImportDelayedJobsResponse> {
   // If this run created the topic, replace any jobs that are waiting under its name. Below feature level 3, such jobs
   // can be left over from a deleted queue of the same name.
   const replacesWaiting = !existingEndOffsets.has(queue)
-  const request = { queue, importId, firstIndex, replacesWaiting, jobs }
+  const request = { queue, importId: importIdOf(file), firstIndex, replacesWaiting, jobs }
   const { signal } = options
   return retryWhileThrottled(() => client.call(BackupService.importDelayedJobs, request, { signal }), signal)
+}
+
+/** Identifies the saved jobs by their content, so that a repeated restore is recognized. */
+function importIdOf(file: DelayedJobsFile): string {
+  const hashes = textParts(file).map(({ sha256 }) => sha256)
+  return hashes.length === 1 ? file.sha256 : sha256Of(Buffer.from(hashes.join('')))
 }
 
 function toBackupJob(message: JobMessage): BackupJob {

@@ -12,7 +12,6 @@ import { createRateLimit, RateLimiter } from '@stratalog/consumer/output'
 import type { StratalogError } from '@stratalog/proto'
 import { CommandError } from '../../command-error.ts'
 import { EXIT_STATUS } from '../../exit-status.ts'
-import type { BackupDirectory } from '../backup-directory.ts'
 import { forEachConcurrently, REQUESTS_IN_FLIGHT_MAX } from '../for-each-concurrently.ts'
 import { isCorruptBackupError } from '../manifest-json.ts'
 import { PartitionRestore, type RestoreContext } from '../restore-partition.ts'
@@ -33,10 +32,10 @@ const LEADER_POLL_INTERVAL_MS = 200
 const ATTEMPTS_MAX = 5
 
 /** Creates the missing topics and writes their records. Errors: TOPIC_ALREADY_EXISTS; cluster errors. */
-export async function restoreRecords(run: RestoreRun, directory: BackupDirectory): Promise<void> {
+export async function restoreRecords(run: RestoreRun): Promise<void> {
   const { client, plan, options, targets } = run
   const { signal } = options
-  const context = restoreContext(run, directory)
+  const context = restoreContext(run)
   const configs = new TopicConfigRestore(run)
   let topics = plan.topics.filter(({ name }) => !run.skipped.has(name))
   for (let attempt = 1; topics.length > 0; attempt++) {
@@ -69,12 +68,12 @@ export async function restoreRecords(run: RestoreRun, directory: BackupDirectory
   configs.reportWarnings()
 }
 
-function restoreContext({ client, options }: RestoreRun, directory: BackupDirectory): RestoreContext {
+function restoreContext({ client, reader, options }: RestoreRun): RestoreContext {
   const { signal, bytesPerSecondMax, onProgress } = options
   let progress: RestoreProgress = { recordCount: 0, bytes: 0 }
   return {
     client,
-    directory,
+    reader,
     signal,
     limiter: bytesPerSecondMax === null ? null : new RateLimiter(createRateLimit(bytesPerSecondMax)),
     onWritten: (recordCount, bytes) => {

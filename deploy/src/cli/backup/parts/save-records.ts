@@ -2,10 +2,9 @@
  * The part of a backup that saves topics, with their settings and the records that the backup does not have yet. One
  * *run* of the backup command makes one or more *passes* over the cluster.
  */
-import { delay, isStratalogError, type OffsetResult, StratalogError, type TopicMetadata } from '@stratalog/client'
+import { delay, type OffsetResult, StratalogError, type TopicMetadata } from '@stratalog/client'
 import { clusterSource } from '@stratalog/consumer'
 import { createRateLimit, RateLimiter } from '@stratalog/consumer/output'
-import type { BackupDirectory } from '../backup-directory.ts'
 import {
   type BackupPass,
   type BackupProgress,
@@ -14,6 +13,7 @@ import {
   listChosenTopics,
   nonFatalError,
 } from '../backup-run.ts'
+import { isStorageError } from '../backup-storage.ts'
 import { forEachConcurrently, REQUESTS_IN_FLIGHT_MAX } from '../for-each-concurrently.ts'
 import { isDivergence, readLogEnds, type SavedPartition } from '../log-ends.ts'
 import {
@@ -30,6 +30,8 @@ import { saveTopicConfigs } from './topic-configs.ts'
 
 /** Minimum interval between manifest writes while records are copied, because a manifest can be megabytes in size. */
 const SAVE_INTERVAL_MS = 5_000
+/** The interval is at least this many times the duration of the last write, which limits the cost of large manifests. */
+const SAVE_INTERVAL_FACTOR = 20
 const TRANSACTION_POLL_MS = 50
 
 interface PartitionTask extends SavedPartition {
@@ -40,7 +42,7 @@ interface PartitionTask extends SavedPartition {
 }
 
 /** Copies the new records of the chosen topics. Throws only fatal errors; records copied until then are kept. */
-export async function saveRecords(run: BackupRun, pass: BackupPass, directory: BackupDirectory): Promise<void> {
+export async function saveRecords(run: BackupRun, pass: BackupPass): Promise<void> {
   const chosen = await listChosenTopics(run)
   for (const { topicId } of chosen) pass.topicIds.add(topicId.toString('hex'))
   await markMissingTopics(run, pass, chosen)
@@ -56,14 +58,14 @@ export async function saveRecords(run: BackupRun, pass: BackupPass, directory: B
     partitionCount: tasks.length,
     donePartitionCount: 0,
   }
-  const context = copyContext(run, directory)
+  const context = copyContext(run)
   try {
     await forEachConcurrently(tasks, run.options.parallelism, async (each) => {
       await copyPartition(run, context, pass, each)
       addProgress(run, { donePartitionCount: 1 })
     })
   } catch (error) {
-    if (!isStratalogError(error, 'OUTPUT_FAILED') && !isDivergence(error)) directory.save(run.manifest)
+    if (!isStorageError(error) && !isDivergence(error)) await run.writer.save(run.manifest)
     throw error
   }
   await advanceToLogStarts(run, pass, tasks)
@@ -93,11 +95,11 @@ async function advanceToLogStarts(run: BackupRun, pass: BackupPass, tasks: reado
   pass.groups = groups
 }
 
-function copyContext(run: BackupRun, directory: BackupDirectory): CopyContext {
+function copyContext(run: BackupRun): CopyContext {
   const { signal, skipCorrupt, onMissed, onLostFile, bytesPerSecondMax } = run.options
-  let savedAtMs = performance.now()
+  let nextSaveMs = performance.now() + SAVE_INTERVAL_MS
   return {
-    backupDirectory: directory,
+    writer: run.writer,
     source: clusterSource(run.client),
     limiter: bytesPerSecondMax === null ? null : new RateLimiter(createRateLimit(bytesPerSecondMax)),
     signal,
@@ -105,10 +107,13 @@ function copyContext(run: BackupRun, directory: BackupDirectory): CopyContext {
     onMissed,
     onLostFile,
     onRead: (doneOffsetCount, recordCount, bytes) => addProgress(run, { doneOffsetCount, recordCount, bytes }),
-    onFile: () => {
-      if (performance.now() - savedAtMs < SAVE_INTERVAL_MS) return
-      directory.save(run.manifest)
-      savedAtMs = performance.now()
+    onFile: async () => {
+      const startMs = performance.now()
+      if (startMs < nextSaveMs) return
+      nextSaveMs = Number.POSITIVE_INFINITY
+      await run.writer.save(run.manifest)
+      const endMs = performance.now()
+      nextSaveMs = endMs + Math.max(SAVE_INTERVAL_MS, SAVE_INTERVAL_FACTOR * (endMs - startMs))
     },
   }
 }

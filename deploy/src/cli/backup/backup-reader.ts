@@ -1,0 +1,146 @@
+/** Reads a backup's manifest and files. A file is verified against the manifest before any of its content is returned. */
+import { createHash } from 'node:crypto'
+import { StringDecoder } from 'node:string_decoder'
+import { type ByteRange, isLostObject, openVerifiedObject, sha256Of } from '@stratalog/bucket'
+import { isStratalogError } from '@stratalog/proto'
+import { type BatchView, iterateBatches } from '@stratalog/proto/records'
+import { CommandError } from '../command-error.ts'
+import { EXIT_STATUS } from '../exit-status.ts'
+import type { BackupStorage } from './backup-storage.ts'
+import {
+  type BackupManifest,
+  MANIFEST_FILE,
+  recordFiles,
+  type StoredFile,
+  type StoredText,
+  textParts,
+  withoutContentHash,
+} from './manifest.ts'
+import { corruptBackupError, decodeManifest } from './manifest-json.ts'
+
+export interface BatchPiece {
+  /** Whole batches and nothing else. */
+  readonly bytes: Buffer
+  readonly batches: readonly BatchView[]
+}
+
+interface TextRange {
+  readonly path: string
+  readonly range: ByteRange
+  readonly sha256: string
+}
+
+const TEXT_RANGE_BYTES = 4 * 1024 * 1024
+
+/** Errors of all methods: BACKUP_DAMAGED only if the store has responded; otherwise those of {@link BackupStorage}. */
+export class BackupReader {
+  readonly storage: BackupStorage
+  /** The paths of the record files in the manifest that was last reread, by {@link withoutContentHash}. */
+  #latestPaths: ReadonlyMap<string, string> = new Map()
+
+  constructor(storage: BackupStorage) {
+    this.storage = storage
+  }
+
+  /** @returns null only if the store confirms that there is no manifest. Errors: UNSUPPORTED_BACKUP. */
+  async findManifest(): Promise<BackupManifest | null> {
+    try {
+      const body = await this.storage.get(MANIFEST_FILE)
+      return decodeManifest(body.toString(), this.storage.urlOf(MANIFEST_FILE))
+    } catch (error) {
+      if (isStratalogError(error, 'OBJECT_NOT_FOUND')) return null
+      throw toBackupError(error)
+    }
+  }
+
+  /** Errors: FILE_NOT_FOUND, UNSUPPORTED_BACKUP. */
+  async readManifest(): Promise<BackupManifest> {
+    const manifest = await this.findManifest()
+    if (manifest !== null) return manifest
+    const message = `${this.storage.urlOf(MANIFEST_FILE)} does not exist`
+    throw new CommandError('FILE_NOT_FOUND', message, 'check the path or URL', EXIT_STATUS.notFound)
+  }
+
+  /** Yields the batches of a record file in order, about a MiB at a time and at least one batch. */
+  async *readBatches(file: StoredFile): AsyncGenerator<BatchPiece, void, undefined> {
+    try {
+      for await (const bytes of await this.#openRecordFile(file)) yield { bytes, batches: [...iterateBatches(bytes)] }
+    } catch (error) {
+      throw toBackupError(error)
+    }
+  }
+
+  /** @returns the ranges of the text, each with its own checksum. */
+  async verifyText(text: StoredText): Promise<TextRange[]> {
+    const ranges: TextRange[] = []
+    for (const { path, bytes, sha256 } of textParts(text)) {
+      const hash = createHash('sha256')
+      for (let start = 0; start < bytes; start += TEXT_RANGE_BYTES) {
+        const range = { start, length: Math.min(TEXT_RANGE_BYTES, bytes - start) }
+        const body = await this.#readRange(path, range)
+        hash.update(body)
+        ranges.push({ path, range, sha256: sha256Of(body) })
+      }
+      if (hash.digest('hex') !== sha256) throw this.#changedError(path)
+    }
+    return ranges
+  }
+
+  /** Verifies the whole text before it yields a line. */
+  async *readLines(text: StoredText): AsyncGenerator<string> {
+    const decoder = new StringDecoder()
+    let partialLine = ''
+    for (const { path, range, sha256 } of await this.verifyText(text)) {
+      const body = await this.#readRange(path, range)
+      if (sha256Of(body) !== sha256) throw this.#changedError(path)
+      // `readline` is not used, because it also splits at the Unicode line separators that JSON leaves unescaped.
+      const lines = (partialLine + decoder.write(body)).split('\n')
+      partialLine = lines.pop()!
+      yield* lines
+    }
+    if (partialLine !== '') yield partialLine
+  }
+
+  /**
+   * A concurrent run may have replaced the file by a longer one (see record-file.ts). That one begins with the same
+   * bytes, and is read instead.
+   */
+  async #openRecordFile({ path, bytes, sha256 }: StoredFile): Promise<AsyncIterable<Buffer>> {
+    for (let key = path; ; ) {
+      try {
+        return await openVerifiedObject(this.storage, { key, bytes, sha256 })
+      } catch (error) {
+        const replacement = isStratalogError(error, 'OBJECT_NOT_FOUND') ? await this.#findReplacement(key) : key
+        if (replacement === key) throw error
+        key = replacement
+      }
+    }
+  }
+
+  /** Returns the path that the current manifest has for a missing record file; the same path if it has no other. */
+  async #findReplacement(path: string): Promise<string> {
+    const lookUp = (): string => this.#latestPaths.get(withoutContentHash(path)) ?? path
+    if (lookUp() !== path) return lookUp()
+    const files = (await this.findManifest())?.topics.flatMap(recordFiles) ?? []
+    this.#latestPaths = new Map(files.map((file) => [withoutContentHash(file.path), file.path]))
+    return lookUp()
+  }
+
+  async #readRange(path: string, range: ByteRange): Promise<Buffer> {
+    try {
+      return await this.storage.get(path, { range })
+    } catch (error) {
+      throw toBackupError(error)
+    }
+  }
+
+  #changedError(path: string): CommandError {
+    return corruptBackupError(`${this.storage.urlOf(path)} has changed since it was written: its SHA-256 differs`)
+  }
+}
+
+/** Converts the error of a missing or corrupt object to BACKUP_DAMAGED, and returns any other error unchanged. */
+function toBackupError(error: unknown): unknown {
+  if (!isLostObject(error)) return error
+  return corruptBackupError(error.code === 'OBJECT_NOT_FOUND' ? `${error.metadata['url']} is missing` : error.message)
+}
