@@ -861,6 +861,166 @@ export namespace stratalog {
         }
 
         /**
+         * Properties of a ForkTopicRequest.
+         * @deprecated Use stratalog.v1.ForkTopicRequest.$Properties instead.
+         */
+        interface IForkTopicRequest extends stratalog.v1.ForkTopicRequest.$Properties {
+        }
+
+        /** Represents a ForkTopicRequest. */
+        class ForkTopicRequest {
+
+            /**
+             * Constructs a new ForkTopicRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ForkTopicRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ForkTopicRequest source. */
+            source: string;
+
+            /** ForkTopicRequest name. */
+            name: string;
+
+            /** ForkTopicRequest replicationFactor. */
+            replicationFactor: number;
+
+            /** ForkTopicRequest configs. */
+            configs: { [k: string]: string };
+
+            /** ForkTopicRequest validateOnly. */
+            validateOnly: boolean;
+
+            /** ForkTopicRequest commandId. */
+            commandId: string;
+
+            /**
+             * Creates a new ForkTopicRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ForkTopicRequest instance
+             */
+            static create(properties: stratalog.v1.ForkTopicRequest.$Shape): stratalog.v1.ForkTopicRequest & stratalog.v1.ForkTopicRequest.$Shape;
+            static create(properties?: stratalog.v1.ForkTopicRequest.$Properties): stratalog.v1.ForkTopicRequest;
+
+            /**
+             * Encodes the specified ForkTopicRequest message. Does not implicitly {@link stratalog.v1.ForkTopicRequest.verify|verify} messages.
+             * @param message ForkTopicRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ForkTopicRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ForkTopicRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ForkTopicRequest & stratalog.v1.ForkTopicRequest.$Shape} ForkTopicRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ForkTopicRequest & stratalog.v1.ForkTopicRequest.$Shape;
+        }
+
+        namespace ForkTopicRequest {
+
+            /** Properties of a ForkTopicRequest. */
+            interface $Properties {
+
+                /** ForkTopicRequest source */
+                source?: (string|null);
+
+                /** ForkTopicRequest name */
+                name?: (string|null);
+
+                /** ForkTopicRequest replicationFactor */
+                replicationFactor?: (number|null);
+
+                /** ForkTopicRequest configs */
+                configs?: ({ [k: string]: string }|null);
+
+                /** ForkTopicRequest validateOnly */
+                validateOnly?: (boolean|null);
+
+                /** ForkTopicRequest commandId */
+                commandId?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ForkTopicRequest. */
+            type $Shape = stratalog.v1.ForkTopicRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ForkTopicResponse.
+         * @deprecated Use stratalog.v1.ForkTopicResponse.$Properties instead.
+         */
+        interface IForkTopicResponse extends stratalog.v1.ForkTopicResponse.$Properties {
+        }
+
+        /** Represents a ForkTopicResponse. */
+        class ForkTopicResponse {
+
+            /**
+             * Constructs a new ForkTopicResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: stratalog.v1.ForkTopicResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** ForkTopicResponse topic. */
+            topic?: (stratalog.v1.TopicInfo.$Properties|null);
+
+            /**
+             * Creates a new ForkTopicResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns ForkTopicResponse instance
+             */
+            static create(properties: stratalog.v1.ForkTopicResponse.$Shape): stratalog.v1.ForkTopicResponse & stratalog.v1.ForkTopicResponse.$Shape;
+            static create(properties?: stratalog.v1.ForkTopicResponse.$Properties): stratalog.v1.ForkTopicResponse;
+
+            /**
+             * Encodes the specified ForkTopicResponse message. Does not implicitly {@link stratalog.v1.ForkTopicResponse.verify|verify} messages.
+             * @param message ForkTopicResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: stratalog.v1.ForkTopicResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a ForkTopicResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {stratalog.v1.ForkTopicResponse & stratalog.v1.ForkTopicResponse.$Shape} ForkTopicResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): stratalog.v1.ForkTopicResponse & stratalog.v1.ForkTopicResponse.$Shape;
+        }
+
+        namespace ForkTopicResponse {
+
+            /** Properties of a ForkTopicResponse. */
+            interface $Properties {
+
+                /** ForkTopicResponse topic */
+                topic?: (stratalog.v1.TopicInfo.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ForkTopicResponse. */
+            type $Shape = stratalog.v1.ForkTopicResponse.$Properties;
+        }
+
+        /**
          * Properties of an UndeleteTopicRequest.
          * @deprecated Use stratalog.v1.UndeleteTopicRequest.$Properties instead.
          */
@@ -25704,4 +25864,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: afa6c20edfe026166e421eef79a3ffd867201fa8c27ee5d82dbb2fd085b14b9f
+// Seal: 0cdba93f8d90fb4fa2ea0be53fa7928e7389b2fe3b189f75fe2499c4a5abae84

@@ -1144,6 +1144,250 @@ return message;
 };
 return DeletedTopic;
 })();
+v1.ForkTopicRequest = (function() {
+const ForkTopicRequest = function (properties) {
+this.configs = {};
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ForkTopicRequest.prototype.source = "";
+ForkTopicRequest.prototype.name = "";
+ForkTopicRequest.prototype.replicationFactor = 0;
+ForkTopicRequest.prototype.configs = $util.emptyObject;
+ForkTopicRequest.prototype.validateOnly = false;
+ForkTopicRequest.prototype.commandId = "";
+ForkTopicRequest.create = function(properties) {
+return new ForkTopicRequest(properties);
+};
+ForkTopicRequest.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.source != null && $Object.hasOwnProperty.call(message, "source") && message.source !== "")
+writer.uint32(/* id 1, wireType 2 =*/10).string(message.source);
+if (message.name != null && $Object.hasOwnProperty.call(message, "name") && message.name !== "")
+writer.uint32(/* id 2, wireType 2 =*/18).string(message.name);
+if (message.replicationFactor != null && $Object.hasOwnProperty.call(message, "replicationFactor") && message.replicationFactor !== 0)
+writer.uint32(/* id 3, wireType 0 =*/24).uint32(message.replicationFactor);
+if (message.configs != null && $Object.hasOwnProperty.call(message, "configs"))
+for (let keys = $Object.keys(message.configs), i = 0; i < keys.length; ++i)
+writer.uint32(/* id 4, wireType 2 =*/34).fork().uint32(/* id 1, wireType 2 =*/10).string(keys[i]).uint32(/* id 2, wireType 2 =*/18).string(message.configs[keys[i]]).ldelim();
+if (message.validateOnly != null && $Object.hasOwnProperty.call(message, "validateOnly") && message.validateOnly !== false)
+writer.uint32(/* id 5, wireType 0 =*/40).bool(message.validateOnly);
+if (message.commandId != null && $Object.hasOwnProperty.call(message, "commandId") && message.commandId !== "")
+writer.uint32(/* id 6, wireType 2 =*/50).string(message.commandId);
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ForkTopicRequest.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, key, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ForkTopicRequest();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.source = value;
+else
+delete message.source;
+continue;
+}
+case 2: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.name = value;
+else
+delete message.name;
+continue;
+}
+case 3: {
+if (wireType !== 0)
+break;
+if (value = reader.uint32())
+message.replicationFactor = value;
+else
+delete message.replicationFactor;
+continue;
+}
+case 4: {
+if (wireType !== 2)
+break;
+if (message.configs === $util.emptyObject)
+message.configs = {};
+let end2 = reader.size() + reader.pos;
+if (end2 > reader.len)
+throw $RangeError("index out of range");
+reader.len = end2;
+key = "";
+value = "";
+while (reader.pos < end2) {
+let tag2 = reader.tag();
+wireType = tag2 & 7;
+switch (tag2 >>>= 3) {
+case 1:
+if (wireType !== 2)
+break;
+key = reader.stringVerify();
+continue;
+case 2:
+if (wireType !== 2)
+break;
+value = reader.stringVerify();
+continue;
+}
+reader.skipType(wireType, _depth, tag2);
+}
+if (reader.pos !== end2)
+throw $RangeError("index out of range");
+reader.len = end;
+if (key === "__proto__")
+$util.makeProp(message.configs, key);
+message.configs[key] = value;
+continue;
+}
+case 5: {
+if (wireType !== 0)
+break;
+if (value = reader.bool())
+message.validateOnly = value;
+else
+delete message.validateOnly;
+continue;
+}
+case 6: {
+if (wireType !== 2)
+break;
+if ((value = reader.stringVerify()).length)
+message.commandId = value;
+else
+delete message.commandId;
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ForkTopicRequest;
+})();
+v1.ForkTopicResponse = (function() {
+const ForkTopicResponse = function (properties) {
+if (properties)
+for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+if (properties[keys[i]] != null && keys[i] !== "__proto__")
+this[keys[i]] = properties[keys[i]];
+};
+ForkTopicResponse.prototype.topic = null;
+ForkTopicResponse.create = function(properties) {
+return new ForkTopicResponse(properties);
+};
+ForkTopicResponse.encode = function (message, writer, _depth) {
+if (!writer)
+writer = $Writer.create();
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $util.recursionLimit)
+throw $Error("max depth exceeded");
+if (message.topic != null && $Object.hasOwnProperty.call(message, "topic"))
+$root.stratalog.v1.TopicInfo.encode(message.topic, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+for (let i = 0; i < message.$unknowns.length; ++i)
+writer.raw(message.$unknowns[i]);
+return writer;
+};
+ForkTopicResponse.decode = function (reader, length, _end, _depth, _target) {
+if (!(reader instanceof $Reader))
+reader = $Reader.create(reader);
+if (_depth === $undefined)
+_depth = 0;
+if (_depth > $Reader.recursionLimit)
+throw $Error("max depth exceeded");
+let end, message, value;
+if (length === $undefined)
+end = reader.len;
+else {
+end = reader.pos + length;
+if (end > reader.len)
+throw $RangeError("index out of range");
+length = reader.len;
+reader.len = end;
+}
+message = _target || new $root.stratalog.v1.ForkTopicResponse();
+while (reader.pos < end) {
+let start = reader.pos;
+let tag = reader.tag();
+if (tag === _end) {
+_end = $undefined;
+break;
+}
+let wireType = tag & 7;
+switch (tag >>>= 3) {
+case 1: {
+if (wireType !== 2)
+break;
+message.topic = $root.stratalog.v1.TopicInfo.decode(reader, reader.size(), $undefined, _depth + 1, message.topic);
+continue;
+}
+}
+reader.skipType(wireType, _depth, tag);
+if (!reader.discardUnknown) {
+$util.makeProp(message, "$unknowns", false);
+(message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+}
+}
+if (length !== $undefined) {
+if (reader.pos !== end)
+throw $RangeError("index out of range");
+reader.len = length;
+}
+if (_end !== $undefined)
+throw $Error("missing end group");
+return message;
+};
+return ForkTopicResponse;
+})();
 v1.UndeleteTopicRequest = (function() {
 const UndeleteTopicRequest = function (properties) {
 if (properties)
@@ -34915,4 +35159,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: ed52406ce33cc49cb558466ffd374ef08fdb18c74973e5d96f836ce04a34cb2c
+// Seal: d0ac1971f9ec50b3485fbeb102dd4dff3e7b38bb9194cd5d6640451dc5bf53c8

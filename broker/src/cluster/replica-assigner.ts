@@ -157,6 +157,7 @@ export class ReplicaAssigner implements MetadataSubscriber {
       partitions: topic.partitions
         .filter(({ replicas, target }) => replicas.some(isLocal) || target?.some(isLocal))
         .map(({ partition, replicas, target, moved }) => ({ partition, replicas, target, isOnInitialBrokers: !moved })),
+      origins: topic.origin?.partitions,
       recoveries: new Map(
         topic.partitions.flatMap(({ partition, recovery }) => (recovery ? [[partition, recovery]] : [])),
       ),

@@ -4,6 +4,7 @@ import type { PartitionConfig } from './partition-config.ts'
 import { isCompacted } from './partition-config.ts'
 
 export const REMOTE_STORAGE_ENABLE = 'remote.storage.enable'
+export const COPY_DISABLE = 'remote.log.copy.disable'
 /** The value of a local retention that means "the same as the total retention". */
 export const SAME_AS_TOTAL = -2
 

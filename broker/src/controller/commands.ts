@@ -4,11 +4,13 @@
  * A decision turns a command and the image (the current metadata) into records and a result, or into an error
  * (decide.ts). Commands travel between brokers as JSON (peer-requests.ts), so they are plain data.
  */
+
 import { StratalogError } from '@stratalog/proto'
 import type { BrokerImage, MetadataImage, PartitionImage, TopicImage } from '../metadata/metadata-image.ts'
 import type { CommandResult, GracePeriod, MetadataRecord, PartitionRecovery } from '../metadata/metadata-records.ts'
 import { OFFSETS_TOPIC } from '../metadata/offsets-topic.ts'
 import type { SecurityRecord } from '../metadata/security-image.ts'
+import type { TopicOrigin } from '../metadata/topic-origin.ts'
 import { TRANSACTIONS_TOPIC } from '../metadata/transactions-topic.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 
@@ -33,6 +35,8 @@ export interface CreateTopicCommand {
   readonly configs: ReadonlyMap<string, string>
   /** Explicit replica placement. If omitted, the controller places the replicas. */
   readonly assignments?: Assignments | undefined
+  /** Set for a fork. */
+  readonly origin?: TopicOrigin | undefined
 }
 
 /** Sets some configs of a topic and resets others to their defaults. */
@@ -110,6 +114,8 @@ export type Command =
       readonly replicationFactor: number
       readonly configs: Readonly<Record<string, string>>
       readonly assignments?: Assignments | undefined
+      /** Set for a fork. */
+      readonly origin?: TopicOrigin | undefined
     }
   /** Creates `__consumer_offsets`, or adds the replicas that it lacks; see offsets-topic.ts. */
   | { readonly type: 'ensure-offsets-topic'; readonly partitionCount: number }

@@ -4,6 +4,7 @@
  * A body is a version byte followed by JSON. Unknown fields are rejected, as in release 0.1.0. The `found-cluster`
  * command, which bootstraps a new cluster, is never sent, because the first active controller executes it locally.
  */
+
 import * as v from '@badrap/valita'
 import { StratalogError } from '@stratalog/proto'
 import { FEATURE_LEVEL_UNREPORTED, releaseFor } from '../config/feature-levels.ts'
@@ -22,6 +23,7 @@ import { MetadataError } from '../metadata/metadata-error.ts'
 import type { TopicImage } from '../metadata/metadata-image.ts'
 import type { CommandResult } from '../metadata/metadata-records.ts'
 import { securityRecordSchema } from '../metadata/security-schema.ts'
+import { topicOriginSchema } from '../metadata/topic-origin.ts'
 import type { PeerRequestType } from '../peer/peer-requests.ts'
 import type { BrokerRegistration, Command } from './commands.ts'
 
@@ -79,6 +81,7 @@ const commandSchema: v.Type<RemoteCommand> = v.union(
     replicationFactor: number,
     configs: stringRecord,
     assignments,
+    origin: topicOriginSchema.optional(),
   }),
   v.object({ type: v.literal('ensure-offsets-topic'), partitionCount: number }),
   v.object({ type: v.literal('ensure-transactions-topic') }),

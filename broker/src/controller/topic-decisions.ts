@@ -32,7 +32,7 @@ export function decideCreateTopic(
   command: CommandOf<'create-topic'>,
   context: DecisionContext,
 ): Decision {
-  const { name, partitionCount, replicationFactor, configs, assignments } = command
+  const { name, partitionCount, replicationFactor, configs, assignments, origin } = command
   const error =
     checkNonInternalTopicName(name) ??
     checkNameUnused(image, name) ??
@@ -41,11 +41,16 @@ export function decideCreateTopic(
     checkRemoteStorage(image, null, new Map(Object.entries(configs)), Object.keys(configs)) ??
     checkPartitionCount(name, partitionCount)
   if (error !== null) return error
+  if (origin !== undefined && !image.topicsById.has(origin.topicId)) {
+    return new StratalogError('UNKNOWN_TOPIC_ID', 'the topic to fork has been deleted', { topic: name })
+  }
   const spec = { name, from: 0, to: partitionCount, replicationFactor, assignments }
   const partitions = newPartitions(image, spec, ReplicaPlacer.onLiveBrokers(image, context), context)
   if (partitions instanceof StratalogError) return partitions
   const topicId = context.newTopicId()
-  return accepted([{ type: 'topic-created', name, topicId, partitions, configs }], { topicId })
+  return accepted([{ type: 'topic-created', name, topicId, partitions, configs, ...(origin && { origin }) }], {
+    topicId,
+  })
 }
 
 export function decideDeleteTopic(image: MetadataImage, command: CommandOf<'delete-topic'>): Decision {

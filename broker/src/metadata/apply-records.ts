@@ -189,7 +189,8 @@ function applyTopicRecord(draft: Draft, record: TopicRecord): void {
       invariant(!draft.topicsById.has(record.topicId), () => `topic id ${record.topicId} is used twice`)
       checkPartitionNumbers(record.partitions, 0)
       const configs = new Map(Object.entries(record.configs))
-      putTopic(draft, { name: record.name, topicId: record.topicId, partitions: record.partitions, configs })
+      const { name, topicId, partitions, origin } = record
+      putTopic(draft, { name, topicId, partitions, configs, ...(origin && { origin }) })
       return
     }
     case 'topic-deleted':

@@ -4,11 +4,13 @@
  * JSON is used because records are few and people read them when debugging. The version byte is needed because records
  * are kept indefinitely. A reader rejects unknown content, because skipping it would lose information.
  */
+
 import * as v from '@badrap/valita'
 import { MetadataError } from './metadata-error.ts'
 import type { TopicImage } from './metadata-image.ts'
 import type { CommandResult, MetadataRecord, PartitionRecord, PartitionRecovery } from './metadata-records.ts'
 import { securityRecordSchema } from './security-schema.ts'
+import { topicOriginSchema } from './topic-origin.ts'
 
 /** The only version that any release has written. */
 const METADATA_VERSION = 2
@@ -30,6 +32,7 @@ const text = v.string()
 const count = wholeNumber(0)
 const topicId = text.assert((value) => /^[0-9a-f]{32}$/.test(value), 'not a topic id')
 const stringMap = v.record(text)
+const origin = topicOriginSchema.optional()
 const brokerId = wholeNumber(0, 0xffff)
 const port = wholeNumber(0, 0xffff)
 /** The brokers to which dynamic settings apply: one broker id, or all. */
@@ -73,12 +76,19 @@ function storedPartitions(records: readonly PartitionRecord[]): readonly object[
 
 /** A topic as stored in a row and sent between brokers. */
 export const topicSchema: v.Type<TopicImage> = v
-  .object({ name: text, topicId: text, partitions, configs: stringMap, originalName: text.optional() })
+  .object({ name: text, topicId: text, partitions, configs: stringMap, originalName: text.optional(), origin })
   .map(({ configs, ...topic }) => ({ ...topic, configs: new Map(Object.entries(configs)) }))
 
 /** Converts a topic to the form that {@link topicSchema} reads. */
-export function topicRow({ name, topicId, partitions, configs, originalName }: TopicImage): object {
-  return { name, topicId, partitions: storedPartitions(partitions), configs: Object.fromEntries(configs), originalName }
+export function topicRow({ name, topicId, partitions, configs, originalName, origin }: TopicImage): object {
+  return {
+    name,
+    topicId,
+    partitions: storedPartitions(partitions),
+    configs: Object.fromEntries(configs),
+    originalName,
+    origin,
+  }
 }
 
 /** The result of a command. */
@@ -93,7 +103,7 @@ const recordSchema: v.Type<MetadataRecord> = v.union(
   }),
   v.object({ type: v.literal('feature-level-raised'), featureLevel: count }),
   v.object({ type: v.literal('controllers-changed'), controllers: replicas }),
-  v.object({ type: v.literal('topic-created'), name: text, topicId, partitions, configs: stringMap }),
+  v.object({ type: v.literal('topic-created'), name: text, topicId, partitions, configs: stringMap, origin }),
   v.object({ type: v.literal('topic-deleted'), topicId }),
   v.object({ type: v.literal('topic-retained'), topicId, deletedAtMs: count, expiresAtMs: count }),
   v.object({ type: v.literal('retained-replicas-reclaimed'), topicId, brokerId }),

@@ -6,11 +6,13 @@
  * Invariant: no topic id is in both topicsById and retainedTopics.
  * Invariant: a registered controller has the same generation in `controllers` as in `brokers`.
  */
+
 import type { StoredSettings } from '../config/stored-settings.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import { type BalanceImage, NO_BALANCING } from './balance-image.ts'
 import type { BrokerRun, CommandResult, GracePeriod, PartitionRecord } from './metadata-records.ts'
 import { EMPTY_SECURITY, type SecurityImage } from './security-image.ts'
+import type { TopicOrigin } from './topic-origin.ts'
 
 /** Number of recent commands whose results are kept for retries. */
 export const RETAINED_COMMAND_COUNT = 1000
@@ -33,6 +35,8 @@ export interface TopicImage {
   readonly configs: ReadonlyMap<string, string>
   /** The name at its creation, which its directory in the bucket keeps. Absent unless it was undeleted under another. */
   readonly originalName?: string | undefined
+  /** Present if the topic is a fork. */
+  readonly origin?: TopicOrigin | undefined
 }
 
 /** A deleted topic that can still be undeleted. Its name is free for other topics. */

@@ -3,9 +3,11 @@
  *
  * A record is never retracted, only superseded. The encoding is in metadata-codec.ts.
  */
+
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import type { BalanceRecord } from './balance-image.ts'
 import type { SecurityRecord } from './security-image.ts'
+import type { TopicOrigin } from './topic-origin.ts'
 
 export interface PartitionRecord {
   /** 0..n-1 in its topic. */
@@ -74,6 +76,8 @@ export type MetadataRecord =
       readonly topicId: string
       readonly partitions: readonly PartitionRecord[]
       readonly configs: Readonly<Record<string, string>>
+      /** Present if the topic is a fork; feature level 3. */
+      readonly origin?: TopicOrigin | undefined
     }
   /** Permanently deletes an existing or a retained topic. */
   | { readonly type: 'topic-deleted'; readonly topicId: string }

@@ -9,6 +9,7 @@ import { RaftGroupState } from '../replication/raft-group-state.ts'
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
 import { nodeOfReplica } from '../replication/raft-ids.ts'
 import type { EventLog } from '../runtime/event-log.ts'
+import { prepareForkStart } from './fork-start.ts'
 import { openRepairedLog } from './open-repaired-log.ts'
 import type { PartitionContext, PartitionSpec } from './partition-types.ts'
 import { ProducerStateUpdater } from './producer-state-updater.ts'
@@ -47,6 +48,7 @@ export async function openReplica<T extends LogEventHandler>(
   createPartition: (log: PartitionLog, state: RaftGroupState, producers: ProducerStateUpdater) => T,
   failed: FailedReplica | null,
 ): Promise<T> {
+  const isForkStart = spec.origin !== undefined && (await prepareForkStart(spec, context))
   const hasDirectory = await claimReplica(spec, context)
   const { ticks, logger, groupStates, fileSystem } = context
   const key = raftGroupKey(spec.topicId, spec.partition)
@@ -84,6 +86,7 @@ export async function openReplica<T extends LogEventHandler>(
       isUnwritten: !hasDirectory,
       acksBeforeSync: spec.config.flushPolicy === 'replicated',
       mustStore: failed !== null,
+      isForkStart,
     })
     if (state.isRecovering) logger.warn({ ...nameOf(spec), logEndOffset: log.logEndOffset }, MAY_LACK_RECORDS_WARNING)
     const opened = createPartition(log, state, producers)

@@ -1,4 +1,5 @@
 /** Types that describe a partition and its dependencies on the broker. */
+
 import { type BrokerId, invariant, type StratalogError } from '@stratalog/proto'
 import type { ConfState } from 'raft-ts'
 import type { FeatureGate } from '../config/feature-levels.ts'
@@ -16,6 +17,7 @@ import type { Semaphore } from '../runtime/semaphore.ts'
 import type { FileSystem } from '../storage/file-system.ts'
 import type { RepairPeers } from './batch-repair.ts'
 import type { ColdPath, ColdReads } from './cold-path.ts'
+import type { PartitionOrigin } from './fork-start.ts'
 import type { PartitionName, ServingErrors } from './partition-errors.ts'
 import type { ProducerState } from './producer-state.ts'
 import type { BrokerTraffic, PartitionTraffic } from './traffic.ts'
@@ -121,6 +123,8 @@ export interface PartitionSpec {
   readonly recoveryTerm?: number | undefined
   /** The leader epoch at which the partition's last disaster recovery began. Default 0, for none. */
   readonly recoveryEpoch?: number | undefined
+  /** Set if the partition is a fork. */
+  readonly origin?: PartitionOrigin | undefined
   /** Default: the first of the initial voters. */
   readonly preferredLeaderId?: number | undefined
   readonly config: PartitionConfig

@@ -80,7 +80,7 @@ export async function claimDirectory(
   await createDirectory(fileSystem, directory, topicId)
 }
 
-async function hasSegments(fileSystem: FileSystem, directory: string): Promise<boolean> {
+export async function hasSegments(fileSystem: FileSystem, directory: string): Promise<boolean> {
   return (await listDirectory(fileSystem, directory)).some((name) => parseSegmentFileName(name) !== null)
 }
 

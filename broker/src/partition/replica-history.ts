@@ -111,9 +111,21 @@ export class ReplicaHistory {
     return Math.max(1, Math.round(bytes))
   }
 
+  /** The end of the last batch below `endOffset` that readers see. */
+  visibleEnd(endOffset: number): number {
+    return this.#parts.log.visibleEnd(toOffset(endOffset))
+  }
+
   /** The size of the segments that begin at or after `offset`. */
   bytesFrom(offset: number): number {
     return this.#parts.log.segments.reduce((sum, each) => (each.baseOffset >= offset ? sum + each.sizeBytes : sum), 0)
+  }
+
+  /** Flushes the log, because followers may commit records before the leader has them on disk. Errors: disk errors. */
+  async flush(): Promise<void> {
+    await this.#parts.log.flush().catch((error: unknown) => {
+      throw publicError(error, this.#parts)
+    })
   }
 
   /** The log as the upload protocol sees it, for the leader of this epoch. */

@@ -53,7 +53,9 @@ export async function openAssignedReplica(
     const location = { directory, ...(hasDirectory !== undefined && !wasRetained && { hasDirectory }) }
     const leader = { initialVoters, preferredLeaderId: replicas[0]?.brokerId }
     const recovery = recoverySpec(assignment.recoveries?.get(partition), localReplica)
-    const spec = { ...name, ...location, topicId, topicIdBytes, generation, ...leader, ...recovery, config }
+    const origin = assignment.origins?.[partition]
+    const start = { ...leader, ...recovery, ...(origin && { origin }) }
+    const spec = { ...name, ...location, topicId, topicIdBytes, generation, ...start, config }
     const opened = await Partition.open(spec, context, failed?.generation === generation ? failed : null)
     if (failed !== null) context.logger.info(name, 'a failed replica was reopened')
     return opened

@@ -1,5 +1,7 @@
 /** The replicas that the cluster metadata assigns to a broker. */
+
 import type { PartitionConfig } from '../config/partition-config.ts'
+import type { PartitionOrigin } from '../partition/fork-start.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 
 /** A topic and its replicas on this broker. */
@@ -16,6 +18,8 @@ export interface TopicAssignment {
   readonly partitions: readonly PartitionAssignment[]
   /** The last recovery of each partition that had one, whether or not it has a replica here. Default: none. */
   readonly recoveries?: ReadonlyMap<number, RecoveryAssignment>
+  /** By partition id, if the topic is a fork. */
+  readonly origins?: readonly (PartitionOrigin | null)[] | undefined
 }
 
 /** See PartitionRecovery in the metadata records. */

@@ -42,10 +42,10 @@ export class CampaignPolicy {
    * Starts the first campaign if one is due; a sole voter elects itself immediately.
    * @returns false if the group starts dormant and so needs no ticks.
    */
-  start({ isNew, isRecovering }: RaftGroupState): boolean {
+  start({ isNew, firstTerm, isRecovering }: RaftGroupState): boolean {
     const { groups, dormant } = this.#context
     const group = this.#group
-    if (isNew && group.isPreferred && this.#node.term === 0) this.#earlyTicksLeft = EARLY_CAMPAIGN_TICKS
+    if (isNew && group.isPreferred && this.#node.term === firstTerm) this.#earlyTicksLeft = EARLY_CAMPAIGN_TICKS
     const mayCampaign = !isNew && !isRecovering && !group.isSoleVoter
     const isDormant = mayCampaign && dormant?.add(group) === true
     this.#members.reportReachability(groups, mayCampaign && !isDormant)

@@ -43,6 +43,8 @@ export interface OpenGroupStateOptions {
   readonly isUnwritten?: boolean
   /** Whether to store the row even if it is unchanged, because its last write may have failed. Default false. */
   readonly mustStore?: boolean
+  /** Whether the row was just stored for a fork's new replica. Default false. */
+  readonly isForkStart?: boolean
 }
 
 const UNCONFIGURED: ConfState = confStateOf([])
@@ -51,6 +53,8 @@ export class RaftGroupState {
   readonly generation: number
   /** Whether the replica has never run before. */
   readonly isNew: boolean
+  /** The term in which a new replica begins: 0, or that of a fork's origin. */
+  readonly firstTerm: number
   readonly #store: RaftGroupStateStore
   readonly #key: string
   readonly #bootId: string
@@ -60,7 +64,8 @@ export class RaftGroupState {
 
   private constructor(options: OpenGroupStateOptions, row: GroupStateRow, isNew: boolean, isRecovering: boolean) {
     this.generation = options.generation
-    this.isNew = isNew
+    this.isNew = isNew || options.isForkStart === true
+    this.firstTerm = options.isForkStart === true ? (row.hardState?.term ?? 0) : 0
     this.#store = options.store
     this.#key = options.key
     this.#bootId = bootIdOf(options)

@@ -31,6 +31,7 @@ export const pointerSchema: v.Type<Pointer> = v.object({
   objectCount: count,
   oldest: v.object({ endOffset: count, bytes: count, newestMs: count }).nullable(),
   sweepFromMs: count.nullable(),
+  isBorrowing: v.literal(true).optional(),
 })
 
 const fieldsSchema = v.object({ deletedEnd: count, visibleEnd: count, pointer: pointerSchema.nullable() })

@@ -72,6 +72,7 @@ import type { Freshness } from './stale-metadata-gate.ts'
 import { HistoryServices } from './statistics/history-services.ts'
 import { Statistics } from './statistics/statistics.ts'
 import { DeletedTopicApi } from './topics/deleted-topic-api.ts'
+import { ForkApi } from './topics/fork-api.ts'
 import { PartitionList } from './topics/partition-list.ts'
 import { TopicApi } from './topics/topic-api.ts'
 import { TopicList } from './topics/topic-list.ts'
@@ -169,6 +170,7 @@ export class ClientServices {
   readonly fetchSessions: SessionFetcher
   readonly topics: TopicApi
   readonly deletedTopics: DeletedTopicApi
+  readonly forks: ForkApi
   readonly cluster: ClusterApi
   readonly balance: BalanceApi
   /** Information about the brokers' hosts and processes. */
@@ -233,6 +235,7 @@ export class ClientServices {
     const limits = { quotas, deadLetterAccess: this.#deadLetterAccess, scheduleOwners: this.#scheduleOwners }
     this.topics = new TopicApi({ ...metadata, ...settings, ...limits, errors })
     this.deletedTopics = new DeletedTopicApi({ ...metadata, ...limits, topics: this.topics })
+    this.forks = new ForkApi({ ...metadata, topics: this.topics })
     const groups = async () => (await this.groups.allProgress()).groups
     this.cluster = new ClusterApi({ ...metadata, version: VERSION, groups })
     this.balance = new BalanceApi(metadata)

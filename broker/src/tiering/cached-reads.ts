@@ -22,7 +22,6 @@ import {
 } from '@stratalog/bucket'
 import { isStratalogError } from '@stratalog/proto'
 import { baseOffsetOf, lastOffsetOf, sizeOf } from '@stratalog/proto/records'
-import type { TopicIdPartition } from '../cluster/cluster-types.ts'
 import { SPLIT_COUNT_MAX } from '../log/split-points.ts'
 import type { ColdRange, ColdReads } from '../partition/cold-path.ts'
 import type { PendingLoad } from '../partition/partition-read.ts'
@@ -33,7 +32,7 @@ import type { HistoryCache } from './history-cache.ts'
 export interface CachedReadsOptions {
   readonly cache: HistoryCache
   /** Errors: UNKNOWN_TOPIC_ID. */
-  readonly storeOf: (partition: TopicIdPartition) => ObjectStore
+  readonly storeOf: (range: ColdRange) => ObjectStore
   readonly copiesOnlyTail: Live<boolean>
 }
 

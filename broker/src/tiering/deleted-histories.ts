@@ -5,10 +5,12 @@
  * once the topic's directory in the bucket is empty. The deletion therefore outlasts restarts, outages of the bucket and
  * the loss of brokers. A directory is never deleted merely because its topic is unknown.
  */
+
 import { deleteKeys, listPages, type ObjectStore, type TopicLocation, topicDirectory } from '@stratalog/bucket'
 import { isTopicStored, type MetadataImage } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
 import { keysWithPrefix, type StoreOperation } from '../storage/key-value-store.ts'
+import { isBorrowed } from './borrowers.ts'
 import { topicLocation } from './history-directories.ts'
 import type { TieringHost } from './tiering-types.ts'
 
@@ -51,6 +53,7 @@ export async function deleteDueHistories(
     if (deleted.deletedAtMs <= dueBeforeMs) due.push(deleted)
   }
   for (const deleted of due) {
+    if (await isBorrowed(bucket, image(), deleted, signal)) continue
     // A recovery of the metadata may have undone the deletion.
     if (!isTopicStored(image(), deleted.topicId)) await emptyDirectory(bucket, topicDirectory(deleted), signal)
     await store.batch([{ kind: 'delete', key: PREFIX + deleted.topicId }], { sync: false })

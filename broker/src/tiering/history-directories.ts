@@ -1,21 +1,47 @@
 /** Maps topics and partitions to their directories in the bucket. */
-import { type ObjectStore, partitionDirectory, SubdirectoryStore, type TopicLocation } from '@stratalog/bucket'
+import {
+  type ObjectStore,
+  type Origin,
+  type Pointer,
+  partitionDirectory,
+  SubdirectoryStore,
+  type TopicLocation,
+  withOrigin,
+} from '@stratalog/bucket'
 import { invariant, StratalogError } from '@stratalog/proto'
 import type { TopicIdPartition } from '../cluster/cluster-types.ts'
 import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
+
+export interface HistoryName extends TopicIdPartition {
+  readonly pointer?: Pointer
+}
 
 export function topicLocation({ clusterId }: MetadataImage, topic: TopicImage): TopicLocation {
   invariant(clusterId !== null, 'a topic exists before its cluster')
   return { clusterId, directoryName: topic.originalName ?? topic.name, topicId: topic.topicId }
 }
 
-/** Returns a view of the partition's directory. Errors: UNKNOWN_TOPIC_ID if the topic was deleted. */
-export function partitionStore(
+/**
+ * Returns a view of the partition's directory. Errors: UNKNOWN_TOPIC_ID if the topic was deleted.
+ * @param history with a pointer, the view also finds the objects that this pointer's manifest borrows.
+ */
+export function partitionStore(bucket: ObjectStore, image: MetadataImage, history: HistoryName): ObjectStore {
+  const topic = image.topicsById.get(history.topicId)
+  if (topic === undefined) throw new StratalogError('UNKNOWN_TOPIC_ID', 'the topic was deleted')
+  const own = new SubdirectoryStore(bucket, partitionDirectory(topicLocation(image, topic), history.partition))
+  const origin = history.pointer?.isBorrowing ? originOf(bucket, image, history) : undefined
+  return origin === undefined ? own : withOrigin(own, origin, 'origin')
+}
+
+/** Returns undefined unless the partition is a fork. */
+export function originOf(
   bucket: ObjectStore,
   image: MetadataImage,
   { topicId, partition }: TopicIdPartition,
-): ObjectStore {
-  const topic = image.topicsById.get(topicId)
-  if (topic === undefined) throw new StratalogError('UNKNOWN_TOPIC_ID', 'the topic was deleted')
-  return new SubdirectoryStore(bucket, partitionDirectory(topicLocation(image, topic), partition))
+): Origin | undefined {
+  const origin = image.topicsById.get(topicId)?.origin
+  const stamp = origin?.partitions[partition]?.pointer.stamp
+  if (origin === undefined || stamp === undefined) return undefined
+  const directory = partitionDirectory({ ...origin, clusterId: image.clusterId! }, partition)
+  return { directory, store: new SubdirectoryStore(bucket, directory), stamp }
 }

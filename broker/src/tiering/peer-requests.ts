@@ -1,8 +1,11 @@
 /** The requests between brokers for tiered storage. A broker without a bucket does not serve them. */
+
 import * as v from '@badrap/valita'
 import type { Pointer } from '@stratalog/bucket'
 import type { TopicIdPartition } from '../cluster/cluster-types.ts'
 import { list, wholeNumber } from '../metadata/metadata-codec.ts'
+import { partitionOriginSchema } from '../metadata/topic-origin.ts'
+import type { PartitionOrigin } from '../partition/fork-start.ts'
 import { jsonBody, type PeerRequestType } from '../peer/peer-requests.ts'
 import { pointerSchema } from '../replication/snapshot-data.ts'
 
@@ -27,4 +30,12 @@ export const BUCKET_PROBE: PeerRequestType<{ readonly probeId: string }, null> =
   timeoutMs: 10_000,
   request: jsonBody(v.object({ probeId: v.string().assert((id) => /^[0-9a-f]{32}$/.test(id)) })),
   response: jsonBody(v.null()),
+}
+
+/** Makes a leader upload its committed records, and describe the history for a fork. Null if it has none. */
+export const BUCKET_ORIGIN: PeerRequestType<TopicIdPartition, PartitionOrigin | null> = {
+  kind: 'bucket-origin',
+  timeoutMs: 60_000,
+  request: jsonBody(v.object({ topicId: v.string(), partition: wholeNumber(0) })),
+  response: jsonBody(partitionOriginSchema),
 }

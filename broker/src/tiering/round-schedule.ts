@@ -37,6 +37,7 @@ export function isRoundDue(inputs: RoundInputs, { objectBytesMax, intervalMs }: 
     const isOverdue = pendingBytes > 0 && inputs.pendingAgeMs >= inputs.uploadIntervalMs
     if (isOverdue || pendingBytes >= urgentObjectCount * objectBytesMax) return true
   }
+  if (pointer?.isBorrowing) return true
   if (mode === 'delete' && pointer !== null && pointer.endOffset > 0) return true
   if (inputs.sinceLastRoundMs < intervalMs) return false
   if (mode === 'copy' && (pendingBytes >= objectBytesMax || inputs.isTrimBlocked)) return true

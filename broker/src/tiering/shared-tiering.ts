@@ -1,10 +1,12 @@
 /** The resources that all tiered replicas of a broker share. */
-import type { FormatLimits, ObjectStore, UploadBudget } from '@stratalog/bucket'
+
+import type { FormatLimits, ObjectStore, Origin, UploadBudget } from '@stratalog/bucket'
 import type { StratalogError } from '@stratalog/proto'
 import type { TopicIdPartition } from '../cluster/cluster-types.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { Semaphore } from '../runtime/semaphore.ts'
 import type { HistoryCache } from './history-cache.ts'
+import type { HistoryName } from './history-directories.ts'
 import type { RoundLimits } from './round-schedule.ts'
 import type { TieringHost } from './tiering-types.ts'
 
@@ -21,7 +23,11 @@ export interface SharedTiering {
   /** Aborted when the broker stops. */
   readonly signal: AbortSignal
   /** Errors: UNKNOWN_TOPIC_ID if the topic was deleted. */
-  readonly storeOf: (partition: TopicIdPartition) => ObjectStore
+  readonly storeOf: (history: HistoryName) => ObjectStore
+  /** Returns undefined unless the partition is a fork. */
+  readonly originOf: (partition: TopicIdPartition) => Origin | undefined
+  /** Whether a fork still borrows the partition's objects. Errors: the bucket's. */
+  readonly isBorrowed: (partition: TopicIdPartition) => Promise<boolean>
   /** Makes a shutdown wait for the task, which must not reject. Returns it. */
   readonly track: (task: Promise<void>) => Promise<void>
   /** Logs a failure. Repetitions are suppressed, because an outage affects all partitions. */

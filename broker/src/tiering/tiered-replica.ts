@@ -7,6 +7,7 @@
  *  follower:                             pointer received ─> stored ─> manifest read ─> trim
  * ```
  */
+
 import {
   epochOfStamp,
   type HistoryPolicy,
@@ -17,7 +18,9 @@ import {
   readManifest,
 } from '@stratalog/bucket'
 import { invariant, isStratalogError, StratalogError } from '@stratalog/proto'
+import type { TopicIdPartition } from '../cluster/cluster-types.ts'
 import { bestSuccessor } from '../cluster/eligible-leaders.ts'
+import type { PartitionOrigin } from '../partition/fork-start.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { DiskPressure, ReplicaHistory } from '../partition/replica-history.ts'
 import { ReplicaTask } from './replica-task.ts'
@@ -57,7 +60,7 @@ export class TieredReplica {
     this.history = history
     this.#shared = shared
     this.#topicId = partition.topicId.toString('hex')
-    this.#store = shared.storeOf({ topicId: this.#topicId, partition: partition.partition })
+    this.#store = shared.storeOf(this.#name)
     this.#rounds = new ReplicaTask('uploading', partition, shared)
     this.#sweeps = new ReplicaTask('deleting unreferenced objects', partition, shared)
     this.#trims = new ReplicaTask('removing uploaded segments', partition, shared)
@@ -81,12 +84,41 @@ export class TieredReplica {
    */
   async sync(): Promise<number> {
     const { history } = this
+    await history.flush()
     const { decidedEnd } = history
     const endOffset = (): number => history.pointer?.endOffset ?? 0
     while (history.mode === 'copy' && history.pendingBytes > 0 && endOffset() < decidedEnd) {
       await this.#rounds.run(() => this.#runRound())
     }
     return endOffset()
+  }
+
+  /**
+   * Uploads all records that are decided now, and returns the history for a fork; null if the log has always been empty.
+   * Errors: as {@link sync}; INVALID_REQUEST if this partition is itself a fork that still borrows objects.
+   */
+  async describeOrigin(): Promise<PartitionOrigin | null> {
+    const { history, partition } = this
+    const where = { topic: partition.topic, partition: partition.partition }
+    if (history.mode !== 'copy')
+      throw new StratalogError('INVALID_REQUEST', 'the topic does not upload its records', where)
+    await this.sync()
+    // Deletions are applied by a round, and a new leader must confirm a manifest before it is used.
+    if (history.decidedEnd > 0) await this.#rounds.run(() => this.#runRound())
+    const { pointer } = history
+    if (pointer === null || pointer.endOffset === 0) return null
+    if (pointer.isBorrowing) {
+      const message = 'the topic is a fork that is still copying the objects of its source'
+      throw new StratalogError('INVALID_REQUEST', message, { ...where, hint: 'Fork it when the copy has finished.' })
+    }
+    const { endEpoch } = await this.#shared.cache.manifest(this.#store, pointer)
+    const leaderEpoch = epochOfStamp(pointer.stamp)
+    return {
+      pointer: { ...pointer, sweepFromMs: null, isBorrowing: true },
+      leaderEpoch,
+      endEpoch: endEpoch || leaderEpoch,
+      visibleEnd: history.visibleEnd(pointer.endOffset),
+    }
   }
 
   /**
@@ -147,6 +179,10 @@ export class TieredReplica {
       uploadIntervalMs: history.config.remoteUploadIntervalMs,
       problem: problem ?? (this.#missingCount > 0 ? missing : null),
     }
+  }
+
+  get #name(): TopicIdPartition {
+    return { topicId: this.#topicId, partition: this.partition.partition }
   }
 
   get #pendingAgeMs(): number {
@@ -212,8 +248,7 @@ export class TieredReplica {
 
   #policy(): HistoryPolicy {
     const { mode, config } = this.history
-    const name = { topicId: this.#topicId, partition: this.partition.partition }
-    const finishedEnd = (wantedEnd: number): Promise<number> => this.#shared.host.finishedEnd(name, wantedEnd)
+    const finishedEnd = (wantedEnd: number): Promise<number> => this.#shared.host.finishedEnd(this.#name, wantedEnd)
     return { mode, ...this.#retention(), expirableEnd: config.unfinishedJobs === 'keep' ? finishedEnd : undefined }
   }
 
@@ -238,6 +273,7 @@ export class TieredReplica {
       signal: this.#writerAbort.signal,
       identity: { clusterId, topic: partition.topic, topicId: this.#topicId, partition: partition.partition },
       leaderEpoch,
+      origin: this.#shared.originOf(this.#name),
       nowMs: () => host.clock.nowMs(),
       loadManifest: (pointer) => cache.manifest(this.#store, pointer),
     })
@@ -254,7 +290,11 @@ export class TieredReplica {
   }
 
   async #sweep(writer: HistoryWriter, manifest: Manifest): Promise<void> {
-    const { host, deleteDelayMs, sweepSlots, onPointerChanged } = this.#shared
+    const { host, deleteDelayMs, sweepSlots, isBorrowed, onPointerChanged } = this.#shared
+    if (await isBorrowed(this.#name)) {
+      this.#sweepNotBeforeMs = host.clock.nowMs() + deleteDelayMs
+      return
+    }
     const result = await sweepSlots.run(() => writer.sweep(manifest, deleteDelayMs))
     if (result.kind === 'early') {
       this.#sweepNotBeforeMs = host.clock.nowMs() + result.remainingMs
@@ -291,8 +331,9 @@ export class TieredReplica {
 
   /** Reads the pointer's manifest from the bucket, not from the cache. */
   async #verify(pointer: Pointer): Promise<void> {
-    const { verificationSlots, signal } = this.#shared
-    await verificationSlots.run(() => readManifest(this.#store, pointer, { signal }))
+    const { verificationSlots, storeOf, signal } = this.#shared
+    const store = storeOf({ ...this.#name, pointer })
+    await verificationSlots.run(() => readManifest(store, pointer, { signal }))
     this.#verified = pointer
   }
 }

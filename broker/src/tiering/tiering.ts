@@ -4,6 +4,7 @@
  *
  * Invariant: acknowledgement, replication, elections and the start of a broker never wait for the bucket.
  */
+
 import { FORMAT_LIMITS } from '@stratalog/bucket'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { TopicIdPartition } from '../cluster/cluster-types.ts'
@@ -11,15 +12,18 @@ import { featureGate } from '../config/feature-levels.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../metadata/metadata-records.ts'
 import type { ColdReads } from '../partition/cold-path.ts'
+import type { PartitionOrigin } from '../partition/fork-start.ts'
 import type { Partition } from '../partition/partition.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import type { StoreOperation } from '../storage/key-value-store.ts'
+import { isBorrowed } from './borrowers.ts'
 import { type BrokerProbe, BucketProbe } from './bucket-probe.ts'
 import type { RequestCount } from './bucket-requests.ts'
 import { CachedReads } from './cached-reads.ts'
 import { deleteDueHistories, deletedHistoryRows } from './deleted-histories.ts'
 import { HistoryCache } from './history-cache.ts'
-import { partitionStore } from './history-directories.ts'
+import { originOf, partitionStore } from './history-directories.ts'
+import { BUCKET_ORIGIN } from './peer-requests.ts'
 import { PointerExchange } from './pointer-exchange.ts'
 import { RateLimit } from './rate-limit.ts'
 import type { SharedTiering } from './shared-tiering.ts'
@@ -60,6 +64,7 @@ export class Tiering {
     this.coldReads = new CachedReads({ cache, storeOf, copiesOnlyTail: options.copiesOnlyTail })
     this.#exchange = new PointerExchange(this.#shared, (partition) => this.#find(partition))
     this.#probe = new BucketProbe(host, options.bucket)
+    host.requests.serve(BUCKET_ORIGIN, (partition) => this.#leaderOf(partition).describeOrigin())
   }
 
   /** The bucket's location, without credentials. */
@@ -115,9 +120,14 @@ export class Tiering {
    * @returns the end of its history. Errors: NOT_LEADER_OR_FOLLOWER; the bucket's.
    */
   async sync(partition: TopicIdPartition): Promise<number> {
-    const replica = this.#find(partition)
-    if (replica === null || !replica.partition.isServing) throw new StratalogError('NOT_LEADER_OR_FOLLOWER')
-    return await replica.sync()
+    return await this.#leaderOf(partition).sync()
+  }
+
+  /** Asks a partition's leader for the history that a fork begins with. Errors: see TieredReplica.describeOrigin. */
+  async requestOrigin(leaderId: number | null, partition: TopicIdPartition): Promise<PartitionOrigin | null> {
+    if (leaderId === null)
+      throw new StratalogError('LEADER_NOT_AVAILABLE', `partition ${partition.partition} has no leader`)
+    return await this.#host.requests.send(leaderId, BUCKET_ORIGIN, partition)
   }
 
   /** Tests the bucket from every live broker. */
@@ -140,6 +150,12 @@ export class Tiering {
       }
     }
     this.#exchange.publish(this.#replicas.values())
+  }
+
+  #leaderOf(partition: TopicIdPartition): TieredReplica {
+    const replica = this.#find(partition)
+    if (replica === null || !replica.partition.isServing) throw new StratalogError('NOT_LEADER_OR_FOLLOWER')
+    return replica
   }
 
   #find({ topicId, partition }: TopicIdPartition): TieredReplica | null {
@@ -214,6 +230,8 @@ export class Tiering {
       verificationSlots: new Semaphore(IN_FLIGHT_MAX.verifications),
       signal,
       storeOf: (partition) => partitionStore(bucket, host.image(), partition),
+      originOf: (partition) => originOf(bucket, host.image(), partition),
+      isBorrowed: (partition) => isBorrowed(bucket, host.image(), partition, signal),
       track: (task) => this.#track(task),
       warn: (fields, message, error) => this.#problems.warn(fields, message, error),
       onPointerChanged: ({ partition }) => {

@@ -24,6 +24,7 @@ export {
 export { decodeManifest, decodePage, sha256Of } from './format/manifest-codec.ts'
 export { type BuiltObject, FORMAT_LIMITS, type FormatLimits, ObjectBuilder } from './format/object-builder.ts'
 export { openVerifiedObject } from './format/object-pieces.ts'
+export { type Origin, storeOfHistory, withOrigin } from './format/origin.ts'
 export { epochOfStamp, type Stamp } from './format/stamp.ts'
 export {
   type BlockedObject,

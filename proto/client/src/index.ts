@@ -45,6 +45,7 @@ export type {
   SplitQuery,
   SplitResult,
   TopicConfigChange,
+  TopicFork,
   TopicPurge,
   TopicUndeletion,
   UpgradeOptions,

@@ -54,6 +54,7 @@ export const AdminService = {
   createTopic: admin('CreateTopic', v1.CreateTopicRequest, v1.CreateTopicResponse),
   deleteTopic: admin('DeleteTopic', v1.DeleteTopicRequest, v1.DeleteTopicResponse),
   listDeletedTopics: admin('ListDeletedTopics', v1.ListDeletedTopicsRequest, v1.ListDeletedTopicsResponse),
+  forkTopic: admin('ForkTopic', v1.ForkTopicRequest, v1.ForkTopicResponse),
   undeleteTopic: admin('UndeleteTopic', v1.UndeleteTopicRequest, v1.UndeleteTopicResponse),
   purgeTopic: admin('PurgeTopic', v1.PurgeTopicRequest, v1.PurgeTopicResponse),
   changeReplicationFactor: admin(

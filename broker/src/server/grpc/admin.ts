@@ -1,4 +1,5 @@
 /** The Admin service: changes topics, partitions and brokers. */
+
 import { AdminService, stratalog } from '@stratalog/proto'
 import type { TopicConfigEntry } from '../../config/topic-config.ts'
 import type {
@@ -9,6 +10,7 @@ import type {
   ReplicaStatus,
 } from '../../service/cluster/cluster-api.ts'
 import type { DeletedTopicApi } from '../../service/topics/deleted-topic-api.ts'
+import type { ForkApi } from '../../service/topics/fork-api.ts'
 import type { TopicApi } from '../../service/topics/topic-api.ts'
 import { brokerMessage, topicMessage } from './description-messages.ts'
 import type { GrpcServer } from './grpc-server.ts'
@@ -65,6 +67,21 @@ function bindTopicAdmin(server: GrpcServer, topics: TopicApi): void {
   server.unary(AdminService.describeTopicConfig, async ({ name }, context) => {
     const entries = await topics.describeConfig(context, name)
     return { entries: entries.map((entry) => ({ ...entry, source: CONFIG_SOURCES[entry.source] })) }
+  })
+}
+
+export function bindForks(server: GrpcServer, forks: ForkApi): void {
+  server.unary(AdminService.forkTopic, async (request, context) => {
+    const { source, name, configs, validateOnly, commandId } = request
+    const fork = {
+      source,
+      name,
+      replicationFactor: request.replicationFactor || null,
+      configs,
+      validateOnly,
+      commandId,
+    }
+    return { topic: topicMessage(await forks.fork(context, fork)) }
   })
 }
 

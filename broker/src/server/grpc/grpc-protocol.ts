@@ -12,7 +12,7 @@ import type { ProtocolServer } from '../broker-server.ts'
 import type { DataConnections } from '../data-connection/data-connections.ts'
 import { FetchCall } from '../data-connection/fetch-call.ts'
 import { ProduceCall } from '../data-connection/produce-call.ts'
-import { bindAdmin, bindDeletedTopics } from './admin.ts'
+import { bindAdmin, bindDeletedTopics, bindForks } from './admin.ts'
 import { bindBackup } from './backup.ts'
 import { bindBalance } from './balance.ts'
 import { bindDelayedJobs } from './delayed-jobs.ts'
@@ -90,6 +90,7 @@ export class GrpcProtocol implements ProtocolServer {
     bindTransactions(server, services.transactions.api)
     bindAdmin(server, services.topics, services.cluster)
     bindDeletedTopics(server, services.deletedTopics)
+    bindForks(server, services.forks)
     bindBackup(server, services.backup, settings['limits.message.bytes.max'])
     bindBalance(server, services.balance)
     bindRecovery(server, services.recovery.api)

@@ -14,6 +14,7 @@ import type { PartitionImage, TopicImage } from '../../metadata/metadata-image.t
 import type { GracePeriod } from '../../metadata/metadata-records.ts'
 import { wantedReplicaCountOf } from '../../metadata/recovery-state.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
+import type { TopicOrigin } from '../../metadata/topic-origin.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
 import type { Clock } from '../../runtime/clock.ts'
@@ -41,6 +42,8 @@ export interface CreateTopic {
   readonly configs: Readonly<Record<string, string>>
   /** The replicas of each partition. If omitted, the controller places them. */
   readonly assignments?: Assignments
+  /** Set for a fork. */
+  readonly origin?: TopicOrigin
   readonly validateOnly: boolean
   /** An idempotency key from clients that may retry; empty = none. */
   readonly commandId: string
@@ -182,7 +185,7 @@ export class TopicApi {
   /** Creates a topic. Responds once its partitions have leaders, so that the client can write through any broker. */
   async create(context: RequestContext, request: CreateTopic): Promise<TopicDescription> {
     const { controller, access, defaultPartitionCount, quotas } = this.#options
-    const { name, assignments, validateOnly, commandId } = request
+    const { name, assignments, origin, validateOnly, commandId } = request
     const authorizationError = access.authorizationErrorUnlessAny(context, creationPermissions(name))
     if (authorizationError !== null) throw authorizationError
     const replicationFactor = request.replicationFactor ?? assignments?.[0]?.length ?? this.defaultReplicationFactor()
@@ -192,6 +195,7 @@ export class TopicApi {
       replicationFactor,
       configs: this.#toStorableChange({ set: request.configs, unset: [] }, replicationFactor).set,
       assignments,
+      ...(origin && { origin }),
     }
     this.#options.deadLetterAccess.assertConfigurable(context, name, command.configs)
     await assertBucketUsable(this.#options.tiering, this.#options.brokerId, new Map(), command.configs)

@@ -13,7 +13,7 @@ function splitNames(text: string): readonly string[] {
 export const IMMEDIATE_GRPC: readonly string[] = splitNames(`
   QueueAdmin.RedriveJobs
   Admin.CreateTopic Admin.DeleteTopic Admin.AlterTopicConfig Admin.AddPartitions Admin.DeleteRecords
-  Admin.PlanRecovery Admin.RunRecovery
+  Admin.PlanRecovery Admin.RunRecovery Admin.ForkTopic
   Admin.ListDeletedTopics Admin.UndeleteTopic Admin.PurgeTopic Admin.ChangeReplicationFactor
   Admin.DescribeTopicConfig Admin.DescribePartitions Admin.MovePartition Admin.CancelMove Admin.TransferLeader
   Admin.DrainBroker Admin.DecommissionBroker Admin.DescribeQuorum Admin.UpgradeCluster Admin.DescribeBalance

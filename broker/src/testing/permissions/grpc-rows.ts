@@ -99,6 +99,11 @@ const ADMIN: readonly GrpcRow[] = [
   ]),
   row([AdminService.deleteTopic], { name: TOPIC }, [need(29, 'describe topic'), need(29, 'delete topic')]),
   row([AdminService.deleteTopic, 'unknown topic'], { name: NEW_TOPIC }, [need(29, 'describe topic')]),
+  row([AdminService.forkTopic], { source: TOPIC, name: NEW_TOPIC, validateOnly: true }, [
+    need(29, 'read topic'),
+    need(29, 'describe-configs topic'),
+    need(29, 'create cluster', 'create topic'),
+  ]),
   row([AdminService.listDeletedTopics], {}, [need('left out', 'describe topic')], ({ topics }) => topics.length > 0),
   row([AdminService.undeleteTopic], { name: DELETED_TOPIC, validateOnly: true }, [
     need(29, 'delete topic'),

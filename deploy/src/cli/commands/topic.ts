@@ -21,6 +21,19 @@ export function topicCommand(): Command {
     .option('--if-not-exists', 'do not fail if the topic exists')
     .option('--dry-run', 'check only')
     .action(run('createTopic'))
+  withClusterOptions(
+    topic
+      .command('fork <source> <name>')
+      .description('create a writable copy of a tiered topic, with the same offsets'),
+  )
+    .option(
+      '--replication-factor <count>',
+      "replicas per partition (default: the source's)",
+      integerArgument(1, REPLICATION_FACTOR_MAX),
+    )
+    .option('--config <key=value>', "topic setting that replaces the source's (repeatable)", pairArgument)
+    .option('--dry-run', 'check only')
+    .action(run('forkTopic'))
   withClusterOptions(topic.command('list').description('list topics'))
     .option('--internal', 'include internal topics (names starting with __)')
     .addOption(new Option('--deleted', 'list the deleted topics that can be undeleted').conflicts('internal'))

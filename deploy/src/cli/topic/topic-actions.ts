@@ -56,6 +56,21 @@ export async function createTopic(name: string, options: CreateOptions): Promise
   })
 }
 
+export async function forkTopic(
+  source: string,
+  name: string,
+  options: Omit<CreateOptions, 'partitions' | 'ifNotExists'>,
+): Promise<void> {
+  await withClient(options, async ({ admin }) => {
+    const { replicationFactor, config: configs, dryRun: validateOnly } = options
+    const created = await admin.forkTopic({ source, name, replicationFactor, configs, validateOnly })
+    const topic = validateOnly ? created : await waitForLeaders(admin, created)
+    const details = `as ${name} with ${pluralize(topic.partitions.length, 'partition')}`
+    const sentence = validateOnly ? `topic ${source} can be forked ${details}` : `forked topic ${source} ${details}`
+    printDone(sentence, { created: !validateOnly, ...topicAsJson(topic) }, options.output)
+  })
+}
+
 export async function listTopics(
   options: ClusterOptions & { readonly internal?: true; readonly deleted?: true },
 ): Promise<void> {

@@ -16,6 +16,7 @@ type Check = (isValid: boolean, field: string) => void
 const CHECKSUM_LINE = /\n"sha256":"([0-9a-f]{64})"\n\}\n$/
 const STAMP = new RegExp(`^${STAMP_PATTERN}$`)
 const SHA256 = /^[0-9a-f]{64}$/
+const PARTITION_DIRECTORY = /^[^/]+\/topics\/[^/]+\/[0-9a-f]{32}\/\d+$/
 const BLOCK_FIELD_COUNT = 5
 
 export function sha256Of(bytes: Uint8Array | string): string {
@@ -60,6 +61,7 @@ export function decodeManifest(bytes: Buffer, url: string): Manifest {
   const mark = (fields['mark'] ?? {}) as Fields
   const isAncestor = STAMP.test(String(mark['stamp'])) && String(mark['stamp']) <= String(fields['stamp'])
   check(isAncestor && isCount(mark['writtenAtMs']), 'mark')
+  check(fields['origin'] === undefined || isBorrowing((fields['origin'] ?? {}) as Fields), 'origin')
   checkEntries(fields['entries'], { startOffset: 0, endOffset: Number(fields['endOffset']), level: null }, check)
   return fields as unknown as Manifest
 }
@@ -97,6 +99,11 @@ function checkEntries(
     if (level === 0) checkField(hasValidBlocks(entry), 'blocks')
     previousEnd = Number(endOffset)
   }
+}
+
+function isBorrowing({ directory, stamp, startOffset, endOffset }: Fields): boolean {
+  const isDirectory = PARTITION_DIRECTORY.test(String(directory)) && !/(^|\/)\.\.?\//.test(String(directory))
+  return isDirectory && STAMP.test(String(stamp)) && isCount(startOffset) && isCount(endOffset)
 }
 
 function hasValidBlocks({ blocks, startOffset, endOffset, bytes }: Fields): boolean {

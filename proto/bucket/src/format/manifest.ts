@@ -63,6 +63,17 @@ export interface Mark {
   readonly writtenAtMs: number
 }
 
+/** The part of a fork's history that may be only in its origin's directory; see origin.ts. */
+export interface Borrowing {
+  /** The origin's directory in the bucket. */
+  readonly directory: string
+  /** Keys with a stamp up to this one are the origin's. */
+  readonly stamp: Stamp
+  /** Objects below this offset have been copied. */
+  readonly startOffset: number
+  readonly endOffset: number
+}
+
 export interface PartitionIdentity {
   readonly clusterId: string
   /** The topic's name when the manifest was written. */
@@ -89,6 +100,8 @@ export interface Manifest extends PartitionIdentity, History<ObjectEntry> {
   readonly bytes: number
   readonly objectCount: number
   readonly mark: Mark
+  /** Present while a fork borrows objects. */
+  readonly origin?: Borrowing | undefined
 }
 
 /** Identifies a confirmed manifest, with the figures that replicas need without reading it. */
@@ -99,6 +112,8 @@ export interface Pointer extends Pick<Manifest, 'stamp' | 'startOffset' | 'endOf
   readonly oldest: Pick<ObjectEntry, 'endOffset' | 'bytes' | 'newestMs'> | null
   /** The time from which the delay of the next sweep counts; null if there is nothing to sweep. */
   readonly sweepFromMs: number | null
+  /** Present while a fork borrows objects. */
+  readonly isBorrowing?: true | undefined
 }
 
 export function isPage(entry: ReadableObject | PageEntry): entry is PageEntry {

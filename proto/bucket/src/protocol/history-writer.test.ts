@@ -1,12 +1,14 @@
 /** Rounds and sweeps against a store in memory: what the bucket holds after failures, elections and retention. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { readHistory } from '../format/history-reader.ts'
 import { walkObjects } from '../format/history-walk.ts'
 import { isPage } from '../format/manifest.ts'
+import { withOrigin } from '../format/origin.ts'
 import { readCurrentManifest, readPage } from '../format/verified-reads.ts'
-import type { GetOptions } from '../store/object-store.ts'
+import type { GetOptions, ObjectStore } from '../store/object-store.ts'
 import { FakeLeader, KEEP_ALL } from '../testing/fake-leader.ts'
 import { MemoryStore } from '../testing/memory-store.ts'
 
@@ -38,7 +40,7 @@ function setUp(): { store: TestStore; leader: FakeLeader } {
   return { store, leader }
 }
 
-async function storedBytes(store: MemoryStore): Promise<Buffer> {
+async function storedBytes(store: ObjectStore): Promise<Buffer> {
   const manifest = (await readCurrentManifest(store))!
   const pieces: Buffer[] = []
   for await (const piece of readHistory(store, manifest, {
@@ -268,4 +270,32 @@ test('a leader writes nothing if the bucket lacks its trimmed records, or contra
     leader.leaderEpoch = 0
   }
   assert.equal(await conflictOf(depose), 'superseded')
+})
+
+test('a fork copies the borrowed objects and pages across failures and elections, and then needs no origin', async () => {
+  const source = setUp()
+  source.leader.append(400)
+  const { pointer } = await source.leader.upload()
+  const { store, leader } = setUp()
+  const origin = { directory: `cluster/topics/orders/${'0'.repeat(32)}/0`, store: source.store, stamp: pointer.stamp }
+  Object.assign(leader, { origin, pointer, localStartOffset: pointer.endOffset, logEndOffset: pointer.endOffset })
+  let putCount = 0
+  store.fails = (kind) => kind === 'put' && ++putCount % 61 === 0
+  const expected = (): Buffer => Buffer.concat([...source.leader.batches, ...leader.batches])
+  let roundCount = 0
+  for (; roundCount === 0 || leader.pointer!.isBorrowing; roundCount++) {
+    leader.elect()
+    leader.append(3)
+    leader.nowMs += DELAY_MS
+    const { manifest } = await leader.upload().catch(() => leader.upload())
+    assert.equal(((await leader.writer.sweep(manifest, DELAY_MS)) as { missingCount?: number }).missingCount ?? 0, 0)
+    assert.deepEqual(await storedBytes(withOrigin(store, origin, 'origin')), expected())
+  }
+  assert.ok(roundCount > 2 && store.latePuts.length > 0)
+  store.fails = () => false
+  source.store.fails = () => true
+  for (const put of store.latePuts) await put()
+  await sweepUntilClean(leader)
+  assert.deepEqual(await storedBytes(store), expected())
+  await assertOnlyNamedKeys(store)
 })

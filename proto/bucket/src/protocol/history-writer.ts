@@ -14,12 +14,15 @@
 import { invariant } from '@stratalog/proto'
 import { type PageLoader, walkObjects, withLastPageCache } from '../format/history-walk.ts'
 import { manifestKey } from '../format/keys.ts'
-import type { Manifest, Mark, PartitionIdentity, Pointer } from '../format/manifest.ts'
+import type { Borrowing, Manifest, Mark, PartitionIdentity, Pointer } from '../format/manifest.ts'
 import { encodeManifest, sha256Of } from '../format/manifest-codec.ts'
+import { type Origin, withOrigin } from '../format/origin.ts'
 import { epochOfStamp, type Stamp, sequenceOfStamp, stampOf } from '../format/stamp.ts'
 import { findCurrentStamp, readManifest, readPage } from '../format/verified-reads.ts'
+import type { ObjectStore } from '../store/object-store.ts'
 import { isLostObject } from '../store/store-errors.ts'
 import { conflictError, continuedHistory } from './base-check.ts'
+import { copyBorrowed } from './copy-borrowed.ts'
 import {
   emptyHistory,
   expiredEnd,
@@ -38,6 +41,8 @@ export interface HistoryWriterOptions extends UploadContext {
   readonly identity: PartitionIdentity
   readonly leaderEpoch: number
   readonly nowMs: () => number
+  /** Set if the partition is a fork. */
+  readonly origin?: Origin | undefined
   /**
    * Reads one of this writer's manifests, for example through a cache. The writer keeps only the pointer between
    * rounds, so that its memory does not grow with the number of partitions. Default: from the store.
@@ -52,6 +57,8 @@ export interface RoundResult {
 
 export class HistoryWriter {
   readonly #options: HistoryWriterOptions
+  /** The view from which pages and borrowed objects are read. */
+  readonly #source: ObjectStore
   #nextSequence = 0
   /** The last manifest that this writer has confirmed. */
   #confirmed: Pointer | null = null
@@ -61,7 +68,9 @@ export class HistoryWriter {
 
   /** There must be only one writer per partition and leader epoch. */
   constructor(options: HistoryWriterOptions) {
+    const { store, origin } = options
     this.#options = options
+    this.#source = origin === undefined ? store : withOrigin(store, origin, 'own')
   }
 
   get leaderEpoch(): number {
@@ -89,8 +98,8 @@ export class HistoryWriter {
    * @returns the result, and the current pointer with the time of the next sweep.
    */
   async sweep(manifest: Manifest, delayMs: number): Promise<SweepResult & { readonly pointer: Pointer }> {
-    const { store, signal } = this.#options
-    const result = await sweepPartition(store, manifest, delayMs, { signal })
+    const { signal } = this.#options
+    const result = await sweepPartition(this.#source, manifest, delayMs, { signal })
     invariant(this.#confirmed !== null, 'a sweep before the first round')
     if (result.kind === 'swept') {
       this.#nextMark = { stamp: manifest.stamp, writtenAtMs: manifest.writtenAtMs }
@@ -104,18 +113,27 @@ export class HistoryWriter {
     const { store, log, signal } = this.#options
     const base = await this.#findBase(policy)
     const stamp = stampOf(this.leaderEpoch, this.#nextSequence++)
-    const loadPage = withLastPageCache((page) => readPage(store, page, { signal }))
+    const loadPage = withLastPageCache((page) => readPage(this.#source, page, { signal }))
     let history = emptyHistory(0)
     if (policy.mode !== 'delete') {
       history = continuedHistory(base, log, store.url)
       if (policy.mode === 'copy') history = await this.#upload(history, stamp)
       history = await this.#applyRetention(history, policy, loadPage)
     }
+    const borrowed = this.#borrowingOf(base)
+    const origin =
+      borrowed && (await copyBorrowed({ ...this.#options, source: this.#source, loadPage }, history, borrowed))
     const confirmed = this.#confirmed
-    if (!mustWrite && base !== null && base.stamp === confirmed?.stamp && hasSameRange(base, history)) {
+    if (
+      !mustWrite &&
+      borrowed === undefined &&
+      base !== null &&
+      base.stamp === confirmed?.stamp &&
+      hasSameRange(base, history)
+    ) {
       return { pointer: confirmed, manifest: base }
     }
-    const result = await this.#writeManifest(history, stamp, base, loadPage)
+    const result = await this.#writeManifest({ ...history, origin }, stamp, base, loadPage)
     await log.confirmLeadership()
     this.#confirmed = result.pointer
     return result
@@ -126,7 +144,7 @@ export class HistoryWriter {
     const load = async (): Promise<Manifest | null> => {
       if (this.#confirmed !== null) return await loadManifest(this.#confirmed)
       const stamp = await findCurrentStamp(store, { signal })
-      if (stamp === null) return null
+      if (stamp === null) return await this.#readOriginManifest()
       if (epochOfStamp(stamp) > this.leaderEpoch) {
         throw conflictError(
           'superseded',
@@ -145,6 +163,19 @@ export class HistoryWriter {
       if (mode === 'delete') return null
       throw error
     })
+  }
+
+  /** Returns null unless the partition is a fork that has not written a manifest of its own. */
+  async #readOriginManifest(): Promise<Manifest | null> {
+    const { origin, log, signal } = this.#options
+    if (origin === undefined || log.pointer?.stamp !== origin.stamp) return null
+    return await readManifest(origin.store, log.pointer, { signal })
+  }
+
+  #borrowingOf(base: Manifest | null): Borrowing | undefined {
+    const { origin } = this.#options
+    if (base === null || base.stamp !== origin?.stamp) return base?.origin
+    return { directory: origin.directory, stamp: base.stamp, startOffset: base.startOffset, endOffset: base.endOffset }
   }
 
   async #upload(history: HistoryDraft, stamp: Stamp): Promise<HistoryDraft> {
@@ -169,7 +200,7 @@ export class HistoryWriter {
   }
 
   async #writeManifest(
-    draft: HistoryDraft,
+    { origin, ...draft }: HistoryDraft & Pick<Manifest, 'origin'>,
     stamp: Stamp,
     base: Manifest | null,
     loadPage: PageLoader,
@@ -187,6 +218,7 @@ export class HistoryWriter {
       ...history,
       endEpoch: endOffset === 0 ? 0 : log.epochAt(endOffset - 1),
       mark: this.#markAfter(base) ?? { stamp, writtenAtMs },
+      ...(origin && { origin }),
     }
     const body = encodeManifest(manifest)
     await store.put(manifestKey(stamp), body, { signal })
@@ -199,14 +231,16 @@ export class HistoryWriter {
       objectCount,
       oldest: oldest ? { endOffset: oldest.endOffset, bytes: oldest.bytes, newestMs: oldest.newestMs } : null,
       sweepFromMs: manifest.mark.writtenAtMs,
+      ...(origin && { isBorrowing: true }),
     }
     return { pointer, manifest }
   }
 
   /** Returns an ancestor of the next manifest; null if it has none. */
   #markAfter(base: Manifest | null): Mark | null {
-    const { pointer } = this.#options.log
-    if (base === null || base.stamp < (pointer?.stamp ?? '')) return null
+    const { log, origin } = this.#options
+    const { pointer } = log
+    if (base === null || base.stamp === origin?.stamp || base.stamp < (pointer?.stamp ?? '')) return null
     if (this.#nextMark !== null && this.#confirmed !== null) return this.#nextMark
     // The pointer shows that an earlier leader has swept after it wrote the base.
     const isSwept = pointer?.stamp === base.stamp && pointer.sweepFromMs !== base.mark.writtenAtMs

@@ -63,7 +63,8 @@ export async function sweepPartition(
     }
   }
   await deleteKeys(store, garbage, options)
-  return { kind: 'swept', deletedCount: garbage.length, isClean, missingCount: current.objectCount - presentCount }
+  const missingCount = current.origin === undefined ? current.objectCount - presentCount : 0
+  return { kind: 'swept', deletedCount: garbage.length, isClean, missingCount }
 }
 
 /** Deletes a few keys at a time. Rejects with the first error. */

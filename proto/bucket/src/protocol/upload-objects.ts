@@ -75,7 +75,7 @@ async function buildObject(
   return { built: builder.bytes === 0 ? null : builder.finish(), nextOffset: end }
 }
 
-async function storeObject({ store, budget, signal }: UploadContext, key: string, body: Buffer): Promise<void> {
+export async function storeObject({ store, budget, signal }: UploadContext, key: string, body: Buffer): Promise<void> {
   const { length } = body
   await budget.pace(length)
   await store.put(key, body, { signal, mayTransfer: true })

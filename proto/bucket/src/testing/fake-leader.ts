@@ -1,7 +1,9 @@
 /** A partition's log in memory with a writer per leader epoch, for tests of the protocol and of readers. */
+
 import { baseOffsetOf, lastOffsetOf, leaderEpochOf, RecordBatchBuilder, stampBatch } from '@stratalog/proto/records'
 import type { Pointer } from '../format/manifest.ts'
 import type { FormatLimits } from '../format/object-builder.ts'
+import type { Origin } from '../format/origin.ts'
 import { HistoryWriter, type RoundResult } from '../protocol/history-writer.ts'
 import type { HistoryPolicy, LeaderLog } from '../protocol/leader-log.ts'
 import type { ObjectStore } from '../store/object-store.ts'
@@ -26,6 +28,7 @@ export class FakeLeader implements LeaderLog {
   nowMs = 1_000_000
   /** Whether leadership can be confirmed. */
   isLeading = true
+  origin: Origin | undefined
   readonly #store: ObjectStore
   #writer: HistoryWriter | null = null
 
@@ -56,6 +59,7 @@ export class FakeLeader implements LeaderLog {
       identity: { clusterId: 'cluster', topic: 'orders', topicId: '0'.repeat(32), partition: 0 },
       leaderEpoch: this.leaderEpoch,
       nowMs: () => this.nowMs,
+      origin: this.origin,
     })
     return this.#writer
   }

@@ -88,6 +88,7 @@ import type {
   SplitQuery,
   SplitResult,
   TopicConfigChange,
+  TopicFork,
   TopicPurge,
   TopicUndeletion,
   UpgradeOptions,
@@ -128,6 +129,23 @@ export class AdminClient {
       validateOnly,
     }
     return expectTopic((await sendChangeOnce(this.#client, AdminService.createTopic, request, options)).topic)
+  }
+
+  /**
+   * Creates a topic that begins with the committed records of a tiered topic, at the same offsets.
+   * Errors: as for {@link createTopic}; UNKNOWN_TOPIC_OR_PARTITION; INVALID_REQUEST if the source is not tiered.
+   */
+  async forkTopic(fork: TopicFork, options: CallOptions = {}): Promise<TopicMetadata> {
+    checkRequest('forkTopic', fork)
+    const { source, name, replicationFactor = 0, configs = {}, validateOnly = false } = fork
+    const request = {
+      source,
+      name,
+      replicationFactor,
+      configs: stringifyConfigValues('configs', configs),
+      validateOnly,
+    }
+    return expectTopic((await sendChangeOnce(this.#client, AdminService.forkTopic, request, options)).topic)
   }
 
   /**

@@ -6,6 +6,7 @@ import type * as admin from './admin-types.ts'
 /** The type of each request, keyed by the name that error messages use for it. */
 interface Requests {
   readonly createTopic: admin.NewTopic
+  readonly forkTopic: admin.TopicFork
   readonly undeleteTopic: admin.TopicUndeletion
   readonly purgeTopic: admin.TopicPurge
   readonly changeReplicationFactor: admin.ReplicationFactorChange
@@ -32,6 +33,7 @@ interface Requests {
 
 const FIELD_NAMES: { readonly [RequestName in keyof Requests]: OptionNames<Requests[RequestName]> } = {
   createTopic: { name: true, partitionCount: true, replicationFactor: true, configs: true, validateOnly: true },
+  forkTopic: { source: true, name: true, replicationFactor: true, configs: true, validateOnly: true },
   undeleteTopic: { name: true, topicId: true, newName: true, validateOnly: true },
   purgeTopic: { name: true, topicId: true, validateOnly: true },
   changeReplicationFactor: { name: true, replicationFactor: true, validateOnly: true },

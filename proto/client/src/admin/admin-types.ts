@@ -48,6 +48,15 @@ export interface DeletedTopic {
   readonly lostBrokerIds: readonly number[]
 }
 
+export interface TopicFork extends Pick<NewTopic, 'name' | 'validateOnly'> {
+  /** The tiered topic to fork. */
+  readonly source: string
+  /** Default: that of the source. */
+  readonly replicationFactor?: number | undefined
+  /** These replace settings of the source. The others are copied. */
+  readonly configs?: NewTopic['configs']
+}
+
 export interface TopicPurge extends ChangeRequest {
   /** The name that the topic had when it was deleted. */
   readonly name: string

@@ -1,0 +1,24 @@
+/** Describes the history with which a forked topic begins. It stays in the metadata for as long as the fork exists. */
+import * as v from '@badrap/valita'
+import type { PartitionOrigin } from '../partition/fork-start.ts'
+import { pointerSchema } from '../replication/snapshot-data.ts'
+
+export interface TopicOrigin {
+  /** The id of the forked topic, and the name of its directory in the bucket. */
+  readonly topicId: string
+  readonly directoryName: string
+  /** By partition id; null for a partition that was never written. Partitions that are added later have no entry. */
+  readonly partitions: readonly (PartitionOrigin | null)[]
+}
+
+const count = v.number().assert((value) => Number.isSafeInteger(value) && value >= 0)
+
+export const partitionOriginSchema: v.Type<PartitionOrigin | null> = v
+  .object({ pointer: pointerSchema, leaderEpoch: count, endEpoch: count, visibleEnd: count })
+  .nullable()
+
+export const topicOriginSchema: v.Type<TopicOrigin> = v.object({
+  topicId: v.string(),
+  directoryName: v.string(),
+  partitions: v.array(partitionOriginSchema),
+})

@@ -1,0 +1,76 @@
+/** Forks of tiered topics. */
+import assert from 'node:assert/strict'
+import { suite, test } from 'node:test'
+import { until } from '@stratalog/test-support'
+import { runCommand } from '../run-command.ts'
+import { readCommitted } from './kafka-reads.ts'
+import { TieredCluster } from './tiered-cluster.ts'
+
+const settingsOf = (): Record<string, number> => ({ 'remote.storage.delete.delay.ms': 1000 })
+const isForkPut = ({ kind, key }: { kind: string; key: string }): boolean => kind === 'put' && key.includes('/fork/')
+
+suite('a fork', { concurrency: true }, () => {
+  test('has the same records at the same offsets, and both topics continue separately', async () => {
+    await using cluster = await TieredCluster.start({ brokerCount: 3 })
+    await cluster.createTopic('t', { 'remote.upload.interval.ms': '3600000', 'local.retention.ms': '-1' })
+    const written = (await cluster.write('t', 300)).slice(10)
+    await cluster.client.admin.deleteRecords({ topic: 't', partition: 0, beforeOffset: 10 })
+    await cluster.client.admin.addPartitions('t', 2)
+    const release = cluster.faults.hold(isForkPut)
+    const { status, stdout, stderr } = await runCommand(['topic', 'fork', 't', 'fork'], {
+      bootstrap: cluster.bootstrap,
+    })
+    assert.deepEqual([status, String(stdout)], [0, 'forked topic t as fork with 2 partitions\n'], stderr)
+    const send = async (topic: string): Promise<string> =>
+      `${(await cluster.producer.send({ topic, partition: 0, key: topic, value: '' })).offset} ${topic}`
+    assert.deepEqual([await cluster.offset('fork', 'earliest'), await cluster.offset('fork', 'latest')], [10, 300])
+    const [inSource, inFork] = [await send('t'), await send('fork')]
+    await cluster.restart()
+    assert.deepEqual(await cluster.records('fork'), [...written, inFork])
+    assert.deepEqual(await cluster.records('t'), [...written, inSource])
+    using kafka = await cluster.connectToLeader('fork')
+    assert.equal((await readCommitted(kafka, 'fork', 10)).length, written.length + 1)
+    release()
+  })
+
+  test("keeps a deleted source's objects until it has copied them, and can then be forked itself", async () => {
+    await using cluster = await TieredCluster.start({ settingsOf })
+    const { admin } = cluster.client
+    await cluster.createTopic('t')
+    const written = await cluster.write('t', 100)
+    const release = cluster.faults.hold(isForkPut)
+    await admin.forkTopic({ source: 't', name: 'fork' })
+    await admin.deleteTopic('t', { permanent: true })
+    const checksOfFork = (): number =>
+      cluster.faults.requests.filter(({ kind, key }) => kind === 'list' && key.includes('/fork/')).length
+    await until(() => checksOfFork() >= 3, 'the deletion has been postponed twice')
+    assert.deepEqual(await cluster.records('fork'), written)
+    release()
+    await until(() => cluster.keys().every((key) => !key.includes('/topics/t/')))
+    await cluster.restart()
+    written.push(...(await cluster.write('fork', 5)))
+    await admin.forkTopic({ source: 'fork', name: 'second' })
+    assert.deepEqual(await cluster.records('second'), written)
+  })
+
+  test('is refused, with the reason, for an unsuitable source, name or setting, or while the bucket is down', async () => {
+    await using cluster = await TieredCluster.start()
+    const { admin } = cluster.client
+    await cluster.createTopic('t')
+    await admin.createTopic({ name: 'plain' })
+    const refuses = (fork: object, code: string): Promise<void> =>
+      assert.rejects(admin.forkTopic({ source: 't', name: 'fork', ...fork }), { code })
+    await refuses({ source: 'unknown' }, 'UNKNOWN_TOPIC_OR_PARTITION')
+    await refuses({ source: 'plain' }, 'INVALID_REQUEST')
+    await refuses({ name: 'plain' }, 'TOPIC_ALREADY_EXISTS')
+    await refuses({ configs: { 'remote.storage.enable': false } }, 'INVALID_CONFIG')
+    await refuses({ replicationFactor: 2 }, 'INVALID_REPLICATION_FACTOR')
+    await admin.forkTopic({ source: 't', name: 'fork', validateOnly: true })
+    cluster.faults.goDown()
+    await assert.rejects(admin.forkTopic({ source: 't', name: 'fork' }), /the store is down/)
+    assert.deepEqual(
+      (await admin.listTopics()).map(({ name }) => name),
+      ['plain', 't'],
+    )
+  })
+})

@@ -1,0 +1,49 @@
+/** Copies the objects and pages that a fork borrows into its own directory, oldest first; see format/origin.ts. */
+import { type PageLoader, walkObjects } from '../format/history-walk.ts'
+import type { Borrowing, Entry } from '../format/manifest.ts'
+import { sha256Of } from '../format/manifest-codec.ts'
+import { isBorrowedKey } from '../format/origin.ts'
+import { retryIfCorrupt } from '../format/verified-reads.ts'
+import type { ObjectStore } from '../store/object-store.ts'
+import { objectCorrupt } from '../store/store-errors.ts'
+import type { HistoryDraft } from './history-draft.ts'
+import { OBJECTS_PER_ROUND_MAX, storeObject, type UploadContext } from './upload-objects.ts'
+
+export interface CopyContext extends UploadContext {
+  /** A view of the fork's directory that also finds borrowed keys. */
+  readonly source: ObjectStore
+  readonly loadPage: PageLoader
+}
+
+/**
+ * Copies one round's share. Errors: the store's.
+ * @returns what the history still borrows; undefined if nothing.
+ */
+export async function copyBorrowed(
+  context: CopyContext,
+  history: HistoryDraft,
+  borrowing: Borrowing,
+): Promise<Borrowing | undefined> {
+  const copyPage: PageLoader = async (page) => {
+    if (isBorrowedKey(page.key, borrowing)) await copyKey(context, page)
+    return await context.loadPage(page)
+  }
+  const range = { fromOffset: borrowing.startOffset, endOffset: borrowing.endOffset }
+  let copiedCount = 0
+  for await (const object of walkObjects(history, copyPage, range)) {
+    if (copiedCount++ === OBJECTS_PER_ROUND_MAX) return { ...borrowing, startOffset: object.startOffset }
+    const lease = await context.budget.reserve(Math.min(object.bytes, context.limits.objectBytesMax))
+    await copyKey(context, object).finally(() => lease.shrinkTo(0))
+  }
+  return undefined
+}
+
+async function copyKey(context: CopyContext, { key, sha256 }: Entry): Promise<void> {
+  const { source, signal } = context
+  const body = await retryIfCorrupt(async () => {
+    const bytes = await source.get(key, { signal })
+    if (sha256Of(bytes) === sha256) return bytes
+    throw objectCorrupt(`${source.url}/${key}`, 'the SHA-256 of the borrowed object does not match')
+  })
+  await storeObject(context, key, body)
+}
